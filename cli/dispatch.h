@@ -1,6 +1,5 @@
 /* The list of all commands, and the path from argv to one of them. */
-#ifndef CLI_DISPATCH_H
-#define CLI_DISPATCH_H
+#pragma once
 
 #include "cli/base/command.h"
 
@@ -8,5 +7,3 @@ extern const struct command_topic command_topics[];
 
 /* Run the command that the process's arguments name, and return its exit code. */
 int dispatch_run(int argc, char **argv);
-
-#endif

@@ -1,6 +1,5 @@
 /* A cached OAuth 2.0 bearer token, for the GCP and Azure APIs. */
-#ifndef DISCOVERY_ACCESS_TOKEN_H
-#define DISCOVERY_ACCESS_TOKEN_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -26,5 +25,3 @@ bool access_token_invalidate(struct access_token *token);
 bool access_token_is_valid(const struct access_token *token, uint64_t now_us);
 /* The `Authorization: Bearer …` header. Valid until the next access_token_set. */
 const char *access_token_header(const struct access_token *token);
-
-#endif

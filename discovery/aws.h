@@ -2,8 +2,7 @@
  *
  * A poll resolves the region and credentials (aws_identity.h), lists the schedulers if they have
  * their own tag or service, and then lists all nodes. */
-#ifndef DISCOVERY_AWS_H
-#define DISCOVERY_AWS_H
+#pragma once
 
 #include "core/cloud/aws_environment.h"
 #include "core/config/config.h"
@@ -12,5 +11,3 @@
 /* Borrows `config` and the strings of `environment` until the provider is closed. */
 struct discovery_provider aws_open(const struct config *config,
 				   const struct aws_environment *environment);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * It authenticates with the VM's managed identity or a Pod's workload identity
  * (azure_identity.h). */
-#ifndef DISCOVERY_AZURE_H
-#define DISCOVERY_AZURE_H
+#pragma once
 
 #include "core/config/config.h"
 #include "discovery/provider.h"
@@ -19,5 +18,3 @@ struct azure_environment {
 /* Borrows `config` and the strings of `environment` until the provider is closed. */
 struct discovery_provider azure_open(const struct config *config,
 				     const struct azure_environment *environment);
-
-#endif

@@ -2,8 +2,7 @@
  * service. With a workload identity, the access token is obtained in exchange for the Pod's token.
  *
  *    AZURE_INSTANCE_METADATA --> AZURE_TOKEN      steps whose result is known are skipped */
-#ifndef DISCOVERY_AZURE_IDENTITY_H
-#define DISCOVERY_AZURE_IDENTITY_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/cloud/url.h"
@@ -33,5 +32,3 @@ bool azure_identity_resolve(struct azure_identity *a, struct poller *poller);
  * azure_identity_resolve again. */
 bool azure_identity_handle_response(struct azure_identity *a, struct poller *poller,
 				    struct fetch_response *response);
-
-#endif

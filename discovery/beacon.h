@@ -1,7 +1,6 @@
 /* The plaintext of a multicast beacon: [format 1, roles, address, alone]. Trailing fields from
  * newer versions are skipped. */
-#ifndef DISCOVERY_BEACON_H
-#define DISCOVERY_BEACON_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -22,5 +21,3 @@ MUST_USE enum err beacon_encode(const struct beacon *beacon, struct buffer *out)
 /* Returns ERR_VERSION for another format and ERR_MALFORMED for an undialable address. On failure,
  * `out` is unchanged. */
 MUST_USE enum err beacon_decode(struct bytes body, struct beacon *out);
-
-#endif

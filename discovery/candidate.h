@@ -1,6 +1,5 @@
 /* Candidates: the addresses that discovery asks gossip to join. */
-#ifndef DISCOVERY_CANDIDATE_H
-#define DISCOVERY_CANDIDATE_H
+#pragma once
 
 #include "discovery/discovery.h"
 
@@ -12,5 +11,3 @@ bool candidate_is_dialable(struct addr addr);
  * ROLE_SCHEDULER. `addr` must not be our own. */
 void candidate_emit(const struct discovery_config *config, struct addr addr, uint8_t roles,
 		    struct outbox *outbox);
-
-#endif

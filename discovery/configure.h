@@ -1,6 +1,5 @@
 /* Builds a discovery_config from the settings and the environment. */
-#ifndef DISCOVERY_CONFIGURE_H
-#define DISCOVERY_CONFIGURE_H
+#pragma once
 
 #include "core/config/config.h"
 #include "discovery/discovery.h"
@@ -14,5 +13,3 @@ struct discovery_config discovery_configure(const struct config *config,
 
 /* Fill in only the fields that discovery_reload uses. */
 struct discovery_config discovery_reloadable_config(const struct config *config);
-
-#endif

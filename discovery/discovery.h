@@ -11,8 +11,7 @@
  *    3. One step emits at most CANDIDATES_MAX candidates per view and seed list.
  *    4. A failed lookup keeps the last good result.
  *    5. An enabled mechanism always has a deadline. */
-#ifndef DISCOVERY_DISCOVERY_H
-#define DISCOVERY_DISCOVERY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -72,5 +71,3 @@ uint64_t discovery_deadline_us(const struct discovery *d);
 /* Initialize `listing` with one row per mechanism and seed. The caller finishes and frees it. */
 void discovery_list_status(const struct discovery *d, uint64_t now_us,
 			   struct listing_builder *listing);
-
-#endif

@@ -1,11 +1,8 @@
 /* Exec discovery provider: runs a command on each poll. The command prints one IP address per line,
  * with an optional port. */
-#ifndef DISCOVERY_EXEC_H
-#define DISCOVERY_EXEC_H
+#pragma once
 
 #include "discovery/provider.h"
 
 /* `command` is a program and its arguments, separated by spaces. It is copied. */
 struct discovery_provider exec_provider_open(const char *command);
-
-#endif

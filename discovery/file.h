@@ -9,8 +9,7 @@
  * A missing, empty or malformed file leaves the last good list in place. The warning is logged
  * once, on the second consecutive failure, because the first may have seen a partial write. If a
  * read hangs, no further one is started: it would hang too. */
-#ifndef DISCOVERY_FILE_H
-#define DISCOVERY_FILE_H
+#pragma once
 
 #include "discovery/static.h"
 
@@ -51,5 +50,3 @@ void seed_file_list_status(const struct seed_file *file, uint64_t now_us,
 MUST_USE enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
 				  struct host_spec list[SEEDS_MAX], uint32_t *count,
 				  uint32_t *error_line);
-
-#endif

@@ -1,8 +1,7 @@
 /* Resolves the GCP project, zone and service account token from the metadata server.
  *
  *    GCP_PROJECT --> GCP_ZONE --> GCP_TOKEN      steps whose result is known are skipped */
-#ifndef DISCOVERY_GCP_IDENTITY_H
-#define DISCOVERY_GCP_IDENTITY_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "discovery/access_token.h"
@@ -25,5 +24,3 @@ bool gcp_identity_resolve(struct gcp_identity *g, struct poller *poller, bool ne
  * gcp_identity_resolve again. */
 bool gcp_identity_handle_response(struct gcp_identity *g, struct poller *poller,
 				  struct fetch_response *response);
-
-#endif

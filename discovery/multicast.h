@@ -11,8 +11,7 @@
  *    beacon due     --> next one in [interval / 2, interval]; interval doubles, to BEACON_MAX_MS
  *    first join     --> interval = BEACON_MAX_MS
  *    network is up  --> interval = BEACON_MIN_MS */
-#ifndef DISCOVERY_MULTICAST_H
-#define DISCOVERY_MULTICAST_H
+#pragma once
 
 #include "core/base/rng.h"
 #include "discovery/discovery.h"
@@ -58,5 +57,3 @@ void multicast_joined(struct multicast *m, uint64_t now_us);
 uint64_t multicast_deadline_us(const struct multicast *m);
 void multicast_list_status(const struct multicast *m, uint64_t now_us,
 			   struct listing_builder *listing);
-
-#endif

@@ -15,8 +15,7 @@
  *
  * A list may have ten thousand entries. Only a random sample is kept, and only a few of those are
  * emitted at a time. */
-#ifndef DISCOVERY_POLLER_H
-#define DISCOVERY_POLLER_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/base/rng.h"
@@ -111,5 +110,3 @@ void poller_retry_after(struct poller *poller, struct bytes seconds);
 /* Call when a request was throttled. If true, send it again; it is delayed with exponential
  * backoff. If false, the retries are exhausted and the caller should fail the poll. */
 bool poller_try_backoff(struct poller *poller);
-
-#endif

@@ -1,6 +1,5 @@
 /* The interface between the poller and one discovery API. */
-#ifndef DISCOVERY_PROVIDER_H
-#define DISCOVERY_PROVIDER_H
+#pragma once
 
 #include "core/proto/fetch.h"
 
@@ -22,5 +21,3 @@ struct discovery_provider {
 	/* What is being searched for. The provider owns the string, and may rewrite it in place. */
 	const char *target;
 };
-
-#endif

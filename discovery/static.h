@@ -8,8 +8,7 @@
  *
  * A failed lookup emits the last good addresses. Each seed has a jittered exponential backoff.
  * After a join with one of its addresses, it is retried indefinitely at the slowest rate. */
-#ifndef DISCOVERY_STATIC_H
-#define DISCOVERY_STATIC_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/base/rng.h"
@@ -68,5 +67,3 @@ void seed_list_handle_resolved(struct seed_list *s, const struct event *event,
 void seed_list_joined(struct seed_list *s, struct addr addr, struct id id, uint64_t now_us);
 uint64_t seed_list_deadline_us(const struct seed_list *s);
 void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing);
-
-#endif

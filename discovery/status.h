@@ -1,6 +1,5 @@
 /* The rows of the `witan discovery` listing. */
-#ifndef DISCOVERY_STATUS_H
-#define DISCOVERY_STATUS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -16,5 +15,3 @@ struct discovery_status {
 /* Add a row of discovery_view. */
 void discovery_status_add(struct listing_builder *listing, struct discovery_status status,
 			  uint64_t now_us);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * There is one list per kind and transmit count, which makes adding and picking independent of the
  * queue length. An empty queue releases its memory. */
-#ifndef GOSSIP_BROADCAST_QUEUE_H
-#define GOSSIP_BROADCAST_QUEUE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -71,5 +70,3 @@ void broadcast_queue_mark_sent(struct broadcast_queue *queue, uint32_t index, ui
 /* BROADCAST_RETRANSMIT_MULT (the paper's lambda) * ceil(log10(member_count + 1)). Views of fewer
  * than ten members count as ten. */
 uint32_t broadcast_retransmit_limit(uint32_t member_count);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * A timer that fires very late means that the process was paused. Acks may then be waiting in the
  * socket, so probes that span the pause must not lead to suspicions. */
-#ifndef GOSSIP_HEALTH_H
-#define GOSSIP_HEALTH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,5 +24,3 @@ uint64_t health_scale_us(const struct local_health *health, uint32_t ms);
  * each multiple of the tolerance. */
 bool health_detect_pause(struct local_health *health, uint64_t deadline_us, uint64_t now_us,
 			 uint32_t tolerance_ms);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * swim.c dispatches events and timers to the files declared below. Invariant numbers refer to
  * swim.h. */
-#ifndef GOSSIP_INTERNAL_H
-#define GOSSIP_INTERNAL_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "gossip/broadcast_queue.h"
@@ -459,5 +458,3 @@ uint64_t sync_reconnect_interval_us(struct swim *s);
 /* Appends nothing unless `to`, which may be NULL, is a member-only node, and there is room. */
 void director_hint_append(const struct swim *s, const struct member *to, struct buffer *out);
 void director_hint_receive(struct swim *s, const struct director_hint *hint);
-
-#endif

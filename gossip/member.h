@@ -18,8 +18,7 @@
  *
  * A member keeps its slot number until it is reaped, so other structures can refer to it by slot.
  * Pointers to members are valid only until the next member_table_add. */
-#ifndef GOSSIP_MEMBER_H
-#define GOSSIP_MEMBER_H
+#pragma once
 
 #include <assert.h>
 #include <stdbool.h>
@@ -141,5 +140,3 @@ uint32_t member_table_ring_peer(struct member_table *table, struct id self, uint
  * can be lower even if the list is long enough. */
 uint32_t slot_list_sample(const struct slot_list *list, struct rng *rng, uint32_t except,
 			  uint32_t *out, uint32_t count);
-
-#endif

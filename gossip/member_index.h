@@ -3,8 +3,7 @@
  * It uses open addressing like core/base/id_map, but does not store the ids. A 32-bit cell holds
  * the slot and some hash bits, which filter out nearly all comparisons with the wrong member. A
  * view of 10,000 needs 7 bytes per member. */
-#ifndef GOSSIP_MEMBER_INDEX_H
-#define GOSSIP_MEMBER_INDEX_H
+#pragma once
 
 #include <stdint.h>
 
@@ -26,5 +25,3 @@ uint32_t member_index_find(const struct member_index *index, const struct member
 void member_index_add(struct member_index *index, const struct member *members, uint32_t slot);
 /* The member must be in the index and still have its node info. */
 void member_index_remove(struct member_index *index, const struct member *members, uint32_t slot);
-
-#endif

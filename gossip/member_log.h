@@ -24,8 +24,7 @@
  *
  * Each change in the view `all` also gets an entry of its own, with the member in journal fields.
  * These are rate-limited, and the next block is preceded by the number that was dropped. */
-#ifndef GOSSIP_MEMBER_LOG_H
-#define GOSSIP_MEMBER_LOG_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -116,5 +115,3 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 /* Print the full member list immediately. */
 void member_log_print_all(struct member_log *log, const char *cause,
 			  const struct member_table *table, struct id self, struct outbox *outbox);
-
-#endif

@@ -24,8 +24,7 @@
  *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response
  *
  * A member forwards a response or receipt that is addressed to another node. */
-#ifndef GOSSIP_MESSAGE_H
-#define GOSSIP_MESSAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -164,5 +163,3 @@ void summary_add(struct pack *writer, const struct member_update *update);
  *    "witan-leave-1" | cluster | id | boot | incarnation */
 MUST_USE enum err message_leave_signed_bytes(const struct member_leave *leave, struct bytes cluster,
 					     struct buffer *out);
-
-#endif

@@ -3,8 +3,7 @@
  * A node's two views, or all nodes of a simulation, share one entry per member and verify its
  * signature once. Zone, version and configuration fingerprint are in turn shared between
  * entries. */
-#ifndef GOSSIP_NODE_INFO_CACHE_H
-#define GOSSIP_NODE_INFO_CACHE_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/queue.h>
@@ -51,5 +50,3 @@ void node_info_cache_release(struct node_info_cache *cache, struct cached_node_i
 
 /* Reconstruct the full node info from an entry. */
 void node_info_cache_expand(const struct cached_node_info *entry, struct node_info *out);
-
-#endif

@@ -4,8 +4,7 @@
  *    (unknown) ---------> REQUESTED -----------> VERIFYING -----------------> (member)
  *                             | no answer            | invalid
  *                             +----> (dropped) <-----+ */
-#ifndef GOSSIP_PENDING_MEMBER_H
-#define GOSSIP_PENDING_MEMBER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -55,5 +54,3 @@ struct pending_member *pending_members_add(struct pending_members *table,
 					   const struct member_update *update,
 					   const struct swim_sender *sender);
 void pending_members_remove(struct pending_members *table, struct id id);
-
-#endif

@@ -3,8 +3,7 @@
  *    format byte 1 | msgpack [incarnation_limit, version, [address…]]
  *
  * Incarnations are reserved ahead in blocks, so that a refutation rarely waits for the disk. */
-#ifndef GOSSIP_PERSIST_CODEC_H
-#define GOSSIP_PERSIST_CODEC_H
+#pragma once
 
 #include <stdint.h>
 
@@ -30,5 +29,3 @@ void saved_view_remove_peer(struct saved_view *saved, struct addr addr);
 struct addr saved_view_next_peer(struct saved_view *saved);
 /* Remove the peer that saved_view_next_peer() last returned. */
 void saved_view_remove_current_peer(struct saved_view *saved);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * The whole cluster responds to one node, so the first transmit is spread over a window that grows
  * with the cluster. */
-#ifndef GOSSIP_QUERY_RESPONSES_H
-#define GOSSIP_QUERY_RESPONSES_H
+#pragma once
 
 #include "core/base/rng.h"
 #include "core/proto/user_event.h"
@@ -39,5 +38,3 @@ void query_responses_ack(struct query_responses *queue, struct id origin, uint64
 			 uint64_t lamport_time);
 /* Time of the next transmit or expiry; UINT64_MAX if the queue is empty. */
 uint64_t query_responses_deadline_us(const struct query_responses *queue);
-
-#endif

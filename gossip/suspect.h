@@ -8,8 +8,7 @@
  * Invariant: min_ms <= timeout <= max_ms, and it never grows. There are two exceptions. A local
  * pause extends it (suspicion_extend), and a fully confirmed suspicion with a closed port lasts
  * only port_closed_ms. */
-#ifndef GOSSIP_SUSPECT_H
-#define GOSSIP_SUSPECT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -63,5 +62,3 @@ struct id suspicion_last_accuser(const struct suspicion *s);
 
 /* Approximate 1000 * log10(n), for n > 0. */
 uint32_t log10_milli(uint32_t n);
-
-#endif

@@ -14,8 +14,7 @@
  *    5. An incarnation is saved before it is sent, and a version before it is logged, so
  *       neither decreases across a crash.
  *    6. Every table, queue and packet stays within core/base/limits.h. */
-#ifndef GOSSIP_SWIM_H
-#define GOSSIP_SWIM_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -180,5 +179,3 @@ void swim_respond(struct swim *s, const struct query_response *response, uint32_
 void swim_log_members(struct swim *s, uint64_t now_us, struct outbox *outbox);
 /* Fill a page of member_view, including tombstones, sorted by address. */
 void swim_list_members(struct swim *s, uint64_t now_us, struct listing_page *page);
-
-#endif

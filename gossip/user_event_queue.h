@@ -10,8 +10,7 @@
  *       across restarts, because a packet can be delayed by a suspended host or replayed.
  *    3. At most USER_EVENTS_MAX events are unexpired, and USER_EVENTS_PER_SENDER_MAX per origin.
  *       A node originates events only up to half of these limits, so that peers can accept them. */
-#ifndef GOSSIP_USER_EVENT_QUEUE_H
-#define GOSSIP_USER_EVENT_QUEUE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -63,5 +62,3 @@ void user_event_queue_fill(struct user_event_queue *queue, uint32_t transmit_lim
 /* Stop transmitting events that have expired or reached `transmit_limit`. */
 void user_event_queue_retire(struct user_event_queue *queue, uint32_t transmit_limit,
 			     uint64_t now_us);
-
-#endif

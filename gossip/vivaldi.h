@@ -7,8 +7,7 @@
  *
  * All values are integer microseconds, for determinism. Peer coordinates are bounded when decoded
  * and outliers are clamped, so a late or dishonest ack has little effect. */
-#ifndef GOSSIP_VIVALDI_H
-#define GOSSIP_VIVALDI_H
+#pragma once
 
 #include <stdint.h>
 
@@ -51,5 +50,3 @@ void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out)
 MUST_USE enum err coordinate_response_encode(const struct vivaldi_coordinate *coordinate,
 					     struct buffer *out);
 MUST_USE enum err coordinate_response_decode(struct bytes body, struct vivaldi_coordinate *out);
-
-#endif

@@ -4,8 +4,7 @@
  * must be adjacent, and share the first row's help text. Values are integers: a metric ending in
  * _seconds is stored in microseconds and printed in seconds. There is no global registry, and a
  * zeroed struct metrics is ready to use. */
-#ifndef NET_METRICS_H
-#define NET_METRICS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -162,5 +161,3 @@ MUST_USE enum err metrics_print(const struct metrics *m, struct buffer *out);
 /* Append the gauge of one calendar entry, whose name needs no escapes. The first gets the header. */
 MUST_USE enum err metrics_print_calendar_entry(const char *name, bool has_failed, bool is_first,
 					       struct buffer *out);
-
-#endif

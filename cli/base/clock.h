@@ -1,11 +1,8 @@
 /* Monotonic clock for the CLI's deadlines. */
-#ifndef CLI_BASE_CLOCK_H
-#define CLI_BASE_CLOCK_H
+#pragma once
 
 #include <stdint.h>
 
 int64_t monotonic_ms(void);
 /* A timeout for poll(): never negative, which would mean no timeout. */
 int timeout_until(int64_t deadline_ms);
-
-#endif

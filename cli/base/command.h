@@ -1,8 +1,7 @@
 /* The declarative description of a command. One such table, kept beside the command's code, drives
  * parsing (options.h), `witan help`, the man page and bash completion. Run `make cli-docs` after
  * changing one. */
-#ifndef CLI_BASE_COMMAND_H
-#define CLI_BASE_COMMAND_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -123,5 +122,3 @@ const struct command_option *command_option_at(const struct command *command, si
 struct command_text command_path(const struct command *root, const struct command *command);
 /* `table, wide or json` */
 struct command_text command_choices(const struct command_option *option);
-
-#endif

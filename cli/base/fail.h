@@ -1,6 +1,5 @@
 /* Error reporting. Exit codes are defined in core/proto/rpc.h. */
-#ifndef CLI_BASE_FAIL_H
-#define CLI_BASE_FAIL_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
@@ -21,5 +20,3 @@ int fail_into(char error[CONFIG_ERROR_MAX], int code, const char *format, ...)
 
 /* Print BAD_RESPONSE_MESSAGE and return EXIT_ERROR. */
 int fail_bad_response(void);
-
-#endif

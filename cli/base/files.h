@@ -1,6 +1,5 @@
 /* Blocking I/O on small files: keys, configuration, job files. */
-#ifndef CLI_BASE_FILES_H
-#define CLI_BASE_FILES_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -16,5 +15,3 @@ MUST_USE enum err file_write(const char *path, struct bytes text, mode_t mode, g
 /* Like `mkdir -p`. Every directory that is created gets `mode`. */
 MUST_USE enum err directory_create(const char *path, mode_t mode);
 bool file_exists(const char *path);
-
-#endif

@@ -3,8 +3,7 @@
  * A value is written `--name VALUE` or `--name=VALUE`; a short option's choice may also be
  * attached, as in `-ojson`. Options and arguments may be mixed, and `--` ends the options. Unlike
  * with getopt_long(), abbreviations are rejected, so adding an option never breaks a script. */
-#ifndef CLI_BASE_OPTIONS_H
-#define CLI_BASE_OPTIONS_H
+#pragma once
 
 #include "cli/base/command.h"
 
@@ -76,5 +75,3 @@ bool option_matches(const struct command_option *option, const char *word, const
 bool option_is_help(const char *word);
 /* Whether `value` has the form NAME=VALUE, with a name that is not empty. */
 bool option_is_pair(const char *value);
-
-#endif

@@ -1,6 +1,5 @@
 /* Confirmation prompts and Ctrl-C handling. */
-#ifndef CLI_BASE_PROMPT_H
-#define CLI_BASE_PROMPT_H
+#pragma once
 
 #include <signal.h>
 #include <stdbool.h>
@@ -21,5 +20,3 @@ volatile sig_atomic_t *prompt_catch_interrupts(void);
 /* After an interrupt, clear the flag and ask whether to cancel. A second Ctrl-C means no. Returns
  * true without asking after SIGTERM, or if stdin is not a terminal. */
 bool prompt_cancel(const char *question);
-
-#endif

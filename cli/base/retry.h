@@ -5,8 +5,7 @@
  *     do
  *             code = attempt();
  *     while (code == EXIT_NO_DIRECTOR && retry_wait(&retry)); */
-#ifndef CLI_BASE_RETRY_H
-#define CLI_BASE_RETRY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ struct retry {
 struct retry retry_begin(int64_t timeout_ms, int pause_ms);
 /* Returns false once the deadline has passed. Otherwise pauses, or less if a signal arrives. */
 bool retry_wait(const struct retry *retry);
-
-#endif

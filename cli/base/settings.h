@@ -1,6 +1,5 @@
 /* Loads the configuration from the file, the environment and the flags, in rising precedence. */
-#ifndef CLI_BASE_SETTINGS_H
-#define CLI_BASE_SETTINGS_H
+#pragma once
 
 #include "cli/base/command.h"
 #include "core/config/config.h"
@@ -22,5 +21,3 @@ int settings_load(struct config *c, const struct command *command, int argc, cha
  * with a message in `error`. */
 bool settings_reload(struct config *c, const struct command *command, int argc, char **argv,
 		     char error[CONFIG_ERROR_MAX]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Encodes the arguments of a request whose values have been checked, so that it cannot fail. */
-#ifndef CLI_CLIENT_ARGUMENTS_H
-#define CLI_CLIENT_ARGUMENTS_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -10,5 +9,3 @@
 
 struct buffer *arguments_begin(void);
 struct bytes arguments_end(enum err encoded);
-
-#endif

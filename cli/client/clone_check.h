@@ -7,8 +7,7 @@
  * sent. Otherwise the node has either moved or been copied, so it looks for its own id at the old
  * address and wherever its saved peers list it. Only a completed handshake counts: a node that
  * moved must start even though nothing answers, or peers still list its old address. */
-#ifndef CLI_CLIENT_CLONE_CHECK_H
-#define CLI_CLIENT_CLONE_CHECK_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -17,5 +16,3 @@
 /* Call before loop_run(); blocks. If another node runs with this identity, logs that and returns
  * false with the data directory unchanged. Otherwise records the agent's addresses. */
 bool clone_check_passes(const struct loop_options *agent);
-
-#endif

@@ -1,6 +1,5 @@
 /* A blocking client for an external store's database, for commands that run without a node. */
-#ifndef CLI_CLIENT_DATABASE_CLIENT_H
-#define CLI_CLIENT_DATABASE_CLIENT_H
+#pragma once
 
 #include "core/config/config.h"
 #include "sched/store/http_database/adapter.h"
@@ -21,5 +20,3 @@ struct database_result database_client_command(struct database_client *client,
 					       const struct adapter_command *command);
 /* Print the message of a failed result. Returns the exit code, which is EXIT_OK after success. */
 int database_client_report(const struct database_result *result);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * An outage lasts from the first failure until a director answers. All of a client's requests share
  * its time limit and its one message. */
-#ifndef CLI_CLIENT_FAILOVER_H
-#define CLI_CLIENT_FAILOVER_H
+#pragma once
 
 #include "cli/client/local.h"
 
@@ -23,5 +22,3 @@ void failover_report(struct client *c, struct bytes reason);
 bool failover_wait(struct client *c, int64_t started_ms);
 /* A director has answered. */
 void failover_end(struct client *c);
-
-#endif

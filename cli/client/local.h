@@ -1,7 +1,6 @@
 /* Blocking RPC client for the local node's Unix socket. Requests can be pipelined. The node
  * forwards those that it cannot serve itself. For a remote cluster, the socket leads to the HTTPS client (net/https_client) instead. */
-#ifndef CLI_CLIENT_LOCAL_H
-#define CLI_CLIENT_LOCAL_H
+#pragma once
 
 #include <signal.h>
 #include <stdbool.h>
@@ -101,5 +100,3 @@ MUST_USE int client_call(struct client *c, enum rpc_method method, struct id nod
 /* Like client_call() with the default timeout, but prints the error. */
 MUST_USE int client_call_or_fail(struct client *c, enum rpc_method method, struct bytes arguments,
 				 struct bytes *body);
-
-#endif

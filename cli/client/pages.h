@@ -1,6 +1,5 @@
 /* Reads a listing page by page, following its cursors. */
-#ifndef CLI_CLIENT_PAGES_H
-#define CLI_CLIENT_PAGES_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/format/listing_reader.h"
@@ -34,5 +33,3 @@ struct pages {
 MUST_USE int pages_next(struct pages *pages, struct client *c, struct table *page);
 /* Read all pages into one encoded listing, which is valid until the next call. */
 MUST_USE int pages_read_all(struct pages *pages, struct client *c, struct bytes *listing);
-
-#endif

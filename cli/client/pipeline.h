@@ -1,7 +1,6 @@
 /* Sends one request for each of many items, several at a time, across changes of
  * director and restarts of the agent. */
-#ifndef CLI_CLIENT_PIPELINE_H
-#define CLI_CLIENT_PIPELINE_H
+#pragma once
 
 #include "cli/client/local.h"
 
@@ -20,5 +19,3 @@ struct pipeline {
 
 /* Returns EXIT_OK once every item is handled, or an exit code with the client's `error` set. */
 MUST_USE int pipeline_run(const struct pipeline *pipeline, struct client *c);
-
-#endif

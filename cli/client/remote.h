@@ -1,8 +1,7 @@
 /* Blocking RPC client for a node on another machine, over an encrypted channel. `join` and `doctor`
  * use it because it needs only the cluster key, not a running local node. Each connection uses a
  * throwaway identity, which a secure cluster allows only diagnostic requests. */
-#ifndef CLI_CLIENT_REMOTE_H
-#define CLI_CLIENT_REMOTE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -64,5 +63,3 @@ MUST_USE int remote_receive(struct remote *r, int timeout_ms, struct buffer *bod
 /* Connect, make one call and close. Returns whether it succeeded. */
 bool remote_call_once(const struct keyring *keyring, struct addr addr, enum rpc_method method,
 		      struct bytes arguments, int timeout_ms, struct buffer *body);
-
-#endif

@@ -1,6 +1,5 @@
 /* The logins that `witan login` has saved, one per cluster, in $XDG_CONFIG_HOME/witan/logins. */
-#ifndef CLI_CLIENT_SAVED_LOGIN_H
-#define CLI_CLIENT_SAVED_LOGIN_H
+#pragma once
 
 #include "net/rpc/remote_protocol.h"
 
@@ -27,5 +26,3 @@ int saved_logins_remove(const struct remote_config *login);
  * any; or NULL. The connection must then be verified as that login was. */
 const struct remote_config *saved_logins_find(const struct saved_logins *logins,
 					      const struct remote_config *wanted);
-
-#endif

@@ -1,8 +1,7 @@
 /* Decides whether a command goes to the local node or to a remote cluster, and with which token and
  * CA. The first of these wins: flags, WITAN_ADDRESS, the variables that name a local node, the
  * default saved login, the installed node. */
-#ifndef CLI_CLIENT_TARGET_H
-#define CLI_CLIENT_TARGET_H
+#pragma once
 
 #include "cli/base/command.h"
 #include "net/rpc/remote_protocol.h"
@@ -31,5 +30,3 @@ const char *target_overriding_variable(void);
 
 /* Remove the white space that copying or a file leaves around a token. */
 void target_trim_token(char *token);
-
-#endif

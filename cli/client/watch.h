@@ -1,6 +1,5 @@
 /* Repeated polling of an RPC, until the process is interrupted or stdout is closed. */
-#ifndef CLI_CLIENT_WATCH_H
-#define CLI_CLIENT_WATCH_H
+#pragma once
 
 #include "cli/client/pages.h"
 #include "cli/format/render.h"
@@ -19,5 +18,3 @@ int watch_poll(struct client *c, const struct watcher *w);
 /* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
  * once, followed by one line per change. */
 int watch_pages(struct client *c, const struct pages *request, enum output_format format);
-
-#endif

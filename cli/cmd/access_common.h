@@ -1,6 +1,5 @@
 /* What `witan user` and `witan token` share. Errors are printed, and the exit code is returned. */
-#ifndef CLI_CMD_ACCESS_COMMON_H
-#define CLI_CMD_ACCESS_COMMON_H
+#pragma once
 
 #include "cli/cmd/common.h"
 #include "sched/api/access.h"
@@ -19,5 +18,3 @@ int access_call(struct command_context *ctx, enum rpc_method method,
 		const struct access_request *request);
 int access_call_encoded(struct command_context *ctx, enum rpc_method method,
 			struct bytes arguments);
-
-#endif

@@ -1,6 +1,5 @@
 /* The commands that name Unix accounts. Errors are printed, and the exit code is returned. */
-#ifndef CLI_CMD_ACCOUNTS_H
-#define CLI_CMD_ACCOUNTS_H
+#pragma once
 
 #include "cli/cmd/common.h"
 
@@ -9,5 +8,3 @@
 int accounts_parse(const struct command_context *ctx, const char *list, struct buffer *out);
 /* `witan user link` and `witan user unlink` */
 int accounts_run_link(struct command_context *ctx);
-
-#endif

@@ -1,7 +1,6 @@
 /* The top-level commands. NAME_command is defined in NAME.c, except that start.c also has
  * `scheduler` and `worker`. */
-#ifndef CLI_CMD_COMMANDS_H
-#define CLI_CMD_COMMANDS_H
+#pragma once
 
 #include "cli/base/command.h"
 
@@ -58,5 +57,3 @@ extern const struct command user_command;
 extern const struct command why_command;
 extern const struct command worker_command;
 extern const struct command workers_command;
-
-#endif

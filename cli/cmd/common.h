@@ -1,6 +1,5 @@
 /* The context that every command runs in, and the options and helpers that commands share. */
-#ifndef CLI_CMD_COMMON_H
-#define CLI_CMD_COMMON_H
+#pragma once
 
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
@@ -54,5 +53,3 @@ int command_check_name(const char *name);
 
 /* Submit the job that the command line describes (cli/job/submit_options.h). */
 int command_submit(struct command_context *ctx, struct id *job, bool *has_results);
-
-#endif

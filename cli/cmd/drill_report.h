@@ -1,6 +1,5 @@
 /* Compares job listings from before and after a failover drill. */
-#ifndef CLI_CMD_DRILL_REPORT_H
-#define CLI_CMD_DRILL_REPORT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -19,5 +18,3 @@ struct drill_report {
 struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       struct bytes (*fetch_job)(void *context, const char *id),
 				       void *context);
-
-#endif

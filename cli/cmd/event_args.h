@@ -1,6 +1,5 @@
 /* Builds the user event that `witan event` and `witan query` send. */
-#ifndef CLI_CMD_EVENT_ARGS_H
-#define CLI_CMD_EVENT_ARGS_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "core/proto/user_event.h"
@@ -19,5 +18,3 @@ extern const struct command_option query_options[];
 int event_args_read(struct event_args *args, bool is_query, const struct command_line *line);
 /* The RPC_USER_EVENT request, from ARGUMENTS(). */
 struct bytes event_args_encode(const struct event_args *args);
-
-#endif

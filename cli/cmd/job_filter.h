@@ -1,6 +1,5 @@
 /* The options that select jobs, for `witan jobs` and the actions of `witan job`. */
-#ifndef CLI_CMD_JOB_FILTER_H
-#define CLI_CMD_JOB_FILTER_H
+#pragma once
 
 #include "cli/cmd/listing.h"
 
@@ -14,5 +13,3 @@ extern const struct command_option job_list_options[];
 
 /* Apply these and history_filter_options. Prints any error and returns the exit code. */
 int job_filter_parse(struct command_context *ctx, struct pages *pages);
-
-#endif

@@ -1,6 +1,5 @@
 /* `witan job exec` and `witan job forward`. */
-#ifndef CLI_CMD_JOB_SESSION_H
-#define CLI_CMD_JOB_SESSION_H
+#pragma once
 
 #include "cli/cmd/common.h"
 
@@ -9,5 +8,3 @@ extern const struct command_option job_exec_options[], job_forward_options[], jo
 int job_exec_run(struct command_context *ctx);
 int job_signal_run(struct command_context *ctx);
 int job_forward_run(struct command_context *ctx);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * These functions print their errors and return the exit code. They retry across a change of
  * director or a restart of the local agent. */
-#ifndef CLI_CMD_KEYS_COMMON_H
-#define CLI_CMD_KEYS_COMMON_H
+#pragma once
 
 #include "cli/cmd/common.h"
 #include "sched/api/keys.h"
@@ -23,5 +22,3 @@ int keys_report(struct command_context *ctx);
 int keys_find_node(struct command_context *ctx, const char *text, struct id *id);
 /* `witan node revoke` */
 int keys_run_revoke(struct command_context *ctx);
-
-#endif

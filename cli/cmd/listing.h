@@ -1,6 +1,5 @@
 /* The options and the output that the commands for paged listings share. */
-#ifndef CLI_CMD_LISTING_H
-#define CLI_CMD_LISTING_H
+#pragma once
 
 #include "cli/client/pages.h"
 #include "cli/cmd/common.h"
@@ -15,5 +14,3 @@ int command_parse_query(struct command_context *ctx, struct pages *pages);
  * render_with_header(). A shortened table is reported on stderr; machine-readable output that lacks
  * rows without --limit is an error. */
 int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns);
-
-#endif

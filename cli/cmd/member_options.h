@@ -1,6 +1,5 @@
 /* The options that select members: --on, --state and --role. */
-#ifndef CLI_CMD_MEMBER_OPTIONS_H
-#define CLI_CMD_MEMBER_OPTIONS_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "sched/api/member_filter.h"
@@ -9,5 +8,3 @@ extern const struct command_option member_filter_options[];
 
 /* The filter borrows from the command line. Prints any error and returns the exit code. */
 int member_options_parse(const struct command_line *line, struct member_filter *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Tells the operator which result files would be lost with a node. */
-#ifndef CLI_CMD_NODE_RESULTS_H
-#define CLI_CMD_NODE_RESULTS_H
+#pragma once
 
 #include "cli/cmd/common.h"
 #include "sched/api/workers.h"
@@ -18,5 +17,3 @@ void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
 void node_results_follow_leave(struct client *c);
 /* `witan node results` */
 int node_results_run(struct command_context *ctx);
-
-#endif

@@ -1,6 +1,5 @@
 /* The subcommands of `witan store` that have a file of their own. */
-#ifndef CLI_CMD_STORE_COMMANDS_H
-#define CLI_CMD_STORE_COMMANDS_H
+#pragma once
 
 #include "cli/cmd/common.h"
 
@@ -15,5 +14,3 @@ int store_restore_run(struct command_context *ctx);
 int store_salvage_run(struct command_context *ctx);
 int store_migrate_run(struct command_context *ctx);
 int store_export_run(struct command_context *ctx); /* in store_migrate.c */
-
-#endif

@@ -1,7 +1,6 @@
 /* Joins several listings into the summary and node table of `witan top`. A table that has not been
  * fetched yet has no rows. */
-#ifndef CLI_CMD_TOP_VIEW_H
-#define CLI_CMD_TOP_VIEW_H
+#pragma once
 
 #include <stdio.h>
 
@@ -20,5 +19,3 @@ void top_view_print_summary(const struct top_view *view, FILE *out);
 void top_view_list_nodes(const struct top_view *view, uint32_t max,
 			 struct listing_builder *listing);
 extern const char *const top_view_columns[]; /* for that listing */
-
-#endif

@@ -1,8 +1,7 @@
 /* The diagnostics behind `witan doctor`. They check this machine, its node, discovery, a few peers
  * and the cluster, in that order, and suggest a fix for each failure. They change nothing and do
  * not join the cluster. */
-#ifndef CLI_DOCTOR_DOCTOR_H
-#define CLI_DOCTOR_DOCTOR_H
+#pragma once
 
 #include "cli/format/render.h"
 #include "core/config/config.h"
@@ -12,5 +11,3 @@
  * If a DNS lookup is still blocked at the end, exits the process instead of returning. */
 int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],
 	       enum output_format output_format);
-
-#endif

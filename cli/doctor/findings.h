@@ -2,8 +2,7 @@
  *
  * Table output is printed line by line, because some checks take seconds. Other formats are
  * rendered at the end, from a listing with an extra `ok` column: true, false, or nil if skipped. */
-#ifndef CLI_DOCTOR_FINDINGS_H
-#define CLI_DOCTOR_FINDINGS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -40,5 +39,3 @@ int findings_finish(struct findings *f);
  * `message` before the remedy and its punctuation, and returns the remedy, or "" if there is
  * none. */
 const char *finding_split_fix(char *message, const char *fix);
-
-#endif

@@ -1,6 +1,5 @@
 /* Explanations and remedies for connection failures, shared by `witan doctor` and `witan join`. */
-#ifndef CLI_DOCTOR_HINTS_H
-#define CLI_DOCTOR_HINTS_H
+#pragma once
 
 #include "cli/client/remote.h"
 
@@ -19,5 +18,3 @@ struct firewall_hint {
 	char s[128];
 };
 struct firewall_hint hint_open_port(uint16_t port, const char *protocol);
-
-#endif

@@ -1,6 +1,5 @@
 /* Doctor's checks and the state that they share. */
-#ifndef CLI_DOCTOR_INTERNAL_H
-#define CLI_DOCTOR_INTERNAL_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/client/remote.h"
@@ -85,5 +84,3 @@ void doctor_check_workers(struct doctor *d, struct bytes listing);
 MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body);
 /* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
-
-#endif

@@ -1,10 +1,7 @@
 /* Whether systemd-logind removes an account's shared memory, semaphores and message queues after its
  * last logout. It does not know that a job still uses them. System accounts are exempt. */
-#ifndef CLI_DOCTOR_LOGIND_H
-#define CLI_DOCTOR_LOGIND_H
+#pragma once
 
 /* Returns a warning with its remedy, or NULL if logind keeps them or is absent. The next call
  * overwrites it. */
 const char *logind_ipc_warning(void);
-
-#endif

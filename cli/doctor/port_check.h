@@ -3,8 +3,7 @@
  * For UDP, both ends send probes and report whether they received the other's
  * (net/rpc/udp_check.h). A running local node does this for our end. Otherwise this module binds
  * the node's port itself. */
-#ifndef CLI_DOCTOR_PORT_CHECK_H
-#define CLI_DOCTOR_PORT_CHECK_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/client/remote.h"
@@ -34,5 +33,3 @@ struct port_check port_check_run(const struct port_check_local *local, struct re
 				 struct id id, struct addr peer_addr, enum view view);
 /* Describe failure number `i`, counted from 0. Returns false if there are no more. */
 bool port_check_failure(const struct port_check *result, uint32_t i, struct connect_hint *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The generated part of conf/completion/witan. */
-#ifndef CLI_FORMAT_COMPLETION_H
-#define CLI_FORMAT_COMPLETION_H
+#pragma once
 
 #include <stdio.h>
 
@@ -8,5 +7,3 @@
 
 /* Print the bash function _witan_describe. The script documents the variables that it sets. */
 void completion_print(const struct command_topic *topics, FILE *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Numbers, dates and booleans are bare. Text is quoted, and gets a leading apostrophe if a
  * spreadsheet would otherwise run it as a formula, or convert it to a number, date or boolean. */
-#ifndef CLI_FORMAT_CSV_H
-#define CLI_FORMAT_CSV_H
+#pragma once
 
 #include <stdio.h>
 
@@ -12,5 +11,3 @@
 /* Write the rows. `is_first` adds a byte order mark, without which Excel does not assume UTF-8, and
  * the header. */
 void csv_write_table(FILE *out, const struct table *table, bool is_first);
-
-#endif

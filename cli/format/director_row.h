@@ -1,6 +1,5 @@
 /* Reads the cluster's health from the listing of RPC_DIRECTOR_STATUS. */
-#ifndef CLI_FORMAT_DIRECTOR_ROW_H
-#define CLI_FORMAT_DIRECTOR_ROW_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "sched/api/health.h"
@@ -8,5 +7,3 @@
 /* If the scheduler's version reports no known condition, it is assessed from the other columns and
  * the number of live `members`. */
 enum health_condition director_row_condition(struct bytes listing, uint64_t members);
-
-#endif

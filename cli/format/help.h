@@ -1,6 +1,5 @@
 /* The text of `witan help`, generated from the command tables. */
-#ifndef CLI_FORMAT_HELP_H
-#define CLI_FORMAT_HELP_H
+#pragma once
 
 #include <stdio.h>
 
@@ -25,5 +24,3 @@ struct help_text help_option_label(const struct command_option *option);
 struct help_text help_option_text(const struct command_option *option);
 /* A sentence on settings as flags, or NULL if the command does not accept them. */
 const char *help_settings_note(const struct command *root);
-
-#endif

@@ -1,7 +1,6 @@
 /* Display, search and comparison of listings. The table_* functions work on a decoded
  * listing (core/proto/table.h); the row_* functions read single cells straight from an encoded one. */
-#ifndef CLI_FORMAT_LISTING_READER_H
-#define CLI_FORMAT_LISTING_READER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -59,5 +58,3 @@ bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out,
 struct id row_id(struct bytes encoded, uint32_t row, const char *column);
 /* 0 if the cell is missing or not a number. */
 uint64_t row_number(struct bytes encoded, uint32_t row, const char *column);
-
-#endif

@@ -1,6 +1,5 @@
 /* The generated part of conf/man/witan.1. */
-#ifndef CLI_FORMAT_MAN_PAGE_H
-#define CLI_FORMAT_MAN_PAGE_H
+#pragma once
 
 #include <stdio.h>
 
@@ -8,5 +7,3 @@
 
 /* Print a roff section for each topic, and one for the connection options. */
 void man_page_print(const struct command_topic *topics, FILE *out);
-
-#endif

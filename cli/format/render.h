@@ -1,6 +1,5 @@
 /* Prints listings on stdout in the format chosen with -o. */
-#ifndef CLI_FORMAT_RENDER_H
-#define CLI_FORMAT_RENDER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -43,5 +42,3 @@ void render_json_part(const struct table *table, uint32_t printed, bool is_last)
 void render_text(struct bytes text);
 /* The height of the terminal on stdout; 24 if unknown. */
 uint32_t terminal_rows(void);
-
-#endif

@@ -1,6 +1,5 @@
 /* Typed access to a worker's row in the director's listings (RPC_WORKERS, RPC_PLAN). */
-#ifndef CLI_FORMAT_WORKER_ROW_H
-#define CLI_FORMAT_WORKER_ROW_H
+#pragma once
 
 #include "cli/format/listing_reader.h"
 #include "sched/api/worker_columns.h"
@@ -9,5 +8,3 @@
 bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status);
 /* Connected, and neither draining, disabled, unhealthy nor incompatible. */
 bool worker_row_accepts_jobs(const struct table *table, uint32_t row);
-
-#endif

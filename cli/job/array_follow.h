@@ -1,6 +1,5 @@
 /* Streams the output of an array job in index order, as if its elements ran one after another. */
-#ifndef CLI_JOB_ARRAY_FOLLOW_H
-#define CLI_JOB_ARRAY_FOLLOW_H
+#pragma once
 
 #include "cli/job/follow.h"
 
@@ -20,5 +19,3 @@ struct array_logs {
  * element's index. Returns what follow_job() does. */
 MUST_USE int follow_array_logs(struct client *c, const struct follow_options *options,
 			       const struct job_array *selected, struct array_logs *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Applies an action to all jobs of a listing. */
-#ifndef CLI_JOB_BULK_ACTION_H
-#define CLI_JOB_BULK_ACTION_H
+#pragma once
 
 #include "cli/client/pages.h"
 #include "cli/format/render.h"
@@ -10,5 +9,3 @@
  * of the first failure. */
 int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
 		      enum output_format format);
-
-#endif

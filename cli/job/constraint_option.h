@@ -1,10 +1,7 @@
 /* The value of `--on` for jobs and groups. */
-#ifndef CLI_JOB_CONSTRAINT_OPTION_H
-#define CLI_JOB_CONSTRAINT_OPTION_H
+#pragma once
 
 #include <stdbool.h>
 
 /* Prints an error and returns false if the value is no constraint. */
 bool constraint_option_check(const char *value);
-
-#endif

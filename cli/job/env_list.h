@@ -1,6 +1,5 @@
 /* The variables given with --env. */
-#ifndef CLI_JOB_ENV_LIST_H
-#define CLI_JOB_ENV_LIST_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "core/base/bytes.h"
@@ -19,5 +18,3 @@
 int env_list_encode(const struct command_line *line, struct buffer *out);
 /* Refuse the job, or warn, if it would not get some of its variables. Returns the exit code. */
 int env_list_check(const struct job_spec *spec);
-
-#endif

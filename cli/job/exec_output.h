@@ -1,6 +1,5 @@
 /* Text output of `witan exec`: lines prefixed with the node name, and a final summary. */
-#ifndef CLI_JOB_EXEC_OUTPUT_H
-#define CLI_JOB_EXEC_OUTPUT_H
+#pragma once
 
 #include <stdint.h>
 #include <stdio.h>
@@ -26,5 +25,3 @@ void exec_output_flush(const char *name, struct buffer *partial, FILE *out);
 
 /* Print a line such as `5 nodes: 4 ok, 1 failed: c (exit 3)`. */
 void exec_output_summary(const struct exec_result *results, uint32_t count, FILE *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* One node's part of `witan exec`: submits a job pinned to that node, and follows its status and
  * output. Tasks share one client and recognize their responses by request id. */
-#ifndef CLI_JOB_EXEC_TASK_H
-#define CLI_JOB_EXEC_TASK_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -50,5 +49,3 @@ void exec_task_reset_requests(struct exec_task *task);
 void exec_task_cancel(struct exec_task *task, const char *reason);
 /* Finish the task at once as failed, without contacting the director. */
 void exec_task_fail(struct exec_task *task, const char *reason);
-
-#endif

@@ -1,7 +1,6 @@
 /* --upload, --download and --stdin, and the `upload` key of job files: sends the content, and adds
  * the references to the job. Functions print their errors and return the exit code. */
-#ifndef CLI_JOB_FILE_OPTIONS_H
-#define CLI_JOB_FILE_OPTIONS_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "cli/client/local.h"
@@ -58,5 +57,3 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
  * `upload_id`. */
 int file_options_store_uploads(const struct command_line *line, struct client *c,
 			       const char *job_file, struct buffer *text);
-
-#endif

@@ -1,6 +1,5 @@
 /* Runs witan-files for the CLI, connected by a pipe. Functions print their errors. */
-#ifndef CLI_JOB_FILES_CHILD_H
-#define CLI_JOB_FILES_CHILD_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -22,5 +21,3 @@ bool files_child_start(struct files_child *child, const char *verb, const char *
 bool files_child_finish(struct files_child *child);
 /* End a child that only reads files. */
 void files_child_kill(struct files_child *child);
-
-#endif

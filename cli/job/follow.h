@@ -2,8 +2,7 @@
  *
  * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
  * see sched/api/output_merge.h). Following continues across a change of director. */
-#ifndef CLI_JOB_FOLLOW_H
-#define CLI_JOB_FOLLOW_H
+#pragma once
 
 #include <signal.h>
 
@@ -56,5 +55,3 @@ int follow_exit_code(const struct follow_result *result);
  * like client_call() if no director returns. */
 MUST_USE int follow_job(struct client *c, const struct follow_options *options,
 			struct follow_result *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Idempotency keys for submissions without --key, so that the CLI's own retries create one job. */
-#ifndef CLI_JOB_IDEMPOTENCY_KEY_H
-#define CLI_JOB_IDEMPOTENCY_KEY_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
@@ -10,5 +9,3 @@ void idempotency_key_random(char out[JOB_KEY_MAX + 1]);
  * Use it when the director rejects the key because the clocks differ (EXIT_CONFIG), and only if no
  * earlier try can have been accepted. Also patches the key in `encoded`, unless that is NULL. */
 void idempotency_key_drop_time(char key[JOB_KEY_MAX + 1], struct buffer *encoded);
-
-#endif

@@ -1,7 +1,6 @@
 /* Parses the values of numeric job flags and of --secret. Functions that return an exit code
  * print their errors. */
-#ifndef CLI_JOB_LIMIT_FLAGS_H
-#define CLI_JOB_LIMIT_FLAGS_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "sched/job/attribute.h"
@@ -21,5 +20,3 @@ int secret_list_add(struct secret_list *secrets, const char *value);
 MUST_USE enum err secret_list_encode(const struct secret_list *secrets, struct buffer *out);
 /* Zero and free the values. */
 void secret_list_wipe(struct secret_list *secrets);
-
-#endif

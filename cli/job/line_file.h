@@ -1,6 +1,5 @@
 /* Reads the file of --each-line. */
-#ifndef CLI_JOB_LINE_FILE_H
-#define CLI_JOB_LINE_FILE_H
+#pragma once
 
 #include "sched/job/spec.h"
 
@@ -13,5 +12,3 @@ struct line_file {
 /* Read `path`, or stdin for `-`, and make `spec` an array over its lines. Prints any error and
  * returns the exit code. */
 int line_file_read(struct line_file *file, const char *path, struct job_spec *spec);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds the worker that has the output of a superseded attempt. The job record names only the
  * latest attempt's worker, so all connected workers are queried in parallel. */
-#ifndef CLI_JOB_OUTPUT_LOCATE_H
-#define CLI_JOB_OUTPUT_LOCATE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -11,5 +10,3 @@
 /* Returns false if no worker has it; *worker may have changed even so. Responses to the client's
  * other outstanding requests are discarded. */
 bool output_locate(struct client *c, struct attempt attempt, struct id *worker);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses the start time given to --at. */
-#ifndef CLI_JOB_PARSE_TIME_H
-#define CLI_JOB_PARSE_TIME_H
+#pragma once
 
 #include <stdint.h>
 
@@ -12,5 +11,3 @@
  * occurrence and `+10m` is relative to now_us. The result may be in the past. Returns ERR_MALFORMED
  * for any other format. */
 MUST_USE enum err parse_start_time(const char *text, uint64_t now_us, uint64_t *out_us);
-
-#endif

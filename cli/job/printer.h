@@ -1,8 +1,7 @@
 /* Writes job output to stdout and stderr, verbatim or with a timestamp on each line.
  *
  * For --tail, output is buffered until printer_flush_tail(); after that it is written at once. */
-#ifndef CLI_JOB_PRINTER_H
-#define CLI_JOB_PRINTER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ uint64_t printer_buffered_lines(const struct printer *p);
 void printer_flush_tail(struct printer *p, uint64_t lines);
 /* Discard the buffer and start buffering again. */
 void printer_restart(struct printer *p);
-
-#endif

@@ -1,7 +1,6 @@
 /* Progress messages of `witan run`: why the job is waiting, where it started and how long it took.
  * A job that ends within a second produces none. */
-#ifndef CLI_JOB_PROGRESS_H
-#define CLI_JOB_PROGRESS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -26,5 +25,3 @@ struct job_progress {
 /* Write the next message to `out`. Returns false if there is nothing new. */
 bool progress_next_message(struct job_progress *progress, const struct job_status *status,
 			   int64_t now_ms, char out[PROGRESS_TEXT_MAX]);
-
-#endif

@@ -1,7 +1,6 @@
 /* The source of a job definition: a job file, a service stored in the cluster, or a command for
  * `calendar put`. Functions that return an exit code print their errors. */
-#ifndef CLI_JOB_SOURCE_H
-#define CLI_JOB_SOURCE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 				 struct buffer *out);
 /* Validate the job file and print a summary. */
 int source_check(const struct job_source *source);
-
-#endif

@@ -1,6 +1,5 @@
 /* The CLI's standard input as a job's input. */
-#ifndef CLI_JOB_STANDARD_INPUT_H
-#define CLI_JOB_STANDARD_INPUT_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "cli/client/local.h"
@@ -12,5 +11,3 @@ int standard_input_save(const struct command_line *line, struct client *c, int *
 			struct blob_id *id);
 /* Warn, once, if data is waiting that no option uses. Reads none of it. */
 void standard_input_warn_if_unread(const struct command_line *line);
-
-#endif

@@ -1,7 +1,6 @@
 /* Submits a job exactly once. The request is repeated until a director accepts it, and its
  * idempotency key makes the repeats safe. */
-#ifndef CLI_JOB_SUBMISSION_H
-#define CLI_JOB_SUBMISSION_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/job/file_options.h"
@@ -26,5 +25,3 @@ int submission_encode(struct submission *submission, const struct submit_request
  * returns the exit code. */
 int submission_send(struct submission *submission, struct client *c, struct id *job);
 void submission_fini(struct submission *submission);
-
-#endif

@@ -1,7 +1,6 @@
 /* The options that `run`, `submit` and `plan` share, and the request that they describe. Functions
  * print their errors and return the exit code. */
-#ifndef CLI_JOB_SUBMIT_OPTIONS_H
-#define CLI_JOB_SUBMIT_OPTIONS_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "cli/job/submission.h"
@@ -20,5 +19,3 @@ extern const struct command_option submit_options[];
 int submit_options_encode(const struct command_line *line, struct submission *out);
 /* Only validate the command line's job file, and print a summary. */
 int submit_options_check_file(const struct command_line *line);
-
-#endif

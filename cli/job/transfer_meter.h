@@ -1,7 +1,6 @@
 /* Shows the progress of a transfer on stderr: in place on a terminal, and otherwise as a line every
  * ten seconds. */
-#ifndef CLI_JOB_TRANSFER_METER_H
-#define CLI_JOB_TRANSFER_METER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,5 +17,3 @@ struct transfer_meter transfer_meter_start(const char *activity, uint64_t total)
 void transfer_meter_add(struct transfer_meter *meter, uint64_t bytes);
 /* Erase the progress line. On a terminal, `result` (if not NULL) takes its place. */
 void transfer_meter_end(struct transfer_meter *meter, const char *result);
-
-#endif

@@ -1,8 +1,7 @@
 /* Sends content to the director, and waits for its second copy. The id that the director returns
  * must have the hash of what was sent. After a failover it starts over. Functions
  * print their errors and return the exit code. */
-#ifndef CLI_JOB_UPLOAD_H
-#define CLI_JOB_UPLOAD_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "sched/proto/job_files.h"
@@ -18,5 +17,3 @@ int upload_paths(struct client *c, const char *directory, struct bytes paths, bo
 /* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
  * the upload's id. */
 int upload_input(struct client *c, int fd, struct blob_id *id);
-
-#endif

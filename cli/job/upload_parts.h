@@ -1,8 +1,7 @@
 /* The CLI's end of the socket to `witan-files prepare` (sched/proto/prepare_protocol.h). Functions
  * return the exit code. They leave their message in the client's `error`, which is empty if it has
  * been printed. */
-#ifndef CLI_JOB_UPLOAD_PARTS_H
-#define CLI_JOB_UPLOAD_PARTS_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "sched/proto/prepare_protocol.h"
@@ -23,5 +22,3 @@ struct parts_exchange {
 /* Serve witan-files up to its last message, which becomes PREPARE_ARCHIVE if the cluster takes no
  * parts, and 0 if witan-files has ended without one. The root is sent last. */
 int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_message *last);
-
-#endif

@@ -1,6 +1,5 @@
 /* Waits for jobs to end, without their output. */
-#ifndef CLI_JOB_WAIT_H
-#define CLI_JOB_WAIT_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/format/render.h"
@@ -10,5 +9,3 @@
  * that did not succeed, as `witan run` would. */
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
 		  enum output_format format);
-
-#endif

@@ -1,6 +1,5 @@
 /* Connects our standard streams, terminal and signals to the command of a session. */
-#ifndef CLI_SESSION_ATTACH_H
-#define CLI_SESSION_ATTACH_H
+#pragma once
 
 #include "cli/session/connection.h"
 
@@ -14,5 +13,3 @@ enum attach_end {
 /* Start the command and wait for it. `exit_code` is what this process should exit with. */
 enum attach_end session_attach(struct client *c, const struct session_address *address,
 			       bool with_terminal, int *exit_code);
-
-#endif

@@ -1,7 +1,6 @@
 /* The client's end of a session: keeps requests outstanding at the helper, and repeats what may have
  * been lost, through a new connection if necessary. */
-#ifndef CLI_SESSION_CONNECTION_H
-#define CLI_SESSION_CONNECTION_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "cli/session/locate.h"
@@ -44,5 +43,3 @@ void session_connection_init(struct session_connection *s, struct client *c,
 void session_connection_close(struct session_connection *s);
 /* Exchange data, and wait for more or for `own`, whose first entry is reserved. */
 void session_connection_turn(struct session_connection *s, struct pollfd *own, uint32_t own_count);
-
-#endif

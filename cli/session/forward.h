@@ -1,6 +1,5 @@
 /* Accepts local TCP connections, and carries each as a channel of a session. */
-#ifndef CLI_SESSION_FORWARD_H
-#define CLI_SESSION_FORWARD_H
+#pragma once
 
 #include "cli/session/connection.h"
 
@@ -8,5 +7,3 @@
 int forward_listen(uint16_t *port);
 /* Forward until a signal or the end of the job. Prints any error and returns the exit code. */
 int forward_run(struct client *c, const struct session_address *address, int listen_fd);
-
-#endif

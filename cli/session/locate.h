@@ -1,6 +1,5 @@
 /* Finds the attempt and the worker of a session's job. */
-#ifndef CLI_SESSION_LOCATE_H
-#define CLI_SESSION_LOCATE_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "net/session/input_key.h"
@@ -23,5 +22,3 @@ bool session_locate_step(const struct job_status *status, uint32_t step,
 /* Why the attempt is over, as a message, or NULL unless the director says that it is. With `wait`,
  * give its report a moment to arrive. Keeps the client's `error`. */
 const char *session_find_attempt_end(struct client *c, struct attempt attempt, bool wait);
-
-#endif

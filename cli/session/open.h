@@ -1,6 +1,5 @@
 /* Finds a job's worker, and waits until a session's helper is ready there. */
-#ifndef CLI_SESSION_OPEN_H
-#define CLI_SESSION_OPEN_H
+#pragma once
 
 #include "cli/session/connection.h"
 
@@ -14,5 +13,3 @@ MUST_USE int session_open(struct client *c, const char *job, const char *step,
  * With a zeroed `address`, wait for any job to get a worker. */
 MUST_USE int session_await_job(struct client *c, struct id job, struct session_address *address,
 			       bool *ended);
-
-#endif

@@ -1,7 +1,6 @@
 /* The local terminal and the signals of a session's client. Raw mode is undone on every way out,
  * including crashes and Ctrl-Z sent with kill. */
-#ifndef CLI_SESSION_TERMINAL_H
-#define CLI_SESSION_TERMINAL_H
+#pragma once
 
 #include <signal.h>
 #include <stdbool.h>
@@ -20,5 +19,3 @@ int session_signals_catch(void);
 void session_signals_release(void);
 /* Whether the signal asks us to end, unlike SIGUSR1, for example. */
 bool session_signal_ends(int signal_number);
-
-#endif

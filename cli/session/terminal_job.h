@@ -1,6 +1,5 @@
 /* The options of `witan run --pty`. */
-#ifndef CLI_SESSION_TERMINAL_JOB_H
-#define CLI_SESSION_TERMINAL_JOB_H
+#pragma once
 
 #include "cli/base/options.h"
 #include "cli/job/submission.h"
@@ -10,5 +9,3 @@ extern const struct command_option terminal_job_options[];
 /* Have the job run on the terminal of `session`. Prints any error and returns the exit code. */
 int terminal_job_apply(const struct command_line *line, struct id session,
 		       struct submission *submission);
-
-#endif

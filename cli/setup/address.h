@@ -1,6 +1,5 @@
 /* Selects the node's private address from the configuration and this machine's interfaces. */
-#ifndef CLI_SETUP_ADDRESS_H
-#define CLI_SETUP_ADDRESS_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/config/config.h"
@@ -17,5 +16,3 @@ MUST_USE enum err address_select_bindable(const struct config *c, const struct i
 					  char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Like address_select(), but prints the message and returns an exit code. */
 int address_select_or_report(const struct config *c, struct addr *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Waits at startup for a private address that DHCP or a VPN has not assigned yet. */
-#ifndef CLI_SETUP_ADDRESS_WAIT_H
-#define CLI_SETUP_ADDRESS_WAIT_H
+#pragma once
 
 #include "cli/setup/address.h"
 #include "net/os/log_queue.h"
@@ -16,5 +15,3 @@ bool address_wait(const struct config *c, struct log_queue *log, struct interfac
  * systemd whenever the reason changes. `reported` starts empty. */
 void wait_report(struct log_queue *log, const char *purpose, const char *reason,
 		 char reported[WAIT_STATUS_MAX]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds out which store a running cluster uses. Only its schedulers know. */
-#ifndef CLI_SETUP_CLUSTER_STORE_H
-#define CLI_SETUP_CLUSTER_STORE_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/proto/identity.h"
@@ -16,5 +15,3 @@ struct cluster_store cluster_store_from_status(struct bytes status);
 struct cluster_store cluster_store_query(const struct keyring *keyring, struct addr contact);
 /* True if the store is known, and is not the configured one. */
 bool cluster_store_differs(const struct cluster_store *store, const struct config *config);
-
-#endif

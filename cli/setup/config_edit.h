@@ -1,6 +1,5 @@
 /* Changes one setting in the text of a configuration file and preserves everything else. */
-#ifndef CLI_SETUP_CONFIG_EDIT_H
-#define CLI_SETUP_CONFIG_EDIT_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -10,5 +9,3 @@
  * `text` is unchanged. */
 MUST_USE enum err config_edit_set(struct buffer *text, const char *section, const char *key,
 				  const char *value);
-
-#endif

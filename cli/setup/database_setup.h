@@ -1,6 +1,5 @@
 /* Checks that an external store's database is usable, before a scheduler depends on it. */
-#ifndef CLI_SETUP_DATABASE_SETUP_H
-#define CLI_SETUP_DATABASE_SETUP_H
+#pragma once
 
 #include "cli/client/database_client.h"
 #include "core/proto/identity.h"
@@ -21,5 +20,3 @@ enum database_setup_mode {
  * code. */
 int database_setup_prepare(const struct config *config, const struct keyring *keyring,
 			   enum database_setup_mode mode);
-
-#endif

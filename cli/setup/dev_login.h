@@ -1,11 +1,8 @@
 /* The dashboard link of `witan dev`, which logs in as an admin. */
-#ifndef CLI_SETUP_DEV_LOGIN_H
-#define CLI_SETUP_DEV_LOGIN_H
+#pragma once
 
 #include <stdbool.h>
 
 /* Replace the token named `dev` through a scheduler's socket, and print the link or an error.
  * Returns false if the cluster is not ready for that yet. */
 bool dev_login_print(const char *socket);
-
-#endif

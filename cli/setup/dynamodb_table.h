@@ -1,6 +1,5 @@
 /* Creates and validates the DynamoDB table. */
-#ifndef CLI_SETUP_DYNAMODB_TABLE_H
-#define CLI_SETUP_DYNAMODB_TABLE_H
+#pragma once
 
 #include "cli/client/database_client.h"
 
@@ -15,5 +14,3 @@ struct dynamodb_table dynamodb_table_describe(struct database_client *client,
 /* Create the table unless it exists, and wait until it is ready. Prints what it did and any error,
  * and returns the exit code. */
 int dynamodb_table_ensure(struct database_client *client, const struct config *config);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The invite's secret goes only to a peer that has proved to be a scheduler of the invite's CA.
  * Functions return an exit code, and leave any message in `error`. */
-#ifndef CLI_SETUP_ENROL_H
-#define CLI_SETUP_ENROL_H
+#pragma once
 
 #include "cli/client/remote.h"
 #include "core/config/config.h"
@@ -31,5 +30,3 @@ int enrol_find_scheduler(struct enrol *e);
 /* Exchange the invite for credentials. Repeating it with the same identity is not another use. */
 int enrol_request(struct enrol *e, const struct identity *identity, uint8_t roles,
 		  struct credentials *out);
-
-#endif

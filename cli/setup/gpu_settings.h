@@ -1,6 +1,5 @@
 /* Applies `resources = auto`: offers the machine's GPUs, and describes them in labels. */
-#ifndef CLI_SETUP_GPU_SETTINGS_H
-#define CLI_SETUP_GPU_SETTINGS_H
+#pragma once
 
 #include "core/base/gpu_list.h"
 #include "core/config/config.h"
@@ -11,5 +10,3 @@ struct gpu_list *gpu_settings_detect(const struct config *config);
 /* Add to the settings `resources` and `labels`; configured values win. `gpus` may be NULL. Returns
  * false if some labels did not fit. */
 bool gpu_settings_apply(const struct gpu_list *gpus, struct config *config);
-
-#endif

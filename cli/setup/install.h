@@ -2,8 +2,7 @@
  * keyring, data directory, user and systemd unit.
  *
  * Functions that return int return an exit code, and print a message on failure. */
-#ifndef CLI_SETUP_INSTALL_H
-#define CLI_SETUP_INSTALL_H
+#pragma once
 
 #include <limits.h>
 #include <sys/types.h>
@@ -60,5 +59,3 @@ int install_wait_for_status(const struct config *c,
 			    int wait_ms);
 /* Add this node's advertised address to an invite. */
 int install_add_own_address(const struct config *c, struct invite *invite);
-
-#endif

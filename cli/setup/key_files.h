@@ -1,7 +1,6 @@
 /* The files that hold a node's credentials or keyring, and its own key. All functions return an exit
  * code, and print a message on failure unless noted. */
-#ifndef CLI_SETUP_KEY_FILES_H
-#define CLI_SETUP_KEY_FILES_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/proto/credentials.h"
@@ -37,5 +36,3 @@ typedef void key_files_report(void *context, const char *problem, const char *fi
 /* Report each file with a secret that other users can read or replace. */
 void key_files_check_modes(const struct config *c, const char *data_dir, key_files_report *report,
 			   void *context);
-
-#endif

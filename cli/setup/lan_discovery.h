@@ -1,7 +1,6 @@
 /* Finds the cluster by multicast, for a machine that has the cluster key but runs no node yet. Only
  * beacons that decrypt with the key count. */
-#ifndef CLI_SETUP_LAN_DISCOVERY_H
-#define CLI_SETUP_LAN_DISCOVERY_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/config/config.h"
@@ -12,5 +11,3 @@
  * a message on failure. */
 int lan_discovery_find_node(const struct config *c, const struct keyring *ring,
 			    struct addr local_addr, int wait_ms, struct addr *out);
-
-#endif

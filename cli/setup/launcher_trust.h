@@ -1,8 +1,7 @@
 /* Writes the root-owned file that tells witan-launcher its cluster and node. The functions do
  * nothing unless a setting needs the launcher. They return an exit code, and print a message on
  * failure. */
-#ifndef CLI_SETUP_LAUNCHER_TRUST_H
-#define CLI_SETUP_LAUNCHER_TRUST_H
+#pragma once
 
 #include "cli/setup/install.h"
 
@@ -13,5 +12,3 @@ int launcher_trust_check_mode(const struct config *c, bool is_secure);
  * Sets `changed` if it writes. */
 int launcher_trust_install(const struct install *install, const struct config *c,
 			   const uint8_t *ca_key, bool *changed);
-
-#endif

@@ -1,11 +1,8 @@
 /* The check that a cluster is new enough for a member-only node. */
-#ifndef CLI_SETUP_MEMBER_CHECK_H
-#define CLI_SETUP_MEMBER_CHECK_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/proto/identity.h"
 
 /* Fails with a message if `contact` lists a scheduler that would take the node for a worker. */
 int member_check_schedulers(const struct keyring *keyring, struct addr contact);
-
-#endif

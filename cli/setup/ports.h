@@ -1,6 +1,5 @@
 /* Finding free ports. */
-#ifndef CLI_SETUP_PORTS_H
-#define CLI_SETUP_PORTS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,5 +14,3 @@ bool port_is_free(int type, struct addr addr);
 uint16_t ports_find_free(uint16_t from);
 /* The same for a single TCP port. */
 uint16_t ports_find_free_tcp(uint16_t from);
-
-#endif

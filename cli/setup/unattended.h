@@ -1,6 +1,5 @@
 /* Enrolment of a starting agent from its invite_file. */
-#ifndef CLI_SETUP_UNATTENDED_H
-#define CLI_SETUP_UNATTENDED_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/proto/identity.h"
@@ -14,5 +13,3 @@ int unattended_enrol(const struct config *config, const char *data_dir,
 		     struct log_queue *log);
 /* If no discovery method has been chosen, make the addresses in the invite_file the seeds. */
 void unattended_default_seeds(struct config *config);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The client creates it, and the job carries only its path and a hash. The nodes of a job prove to
  * each other that they can read it; see join.h. */
-#ifndef CLI_SLURM_ACCOUNT_KEY_H
-#define CLI_SLURM_ACCOUNT_KEY_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -28,5 +27,3 @@ const char *slurm_account_key_describe(struct slurm_key_file *out);
 /* For the supervisor. Unless the job requires the key, its absence is no error. */
 const char *slurm_account_key_find(const struct slurm_key_file *file,
 				   struct slurm_account_key *out);
-
-#endif

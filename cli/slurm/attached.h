@@ -5,8 +5,7 @@
  *                     supervisor --> `await`
  *
  * `await` takes the place of the job's script, so the job ends with the command or with its client. */
-#ifndef CLI_SLURM_ATTACHED_H
-#define CLI_SLURM_ATTACHED_H
+#pragma once
 
 #include "cli/slurm/strings.h"
 
@@ -16,5 +15,3 @@
 /* These run on the job's first node, and return the exit code. */
 int slurm_await_run(void);
 int slurm_enter_run(const struct words *command);
-
-#endif

@@ -1,7 +1,6 @@
 /* Requests to the cluster that `witan` would use. They wait out a change of director; after any
  * other failure, or if that takes too long, the program exits with a message. */
-#ifndef CLI_SLURM_CLUSTER_H
-#define CLI_SLURM_CLUSTER_H
+#pragma once
 
 #include "cli/client/pages.h"
 #include "core/proto/column.h"
@@ -28,5 +27,3 @@ void slurm_read_caller(struct principal *out);
 /* Select the jobs of a user; NULL is the caller. Returns the caller if it is the one selected, or NULL. */
 const struct principal *slurm_select_user(const char *name, struct listing_query *query);
 const char *slurm_user_name(uint32_t uid);
-
-#endif

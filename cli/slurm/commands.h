@@ -1,6 +1,5 @@
 /* The entry points of witan-slurm. Each returns the exit code. */
-#ifndef CLI_SLURM_COMMANDS_H
-#define CLI_SLURM_COMMANDS_H
+#pragma once
 
 #include "cli/slurm/options.h"
 #include "cli/slurm/protocol.h"
@@ -25,5 +24,3 @@ bool slurm_payload_read(struct slurm_payload *out);
 /* What scancel runs inside a job: pass encoded signals to its supervisors. */
 #define SLURM_RELAY_SIGNALS "relay-signals"
 int scancel_relay_signals(const struct words *command);
-
-#endif

@@ -12,8 +12,7 @@
  * mixed into the keys. Whoever only records the connection then cannot decrypt it, even with the key.
  *
  * Version 0 sends random bytes instead of a public key, and ends after the greetings. */
-#ifndef CLI_SLURM_CONNECTION_H
-#define CLI_SLURM_CONNECTION_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 
@@ -65,5 +64,3 @@ bool slurm_send(struct slurm_connection *c, enum slurm_message_type type, uint32
 		struct bytes body);
 bool slurm_receive(struct slurm_connection *c, struct slurm_message *out);
 void slurm_close(struct slurm_connection *c);
-
-#endif

@@ -1,6 +1,5 @@
 /* The clients that stay with a job. They print any error, and give the exit code. */
-#ifndef CLI_SLURM_FOREGROUND_H
-#define CLI_SLURM_FOREGROUND_H
+#pragma once
 
 #include "cli/session/attach.h"
 #include "cli/slurm/options.h"
@@ -15,5 +14,3 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 /* The same in a new job, which ends with it; see attached.h. */
 int slurm_run_attached(struct slurm_options *options, const struct words *command,
 		       bool with_terminal);
-
-#endif

@@ -1,6 +1,5 @@
 /* The output formats of squeue, sinfo and sacct. */
-#ifndef CLI_SLURM_FORMAT_H
-#define CLI_SLURM_FORMAT_H
+#pragma once
 
 #include "cli/slurm/strings.h"
 
@@ -46,5 +45,3 @@ void slurm_format_delimit(struct slurm_format *format, const char *delimiter, bo
 /* `cells` has one text for each column, or is NULL for the header. */
 void slurm_format_print(const struct slurm_format *format, const char *const *cells);
 void slurm_format_print_rule(const struct slurm_format *format);
-
-#endif

@@ -1,6 +1,5 @@
 /* The fields of a job that squeue, sacct and scontrol print. */
-#ifndef CLI_SLURM_JOB_FIELDS_H
-#define CLI_SLURM_JOB_FIELDS_H
+#pragma once
 
 #include "cli/slurm/format.h"
 #include "cli/slurm/jobs.h"
@@ -53,5 +52,3 @@ extern const struct slurm_field squeue_fields[];
 void job_fields_set_unit(const char *unit);
 void job_fields_print(const struct slurm_format *format, const struct slurm_job *job,
 		      enum field_style style);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads jobs from the director, and describes them in Slurm's terms. */
-#ifndef CLI_SLURM_JOBS_H
-#define CLI_SLURM_JOBS_H
+#pragma once
 
 #include "cli/slurm/request.h"
 #include "core/base/id.h"
@@ -71,5 +70,3 @@ uint32_t slurm_states_parse(const char *list);
 const char *slurm_job_id(const struct slurm_job *job);
 /* Asks the director if the job has several. */
 const char *slurm_job_nodes(const struct slurm_job *job);
-
-#endif

@@ -25,8 +25,7 @@
  *
  * A node that is not strict accepts any peer that has the payload's key. If it has the account's key,
  * as the submitting machine may on its own disk, the strict nodes that trust it are open too. */
-#ifndef CLI_SLURM_JOIN_H
-#define CLI_SLURM_JOIN_H
+#pragma once
 
 #include "cli/slurm/listener.h"
 
@@ -53,5 +52,3 @@ struct addr slurm_join_address(struct addr first, uint32_t choice);
 int slurm_join(struct slurm_join *join);
 /* Call it once that peer's connection is readable. Returns 0, or 1 after printing an error. */
 int slurm_join_receive_verdict(struct slurm_join *join, uint32_t rank);
-
-#endif

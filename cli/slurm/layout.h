@@ -2,8 +2,7 @@
  *
  * Steps that run at the same time take different CPUs and GPUs. Each srun holds a lock on one byte
  * of the allocation's file for each, so the kernel frees them however it ends. */
-#ifndef CLI_SLURM_LAYOUT_H
-#define CLI_SLURM_LAYOUT_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 #include "cli/slurm/request.h"
@@ -22,5 +21,3 @@ int slurm_allocation_open(const char *path, struct slurm_allocation *out);
 /* Waits for free CPUs. Prints any error and returns the exit code. */
 int slurm_layout_take(const struct slurm_options *options, const struct slurm_request *request,
 		      struct slurm_layout *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Anyone can connect, so a connection costs only an entry of a small table until it has proved the
  * key. It is dropped at its deadline, or earlier if it is the oldest and another needs the entry. */
-#ifndef CLI_SLURM_LISTENER_H
-#define CLI_SLURM_LISTENER_H
+#pragma once
 
 #include <poll.h>
 
@@ -35,5 +34,3 @@ nfds_t slurm_listener_prepare(const struct slurm_listener *l, struct pollfd *fds
 /* Act on the result of that poll(). Then take connections until there is none. */
 void slurm_listener_handle(struct slurm_listener *l, const struct pollfd *fds, const uint8_t *key);
 bool slurm_listener_take(struct slurm_listener *l, struct slurm_connection *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parses options as Slurm's commands do: with grouped letters and abbreviated names. */
-#ifndef CLI_SLURM_OPTIONS_H
-#define CLI_SLURM_OPTIONS_H
+#pragma once
 
 #include "cli/slurm/strings.h"
 
@@ -44,5 +43,3 @@ void slurm_options_read_variables(struct slurm_options *options);
 const char *slurm_option(const struct slurm_options *options, const char *name);
 void slurm_option_set(struct slurm_options *options, const char *name, const char *value);
 void slurm_options_print(const struct slurm_options *options);
-
-#endif

@@ -1,6 +1,5 @@
 /* Where a job may run, and what it reserves there. */
-#ifndef CLI_SLURM_PLACEMENT_H
-#define CLI_SLURM_PLACEMENT_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 #include "cli/slurm/request.h"
@@ -11,5 +10,3 @@
 const char *slurm_place(struct slurm_options *options, const struct slurm_request *request,
 			struct slurm_payload *payload, struct job_spec *spec);
 void slurm_warn(const struct slurm_options *options, const char *text); /* unless --quiet */
-
-#endif

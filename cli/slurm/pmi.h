@@ -1,6 +1,5 @@
 /* The server side of PMI-1, the text protocol by which MPICH's ranks find each other. No I/O. */
-#ifndef CLI_SLURM_PMI_H
-#define CLI_SLURM_PMI_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 
@@ -22,5 +21,3 @@ void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_coun
 struct pmi_result pmi_handle(struct pmi_server *server, struct bytes line);
 /* Add the `puts` of all nodes. */
 void pmi_store(struct pmi_server *server, struct bytes lines);
-
-#endif

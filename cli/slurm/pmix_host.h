@@ -1,8 +1,7 @@
 /* A PMIx server for Open MPI, through libpmix if that is installed. A process has at most one.
  *
  * It listens on loopback. A client needs the job's uid (local_peer.c) and the step's random name. */
-#ifndef CLI_SLURM_PMIX_HOST_H
-#define CLI_SLURM_PMIX_HOST_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 
@@ -21,5 +20,3 @@ void pmix_host_stop(void);
 char **pmix_host_add_task(uint32_t rank);
 /* Takes over the buffer, which has the data of all nodes. */
 void pmix_host_end_barrier_take(struct buffer *gathered);
-
-#endif

@@ -1,6 +1,5 @@
 /* Variables, signals and files of the processes in a job. */
-#ifndef CLI_SLURM_PROCESS_H
-#define CLI_SLURM_PROCESS_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -28,5 +27,3 @@ _Noreturn void slurm_exec(const struct words *command, const struct slurm_rlimit
 int slurm_open_output(const char *path, bool append);
 void slurm_raise_file_limit(void);
 mode_t slurm_umask(void);
-
-#endif

@@ -1,7 +1,6 @@
 /* What sbatch, srun and the supervisors of a job send each other. Decoded values come from the pool
  * of strings.h, or borrow from the input. */
-#ifndef CLI_SLURM_PROTOCOL_H
-#define CLI_SLURM_PROTOCOL_H
+#pragma once
 
 #include "cli/slurm/strings.h"
 #include "core/base/addr.h"
@@ -136,5 +135,3 @@ bool slurm_allocation_decode(struct bytes encoded, struct slurm_allocation *out)
 uint32_t slurm_step_rank(const struct slurm_step *step, uint32_t index_on_node);
 struct bytes slurm_step_encode(const struct slurm_step *step);
 bool slurm_step_decode(struct bytes encoded, struct slurm_step *out);
-
-#endif

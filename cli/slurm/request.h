@@ -2,8 +2,7 @@
  *
  * A job's command is `witan-slurm supervise OPTIONS -- ARGUMENTS`. The supervisor and the listing
  * commands parse these options again, so the director stores nothing else about Slurm. */
-#ifndef CLI_SLURM_REQUEST_H
-#define CLI_SLURM_REQUEST_H
+#pragma once
 
 #include "cli/slurm/options.h"
 #include "cli/slurm/values.h"
@@ -53,5 +52,3 @@ struct words slurm_command_encode(const struct slurm_options *options);
 bool slurm_command_decode(const struct words *command, struct slurm_options *out);
 /* The pattern for the script's standard output. */
 const char *slurm_output_pattern(const struct slurm_options *options);
-
-#endif

@@ -1,6 +1,5 @@
 /* Passes the soft resource limits of sbatch and srun on to the script and the tasks. */
-#ifndef CLI_SLURM_RLIMITS_H
-#define CLI_SLURM_RLIMITS_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 
@@ -10,5 +9,3 @@ const char *slurm_rlimits_read(const char *propagate, struct slurm_rlimits *out)
 /* Set them, within this process's hard limits. Without --propagate they are only raised, because a
  * login node's limits are meant to keep large work off that machine. */
 void slurm_rlimits_apply(const struct slurm_rlimits *limits);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads a batch script and its #SBATCH lines. */
-#ifndef CLI_SLURM_SCRIPT_H
-#define CLI_SLURM_SCRIPT_H
+#pragma once
 
 #include "cli/slurm/options.h"
 
@@ -10,5 +9,3 @@ struct bytes slurm_script_normalize(struct bytes text);
 const char *slurm_script_check(struct bytes script);
 /* Add the directives to `options`. */
 const char *slurm_script_parse(struct bytes script, struct slurm_options *options);
-
-#endif

@@ -1,10 +1,7 @@
 /* srun inside a job: starts tasks through the supervisors and follows them. */
-#ifndef CLI_SLURM_STEP_H
-#define CLI_SLURM_STEP_H
+#pragma once
 
 #include "cli/slurm/request.h"
 
 /* Returns the highest exit code of a task, with 128 added to a signal. */
 int slurm_step_run(const struct slurm_options *options, const struct slurm_request *request);
-
-#endif

@@ -1,7 +1,6 @@
 /* srun's part in starting MPI programs: it gives each node the data of all nodes at a barrier, and
  * notices when ranks would wait for ever. A task may run several MPI programs in turn. */
-#ifndef CLI_SLURM_STEP_MPI_H
-#define CLI_SLURM_STEP_MPI_H
+#pragma once
 
 #include "cli/slurm/connection.h"
 
@@ -23,5 +22,3 @@ void step_mpi_init(struct step_mpi *mpi, uint32_t task_count, uint32_t node_coun
 /* Pass every message whose rank is on that node, until the step must end. Returns NULL or the reason. */
 const char *step_mpi_receive(struct step_mpi *mpi, uint32_t node,
 			     const struct slurm_message *message);
-
-#endif

@@ -1,6 +1,5 @@
 /* Strings and lists of them that last until the program exits, and error messages. */
-#ifndef CLI_SLURM_STRINGS_H
-#define CLI_SLURM_STRINGS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ bool slurm_parse_number(const char *text, uint32_t *out);
 
 /* Print `COMMAND: error: MESSAGE` on stderr, and return 1. */
 int slurm_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-#endif

@@ -1,6 +1,5 @@
 /* Turns the options of sbatch or srun into a job. These functions print their errors. */
-#ifndef CLI_SLURM_SUBMIT_H
-#define CLI_SLURM_SUBMIT_H
+#pragma once
 
 #include "cli/slurm/protocol.h"
 #include "cli/slurm/request.h"
@@ -13,5 +12,3 @@ int slurm_submit(struct slurm_options *options, struct slurm_payload *payload, s
 const char *slurm_stored_name(const char *name);
 /* `12` or `12_3` as witan writes it; NULL if it is neither. */
 const char *slurm_job_reference(const char *text);
-
-#endif

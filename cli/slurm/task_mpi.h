@@ -1,7 +1,6 @@
 /* The MPI servers for a step's tasks on one node. They answer from local data, and involve srun
  * (step_mpi.h) only for barriers and to report the state of a rank. */
-#ifndef CLI_SLURM_TASK_MPI_H
-#define CLI_SLURM_TASK_MPI_H
+#pragma once
 
 #include <poll.h>
 #include <sys/types.h>
@@ -30,5 +29,3 @@ void task_mpi_serve(struct task_mpi *mpi, uint32_t index);
 void task_mpi_report(struct task_mpi *mpi, uint32_t rank, enum slurm_mpi_event event,
 		     int exit_code);
 void task_mpi_receive_gathered(struct task_mpi *mpi, struct bytes chunk);
-
-#endif

@@ -1,11 +1,8 @@
 /* Runs the tasks of one step on this node, for the srun at the other end of a connection. */
-#ifndef CLI_SLURM_TASKS_H
-#define CLI_SLURM_TASKS_H
+#pragma once
 
 #include "cli/slurm/connection.h"
 
 /* Call in a child of the supervisor. Returns when the tasks have ended. If srun goes away, they are
  * killed. `signal_fd` is from slurm_catch_signals(). */
 void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd);
-
-#endif

@@ -1,6 +1,5 @@
 /* Slurm's notations for times, host lists, signals and file names. */
-#ifndef CLI_SLURM_VALUES_H
-#define CLI_SLURM_VALUES_H
+#pragma once
 
 #include "cli/slurm/strings.h"
 
@@ -42,5 +41,3 @@ struct slurm_file_owner {
 };
 
 const char *slurm_file_name(const char *pattern, const struct slurm_file_owner *owner);
-
-#endif

@@ -1,7 +1,6 @@
 /* The files in a backup (sched/state/backup_file.h). Each is a blob, whose name is its id. Functions
  * that return int return an exit code, and print a message on failure. */
-#ifndef CLI_STORE_COPY_BACKUP_FILES_H
-#define CLI_STORE_COPY_BACKUP_FILES_H
+#pragma once
 
 #include <sodium.h>
 #include <stdio.h>
@@ -29,5 +28,3 @@ struct backup_files {
 bool backup_files_take_record(void *context, struct bytes record);
 /* Fails if a write has failed. */
 int backup_files_finish(struct backup_files *files);
-
-#endif

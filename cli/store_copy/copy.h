@@ -2,8 +2,7 @@
  * scheduler uses it. README.md describes the protocol.
  *
  * Functions that return int print any error and return the exit code. */
-#ifndef CLI_STORE_COPY_COPY_H
-#define CLI_STORE_COPY_COPY_H
+#pragma once
 
 #include "sched/state/kv.h"
 #include "sched/store/external/layout.h"
@@ -58,5 +57,3 @@ int store_copy_stage_verified(struct store_copy *copy, const struct copy_identit
 struct id store_copy_random_id(void);
 /* Print a line of progress at once. */
 void store_copy_report(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-#endif

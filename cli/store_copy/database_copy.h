@@ -1,6 +1,5 @@
 /* The copy of the cluster state in etcd or DynamoDB. */
-#ifndef CLI_STORE_COPY_DATABASE_COPY_H
-#define CLI_STORE_COPY_DATABASE_COPY_H
+#pragma once
 
 #include "cli/store_copy/copy.h"
 #include "core/config/config.h"
@@ -10,5 +9,3 @@
  * caller closes `*out` even after a failure. */
 int database_copy_open(const struct config *config, uint32_t store,
 		       const struct credentials *credentials, struct store_copy **out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The copy of the cluster state in this machine's embedded store. */
-#ifndef CLI_STORE_COPY_EMBEDDED_COPY_H
-#define CLI_STORE_COPY_EMBEDDED_COPY_H
+#pragma once
 
 #include "cli/setup/install.h"
 #include "cli/store_copy/copy.h"
@@ -10,5 +9,3 @@
  * failure. */
 int embedded_copy_open(const struct install *install, const struct keyring *keyring,
 		       struct store_copy **out);
-
-#endif

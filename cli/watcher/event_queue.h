@@ -2,8 +2,7 @@
  *
  * An event whose run failed stays while those of other jobs pass it. The events of one job keep their
  * order. A first run comes before any retry. */
-#ifndef CLI_WATCHER_EVENT_QUEUE_H
-#define CLI_WATCHER_EVENT_QUEUE_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -35,5 +34,3 @@ void event_queue_remove(struct event_queue *queue, struct queued_event *item);
 /* The first event that has not had a run, and the failed one that is due first. NULL if there is none. */
 struct queued_event *event_queue_next_new(const struct event_queue *queue);
 struct queued_event *event_queue_next_retry(const struct event_queue *queue);
-
-#endif

@@ -1,6 +1,5 @@
 /* Runs a watcher's command once, in a process group of its own and with a timeout. */
-#ifndef CLI_WATCHER_HANDLER_H
-#define CLI_WATCHER_HANDLER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ bool handler_run(struct handler *handler, FILE *input);
 /* Count a failed run and log it after `prefix`. Returns false if there will be no retry. */
 bool handler_plan_retry(const struct handler *handler, struct handler_retry *retry,
 			uint32_t attempts_max, uint32_t delay_max_ms, const char *prefix);
-
-#endif

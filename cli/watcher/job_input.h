@@ -1,6 +1,5 @@
 /* What a job watcher's command gets: which events, and their JSON. */
-#ifndef CLI_WATCHER_JOB_INPUT_H
-#define CLI_WATCHER_JOB_INPUT_H
+#pragma once
 
 #include <stdio.h>
 
@@ -19,5 +18,3 @@ bool job_input_select_types(struct job_event_filter *filter, const char *list);
 /* A gap passes every filter. */
 bool job_input_matches(const struct job_event_filter *filter, const struct job_event *event);
 void job_input_write(const struct job_event *event, FILE *out);
-
-#endif

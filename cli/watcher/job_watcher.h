@@ -4,8 +4,7 @@
  *
  * The cursor and the queue are saved together, and an event leaves the queue only after its run. So
  * a watcher that ends at any moment repeats events rather than missing one. */
-#ifndef CLI_WATCHER_JOB_WATCHER_H
-#define CLI_WATCHER_JOB_WATCHER_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/watcher/handler.h"
@@ -29,5 +28,3 @@ struct job_watcher {
 
 /* Call wakeup_init() first. Returns the exit code, after a signal or after printing an error. */
 int job_watcher_run(struct job_watcher *w);
-
-#endif

@@ -1,6 +1,5 @@
 /* A handler's JSON input: the matching members, and their changes since its last successful run. */
-#ifndef CLI_WATCHER_JSON_INPUT_H
-#define CLI_WATCHER_JSON_INPUT_H
+#pragma once
 
 #include <stdio.h>
 
@@ -17,5 +16,3 @@ bool json_input_has_changes(const struct json_input *input, const struct member_
 void json_input_write(const struct json_input *input, const struct member_snapshot *now, FILE *out);
 /* Record that the handler has succeeded with `now`. */
 void json_input_delivered(struct json_input *input, const struct member_snapshot *now);
-
-#endif

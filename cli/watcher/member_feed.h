@@ -7,8 +7,7 @@
  *
  * Two changes are reported late: the leave of a member that may be restarting, after `grace_ms`,
  * and failures that closely follow another, in one batch. */
-#ifndef CLI_WATCHER_MEMBER_FEED_H
-#define CLI_WATCHER_MEMBER_FEED_H
+#pragma once
 
 #include "cli/client/local.h"
 #include "cli/watcher/member_list.h"
@@ -34,5 +33,3 @@ struct member_feed {
  * agent. Returns EXIT_OK, EXIT_INTERRUPTED if the watcher is to stop, or prints an error and
  * returns its exit code. */
 int member_feed_next(struct member_feed *feed, int64_t deadline_ms);
-
-#endif

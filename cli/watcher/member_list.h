@@ -1,6 +1,5 @@
 /* A watcher's copy of the members, which outlives the listing that it came from. */
-#ifndef CLI_WATCHER_MEMBER_LIST_H
-#define CLI_WATCHER_MEMBER_LIST_H
+#pragma once
 
 #include "core/base/id.h"
 #include "core/machine/notification.h"
@@ -52,5 +51,3 @@ const struct watched_member *member_list_find(const struct member_list *list, st
  * Those whose grace period has ended are added as left. */
 void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
 			      int64_t min_due_ms, bool selects_left);
-
-#endif

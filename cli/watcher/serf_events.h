@@ -1,7 +1,6 @@
 /* Serf's member events, derived from the difference between the members and what a handler has been
  * told. As in Serf, a member is identified by its name. */
-#ifndef CLI_WATCHER_SERF_EVENTS_H
-#define CLI_WATCHER_SERF_EVENTS_H
+#pragma once
 
 #include <stdio.h>
 
@@ -34,5 +33,3 @@ void serf_events_set_environment(const struct watched_member *self, const char *
 /* Set the variables for a user event or query, and write its input. */
 void serf_events_prepare_user(const struct watched_member *self, const struct user_event *event,
 			      FILE *out);
-
-#endif

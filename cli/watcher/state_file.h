@@ -3,8 +3,7 @@
  *
  * The file is replaced as a whole, so any version of it is a place from which no event is missed. An
  * older one only repeats events. PATH.lock keeps a second watcher out. */
-#ifndef CLI_WATCHER_STATE_FILE_H
-#define CLI_WATCHER_STATE_FILE_H
+#pragma once
 
 #include <limits.h>
 
@@ -25,5 +24,3 @@ int state_file_choose_path(struct state_file *file, struct bytes identity);
 int state_file_open(struct state_file *file, struct event_queue *queue);
 void state_file_close(struct state_file *file);
 MUST_USE enum err state_file_save(struct state_file *file, const struct event_queue *queue);
-
-#endif

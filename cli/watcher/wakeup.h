@@ -1,6 +1,5 @@
 /* A watcher's signal handling, and waits that a signal ends without a race. */
-#ifndef CLI_WATCHER_WAKEUP_H
-#define CLI_WATCHER_WAKEUP_H
+#pragma once
 
 #include <signal.h>
 #include <stdbool.h>
@@ -18,5 +17,3 @@ bool wakeup_init(void);
 void wakeup_wait(int fd, int64_t deadline_ms);
 /* Print a line on stderr, unless that would block: a handler may have filled the pipe. */
 void wakeup_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-#endif

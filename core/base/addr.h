@@ -1,6 +1,5 @@
 /* IPv4 and IPv6 socket addresses as plain values, and CIDR ranges. */
-#ifndef CORE_BASE_ADDR_H
-#define CORE_BASE_ADDR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -52,5 +51,3 @@ struct addr_text addr_member_text(struct addr a);
 /* Parse `10.0.0.0/8` or `fd00::/8`. Without a prefix length the range is a single address. */
 MUST_USE enum err cidr_parse(const char *text, struct cidr *out);
 bool cidr_contains(struct cidr range, struct addr a);
-
-#endif

@@ -1,6 +1,5 @@
 /* Exponential backoff. All values of one call have the same unit. */
-#ifndef CORE_BASE_BACKOFF_H
-#define CORE_BASE_BACKOFF_H
+#pragma once
 
 #include <stdint.h>
 
@@ -13,5 +12,3 @@ uint32_t backoff_next(uint32_t delay, uint32_t min, uint32_t max);
 uint32_t backoff_nth(uint32_t first, uint32_t doublings, uint32_t max);
 /* Between half and all of `delay`, so that nodes that failed together do not retry together. */
 uint64_t backoff_jitter(struct rng *rng, uint64_t delay);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A `struct bytes` borrows its data, as an argument only for the call. A `struct buffer` owns its
  * data. It never grows beyond its limit, because it may be filled from untrusted input. */
-#ifndef CORE_BASE_BYTES_H
-#define CORE_BASE_BYTES_H
+#pragma once
 
 #include <endian.h>
 #include <stdbool.h>
@@ -99,5 +98,3 @@ static inline uint64_t get_u64(const uint8_t *data)
 	memcpy(&v, data, sizeof(v));
 	return le64toh(v);
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* Prefixes, trimming and copying of byte slices. */
-#ifndef CORE_BASE_BYTES_OPS_H
-#define CORE_BASE_BYTES_OPS_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -16,5 +15,3 @@ bool bytes_to_string(struct bytes text, char *out, size_t size);
 void buffer_must_append(struct buffer *b, struct bytes data);
 /* Move bytes from `in` until the buffer holds `len`. Returns ERR_TRUNCATED if `in` runs out. */
 MUST_USE enum err buffer_fill(struct buffer *b, struct bytes *in, size_t len);
-
-#endif

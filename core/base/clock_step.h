@@ -2,8 +2,7 @@
  *
  * A forward step may be a mistake, so for CLOCK_STEP_SUSPENSION_S nothing that cannot be undone
  * should follow from it. A step back to the earlier time ends that period. */
-#ifndef CORE_BASE_CLOCK_STEP_H
-#define CORE_BASE_CLOCK_STEP_H
+#pragma once
 
 #include <stdint.h>
 
@@ -26,5 +25,3 @@ static inline uint64_t clock_step_expiry_us(const struct clock_step *clock)
 {
 	return clock->wall_us - clock->ahead_us;
 }
-
-#endif

@@ -14,8 +14,7 @@
  *
  * Bounds apply to decoding. A value above its bound is ERR_TOO_BIG; a value below it, an unknown
  * enum value or a missing field is ERR_MALFORMED. */
-#ifndef CORE_BASE_CODEC_H
-#define CORE_BASE_CODEC_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -211,5 +210,3 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out);
 #define ALLOW_TRAILING_BYTES {.kind = CODEC_END_UNCHECKED}
 
 /* clang-format on */
-
-#endif

@@ -1,10 +1,7 @@
 /* CRC-32C (Castagnoli, RFC 3720), the checksum of WAL and snapshot records and of result files. */
-#ifndef CORE_BASE_CRC_H
-#define CORE_BASE_CRC_H
+#pragma once
 
 #include "core/base/bytes.h"
 
 /* Checksum `bytes`. `seed` is 0, or the result for the preceding bytes. */
 uint32_t crc32c(uint32_t seed, struct bytes bytes);
-
-#endif

@@ -1,7 +1,6 @@
 /* Error codes for external failures; bugs use must(). A function returns an error or logs it, never
  * both. The numbers appear in encoded messages, so add new codes at the end. */
-#ifndef CORE_BASE_ERR_H
-#define CORE_BASE_ERR_H
+#pragma once
 
 #define ERR_LIST(X)                                                                                \
 	X(OK, "ok")                                                                                \
@@ -44,5 +43,3 @@ enum { ERR_COUNT = ERR_LIST(X) };
 const char *err_text(enum err err);
 
 #define MUST_USE __attribute__((warn_unused_result))
-
-#endif

@@ -1,6 +1,5 @@
 /* The GPUs of a machine. A GPU's position in the list is its device number in `resources`. */
-#ifndef CORE_BASE_GPU_LIST_H
-#define CORE_BASE_GPU_LIST_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -33,5 +32,3 @@ static inline bool gpu_list_has_uuids(const struct gpu_list *list)
 			return false;
 	return list && list->count > 0;
 }
-
-#endif

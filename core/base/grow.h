@@ -1,6 +1,5 @@
 /* Growth of heap arrays, and search, insertion and removal in ordered arrays. */
-#ifndef CORE_BASE_GROW_H
-#define CORE_BASE_GROW_H
+#pragma once
 
 #include <stddef.h>
 #include <string.h>
@@ -61,5 +60,3 @@ size_t grow_capacity(size_t capacity, size_t needed, size_t initial, size_t max)
 
 /* Resize an array to exactly `count` elements, at least one. Never returns NULL. */
 void *grow_resize(void *items, size_t count, size_t item_size);
-
-#endif

@@ -3,8 +3,7 @@
  * A timer is identified by a slot number that the caller chooses, usually an index into its own
  * array, so it can be moved or removed without a search. Equal deadlines expire in slot order,
  * which keeps runs deterministic. */
-#ifndef CORE_BASE_HEAP_H
-#define CORE_BASE_HEAP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ uint64_t heap_deadline_us(const struct heap *h);
 /* Remove the earliest entry that is due at `now_us` and store its slot in `out`. Returns false if
  * none is due. */
 bool heap_pop_due(struct heap *h, uint64_t now_us, uint32_t *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A node's id is a version 8 UUID made from the BLAKE2b-128 hash of its public key, so one node
  * cannot impersonate another. */
-#ifndef CORE_BASE_ID_H
-#define CORE_BASE_ID_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -55,5 +54,3 @@ struct id_text {
 struct id_text id_text(struct id id);
 
 int epoch_cmp(struct epoch a, struct epoch b);
-
-#endif

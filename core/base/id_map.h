@@ -3,8 +3,7 @@
  * A slot is an index into an array that the caller owns. There is deliberately no iterator, so that
  * behaviour never depends on hash order: iterate over that array instead. The same calls produce
  * the same map on every machine and in every run. */
-#ifndef CORE_BASE_ID_MAP_H
-#define CORE_BASE_ID_MAP_H
+#pragma once
 
 #include <stdint.h>
 
@@ -34,5 +33,3 @@ uint32_t id_map_find(const struct id_map *map, struct id id);
 MUST_USE enum err id_map_add(struct id_map *map, struct id id, uint32_t slot);
 /* Remove the id and return its slot, or ID_MAP_NONE. */
 uint32_t id_map_remove(struct id_map *map, struct id id);
-
-#endif

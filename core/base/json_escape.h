@@ -1,6 +1,5 @@
 /* Escapes text for a JSON string (RFC 8259). A byte that is not valid UTF-8 becomes U+FFFD. */
-#ifndef CORE_BASE_JSON_ESCAPE_H
-#define CORE_BASE_JSON_ESCAPE_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -14,5 +13,3 @@ struct json_escaper {
 struct bytes json_escape_next(struct json_escaper *escaper);
 /* Append `text` in quotes, with short newlines. After an error, `out` may hold a part of it. */
 MUST_USE enum err json_append_string(struct buffer *out, struct bytes text);
-
-#endif

@@ -1,7 +1,6 @@
 /* The program's limits, each with its reason. Sizes are in bytes. Anything that grows with load
  * needs a limit, a metric for reaching it, and a defined response: evict, refuse or push back. */
-#ifndef CORE_BASE_LIMITS_H
-#define CORE_BASE_LIMITS_H
+#pragma once
 
 #define SECOND_US      UINT64_C(1000000)
 #define FILE_NAMES_MAX (1u << 26) /* in one upload or download */
@@ -452,5 +451,3 @@
 #define DIRECTOR_RETRY_MS 1000u
 /* The longest backoff for a worker with a local fault, and so how late a repair is noticed. */
 #define WORKER_BACKOFF_MAX_MS 60000u
-
-#endif

@@ -1,6 +1,5 @@
 /* Unlike MIN and MAX of <sys/param.h>, these evaluate each argument once. */
-#ifndef CORE_BASE_MINMAX_H
-#define CORE_BASE_MINMAX_H
+#pragma once
 
 #include <stdint.h>
 
@@ -13,5 +12,3 @@ static inline uint64_t max_u64(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
 }
-
-#endif

@@ -3,8 +3,7 @@
  * A failed must() is a bug: it prints its location and aborts, and the supervisor restarts the node
  * from its state on disk. Assert one condition per must(). External failures, such as bad input, a
  * full disk or a dead peer, are an `enum err` instead. */
-#ifndef CORE_BASE_MUST_H
-#define CORE_BASE_MUST_H
+#pragma once
 
 #define must(condition) ((condition) ? (void)0 : must_failed(#condition, __FILE__, __LINE__))
 
@@ -29,5 +28,3 @@ static inline void *must_allocated(void *memory, const char *file, int line)
 		must_failed("the allocation succeeds", file, line);
 	return memory;
 }
-
-#endif

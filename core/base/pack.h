@@ -13,8 +13,7 @@
  *     struct id target = unpack_id(&u);
  *     struct bytes name = unpack_text(&u, NAME_MAX_LEN);
  *     return unpack_end(&u, n - 3); */
-#ifndef CORE_BASE_PACK_H
-#define CORE_BASE_PACK_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ void pack_id(struct pack *p, struct id v);
 void pack_addr(struct pack *p, struct addr v);
 /* Append data that is already encoded. */
 void pack_raw(struct pack *p, struct bytes encoded);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * The requests belong to the caller. Each has a slot, which is stable until it is removed. Lookups
  * return the oldest match, or NULL. */
-#ifndef CORE_BASE_REQUEST_TABLE_H
-#define CORE_BASE_REQUEST_TABLE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -46,5 +45,3 @@ void *request_table_find_link(const struct request_table *t, uint64_t link);
 /* The request with the earliest deadline, if that has passed. It stays in the table. */
 void *request_table_find_due(const struct request_table *t, uint64_t now_us);
 uint64_t request_table_deadline_us(const struct request_table *t);
-
-#endif

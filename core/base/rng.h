@@ -1,7 +1,6 @@
 /* A deterministic pseudo-random number generator (xoshiro256**), for random choices and jitter.
  * Never use it for keys. Production seeds it from the kernel, the simulator from the run's seed. */
-#ifndef CORE_BASE_RNG_H
-#define CORE_BASE_RNG_H
+#pragma once
 
 #include <stddef.h>
 #include <stdint.h>
@@ -17,5 +16,3 @@ uint64_t rng_below(struct rng *r, uint64_t bound);
 /* low <= result <= high. */
 uint64_t rng_between(struct rng *r, uint64_t low, uint64_t high);
 void rng_fill(struct rng *r, void *data, size_t len);
-
-#endif

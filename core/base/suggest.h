@@ -1,9 +1,6 @@
 /* "Did you mean" suggestions for mistyped names. */
-#ifndef CORE_BASE_SUGGEST_H
-#define CORE_BASE_SUGGEST_H
+#pragma once
 
 /* Return the entry of the NULL-terminated `candidates` with the smallest edit distance to `word`,
  * or NULL if none is close enough for a typo. Ignores case and treats '-' as '_'. */
 const char *suggest_closest(const char *word, const char *const *candidates);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A parser accepts the whole text or nothing, and everything that the matching formatter prints.
  * Integers have no spaces, signs or leading zeros. */
-#ifndef CORE_BASE_TEXT_H
-#define CORE_BASE_TEXT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -49,5 +48,3 @@ struct bytes text_prefix(struct bytes text, size_t max);
 /* Replace control characters, bidirectional overrides and invalid UTF-8 with '?', in place, so that
  * untrusted text cannot control a terminal. */
 void text_sanitize(char *text, bool keep_newlines);
-
-#endif

@@ -1,6 +1,5 @@
 /* The encodings and line endings of text files that people write. */
-#ifndef CORE_BASE_TEXT_FILE_H
-#define CORE_BASE_TEXT_FILE_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -13,5 +12,3 @@ const char *text_file_normalize(struct buffer *text);
 /* The same for borrowed content, except that the caller must report NUL bytes, with their line.
  * Always initializes `out`. */
 const char *text_file_copy(struct bytes content, struct buffer *out);
-
-#endif

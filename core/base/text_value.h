@@ -1,7 +1,6 @@
 /* Quotes, comments and lists in values that people write. Flags, the configuration, job files and
  * host lists share these rules. All results borrow from the input. */
-#ifndef CORE_BASE_TEXT_VALUE_H
-#define CORE_BASE_TEXT_VALUE_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -25,5 +24,3 @@ enum text_list_separator {
 /* Consume the next item of `rest`, without its blanks and quotes. Returns false after the last
  * one. The item is empty between two commas; a trailing comma is ignored. */
 bool text_list_next(struct bytes *rest, enum text_list_separator separator, struct bytes *item);
-
-#endif

@@ -1,6 +1,5 @@
 /* The settings and environment variables that select the AWS region, endpoints and credentials. */
-#ifndef CORE_CLOUD_AWS_ENVIRONMENT_H
-#define CORE_CLOUD_AWS_ENVIRONMENT_H
+#pragma once
 
 #include "core/config/config.h"
 
@@ -29,5 +28,3 @@ struct aws_environment {
 
 struct aws_environment aws_environment_read(const struct config *config,
 					    const char *(*get_env)(const char *name));
-
-#endif

@@ -1,6 +1,5 @@
 /* The errors that all AWS APIs have in common. */
-#ifndef CORE_CLOUD_AWS_ERROR_H
-#define CORE_CLOUD_AWS_ERROR_H
+#pragma once
 
 #include "core/cloud/aws_identity.h"
 
@@ -27,5 +26,3 @@ enum aws_error_kind aws_error_classify(const struct aws_error *error, uint64_t w
 /* Write a message for the operator. `action` is the IAM name, such as "ecs:ListTasks". */
 void aws_error_describe(const struct aws_error *error, const struct aws_identity *identity,
 			const char *action, uint64_t wall_us, char out[FETCH_ERROR_MAX]);
-
-#endif

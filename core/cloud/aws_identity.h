@@ -5,8 +5,7 @@
  *
  * Temporary credentials are refreshed from 5 minutes before they expire. If that fails, the old
  * ones are used until they do. */
-#ifndef CORE_CLOUD_AWS_IDENTITY_H
-#define CORE_CLOUD_AWS_IDENTITY_H
+#pragma once
 
 #include "core/cloud/aws_environment.h"
 #include "core/cloud/url.h"
@@ -90,5 +89,3 @@ bool aws_copy_checked(struct bytes from, char *to, size_t size);
  * next call of any function here. Returns false if the URL is too long. */
 bool aws_identity_sign(struct aws_identity *a, enum aws_api api, const char *headers,
 		       struct fetch_request *request);
-
-#endif

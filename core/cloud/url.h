@@ -1,7 +1,6 @@
 /* Builds a URL, request body or header block. Add untrusted URL parts, such as names and page
  * tokens, with url_add_escaped so that they cannot alter the request. */
-#ifndef CORE_CLOUD_URL_H
-#define CORE_CLOUD_URL_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -24,5 +23,3 @@ void url_add_escaped(struct url_builder *url, const char *prefix, struct bytes t
 /* Terminate and return the string, valid until the next url_begin. Returns NULL after an
  * overflow. */
 const char *url_end(struct url_builder *url);
-
-#endif

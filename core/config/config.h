@@ -9,8 +9,7 @@
  *
  * Functions that take `error` fail with ERR_USAGE and a one-line message: the location, the problem
  * and, for a typo, a suggestion. */
-#ifndef CORE_CONFIG_CONFIG_H
-#define CORE_CONFIG_CONFIG_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -470,5 +469,3 @@ void config_socket(const struct config *c, char out[CONFIG_SOCKET_MAX + 1]);
  * last item. */
 bool config_next_item(const char **cursor, struct bytes *item);
 uint32_t config_item_count(const char *list);
-
-#endif

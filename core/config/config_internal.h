@@ -1,6 +1,5 @@
 /* Declarations shared by the config*.c files. */
-#ifndef CORE_CONFIG_CONFIG_INTERNAL_H
-#define CORE_CONFIG_CONFIG_INTERNAL_H
+#pragma once
 
 #include "core/config/config.h"
 
@@ -32,5 +31,3 @@ const char *config_origin_text(const struct config *c, enum setting_id id,
 			       char out[CONFIG_LOCATION_MAX]);
 /* Returns ERR_MALFORMED unless `item` is a multicast address without a port. */
 MUST_USE enum err config_parse_group(struct bytes item, uint32_t port, struct addr *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Values that follow from the settings of an external store. */
-#ifndef CORE_CONFIG_DATABASE_CONFIG_H
-#define CORE_CONFIG_DATABASE_CONFIG_H
+#pragma once
 
 #include "core/config/config.h"
 
@@ -15,5 +14,3 @@ MUST_USE enum err config_check_database(const struct config *c, char error[CONFI
 /* Convert an item of etcd_hosts to scheme://host:port. The default port is 2379. The default
  * scheme is https if a CA or a client certificate is configured, and http otherwise. */
 MUST_USE enum err config_etcd_url(const struct config *c, struct bytes host, struct etcd_url *out);
-
-#endif

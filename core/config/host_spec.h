@@ -1,8 +1,7 @@
 /* One entry of a seed list or discovery file: `10.0.0.1`, `[fd00::1]:8081`,
  * `node.example.com:8081`, or an SRV name such as `_witan._tcp.example.com`. A name may end with a
  * dot. */
-#ifndef CORE_CONFIG_HOST_SPEC_H
-#define CORE_CONFIG_HOST_SPEC_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -26,5 +25,3 @@ bool host_spec_is_srv(const struct host_spec *spec);
 struct host_spec_text host_spec_text(const struct host_spec *spec);
 /* The hosts on one line of a host list, for text_list_next(): the line without its comment. */
 struct bytes host_list_line(struct bytes line);
-
-#endif

@@ -7,8 +7,7 @@
  * A value is the rest of its line without the surrounding blanks: the caller decides what a `;` or
  * `#` inside it means. Indentation is ignored. Lines and names of any length are passed on
  * whole. */
-#ifndef CORE_CONFIG_INI_H
-#define CORE_CONFIG_INI_H
+#pragma once
 
 #include <stdint.h>
 
@@ -34,5 +33,3 @@ typedef enum err ini_visit(void *context, const struct ini_entry *entry);
 /* Call `visit` for each entry, until it fails or has seen an INI_INVALID. Returns its last result.
  * Not reentrant: inih's options are global. */
 MUST_USE enum err ini_read(struct bytes text, ini_visit *visit, void *context);
-
-#endif

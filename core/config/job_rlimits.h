@@ -1,6 +1,5 @@
 /* The settings for the resource limits of a job's processes. */
-#ifndef CORE_CONFIG_JOB_RLIMITS_H
-#define CORE_CONFIG_JOB_RLIMITS_H
+#pragma once
 
 #include "core/config/config.h"
 
@@ -18,5 +17,3 @@ const struct setting *job_rlimit_setting(enum job_rlimit limit);
 const char *job_rlimit_parse(const struct config *c, enum job_rlimit limit, uint64_t *out);
 /* A setting that config_check() refuses counts as not set. */
 struct job_rlimits job_rlimits_of(const struct config *c);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Labels and overrides are both lists with commas between the items. An override is NAME=VALUE,
  * which adds or replaces a label, or NAME, which removes a configured one. */
-#ifndef CORE_CONFIG_LABEL_OVERRIDES_H
-#define CORE_CONFIG_LABEL_OVERRIDES_H
+#pragma once
 
 #include "core/proto/label_rpc.h"
 
@@ -24,5 +23,3 @@ MUST_USE enum err label_overrides_apply(char overrides[LABEL_OVERRIDES_MAX_LEN +
 /* The labels in effect. Returns ERR_TOO_BIG if they do not fit. */
 MUST_USE enum err label_overrides_merge(const char *overrides, const char *configured,
 					char out[LABELS_MAX_LEN + 1]);
-
-#endif

@@ -4,8 +4,7 @@
  *     any:of=SELECTOR|SELECTOR...    gpu:type=words of the label gpu_model, or one of gpu_aliases
  *
  * A missing attribute equals no value, so `disk!=ssd` matches a node without a `disk` label. */
-#ifndef CORE_CONFIG_SELECTOR_H
-#define CORE_CONFIG_SELECTOR_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -40,5 +39,3 @@ bool selector_node_value(const struct selector_node *node, struct bytes name, st
 bool selector_matches(const struct selector_node *node, const struct selector *selector);
 /* True if every selector of a list such as `disk=ssd,zone!=a` matches, or the list is empty. */
 bool selector_matches_all(const struct selector_node *node, struct bytes list);
-
-#endif

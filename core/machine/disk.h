@@ -1,7 +1,6 @@
 /* Synchronous read access to the data directory, which a core uses only at startup to load its
  * state. Production reads the file system; the simulator has an in-memory disk. */
-#ifndef CORE_MACHINE_DISK_H
-#define CORE_MACHINE_DISK_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -15,5 +14,3 @@ struct disk_reader {
 	enum err (*list)(void *self, const char *directory,
 			 void (*visit)(void *context, const char *name), void *context);
 };
-
-#endif

@@ -17,8 +17,7 @@
  * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
  * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
  * CLEAR_DIR may be overtaken by later effects. */
-#ifndef CORE_MACHINE_EFFECT_H
-#define CORE_MACHINE_EFFECT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -173,5 +172,3 @@ struct effect {
 		} kill;
 	};
 };
-
-#endif

@@ -2,8 +2,7 @@
  *
  * An event and the data it points to are valid for one step: copy what you keep. A core ignores the
  * kinds that it does not handle. */
-#ifndef CORE_MACHINE_EVENT_H
-#define CORE_MACHINE_EVENT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -188,5 +187,3 @@ struct event {
 		} exited;
 	};
 };
-
-#endif

@@ -3,8 +3,7 @@
  * An entry is one record, however many lines it has. Under systemd it is sent with journald's
  * native protocol, which keeps the Members block together. Text is sanitized first, because one
  * control character makes journalctl show the entry as a blob. */
-#ifndef CORE_MACHINE_LOG_H
-#define CORE_MACHINE_LOG_H
+#pragma once
 
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,5 +25,3 @@ void log_format(char *out, size_t size, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 void log_vformat(char *out, size_t size, const char *format, va_list args)
 	__attribute__((format(printf, 3, 0)));
-
-#endif

@@ -1,7 +1,6 @@
 /* Log entries about members and the director. Each carries a MESSAGE_ID, which conf/witan.catalog
  * explains, and names its member in journal fields, for `journalctl WITAN_MEMBER=NAME`. */
-#ifndef CORE_MACHINE_LOG_EVENT_H
-#define CORE_MACHINE_LOG_EVENT_H
+#pragma once
 
 #include "core/machine/outbox.h"
 
@@ -39,5 +38,3 @@ const char *log_event_name(enum log_event event);
 void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_event event,
 		      struct log_subject subject, const char *format, ...)
 	__attribute__((format(printf, 5, 6)));
-
-#endif

@@ -1,8 +1,7 @@
 /* Notifications: messages between the cores of one node. Discovery, gossip and the scheduling cores
  * never call each other. One emits an EFFECT_NOTIFY, and the node delivers it to the others as an
  * EVENT_NOTIFICATION. */
-#ifndef CORE_MACHINE_NOTIFICATION_H
-#define CORE_MACHINE_NOTIFICATION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -148,5 +147,3 @@ struct notification {
 		} stop;
 	};
 };
-
-#endif

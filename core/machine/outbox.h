@@ -6,8 +6,7 @@
  *
  * Overfilling it is a bug. Before work that emits many effects, a core checks outbox_has_space().
  * If that fails, it reports an immediate deadline and continues in the next turn. */
-#ifndef CORE_MACHINE_OUTBOX_H
-#define CORE_MACHINE_OUTBOX_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -84,5 +83,3 @@ void outbox_log_entry(struct outbox *outbox, enum log_level level, const char *f
 		      const char *text);
 /* Add a deep copy of any effect. The node uses this to pass a core's effects on to the drivers. */
 void outbox_add(struct outbox *outbox, const struct effect *effect);
-
-#endif

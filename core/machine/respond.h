@@ -1,6 +1,5 @@
 /* Sends RPC responses, and the requests that a node makes for itself. */
-#ifndef CORE_MACHINE_RESPOND_H
-#define CORE_MACHINE_RESPOND_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
@@ -14,5 +13,3 @@ void outbox_send_request(struct outbox *outbox, const struct peer *to, enum link
 /* The request is addressed to `to`, and names no user. */
 void outbox_request(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, enum rpc_method method, struct bytes arguments);
-
-#endif

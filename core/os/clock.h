@@ -1,6 +1,5 @@
 /* The system clocks, for I/O drivers and the CLI. A core gets the time from its events instead. */
-#ifndef CORE_OS_CLOCK_H
-#define CORE_OS_CLOCK_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/time.h>
@@ -14,5 +13,3 @@ static inline uint64_t timeval_us(struct timeval time)
 {
 	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
 }
-
-#endif

@@ -1,10 +1,7 @@
 /* Opens a directory without following a symbolic link at `name`. Failures set errno. */
-#ifndef CORE_OS_DIRECTORY_H
-#define CORE_OS_DIRECTORY_H
+#pragma once
 
 #include <dirent.h>
 
 int directory_open(int parent, const char *name);
 DIR *directory_list(int parent, const char *name);
-
-#endif

@@ -1,6 +1,5 @@
 /* Blocking I/O on descriptors. Reads and writes continue after a signal. */
-#ifndef CORE_OS_FD_H
-#define CORE_OS_FD_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -30,5 +29,3 @@ ssize_t read_file_start(const char *path, char *out, size_t size);
 bool read_file_string(const char *path, char *out, size_t size);
 /* The same without a limit, for the kernel's files. The caller frees the result. */
 char *read_file_text(const char *path);
-
-#endif

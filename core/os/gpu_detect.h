@@ -1,6 +1,5 @@
 /* Finds GPUs in the files that NVIDIA's and AMD's kernel drivers publish. */
-#ifndef CORE_OS_GPU_DETECT_H
-#define CORE_OS_GPU_DETECT_H
+#pragma once
 
 #include "core/base/gpu_list.h"
 
@@ -11,5 +10,3 @@ struct gpu_list *gpu_detect(void);
 bool gpu_detect_omits_some(void);
 #define GPUS_OMITTED_MESSAGE                                                                       \
 	"more than 64 GPUs found; the rest are not offered, and any job can open them"
-
-#endif

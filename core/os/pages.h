@@ -1,10 +1,7 @@
 /* Returning memory to the kernel. */
-#ifndef CORE_OS_PAGES_H
-#define CORE_OS_PAGES_H
+#pragma once
 
 #include <stddef.h>
 
 /* Release the whole pages of a scratch buffer. It stays usable, but its contents are lost. */
 void pages_discard(void *buffer, size_t size);
-
-#endif

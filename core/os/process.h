@@ -1,6 +1,5 @@
 /* Finds, starts and reaps helper programs. The keeper starts jobs (sched/keeper/os/exec). */
-#ifndef CORE_OS_PROCESS_H
-#define CORE_OS_PROCESS_H
+#pragma once
 
 #include <limits.h>
 #include <stdbool.h>
@@ -38,5 +37,3 @@ MUST_USE int process_spawn_connected(struct process_options options, pid_t *pid)
 int process_wait(pid_t pid);
 /* Send SIGKILL, then process_wait(). */
 int process_kill(pid_t pid);
-
-#endif

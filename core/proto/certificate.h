@@ -5,8 +5,7 @@
  *
  * Integers are little-endian. The CA is an Ed25519 key pair that belongs to one cluster.
  * core/proto/trust.h decides whether a certificate is accepted. */
-#ifndef CORE_PROTO_CERTIFICATE_H
-#define CORE_PROTO_CERTIFICATE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,5 +41,3 @@ MUST_USE enum err certificate_decode(struct bytes encoded, struct certificate *o
 /* As one msgpack bin, which is empty for an absent certificate. Errors are left in `p` or `u`. */
 void certificate_pack(struct pack *p, const struct certificate *certificate);
 void certificate_unpack(struct unpack *u, struct certificate *out);
-
-#endif

@@ -18,8 +18,7 @@
  *
  * The node writes rows with listing_add_row() and a getter, which is a switch over the enum: a
  * column without a case fails the build. Clients read cells with sched/api/column_reader.h. */
-#ifndef CORE_PROTO_COLUMN_H
-#define CORE_PROTO_COLUMN_H
+#pragma once
 
 #include "core/proto/listing.h"
 
@@ -169,5 +168,3 @@ void cell_list_add_count(struct buffer *scratch, struct listing_cell *list, cons
 			 uint64_t count);
 /* The list of an encoded array of strings, which may be empty. */
 struct listing_cell cell_strings(struct buffer *scratch, struct bytes strings);
-
-#endif

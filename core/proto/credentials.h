@@ -3,8 +3,7 @@
  * In secure mode they are stored in one file in the node's data directory, which takes the place of
  * the keyring file. The node updates the struct in place, and the cores borrow `trust` and the
  * keyrings. The struct points into itself: copy it with credentials_copy(). */
-#ifndef CORE_PROTO_CREDENTIALS_H
-#define CORE_PROTO_CREDENTIALS_H
+#pragma once
 
 #include "core/proto/trust_bundle.h"
 
@@ -88,5 +87,3 @@ MUST_USE enum err credentials_grant_encode(const struct credentials *issuer,
 /* ERR_AUTH unless the grant is for `node_key` and from `ca_key`. NULL accepts any CA. */
 MUST_USE enum err credentials_grant_decode(struct bytes grant, const uint8_t *ca_key,
 					   const uint8_t node_key[32], struct credentials *out);
-
-#endif

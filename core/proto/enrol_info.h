@@ -1,8 +1,7 @@
 /* The response to RPC_ENROL_INFO: what any member tells a machine that wants to enrol.
  *
  *     [scheduler count, store, [address...]] */
-#ifndef CORE_PROTO_ENROL_INFO_H
-#define CORE_PROTO_ENROL_INFO_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -18,5 +17,3 @@ struct enrol_info {
 
 MUST_USE enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out);
 MUST_USE enum err enrol_info_decode(struct bytes body, struct enrol_info *out);
-
-#endif

@@ -16,8 +16,7 @@
  * unless the HTTP status is 400 or higher: then the unreadable part is ignored.
  *
  * Each message is one msgpack array. Unknown trailing fields are skipped. */
-#ifndef CORE_PROTO_FETCH_H
-#define CORE_PROTO_FETCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -109,5 +108,3 @@ bool fetch_response_next(struct fetch_response *response, struct fetch_value *ou
 /* The first unread value of a path; empty if there is none. */
 struct bytes fetch_response_find(const struct fetch_response *response, uint32_t path_index);
 void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text);
-
-#endif

@@ -3,8 +3,7 @@
  * A frame has a type, a request id and a body. The body is one msgpack array unless noted, and its
  * codec belongs to the module that owns the message. A frame from a sender that is not permitted is
  * dropped and counted. A type that is not in the table cannot be sent. */
-#ifndef CORE_PROTO_FRAME_TYPES_H
-#define CORE_PROTO_FRAME_TYPES_H
+#pragma once
 
 #include <stdint.h>
 
@@ -63,5 +62,3 @@ enum link_purpose {
 
 /* A link whose initiator need not be a member. It carries only requests and their responses. */
 #define PURPOSE_ENROL ((enum link_purpose)6)
-
-#endif

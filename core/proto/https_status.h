@@ -1,7 +1,6 @@
 /* The messages between a scheduler and witan-http. The scheduler sends its settings at start and on
  * SIGHUP. witan-http replies with its status, which is also the response to RPC_HTTPS_STATUS. */
-#ifndef CORE_PROTO_HTTPS_STATUS_H
-#define CORE_PROTO_HTTPS_STATUS_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/base/pack.h"
@@ -52,5 +51,3 @@ MUST_USE enum err https_settings_encode(const struct https_settings *settings, s
 MUST_USE enum err https_settings_decode(struct bytes body, struct https_settings *out);
 MUST_USE enum err https_status_encode(const struct https_status *status, struct buffer *out);
 MUST_USE enum err https_status_decode(struct bytes body, struct https_status *out);
-
-#endif

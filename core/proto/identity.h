@@ -5,8 +5,7 @@
  * key of streams. The store key encrypts batches. In shared-key mode every node has it; in secure
  * mode only schedulers do (core/proto/credentials.h). The agent keeps both structs in locked memory; wipe them
  * after use. */
-#ifndef CORE_PROTO_IDENTITY_H
-#define CORE_PROTO_IDENTITY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -70,5 +69,3 @@ void keyring_wipe(struct keyring *ring);
 bool keyring_is_valid_cluster_id(const char *cluster);
 /* A 4-byte unkeyed hash of the cluster id. Only for diagnostics, not for authentication. */
 uint32_t keyring_cluster_tag(const char *cluster);
-
-#endif

@@ -7,8 +7,7 @@
  * The CA's public key authenticates the cluster to the joiner. The secret is worth only what the
  * director's record of it allows (sched/auth/invite_record.h); `roles` repeats that record, so that
  * the joiner can choose a role before it asks. */
-#ifndef CORE_PROTO_INVITE_H
-#define CORE_PROTO_INVITE_H
+#pragma once
 
 #include "core/proto/identity.h"
 #include "core/proto/node_info.h"
@@ -62,5 +61,3 @@ struct invite_id invite_id_of(const struct invite_hash *hash);
 const char *invite_roles_name(uint8_t roles);
 /* NULL if an invite for `roles` admits a node with `node_roles`, otherwise an error message. */
 const char *invite_check_role(uint8_t roles, uint8_t node_roles);
-
-#endif

@@ -1,6 +1,5 @@
 /* The request that changes a node's labels, and the listing of them. */
-#ifndef CORE_PROTO_LABEL_RPC_H
-#define CORE_PROTO_LABEL_RPC_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/proto/column.h"
@@ -35,5 +34,3 @@ enum label_column { LABEL_COLUMNS(COLUMN_ENUM) };
 extern const struct column_view label_view;
 
 /* clang-format on */
-
-#endif

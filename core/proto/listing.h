@@ -11,8 +11,7 @@
  * A client that asks for typed cells gets times and durations as numbers, and formats them itself.
  * It may also get data columns whose name starts with '.', which it does not print. Other clients get
  * the formatted text. core/proto/column.h declares the columns of a node's listings. */
-#ifndef CORE_PROTO_LISTING_H
-#define CORE_PROTO_LISTING_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -100,5 +99,3 @@ MUST_USE enum err listing_cursor_init(struct bytes encoded, struct listing_curso
 struct bytes listing_column_name(const struct listing_cursor *cursor, uint32_t column);
 /* Read the next cell, row by row. Returns ERR_NOT_FOUND after the last. */
 MUST_USE enum err listing_cursor_next(struct listing_cursor *cursor, struct listing_cell *out);
-
-#endif

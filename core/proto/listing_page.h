@@ -3,8 +3,7 @@
  * Every row has a key that never changes, and rows are offered in ascending key order. The cursor
  * is the last key that was examined. It refers to no state in the node, so it stays valid when rows
  * come and go, and on any other node. */
-#ifndef CORE_PROTO_LISTING_PAGE_H
-#define CORE_PROTO_LISTING_PAGE_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "core/proto/listing_query.h"
@@ -39,5 +38,3 @@ void listing_page_skip(struct listing_page *page, struct bytes key);
 /* End the page early. The next one starts after the last key examined. */
 void listing_page_end(struct listing_page *page);
 bool listing_page_has_ended(const struct listing_page *page);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A query travels as one more element at the end of the method's own arguments. An older node
  * ignores it, and its response is not `paged` (core/proto/listing.h). */
-#ifndef CORE_PROTO_LISTING_QUERY_H
-#define CORE_PROTO_LISTING_QUERY_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/proto/listing.h"
@@ -48,5 +47,3 @@ bool listing_query_matches_user(const struct listing_query *query, const char *p
 bool listing_query_matches_time(const struct listing_query *query, uint64_t wall_us);
 bool listing_query_matches_worker(const struct listing_query *query, struct id id,
 				  const char *name);
-
-#endif

@@ -1,7 +1,6 @@
 /* The request and the response of RPC_MEMBERS_WAIT. A client sends the last status that it got, or
  * all zeros, and the node responds once its own differs. */
-#ifndef CORE_PROTO_MEMBERSHIP_STATUS_H
-#define CORE_PROTO_MEMBERSHIP_STATUS_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -18,5 +17,3 @@ struct membership_status {
 MUST_USE enum err membership_status_encode(const struct membership_status *status,
 					   struct buffer *out);
 MUST_USE enum err membership_status_decode(struct bytes body, struct membership_status *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The column tables of the listings that a node serves itself. */
-#ifndef CORE_PROTO_NODE_COLUMNS_H
-#define CORE_PROTO_NODE_COLUMNS_H
+#pragma once
 
 #include "core/proto/column.h"
 
@@ -211,5 +210,3 @@ extern const struct column query_columns[];
 extern const struct column_view query_view;
 
 /* clang-format on */
-
-#endif

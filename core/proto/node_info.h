@@ -13,8 +13,7 @@
  *
  * Releases before 0.3 reject unknown roles, which would split the view. ROLE_MEMBER is therefore
  * encoded as ROLE_WORKER, with "+member" after the version. */
-#ifndef CORE_PROTO_NODE_INFO_H
-#define CORE_PROTO_NODE_INFO_H
+#pragma once
 
 #include <stdint.h>
 
@@ -69,5 +68,3 @@ MUST_USE enum err node_info_signed_bytes(const struct node_info *info, struct by
 					 struct buffer *out);
 /* A 64-bit hash of the signed fields. */
 uint64_t node_info_digest(const struct node_info *info);
-
-#endif

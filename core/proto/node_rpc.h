@@ -6,8 +6,7 @@
  *
  * A method without arguments takes RPC_NO_ARGUMENTS. Responses that are tables are listings
  * (core/proto/listing.h). The RPC_COORDINATE response is in gossip/vivaldi.h. */
-#ifndef CORE_PROTO_NODE_RPC_H
-#define CORE_PROTO_NODE_RPC_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -132,5 +131,3 @@ struct recovery_response {
 MUST_USE enum err recovery_response_encode(const struct recovery_response *response,
 					   struct buffer *out);
 MUST_USE enum err recovery_response_decode(struct bytes body, struct recovery_response *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* A set of named, countable resources such as GPUs or licences: what a worker offers, what a job
  * asks for, or what it was given. */
-#ifndef CORE_PROTO_RESOURCE_SET_H
-#define CORE_PROTO_RESOURCE_SET_H
+#pragma once
 
 #include <stdint.h>
 
@@ -58,5 +57,3 @@ struct device_list_text {
 
 /* Format a device mask as "0,2,3". */
 struct device_list_text device_list_text(uint64_t devices);
-
-#endif

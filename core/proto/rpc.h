@@ -4,8 +4,7 @@
  *
  * The status of a response is the exit code for the command. A failure also has an error
  * message. */
-#ifndef CORE_PROTO_RPC_H
-#define CORE_PROTO_RPC_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ MUST_USE enum err rpc_response_begin(struct buffer *out);
 MUST_USE enum err rpc_response_end(struct buffer *out);
 /* The result borrows from `body`. */
 MUST_USE enum err rpc_response_decode(struct bytes body, struct rpc_response *out);
-
-#endif

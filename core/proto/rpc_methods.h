@@ -1,7 +1,6 @@
 /* The table of RPC methods: for each, its wire number, where it is served, who may call it and how
  * clients may treat it. A number without a row is refused when the request is decoded. */
-#ifndef CORE_PROTO_RPC_METHODS_H
-#define CORE_PROTO_RPC_METHODS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -334,5 +333,3 @@ enum rpc_route rpc_method_route(uint8_t method); /* the method must be known */
 bool rpc_method_allows(uint8_t method, enum access_role role);
 bool rpc_method_allows_job(uint8_t method);
 bool rpc_method_allows_peer(uint8_t method, enum peer_rank peer);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * These strings are wire format: a client of one version reads them from a node of another.
  * Producers and consumers both take them from here. */
-#ifndef CORE_PROTO_STATUS_VALUES_H
-#define CORE_PROTO_STATUS_VALUES_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -44,5 +43,3 @@ enum fault_tolerance {
 };
 
 enum fault_tolerance fault_tolerance_parse(const char *survives);
-
-#endif

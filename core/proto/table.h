@@ -1,6 +1,5 @@
 /* A decoded listing (core/proto/listing.h), for random access. */
-#ifndef CORE_PROTO_TABLE_H
-#define CORE_PROTO_TABLE_H
+#pragma once
 
 #include "core/proto/listing.h"
 
@@ -26,5 +25,3 @@ uint32_t table_find_column(const struct table *table, const char *name);
 bool table_has_column(const struct table *table, const char *name);
 /* A cell by column name; nil if there is no such row or column. */
 struct listing_cell table_get(const struct table *table, uint32_t row, const char *name);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The node owns one struct trust and updates it in place between steps; the transport and the cores
  * borrow it. It holds no secret. A NULL or zeroed struct means shared-key mode. */
-#ifndef CORE_PROTO_TRUST_H
-#define CORE_PROTO_TRUST_H
+#pragma once
 
 #include "core/proto/certificate.h"
 
@@ -61,5 +60,3 @@ const char *trust_verdict_text(enum trust_verdict verdict);
 void trust_enrolment_key(const uint8_t ca_key[32], struct cluster_key *out);
 /* The same as a keyring. `cluster` must be a valid cluster id. */
 void trust_enrolment_keyring(const char *cluster, const uint8_t ca_key[32], struct keyring *out);
-
-#endif

@@ -3,8 +3,7 @@
  * Every node has a copy, and the director commits each new version to the store. It holds no key.
  * Keys are derived from its salts and the CA's secret (core/proto/credentials.h), so any
  * scheduler that sees a bundle has the keys, and no worker does. */
-#ifndef CORE_PROTO_TRUST_BUNDLE_H
-#define CORE_PROTO_TRUST_BUNDLE_H
+#pragma once
 
 #include "core/proto/trust.h"
 
@@ -90,5 +89,3 @@ bool trust_bundle_covers(const struct trust_bundle *a, const struct trust_bundle
  * result does not depend on the order of the two, or on the scheduler that merges them. */
 void trust_bundle_merge(struct trust_bundle *bundle, const struct trust_bundle *other,
 			const struct identity *ca);
-
-#endif

@@ -1,6 +1,5 @@
 /* Decoding of keys, signatures and lists of them, which are encoded as one msgpack bin. */
-#ifndef CORE_PROTO_UNPACK_ITEMS_H
-#define CORE_PROTO_UNPACK_ITEMS_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -18,5 +17,3 @@ static inline uint32_t unpack_items(struct unpack *u, void *out, size_t size, ui
 		memcpy(out, bin.data, bin.len);
 	return (uint32_t)(bin.len / size);
 }
-
-#endif

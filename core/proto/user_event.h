@@ -3,8 +3,7 @@
  *
  * (origin, boot, lamport_time) identifies an event; the boot is needed because the clock restarts
  * with the node. user_event_validate() applies to both local input and events from peers. */
-#ifndef CORE_PROTO_USER_EVENT_H
-#define CORE_PROTO_USER_EVENT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -74,5 +73,3 @@ void query_response_sign(struct query_response *response, struct bytes cluster,
 			 const struct identity *signer, uint8_t storage[USER_EVENT_SIGNATURE_LEN]);
 bool query_response_verify(const struct query_response *response, struct bytes cluster,
 			   const uint8_t key[32]);
-
-#endif

@@ -1,6 +1,5 @@
 /* A view is one SWIM membership group. A cluster has two. */
-#ifndef CORE_PROTO_VIEW_H
-#define CORE_PROTO_VIEW_H
+#pragma once
 
 enum view {
 	VIEW_SCHEDULERS, /* schedulers only; gossip on private_port + 1000 */
@@ -11,5 +10,3 @@ enum view {
 #define VIEW_PORT_STEP 1000u /* a view's port is private_port + (view + 1) * VIEW_PORT_STEP */
 
 const char *view_name(enum view view);
-
-#endif

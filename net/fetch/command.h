@@ -3,8 +3,7 @@
  * The command is split at spaces, without a shell. It runs in its own process group, which is
  * killed when the task ends. For RUN, a non-zero exit fails the task with the last line of stderr.
  * For HANDLE, the exit status is part of the response. */
-#ifndef NET_FETCH_COMMAND_H
-#define NET_FETCH_COMMAND_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -21,5 +20,3 @@ uint32_t fetch_command_poll_fds(const struct fetch_task *task, struct curl_waitf
 void fetch_command_turn(struct fetch_task *task);
 /* Kill and reap the command if it is still running, and free its state. */
 void fetch_command_close(struct fetch_task *task);
-
-#endif

@@ -3,8 +3,7 @@
  * For each depth, the extractor keeps the unmatched suffix of every path. Entering a name advances
  * the paths that start with it, and an empty suffix is a match. The first error is sticky. Its
  * message never quotes the document, which may contain secrets. */
-#ifndef NET_FETCH_EXTRACT_H
-#define NET_FETCH_EXTRACT_H
+#pragma once
 
 #include "core/proto/fetch.h"
 
@@ -38,5 +37,3 @@ void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes
 void extract_text(struct extractor *extractor, struct bytes document);
 void extract_json(struct extractor *extractor, struct bytes document);
 void extract_xml(struct extractor *extractor, struct bytes document);
-
-#endif

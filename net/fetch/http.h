@@ -3,8 +3,7 @@
  * Certificates are always verified. To keep tokens from leaking, redirects are followed only within
  * the same origin, or from HTTP to HTTPS on the same host. Metadata and link-local requests bypass
  * proxies. */
-#ifndef NET_FETCH_HTTP_H
-#define NET_FETCH_HTTP_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -16,5 +15,3 @@ void fetch_http_start(struct fetch_task *task, CURLM *multi);
  * redirect. */
 void fetch_http_done(struct fetch_task *task, CURLM *multi, CURLcode code);
 void fetch_http_close(struct fetch_task *task, CURLM *multi);
-
-#endif

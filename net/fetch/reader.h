@@ -2,8 +2,7 @@
  *
  * A document is accepted or rejected as a whole. Its depth, each value and the total of all values
  * are bounded. XML with a DOCTYPE is rejected, which rules out custom entities. */
-#ifndef NET_FETCH_READER_H
-#define NET_FETCH_READER_H
+#pragma once
 
 #include "core/proto/fetch.h"
 
@@ -15,5 +14,3 @@ void reader_build_response(const struct fetch_request *request, uint32_t status,
 
 /* Replace the contents of `out` with an error response. */
 void reader_build_error(enum err err, const char *error, struct buffer *out);
-
-#endif

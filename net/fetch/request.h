@@ -3,8 +3,7 @@
  *    open --> running --> fetch_task_complete or fetch_task_fail --> response sent, closed
  *
  * A task ends exactly once, by deadline_ms at the latest. */
-#ifndef NET_FETCH_REQUEST_H
-#define NET_FETCH_REQUEST_H
+#pragma once
 
 #include "core/proto/fetch.h"
 
@@ -41,5 +40,3 @@ void fetch_task_fail(struct fetch_task *task, enum err err, const char *format, 
 /* Append the contents of request.file to `out`, without surrounding whitespace. On error, fails the
  * task and returns false. */
 bool fetch_task_read_file(struct fetch_task *task, struct buffer *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* One HTTPS exchange with a scheduler: its TLS settings, and the reason if it fails. */
-#ifndef NET_HTTPS_CLIENT_HTTPS_CALL_H
-#define NET_HTTPS_CLIENT_HTTPS_CALL_H
+#pragma once
 
 #include <curl/curl.h>
 
@@ -40,5 +39,3 @@ int https_call_error(const struct https_call *t, char out[RPC_ERROR_MAX]);
 
 /* Advance all calls without blocking, and mark those that are done. */
 void https_calls_run(CURLM *multi);
-
-#endif

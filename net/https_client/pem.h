@@ -1,6 +1,5 @@
 /* Reads the certificate in a /ca.pem response, which arrives before the server is verified. */
-#ifndef NET_HTTPS_CLIENT_PEM_H
-#define NET_HTTPS_CLIENT_PEM_H
+#pragma once
 
 #include "net/rpc/remote_protocol.h"
 
@@ -10,5 +9,3 @@
 /* Return the PEM certificate that `text` starts with, and compute its fingerprint. The result is
  * empty if there is none. It excludes anything that follows, which the fingerprint does not cover. */
 struct bytes pem_first_certificate(struct bytes text, char fingerprint[REMOTE_FINGERPRINT_SIZE]);
-
-#endif

@@ -1,7 +1,6 @@
 /* Verifies one address and asks whether it is ready, without sending credentials. With a pinned
  * fingerprint, it first downloads the cluster's CA and compares it. */
-#ifndef NET_HTTPS_CLIENT_PROBE_H
-#define NET_HTTPS_CLIENT_PROBE_H
+#pragma once
 
 #include "net/https_client/https_call.h"
 
@@ -28,5 +27,3 @@ void probe_start(struct probe *p);
 void probe_reset(struct probe *p);
 /* Call after https_calls_run(). */
 void probe_update(struct probe *p);
-
-#endif

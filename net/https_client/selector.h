@@ -1,6 +1,5 @@
 /* Chooses the scheduler for a session, and decides when to give it up. */
-#ifndef NET_HTTPS_CLIENT_SELECTOR_H
-#define NET_HTTPS_CLIENT_SELECTOR_H
+#pragma once
 
 #include "net/https_client/probe.h"
 
@@ -21,5 +20,3 @@ void selector_fini(struct selector *s);
 int selector_update(struct selector *s, bool waiting, char error[RPC_ERROR_MAX]);
 /* Report a response of the chosen scheduler. */
 void selector_note_response(struct selector *s, int code);
-
-#endif

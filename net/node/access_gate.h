@@ -11,8 +11,7 @@
  * In secure mode a local user has a role too, and only a scheduler may speak for any user. A login
  * node may speak for those on its list (sched/auth/login_users.h), as operators. Other peers can
  * call just the methods that the table opens to them. */
-#ifndef NET_NODE_ACCESS_GATE_H
-#define NET_NODE_ACCESS_GATE_H
+#pragma once
 
 #include "net/node/internal.h"
 #include "sched/auth/principal.h"
@@ -23,5 +22,3 @@ bool access_gate_admit(struct node *n, const struct event *event, struct rpc_req
 		       const struct rpc_response *approval, struct outbox *outbox);
 /* The caller of an admitted request. A scheduler gives an account its uid in the cluster. */
 struct principal access_gate_caller(const struct node *n, const struct rpc_request *request);
-
-#endif

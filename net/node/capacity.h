@@ -1,6 +1,5 @@
 /* What this node's worker offers to jobs, from its settings and the size of the machine. */
-#ifndef NET_NODE_CAPACITY_H
-#define NET_NODE_CAPACITY_H
+#pragma once
 
 #include "core/base/gpu_list.h"
 #include "core/config/config.h"
@@ -11,5 +10,3 @@ typedef void machine_size_fn(const char *job_cgroup, uint64_t *cpu_percent, uint
 
 /* With `detect` NULL, CPU and memory are unlimited unless they are configured. */
 struct resources node_capacity(const struct config *config, machine_size_fn *detect);
-
-#endif

@@ -4,8 +4,7 @@
  *     contacts/HASH   encrypted [[node, address, roles, renewed_us], ...]
  *
  * HASH derives from the store key, so a node with another key cannot disturb the list by accident. */
-#ifndef NET_NODE_CONTACT_LIST_H
-#define NET_NODE_CONTACT_LIST_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/proto/identity.h"
@@ -48,5 +47,3 @@ bool contact_list_remove(struct contact_list *list, struct id node);
 /* Drop expired contacts, and add or renew `self`. Without space, a scheduler replaces the oldest
  * scheduler, and a worker stays out. */
 bool contact_list_register(struct contact_list *list, const struct contact *self);
-
-#endif

@@ -10,8 +10,7 @@
  *     wait too, so that a crash cannot leave data without its key.
  *  2. A new bundle covers the previous one, so no revocation or store key is forgotten.
  *  3. Only the director can introduce a CA, and only while the bundle is provisional. */
-#ifndef NET_NODE_CREDENTIAL_MANAGER_H
-#define NET_NODE_CREDENTIAL_MANAGER_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -62,5 +61,3 @@ void credential_manager_handle_notice(struct node *n, const struct event *event,
 void credential_manager_note_caller(struct node *n, struct addr scheduler);
 /* On a scheduler, merge an encoded bundle into its own. One from another CA is ignored. */
 void credential_manager_merge(struct node *n, struct bytes encoded, struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  * A node with a certificate, even an expired one, is answered by any scheduler and without the
  * store, because a quorum may depend on that node. The request is never forwarded: the link
  * authenticates the caller's key, and keeps the response from all other nodes. */
-#ifndef NET_NODE_CREDENTIAL_SERVER_H
-#define NET_NODE_CREDENTIAL_SERVER_H
+#pragma once
 
 #include "net/node/internal.h"
 
@@ -17,5 +16,3 @@ bool credential_server_handle(struct node *n, const struct event *event,
  * depends on. */
 bool credential_server_guard_quorum(const struct node *n, const struct event *event,
 				    const struct rpc_request *request, struct outbox *outbox);
-
-#endif

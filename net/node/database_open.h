@@ -1,6 +1,5 @@
 /* Opens the adapter for the database that the `store` setting names. */
-#ifndef NET_NODE_DATABASE_OPEN_H
-#define NET_NODE_DATABASE_OPEN_H
+#pragma once
 
 #include "core/config/config.h"
 #include "sched/store/external/database.h"
@@ -9,5 +8,3 @@
  * config_check_database(). Sends nothing, and never fails. */
 struct database *database_open(const struct config *config, const char *cluster_id,
 			       const char *(*get_env)(const char *name), uint64_t seed);
-
-#endif

@@ -4,8 +4,7 @@
  * A node that has lacked a director for a second, and cannot connect to some scheduler that gossip
  * lists as alive, asks the schedulers that it can reach, one after another. While it is relayed,
  * it keeps trying the direct path. A node that has a director sends nothing and sets no timer. */
-#ifndef NET_NODE_DIRECTOR_RELAY_H
-#define NET_NODE_DIRECTOR_RELAY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -27,5 +26,3 @@ void director_relay_handle_link(struct node *n, const struct event *event);
 /* Emits frames to n->effects. */
 void director_relay_turn(struct node *n, bool worker_waits);
 uint64_t director_relay_deadline_us(const struct node *n);
-
-#endif

@@ -3,8 +3,7 @@
  * Components emit effects into node.effects. Datagrams are encrypted and, like other I/O, go to the
  * caller's outbox. Notifications and frames are queued, and node.c drains those queues before the
  * step returns. */
-#ifndef NET_NODE_DISPATCH_H
-#define NET_NODE_DISPATCH_H
+#pragma once
 
 #include "net/node/internal.h"
 
@@ -25,5 +24,3 @@ void node_notify_self_member(struct node *n);
 
 /* True while a failover drill cuts the local store off from its peers. */
 bool node_store_is_muted(const struct node *n);
-
-#endif

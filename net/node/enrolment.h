@@ -6,8 +6,7 @@
  *     RPC_ENROL_INFO ---------> scheduler addresses
  *     RPC_CREDENTIALS with the invite's secret -------> RPC_INVITE_REDEEM -----> commits the use
  *                                        <------------- credentials */
-#ifndef NET_NODE_ENROLMENT_H
-#define NET_NODE_ENROLMENT_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -40,5 +39,3 @@ bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes p
 void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox);
 /* RPC_INVITE_TEMPLATE */
 void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox);
-
-#endif

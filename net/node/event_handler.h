@@ -9,8 +9,7 @@
  *   (none) --------> QUEUED ---------------> RUNNING -----------------------------------> (none)
  *                       |   the query expires, or the setting is cleared
  *                       +---------------------------------------------------------------> (none) */
-#ifndef NET_NODE_EVENT_HANDLER_H
-#define NET_NODE_EVENT_HANDLER_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -58,5 +57,3 @@ void event_handlers_turn(struct event_handlers *h, const char *program, const ch
 /* Handle an EVENT_FETCHED. Returns true and fills `out` if it completes one of the runs. */
 bool event_handlers_take_result(struct event_handlers *h, const struct event *event,
 				struct event_handler_result *out);
-
-#endif

@@ -6,8 +6,7 @@
  *  1. A member is recorded as `joined` only if it was not live, and as `updated`, `left` or
  *     `failed` only if it was.
  *  2. Entries are numbered from 1 without gaps. Numbers are not reused until the node restarts. */
-#ifndef NET_NODE_EVENT_HISTORY_H
-#define NET_NODE_EVENT_HISTORY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -49,5 +48,3 @@ void event_history_add(struct event_history *history, const struct event *event,
  * id and boot of `self`, to which the numbers belong. */
 void event_history_list(const struct event_history *history, const struct node_info *self,
 			uint64_t after, struct listing_builder *listing);
-
-#endif

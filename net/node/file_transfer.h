@@ -1,6 +1,5 @@
 /* Connects the transfer core to the node and its worker. */
-#ifndef NET_NODE_FILE_TRANSFER_H
-#define NET_NODE_FILE_TRANSFER_H
+#pragma once
 
 #include "net/node/internal.h"
 #include "sched/transfer/transfer.h"
@@ -16,5 +15,3 @@ void node_files_turn(struct node *n);
 /* See transfer_take_download(). */
 bool node_files_take_download(struct node *n, const struct event *event,
 			      const struct rpc_request *request);
-
-#endif

@@ -4,8 +4,7 @@
  * be running. Nodes therefore compare generations in every handshake, and directors and workers of
  * diverged generations ignore each other. Apart from opening the store, this is the node's only
  * dependency on the embedded back end. An external store takes only the term from a handshake. */
-#ifndef NET_NODE_GENERATION_CHECK_H
-#define NET_NODE_GENERATION_CHECK_H
+#pragma once
 
 #include "net/node/internal.h"
 
@@ -24,5 +23,3 @@ bool generation_check_is_diverged(const struct node *n, const struct event *even
 /* Show the store the epoch in a director's announcement or attach response, so that it can request
  * the record of a newer generation. Returns true if the frame is valid and may go to the worker. */
 bool generation_check_director_frame(struct node *n, const struct event *event);
-
-#endif

@@ -1,6 +1,5 @@
 /* Applies the health model to this node, and keeps the supervisor's status line current. */
-#ifndef NET_NODE_HEALTH_H
-#define NET_NODE_HEALTH_H
+#pragma once
 
 #include "net/node/node.h"
 #include "sched/api/health.h"
@@ -19,5 +18,3 @@ struct node_health node_health(const struct node *n);
 void node_health_turn(struct node *n, struct outbox *outbox);
 /* Wakes a scheduler that hears nothing, so that it notices the silence. */
 uint64_t node_health_deadline_us(const struct node *n);
-
-#endif

@@ -1,6 +1,5 @@
 /* State shared by the files that implement the node. */
-#ifndef NET_NODE_INTERNAL_H
-#define NET_NODE_INTERNAL_H
+#pragma once
 
 #include "core/proto/node_info.h"
 #include "net/metrics.h"
@@ -203,5 +202,3 @@ static inline bool node_is_member_only(const struct node *n)
 
 /* The link manager's `deliver` callback, in node.c. */
 void node_deliver(void *context, const struct event *event);
-
-#endif

@@ -1,6 +1,5 @@
 /* The node's own state machine: startup, leadership tracking and graceful shutdown. */
-#ifndef NET_NODE_LIFECYCLE_H
-#define NET_NODE_LIFECYCLE_H
+#pragma once
 
 #include "net/node/internal.h"
 
@@ -14,5 +13,3 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
  * store's turn. */
 void lifecycle_turn(struct node *n, struct outbox *outbox);
 uint64_t lifecycle_deadline_us(const struct node *n);
-
-#endif

@@ -2,8 +2,7 @@
  * directory.
  *
  * Changes run one at a time. Each is written and synced, then gossiped, and then answered. */
-#ifndef NET_NODE_LIVE_LABELS_H
-#define NET_NODE_LIVE_LABELS_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -29,5 +28,3 @@ void live_labels_handle_request(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox);
 /* Handle the EVENT_DISK of a change. */
 void live_labels_handle_write(struct node *n, const struct event *event, struct outbox *outbox);
-
-#endif

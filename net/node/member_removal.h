@@ -1,7 +1,6 @@
 /* `witan node remove` for member-only nodes, which only gossip knows. A removal travels as a user
  * event, so in secure mode a scheduler must sign it. It selects no node: older ones only relay it. */
-#ifndef NET_NODE_MEMBER_REMOVAL_H
-#define NET_NODE_MEMBER_REMOVAL_H
+#pragma once
 
 #include "gossip/swim.h"
 
@@ -16,5 +15,3 @@ bool member_removal_is_event(const struct user_event *event);
 void member_removal_apply(struct swim *view, struct bytes payload);
 /* See `remove_member` in sched/director/director.h. `context` is the node. */
 uint8_t member_removal_send(void *context, const char *name, const char **error);
-
-#endif

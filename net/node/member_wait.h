@@ -2,8 +2,7 @@
  *
  * A connection has at most one poll, and a second request completes the first. The node queues no
  * changes, so a client that stops reading costs it one response. */
-#ifndef NET_NODE_MEMBER_WAIT_H
-#define NET_NODE_MEMBER_WAIT_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -23,5 +22,3 @@ void member_wait_handle_request(struct node *n, const struct event *event,
 void member_wait_handle_link(struct node *n, const struct event *event);
 /* Respond to the clients whose status is out of date, or that have a user event to take. */
 void member_wait_turn(struct node *n, struct outbox *outbox);
-
-#endif

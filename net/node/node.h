@@ -4,8 +4,7 @@
  * It routes events to the cores and turns one core's notifications into events for the others. It
  * does no I/O: the event loop (net/uv/loop.c) or the simulator supplies events and executes the
  * effects that the node adds to the outbox. */
-#ifndef NET_NODE_NODE_H
-#define NET_NODE_NODE_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/machine/disk.h"
@@ -59,5 +58,3 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 void node_trim(struct node *n);
 /* When the node next needs an EVENT_WAKE; UINT64_MAX for never. */
 uint64_t node_deadline_us(const struct node *n);
-
-#endif

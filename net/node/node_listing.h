@@ -1,6 +1,5 @@
 /* The rows that describe this node and its replica of the store. */
-#ifndef NET_NODE_NODE_LISTING_H
-#define NET_NODE_NODE_LISTING_H
+#pragma once
 
 #include "core/proto/listing.h"
 
@@ -12,5 +11,3 @@ void node_listing_add_status(const struct node *n, struct listing_builder *listi
 /* Add the row of replica_view. The node must be a scheduler. */
 void node_listing_add_replica(const struct node *n, const struct store_description *store,
 			      struct listing_builder *listing);
-
-#endif

@@ -9,8 +9,7 @@
  * This comes after the handover and the release of the vote, which may both save the quorum.
  * Voters that stop together still look healthy, so the director remembers who has asked, and a
  * former director passes that on in its own request. The request's body is their ids. */
-#ifndef NET_NODE_PLANNED_STOP_H
-#define NET_NODE_PLANNED_STOP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -35,5 +34,3 @@ bool planned_stop_is_needed(const struct node *n);
 bool planned_stop_send_request(struct node *n, struct outbox *outbox);
 /* Emits to n->effects. */
 void planned_stop_handle_request(struct node *n, const struct event *event);
-
-#endif

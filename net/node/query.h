@@ -5,8 +5,7 @@
  *
  * Invariant: each target appears in one row, subject to QUERY_ROWS_MAX, and nothing follows the
  * last response. */
-#ifndef NET_NODE_QUERY_H
-#define NET_NODE_QUERY_H
+#pragma once
 
 #include "core/base/id_map.h"
 #include "core/machine/event.h"
@@ -53,5 +52,3 @@ void queries_client_closed(struct queries *queries, uint64_t link);
 /* Sends no response. */
 void queries_remove(struct queries *queries, struct query *query);
 uint64_t queries_deadline_us(const struct queries *queries);
-
-#endif

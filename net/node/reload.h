@@ -1,6 +1,5 @@
 /* Applies changed settings and credentials to a running node. */
-#ifndef NET_NODE_RELOAD_H
-#define NET_NODE_RELOAD_H
+#pragma once
 
 #include "net/node/internal.h"
 #include "sched/worker/health_check.h"
@@ -23,5 +22,3 @@ uint32_t node_slots(const struct node *n);
 struct health_check_config node_health_check(const struct config *config);
 /* Detect the capacity again once the keeper runs, because its unit has no cgroup before that. */
 void reload_detect_keeper_limits(struct node *n, struct outbox *outbox);
-
-#endif

@@ -1,7 +1,6 @@
 /* The node's knowledge of where the director is, combined from the store, the worker and gossip.
  * It supplies the RPC router (net/rpc/router.h) with the peers to forward to. */
-#ifndef NET_NODE_ROUTING_H
-#define NET_NODE_ROUTING_H
+#pragma once
 
 #include "net/node/internal.h"
 
@@ -20,5 +19,3 @@ void routing_hold_request(struct node *n, const struct event *event,
 			  const struct rpc_request *question, struct outbox *outbox);
 /* Detect a change of director at the end of a turn, and inform the router. */
 void routing_turn(struct node *n);
-
-#endif

@@ -3,8 +3,7 @@
  * The relay keeps no data, and has no timers. Whatever it cannot pass on gets a retryable error, and
  * the two ends repeat it. A helper runs as the job's account, so all that it can do here is answer
  * the requests of its own session. */
-#ifndef NET_NODE_SESSION_RELAY_H
-#define NET_NODE_SESSION_RELAY_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -24,5 +23,3 @@ void session_relay_handle_request(struct node *n, const struct event *event,
 				  const struct rpc_request *request, struct outbox *outbox);
 /* Returns false unless this EVENT_DIALED, EVENT_INPUT or EVENT_CLOSED is a helper's. */
 bool session_relay_handle_stream(struct node *n, const struct event *event, struct outbox *outbox);
-
-#endif

@@ -1,10 +1,7 @@
 /* The node's metrics, collected from its components on demand. */
-#ifndef NET_NODE_STATS_H
-#define NET_NODE_STATS_H
+#pragma once
 
 #include "net/node/internal.h"
 
 /* Append all metrics to `out` in the Prometheus text format. Returns ERR_FULL if `out` is full. */
 MUST_USE enum err node_stats_print(struct node *n, struct buffer *out);
-
-#endif

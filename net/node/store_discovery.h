@@ -3,8 +3,7 @@
  *
  * Schedulers and listed workers poll regularly. All other workers poll rarely, unless they see no
  * scheduler. New schedulers reach them through the listed workers. */
-#ifndef NET_NODE_STORE_DISCOVERY_H
-#define NET_NODE_STORE_DISCOVERY_H
+#pragma once
 
 #include "core/config/config.h"
 #include "core/proto/identity.h"
@@ -24,5 +23,3 @@ void store_discovery_configure(struct discovery_config *config, const struct con
 			       const struct keyring *keyring,
 			       const char *(*get_env)(const char *name),
 			       enum store_discovery_mode mode);
-
-#endif

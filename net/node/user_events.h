@@ -3,8 +3,7 @@
  * An event is logged, added to the event history and passed to the handlers: the `event_handler`
  * program and each `witan watch --serf-events`. The node responds to built-in queries itself and
  * passes other queries to the handlers. */
-#ifndef NET_NODE_USER_EVENTS_H
-#define NET_NODE_USER_EVENTS_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "net/node/event_handler.h"
@@ -43,5 +42,3 @@ struct event_handlers *user_events_find_watcher(struct user_events *state, uint6
 /* Warn of the handler runs that are lost because the agent exits. */
 void user_events_log_unhandled(const struct user_events *state, struct outbox *outbox);
 uint64_t user_events_deadline_us(const struct user_events *state);
-
-#endif

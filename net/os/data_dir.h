@@ -14,8 +14,7 @@
  *     the file keep failing until it is truncated to before the lost range or removed. If the
  *     cause was a full disk, appending again from at or before that range also clears the error.
  *     Retrying the sync alone cannot help, because the kernel has dropped the dirty pages. */
-#ifndef NET_OS_DATA_DIR_H
-#define NET_OS_DATA_DIR_H
+#pragma once
 
 #include <stdint.h>
 
@@ -90,5 +89,3 @@ MUST_USE enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache
 /* Read up to `len` bytes into `to`. A short read means end of file. */
 MUST_USE enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset,
 				uint8_t *to, uint32_t len, uint32_t *bytes_read);
-
-#endif

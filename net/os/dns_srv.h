@@ -1,6 +1,5 @@
 /* Parser for the SRV records (RFC 2782) in a DNS response. */
-#ifndef NET_OS_DNS_SRV_H
-#define NET_OS_DNS_SRV_H
+#pragma once
 
 #include <stdint.h>
 
@@ -22,5 +21,3 @@ MUST_USE enum err dns_srv_decode(struct bytes response, struct dns_srv out[DNS_S
 /* Sort by ascending priority, shuffling equal priorities. `random` holds `count` random numbers.
  * Weights are ignored. */
 void dns_srv_sort(struct dns_srv *records, uint32_t count, const uint32_t *random);
-
-#endif

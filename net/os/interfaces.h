@@ -1,6 +1,5 @@
 /* The machine's network interfaces and their current addresses. */
-#ifndef NET_OS_INTERFACES_H
-#define NET_OS_INTERFACES_H
+#pragma once
 
 #include "net/os/private_address.h"
 
@@ -9,5 +8,3 @@
 uint32_t interfaces_list(struct interface **out);
 /* Returns false only if the kernel confirms that `addr` is not a local address. */
 bool interfaces_have_addr(struct addr addr);
-
-#endif

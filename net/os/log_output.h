@@ -7,8 +7,7 @@
  *
  * The target `auto` selects the journal if stderr is connected to it (JOURNAL_STREAM), as in a
  * systemd unit. */
-#ifndef NET_OS_LOG_OUTPUT_H
-#define NET_OS_LOG_OUTPUT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -47,5 +46,3 @@ bool log_output_write(struct log_output *output, enum log_level level, uint64_t 
  * sanitized. */
 MUST_USE enum err log_output_format(bool json, enum log_level level, uint64_t wall_us,
 				    const char *fields, const char *text, struct buffer *out);
-
-#endif

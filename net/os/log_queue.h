@@ -3,8 +3,7 @@
  * A thread does the writing. O_NONBLOCK would not do: it has no effect on files, and would change
  * stderr for every process that shares it. Entries keep their order, and none is lost until
  * LOG_QUEUE_MAX bytes are waiting. Call all functions from one thread. */
-#ifndef NET_OS_LOG_QUEUE_H
-#define NET_OS_LOG_QUEUE_H
+#pragma once
 
 #include "net/os/log_output.h"
 
@@ -28,5 +27,3 @@ void log_queue_reopen(struct log_queue *queue);
 uint64_t log_queue_dropped(struct log_queue *queue);
 /* If the log works again after a loss, return the number of entries lost, once. Otherwise 0. */
 uint64_t log_queue_take_gap(struct log_queue *queue);
-
-#endif

@@ -1,6 +1,5 @@
 /* Multicast sockets for discovery beacons: one per group and interface. */
-#ifndef NET_OS_MULTICAST_SOCKET_H
-#define NET_OS_MULTICAST_SOCKET_H
+#pragma once
 
 #include "core/config/config.h"
 #include "net/os/private_address.h"
@@ -22,5 +21,3 @@ bool multicast_group_equal(const struct multicast_group *a, const struct multica
 /* Open a socket that sends and receives only this group on this interface. Multicast loopback is
  * on, for nodes on the same machine. Returns 0 or an errno. */
 int multicast_socket_open(const struct multicast_group *group, uint32_t ttl, int *fd);
-
-#endif

@@ -9,8 +9,7 @@
  * The address of a container or VM bridge is local to the machine. It is used only if a selector
  * matches nothing else. A temporary IPv6 address is used only if no stable one on its interface
  * qualifies. */
-#ifndef NET_OS_PRIVATE_ADDRESS_H
-#define NET_OS_PRIVATE_ADDRESS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -53,5 +52,3 @@ struct private_address_input {
 MUST_USE enum err private_address_select(const struct private_address_input *input,
 					 struct interface *out,
 					 char text[PRIVATE_ADDRESS_TEXT_MAX]);
-
-#endif

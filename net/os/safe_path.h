@@ -1,7 +1,6 @@
 /* Path operations confined to the data directory. Symbolic links are never followed. Callers must
  * pass names without ".." components (see data_dir_name_is_valid()). */
-#ifndef NET_OS_SAFE_PATH_H
-#define NET_OS_SAFE_PATH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,5 +30,3 @@ void safe_path_clear(int dir_fd, const char *leaf);
  * subdirectories. Deeper levels hold jobs' own files, and leftovers there are removed with their
  * attempt. */
 void safe_path_remove_leftovers(int root_fd);
-
-#endif

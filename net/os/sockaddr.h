@@ -1,6 +1,5 @@
 /* Conversions between struct addr and struct sockaddr, and from errno to enum err. */
-#ifndef NET_OS_SOCKADDR_H
-#define NET_OS_SOCKADDR_H
+#pragma once
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -27,5 +26,3 @@ enum err err_from_file_errno(int errnum);
  * call takes a new sample. Neither family crowds out the other, since a node reaches only one. */
 uint32_t sockaddr_sample(const struct addrinfo *found, uint16_t port, struct addr *out,
 			 uint32_t max);
-
-#endif

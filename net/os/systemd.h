@@ -1,6 +1,5 @@
 /* Service notifications to systemd. They do nothing outside a systemd unit. */
-#ifndef NET_OS_SYSTEMD_H
-#define NET_OS_SYSTEMD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,5 +11,3 @@ void systemd_notify_stopping(void);
 /* Call more often than systemd_watchdog_timeout_us(), which is 0 if the watchdog is disabled. */
 void systemd_notify_watchdog(void);
 uint64_t systemd_watchdog_timeout_us(void);
-
-#endif

@@ -5,8 +5,7 @@
  * zero-filled, synced file named ".spare" is kept next to the WAL. A new segment takes its place by
  * rename, and the next spare is prepared in the background. Without a suitable spare, creating or
  * syncing a segment is slower but equally safe. */
-#ifndef NET_OS_WAL_PREALLOC_H
-#define NET_OS_WAL_PREALLOC_H
+#pragma once
 
 #include <stdint.h>
 
@@ -18,5 +17,3 @@ int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size);
 /* Create the spare next to the segment `name`, unless it exists. Blocks for tens of milliseconds.
  * Best effort. */
 void wal_prealloc_prepare_spare(int root_fd, const char *name, uint32_t size);
-
-#endif

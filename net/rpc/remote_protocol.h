@@ -3,8 +3,7 @@
  * They exchange the frames of the local socket. Request id REMOTE_SESSION_ID stands for the session:
  * the CLI first sends a remote_config under it, and the HTTPS client responds once it has chosen a
  * scheduler. An error under that id, then or later, ends the session. */
-#ifndef NET_RPC_REMOTE_PROTOCOL_H
-#define NET_RPC_REMOTE_PROTOCOL_H
+#pragma once
 
 #include <linux/limits.h>
 
@@ -60,5 +59,3 @@ bool remote_token_is_valid(const char *token);
 
 MUST_USE enum err remote_config_encode(const struct remote_config *config, struct buffer *out);
 MUST_USE enum err remote_config_decode(struct bytes body, struct remote_config *out);
-
-#endif

@@ -15,8 +15,7 @@
  *
  * Invariant: every request that the router takes gets exactly one response, unless the caller has
  * disconnected. */
-#ifndef NET_RPC_ROUTER_H
-#define NET_RPC_ROUTER_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -96,5 +95,3 @@ void router_respond_with(const struct event *event, const struct rpc_response *r
 /* Respond with a non-zero exit code, a message and no body. */
 void router_respond_error(const struct event *event, uint8_t code, const char *error,
 			  struct outbox *outbox);
-
-#endif

@@ -7,8 +7,7 @@
  *
  * Invariant: every request gets one response, at the first datagram from the peer or after
  * UDP_CHECK_DURATION_MS. */
-#ifndef NET_RPC_UDP_CHECK_H
-#define NET_RPC_UDP_CHECK_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -43,5 +42,3 @@ void udp_checks_receive(struct udp_checks *checks, enum view view, struct id sen
 void udp_checks_turn(struct udp_checks *checks, uint64_t now_us, struct outbox *outbox);
 uint64_t udp_checks_deadline_us(const struct udp_checks *checks);
 void udp_checks_fini(struct udp_checks *checks);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A request waits until there is something to send. The oldest is answered first, so a keystroke
  * and its echo take one request and one response. */
-#ifndef NET_SESSION_AGENT_SERVER_H
-#define NET_SESSION_AGENT_SERVER_H
+#pragma once
 
 #include "net/session/channels.h"
 #include "net/session/input_key.h"
@@ -40,5 +39,3 @@ void agent_server_accept(struct agent_server *s);
 void agent_server_read(struct agent_server *s);
 /* Send what is due, and check the client's timeout. Returns the milliseconds to the next turn. */
 int agent_server_turn(struct agent_server *s);
-
-#endif

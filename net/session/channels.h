@@ -3,8 +3,7 @@
  *
  * A sender needs credit, which the receiver grants as it writes. So a channel whose reader has
  * stalled holds at most its window, and delays neither other channels nor signals. */
-#ifndef NET_SESSION_CHANNELS_H
-#define NET_SESSION_CHANNELS_H
+#pragma once
 
 #include <poll.h>
 #include <sys/queue.h>
@@ -94,5 +93,3 @@ MUST_USE bool channels_receive(struct channels *c, const struct session_segment 
 void channels_fill(struct channels *c);
 /* Wait for a channel or one of `own`, whose `revents` are set, and write what can be written. */
 void channels_wait(struct channels *c, struct pollfd *own, uint32_t own_count, int timeout_ms);
-
-#endif

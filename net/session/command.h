@@ -3,8 +3,7 @@
  * The command reads an end of file only after the client's RECORD_END. If the session ends before
  * that, the helper keeps the pipe open for as long as anything can read from it. If the helper is
  * killed, the kernel kills the command's process group before it closes the pipe. */
-#ifndef NET_SESSION_COMMAND_H
-#define NET_SESSION_COMMAND_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -35,5 +34,3 @@ void session_command_hold_input(struct session_command *command);
 /* If it is still running, send SIGHUP to its processes, and after a few seconds SIGKILL. Then wait
  * until the held input has no reader. */
 void session_command_end(struct session_command *command);
-
-#endif

@@ -1,9 +1,6 @@
 /* `witan session`: the worker's end of a session. It runs as the job's account, in the job's cgroup.
  * The keeper starts it as sched/keeper/session_argv.h describes. */
-#ifndef NET_SESSION_HELPER_H
-#define NET_SESSION_HELPER_H
+#pragma once
 
 /* The arguments are those after `session`. */
 int session_helper_main(int argc, char **argv);
-
-#endif

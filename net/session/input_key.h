@@ -9,8 +9,7 @@
  * The request to close has a tag too. Clients of earlier releases send none, so the helper demands
  * it only after RECORD_CLOSE_IS_TAGGED. The agent can still cut a session off, by not relaying it.
  * That hangs the command up, and never ends its input: see command.h. */
-#ifndef NET_SESSION_INPUT_KEY_H
-#define NET_SESSION_INPUT_KEY_H
+#pragma once
 
 #include "sched/proto/session_protocol.h"
 
@@ -33,5 +32,3 @@ MUST_USE bool input_key_verify_close(const struct input_key *key, struct bytes t
 /* The helper's check of a request for the session `id`. One without data needs no tag. */
 MUST_USE bool input_key_verify(struct input_key *key, struct id id,
 			       const struct session_request *request);
-
-#endif

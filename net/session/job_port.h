@@ -4,8 +4,7 @@
  * connection that has been accepted by then must be open in a process of the job. One that has not
  * is queued at a listener that passed the second check, because closing a listener resets its queue.
  * So if another program takes the port in between, it sees a connection without data. */
-#ifndef NET_SESSION_JOB_PORT_H
-#define NET_SESSION_JOB_PORT_H
+#pragma once
 
 #include "net/session/channels.h"
 #include "sched/keeper/os/process_tree.h"
@@ -25,5 +24,3 @@ void job_port_init(struct job_port *p, struct channels *channels, uint16_t port,
 void job_port_connect(struct job_port *p, uint32_t channel_id);
 /* Approve or reset a channel whose connection attempt has ended. */
 void job_port_connected(struct job_port *p, struct channel *channel);
-
-#endif

@@ -3,8 +3,7 @@
  *     type 1 | channel 4 | value 4 | length 4 | data
  *
  * Integers are little-endian. Records of an unknown type are skipped. */
-#ifndef NET_SESSION_RECORD_H
-#define NET_SESSION_RECORD_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -49,5 +48,3 @@ struct record_text {
 	char s[RECORD_TEXT_MAX];
 };
 struct record_text record_text(const struct record *record);
-
-#endif

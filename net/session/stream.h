@@ -5,8 +5,7 @@
  *
  * Segments below `sealed` no longer change, so a repetition is identical. Segment `sealed` is being
  * filled. */
-#ifndef NET_SESSION_STREAM_H
-#define NET_SESSION_STREAM_H
+#pragma once
 
 #include "sched/proto/session_protocol.h"
 
@@ -43,5 +42,3 @@ void session_stream_rewind(struct session_stream *s);
 MUST_USE bool session_stream_receive(struct session_stream *s,
 				     const struct session_segment *segment,
 				     stream_deliver_fn *deliver, void *context);
-
-#endif

@@ -24,8 +24,7 @@
  *  2. During the handshake, a channel buffers one record of at most CHANNEL_HANDSHAKE_MAX bytes.
  *     Afterwards it buffers at most one record and one frame.
  *  3. After an error, a channel neither consumes input nor returns frames. */
-#ifndef NET_TRANSPORT_CHANNEL_H
-#define NET_TRANSPORT_CHANNEL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -127,5 +126,3 @@ enum channel_result channel_receive(struct channel *c, struct bytes *in, struct 
 MUST_USE enum err channel_send(struct channel *c, const struct frame *frame, struct buffer *out);
 /* Like channel_send(), for output of frame_encode() that was queued during the handshake. */
 MUST_USE enum err channel_send_encoded(struct channel *c, struct bytes frames, struct buffer *out);
-
-#endif

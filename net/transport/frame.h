@@ -6,8 +6,7 @@
  *
  * The reader buffers at most one frame. Its memory grows with the bytes received, never with the
  * declared length, and a frame that is complete in the input is not copied. */
-#ifndef NET_TRANSPORT_FRAME_H
-#define NET_TRANSPORT_FRAME_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -47,5 +46,3 @@ void frame_reader_fini(struct frame_reader *reader);
  *   ERR_TOO_BIG    the declared length exceeds FRAME_MAX; every later call fails too */
 MUST_USE enum err frame_reader_next(struct frame_reader *reader, struct bytes *in,
 				    struct frame *out);
-
-#endif

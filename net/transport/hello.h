@@ -5,8 +5,7 @@
  *      generation, term, boot, purpose, roles, port, wants relay, director id, director address]
  *
  * The certificate is empty in shared-key mode. The last three fields are left out if unset. */
-#ifndef NET_TRANSPORT_HELLO_H
-#define NET_TRANSPORT_HELLO_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -43,5 +42,3 @@ struct hello {
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);
 /* Checks the format only. The channel verifies that the key belongs to the peer. */
 MUST_USE enum err hello_decode(struct bytes encoded, struct hello *out);
-
-#endif

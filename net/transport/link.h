@@ -27,8 +27,7 @@
  *     So are guests, which have the cluster key but neither a certificate nor a port, such as
  *     `witan doctor`. The events of both have PURPOSE_ENROL.
  *  8. At most one link is relayed, and only while no other RPC link to its peer is up. */
-#ifndef NET_TRANSPORT_LINK_H
-#define NET_TRANSPORT_LINK_H
+#pragma once
 
 #include <stdint.h>
 
@@ -134,5 +133,3 @@ bool links_is_connected(const struct links *l, struct id node);
  * that modifies `l`. */
 const struct hello *links_peer_hello(const struct links *l, uint64_t conn);
 struct links_stats links_stats(const struct links *l);
-
-#endif

@@ -1,6 +1,5 @@
 /* Link manager state, private to link.c, link_relay.c and link_events.c. */
-#ifndef NET_TRANSPORT_LINK_INTERNAL_H
-#define NET_TRANSPORT_LINK_INTERNAL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -62,5 +61,3 @@ void link_splice_input(struct links *l, struct link *link, struct bytes in, stru
 void link_splice_step(struct links *l, struct link *link, const struct event *event,
 		      struct outbox *outbox);
 void link_splice_close(struct links *l, struct link *link, struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  * Every link is indexed by connection number. It is also indexed by (peer, purpose) once the peer
  * id is known or expected, and by (address, purpose) if it is outbound. All links on a list have
  * the same timeout, so the first one expires first and no heap is needed. */
-#ifndef NET_TRANSPORT_LINK_TABLE_H
-#define NET_TRANSPORT_LINK_TABLE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -105,5 +104,3 @@ struct link *link_table_find_stale(const struct link_table *t, struct id peer, u
 				   uint64_t boot);
 /* The best outbound link to `addr`, whichever node is there, or NULL. */
 struct link *link_table_find_by_addr(const struct link_table *t, struct addr addr, uint8_t purpose);
-
-#endif

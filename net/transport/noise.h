@@ -7,8 +7,7 @@
  * HKDF uses HMAC-BLAKE2b (block 128, hash 64), built from crypto_generichash. The caller supplies
  * the ephemeral key, so this module needs no randomness. After a handshake error, the state
  * must not be used again. The caller wipes it. */
-#ifndef NET_TRANSPORT_NOISE_H
-#define NET_TRANSPORT_NOISE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -74,5 +73,3 @@ void noise_rekey(struct noise_cipher *cipher);
 /* HMAC-BLAKE2b-512 of `a` followed by `b`, which may be empty. */
 void noise_hmac(const uint8_t key[NOISE_HASH_LEN], struct bytes a, struct bytes b,
 		uint8_t out[NOISE_HASH_LEN]);
-
-#endif

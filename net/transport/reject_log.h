@@ -4,8 +4,7 @@
  * Source addresses can be forged, so the table size also caps the total at REJECT_LOG_MAX warnings
  * per minute. Further ones are only counted. A member without a common protocol version is logged
  * once an hour, because that condition lasts until an operator upgrades it. */
-#ifndef NET_TRANSPORT_REJECT_LOG_H
-#define NET_TRANSPORT_REJECT_LOG_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,5 +41,3 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 /* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. */
 void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
 			  enum trust_verdict verdict, struct outbox *outbox);
-
-#endif

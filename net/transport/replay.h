@@ -9,8 +9,7 @@
  *  1. A (sender, boot, counter) is admitted at most once while the sender is tracked.
  *  2. A boot number below the highest admitted is rejected, so a restart invalidates all of the
  *     sender's earlier datagrams. */
-#ifndef NET_TRANSPORT_REPLAY_H
-#define NET_TRANSPORT_REPLAY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -45,5 +44,3 @@ void replay_fini(struct replay *r);
 /* Record an authenticated datagram. Counters start at 1. Returns ERR_REPLAYED if it is a duplicate
  * or too old, in which case the caller must drop it. */
 MUST_USE enum err replay_admit(struct replay *r, struct id sender, uint64_t boot, uint64_t counter);
-
-#endif

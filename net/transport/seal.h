@@ -16,8 +16,7 @@
  *  1. No nonce is used twice.
  *  2. No state is kept for a sender until one of its datagrams is authenticated.
  *  3. A datagram is accepted at most once while its sender is tracked (net/transport/replay.h). */
-#ifndef NET_TRANSPORT_SEAL_H
-#define NET_TRANSPORT_SEAL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -84,5 +83,3 @@ MUST_USE enum err seal_decrypt(struct seal *s, enum view view, struct bytes data
 			       struct decrypted_datagram *out);
 MUST_USE enum err seal_decrypt_beacon(struct seal *s, struct bytes datagram,
 				      struct decrypted_datagram *out);
-
-#endif

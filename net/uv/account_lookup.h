@@ -2,8 +2,7 @@
  *
  * A name is reused for a few seconds. A client whose lookup is slow continues without a name. The
  * threads are separate from those for DNS, so that neither can starve the other. */
-#ifndef NET_UV_ACCOUNT_LOOKUP_H
-#define NET_UV_ACCOUNT_LOOKUP_H
+#pragma once
 
 #include <stdint.h>
 #include <uv.h>
@@ -18,5 +17,3 @@ struct account_lookup *account_lookup_open(uv_loop_t *loop, account_found_fn *fo
 void account_lookup_start(struct account_lookup *lookup, uint64_t conn, uint32_t uid);
 /* Drops the waiting connections. The memory is freed once the loop has closed the timer. */
 void account_lookup_close(struct account_lookup *lookup);
-
-#endif

@@ -4,8 +4,7 @@
  * It is separate from libuv's pool so that it cannot starve disk I/O. It has at most
  * BLOCKING_THREADS_MAX threads, which exit when idle and are detached, so that shutdown never waits
  * for them. */
-#ifndef NET_UV_BLOCKING_POOL_H
-#define NET_UV_BLOCKING_POOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/queue.h>
@@ -30,5 +29,3 @@ void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task
  * true): at once, or on its own thread if it is still running. The pool is freed when its handle
  * has closed and its last thread exits. */
 void blocking_pool_close(struct blocking_pool *pool);
-
-#endif

@@ -4,8 +4,7 @@
  * It runs the real discovery core and I/O drivers for a few seconds, but joins no cluster and opens
  * no node ports. On multicast it announces itself as a node without peers, to which members
  * respond. */
-#ifndef NET_UV_DISCOVERY_CHECK_H
-#define NET_UV_DISCOVERY_CHECK_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/config/config.h"
@@ -41,5 +40,3 @@ struct discovery_check_result {
 /* Returns ERR_IO, with a message in `out->warning`, if the drivers cannot be opened. */
 MUST_USE enum err discovery_check_run(const struct discovery_check_options *options,
 				      struct discovery_check_result *out);
-
-#endif

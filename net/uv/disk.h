@@ -7,8 +7,7 @@
  * Operations that arrive during a batch form the next one, so batches grow under load. Within a
  * batch, a SYNC followed only by APPENDs and another SYNC of the same file is merged into the later
  * one. */
-#ifndef NET_UV_DISK_H
-#define NET_UV_DISK_H
+#pragma once
 
 #include <uv.h>
 
@@ -30,5 +29,3 @@ void disk_driver_flush(struct disk_driver *d);
 bool disk_driver_is_busy(const struct disk_driver *d);
 /* The driver must not be busy. */
 void disk_driver_close(struct disk_driver *d);
-
-#endif

@@ -1,6 +1,5 @@
 /* The I/O drivers of one node, and the libuv loop that they share. */
-#ifndef NET_UV_DRIVERS_H
-#define NET_UV_DRIVERS_H
+#pragma once
 
 #include <uv.h>
 
@@ -59,5 +58,3 @@ void drivers_trim(struct drivers *d);
 /* Finish pending writes and close the drivers. Returns false on timeout: `d` is then still in use,
  * and the process must end with _exit(). */
 bool drivers_close(struct drivers *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads files outside the data directory. Their file system may hang, so this uses the blocking
  * pool instead of the disk lanes. */
-#ifndef NET_UV_EXTERNAL_FILE_H
-#define NET_UV_EXTERNAL_FILE_H
+#pragma once
 
 #include "core/machine/effect.h"
 #include "net/uv/blocking_pool.h"
@@ -12,5 +11,3 @@
  * must outlive the pool. */
 void external_file_read(struct blocking_pool *pool, const struct event_sink *sink,
 			const struct effect *effect);
-
-#endif

@@ -10,8 +10,7 @@
  * sees its socket close and exits too. Database requests go to a second helper with its own limit
  * of pending requests, so that other requests cannot delay them. That helper is killed if it
  * stays silent well beyond a request's timeout. */
-#ifndef NET_UV_FETCH_H
-#define NET_UV_FETCH_H
+#pragma once
 
 #include <uv.h>
 
@@ -30,5 +29,3 @@ struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle
 void fetcher_submit(struct fetcher *f, const struct effect *effect);
 /* The fetcher is freed asynchronously, when the loop next runs. */
 void fetcher_close(struct fetcher *f);
-
-#endif

@@ -1,7 +1,6 @@
 /* Periodic checks of the host resources that fail silently: the node's address, its file
  * descriptors and its log. */
-#ifndef NET_UV_HOST_MONITOR_H
-#define NET_UV_HOST_MONITOR_H
+#pragma once
 
 #include <uv.h>
 
@@ -21,5 +20,3 @@ struct host_monitor {
 void host_monitor_open(struct host_monitor *monitor, uv_loop_t *loop,
 		       const struct loop_options *options, struct event_sink sink);
 void host_monitor_close(struct host_monitor *monitor);
-
-#endif

@@ -1,7 +1,6 @@
 /* The supervisor of witan-http. It binds the public port and hands the socket to the helper, so
  * connections wait in the backlog while the helper starts or restarts. */
-#ifndef NET_UV_HTTPS_H
-#define NET_UV_HTTPS_H
+#pragma once
 
 #include <uv.h>
 
@@ -26,5 +25,3 @@ MUST_USE enum err https_supervisor_open(struct https_supervisor *s, uv_loop_t *l
 void https_supervisor_reload(struct https_supervisor *s);
 /* Stop the helper, within EXIT_FLUSH_MS, and release the port. `s` stays in use until the loop has run. */
 void https_supervisor_close(struct https_supervisor *s);
-
-#endif

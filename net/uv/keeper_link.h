@@ -3,8 +3,7 @@
  *   DOWN --send: a keeper is found or started--> UP      event: up
  *   DOWN --send: connecting fails--------------> DOWN    event: down
  *   UP ----keeper exits, or framing error------> DOWN    event: down */
-#ifndef NET_UV_KEEPER_LINK_H
-#define NET_UV_KEEPER_LINK_H
+#pragma once
 
 #include <uv.h>
 
@@ -27,5 +26,3 @@ int keeper_link_send(struct keeper_link *link, struct bytes body);
 void keeper_link_flush(struct keeper_link *link);
 /* Free the link. Its connection closes when the loop next runs. The keeper keeps running. */
 void keeper_link_close(struct keeper_link *link);
-
-#endif

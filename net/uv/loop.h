@@ -3,8 +3,7 @@
  * One iteration is called a turn. It steps the node once per event, calls the node's turn function,
  * executes the outbox in order, and sets the timer to the node's next deadline. If that deadline
  * has passed, the loop polls its sockets without sleeping. */
-#ifndef NET_UV_LOOP_H
-#define NET_UV_LOOP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -60,5 +59,3 @@ void loop_ignore_signals(void);
  * once. Startup errors are logged. If disk I/O hangs during shutdown, this exits the process with
  * that code instead of returning. */
 int loop_run(const struct loop_options *options);
-
-#endif

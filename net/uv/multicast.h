@@ -10,8 +10,7 @@
  *
  * A recreated bridge, a moved cable or an address that moves to another interface therefore needs
  * no restart. */
-#ifndef NET_UV_MULTICAST_H
-#define NET_UV_MULTICAST_H
+#pragma once
 
 #include <uv.h>
 
@@ -38,5 +37,3 @@ void multicast_rejoin(struct multicast *m);
 uint32_t multicast_socket_count(const struct multicast *m); /* open sockets */
 /* The driver is freed asynchronously, when the loop next runs. */
 void multicast_close(struct multicast *m);
-
-#endif

@@ -1,6 +1,5 @@
 /* The DNS driver, which runs the system resolver on the blocking pool. */
-#ifndef NET_UV_RESOLVE_H
-#define NET_UV_RESOLVE_H
+#pragma once
 
 #include "core/machine/effect.h"
 #include "net/uv/blocking_pool.h"
@@ -19,5 +18,3 @@ void resolver_init(struct resolver *r, struct blocking_pool *pool, struct event_
  * not exist, ERR_UNREACHABLE if no name server responded, or ERR_FULL if RESOLVES_MAX lookups are
  * in flight. No event is emitted after the pool closes. */
 void resolver_submit(struct resolver *r, const struct effect *effect);
-
-#endif

@@ -4,8 +4,7 @@
  * Use sink_emit() from libuv callbacks. Use sink_defer() while executing an effect: the event is
  * then delivered after the whole outbox has been executed, so that the node is never re-entered. A
  * deferred event is copied shallowly and must not point to temporary data. */
-#ifndef NET_UV_SINK_H
-#define NET_UV_SINK_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "net/metrics.h"
@@ -26,5 +25,3 @@ static inline void sink_defer(const struct event_sink *sink, const struct event 
 {
 	sink->defer(sink->context, event);
 }
-
-#endif

@@ -17,8 +17,7 @@
  *  2. No INPUT follows stream_hangup().
  *  3. No event is delivered from within stream_dial(), stream_write(), stream_hangup() or
  *     stream_flush(). */
-#ifndef NET_UV_STREAM_H
-#define NET_UV_STREAM_H
+#pragma once
 
 #include <uv.h>
 
@@ -50,5 +49,3 @@ void streams_trim(struct streams *s);
 /* Stop emitting events, and flush pending output for up to EXIT_FLUSH_MS. The driver is freed
  * asynchronously, once the loop has closed all its handles. */
 void streams_close(struct streams *s);
-
-#endif

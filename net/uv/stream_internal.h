@@ -1,6 +1,5 @@
 /* Stream driver state, private to stream.c and listen.c. */
-#ifndef NET_UV_STREAM_INTERNAL_H
-#define NET_UV_STREAM_INTERNAL_H
+#pragma once
 
 #include <sys/queue.h>
 #include <sys/un.h>
@@ -80,5 +79,3 @@ struct stream *stream_find(const struct streams *s, uint64_t conn);
 void stream_start_reading(struct stream *stream);
 /* Call from each handle's close callback. Frees `s` after the last one. */
 void streams_handle_closed(struct streams *s);
-
-#endif

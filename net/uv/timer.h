@@ -1,7 +1,6 @@
 /* The timer for the node's next deadline. It uses CLOCK_BOOTTIME, which keeps running during
  * suspend. */
-#ifndef NET_UV_TIMER_H
-#define NET_UV_TIMER_H
+#pragma once
 
 #include <stdint.h>
 #include <uv.h>
@@ -20,5 +19,3 @@ int deadline_timer_open(struct deadline_timer *timer, uv_loop_t *loop);
  * blocking run of the loop. */
 void deadline_timer_set(struct deadline_timer *timer, uint64_t deadline_us);
 void deadline_timer_close(struct deadline_timer *timer);
-
-#endif

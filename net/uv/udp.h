@@ -2,8 +2,7 @@
  *
  * Errors never close the socket. A datagram that the kernel refuses is counted and dropped, since
  * gossip tolerates loss. */
-#ifndef NET_UV_UDP_H
-#define NET_UV_UDP_H
+#pragma once
 
 #include <uv.h>
 
@@ -42,5 +41,3 @@ int datagrams_receive(int fd, enum listener_kind listener, struct recv_batch *ba
 /* Send one datagram without blocking or queueing. Returns 0, or an errno after counting it as
  * unsent. */
 int datagram_send(int fd, struct metrics *metrics, struct addr to, struct bytes body);
-
-#endif

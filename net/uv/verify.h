@@ -1,7 +1,6 @@
 /* Verifies Ed25519 signatures in batches on libuv's thread pool. At about 100 us each, they would
  * stall the loop. */
-#ifndef NET_UV_VERIFY_H
-#define NET_UV_VERIFY_H
+#pragma once
 
 #include <uv.h>
 
@@ -18,5 +17,3 @@ void verifier_submit(struct verifier *v, const struct effect *effect);
 void verifier_flush(struct verifier *v);
 /* The verifier must not be busy. */
 void verifier_close(struct verifier *v);
-
-#endif

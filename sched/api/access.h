@@ -1,7 +1,6 @@
 /* Director API for users, tokens and logins. No request carries a password or a new token: clients
  * hash them first (sched/auth/password.h, sched/auth/token.h). */
-#ifndef SCHED_API_ACCESS_H
-#define SCHED_API_ACCESS_H
+#pragma once
 
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
@@ -67,5 +66,3 @@ MUST_USE enum err authorize_request_encode(const struct authorize_request *reque
 MUST_USE enum err authorize_request_decode(struct bytes body, struct authorize_request *out);
 
 /* --- RPC_USERS, RPC_TOKENS: [] -> listing, complete and in order of name --- */
-
-#endif

@@ -1,6 +1,5 @@
 /* The requests that link logins to Unix accounts, and manage the users of login nodes. */
-#ifndef SCHED_API_ACCOUNTS_H
-#define SCHED_API_ACCOUNTS_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/auth/login_users.h"
@@ -43,5 +42,3 @@ MUST_USE enum err login_node_request_decode(struct bytes body, struct login_node
 /* clang-format on */
 enum login_node_column { LOGIN_NODE_COLUMNS(COLUMN_ENUM) };
 extern const struct column_view login_node_view;
-
-#endif

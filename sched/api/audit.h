@@ -1,6 +1,5 @@
 /* Director API for the audit log. RPC_AUDIT: [limit] -> listing, newest first. */
-#ifndef SCHED_API_AUDIT_H
-#define SCHED_API_AUDIT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -13,5 +12,3 @@ struct audit_request {
 
 MUST_USE enum err audit_request_encode(const struct audit_request *request, struct buffer *out);
 MUST_USE enum err audit_request_decode(struct bytes body, struct audit_request *out);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * With `with_files`, the last responses list the blobs that the state needs. The client reads those
  * with RPC_BACKUP_READ: blob_request -> one chunk, and appends them to the file. */
-#ifndef SCHED_API_BACKUP_H
-#define SCHED_API_BACKUP_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -31,5 +30,3 @@ MUST_USE enum err backup_request_decode(struct bytes body, struct backup_request
 MUST_USE enum err backup_response_encode(const struct backup_response *response,
 					 struct buffer *out);
 MUST_USE enum err backup_response_decode(struct bytes body, struct backup_response *out);
-
-#endif

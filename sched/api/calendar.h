@@ -1,6 +1,5 @@
 /* Director API for calendar entries. Build a record's `settings` with string_array_encode. */
-#ifndef SCHED_API_CALENDAR_H
-#define SCHED_API_CALENDAR_H
+#pragma once
 
 #include "sched/calendar/calendar.h"
 
@@ -26,5 +25,3 @@ struct calendar_request {
 MUST_USE enum err calendar_request_encode(const struct calendar_request *request,
 					  struct buffer *out);
 MUST_USE enum err calendar_request_decode(struct bytes body, struct calendar_request *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * This is the only place that parses display text. Released nodes send those texts, so they are wire
  * format. */
-#ifndef SCHED_API_COLUMN_COMPAT_H
-#define SCHED_API_COLUMN_COMPAT_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "core/proto/table.h"
@@ -14,5 +13,3 @@ struct listing_cell column_compat_parse(struct listing_cell cell, const struct c
 /* The value of a column that the table lacks, from its other columns. Nil if they do not have it. */
 struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
 					 const struct column *column);
-
-#endif

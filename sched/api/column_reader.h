@@ -1,6 +1,5 @@
 /* How clients read a listing: by column (core/proto/column.h), from a node of any version. */
-#ifndef SCHED_API_COLUMN_READER_H
-#define SCHED_API_COLUMN_READER_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "core/proto/table.h"
@@ -11,5 +10,3 @@ struct listing_cell column_read(const struct table *table, uint32_t row,
 				const struct column *column);
 /* id_none if the cell is not an id. */
 struct id column_read_id(const struct table *table, uint32_t row, const struct column *column);
-
-#endif

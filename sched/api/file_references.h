@@ -1,6 +1,5 @@
 /* The blobs that the replicated state refers to, which schedulers keep and backups can include. */
-#ifndef SCHED_API_FILE_REFERENCES_H
-#define SCHED_API_FILE_REFERENCES_H
+#pragma once
 
 #include "sched/proto/job_files.h"
 
@@ -13,5 +12,3 @@ enum blob_need {
 
 /* Sets the blob ids in `out`. A result copy is its `input`. */
 enum blob_need references_in_record(struct bytes key, struct bytes record, struct job_files *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The RPCs that move files. sched/transfer/README.md shows how they fit together. Decoded messages
  * borrow from their input. */
-#ifndef SCHED_API_FILES_H
-#define SCHED_API_FILES_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "sched/job/array.h"
@@ -125,5 +124,3 @@ struct results_page {
 
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
 MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
-
-#endif

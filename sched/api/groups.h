@@ -1,7 +1,6 @@
 /* Director API for worker groups: the group record, which clients build and the director stores,
  * and the RPCs that manage it. */
-#ifndef SCHED_API_GROUPS_H
-#define SCHED_API_GROUPS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -80,5 +79,3 @@ struct group_set_request {
 MUST_USE enum err group_set_request_encode(const struct group_set_request *request,
 					   struct buffer *out);
 MUST_USE enum err group_set_request_decode(struct bytes body, struct group_set_request *out);
-
-#endif

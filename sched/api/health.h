@@ -1,7 +1,6 @@
 /* The health model: reduces what a node knows to one condition. `witan status`, `witan director`,
  * `witan doctor`, the supervisor's status line and the metrics all report that condition. */
-#ifndef SCHED_API_HEALTH_H
-#define SCHED_API_HEALTH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -63,5 +62,3 @@ const struct health_description *health_describe(enum health_condition condition
 /* Returns false, leaving `out` unchanged, for an unknown name. */
 bool health_condition_parse(const char *name, enum health_condition *out);
 const char *health_level_name(enum health_level level);
-
-#endif

@@ -1,7 +1,6 @@
 /* The RPCs with which a worker gets the inputs of a job (sched/proto/job_inputs.h) from any
  * scheduler. Decoded messages borrow from their input. */
-#ifndef SCHED_API_INPUTS_H
-#define SCHED_API_INPUTS_H
+#pragma once
 
 #include "sched/job/input_list.h"
 
@@ -28,5 +27,3 @@ struct input_page {
 
 MUST_USE enum err input_page_encode(const struct input_page *page, struct buffer *out);
 MUST_USE enum err input_page_decode(struct bytes body, struct input_page *out);
-
-#endif

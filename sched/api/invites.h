@@ -1,6 +1,5 @@
 /* The requests that manage invites. The client generates the secret, and sends only its hash. */
-#ifndef SCHED_API_INVITES_H
-#define SCHED_API_INVITES_H
+#pragma once
 
 #include "core/proto/invite.h"
 #include "sched/auth/login_users.h"
@@ -29,5 +28,3 @@ struct invite_request {
 
 MUST_USE enum err invite_request_encode(const struct invite_request *request, struct buffer *out);
 MUST_USE enum err invite_request_decode(struct bytes body, struct invite_request *out);
-
-#endif

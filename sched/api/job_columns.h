@@ -1,7 +1,6 @@
 /* The columns of the job listings (core/proto/column.h). sched/director/rpc/job_rows.c has their
  * getters. */
-#ifndef SCHED_API_JOB_COLUMNS_H
-#define SCHED_API_JOB_COLUMNS_H
+#pragma once
 
 #include "core/proto/column.h"
 
@@ -210,5 +209,3 @@ enum step_column { STEP_COLUMNS(COLUMN_ENUM) };
 extern const struct column job_columns[], step_columns[];
 extern const struct column_view job_list_view, job_detail_view, step_list_view;
 extern const struct column_view job_list_with_arrays_view; /* ARRAY is in the default table */
-
-#endif

@@ -1,7 +1,6 @@
 /* RPC_JOB_EVENTS: the starts and ends of jobs, in the order of their commits.
  * sched/director/control/jobs/event_log.h describes the log that holds them. */
-#ifndef SCHED_API_JOB_EVENTS_H
-#define SCHED_API_JOB_EVENTS_H
+#pragma once
 
 #include "sched/job/end_cause.h"
 
@@ -71,5 +70,3 @@ MUST_USE enum err job_event_decode(struct bytes body, struct job_event *out);
 MUST_USE enum err job_event_take(struct bytes *events, struct job_event *out);
 MUST_USE enum err job_events_page_encode(const struct job_events_page *page, struct buffer *out);
 MUST_USE enum err job_events_page_decode(struct bytes body, struct job_events_page *out);
-
-#endif

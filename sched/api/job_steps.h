@@ -1,7 +1,6 @@
 /* Queries on the steps of a job_status, for clients that follow a job's output. Steps count from
  * 0. */
-#ifndef SCHED_API_JOB_STEPS_H
-#define SCHED_API_JOB_STEPS_H
+#pragma once
 
 #include "sched/api/jobs.h"
 #include "sched/job/step_results.h"
@@ -14,5 +13,3 @@ bool job_status_parallel_step_is_active(const struct job_status *status, uint32_
 uint32_t job_status_last_started_step(const struct job_status *status);
 /* Match `text` with a step's name, or else its 1-based number. */
 bool job_status_find_step(const struct job_status *status, const char *text, uint32_t *step);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A request names a job by `prefix`: an id or id prefix, followed by `.INDEX` for an array
  * element. */
-#ifndef SCHED_API_JOBS_H
-#define SCHED_API_JOBS_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -144,5 +143,3 @@ const char *job_status_step_name(const struct job_status *status, uint32_t step,
 uint64_t job_cursor(const struct job *job, bool unknown, bool held);
 /* True if a client waiting with `cursor` should get a response. */
 bool job_cursor_changed(uint64_t current, uint64_t cursor);
-
-#endif

@@ -1,6 +1,5 @@
 /* The arguments of RPC_KEYS_CHANGE, and the vocabulary of RPC_KEYS. */
-#ifndef SCHED_API_KEYS_H
-#define SCHED_API_KEYS_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -27,5 +26,3 @@ struct keys_request {
 
 MUST_USE enum err keys_request_encode(const struct keys_request *request, struct buffer *out);
 MUST_USE enum err keys_request_decode(struct bytes arguments, struct keys_request *out);
-
-#endif

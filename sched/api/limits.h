@@ -1,6 +1,5 @@
 /* The requests and the listing of owners' limits, and the record of an owner's recent use. */
-#ifndef SCHED_API_LIMITS_H
-#define SCHED_API_LIMITS_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/auth/owner_limits.h"
@@ -90,5 +89,3 @@ extern const struct column quota_columns[];
 extern const struct column_view quota_view;
 
 /* clang-format on */
-
-#endif

@@ -1,7 +1,6 @@
 /* Selects members by selector, state and role. Clients apply it to the rows of RPC_MEMBERS, so it
  * works with a node of any version. */
-#ifndef SCHED_API_MEMBER_FILTER_H
-#define SCHED_API_MEMBER_FILTER_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/proto/table.h"
@@ -25,5 +24,3 @@ bool member_filter_matches(const struct member_filter *filter, const struct tabl
 			   uint32_t row);
 /* Drop the rows that do not match. */
 void member_filter_apply(const struct member_filter *filter, struct table *members);
-
-#endif

@@ -4,8 +4,7 @@
  * The module does no I/O: it produces requests and consumes their responses. Reads are pipelined
  * while the index shows more data. Nothing is buffered; data that arrives out of order is requested
  * again. */
-#ifndef SCHED_API_OUTPUT_MERGE_H
-#define SCHED_API_OUTPUT_MERGE_H
+#pragma once
 
 #include "sched/proto/output_protocol.h"
 
@@ -66,5 +65,3 @@ void merge_handle_failure(struct output_merge *m, const struct output_request *r
 void merge_reset_requests(struct output_merge *m);
 /* Whether everything that existed at the time of the seek has been emitted. */
 bool merge_is_caught_up(const struct output_merge *m);
-
-#endif

@@ -1,6 +1,5 @@
 /* The column tables of the director's listings of stored records, other than jobs and workers. */
-#ifndef SCHED_API_RECORD_COLUMNS_H
-#define SCHED_API_RECORD_COLUMNS_H
+#pragma once
 
 #include "core/proto/column.h"
 
@@ -135,5 +134,3 @@ extern const struct column keys_columns[];
 extern const struct column_view keys_view;
 
 /* clang-format on */
-
-#endif

@@ -4,8 +4,7 @@
  *
  * A damaged block is requested again: first from the same node, which then checks its copy, and
  * then from the director, which knows the other copies. */
-#ifndef SCHED_API_RESULTS_READER_H
-#define SCHED_API_RESULTS_READER_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
@@ -94,5 +93,3 @@ static inline bool results_reader_gives_up(const struct results_reader *reader)
 	return reader->source.was_lost && reader->offset == 0 &&
 	       id_is_none(reader->source.copy_node);
 }
-
-#endif

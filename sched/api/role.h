@@ -1,6 +1,5 @@
 /* Director API for the director role: its state, switch-over and the failover drill. */
-#ifndef SCHED_API_ROLE_H
-#define SCHED_API_ROLE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -68,5 +67,3 @@ MUST_USE enum err drill_start_response_decode(struct bytes body, struct epoch *o
 MUST_USE enum err drill_result_response_encode(const struct role_change *change,
 					       struct buffer *out);
 MUST_USE enum err drill_result_response_decode(struct bytes body, struct role_change *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Director API for services. RPC_SERVICE responds with an encoded service_record. */
-#ifndef SCHED_API_SERVICES_H
-#define SCHED_API_SERVICES_H
+#pragma once
 
 #include "sched/job/service.h"
 
@@ -28,5 +27,3 @@ MUST_USE enum err service_submit_request_encode(const struct service_submit_requ
 						struct buffer *out);
 MUST_USE enum err service_submit_request_decode(struct bytes body,
 						struct service_submit_request *out);
-
-#endif

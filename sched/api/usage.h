@@ -1,6 +1,5 @@
 /* Director API for what jobs and workers use: usage totals, attempts and current load. */
-#ifndef SCHED_API_USAGE_H
-#define SCHED_API_USAGE_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/auth/owner.h"
@@ -98,5 +97,3 @@ extern const struct column load_columns[];
 extern const struct column_view load_view;
 
 /* clang-format on */
-
-#endif

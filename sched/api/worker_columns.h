@@ -1,6 +1,5 @@
 /* The column tables of the director's listings of workers, their groups and their load. */
-#ifndef SCHED_API_WORKER_COLUMNS_H
-#define SCHED_API_WORKER_COLUMNS_H
+#pragma once
 
 #include "core/proto/column.h"
 
@@ -157,5 +156,3 @@ extern const struct column stats_columns[];
 extern const struct column_view stats_view;
 
 /* clang-format on */
-
-#endif

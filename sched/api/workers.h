@@ -1,6 +1,5 @@
 /* Director API for workers: their status, and the RPC that administers them. */
-#ifndef SCHED_API_WORKERS_H
-#define SCHED_API_WORKERS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -70,5 +69,3 @@ MUST_USE enum err worker_admin_response_encode(const struct worker_admin_respons
 					       struct buffer *out);
 MUST_USE enum err worker_admin_response_decode(struct bytes body,
 					       struct worker_admin_response *out);
-
-#endif

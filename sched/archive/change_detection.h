@@ -4,8 +4,7 @@
  * page that is already writable does not fault. So the times prove something only if nobody had the
  * file open or mapped for writing when it was read, and the file system sets them at the first store
  * through each later mapping. */
-#ifndef SCHED_ARCHIVE_CHANGE_DETECTION_H
-#define SCHED_ARCHIVE_CHANGE_DETECTION_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/stat.h>
@@ -20,5 +19,3 @@ struct change_detection {
 void change_detection_init(struct change_detection *d);
 /* Call this before reading `fd`, which is open read-only and has the status `st`. */
 bool change_detection_covers(struct change_detection *d, int fd, const struct stat *st);
-
-#endif

@@ -1,7 +1,6 @@
 /* Restores and saves a job's checkpoint (sched/job/checkpoint.h), in the current directory. `plan`
  * is the value of CHECKPOINT_VARIABLE. Errors are printed. */
-#ifndef SCHED_ARCHIVE_CHECKPOINT_H
-#define SCHED_ARCHIVE_CHECKPOINT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -10,5 +9,3 @@
 bool checkpoint_restore(int fd, const char *plan);
 /* Leaves the file empty unless all of the checkpoint could be read and written. */
 void checkpoint_save(int fd, const char *plan);
-
-#endif

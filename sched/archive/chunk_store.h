@@ -1,6 +1,5 @@
 /* Finds each chunk of an upload in the packs of the previous one, or adds it to a new pack. */
-#ifndef SCHED_ARCHIVE_CHUNK_STORE_H
-#define SCHED_ARCHIVE_CHUNK_STORE_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -31,5 +30,3 @@ MUST_USE enum err chunk_store_extents(const struct chunk_store *s, uint32_t numb
 void chunk_store_select(const struct chunk_store *s, const uint32_t *numbers, size_t count,
 			struct upload_index *out);
 void chunk_store_fini(struct chunk_store *s);
-
-#endif

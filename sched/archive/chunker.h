@@ -1,7 +1,6 @@
 /* Content-defined chunking with a gear hash, as in FastCDC: an insertion moves only the boundaries
  * next to it. Changing it breaks nothing, but makes users send their large files once more. */
-#ifndef SCHED_ARCHIVE_CHUNKER_H
-#define SCHED_ARCHIVE_CHUNKER_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -10,5 +9,3 @@
 /* The length of the first chunk. `data` has at least CHUNK_MAX bytes, unless it is all that is
  * left. */
 size_t chunker_next(struct bytes data);
-
-#endif

@@ -1,7 +1,6 @@
 /* Writes files as a tar archive. Entries are sorted and have no owner, so that unchanged files give
  * the same hash. The archive ends with exactly two empty blocks. Errors are printed. */
-#ifndef SCHED_ARCHIVE_CREATE_H
-#define SCHED_ARCHIVE_CREATE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -26,5 +25,3 @@ bool check_upload(char *const *paths, struct upload_check *check, upload_visitor
  * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
 bool create_results(struct results_writer *writer, struct bytes patterns,
 		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete);
-
-#endif

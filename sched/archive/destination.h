@@ -1,8 +1,7 @@
 /* Writes downloaded entries below a directory. A file is written under a temporary name and
  * renamed, so that it is always a complete version. A local version that changed meanwhile is kept
  * under another name. Errors are printed. */
-#ifndef SCHED_ARCHIVE_DESTINATION_H
-#define SCHED_ARCHIVE_DESTINATION_H
+#pragma once
 
 #include <archive.h>
 #include <stdbool.h>
@@ -30,5 +29,3 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
 		       bool unchanged);
 void destination_close(struct destination *d);
-
-#endif

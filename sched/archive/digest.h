@@ -1,6 +1,5 @@
 /* 128-bit hashes that tell names, and versions of a file, apart. */
-#ifndef SCHED_ARCHIVE_DIGEST_H
-#define SCHED_ARCHIVE_DIGEST_H
+#pragma once
 
 #include <archive.h>
 
@@ -11,5 +10,3 @@ struct id digest_name(const char *name, size_t len);
 struct id digest_path(const char *path);
 /* The same for the archive's current entry, whose content it consumes. */
 struct id digest_entry(struct archive *archive, struct archive_entry *entry);
-
-#endif

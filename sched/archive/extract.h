@@ -1,8 +1,7 @@
 /* Unpacks an untrusted tar archive. It refuses absolute names, `..`,
  * writing through symbolic links, and special files. Owners and set-id bits are dropped. Errors are
  * printed. */
-#ifndef SCHED_ARCHIVE_EXTRACT_H
-#define SCHED_ARCHIVE_EXTRACT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -29,5 +28,3 @@ struct extract_source {
 
 /* Into the current directory. The archive may be compressed with gzip. */
 bool extract_stream(const struct extract_source *source);
-
-#endif

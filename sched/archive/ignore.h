@@ -1,6 +1,5 @@
 /* The rules of the .witanignore files above the current position of a directory walk. */
-#ifndef SCHED_ARCHIVE_IGNORE_H
-#define SCHED_ARCHIVE_IGNORE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,5 +23,3 @@ bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t
 void ignore_rules_drop(struct ignore_rules *rules, int level);
 bool ignore_rules_match(const struct ignore_rules *rules, const char *name, bool is_directory);
 void ignore_rules_fini(struct ignore_rules *rules);
-
-#endif

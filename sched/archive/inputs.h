@@ -2,8 +2,7 @@
  *
  * Whoever wrote the bundle is not trusted. Its bytes are hashed as they are unpacked into a temporary
  * directory, and the files get their places only if all hashes match. Errors are printed. */
-#ifndef SCHED_ARCHIVE_INPUTS_H
-#define SCHED_ARCHIVE_INPUTS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -13,5 +12,3 @@
 bool inputs_unpack(int fd, const char *plan);
 /* After the command: record which of the inputs that match `patterns` it has left as they were. */
 bool inputs_compare(int fd, const char *plan, struct bytes patterns, struct uploaded_files *files);
-
-#endif

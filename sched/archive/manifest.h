@@ -1,7 +1,6 @@
 /* The manifest of an incremental upload: one msgpack record for each directory, file and link. See
  * README.md. Decoding checks everything that does not depend on the packs. */
-#ifndef SCHED_ARCHIVE_MANIFEST_H
-#define SCHED_ARCHIVE_MANIFEST_H
+#pragma once
 
 #include <time.h>
 
@@ -47,5 +46,3 @@ bool extents_are_valid(struct bytes extents, uint64_t size);
 void manifest_entry_encode(struct pack *p, const struct manifest_entry *entry);
 /* `out` borrows from the input. */
 MUST_USE bool manifest_entry_decode(struct unpack *u, struct manifest_entry *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Reads ranges from the packs of an upload. Each pack is read once, from start to end, and is checked
  * against its hash on the very bytes that were delivered. Errors are printed. */
-#ifndef SCHED_ARCHIVE_PACK_READER_H
-#define SCHED_ARCHIVE_PACK_READER_H
+#pragma once
 
 #include "sched/archive/manifest.h"
 #include "sched/proto/blob_parts.h"
@@ -41,5 +40,3 @@ bool pack_set_read(const struct pack_set *set, struct pack_ranges *ranges, pack_
 		   void *context);
 /* These print why an upload cannot be unpacked, and return false. */
 bool report_invalid_upload(void);
-
-#endif

@@ -1,8 +1,7 @@
 /* Collects chunks into packs, and passes those to the CLI (sched/proto/prepare_protocol.h). A pack
  * ends after a chunk that its digest selects, so the same files give the same packs on any machine.
  * If the CLI has gone, the process ends. */
-#ifndef SCHED_ARCHIVE_PACK_WRITER_H
-#define SCHED_ARCHIVE_PACK_WRITER_H
+#pragma once
 
 #include <zstd.h>
 
@@ -37,5 +36,3 @@ void pack_writer_fini(struct pack_writer *w);
 
 void cli_send(enum prepare_message kind, struct bytes body);
 void cli_receive(void *answer, size_t len);
-
-#endif

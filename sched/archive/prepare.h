@@ -1,7 +1,6 @@
 /* The client's side of an upload: checks the files, and has the CLI store those that have changed, or
  * an archive (sched/proto/prepare_protocol.h). The socket is standard input. Errors are printed. */
-#ifndef SCHED_ARCHIVE_PREPARE_H
-#define SCHED_ARCHIVE_PREPARE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,5 +13,3 @@ struct prepare_options {
 
 /* `paths` is NULL-terminated. */
 bool prepare_upload(char *const *paths, const struct prepare_options *options);
-
-#endif

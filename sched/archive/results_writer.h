@@ -1,7 +1,6 @@
 /* Writes a RESULTS_FILE or CHECKPOINT_FILE. Its checksums come from the bytes in memory, so they also
  * cover what the disk does to them. */
-#ifndef SCHED_ARCHIVE_RESULTS_WRITER_H
-#define SCHED_ARCHIVE_RESULTS_WRITER_H
+#pragma once
 
 #include <archive.h>
 
@@ -20,5 +19,3 @@ la_ssize_t results_writer_append(struct archive *archive, void *writer, const vo
 /* After the archive's end. Returns false, with errno set, if the file stays incomplete. */
 bool results_writer_finish(struct results_writer *writer, uint64_t changed_size,
 			   struct bytes patterns);
-
-#endif

@@ -1,6 +1,5 @@
 /* An incremental upload on the worker: its verified manifest, and its packs. Errors are printed. */
-#ifndef SCHED_ARCHIVE_TREE_H
-#define SCHED_ARCHIVE_TREE_H
+#pragma once
 
 #include "sched/archive/pack_reader.h"
 
@@ -20,5 +19,3 @@ bool tree_is_offered(int fd);
 const struct tree *tree_receive(int fd, const struct blob_id *expected);
 /* Close the packs, which the job's command must not inherit. The manifest remains. */
 void tree_close_packs(void);
-
-#endif

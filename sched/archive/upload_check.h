@@ -1,6 +1,5 @@
 /* Checks the entries of an upload without reading their content. Problems are printed. */
-#ifndef SCHED_ARCHIVE_UPLOAD_CHECK_H
-#define SCHED_ARCHIVE_UPLOAD_CHECK_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/stat.h>
@@ -30,5 +29,3 @@ bool upload_check_add(struct upload_check *check, const char *path, const char *
 /* Warn about links whose target is not among the entries. */
 void upload_check_links(const struct upload_check *check);
 void upload_check_fini(struct upload_check *check);
-
-#endif

@@ -1,8 +1,7 @@
 /* What the client knows of an upload: its packs, where they have each chunk, and the chunks of each
  * file. Saved, it is the cache for the next upload of the same paths. That only saves work: the
  * director is asked which packs it has, and a damaged cache counts as empty. */
-#ifndef SCHED_ARCHIVE_UPLOAD_INDEX_H
-#define SCHED_ARCHIVE_UPLOAD_INDEX_H
+#pragma once
 
 #include <limits.h>
 
@@ -60,5 +59,3 @@ void upload_index_load(struct upload_index *index, const char *path);
 void upload_index_save(const struct upload_index *index, const char *path);
 /* The content of a cache file, after its checksum. */
 void upload_index_decode(struct upload_index *index, struct bytes content);
-
-#endif

@@ -2,8 +2,7 @@
  * unchanged ones, which must not replace what another element wrote. For the changed ones, the
  * download needs the uploaded version's digest to notice a local edit. Files from `--input` are
  * recorded too, so that wildcards do not pass them on to the next job. */
-#ifndef SCHED_ARCHIVE_UPLOADED_H
-#define SCHED_ARCHIVE_UPLOADED_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -42,5 +41,3 @@ bool uploaded_files_is_input(const struct uploaded_files *files, const char *nam
 const struct uploaded_file *uploaded_files_find(const struct uploaded_files *files,
 						const char *name);
 void uploaded_files_fini(struct uploaded_files *files);
-
-#endif

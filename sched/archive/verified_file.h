@@ -1,8 +1,7 @@
 /* Reads a blob from the worker's cache, and hands out only bytes that match its id. The file may be
  * damaged at any time, and the node's user can change it, even under the launcher. So it is hashed
  * when it is opened, and each block is then compared with what that pass saw. Errors are printed. */
-#ifndef SCHED_ARCHIVE_VERIFIED_FILE_H
-#define SCHED_ARCHIVE_VERIFIED_FILE_H
+#pragma once
 
 #include <archive.h>
 
@@ -19,5 +18,3 @@ void verified_file_seek(struct verified_file *file, uint64_t offset);
 ssize_t verified_file_read(struct verified_file *file, const void **data);
 /* The same as an archive_read_callback. */
 la_ssize_t verified_file_read_archive(struct archive *archive, void *file, const void **data);
-
-#endif

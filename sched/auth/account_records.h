@@ -10,8 +10,7 @@
  *
  * Linking gives the login's uid to the account for good. An unlinked login continues under a new
  * uid, so neither it nor its next account inherits anything. */
-#ifndef SCHED_AUTH_ACCOUNT_RECORDS_H
-#define SCHED_AUTH_ACCOUNT_RECORDS_H
+#pragma once
 
 #include "sched/auth/principal.h"
 #include "sched/job/state_key.h"
@@ -61,5 +60,3 @@ bool account_has_former_uid(const struct kv *map, const char *account, uint32_t 
 uint32_t login_unlinked_uid(const char *login, const struct link_record *link);
 /* A user or token, with the account and uid of its link. It has no role. */
 struct principal login_principal(const struct kv *map, const char *login);
-
-#endif

@@ -5,8 +5,7 @@
  * The id is derived from the key in the node's certificate, and only the director writes the record.
  * So it binds as firmly as a field of the certificate, which older nodes would reject. It outlives
  * the worker's registration, and no renewal or rotation touches it. */
-#ifndef SCHED_AUTH_CERTIFIED_RECORD_H
-#define SCHED_AUTH_CERTIFIED_RECORD_H
+#pragma once
 
 #include "sched/job/certified_label.h"
 #include "sched/job/state_key.h"
@@ -20,5 +19,3 @@ MUST_USE enum err certified_record_encode(const struct certified_record *record,
 					  struct buffer *out);
 MUST_USE enum err certified_record_decode(struct bytes value, struct certified_record *out);
 bool certified_record_read(const struct kv *map, struct id node, struct certified_record *out);
-
-#endif

@@ -2,8 +2,7 @@
  *
  *     invite/ID   [hash, roles, uses, used, created_us, expires_us, revoked, creator, nodes,
  *                labels, login_users] */
-#ifndef SCHED_AUTH_INVITE_RECORD_H
-#define SCHED_AUTH_INVITE_RECORD_H
+#pragma once
 
 #include "core/proto/invite.h"
 #include "sched/job/certified_label.h"
@@ -40,5 +39,3 @@ bool invite_cursor_next(const struct kv *map, struct invite_cursor *cursor);
 
 enum invite_status invite_record_status(const struct invite_record *invite, uint64_t wall_us);
 bool invite_record_has_node(const struct invite_record *invite, struct id node);
-
-#endif

@@ -5,8 +5,7 @@
  * Only the director writes the record, as for certified labels. A UID is the account's uid on the
  * schedulers, and matters only until the account is registered (sched/auth/account_records.h). The
  * uids of the login node itself are never used. */
-#ifndef SCHED_AUTH_LOGIN_USERS_H
-#define SCHED_AUTH_LOGIN_USERS_H
+#pragma once
 
 #include "sched/auth/principal.h"
 #include "sched/job/state_key.h"
@@ -45,5 +44,3 @@ struct login_node_cursor {
 	struct bytes users;
 };
 bool login_node_cursor_next(const struct kv *map, struct login_node_cursor *cursor);
-
-#endif

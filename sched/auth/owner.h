@@ -7,8 +7,7 @@
  *
  * A record stores the uid, login and account of its author. One without an account follows the
  * links made since (sched/auth/account_records.h), so its owner can become an account, once. */
-#ifndef SCHED_AUTH_OWNER_H
-#define SCHED_AUTH_OWNER_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "sched/auth/principal.h"
@@ -60,5 +59,3 @@ struct principal_text job_account(const struct kv *map, const struct job *job);
 
 /* The caller of a request without a token, under the uid that its account has in the cluster. */
 struct principal request_caller(const struct kv *map, const struct rpc_request *request);
-
-#endif

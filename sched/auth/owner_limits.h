@@ -1,7 +1,6 @@
 /* The limits of one owner, as stored under `limit/KEY` (sched/auth/owner.h), and the defaults under
  * `limit/default`. An owner's own value overrides the default, limit by limit. */
-#ifndef SCHED_AUTH_OWNER_LIMITS_H
-#define SCHED_AUTH_OWNER_LIMITS_H
+#pragma once
 
 #include "core/base/text.h"
 #include "core/proto/resource_set.h"
@@ -102,5 +101,3 @@ struct owner_limits owner_limits_read(const struct kv *map, const char *key);
 
 /* The bytes that the owner may have in the file store, or UINT64_MAX. */
 uint64_t owner_limits_stored_files(const struct kv *map, const struct owner *owner);
-
-#endif

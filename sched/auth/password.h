@@ -2,8 +2,7 @@
  *
  * password_hash() and password_verify() take tens of milliseconds, and the former draws a random
  * salt. Only clients call them, and never on an event loop. */
-#ifndef SCHED_AUTH_PASSWORD_H
-#define SCHED_AUTH_PASSWORD_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -20,5 +19,3 @@ bool password_verify(const char *hash, struct bytes password);
 /* True if `hash` has exactly our costs. Clients supply hashes, and must not choose how much memory
  * a login takes. */
 bool password_hash_is_valid(const char *hash);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Users and tokens share one namespace. Jobs, services, calendar entries and audit records store
  * that name next to the uid; it is empty for a local user. For ownership, see owner.h. */
-#ifndef SCHED_AUTH_PRINCIPAL_H
-#define SCHED_AUTH_PRINCIPAL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -42,5 +41,3 @@ struct principal_text {
 };
 /* For display: the name, or `uid 1000`. */
 struct principal_text principal_text(uint32_t uid, const char *name);
-
-#endif

@@ -5,8 +5,7 @@
  *
  * A token record is a named token, which has its own role, or a user's session. A session has the
  * user's current role, and is valid only while the user has the password that opened it. */
-#ifndef SCHED_AUTH_RECORDS_H
-#define SCHED_AUTH_RECORDS_H
+#pragma once
 
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
@@ -72,5 +71,3 @@ struct principal admin_find_by_uid(const struct kv *map, uint32_t uid);
 /* Advance `cursor`, which starts zeroed, to the next record of `kind`. False after the last. */
 bool records_next(const struct kv *map, enum state_kind kind, struct state_key *cursor,
 		  struct bytes *name, struct bytes *value);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * The client that asks for a token generates it and sends only its hash, so no core needs a source
  * of secrets and the request can be retried. */
-#ifndef SCHED_AUTH_TOKEN_H
-#define SCHED_AUTH_TOKEN_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -20,5 +19,3 @@ struct token_hash token_generate(const uint8_t random[TOKEN_RANDOM_SIZE],
 bool token_is_well_formed(struct bytes token);
 /* BLAKE2b. A token is too long to guess, so it needs no salt or slow hash. */
 struct token_hash token_hash_of(struct bytes token);
-
-#endif

@@ -1,6 +1,5 @@
 /* Finds out whom a bearer token stands for. */
-#ifndef SCHED_AUTH_TOKEN_CHECK_H
-#define SCHED_AUTH_TOKEN_CHECK_H
+#pragma once
 
 #include "sched/auth/records.h"
 
@@ -21,5 +20,3 @@ enum token_status token_verify(const struct kv *map, struct bytes token, uint64_
 			       struct principal *principal, struct token_record *record);
 /* The error message for any other status. */
 const char *token_status_error(enum token_status status);
-
-#endif

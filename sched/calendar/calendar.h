@@ -7,8 +7,7 @@
  * `fired` holds the scheduled time of the last run, not the time at which it was processed, and is
  * committed in the same batch as the job. The next run is computed from it alone, so a change of
  * director neither drops nor repeats a run. */
-#ifndef SCHED_CALENDAR_CALENDAR_H
-#define SCHED_CALENDAR_CALENDAR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -82,5 +81,3 @@ struct fired_record {
 
 MUST_USE enum err fired_record_encode(const struct fired_record *fired, struct buffer *out);
 MUST_USE enum err fired_record_decode(struct bytes encoded, struct fired_record *out);
-
-#endif

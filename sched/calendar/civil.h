@@ -1,6 +1,5 @@
 /* Date arithmetic in the proleptic Gregorian calendar. */
-#ifndef SCHED_CALENDAR_CIVIL_H
-#define SCHED_CALENDAR_CIVIL_H
+#pragma once
 
 #include <stdint.h>
 
@@ -16,5 +15,3 @@ int64_t civil_to_days(struct civil_date date);
 struct civil_date civil_from_days(int64_t day);
 uint32_t civil_weekday(int64_t day); /* 0 is Sunday */
 uint32_t civil_month_days(int64_t year, uint32_t month);
-
-#endif

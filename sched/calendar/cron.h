@@ -10,8 +10,7 @@
  * Across a DST change, a schedule with fixed hours still runs once: a skipped time runs at the
  * transition, and a repeated time runs only on its first occurrence. A schedule that matches every
  * hour simply follows the local clock. */
-#ifndef SCHED_CALENDAR_CRON_H
-#define SCHED_CALENDAR_CRON_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ int64_t cron_next(const struct cron *cron, const struct time_zone *zone, int64_t
 /* The last match at or before `until`. `first` must be a match no later than `until`. */
 int64_t cron_last(const struct cron *cron, const struct time_zone *zone, int64_t first,
 		  int64_t until);
-
-#endif

@@ -5,8 +5,7 @@
  *  1. An entry's next run is computed only from the scheduled time of its last run, unless the
  *     clock was set back. Then its run_history keeps instants from running twice.
  *  2. An entry has at most one run being committed. */
-#ifndef SCHED_CALENDAR_NEXT_RUNS_H
-#define SCHED_CALENDAR_NEXT_RUNS_H
+#pragma once
 
 #include "core/base/heap.h"
 #include "sched/calendar/calendar.h"
@@ -67,5 +66,3 @@ void next_runs_batch_failed(struct next_runs *runs, uint64_t token);
 void next_runs_set_zone(struct next_runs *runs, uint32_t zone_index, const struct time_zone *zone);
 /* Wall-clock time of the earliest run, or UINT64_MAX. */
 uint64_t next_runs_deadline_us(const struct next_runs *runs);
-
-#endif

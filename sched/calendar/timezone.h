@@ -3,8 +3,7 @@
  *
  * Transitions more than a year old are dropped. After the last transition, the rule in the file's
  * footer applies. Offsets are in seconds east of UTC. */
-#ifndef SCHED_CALENDAR_TIMEZONE_H
-#define SCHED_CALENDAR_TIMEZONE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -58,5 +57,3 @@ struct tz_span {
 };
 
 struct tz_span timezone_span(const struct time_zone *zone, int64_t time_s);
-
-#endif

@@ -3,8 +3,7 @@
  * This runs on every scheduler, so a standby can take over without reading all jobs first. The
  * store has already updated the map. If the state is too new for this program, the node exits
  * with EXIT_CONFIG. */
-#ifndef SCHED_DIRECTOR_APPLY_H
-#define SCHED_DIRECTOR_APPLY_H
+#pragma once
 
 #include "core/machine/notification.h"
 #include "core/machine/outbox.h"
@@ -20,5 +19,3 @@ void apply_snapshot(struct director *d, struct outbox *outbox);
 /* Handle NOTIFY_APPLIED. */
 void apply_batch(struct director *d, const struct notification *notification,
 		 struct outbox *outbox);
-
-#endif

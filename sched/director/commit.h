@@ -5,8 +5,7 @@
  *
  * A batch that was rolled back may still commit. It then arrives through NOTIFY_APPLIED like
  * another director's batch, and its actions never run. */
-#ifndef SCHED_DIRECTOR_COMMIT_H
-#define SCHED_DIRECTOR_COMMIT_H
+#pragma once
 
 #include "core/machine/notification.h"
 #include "core/machine/outbox.h"
@@ -20,5 +19,3 @@ void commit_handle_result(struct director *d, const struct notification *notific
 
 /* Roll back every pending batch, sent or not. */
 void commit_roll_back_all(struct director *d, struct outbox *outbox);
-
-#endif

@@ -26,8 +26,7 @@
  *     back and never reported as successful.
  *  9. Nothing new is assigned while a `held` record reserves the role for another node.
  * 10. Nothing new is assigned to a worker whose record marks it as disabled or draining. */
-#ifndef SCHED_DIRECTOR_H
-#define SCHED_DIRECTOR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -174,5 +173,3 @@ void director_confirm_bundle(struct director *d, struct id node, uint64_t digest
 
 /* The user that this node runs as. */
 uint32_t director_uid(const struct director *d);
-
-#endif

@@ -1,6 +1,5 @@
 /* Transitions between standby and active director, which start and stop the control modules. */
-#ifndef SCHED_DIRECTOR_LEADERSHIP_H
-#define SCHED_DIRECTOR_LEADERSHIP_H
+#pragma once
 
 #include "core/machine/notification.h"
 #include "core/machine/outbox.h"
@@ -15,5 +14,3 @@ void leadership_stop(struct director *d, const char *reason, struct outbox *outb
  * one. */
 void leadership_handle_change(struct director *d, const struct notification *notification,
 			      struct outbox *outbox);
-
-#endif

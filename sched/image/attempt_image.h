@@ -1,6 +1,5 @@
 /* The steps of an attempt that has an image. A process has one attempt. Failures are reported. */
-#ifndef SCHED_IMAGE_ATTEMPT_IMAGE_H
-#define SCHED_IMAGE_ATTEMPT_IMAGE_H
+#pragma once
 
 #include "sched/proto/job_image.h"
 
@@ -35,5 +34,3 @@ void attempt_image_remove(struct attempt_image *job);
 /* For `job exec`: wait until the attempt has a container, and enter it. */
 bool attempt_image_join(const struct image_plan *plan);
 bool attempt_image_print_digest(const struct image_plan *plan);
-
-#endif

@@ -4,8 +4,7 @@
  *                   rename. Its users hold a shared lock; its mtime is the last use.
  *     tmp.NAME/     scratch space of one process, which holds an exclusive lock. Without the lock
  *                   it is garbage. A pull uses tmp.KEY, so that a second pull waits for the first. */
-#ifndef SCHED_IMAGE_CACHE_H
-#define SCHED_IMAGE_CACHE_H
+#pragma once
 
 #include <limits.h>
 #include <stdint.h>
@@ -55,5 +54,3 @@ bool cache_sweep_accounts(const char *path);
 /* Lock an empty directory. Without `wait`, fails with EWOULDBLOCK if another process has it. */
 bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out);
 void scratch_remove(const struct cache *cache, const struct scratch *scratch);
-
-#endif

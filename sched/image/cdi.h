@@ -4,8 +4,7 @@
  * Hooks are not run, because they need a container runtime's state. NVIDIA's only create the links
  * to its libraries and update the linker's cache. Instead, each library is also mounted under the
  * names that link to it on the worker, and in a directory that is added to LD_LIBRARY_PATH. */
-#ifndef SCHED_IMAGE_CDI_H
-#define SCHED_IMAGE_CDI_H
+#pragma once
 
 #include "sched/image/container.h"
 
@@ -13,5 +12,3 @@
 bool cdi_add_gpus(struct binds *binds);
 /* The same for one file. Sets `found` if it lists one of the job's GPUs. */
 bool cdi_apply_file(const char *file, bool skip_invalid, struct binds *binds, bool *found);
-
-#endif

@@ -1,6 +1,5 @@
 /* The configuration of an image: its platform, and how Docker would start it. Without I/O. */
-#ifndef SCHED_IMAGE_CONFIG_H
-#define SCHED_IMAGE_CONFIG_H
+#pragma once
 
 #include <jansson.h>
 
@@ -22,5 +21,3 @@ void image_config_fini(struct image_config *config);
  * empty. `entrypoint` is as in struct job_image. The caller frees the list, but not its strings. */
 const char **image_config_argv(const struct image_config *config, const char *entrypoint,
 			       char *const *command);
-
-#endif

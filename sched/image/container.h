@@ -1,7 +1,6 @@
 /* The namespaces and mounts of a container. It shares the network, the process ids and the cgroup
  * with the job, and its one user is the job's account under the image's uid. */
-#ifndef SCHED_IMAGE_CONTAINER_H
-#define SCHED_IMAGE_CONTAINER_H
+#pragma once
 
 #include "sched/image/cache.h"
 #include "sched/image/user.h"
@@ -35,5 +34,3 @@ bool container_join(int pid_fd);
 bool container_enter_directory(const char *path);
 /* Whether this kernel lets this user create containers. Leaves the process unusable. */
 bool container_check(void);
-
-#endif

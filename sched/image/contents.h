@@ -1,6 +1,5 @@
 /* Everything that a container gets besides its image: mounts, device nodes and variables. */
-#ifndef SCHED_IMAGE_CONTENTS_H
-#define SCHED_IMAGE_CONTENTS_H
+#pragma once
 
 #include "sched/image/config.h"
 #include "sched/image/container.h"
@@ -9,5 +8,3 @@
  * Runs on the worker's file system, before a container is created or joined. Reports a failure. */
 bool contents_prepare(const struct image_config *config, const struct image_user *user,
 		      struct binds *binds);
-
-#endif

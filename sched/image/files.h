@@ -1,6 +1,5 @@
 /* File operations of witan-image. Failures set errno. */
-#ifndef SCHED_IMAGE_FILES_H
-#define SCHED_IMAGE_FILES_H
+#pragma once
 
 #include <stdint.h>
 
@@ -19,5 +18,3 @@ bool file_replace_at(int directory, const char *name, struct bytes content);
 bool tree_empty(int directory);
 /* The bytes of disk that a directory's contents take. */
 uint64_t tree_size(int directory);
-
-#endif

@@ -1,8 +1,7 @@
 /* A cached image keeps its compressed layers, as hard links that it shares with the owner's other
  * images. skopeo does not download a blob that its destination already has. A layer that cannot be
  * linked is only downloaded again, so these functions do not fail. */
-#ifndef SCHED_IMAGE_LAYERS_H
-#define SCHED_IMAGE_LAYERS_H
+#pragma once
 
 #include "sched/image/cache.h"
 
@@ -15,5 +14,3 @@ void layers_offer(const struct cache *cache, int scratch_fd);
 uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room);
 /* Remove the layers that `manifest` names from all images. Returns false if there were none. */
 bool layers_discard(const struct cache *cache, struct bytes manifest);
-
-#endif

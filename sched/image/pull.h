@@ -1,6 +1,5 @@
 /* Brings an image into the cache: skopeo copies it, and umoci unpacks it. */
-#ifndef SCHED_IMAGE_PULL_H
-#define SCHED_IMAGE_PULL_H
+#pragma once
 
 #include "sched/image/source.h"
 
@@ -8,5 +7,3 @@
  * does so first. The source needs a digest. On failure returns -1, and the cache has no trace of
  * the image. */
 int pull_if_missing(struct source *source, const struct cache *cache, struct pull_error *error);
-
-#endif

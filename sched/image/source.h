@@ -1,6 +1,5 @@
 /* Where an image comes from: a registry with its login, or an archive file. */
-#ifndef SCHED_IMAGE_SOURCE_H
-#define SCHED_IMAGE_SOURCE_H
+#pragma once
 
 #include <sys/stat.h>
 
@@ -31,5 +30,3 @@ void source_close(const struct source *source);
 struct cache_key source_key(const struct source *source);
 /* Close the secret with the login, and remove its variable: the image must not see it. */
 void source_drop_login(void);
-
-#endif

@@ -1,6 +1,5 @@
 /* Runs skopeo and umoci, shows their progress, and explains their failures. */
-#ifndef SCHED_IMAGE_TOOL_H
-#define SCHED_IMAGE_TOOL_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -28,5 +27,3 @@ bool pull_fail_errno(struct pull_error *error, const char *action);
 /* The tool inherits the descriptors that lack FD_CLOEXEC. A blocked SIGTERM or SIGINT ends it, and
  * stays pending. A transient error of a registry is retried. */
 bool tool_run(const struct tool_call *call, struct pull_error *error);
-
-#endif

@@ -1,6 +1,5 @@
 /* The user that a container's command runs as, and its privileges. */
-#ifndef SCHED_IMAGE_USER_H
-#define SCHED_IMAGE_USER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,5 +16,3 @@ bool ignore_chown(void);
 /* Before exec: give up the capabilities that could change the container's mounts, and as root ignore chown.
  * Reports a failure. */
 bool image_user_restrict(void);
-
-#endif

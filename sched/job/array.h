@@ -3,8 +3,7 @@
  * An array is one record, however many elements it has. Each element is a job whose id is derived
  * from the array's id and its index. Its record is created when it starts and deleted when the
  * history is full; after that it is only counted in the array's progress. */
-#ifndef SCHED_JOB_ARRAY_H
-#define SCHED_JOB_ARRAY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -72,5 +71,3 @@ struct job_array job_array_decode(struct unpack *u);
 
 /* Maximum length of a job reference: an id or id prefix, plus `.INDEX` for an element. */
 #define JOB_REF_LEN (ID_TEXT_LEN + 1u + 9u)
-
-#endif

@@ -1,8 +1,7 @@
 /* The attempts of a job that ran and ended, as its record stores them: oldest first, and at most
  * ATTEMPT_HISTORY_MAX. A job that succeeds at its only attempt stores none, because its
  * record already describes that attempt. */
-#ifndef SCHED_JOB_ATTEMPT_HISTORY_H
-#define SCHED_JOB_ATTEMPT_HISTORY_H
+#pragma once
 
 #include "core/base/id.h"
 #include "core/base/pack.h"
@@ -50,5 +49,3 @@ uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTE
 /* The result borrows from `scratch`, as `history` may. */
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch);
-
-#endif

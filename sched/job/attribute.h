@@ -2,8 +2,7 @@
  * codec and schema gate (spec.c), job files (job_file_keys.c), flags (cli/job/submit_options.c),
  * API requests (net/http/api/job_request.c), the views of a job
  * (sched/director/rpc/job_attributes.c) and the manual (`make cli-docs`). */
-#ifndef SCHED_JOB_ATTRIBUTE_H
-#define SCHED_JOB_ATTRIBUTE_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -114,5 +113,3 @@ MUST_USE bool job_attribute_parse(const struct job_attribute *attribute, const c
 				  uint64_t *out, struct attribute_text *expected);
 /* A number, a choice or a bool, as job files write it. */
 struct attribute_text job_attribute_format(const struct job_attribute *attribute, uint64_t value);
-
-#endif

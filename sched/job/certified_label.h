@@ -6,8 +6,7 @@
  * An admin assigns certified labels through an invite (sched/auth/certified_record.h). A constraint
  * on one has no `=`, so that every older client and director refuses the job. They would match any
  * other form against the labels that a worker sets itself. */
-#ifndef SCHED_JOB_CERTIFIED_LABEL_H
-#define SCHED_JOB_CERTIFIED_LABEL_H
+#pragma once
 
 #include "core/config/selector.h"
 
@@ -33,5 +32,3 @@ bool certified_constraints_include(struct bytes constraints, struct bytes requir
 /* Encode `first`, followed by the certified ones of `constraints`. */
 MUST_USE enum err certified_constraints_copy(const char *first, struct bytes constraints,
 					     struct buffer *out);
-
-#endif

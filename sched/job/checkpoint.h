@@ -8,8 +8,7 @@
  *
  * The attempt thus counts as running until the copy has succeeded or failed. No later attempt can
  * start before that, a drain waits for it, and a new director starts over with the next report. */
-#ifndef SCHED_JOB_CHECKPOINT_H
-#define SCHED_JOB_CHECKPOINT_H
+#pragma once
 
 #include "sched/proto/job_files.h"
 
@@ -36,5 +35,3 @@ struct checkpoint_text {
 
 /* For users: why the latest attempt left no new checkpoint, or "". */
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint);
-
-#endif

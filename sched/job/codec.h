@@ -1,6 +1,5 @@
 /* Encoding of a job as a record in the replicated state. */
-#ifndef SCHED_JOB_CODEC_H
-#define SCHED_JOB_CODEC_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -13,5 +12,3 @@ MUST_USE enum err job_encode(const struct job *job, struct buffer *out);
 MUST_USE enum err job_decode(struct bytes record, struct job *out);
 /* The same for the job's record in `map`. Returns false if it is missing or unreadable. */
 bool job_record_read(const struct kv *map, struct id id, struct job *out);
-
-#endif

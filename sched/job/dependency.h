@@ -5,8 +5,7 @@
  * is met, though from a long list only in bulk.
  *
  * There is no cycle detection. Cycles are impossible as long as a job depends only on earlier ones. */
-#ifndef SCHED_JOB_DEPENDENCY_H
-#define SCHED_JOB_DEPENDENCY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -73,5 +72,3 @@ struct bytes dependencies_decode(struct unpack *u);
 /* Writes nothing if `count` is 0. */
 MUST_USE enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,
 				      struct buffer *out);
-
-#endif

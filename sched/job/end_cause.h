@@ -1,8 +1,7 @@
 /* Why a job ended, for programs. The job's reason says it for people.
  *
  * The cause is not stored. It follows from the record, so jobs of older versions have one too. */
-#ifndef SCHED_JOB_END_CAUSE_H
-#define SCHED_JOB_END_CAUSE_H
+#pragma once
 
 #include "sched/job/job.h"
 
@@ -23,5 +22,3 @@ enum end_cause {
 extern const char *const end_cause_names[];
 
 enum end_cause job_end_cause(const struct job *job);
-
-#endif

@@ -13,8 +13,7 @@
  *  1. One record assigns all tasks, with the same attempt number.
  *  2. The job has a block exactly while a task is assigned, and no task is ever queued.
  *  3. While the job is executing, each task is executing or has succeeded. */
-#ifndef SCHED_JOB_GANG_H
-#define SCHED_JOB_GANG_H
+#pragma once
 
 #include "sched/job/parallel_block.h"
 
@@ -29,5 +28,3 @@ void gang_terminate(struct job *job, enum job_state state, struct parallel_buffe
 /* job_force_cancel for one task, whose worker did not return. */
 void gang_force_cancel_task(struct job *job, uint32_t rank, uint64_t stamp_us,
 			    struct parallel_buffers buffers);
-
-#endif

@@ -1,7 +1,6 @@
 /* The record that bounds the grace of all attempts
  * (sched/director/control/workers/outage_grace.h). */
-#ifndef SCHED_JOB_GRACE_RECORD_H
-#define SCHED_JOB_GRACE_RECORD_H
+#pragma once
 
 #include <stdint.h>
 
@@ -20,5 +19,3 @@ struct grace_record {
 
 MUST_USE enum err grace_record_encode(const struct grace_record *record, struct buffer *out);
 MUST_USE enum err grace_record_decode(struct bytes value, struct grace_record *out);
-
-#endif

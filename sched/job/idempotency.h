@@ -3,8 +3,7 @@
  * A generated key contains its creation time, so a retry that arrives after the key's record has
  * expired is rejected rather than run again. Keys chosen by users are kept longer, but once expired
  * they cannot be told from new ones. */
-#ifndef SCHED_JOB_IDEMPOTENCY_H
-#define SCHED_JOB_IDEMPOTENCY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ struct idempotency_record {
 MUST_USE enum err idempotency_record_encode(const struct idempotency_record *key,
 					    struct buffer *out);
 MUST_USE enum err idempotency_record_decode(struct bytes record, struct idempotency_record *out);
-
-#endif

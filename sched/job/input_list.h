@@ -1,7 +1,6 @@
 /* Derives the list of a job's input archives (sched/proto/job_inputs.h) from the replicated state.
  * The director hashes it, and any scheduler can serve it, so it is never stored. */
-#ifndef SCHED_JOB_INPUT_LIST_H
-#define SCHED_JOB_INPUT_LIST_H
+#pragma once
 
 #include "sched/job/result_copy.h"
 #include "sched/job/result_sources.h"
@@ -39,5 +38,3 @@ struct input_list input_list_open(const struct kv *map, struct bytes text,
 bool input_list_next(struct input_list *list, struct input_group *out);
 /* Whether `entry` is for one of the inputs in `text`, or for an element of one. */
 bool input_list_covers(struct bytes text, const struct input_entry *entry);
-
-#endif

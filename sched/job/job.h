@@ -13,8 +13,7 @@
  *  4. A job that is queued again explains in `reason` what happened to its last attempt.
  *  5. A step starts only after all earlier steps outside its own parallel block have succeeded or
  *     were skipped. */
-#ifndef SCHED_JOB_JOB_H
-#define SCHED_JOB_JOB_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -232,5 +231,3 @@ uint32_t job_next_step(const struct job *job, uint32_t from_step);
 /* A step's label is its name, or else its 1-based number. job_step_label returns `out`. */
 #define STEP_LABEL_MAX (NAME_MAX_LEN + 8u)
 const char *job_step_label(const struct job *job, uint32_t step, char out[STEP_LABEL_MAX]);
-
-#endif

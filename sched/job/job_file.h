@@ -18,8 +18,7 @@
  * A job with a single command can put `run` under [job]. conf/examples/jobs/every-word.job shows
  * every key. Unknown, duplicate and invalid keys are reported with file and line. A job file can
  * also be stored in the cluster as a service. */
-#ifndef SCHED_JOB_JOB_FILE_H
-#define SCHED_JOB_JOB_FILE_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -62,5 +61,3 @@ struct job_file_options {
 MUST_USE enum err job_file_parse(struct bytes text, const struct job_file_options *options,
 				 struct job_file *out, char error[JOB_FILE_ERROR_MAX]);
 void job_file_fini(struct job_file *file);
-
-#endif

@@ -1,6 +1,5 @@
 /* Parser state shared by the job_file*.c files. */
-#ifndef SCHED_JOB_JOB_FILE_INTERNAL_H
-#define SCHED_JOB_JOB_FILE_INTERNAL_H
+#pragma once
 
 #include "core/config/ini.h"
 #include "sched/job/attribute.h"
@@ -57,5 +56,3 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value);
 enum err job_file_handle_key(struct job_file_parser *parser);
 /* Build and validate the spec once the whole file is parsed. */
 enum err job_file_build(struct job_file_parser *parser);
-
-#endif

@@ -4,8 +4,7 @@
  * the map's order of ids is also the index of numbers. The permutation depends on a random salt,
  * which keeps the short ids of two clusters apart. A job from before the salt has whatever number
  * its id maps to. The elements of an array take the numbers after the array's, in index order. */
-#ifndef SCHED_JOB_JOB_NUMBER_H
-#define SCHED_JOB_JOB_NUMBER_H
+#pragma once
 
 #include "core/base/id.h"
 #include "sched/state/kv.h"
@@ -31,5 +30,3 @@ uint32_t job_number_from_id(uint32_t salt, struct id id);
 
 /* Parse `n123`. */
 bool job_number_parse(const char *text, uint32_t *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Job states and the legal transitions between them. */
-#ifndef SCHED_JOB_JOB_STATE_H
-#define SCHED_JOB_JOB_STATE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -51,5 +50,3 @@ bool job_can_transition(enum job_state from, enum job_state to);
 bool job_state_is_ended(enum job_state state);
 /* An attempt may be running on a worker. */
 bool job_state_is_assigned(enum job_state state);
-
-#endif

@@ -1,6 +1,5 @@
 /* What the director adds to a job's command and environment when it starts an attempt. */
-#ifndef SCHED_JOB_LAUNCH_H
-#define SCHED_JOB_LAUNCH_H
+#pragma once
 
 #include "sched/job/job.h"
 
@@ -33,5 +32,3 @@ struct supervision launch_supervision(const struct job *job, uint32_t number,
 				      struct output_path paths[2]);
 /* Returns NULL, or why the spec's output files or warning are invalid. */
 const char *launch_check_spec(const struct job_spec *spec);
-
-#endif

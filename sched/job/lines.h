@@ -3,8 +3,7 @@
  * The list can be far larger than a job, so the client stores it first, in parts, and the job names
  * it by its hash. The director keeps it in rows of a few kilobytes, so that finding one line is
  * cheap. Everywhere, a text is a sequence of lines that each end with LF. */
-#ifndef SCHED_JOB_LINES_H
-#define SCHED_JOB_LINES_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -57,5 +56,3 @@ struct lines_record {
 MUST_USE enum err lines_record_encode(const struct lines_record *record, struct buffer *out);
 /* `out` borrows from `value`. */
 MUST_USE enum err lines_record_decode(struct bytes value, struct lines_record *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* The mail that a job asks for, in the words of Slurm's --mail-type. The director only marks the
  * job's events (sched/api/job_events.h); a watcher's command sends the mail. */
-#ifndef SCHED_JOB_MAIL_H
-#define SCHED_JOB_MAIL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,5 +24,3 @@ enum mail_type {
 bool mail_types_parse(struct bytes text, uint32_t *types);
 /* The text that parses to `types`; empty for none. */
 void mail_types_format(uint32_t types, char out[MAIL_TYPE_MAX + 1]);
-
-#endif

@@ -4,8 +4,7 @@
  * take a view of the job in which that step is the only one running:
  *
  *     parallel_select_step -> any transition of job.h -> parallel_merge_step */
-#ifndef SCHED_JOB_PARALLEL_BLOCK_H
-#define SCHED_JOB_PARALLEL_BLOCK_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "sched/job/parallel_steps.h"
@@ -30,5 +29,3 @@ const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us
 /* job_force_cancel for one step, whose worker did not return. */
 void parallel_force_cancel_step(struct job *job, uint32_t step, uint64_t stamp_us,
 				struct parallel_buffers buffers);
-
-#endif

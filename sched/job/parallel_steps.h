@@ -13,8 +13,7 @@
  *  1. The job's state is parallel_aggregate_state of its steps. It has no attempt of its own.
  *  2. If the shared workdir is lost, the job restarts only after every step has certainly ended.
  *  3. A job without `beside` has no parallel_step, so older versions can read its record. */
-#ifndef SCHED_JOB_PARALLEL_STEPS_H
-#define SCHED_JOB_PARALLEL_STEPS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -67,5 +66,3 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending);
 /* Check that a decoded block is consistent with the rest of the job. */
 bool parallel_block_is_valid(const struct job *job);
-
-#endif

@@ -5,8 +5,7 @@
  * not split again. A shell step reads the value from its environment.
  *
  * On failure the functions return ERR_USAGE and write a message to `error`. */
-#ifndef SCHED_JOB_PARAMETER_H
-#define SCHED_JOB_PARAMETER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -59,5 +58,3 @@ MUST_USE enum err parameters_expand(const struct parameters *params, struct byte
  * passed on literally. */
 MUST_USE enum err parameters_split_command(const struct parameters *params, struct bytes text,
 					   struct buffer *out, char error[PARAMETER_ERROR_MAX]);
-
-#endif

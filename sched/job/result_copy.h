@@ -1,7 +1,6 @@
 /* The record of the cluster's copy of one result archive, under the key `copy/` + job + step. The
  * copy is a blob of the job's owner on the schedulers, and holds the whole RESULTS_FILE. */
-#ifndef SCHED_JOB_RESULT_COPY_H
-#define SCHED_JOB_RESULT_COPY_H
+#pragma once
 
 #include "sched/job/state_key.h"
 #include "sched/proto/worker_protocol.h"
@@ -59,5 +58,3 @@ struct copy_outcome {
 	struct blob_id blob;
 	bool may_improve; /* try again soon */
 };
-
-#endif

@@ -1,6 +1,5 @@
 /* The attempts whose archives make up the result files of an ended job. */
-#ifndef SCHED_JOB_RESULT_SOURCES_H
-#define SCHED_JOB_RESULT_SOURCES_H
+#pragma once
 
 #include "sched/job/job.h"
 
@@ -17,5 +16,3 @@ struct result_source {
 /* Returns their number, which is at most one for each step: copies are recorded by step.
  * Later ones override earlier ones. An array itself has none. */
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
-
-#endif

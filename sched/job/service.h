@@ -4,8 +4,7 @@
  *     service/NAME   [uid, updated_us, text, optional owner, optional account]
  *
  * Only root, admins and the user who stored a service may change it. */
-#ifndef SCHED_JOB_SERVICE_H
-#define SCHED_JOB_SERVICE_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -26,5 +25,3 @@ MUST_USE enum err service_record_decode(struct bytes record, struct service_reco
 /* Names of services and calendar entries consist of letters, digits and `._-`, and start with a
  * letter or digit. */
 bool service_name_is_valid(const char *name);
-
-#endif

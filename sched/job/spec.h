@@ -4,8 +4,7 @@
  * and value, in ascending tag order. Extensions change what a job means, so a reader must not skip
  * them. Unknown tags are rejected. A spec with extensions also moves its command among them, so
  * that a version that predates extensions finds no command and rejects the spec. */
-#ifndef SCHED_JOB_SPEC_H
-#define SCHED_JOB_SPEC_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -132,5 +131,3 @@ MUST_USE enum err string_array_encode(const char *const *strings, uint32_t count
 				      struct buffer *out);
 /* Validate and consume an array of strings. Returns its bytes, borrowed. */
 struct bytes string_array_decode(struct unpack *u, uint32_t min_count);
-
-#endif

@@ -26,8 +26,7 @@
  *     level           sched/state/schema_version.h
  *
  * An ID is 16 raw bytes. */
-#ifndef SCHED_JOB_STATE_KEY_H
-#define SCHED_JOB_STATE_KEY_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -104,5 +103,3 @@ enum state_kind state_key_kind(struct bytes key, struct bytes *name);
 /* Find the first key of an unknown kind; false if there is none. Examines only one key of each
  * known kind. */
 bool state_key_find_unknown(const struct kv *map, struct bytes *key);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * They are encoded as an array that runs up to the last step with a result; a pending step is an
  * empty array. A job with one step uses the job's own result instead. */
-#ifndef SCHED_JOB_STEP_RESULTS_H
-#define SCHED_JOB_STEP_RESULTS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -43,5 +42,3 @@ struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct 
 struct bytes step_results_reset(struct bytes encoded, struct buffer *out);
 /* Validate and consume encoded results. Returns their bytes, borrowed. */
 struct bytes step_results_decode(struct unpack *u);
-
-#endif

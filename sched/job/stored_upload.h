@@ -1,6 +1,5 @@
 /* The `upload_id` key, by which the text of a service or calendar entry refers to its files. */
-#ifndef SCHED_JOB_STORED_UPLOAD_H
-#define SCHED_JOB_STORED_UPLOAD_H
+#pragma once
 
 #include "sched/proto/job_files.h"
 
@@ -9,5 +8,3 @@ struct blob_id stored_upload_find(struct bytes text);
 /* Append the valid job file `text` to `out`, with the key replaced, or added after an `upload`. */
 MUST_USE enum err stored_upload_set(struct bytes text, const struct blob_id *id,
 				    struct buffer *out);
-
-#endif

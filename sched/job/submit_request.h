@@ -1,7 +1,6 @@
 /* A job as submitted: its spec and an idempotency key. A job file parses to this, and it is the
  * body of RPC_SUBMIT and RPC_PLAN, encoded as [key, spec fields…]. */
-#ifndef SCHED_JOB_SUBMIT_REQUEST_H
-#define SCHED_JOB_SUBMIT_REQUEST_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -15,5 +14,3 @@ struct submit_request {
 MUST_USE enum err submit_request_encode(const struct submit_request *request, struct buffer *out);
 /* `out` borrows from `body`. Checks only the encoding; see also job_spec_validate. */
 MUST_USE enum err submit_request_decode(struct bytes body, struct submit_request *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* The environment variables that a job names but does not get. */
-#ifndef SCHED_JOB_VARIABLES_H
-#define SCHED_JOB_VARIABLES_H
+#pragma once
 
 #include "sched/job/spec.h"
 
@@ -8,5 +7,3 @@
  * false if it must be refused, with the reason in `text`. Otherwise `text` has a line for each
  * warning. Both name variables, never their values. Always initializes `text`. */
 MUST_USE bool job_variables_check(const struct job_spec *spec, struct buffer *text);
-
-#endif

@@ -1,6 +1,5 @@
 /* A worker's record in the replicated state: its registration and admin state. */
-#ifndef SCHED_JOB_WORKER_RECORD_H
-#define SCHED_JOB_WORKER_RECORD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -47,5 +46,3 @@ struct worker_record {
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);
 MUST_USE enum err worker_record_decode(struct bytes record, struct worker_record *out);
-
-#endif

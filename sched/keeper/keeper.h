@@ -14,8 +14,7 @@
  *     The lease's terms can postpone the expiry for single attempts.
  *  3. A result is repeated to every agent that asks, until one acknowledges it.
  *  4. No expiry moves backwards, except that an extension can be ended. */
-#ifndef SCHED_KEEPER_KEEPER_H
-#define SCHED_KEEPER_KEEPER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -55,5 +54,3 @@ void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 /* The number of attempts that have not ended, and the total including unacknowledged results. */
 uint32_t keeper_running_count(const struct keeper *k);
 uint32_t keeper_attempt_count(const struct keeper *k);
-
-#endif

@@ -1,6 +1,5 @@
 /* Error messages for failed system calls: "CALL PATH: REASON". */
-#ifndef SCHED_KEEPER_OS_ERROR_H
-#define SCHED_KEEPER_OS_ERROR_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -16,5 +15,3 @@ struct os_error {
 bool os_error_set(struct os_error *error, const char *call, const char *path);
 /* Whether the machine is short of a resource or slow, so that a later attempt may succeed. */
 bool os_error_is_transient(int errnum);
-
-#endif

@@ -3,8 +3,7 @@
  *     /proc/self/fd/N session KIND PORT LEADER ID -- COMMAND...
  *
  * It names the program by descriptor, because the job's user may be unable to reach it by path. */
-#ifndef SCHED_KEEPER_SESSION_ARGV_H
-#define SCHED_KEEPER_SESSION_ARGV_H
+#pragma once
 
 #include "sched/proto/session_spec.h"
 
@@ -14,5 +13,3 @@ const char **session_argv(const struct session_spec *spec, int32_t leader,
 			  const char *const *command);
 /* The `leader` in such a command line, as /proc/PID/cmdline has it; 0 for any other. */
 int32_t session_argv_leader(struct bytes cmdline);
-
-#endif

@@ -1,6 +1,5 @@
 /* The launcher's decisions: whether an order is authentic, and which accounts it may use. */
-#ifndef SCHED_LAUNCHER_CHECK_H
-#define SCHED_LAUNCHER_CHECK_H
+#pragma once
 
 #include "sched/proto/launcher_protocol.h"
 #include "sched/proto/worker_protocol.h"
@@ -35,5 +34,3 @@ const char *launch_check_account(const struct launch_policy *policy,
 /* Whether they allow the uid that its name has here. */
 const char *launch_check_uid(const struct launch_policy *policy, const struct launch_ticket *ticket,
 			     uint32_t uid);
-
-#endif

@@ -3,8 +3,7 @@
  * A launch is known by its ticket's digest, so a second ticket for the same attempt is a replay too.
  * A full bucket forgets its oldest launch, and from then on refuses every ticket that was issued no
  * later than that one. No ticket is therefore accepted twice, whatever the load or the clock. */
-#ifndef SCHED_LAUNCHER_USED_TICKETS_H
-#define SCHED_LAUNCHER_USED_TICKETS_H
+#pragma once
 
 #include "sched/proto/launch_ticket.h"
 
@@ -27,5 +26,3 @@ struct used_tickets {
 
 /* Record the launch. Returns NULL, or else why it may not happen. */
 const char *used_tickets_add(struct used_tickets *table, const struct launch_ticket *ticket);
-
-#endif

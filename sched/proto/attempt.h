@@ -1,6 +1,5 @@
 /* The identity of an attempt. */
-#ifndef SCHED_PROTO_ATTEMPT_H
-#define SCHED_PROTO_ATTEMPT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,5 +21,3 @@ static inline bool attempt_equal(struct attempt a, struct attempt b)
 {
 	return id_equal(a.job, b.job) && a.step == b.step && a.number == b.number;
 }
-
-#endif

@@ -4,8 +4,7 @@
  *
  * Parts are plain blobs of the root's owner, in ascending order of their hashes. Only witan-files
  * reads the trailer and the parts (sched/archive/README.md). */
-#ifndef SCHED_PROTO_BLOB_PARTS_H
-#define SCHED_PROTO_BLOB_PARTS_H
+#pragma once
 
 #include "sched/proto/job_files.h"
 
@@ -28,5 +27,3 @@ uint32_t blob_parts_find(const struct blob_parts *parts, struct bytes prefix);
 /* For a root, FILES_UPLOAD_FD is a socket. Each of its messages is the root's id as text, with up to
  * this many descriptors: the root's first, and then those of its parts. */
 #define PART_FDS_PER_MESSAGE 250u
-
-#endif

@@ -3,8 +3,7 @@
  * Each side lists its protocol version and the settings that must match across the cluster as
  * `name=value name=value ...` (core/config/config.h). Names that only one side knows are ignored,
  * so that versions can be mixed during an upgrade. */
-#ifndef SCHED_PROTO_CONFIG_COMPAT_H
-#define SCHED_PROTO_CONFIG_COMPAT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -12,5 +11,3 @@
 
 /* Return whether any setting differs. `diff` receives each such setting with both values, or "". */
 bool config_compat_differs(const char *worker, const char *director, char diff[CONFIG_DIFF_MAX]);
-
-#endif

@@ -4,8 +4,7 @@
  * nodes of version 0.1.0 compare the ones below, so those bytes are part of the wire and disk
  * formats and must never change. The message decoders convert the string to this enum once, and all
  * decisions use the enum. */
-#ifndef SCHED_PROTO_END_REASON_H
-#define SCHED_PROTO_END_REASON_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -53,5 +52,3 @@ const char *end_reason_display_text(enum end_reason reason, const char *text);
 bool end_reason_is_lost(enum end_reason reason);
 /* Whether a drain ended the attempt, started or not. */
 bool end_reason_is_drained(enum end_reason reason);
-
-#endif

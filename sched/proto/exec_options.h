@@ -7,8 +7,7 @@
  *
  * Encoding: one array of tag, value, tag, value, ... with ascending tags, empty if no option is
  * set. An unknown tag is ERR_VERSION. */
-#ifndef SCHED_PROTO_EXEC_OPTIONS_H
-#define SCHED_PROTO_EXEC_OPTIONS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -107,5 +106,3 @@ bool secret_name_is_valid(const char *name);
 struct bytes secrets_decode(struct unpack *u);
 /* Split an array that secrets_decode() has validated, and return the count. Values are borrowed. */
 uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Converts a msgpack array of strings to the form that execve takes. */
-#ifndef SCHED_PROTO_EXEC_STRINGS_H
-#define SCHED_PROTO_EXEC_STRINGS_H
+#pragma once
 
 #include "sched/proto/exec_options.h"
 
@@ -13,5 +12,3 @@ bool exec_command_is_wrapped(const struct exec_options *options);
  * from `now_us`. */
 const char **exec_command_decode(struct bytes command, const struct exec_options *options,
 				 uint64_t now_us);
-
-#endif

@@ -3,8 +3,7 @@
  *   RPC_NODE_RESULTS:   [release] -> held_results, from the worker: those not fetched yet
  *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's job history,
  *                       which does not record fetches or sizes */
-#ifndef SCHED_PROTO_HELD_RESULTS_H
-#define SCHED_PROTO_HELD_RESULTS_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/base/pack.h"
@@ -37,5 +36,3 @@ MUST_USE enum err held_results_decode(struct bytes body, struct held_results *ou
 /* With `release`, the worker first stops protecting some of its results. Repeat it for the rest. */
 MUST_USE enum err held_results_request_encode(bool release, struct buffer *out);
 MUST_USE enum err held_results_request_decode(struct bytes body, bool *release);
-
-#endif

@@ -1,7 +1,6 @@
 /* The files of a job: references to its uploaded input, and the paths of its results. The content
  * itself travels outside the replicated log; see sched/transfer/README.md. */
-#ifndef SCHED_PROTO_JOB_FILES_H
-#define SCHED_PROTO_JOB_FILES_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -113,5 +112,3 @@ enum unpack_mode {
 
 /* The size of the archive, given the start of RESULTS_FILE; 0 if it is incomplete. */
 uint64_t results_archive_size(struct bytes header);
-
-#endif

@@ -1,6 +1,5 @@
 /* The container image of a job. See sched/image/README.md. */
-#ifndef SCHED_PROTO_JOB_IMAGE_H
-#define SCHED_PROTO_JOB_IMAGE_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -75,5 +74,3 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
-
-#endif

@@ -7,8 +7,7 @@
  *
  * An entry holds the hash of its archive. The bundle's blob id has the hash of all entries and the
  * size of the whole file, so an assignment names any number of archives with one hash. */
-#ifndef SCHED_PROTO_JOB_INPUTS_H
-#define SCHED_PROTO_JOB_INPUTS_H
+#pragma once
 
 #include "sched/proto/worker_protocol.h"
 
@@ -59,5 +58,3 @@ struct input_entry {
 
 void input_entry_encode(const struct input_entry *entry, uint8_t out[INPUT_ENTRY_SIZE]);
 MUST_USE enum err input_entry_decode(const uint8_t in[INPUT_ENTRY_SIZE], struct input_entry *out);
-
-#endif

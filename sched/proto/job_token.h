@@ -3,8 +3,7 @@
  * A job key is an Ed25519 seed that an admin installs on workers. The cluster has its public key in
  * place of the hash of a named token, and nobody has the private key of a real hash. Whoever starts
  * an attempt signs it, with the job's secrets: those are random, and known only to the job's workers. */
-#ifndef SCHED_PROTO_JOB_TOKEN_H
-#define SCHED_PROTO_JOB_TOKEN_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -32,5 +31,3 @@ struct job_token_text job_token_sign(const uint8_t key[JOB_KEY_SIZE], struct id 
 bool is_job_token(struct bytes text); /* by its prefix */
 bool job_token_parse(struct bytes text, struct job_token *out);
 bool job_token_is_signed_for(const struct job_token *token, uint32_t attempt, struct bytes secrets);
-
-#endif

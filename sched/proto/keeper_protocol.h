@@ -17,8 +17,7 @@
  *
  * A frame is a 4-byte little-endian length and a body. The body is a msgpack array that starts with
  * the message type. Unknown trailing fields are skipped; an unknown type is ERR_VERSION. */
-#ifndef SCHED_PROTO_KEEPER_PROTOCOL_H
-#define SCHED_PROTO_KEEPER_PROTOCOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -146,5 +145,3 @@ MUST_USE enum err keeper_message_decode(struct bytes body, struct keeper_message
  * borrows from `in`, and `consumed` is the frame's total size. */
 MUST_USE enum err keeper_frame_encode(struct bytes body, struct buffer *out);
 MUST_USE enum err keeper_frame_decode(struct bytes in, struct bytes *body, size_t *consumed);
-
-#endif

@@ -1,8 +1,7 @@
 /* The message with which an agent that has configured limits opens each connection to its keeper. It
  * has the form of those in keeper_protocol.h, but only the code that starts processes reads it. An
  * older keeper logs it and ignores it. */
-#ifndef SCHED_PROTO_KEEPER_RLIMITS_H
-#define SCHED_PROTO_KEEPER_RLIMITS_H
+#pragma once
 
 #include "core/config/job_rlimits.h"
 
@@ -16,5 +15,3 @@ struct keeper_rlimits {
 MUST_USE enum err keeper_rlimits_encode(const struct keeper_rlimits *message, struct buffer *out);
 /* Fails for every other message. */
 MUST_USE enum err keeper_rlimits_decode(struct bytes body, struct keeper_rlimits *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Where an agent finds its keeper, and the options that it starts one with. */
-#ifndef SCHED_PROTO_KEEPER_START_H
-#define SCHED_PROTO_KEEPER_START_H
+#pragma once
 
 /* The socket's name in the data directory. The keeper also writes keeper.sock.pid and, unless it
  * has its own systemd unit, keeper.sock.log. */
@@ -19,5 +18,3 @@ struct keeper_start_options {
 	/* Requests to `service` since a keeper last answered; the caller resets it then. */
 	unsigned unanswered;
 };
-
-#endif

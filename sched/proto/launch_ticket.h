@@ -5,8 +5,7 @@
  *
  * The signing key is the cluster CA's, which only schedulers hold. The ticket names what it permits
  * by the hash of a description: see launch_description_encode(). */
-#ifndef SCHED_PROTO_LAUNCH_TICKET_H
-#define SCHED_PROTO_LAUNCH_TICKET_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -36,5 +35,3 @@ MUST_USE enum err launch_ticket_sign(const struct launch_ticket *ticket,
 /* ERR_AUTH unless the CA signed it. Nothing is decoded before that check. */
 MUST_USE enum err launch_ticket_open(struct bytes encoded, const uint8_t ca_key[32],
 				     struct launch_ticket *out);
-
-#endif

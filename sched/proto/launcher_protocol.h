@@ -12,8 +12,7 @@
  *
  * Closing the connection kills the job. Frames are those of keeper_protocol.h. The launcher trusts
  * nothing in a request except what the ticket covers. */
-#ifndef SCHED_PROTO_LAUNCHER_PROTOCOL_H
-#define SCHED_PROTO_LAUNCHER_PROTOCOL_H
+#pragma once
 
 #include "sched/proto/launch_ticket.h"
 
@@ -104,5 +103,3 @@ struct launcher_trust_text {
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust);
 MUST_USE enum err launcher_trust_parse(struct bytes text, struct launcher_trust *out);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * An attempt's grace is never taken back. An extension is: it covers a planned outage of the
  * schedulers, and the director ends it afterwards. Neither lets an attempt start. */
-#ifndef SCHED_PROTO_LEASE_TERMS_H
-#define SCHED_PROTO_LEASE_TERMS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,5 +37,3 @@ struct lease_terms {
 MUST_USE enum err attempt_graces_append(struct buffer *graces, const struct attempt_grace *grace);
 /* Take the first one from `graces`. Returns false at the end. */
 bool attempt_graces_next(struct bytes *graces, struct attempt_grace *out);
-
-#endif

@@ -11,8 +11,7 @@
  * The resolution bounds the file's size. It is OUTPUT_INDEX_INTERVAL_US while both streams grow and
  * OUTPUT_INDEX_SINGLE_STREAM_US while only one does. Both intervals double every
  * OUTPUT_INDEX_COARSEN_ENTRIES entries. */
-#ifndef SCHED_PROTO_OUTPUT_INDEX_H
-#define SCHED_PROTO_OUTPUT_INDEX_H
+#pragma once
 
 #include <stdint.h>
 
@@ -58,5 +57,3 @@ MUST_USE enum err output_index_header_decode(struct bytes file, struct output_in
 void output_index_entry_encode(const struct output_index_entry *entry,
 			       uint8_t out[OUTPUT_INDEX_ENTRY_SIZE]);
 struct output_index_entry output_index_entry_decode(const uint8_t data[OUTPUT_INDEX_ENTRY_SIZE]);
-
-#endif

@@ -8,8 +8,7 @@
  * index offset of 0 requests no index, for ranges that are known to exist.
  *
  * Requests are stateless and may be pipelined, so a reader can resume through any node. */
-#ifndef SCHED_PROTO_OUTPUT_PROTOCOL_H
-#define SCHED_PROTO_OUTPUT_PROTOCOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -60,5 +59,3 @@ MUST_USE enum err output_chunk_encode(const struct output_chunk *p, struct buffe
 /* `out` borrows from `body`. `request` supplies the offsets that a legacy response lacks. */
 MUST_USE enum err output_chunk_decode(struct bytes body, const struct output_request *request,
 				      struct output_chunk *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Wildcard patterns for paths. A component of two asterisks matches any number of components, and
  * at the end of a pattern at least one. */
-#ifndef SCHED_PROTO_PATH_PATTERN_H
-#define SCHED_PROTO_PATH_PATTERN_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -16,5 +15,3 @@ bool download_pattern_matches(const char *pattern, const char *name);
 bool download_patterns_match(struct bytes patterns, const char *name);
 /* The first component of two asterisks, or NULL. */
 const char *pattern_find_recursive(const char *pattern);
-
-#endif

@@ -1,8 +1,7 @@
 /* How `witan-files prepare` has the CLI store an upload, over a stream socket. Each message is one
  * byte of enum prepare_message, a little-endian 32-bit length, and that many bytes. An answer is not
  * framed, because witan-files knows its length. The CLI ends witan-files if it cannot go on. */
-#ifndef SCHED_PROTO_PREPARE_PROTOCOL_H
-#define SCHED_PROTO_PREPARE_PROTOCOL_H
+#pragma once
 
 #include "sched/proto/job_files.h"
 
@@ -19,5 +18,3 @@ enum prepare_message {
 
 #define PREPARE_HEADER_SIZE 5u
 #define PREPARE_MESSAGE_MAX (256u << 20)
-
-#endif

@@ -1,6 +1,5 @@
 /* Rows and field types that the scheduler's codec tables share. See core/base/codec.h. */
-#ifndef SCHED_PROTO_PROTOCOL_FIELDS_H
-#define SCHED_PROTO_PROTOCOL_FIELDS_H
+#pragma once
 
 #include "core/base/codec.h"
 #include "core/base/limits.h"
@@ -29,5 +28,3 @@ CODEC_TYPE(resources, struct resources, resources_encode, resources_decode);
 CODEC_TYPE(self_test, struct self_test, self_test_encode, self_test_decode);
 CODEC_ADAPTERS(device_masks, struct device_masks, device_masks_encode(p, value),
 	       *value = device_masks_decode(u));
-
-#endif

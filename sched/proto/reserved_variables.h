@@ -1,11 +1,8 @@
 /* The environment variables that a job cannot set, because witan's helpers take orders from them.
  * Workers and launchers of all versions drop the same ones. */
-#ifndef SCHED_PROTO_RESERVED_VARIABLES_H
-#define SCHED_PROTO_RESERVED_VARIABLES_H
+#pragma once
 
 #include "core/base/bytes.h"
 
 /* `entry` is NAME=value. */
 bool variable_is_reserved(struct bytes entry);
-
-#endif

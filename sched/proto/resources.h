@@ -1,6 +1,5 @@
 /* Amounts of CPU, memory and named resources, as workers and the director exchange them. */
-#ifndef SCHED_PROTO_RESOURCES_H
-#define SCHED_PROTO_RESOURCES_H
+#pragma once
 
 #include "core/base/text.h"
 #include "core/proto/resource_set.h"
@@ -43,5 +42,3 @@ struct resource_usage {
 	uint64_t cpu_us;
 	uint64_t peak_memory; /* bytes */
 };
-
-#endif

@@ -1,8 +1,7 @@
 /* Finds what a job's results lack, by reading the archives that a user is given. `job fetch`,
  * `--input` and the API all report from here, so that no route is silent about what another warns
  * of. */
-#ifndef SCHED_PROTO_RESULT_LOSSES_H
-#define SCHED_PROTO_RESULT_LOSSES_H
+#pragma once
 
 #include "core/base/id_map.h"
 #include "sched/proto/tar_scanner.h"
@@ -53,5 +52,3 @@ void result_losses_end_element(struct result_losses *losses, const char *element
 void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
 /* After the last archive. */
 void result_losses_finish(struct result_losses *losses);
-
-#endif

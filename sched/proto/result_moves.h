@@ -5,8 +5,7 @@
  *     director --FRAME_MOVE_STATES--------> worker       the same list, with the state of each
  *
  * A worker that leaves begins by itself. The copies are those of sched/job/result_copy.h. */
-#ifndef SCHED_PROTO_RESULT_MOVES_H
-#define SCHED_PROTO_RESULT_MOVES_H
+#pragma once
 
 #include "sched/proto/worker_protocol.h"
 
@@ -44,5 +43,3 @@ MUST_USE enum err result_moves_encode(const struct result_moves *moves, struct b
 MUST_USE enum err result_moves_decode(struct bytes body, struct result_moves *out);
 /* For users: why results are still on the worker. Accepts any number. */
 const char *move_state_reason(uint32_t state);
-
-#endif

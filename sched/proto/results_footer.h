@@ -11,8 +11,7 @@
  * The patterns are the job's download patterns, and extend to the end of the file. Versions up to
  * 0.3.0 neither write nor read the footer. A file counts as one of theirs only if it ends with the
  * archive's zero bytes, exactly where its header says, so damage cannot turn the checks off. */
-#ifndef SCHED_PROTO_RESULTS_FOOTER_H
-#define SCHED_PROTO_RESULTS_FOOTER_H
+#pragma once
 
 #include "core/base/crc.h"
 #include "sched/proto/job_files.h"
@@ -53,5 +52,3 @@ void results_checker_init(struct results_checker *checker, uint64_t archive_end)
 void results_checker_add(struct results_checker *checker, struct bytes block);
 /* After the last block: whether the file matches its footer, or never had one. */
 bool results_checker_finish(const struct results_checker *checker);
-
-#endif

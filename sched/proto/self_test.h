@@ -1,7 +1,6 @@
 /* The result of a keeper's trial launch, as the keeper sends it to the agent and the agent to the
  * director. */
-#ifndef SCHED_PROTO_SELF_TEST_H
-#define SCHED_PROTO_SELF_TEST_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -42,5 +41,3 @@ const char *self_test_result_name(enum self_test_result result);
 void self_test_encode(struct pack *p, const struct self_test *test);
 /* A result that only a later version knows decodes as SELF_TEST_NONE. */
 void self_test_decode(struct unpack *u, struct self_test *out);
-
-#endif

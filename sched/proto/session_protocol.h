@@ -1,6 +1,5 @@
 /* The messages of sessions. See net/session/README.md. */
-#ifndef SCHED_PROTO_SESSION_PROTOCOL_H
-#define SCHED_PROTO_SESSION_PROTOCOL_H
+#pragma once
 
 #include "sched/proto/session_spec.h"
 #include "sched/proto/worker_protocol.h"
@@ -67,5 +66,3 @@ struct session_socket_name {
 	char s[96];
 };
 struct session_socket_name session_socket_name(struct id job, struct id session);
-
-#endif

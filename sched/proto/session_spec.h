@@ -1,6 +1,5 @@
 /* What a session connects its client to. See net/session/README.md. */
-#ifndef SCHED_PROTO_SESSION_SPEC_H
-#define SCHED_PROTO_SESSION_SPEC_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -35,5 +34,3 @@ static inline bool session_joins_attempt(const struct session_spec *spec)
 
 void session_spec_encode(struct pack *p, const struct session_spec *spec);
 void session_spec_decode(struct unpack *u, struct session_spec *out);
-
-#endif

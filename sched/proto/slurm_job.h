@@ -1,7 +1,6 @@
 /* What the keeper, the launcher and sessions know of a job whose command is the supervisor of
  * cli/slurm. That program changes the job's directory and variables, and opens its output files. */
-#ifndef SCHED_PROTO_SLURM_JOB_H
-#define SCHED_PROTO_SLURM_JOB_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -28,5 +27,3 @@ static inline bool is_slurm_command(struct bytes argv)
 	(void)unpack_init_array(&u, argv);
 	return bytes_equal(unpack_text(&u, SIZE_MAX), BYTES(SLURM_JOB_PROGRAM));
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* The paths of an attempt's files in the worker's data directory (sched/worker/spool.h). */
-#ifndef SCHED_PROTO_SPOOL_PATH_H
-#define SCHED_PROTO_SPOOL_PATH_H
+#pragma once
 
 #include "sched/proto/worker_protocol.h"
 
@@ -9,5 +8,3 @@ struct spool_path {
 	char s[FILE_NAME_MAX + 1];
 };
 struct spool_path spool_path(struct attempt attempt, const char *name);
-
-#endif

@@ -1,7 +1,6 @@
 /* What a job's supervisor does besides files and the image.
  * See sched/supervisor/README.md. */
-#ifndef SCHED_PROTO_SUPERVISION_H
-#define SCHED_PROTO_SUPERVISION_H
+#pragma once
 
 #include "core/base/pack.h"
 
@@ -18,5 +17,3 @@ struct supervision {
 bool supervision_any(const struct supervision *supervision);
 void supervision_encode(struct pack *p, const struct supervision *supervision);
 void supervision_decode(struct unpack *u, struct supervision *out);
-
-#endif

@@ -1,7 +1,6 @@
 /* Lists the entries of a result archive as its bytes pass by, for programs that do not link
  * libarchive. It knows the pax format as witan-files writes it, and unpacks nothing. */
-#ifndef SCHED_PROTO_TAR_SCANNER_H
-#define SCHED_PROTO_TAR_SCANNER_H
+#pragma once
 
 #include <limits.h>
 #include <sodium.h>
@@ -51,5 +50,3 @@ const struct tar_entry *tar_scanner_next(struct tar_scanner *scanner, struct byt
 /* Write the header of a plain file that belongs to the user `owner`. Long names are cut. */
 void tar_header_encode(const char *name, const char *owner, uint32_t size,
 		       uint8_t out[TAR_BLOCK_SIZE]);
-
-#endif

@@ -16,8 +16,7 @@
  * Every message from a director carries a fencing token, `struct fence`. A worker rejects an older
  * epoch or another store's id. An attempt is identified by (job, step, number); the epoch is not
  * part of its identity. */
-#ifndef SCHED_PROTO_WORKER_PROTOCOL_H
-#define SCHED_PROTO_WORKER_PROTOCOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -228,5 +227,3 @@ MUST_USE enum err timeout_change_decode(struct bytes body, struct timeout_change
 MUST_USE enum err director_announce_encode(const struct director_announce *announce,
 					   struct buffer *out);
 MUST_USE enum err director_announce_decode(struct bytes body, struct director_announce *out);
-
-#endif

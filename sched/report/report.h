@@ -1,6 +1,5 @@
 /* Error messages of witan-files, which users read as those of witan. */
-#ifndef SCHED_REPORT_REPORT_H
-#define SCHED_REPORT_REPORT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,5 +10,3 @@ __attribute__((format(printf, 1, 2))) bool report(const char *format, ...);
 /* Report that a blob in the worker's cache does not match its `hash`. Returns false. */
 bool report_damage(const char *what, const uint8_t *hash);
 bool report_has_seen_damage(void);
-
-#endif

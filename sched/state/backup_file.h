@@ -14,8 +14,7 @@
  * A record's associated data is the previous nonce, and
  * its nonce is a keyed hash of that and its plaintext. Records therefore cannot be dropped,
  * reordered or mixed with those of another backup, and writing needs no randomness. */
-#ifndef SCHED_STATE_BACKUP_FILE_H
-#define SCHED_STATE_BACKUP_FILE_H
+#pragma once
 
 #include "core/base/id.h"
 #include "sched/state/kv.h"
@@ -73,5 +72,3 @@ void backup_reader_fini(struct backup_reader *r);
  * ERR_VERSION, ERR_WRONG_KEY or ERR_CORRUPT. After that, the reader can only be finalized. */
 MUST_USE enum err backup_read(struct backup_reader *r, struct bytes data);
 bool backup_reader_is_complete(const struct backup_reader *r);
-
-#endif

@@ -3,8 +3,7 @@
  * replicas of different versions cannot diverge.
  *
  * Encoding: [timestamp_us, [key, value, key, value, ...]], where a nil value deletes the key. */
-#ifndef SCHED_STATE_BATCH_H
-#define SCHED_STATE_BATCH_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
@@ -38,5 +37,3 @@ MUST_USE enum err batch_reader_next(struct batch_reader *r, struct bytes *key, s
 MUST_USE enum err batch_validate(struct bytes encoded, size_t *growth);
 /* Apply all of the batch or, if it is malformed or might not fit (ERR_FULL), none of it. */
 MUST_USE enum err batch_apply(struct bytes encoded, struct kv *kv);
-
-#endif

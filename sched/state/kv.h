@@ -4,8 +4,7 @@
  * It is a copy-on-write AVL tree of small pages (kv_page.h). kv_snapshot() costs one reference
  * count, and later writes copy only the path they change. The store can therefore write a snapshot
  * incrementally while the map keeps changing. */
-#ifndef SCHED_STATE_KV_H
-#define SCHED_STATE_KV_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -41,5 +40,3 @@ bool kv_close_incremental(struct kv *kv, size_t max_steps);
 void kv_move(struct kv *to, struct kv *from);
 /* Return a copy of the map in O(1). The caller closes it. */
 struct kv *kv_snapshot(const struct kv *kv);
-
-#endif

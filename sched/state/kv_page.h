@@ -2,8 +2,7 @@
  * the overhead of a tree node. A shared page is immutable: changes make a copy.
  *
  * Row layout: key length (4 bytes) | value length (4 bytes) | key | value. */
-#ifndef SCHED_STATE_KV_PAGE_H
-#define SCHED_STATE_KV_PAGE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -67,5 +66,3 @@ struct kv_page *kv_page_copy_without(const struct kv_page *page, uint32_t offset
 /* If `*page` is too large and has several rows, replace it with its first half and return the
  * second. Otherwise return NULL. `*page` must be unshared. */
 struct kv_page *kv_page_split(struct kv_page **page);
-
-#endif

@@ -36,8 +36,7 @@
  *              the log of job events, a job's mail settings, and failures of calendar entries;
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency */
-#ifndef SCHED_STATE_SCHEMA_VERSION_H
-#define SCHED_STATE_SCHEMA_VERSION_H
+#pragma once
 
 #include <stdint.h>
 
@@ -101,5 +100,3 @@ uint32_t schema_version_upgrade_target(const struct schema_version *schema);
 MUST_USE enum err schema_version_check(uint32_t committed, uint32_t supported, char error[200]);
 /* Write the error message for a row of an unknown kind. */
 void schema_version_unknown_key_error(struct bytes key, char error[200]);
-
-#endif

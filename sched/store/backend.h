@@ -3,8 +3,7 @@
  * A back end makes `struct store` the first member of its own state and provides its own
  * constructor. Like every core it does no I/O: it reaches disks, peers and external services
  * through outbox effects, and receives the results as events. */
-#ifndef SCHED_STORE_BACKEND_H
-#define SCHED_STORE_BACKEND_H
+#pragma once
 
 #include "sched/store/store.h"
 
@@ -34,5 +33,3 @@ struct standby_report {
 /* Send NOTIFY_STANDBYS if anything in it differs from `last`, and update that. */
 void store_report_standbys(struct standby_report *last, const struct standby *list, uint32_t count,
 			   bool has_quorum, struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  *
  * Format: nonce 24 | XChaCha20-Poly1305. The nonce is a keyed hash of position and plaintext. It
  * needs no counter or randomness, and different plaintexts never share one. */
-#ifndef SCHED_STORE_ENCRYPTION_H
-#define SCHED_STORE_ENCRYPTION_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
@@ -49,5 +48,3 @@ struct store_tag {
 
 void store_tag_extend(struct store_tag *tag, const uint8_t key[32], struct bytes data);
 bool store_tag_matches(const struct store_tag *tag, struct bytes received);
-
-#endif

@@ -1,6 +1,5 @@
 /* The table that `witan director` prints, for any back end. */
-#ifndef SCHED_STORE_STATUS_LISTING_H
-#define SCHED_STORE_STATUS_LISTING_H
+#pragma once
 
 #include "core/proto/listing.h"
 #include "sched/store/store.h"
@@ -21,5 +20,3 @@ struct store_role_columns {
 /* Add a row of director_view per member. Without members, add one with only the shared columns. */
 void store_listing_add_rows(const struct store_description *store,
 			    const struct store_role_columns *role, struct listing_builder *listing);
-
-#endif

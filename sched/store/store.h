@@ -34,8 +34,7 @@
  *
  * Only disaster recovery by an operator may drop acknowledged batches or leave two directors. A
  * back end that offers it reports it with GENERATION, and with `split_brain` in LEADER. */
-#ifndef SCHED_STORE_STORE_H
-#define SCHED_STORE_STORE_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "core/machine/event.h"
@@ -141,5 +140,3 @@ struct store_description {
 
 /* Details for operator commands. Borrowed strings are valid until the next step or turn. */
 void store_describe(const struct store *store, uint64_t now_us, struct store_description *out);
-
-#endif

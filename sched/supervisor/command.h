@@ -1,6 +1,5 @@
 /* Starts a job's command, feeds its input, sends its warning, and finds out why it stopped. */
-#ifndef SCHED_SUPERVISOR_COMMAND_H
-#define SCHED_SUPERVISOR_COMMAND_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -29,5 +28,3 @@ _Noreturn void command_exec(const struct job_plan *plan, struct attempt_image *i
  * subreaper and all signals are blocked. */
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
 			       stdin_reader *read_stdin);
-
-#endif

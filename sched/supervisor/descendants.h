@@ -1,6 +1,5 @@
 /* The processes below this one, which must be a subreaper. */
-#ifndef SCHED_SUPERVISOR_DESCENDANTS_H
-#define SCHED_SUPERVISOR_DESCENDANTS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -9,5 +8,3 @@ bool descendants_remain(void);
 void descendants_signal(int number);
 /* Kill and reap them, so that none of them sees another end first. */
 void descendants_kill(void);
-
-#endif

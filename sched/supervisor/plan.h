@@ -1,7 +1,6 @@
 /* Everything that the supervisor does for one attempt. The strings borrow from the process's
  * arguments and environment. */
-#ifndef SCHED_SUPERVISOR_PLAN_H
-#define SCHED_SUPERVISOR_PLAN_H
+#pragma once
 
 #include "sched/image/attempt_image.h"
 #include "sched/proto/job_files.h"
@@ -35,5 +34,3 @@ bool plan_has_later_steps(const struct job_plan *plan);
 bool plan_read_arguments(struct job_plan *plan, char **words);
 /* Take FILES_VARIABLE and those that go with it out of the environment. */
 bool plan_take_variables(struct files_plan *files);
-
-#endif

@@ -1,6 +1,5 @@
 /* The parent of a job's command, with the job's user and limits. See README.md. */
-#ifndef SCHED_SUPERVISOR_SUPERVISOR_H
-#define SCHED_SUPERVISOR_SUPERVISOR_H
+#pragma once
 
 #include "sched/supervisor/command.h"
 
@@ -20,5 +19,3 @@ struct file_steps {
 /* Ends like the command, or with 125 if only one of its own steps failed. `files` is NULL for a plan
  * without files. */
 _Noreturn void supervise(const struct job_plan *plan, const struct file_steps *files);
-
-#endif

@@ -1,6 +1,5 @@
 /* The blobs on this node's disk, and the quota that they share with files being written. */
-#ifndef SCHED_TRANSFER_BLOB_TABLE_H
-#define SCHED_TRANSFER_BLOB_TABLE_H
+#pragma once
 
 #include "core/base/id_map.h"
 #include "core/machine/disk.h"
@@ -50,5 +49,3 @@ bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
 /* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox);
-
-#endif

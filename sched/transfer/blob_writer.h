@@ -1,7 +1,6 @@
 /* Writes one blob: hashes it into a temporary file, syncs that, and renames it. A file with a blob's
  * name is therefore complete, even after a power failure. */
-#ifndef SCHED_TRANSFER_BLOB_WRITER_H
-#define SCHED_TRANSFER_BLOB_WRITER_H
+#pragma once
 
 #include <sodium.h>
 
@@ -31,5 +30,3 @@ void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 			struct outbox *outbox);
 /* Handle an EVENT_DISK or EVENT_READ if it is for this writer, which may be NULL. */
 void blob_writer_step(struct blob_writer *w, const struct event *event, struct outbox *outbox);
-
-#endif

@@ -1,6 +1,5 @@
 /* Private state of the transfer core, and the interfaces between its files. */
-#ifndef SCHED_TRANSFER_INTERNAL_H
-#define SCHED_TRANSFER_INTERNAL_H
+#pragma once
 
 #include "core/base/minmax.h"
 #include "sched/transfer/blob_writer.h"
@@ -256,5 +255,3 @@ void input_bundles_step(struct transfer *t, const struct event *event, struct ou
 void input_bundles_turn(struct transfer *t, struct outbox *outbox);
 uint64_t input_bundles_deadline_us(const struct transfer *t);
 void input_bundles_fini(struct transfer *t);
-
-#endif

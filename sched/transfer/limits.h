@@ -1,6 +1,5 @@
 /* The limits of file transfer. conf/guide/files.md lists those that users can meet. */
-#ifndef SCHED_TRANSFER_LIMITS_H
-#define SCHED_TRANSFER_LIMITS_H
+#pragma once
 
 /* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */
 #define BLOBS_MAX 200000u
@@ -62,5 +61,3 @@
 #define SCAN_BATCH               256u
 #define SCAN_PAUSE_US            (2 * SECOND_US)
 #define SCAN_PAUSE_PER_RECORD_US 500u
-
-#endif

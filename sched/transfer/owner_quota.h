@@ -1,6 +1,5 @@
 /* An owner's limit on stored files, for jobs that the director starts again. */
-#ifndef SCHED_TRANSFER_OWNER_QUOTA_H
-#define SCHED_TRANSFER_OWNER_QUOTA_H
+#pragma once
 
 #include "sched/transfer/transfer.h"
 
@@ -9,5 +8,3 @@
 uint8_t owner_quota_admit(struct transfer *t, uint32_t uid, uint64_t limit,
 			  const struct job_files *files, uint64_t now_us,
 			  char error[RPC_ERROR_MAX]);
-
-#endif

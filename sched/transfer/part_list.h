@@ -1,6 +1,5 @@
 /* The lists of the most recently used roots, in memory. */
-#ifndef SCHED_TRANSFER_PART_LIST_H
-#define SCHED_TRANSFER_PART_LIST_H
+#pragma once
 
 #include "sched/proto/blob_parts.h"
 #include "sched/transfer/internal.h"
@@ -29,5 +28,3 @@ void part_list_load(struct transfer *t, const struct blob_id *root, struct bytes
 /* The parts, and then the root. */
 struct blob_id part_list_member(const struct part_list *list, uint32_t index);
 void part_lists_fini(struct transfer *t);
-
-#endif

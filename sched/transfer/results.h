@@ -1,7 +1,6 @@
 /* The part of the transfer core that moves result archives: from workers to schedulers, and from
  * there to clients and dependents. See README.md. */
-#ifndef SCHED_TRANSFER_RESULTS_H
-#define SCHED_TRANSFER_RESULTS_H
+#pragma once
 
 #include "sched/api/inputs.h"
 #include "sched/transfer/transfer.h"
@@ -26,5 +25,3 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
  * result archive that has a copy, and the core responds to it. */
 bool transfer_take_download(struct transfer *t, const struct event *event,
 			    const struct rpc_request *request, struct outbox *outbox);
-
-#endif

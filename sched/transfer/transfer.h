@@ -8,8 +8,7 @@
  *  4. A worker can read only the input of jobs assigned to it, and users can use only their own.
  * Each of these covers the parts of a root.
  *  5. A result archive is reported as replicated only after two schedulers have synced it. */
-#ifndef SCHED_TRANSFER_TRANSFER_H
-#define SCHED_TRANSFER_TRANSFER_H
+#pragma once
 
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
@@ -61,5 +60,3 @@ void transfer_set_disk_room(struct transfer *t, uint64_t bytes);
 
 /* An attempt may have failed on damaged input: hash it again before its next use. */
 void transfer_suspect_input(struct transfer *t, const struct job_files *files);
-
-#endif

@@ -1,6 +1,5 @@
 /* The environment variables that tell a job which devices it has. */
-#ifndef SCHED_WORKER_DEVICE_ENV_H
-#define SCHED_WORKER_DEVICE_ENV_H
+#pragma once
 
 #include "core/base/gpu_list.h"
 #include "core/proto/resource_set.h"
@@ -15,5 +14,3 @@ uint32_t device_env_encode(struct pack *p, const struct resource_set *assigned,
 			   const struct gpu_list *gpus);
 /* The detected GPUs that the job must not open, as a mask. */
 uint64_t device_env_denied_gpus(const struct resource_set *assigned, const struct gpu_list *gpus);
-
-#endif

@@ -20,8 +20,7 @@
  *  2. The highest epoch never decreases. The worker switches to another store only if it holds no
  *     attempts or its store was retired.
  *  3. A lease expires lease_ms after the request was sent, not after the grant arrived. */
-#ifndef SCHED_WORKER_DIRECTOR_SESSION_H
-#define SCHED_WORKER_DIRECTOR_SESSION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -127,5 +126,3 @@ uint64_t session_deadline_us(const struct director_session *s, bool may_attach);
 bool session_has_lease(const struct director_session *s, uint64_t now_us);
 /* The scheduler's name, or "" if unknown. */
 const char *session_peer_name(const struct director_session *s, struct id id);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * witan-fetch runs it (CHECK in core/proto/fetch.h), so a check that hangs or floods its output
  * cannot affect the agent. */
-#ifndef SCHED_WORKER_HEALTH_CHECK_H
-#define SCHED_WORKER_HEALTH_CHECK_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -38,5 +37,3 @@ uint64_t health_check_deadline_us(const struct health_check *check);
 /* Handle EVENT_FETCHED. */
 void health_check_handle_result(struct health_check *check, const struct event *event,
 				struct outbox *outbox);
-
-#endif

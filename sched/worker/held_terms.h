@@ -1,7 +1,6 @@
 /* The latest lease terms (sched/proto/lease_terms.h), on their way from the director to the keeper,
  * and the keeper's confirmation on its way back. */
-#ifndef SCHED_WORKER_HELD_TERMS_H
-#define SCHED_WORKER_HELD_TERMS_H
+#pragma once
 
 #include "sched/proto/worker_protocol.h"
 
@@ -25,5 +24,3 @@ bool held_terms_update(struct held_terms *held, const struct lease_grant *grant)
 bool held_terms_confirm(struct held_terms *held, uint64_t sent_us);
 /* For a lease request to the director with this fence; 0 if there is none. */
 uint64_t held_terms_confirmed_serial(const struct held_terms *held, struct fence fence);
-
-#endif

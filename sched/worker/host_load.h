@@ -1,7 +1,6 @@
 /* CPU and memory utilization of the host, for least-loaded placement. The caller reads the
  * files. */
-#ifndef SCHED_WORKER_HOST_LOAD_H
-#define SCHED_WORKER_HOST_LOAD_H
+#pragma once
 
 #include <stdint.h>
 
@@ -23,5 +22,3 @@ void host_load_update_cpu(struct host_load *load, struct bytes text);
 void host_load_update_memory(struct host_load *load, struct bytes text);
 /* The higher of CPU and memory utilization, from 0 to 1000. */
 uint32_t host_load_permille(const struct host_load *load);
-
-#endif

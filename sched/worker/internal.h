@@ -8,8 +8,7 @@
  *   shutdown.c       agent restart and shutdown
  *   disk_space.c     measuring free space
  *   retention.c      eviction of old output */
-#ifndef SCHED_WORKER_INTERNAL_H
-#define SCHED_WORKER_INTERNAL_H
+#pragma once
 
 #include "core/base/clock_step.h"
 #include "sched/worker/director_session.h"
@@ -230,5 +229,3 @@ void disk_space_turn(struct worker *w, struct outbox *outbox);
 uint64_t disk_space_deadline_us(const struct worker *w);
 /* Returns false if the read is not the measurement. */
 bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox);
-
-#endif

@@ -1,7 +1,6 @@
 /* Decides whether a worker's jobs must be isolated. A worker that must isolate them and cannot
  * starts none. */
-#ifndef SCHED_WORKER_ISOLATION_H
-#define SCHED_WORKER_ISOLATION_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "core/proto/trust.h"
@@ -38,5 +37,3 @@ const char *isolation_refusal(const struct isolation *isolation,
 /* The `isolated_owner` of the job's SPAWN. */
 void isolation_owner(const struct isolation *isolation, const struct assignment *assignment,
 		     char out[NAME_MAX_LEN + 1]);
-
-#endif

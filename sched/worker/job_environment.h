@@ -1,7 +1,6 @@
 /* The environment of a job. The worker builds it, or else the launcher, which must not trust the
  * worker's. */
-#ifndef SCHED_WORKER_JOB_ENVIRONMENT_H
-#define SCHED_WORKER_JOB_ENVIRONMENT_H
+#pragma once
 
 #include "core/base/gpu_list.h"
 #include "sched/proto/worker_protocol.h"
@@ -20,5 +19,3 @@ struct job_host {
  * variables. The agent's environment is not inherited. */
 void job_environment_build(const struct job_host *host, const struct assignment *assignment,
 			   struct epoch epoch, const char *directory, struct buffer *out);
-
-#endif

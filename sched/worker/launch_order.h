@@ -1,6 +1,5 @@
 /* Sends a job that has a launch ticket to the launcher, by way of the keeper. */
-#ifndef SCHED_WORKER_LAUNCH_ORDER_H
-#define SCHED_WORKER_LAUNCH_ORDER_H
+#pragma once
 
 #include "sched/proto/keeper_protocol.h"
 #include "sched/worker/job_environment.h"
@@ -9,5 +8,3 @@
  * order, which overwrites `storage` and borrows from it. */
 void launch_order_apply(const struct job_host *host, const struct assignment *assignment,
 			struct epoch epoch, struct keeper_message *spawn, struct buffer *storage);
-
-#endif

@@ -1,6 +1,5 @@
 /* The worker's side of sched/proto/result_moves.h. */
-#ifndef SCHED_WORKER_MOVES_H
-#define SCHED_WORKER_MOVES_H
+#pragma once
 
 #include "core/machine/outbox.h"
 
@@ -19,5 +18,3 @@ void moves_turn(struct worker *w, struct outbox *outbox);
 uint64_t moves_deadline_us(const struct worker *w);
 /* Append a byte for each job of unfetched_list(). Returns false if nothing is being moved. */
 bool moves_list_states(const struct worker *w, struct buffer *out);
-
-#endif

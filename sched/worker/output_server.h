@@ -11,8 +11,7 @@
  *
  * Readers behind one node share its connection. While that is congested they are PAUSED, and
  * readers on other connections are served. */
-#ifndef SCHED_WORKER_OUTPUT_SERVER_H
-#define SCHED_WORKER_OUTPUT_SERVER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -88,5 +87,3 @@ void output_server_notify(struct output_server *server, struct attempt attempt);
 void output_server_turn(struct output_server *server, uint64_t now_us, struct spool *spool,
 			struct outbox *outbox);
 uint64_t output_server_deadline_us(const struct output_server *server);
-
-#endif

@@ -1,7 +1,6 @@
 /* Compact records of finished attempts whose output is still on disk, ordered by end time. The
  * oldest is evicted first. */
-#ifndef SCHED_WORKER_RETAINED_OUTPUT_H
-#define SCHED_WORKER_RETAINED_OUTPUT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -45,5 +44,3 @@ const struct retained_output *retained_outputs_oldest(const struct retained_outp
 const struct retained_output *retained_outputs_at(const struct retained_outputs *outputs,
 						  uint32_t index);
 void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index);
-
-#endif

@@ -1,7 +1,6 @@
 /* The worker's part in sessions: it has the keeper start their helpers. net/node/session_relay.h
  * carries their data. */
-#ifndef SCHED_WORKER_SESSIONS_H
-#define SCHED_WORKER_SESSIONS_H
+#pragma once
 
 #include "core/machine/outbox.h"
 
@@ -22,5 +21,3 @@ void worker_start_session(struct worker *w, const struct event *event, struct ou
 const char *worker_session_refusal(const struct worker *w, struct id session);
 /* Whether bulk data for this link should wait. */
 bool worker_link_is_congested(const struct worker *w, uint64_t link);
-
-#endif

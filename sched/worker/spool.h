@@ -18,8 +18,7 @@
  * page cache does. If the machine crashes, its attempts die too, which the new boot id proves
  * whatever the disk holds. A result that is not acknowledged within a second is synced, because it
  * may stand for hours of work that finished during a partition. */
-#ifndef SCHED_WORKER_SPOOL_H
-#define SCHED_WORKER_SPOOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -203,5 +202,3 @@ MUST_USE enum err spool_status_encode(const struct spool_entry *entry, struct bu
 MUST_USE enum err spool_status_decode(struct bytes file, struct spool_entry *entry);
 MUST_USE enum err spool_epoch_encode(const struct fence *fence, struct buffer *out);
 MUST_USE enum err spool_epoch_decode(struct bytes file, struct fence *out);
-
-#endif

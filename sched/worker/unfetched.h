@@ -3,8 +3,7 @@
  *
  * An attempt is unfetched while its `results.end` is not 0, whether it is in the spool's table or
  * in its `unfetched` queue. Releasing it makes it ordinary output, which the limits may evict. */
-#ifndef SCHED_WORKER_UNFETCHED_H
-#define SCHED_WORKER_UNFETCHED_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/worker/spool.h"
@@ -41,5 +40,3 @@ uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */
 void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us);
-
-#endif

@@ -5,8 +5,7 @@
  * each idle workdir at startup and every minute, and removes those that the director no longer
  * needs. Beyond IDLE_WORKDIRS_MAX, the longest idle one is removed without asking; its job must
  * then start over. */
-#ifndef SCHED_WORKER_WORKDIR_TABLE_H
-#define SCHED_WORKER_WORKDIR_TABLE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -36,5 +35,3 @@ struct workdir *workdir_table_find_excess(const struct workdir_table *table);
 struct spool_path workdir_path(struct id job, uint32_t run);
 /* Parse the directory name JOB.RUN. Anything else is ERR_MALFORMED. */
 MUST_USE enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run);
-
-#endif

@@ -21,8 +21,7 @@
  *  6. An attempt that vanished with a keeper, or was killed by lease expiry or shutdown, is never
  *     started again. It is left out of the inventory, so its on_lost policy applies. A resent
  *     assignment is refused if another attempt may start, and else reported as exit code 137. */
-#ifndef SCHED_WORKER_WORKER_H
-#define SCHED_WORKER_WORKER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -158,5 +157,3 @@ struct worker_health {
 };
 
 struct worker_health worker_health(const struct worker *w);
-
-#endif

@@ -1,6 +1,5 @@
 /* A whole node in a process of its own, as installed, for what is measured over its local socket. */
-#ifndef TEST_BENCH_AGENT_H
-#define TEST_BENCH_AGENT_H
+#pragma once
 
 #include <limits.h>
 #include <sys/types.h>
@@ -37,5 +36,3 @@ void submit_pack(const char *const *argv, uint32_t count, const char *key, bool 
 		 struct buffer *out);
 /* Submits that until a director takes it. */
 void await_director(struct client *c, struct bytes submit);
-
-#endif

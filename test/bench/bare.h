@@ -1,6 +1,5 @@
 /* A log's disk with nothing around it: a file whose bytes were written before, so that a sync is one write and nothing else. */
-#ifndef TEST_BENCH_BARE_H
-#define TEST_BENCH_BARE_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -15,5 +14,3 @@ bool bare_open(struct bare_log *log, const char *directory);
 /* One entry more, on stable storage. */
 bool bare_append(struct bare_log *log);
 void bare_close(struct bare_log *log);
-
-#endif

@@ -1,7 +1,6 @@
 /* What the store's bench is made of. One parent measures; everything it measures runs in processes of its own, and what
  * they found lies in memory that they share with it. */
-#ifndef TEST_BENCH_BENCH_H
-#define TEST_BENCH_BENCH_H
+#pragma once
 
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -78,5 +77,3 @@ struct etcd {
 bool etcd_start(struct etcd *e, const char *directory);
 void etcd_stop(struct etcd *e);
 void etcd_load(const struct etcd *e, struct load *load);
-
-#endif

@@ -1,6 +1,5 @@
 /* Debian's gearmand doing the same work: its workers start /bin/true for each job, its clients wait for each result. */
-#ifndef TEST_BENCH_GEARMAN_H
-#define TEST_BENCH_GEARMAN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ bool gearman_start(struct gearman *g);
 void gearman_stop(struct gearman *g);
 /* Jobs a second. */
 double gearman_run(const struct gearman *g, uint32_t jobs);
-
-#endif

@@ -1,7 +1,6 @@
 /* Three stores of any back end in virtual time, without the rest of the node. It uses only store.h,
  * and checks that header's guarantees on every notification. */
-#ifndef TEST_DATABASE_CLUSTER_H
-#define TEST_DATABASE_CLUSTER_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -79,5 +78,3 @@ void cluster_churn(struct cluster *c, struct cluster_node *node, uint32_t count,
 bool cluster_has_key(const struct cluster_node *node, const char *key);
 /* Run until all running nodes have the same map. */
 void cluster_await_agreement(struct cluster *c);
-
-#endif

@@ -1,7 +1,6 @@
 /* In-memory models of etcd's JSON gateway and of DynamoDB. They answer encoded fetch requests, so
  * the production adapters run against them. Delays and lost messages are up to the caller. */
-#ifndef TEST_DATABASE_MODEL_H
-#define TEST_DATABASE_MODEL_H
+#pragma once
 
 #include <jansson.h>
 
@@ -58,5 +57,3 @@ void model_put(struct database_model *model, const char *key, const char *base64
 bool model_holds(const struct database_model *model, const char *key, const char *base64);
 /* Find the first record at or after `*key`. */
 bool model_seek(const struct database_model *model, struct bytes *key, struct bytes *value);
-
-#endif

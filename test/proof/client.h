@@ -6,8 +6,7 @@
  *
  * The director does what a director does: he computes batches against the applied map and what he has under way, knows a
  * repeated wish by the client's row in the map, and answers questions only after a fence begun later. */
-#ifndef TEST_PROOF_CLIENT_H
-#define TEST_PROOF_CLIENT_H
+#pragma once
 
 #include "test/proof/history.h"
 #include "test/proof/world.h"
@@ -53,5 +52,3 @@ void client_fini(struct client *c);
 void client_act(struct client *c);
 /* A breach when the history is not linearizable. */
 void client_check(struct client *c);
-
-#endif

@@ -1,6 +1,5 @@
 /* Loss of synced data in a stopped node's store/, as by a file system repair or a failing disk. */
-#ifndef TEST_PROOF_DISK_DAMAGE_H
-#define TEST_PROOF_DISK_DAMAGE_H
+#pragma once
 
 #include "test/proof/world.h"
 
@@ -20,5 +19,3 @@ void disk_damage_file(struct world *w, uint32_t at, const char *name, enum disk_
 		      size_t offset);
 /* Stop the node, and damage a random log file or snapshot in a random way. */
 void disk_damage_random(struct world *w, uint32_t at);
-
-#endif

@@ -10,8 +10,7 @@
  * linearizable, and no search (Wing and Gong, Lowe) is needed. The other way round it is stricter: a history that only
  * another order would explain is refused too, as the store promises this very order. test/unit/sched/store/test_history.c holds
  * it against a search through all orders. */
-#ifndef TEST_PROOF_HISTORY_H
-#define TEST_PROOF_HISTORY_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -41,5 +40,3 @@ uint32_t history_begin(struct history *h, enum op_kind kind, uint64_t value); /*
 void history_end(struct history *h, uint32_t at);
 /* NULL: it is linearizable; else what is not. The order of the operations is lost. */
 const char *history_check(struct history *h);
-
-#endif

@@ -1,6 +1,5 @@
 /* A life out of one seed: a cluster of 3, 5 or 7 nodes and two spare ones, its clients, faults, then calm. */
-#ifndef TEST_PROOF_LIFE_H
-#define TEST_PROOF_LIFE_H
+#pragma once
 
 #include "test/proof/world.h"
 
@@ -16,5 +15,3 @@ const char *life_run(uint64_t seed, uint32_t nodes, bool secure, bool loud, stru
 /* One life of so many is another kind (rift.c): two generations of one parent. */
 enum { RIFT_EVERY = 20 };
 const char *rift_run(uint64_t seed, bool loud, struct lives *sum);
-
-#endif

@@ -1,6 +1,5 @@
 /* A node's disk in a small world: what a read shows, and what survives when the power goes. */
-#ifndef TEST_PROOF_SHELF_H
-#define TEST_PROOF_SHELF_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -46,5 +45,3 @@ void shelf_fini(struct shelf *s);
 
 /* The two hands of a struct disk whose self is the shelf. */
 struct disk_reader shelf_disk(struct shelf *s);
-
-#endif

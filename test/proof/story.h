@@ -1,6 +1,5 @@
 /* Schedules with a name: what random faults hardly ever find, played step by step, with what must come of it. */
-#ifndef TEST_PROOF_STORY_H
-#define TEST_PROOF_STORY_H
+#pragma once
 
 #include "test/proof/world.h"
 
@@ -66,5 +65,3 @@ bool story_settle(struct world *w); /* node 0 founds, all start; false: a breach
 void story_commit(struct world *w, uint32_t at, int count);
 uint32_t story_leader(const struct world *w); /* of the highest term, serving or not */
 struct raft_message story_vote_wish(uint64_t term);
-
-#endif

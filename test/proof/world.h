@@ -3,8 +3,7 @@
  * What it can break: messages are lost, doubled, delayed and cut off, also one way; nodes lose power, and with it any
  * unsynced sector, or only their process; they stand still; their disks are slow, full, lost, put back or copied; removed
  * files come back. After every step watch.c checks the invariants numbered in sched/store/embedded/embedded.h. */
-#ifndef TEST_PROOF_WORLD_H
-#define TEST_PROOF_WORLD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -211,5 +210,3 @@ void watch_vote(struct world *w, const struct raft_message *m);
 /* What this voter promised nobody can know any more. */
 void watch_doubt(struct world *w, struct id voter);
 void watch_forget(struct world *w, uint32_t at); /* its disk is not what it was */
-
-#endif

@@ -1,6 +1,5 @@
 /* `sim --clocks`: wall clocks that step by hours and are corrected later. */
-#ifndef TEST_SIM_CLOCKS_H
-#define TEST_SIM_CLOCKS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,5 +13,3 @@ bool clocks_run(uint64_t seed, const char *store, bool loud);
 /* For truth.c: a committed batch is about to change `key` in `state`. Does nothing outside
  * clocks_run(). */
 void clocks_observe(const struct kv *state, struct bytes key, struct bytes value, bool deleted);
-
-#endif

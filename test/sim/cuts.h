@@ -1,6 +1,5 @@
 /* `sim --cuts`: partial networks among three schedulers and two workers. */
-#ifndef TEST_SIM_CUTS_H
-#define TEST_SIM_CUTS_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -8,5 +7,3 @@
 bool cuts_run(uint64_t seed, const char *store, bool loud);
 /* In wire.c. Drops the datagrams from one host to another, until wire_cut() is called for them. */
 void wire_block_udp(struct sim *s, uint32_t from, uint32_t to);
-
-#endif

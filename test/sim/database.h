@@ -1,7 +1,6 @@
 /* The simulated external database: a model from test/database, the network to it, and its faults.
  * It replays every write into the record of what was committed. */
-#ifndef TEST_SIM_DATABASE_H
-#define TEST_SIM_DATABASE_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -18,5 +17,3 @@ void sim_database_deliver(struct sim *s, struct host *h, const struct happening 
 void sim_database_fault(struct sim *s, const struct host *h, const char *name, uint64_t for_us);
 /* Start a random fault, which may concern only `h`. */
 void sim_database_random_fault(struct sim *s, const struct host *h);
-
-#endif

@@ -1,7 +1,6 @@
 /* The files that the processes of --mix save, and the invariants of uploads, results and checkpoints
  * that hold under all faults. The checks compare committed records with the simulated disks. */
-#ifndef TEST_SIM_FILE_CHECKS_H
-#define TEST_SIM_FILE_CHECKS_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -29,5 +28,3 @@ struct id file_checks_job_at(const struct sim *s, uint32_t index);
 /* NULL if the node is gone for good. */
 struct host *file_checks_find_host(struct sim *s, struct id node);
 struct blob_id file_checks_blob_id(struct bytes content, uint32_t uid);
-
-#endif

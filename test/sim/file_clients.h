@@ -1,8 +1,7 @@
 /* Gives jobs of the random load uploads, results, inputs and checkpoints, and does what their users
  * must do for them. A client is the index of a user of the load. Only --mix opens this module; until
  * then, its hooks for the load do nothing. */
-#ifndef TEST_SIM_FILE_CLIENTS_H
-#define TEST_SIM_FILE_CLIENTS_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "test/sim/sim.h"
@@ -21,5 +20,3 @@ bool file_clients_take_response(struct sim *s, uint32_t client, const struct rpc
 				struct job_spec *spec);
 /* Cancel or resume the jobs that, by the manual, wait for a decision about their files. */
 void file_clients_resolve_waits(struct sim *s);
-
-#endif

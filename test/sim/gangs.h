@@ -1,6 +1,5 @@
 /* Multi-node jobs in the random load, and their invariants. */
-#ifndef TEST_SIM_GANGS_H
-#define TEST_SIM_GANGS_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -10,5 +9,3 @@ void gangs_draw(struct rng *rng, struct job_spec *spec, struct buffer *steps);
 void gangs_check_record(struct sim *s, const struct job *was, const struct job *is);
 /* Call when a process starts. */
 void gangs_check_start(struct sim *s, const struct job *job, struct attempt attempt);
-
-#endif

@@ -1,11 +1,8 @@
 /* The simulator's --health mode: compares what each node reports with the injected faults. */
-#ifndef TEST_SIM_HEALTH_H
-#define TEST_SIM_HEALTH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Run `rounds` outages, and print the first wrong report. Returns true if there was none. */
 bool health_run(uint64_t seed, uint32_t hosts, uint32_t schedulers, uint32_t rounds, bool loud);
-
-#endif

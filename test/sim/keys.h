@@ -1,6 +1,5 @@
 /* The simulator's --keys mode: the life of a cluster's credentials, under load and crashes. */
-#ifndef TEST_SIM_KEYS_H
-#define TEST_SIM_KEYS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,5 +7,3 @@
 /* Any 18 consecutive seeds combine every fault with every phase. `store` is NULL for the embedded
  * store. Prints the result, and returns true if all checks passed. */
 bool keys_run(uint64_t seed, const char *store, bool loud);
-
-#endif

@@ -1,6 +1,5 @@
 /* The rules for login nodes and links, in the form of those in rights.c. */
-#ifndef TEST_SIM_LOGIN_RIGHTS_H
-#define TEST_SIM_LOGIN_RIGHTS_H
+#pragma once
 
 #include "test/sim/trial.h"
 
@@ -17,5 +16,3 @@ bool login_node_acts_after_revocation(struct trial *t, bool permitted);
 bool login_node_serves_own_output(struct trial *t, bool permitted);
 bool local_client_claims_account(struct trial *t, bool permitted);
 bool operator_links_account(struct trial *t, bool permitted);
-
-#endif

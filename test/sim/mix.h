@@ -1,7 +1,6 @@
 /* sim --mix: swarm testing. Each seed draws a subset of the features and of the kinds of faults, and
  * runs the random load with them. Leaving some out lets the others reach states that they would mask. */
-#ifndef TEST_SIM_MIX_H
-#define TEST_SIM_MIX_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -53,5 +52,3 @@ void mix_count(struct sim *s, enum mix_option option);
 /* Call after each step of a host, and when it starts a process. They do nothing in other modes. */
 void mix_observe_step(struct sim *s, struct host *h);
 void mix_observe_start(struct sim *s, const struct host *h, const struct job *job);
-
-#endif

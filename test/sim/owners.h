@@ -1,8 +1,7 @@
 /* Several owners in the simulator, and the invariant that no admission or start exceeds the limits
  * that precede it in the log. The check reads committed records, and shares no accounting with the
  * director. */
-#ifndef TEST_SIM_OWNERS_H
-#define TEST_SIM_OWNERS_H
+#pragma once
 
 #include "sched/auth/owner_limits.h"
 #include "test/sim/sim.h"
@@ -45,5 +44,3 @@ struct holdings owners_worker_holdings(const struct sim *s, struct id worker);
 /* `--fair-share`: ten owners saturate the cluster, while newcomers arrive and a director fails.
  * With `own_sizes`, some owners have only small jobs and others only large ones. */
 bool fair_share_run(uint64_t seed, uint32_t workers, uint64_t seconds, bool own_sizes);
-
-#endif

@@ -1,7 +1,6 @@
 /* Job sizes in the simulator, and the invariant that no worker is ever over-reserved. The check
  * reads committed job records and the hosts' settings, and shares no code with placement. */
-#ifndef TEST_SIM_RESERVATIONS_H
-#define TEST_SIM_RESERVATIONS_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -24,5 +23,3 @@ bool saturate_run(uint64_t seed, uint32_t workers, uint64_t seconds);
 /* The worker's settings if the job has it to itself, and otherwise NULL. */
 const struct config *reservations_whole_worker(struct sim *s, const struct job *job,
 					       struct id worker);
-
-#endif

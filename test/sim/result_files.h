@@ -1,6 +1,5 @@
 /* The files that witan-files leaves in the spool, for simulated jobs. */
-#ifndef TEST_SIM_RESULT_FILES_H
-#define TEST_SIM_RESULT_FILES_H
+#pragma once
 
 #include "core/base/rng.h"
 #include "sched/proto/results_footer.h"
@@ -10,5 +9,3 @@
 struct bytes result_file_generate(struct rng *rng);
 /* The same with an archive of `end` bytes, at least 2048. */
 struct bytes result_file_of_size(struct rng *rng, size_t end);
-
-#endif

@@ -1,6 +1,5 @@
 /* sim --results: copies of result files, and jobs that take them as inputs. */
-#ifndef TEST_SIM_RESULTS_H
-#define TEST_SIM_RESULTS_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -8,5 +7,3 @@ bool results_run(uint64_t seed, const char *store, bool loud);
 /* Check that a process has its bundle, and save its result files. */
 void results_spawn(struct sim *s, struct host *h, struct attempt attempt,
 		   struct bytes encoded_files);
-
-#endif

@@ -1,6 +1,5 @@
 /* Secure mode for simulated clusters. Hosts start with credentials, as if they had enrolled. */
-#ifndef TEST_SIM_SECURE_H
-#define TEST_SIM_SECURE_H
+#pragma once
 
 #include "test/sim/sim.h"
 
@@ -13,5 +12,3 @@ void secure_enrol(struct sim *s, struct host *h);
 struct certificate secure_certify(const struct sim *s, const uint8_t key[32], uint8_t roles);
 /* Where a user who would have used `h` goes: a worker of a secure cluster serves no users. */
 struct host *secure_user_host(struct sim *s, struct host *h);
-
-#endif

@@ -27,8 +27,7 @@
  *   cipher.c   sealing that takes little
  *   crowd.c    ten thousand workers
  *   daily.c    a day, and no alarm that was not due */
-#ifndef TEST_SIM_SIM_H
-#define TEST_SIM_SIM_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -583,5 +582,3 @@ void calendar_born(struct sim *s, struct host *h, const struct job *job);
 /* --- script.c --- */
 int script_run(const char *path, bool loud);
 void script_happens(struct sim *s, const struct happening *h);
-
-#endif

@@ -1,6 +1,5 @@
 /* A small running cluster in which a test sends messages with one node's keys. */
-#ifndef TEST_SIM_TRIAL_H
-#define TEST_SIM_TRIAL_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "test/sim/sim.h"
@@ -42,5 +41,3 @@ int trial_call(struct trial *t, struct host *from, struct host *to, enum link_pu
 int trial_call_local(struct trial *t, struct host *at, uint32_t uid, struct rpc_request request);
 /* For wire.c. Returns false unless `stream` belongs to trial_call_local(). */
 bool trial_read(uint64_t stream, struct bytes bytes);
-
-#endif

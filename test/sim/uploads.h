@@ -1,6 +1,5 @@
 /* sim --uploads: the input of jobs, with crashes, lost disks and a small quota. */
-#ifndef TEST_SIM_UPLOADS_H
-#define TEST_SIM_UPLOADS_H
+#pragma once
 
 #include "core/proto/rpc.h"
 #include "test/sim/sim.h"
@@ -16,5 +15,3 @@ void uploads_client_open(struct sim *s);
 void uploads_client_close(void);
 int uploads_client_call(struct sim *s, const struct host *to, enum rpc_method method,
 			struct bytes arguments, struct bytes *body);
-
-#endif

@@ -1,8 +1,7 @@
 /* The invariant that usage totals equal the sum over attempts. It compares each committed batch's
  * effect on the stored usage with the attempts that the batch ends, and with what their simulated
  * processes used. It shares only the record decoders with the director. */
-#ifndef TEST_SIM_USAGE_H
-#define TEST_SIM_USAGE_H
+#pragma once
 
 #include "sched/state/kv.h"
 #include "test/sim/sim.h"
@@ -14,5 +13,3 @@ uint64_t usage_cpu_us(const struct attempt *attempt);
 /* `map` is the state before `batch`. */
 void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
 		       bool (*has_started)(struct sim *s, const struct attempt *attempt));
-
-#endif

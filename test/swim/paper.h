@@ -3,8 +3,7 @@
  *
  * One world is grown for each configuration; every run is a child process that begins with a copy of it, with seeds of its
  * own. What a run has to say are lines, each with its key in front, appended to one file: what is there is not run again. */
-#ifndef TEST_SWIM_PAPER_H
-#define TEST_SWIM_PAPER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,5 +29,3 @@ struct paper {
 /* Both run what is missing and print one row of the paper's table and the figures. */
 void paper_threshold(const struct paper *p, const struct plan *plan);
 void paper_interval(const struct paper *p, const struct plan *plan);
-
-#endif

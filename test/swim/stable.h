@@ -1,6 +1,5 @@
 /* Large views under lasting faults, and when they are born: what must hold, and figures. */
-#ifndef TEST_SWIM_STABLE_H
-#define TEST_SWIM_STABLE_H
+#pragma once
 
 #include "test/swim/world.h"
 
@@ -19,5 +18,3 @@ bool near(const struct stable *t, const struct swim_config *config, uint64_t see
 
 extern const struct stable stables[];
 extern const uint32_t stable_count;
-
-#endif

@@ -1,7 +1,6 @@
 /* A world of swims and nothing else: one clock, a wire, and nodes whose doors can be blocked, deaf or dead. Everything that
  * happens follows from one seed. Built to be fast: a run of the papers' experiments takes a fraction of a second. */
-#ifndef TEST_SWIM_WORLD_H
-#define TEST_SWIM_WORLD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -97,5 +96,3 @@ struct world *world_grown(uint32_t count, const struct swim_config *config, uint
 void world_acquaint(struct world *w, uint32_t count);
 /* Every living node sees exactly the living, all alive. */
 bool world_agrees(const struct world *w);
-
-#endif

@@ -1,6 +1,5 @@
 /* An API operation, and one call of it: the validated input, its RPCs and the response. */
-#ifndef NET_HTTP_API_CALL_H
-#define NET_HTTP_API_CALL_H
+#pragma once
 
 #include "core/base/limits.h"
 #include "net/http/api/limits.h"
@@ -114,5 +113,3 @@ extern const struct api_schema api_error_schema;
 #define FIELD_LAST_EVENT_ID                                                                        \
 	FIELD("last_event_id", STRING,                                                             \
 	      "Resume after this event; the Last-Event-ID header overrides it")
-
-#endif

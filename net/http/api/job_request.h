@@ -1,6 +1,5 @@
 /* Turns the JSON description of a job into a submit request. */
-#ifndef NET_HTTP_API_JOB_REQUEST_H
-#define NET_HTTP_API_JOB_REQUEST_H
+#pragma once
 
 #include "net/http/api/call.h"
 #include "sched/job/lines.h"
@@ -35,5 +34,3 @@ bool job_request_build(struct api_call *call, const char *key, bool is_generated
  * variables. */
 bool job_request_check_variables(struct api_call *call, const struct job_spec *spec,
 				 const char *field, json_t *warnings);
-
-#endif

@@ -1,6 +1,5 @@
 /* What the operations on jobs, their output, services and groups have in common. */
-#ifndef NET_HTTP_API_JOBS_H
-#define NET_HTTP_API_JOBS_H
+#pragma once
 
 #include "core/proto/listing_query.h"
 #include "net/http/api/call.h"
@@ -20,5 +19,3 @@ json_t *jobs_status_source(const struct job_status *status);
 extern const struct api_schema placement_schema;
 /* Request a page of the operation's placement listing, and respond with it. */
 void jobs_explain_placement(struct api_call *call, enum err encoded);
-
-#endif

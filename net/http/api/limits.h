@@ -1,6 +1,5 @@
 /* The limits and timing of the API. conf/guide/api.md lists them for users. */
-#ifndef NET_HTTP_API_LIMITS_H
-#define NET_HTTP_API_LIMITS_H
+#pragma once
 
 /* How long a repeatable request waits for a director: a few times the length of a failover. */
 #define API_RETRY_WINDOW_MS 5000u
@@ -27,5 +26,3 @@
 #define API_INTEGER_MAX ((UINT64_C(1) << 53) - 1)
 /* A field's path in an error, such as steps[3].command[0]. Longer ones are truncated. */
 #define API_FIELD_PATH_MAX 160u
-
-#endif

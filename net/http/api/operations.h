@@ -1,6 +1,5 @@
 /* The operations that the route table lists. */
-#ifndef NET_HTTP_API_OPERATIONS_H
-#define NET_HTTP_API_OPERATIONS_H
+#pragma once
 
 #include "net/http/api/call.h"
 
@@ -56,5 +55,3 @@ extern const struct api_operation api_worker_list, api_worker_get, api_worker_dr
 	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,
 	api_worker_remove;
 extern const struct api_operation api_upload, api_job_files;
-
-#endif

@@ -1,6 +1,5 @@
 /* Writes a job's output to the response, as raw bytes or as server-sent events. */
-#ifndef NET_HTTP_API_OUTPUT_WRITER_H
-#define NET_HTTP_API_OUTPUT_WRITER_H
+#pragma once
 
 #include "net/http/api/call.h"
 #include "sched/api/output_merge.h"
@@ -34,5 +33,3 @@ void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t b
 		       struct bytes reason);
 /* Write what was held back. Call at the end of an attempt. */
 void output_writer_flush(struct output_writer *writer);
-
-#endif

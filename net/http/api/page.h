@@ -1,6 +1,5 @@
 /* Requests for one page of a listing. */
-#ifndef NET_HTTP_API_PAGE_H
-#define NET_HTTP_API_PAGE_H
+#pragma once
 
 #include "core/proto/listing_query.h"
 #include "net/http/api/call.h"
@@ -26,5 +25,3 @@ void page_list(struct api_call *call);
 void page_respond_single(struct api_call *call, struct bytes body);
 /* Request the members after `cursor`, for a handler that reads all pages. Uses no call state. */
 void page_request_members(struct api_call *call, const char *cursor, api_result_fn *done);
-
-#endif

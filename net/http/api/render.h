@@ -2,8 +2,7 @@
  *
  * A source is a JSON object of raw values. That of a listing's row has the API name of each column
  * that is not nil. All functions return a new reference. */
-#ifndef NET_HTTP_API_RENDER_H
-#define NET_HTTP_API_RENDER_H
+#pragma once
 
 #include "core/proto/table.h"
 #include "net/http/api/schema.h"
@@ -21,5 +20,3 @@ json_t *api_listing_sources(struct bytes listing, const struct api_schema *schem
 json_t *api_listing_source(struct bytes listing, const struct api_schema *schema);
 /* The cursor of the next page, or NULL. */
 json_t *api_listing_cursor(struct bytes listing);
-
-#endif

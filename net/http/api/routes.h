@@ -1,6 +1,5 @@
 /* The route table, which drives both the dispatch and the OpenAPI document. */
-#ifndef NET_HTTP_API_ROUTES_H
-#define NET_HTTP_API_ROUTES_H
+#pragma once
 
 #include "net/http/api/call.h"
 
@@ -13,5 +12,3 @@ struct api_route {
 
 /* Ends with an entry without a method. A literal path precedes a parameter that would match it. */
 extern const struct api_route api_routes[];
-
-#endif

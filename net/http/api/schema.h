@@ -1,7 +1,6 @@
 /* Field tables. One table describes a JSON object to the validator (validate.h), the renderer
  * (render.h) and the OpenAPI document (openapi.h). */
-#ifndef NET_HTTP_API_SCHEMA_H
-#define NET_HTTP_API_SCHEMA_H
+#pragma once
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -108,5 +107,3 @@ const struct api_field *api_schema_field(const struct api_schema *schema, uint32
 const struct api_field *api_schema_find(const struct api_schema *schema, const char *name);
 /* The index of `text` among `choices`, or -1. */
 int api_choice_index(const char *const *choices, const char *text);
-
-#endif

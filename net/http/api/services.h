@@ -1,6 +1,5 @@
 /* What services and calendar entries have in common. */
-#ifndef NET_HTTP_API_SERVICES_H
-#define NET_HTTP_API_SERVICES_H
+#pragma once
 
 #include "net/http/api/call.h"
 
@@ -17,5 +16,3 @@ extern const struct api_schema stored_job_result_schema;
  * for services_respond_stored(). Responds with an error if it returns false. */
 bool services_read_file(struct api_call *call, struct bytes settings, struct buffer *text);
 void services_respond_stored(struct api_call *call, struct bytes body);
-
-#endif

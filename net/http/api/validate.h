@@ -1,6 +1,5 @@
 /* Checks a request's body and query parameters against their field tables. */
-#ifndef NET_HTTP_API_VALIDATE_H
-#define NET_HTTP_API_VALIDATE_H
+#pragma once
 
 #include "net/http/api/limits.h"
 #include "net/http/api/schema.h"
@@ -17,5 +16,3 @@ bool api_validate(const struct api_schema *schema, json_t *object, struct api_vi
 /* Add the query parameters to `object` as typed values, and validate them. */
 bool api_validate_query(const struct api_schema *schema, const struct exchange *x, json_t *object,
 			struct api_violation *out);
-
-#endif

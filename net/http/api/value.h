@@ -1,6 +1,5 @@
 /* Conversions between JSON values and the types that RPCs use. */
-#ifndef NET_HTTP_API_VALUE_H
-#define NET_HTTP_API_VALUE_H
+#pragma once
 
 #include <jansson.h>
 
@@ -38,5 +37,3 @@ MUST_USE enum err value_encode_strings(const json_t *array, struct buffer *out);
 MUST_USE enum err value_encode_map(json_t *map, struct buffer *out);
 /* The caller frees the array. The keys are borrowed. */
 const char **value_sorted_keys(json_t *map);
-
-#endif

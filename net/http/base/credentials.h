@@ -3,8 +3,7 @@
  * A page on another origin cannot add a header without a CORS preflight, which we never grant. So
  * the presence of CSRF_HEADER is proof enough. SameSite alone would trust other ports and sibling
  * domains. */
-#ifndef NET_HTTP_BASE_CREDENTIALS_H
-#define NET_HTTP_BASE_CREDENTIALS_H
+#pragma once
 
 #include "net/http/base/exchange.h"
 
@@ -12,5 +11,3 @@
 
 /* Set `x->token`. Responds with an error and returns false if the request may be forged. */
 MUST_USE bool credentials_extract(struct exchange *x, const char *cookie_name);
-
-#endif

@@ -7,8 +7,7 @@
  * handler or one of its callbacks is running.
  *
  * The server implements `struct exchange_ops`; tests substitute their own. */
-#ifndef NET_HTTP_BASE_EXCHANGE_H
-#define NET_HTTP_BASE_EXCHANGE_H
+#pragma once
 
 #include <jansson.h>
 
@@ -109,5 +108,3 @@ MUST_USE bool exchange_stream_begin(struct exchange *x, const char *type);
 void exchange_stream_write(struct exchange *x, struct bytes data, exchange_fn *drained);
 /* End the stream after the data written. Unless `complete`, the client sees a failed transfer. */
 void exchange_stream_end(struct exchange *x, bool complete);
-
-#endif

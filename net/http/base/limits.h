@@ -1,6 +1,5 @@
 /* The limits of the HTTPS listener. conf/guide/https.md lists them for users. */
-#ifndef NET_HTTP_BASE_LIMITS_H
-#define NET_HTTP_BASE_LIMITS_H
+#pragma once
 
 /* The deepest valid request, a job with steps, has fewer than half as many levels. */
 #define HTTP_JSON_DEPTH_MAX 16u
@@ -43,5 +42,3 @@
 
 /* Password hashes that wait for the one hashing thread: about three seconds of work. */
 #define HTTP_OFFLOADS_MAX 64u
-
-#endif

@@ -1,6 +1,5 @@
 /* Version 2 of the PROXY protocol, in which a load balancer names the client before TLS starts. */
-#ifndef NET_HTTP_BASE_PROXY_HEADER_H
-#define NET_HTTP_BASE_PROXY_HEADER_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/base/bytes.h"
@@ -18,5 +17,3 @@ struct addr proxy_header_client(struct bytes header, struct addr proxy);
 bool proxy_list_contains(const char *list, struct addr peer);
 /* Returns the first invalid range, or nothing. */
 struct bytes proxy_list_find_invalid(const char *list);
-
-#endif

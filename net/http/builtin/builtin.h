@@ -1,7 +1,6 @@
 /* The handlers that are not cluster operations: sessions, health checks, the RPC tunnel and static
  * files. The API's route table lists them. Each may allocate the exchange's state. */
-#ifndef NET_HTTP_BUILTIN_BUILTIN_H
-#define NET_HTTP_BUILTIN_BUILTIN_H
+#pragma once
 
 #include "net/http/base/exchange.h"
 
@@ -22,5 +21,3 @@ void builtin_readyz(struct exchange *x);
 void builtin_ca(struct exchange *x);
 /* GET / and GET /assets/PATH -> a file of the dashboard. */
 void builtin_asset(struct exchange *x);
-
-#endif

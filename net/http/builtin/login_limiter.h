@@ -6,8 +6,7 @@
  *
  * Keys are hashed into a fixed table with a secret key. Nothing is evicted, so a flood of other
  * names cannot reset a limit; a collision only makes one stricter. */
-#ifndef NET_HTTP_BUILTIN_LOGIN_LIMITER_H
-#define NET_HTTP_BUILTIN_LOGIN_LIMITER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -28,5 +27,3 @@ uint32_t login_limiter_charge(struct login_limiter *limiter, const char *user, c
 			      uint64_t now_us);
 /* Undo the charge for an attempt that was not a wrong guess. */
 void login_limiter_refund(struct login_limiter *limiter, const char *user, const char *client);
-
-#endif

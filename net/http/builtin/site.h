@@ -1,6 +1,5 @@
 /* The state that the built-in handlers share, and the services that only they may use. */
-#ifndef NET_HTTP_BUILTIN_SITE_H
-#define NET_HTTP_BUILTIN_SITE_H
+#pragma once
 
 #include "net/http/base/exchange.h"
 #include "net/http/builtin/login_limiter.h"
@@ -28,5 +27,3 @@ struct site {
 	void (*info)(const char *text);
 	void (*warn)(const char *text);
 };
-
-#endif

@@ -3,8 +3,7 @@
  * Calls are sorted into lanes, each with its own connection and a window of outstanding calls. The
  * windows bound the work that HTTP adds to one turn of the agent, and keep long polls, large
  * listings and a hung director from delaying other calls. Excess calls wait here. */
-#ifndef NET_HTTP_SERVER_AGENT_LINK_H
-#define NET_HTTP_SERVER_AGENT_LINK_H
+#pragma once
 
 #include <sys/queue.h>
 #include <uv.h>
@@ -31,5 +30,3 @@ void agent_link_call(struct agent_link *link, const struct rpc_request *request,
 void agent_link_cancel(struct agent_calls *calls);
 /* Send what the windows allow. Call before the loop sleeps. Runs no callbacks. */
 void agent_link_flush(struct agent_link *link);
-
-#endif

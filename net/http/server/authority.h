@@ -3,8 +3,7 @@
  * Its key is derived from a seed, its fields are fixed, and its signature is deterministic (RFC
  * 6979). Every scheduler therefore computes the same certificate without storing or exchanging
  * anything. Clients pin its hash, so its bytes must never change. */
-#ifndef NET_HTTP_SERVER_AUTHORITY_H
-#define NET_HTTP_SERVER_AUTHORITY_H
+#pragma once
 
 #include <gnutls/x509.h>
 
@@ -31,5 +30,3 @@ MUST_USE bool authority_issue(const struct authority *ca, const char *names, tim
 
 /* True for an IP address, or a host name that may start with `*.`. */
 bool authority_name_is_valid(struct bytes name);
-
-#endif

@@ -3,8 +3,7 @@
  * libmicrohttpd gets a duplicate of each socket, and we keep the original for what it does not do:
  * deadlines that a trickle of bytes cannot extend, noticing that a suspended client has left, and
  * draining input before closing, so that a reset does not destroy an early error response. */
-#ifndef NET_HTTP_SERVER_CONNECTION_H
-#define NET_HTTP_SERVER_CONNECTION_H
+#pragma once
 
 #include <microhttpd.h>
 #include <sys/queue.h>
@@ -78,5 +77,3 @@ void connection_resume(struct connection *c);
  * must not need escaping. The connection must be closed next. */
 void connection_send_error(struct connection *c, unsigned status, const char *code,
 			   const char *message);
-
-#endif

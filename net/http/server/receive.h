@@ -1,7 +1,6 @@
 /* libmicrohttpd's request callbacks, which check a request against the limits, collect its body and
  * run the handler. */
-#ifndef NET_HTTP_SERVER_RECEIVE_H
-#define NET_HTTP_SERVER_RECEIVE_H
+#pragma once
 
 #include <microhttpd.h>
 
@@ -15,5 +14,3 @@ enum MHD_Result receive_request(void *server, struct MHD_Connection *mhd, const 
 /* For MHD_OPTION_NOTIFY_COMPLETED. */
 void receive_completed(void *unused, struct MHD_Connection *mhd, void **request,
 		       enum MHD_RequestTerminationCode code);
-
-#endif

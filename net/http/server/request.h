@@ -1,6 +1,5 @@
 /* The server's implementation of an exchange: its calls, timers and response. */
-#ifndef NET_HTTP_SERVER_REQUEST_H
-#define NET_HTTP_SERVER_REQUEST_H
+#pragma once
 
 #include "net/http/base/limits.h"
 #include "net/http/server/server.h"
@@ -44,5 +43,3 @@ void request_run(struct request *r, exchange_fn *callback);
 /* For struct site. */
 void request_privileged_rpc(struct exchange *x, enum rpc_method method, struct bytes arguments,
 			    exchange_rpc_fn *done);
-
-#endif

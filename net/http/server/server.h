@@ -1,6 +1,5 @@
 /* The HTTPS server: libmicrohttpd on a libuv loop. It runs until the process exits. */
-#ifndef NET_HTTP_SERVER_SERVER_H
-#define NET_HTTP_SERVER_SERVER_H
+#pragma once
 
 #include "net/http/builtin/site.h"
 #include "net/http/server/agent_link.h"
@@ -25,5 +24,3 @@ struct server {
 /* Serve HTTPS_LISTENER_FD. `s` must be zeroed. Returns false if libmicrohttpd cannot start. */
 MUST_USE bool server_start(struct server *s, uv_loop_t *loop, struct tls *tls,
 			   exchange_fn *handler);
-
-#endif

@@ -1,6 +1,5 @@
 /* Chooses the certificate for new connections: the operator's, or one that we issue and renew. */
-#ifndef NET_HTTP_SERVER_TLS_H
-#define NET_HTTP_SERVER_TLS_H
+#pragma once
 
 #include "net/http/server/authority.h"
 
@@ -31,5 +30,3 @@ bool tls_renew(struct tls *tls, time_t now);
 
 struct tls_pair *tls_acquire(struct tls *tls);
 void tls_release(struct tls_pair *pair); /* may be NULL */
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Any module may read any member. A module's state is written only by the module it is named
  * after. The model is updated by the modules that make decisions. */
-#ifndef SCHED_DIRECTOR_CONTROL_CONTEXT_H
-#define SCHED_DIRECTOR_CONTROL_CONTEXT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -149,5 +148,3 @@ static inline void stage_delete(struct director *d, struct pending_batch *batch,
 {
 	pending_batch_delete(&d->batches, batch, state_key_bytes(&key));
 }
-
-#endif

@@ -2,8 +2,7 @@
  *
  * Each request gets one response. `code` becomes the client's exit code; EXIT_NO_DIRECTOR tells
  * it that the request can be retried. */
-#ifndef SCHED_DIRECTOR_CONTROL_REPLY_H
-#define SCHED_DIRECTOR_CONTROL_REPLY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -58,5 +57,3 @@ void reply_conflict(struct director *d, const struct reply_target *reply, const 
 /* Send and free a listing. Sends an error instead if it is too large. */
 void reply_listing(struct director *d, const struct reply_target *reply,
 		   struct listing_builder *listing, struct outbox *outbox);
-
-#endif

@@ -4,8 +4,7 @@
  * the end of a turn. The job index shows a staged change at once; the map shows it only once
  * applied. A job has at most one uncommitted change. sched/director/commit.h handles the
  * outcome. */
-#ifndef SCHED_DIRECTOR_CONTROL_TXN_H
-#define SCHED_DIRECTOR_CONTROL_TXN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -104,5 +103,3 @@ void txn_back_off(struct director *d);
 bool txn_expire_backoff(struct director *d);
 
 uint64_t txn_deadline_us(const struct director *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* Accounts for the CPU, memory and named resources that assigned attempts have on each worker.
  * Everything here is derived from the job records, so every scheduler has the same numbers. */
-#ifndef SCHED_DIRECTOR_MODEL_ALLOCATION_H
-#define SCHED_DIRECTOR_MODEL_ALLOCATION_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -126,5 +125,3 @@ bool job_size_runs_alone(const struct job_size *size, const struct resources *ca
 /* What limits and usage count for a job that has such workers to itself: `nodes` times the result,
  * which borrows from `capacity`. */
 struct job_size job_size_of_worker(const struct job_size *size, const struct resources *capacity);
-
-#endif

@@ -9,8 +9,7 @@
  *  1. Each index is created once. Every index below next_index has or had an entry, and none below
  *     progress.next_index is ever reused.
  *  2. An array is dirty whenever it may need a decision other than starting an element. */
-#ifndef SCHED_DIRECTOR_MODEL_ARRAY_INDEX_H
-#define SCHED_DIRECTOR_MODEL_ARRAY_INDEX_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -117,5 +116,3 @@ static inline struct array_state *array_history_next(const struct array_state *a
 {
 	return TAILQ_NEXT(array, history_link[outcome]);
 }
-
-#endif

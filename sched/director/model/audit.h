@@ -5,8 +5,7 @@
  * The record then takes the next position, and holds its time (from SCHEMA_AUDIT_TIME).
  *
  *     audit/POSITION   [uid, node that received the request, action, text, optional owner and time] */
-#ifndef SCHED_DIRECTOR_MODEL_AUDIT_H
-#define SCHED_DIRECTOR_MODEL_AUDIT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -40,5 +39,3 @@ uint64_t audit_place(struct audit_record *record, uint64_t time_us, uint64_t las
 bool audit_may_have_recorded(const struct kv *map, uint64_t time_us);
 /* Returns true, with the oldest record's key, if the log is full. */
 bool audit_find_evictable(const struct kv *map, struct bytes *key);
-
-#endif

@@ -1,8 +1,7 @@
 /* Placement constraints: `name=value` and `name!=value` selectors (core/config/selector.h), and
  * tests of certified labels (sched/job/certified_label.h), all of which must match. No constraint
  * matches a worker until gossip has delivered its node info. */
-#ifndef SCHED_DIRECTOR_MODEL_CONSTRAINT_H
-#define SCHED_DIRECTOR_MODEL_CONSTRAINT_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -26,5 +25,3 @@ bool constraint_matches(const struct worker_entry *worker, const struct selector
 /* Returns true, with the first unmet constraint in `out`, unless all match. */
 bool constraint_find_unmet(const struct worker_entry *worker, struct bytes constraints,
 			   struct selector *out);
-
-#endif

@@ -5,8 +5,7 @@
  *  1. Each job with outstanding dependencies has a dependent, with an edge to each prerequisite.
  *  2. A dependent is dirty if a prerequisite may have changed since it was last evaluated, unless
  *     that evaluation asked to wait for more of them to end. */
-#ifndef SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
-#define SCHED_DIRECTOR_MODEL_DEPENDENCY_INDEX_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -70,5 +69,3 @@ static inline bool dependency_index_has_dirty(const struct dependency_index *ind
 {
 	return !TAILQ_EMPTY(&index->dirty);
 }
-
-#endif

@@ -1,8 +1,7 @@
 /* One owner's quick failures in a row on each worker, which placement consults.
  * sched/director/control/workers/failing_workers.h has the rules. Only the active director keeps
  * them. */
-#ifndef SCHED_DIRECTOR_MODEL_FAILURE_STREAK_H
-#define SCHED_DIRECTOR_MODEL_FAILURE_STREAK_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -62,5 +61,3 @@ void failure_streaks_set_state(struct failure_streaks *streaks, struct failure_s
 /* STREAK_COUNTING if the worker has no streak. */
 enum streak_state failure_streaks_state(const struct failure_streaks *streaks, struct id worker);
 bool failure_streaks_is_failing(const struct failure_streaks *streaks, struct id worker);
-
-#endif

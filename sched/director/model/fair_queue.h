@@ -29,8 +29,7 @@
  *  2. No class is blocked without an active flow.
  *  3. A worker is held only for an active flow.
  *  4. The stamp of a flow in an overflow is at most its submitter's position in `ready`. */
-#ifndef SCHED_DIRECTOR_MODEL_FAIR_QUEUE_H
-#define SCHED_DIRECTOR_MODEL_FAIR_QUEUE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -247,5 +246,3 @@ const struct worker_group *job_flow_full_group(const struct worker_table *table,
 					       const struct job_flow *flow);
 /* Whether both kinds of limit allow the next `count` jobs together. */
 bool fair_queue_allows(const struct fair_queue *queue, const struct job_flow *flow, uint32_t count);
-
-#endif

@@ -6,8 +6,7 @@
  * `scale`. Idle owners thus need no update, and an owner's rank never falls, which the queue relies
  * on. The rank includes a short advance on the running jobs. Otherwise it would not change within a
  * turn, and one owner would take all the room that is free at once. */
-#ifndef SCHED_DIRECTOR_MODEL_FAIR_SHARE_H
-#define SCHED_DIRECTOR_MODEL_FAIR_SHARE_H
+#pragma once
 
 #include "sched/director/model/resource_total.h"
 
@@ -43,5 +42,3 @@ void fair_share_charge(const struct fair_share *share, struct share_account *acc
 		       const struct resource_total *running, uint64_t weight);
 /* The decayed use at present. */
 double fair_share_use_s(const struct fair_share *share, const struct share_account *account);
-
-#endif

@@ -1,8 +1,7 @@
 /* An ordered set of the fair queue's flows: an intrusive treap in which every node summarizes its
  * subtree, so that a search skips the flows that a worker cannot serve. The queue also orders its
  * submitters and classes in such trees, without summaries. */
-#ifndef SCHED_DIRECTOR_MODEL_FLOW_TREE_H
-#define SCHED_DIRECTOR_MODEL_FLOW_TREE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -52,5 +51,3 @@ typedef bool flow_filter(const struct flow_summary *summary, const void *context
 /* The first node behind `after` that passes the filter, or NULL. `after` may be NULL. */
 struct flow_node *flow_tree_next(const struct flow_tree *tree, struct flow_node *after,
 				 flow_filter *filter, const void *context);
-
-#endif

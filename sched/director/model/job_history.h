@@ -1,7 +1,6 @@
 /* Ended jobs, sorted into classes that retention limits separately, so that one class never evicts
  * another. Array elements have their own history (array_index.h). */
-#ifndef SCHED_DIRECTOR_MODEL_JOB_HISTORY_H
-#define SCHED_DIRECTOR_MODEL_JOB_HISTORY_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/queue.h>
@@ -34,5 +33,3 @@ void job_history_update(struct job_history *history, struct history_node *node,
 /* Make a node the newest of a class. */
 void job_history_move(struct job_history *history, struct history_node *node,
 		      enum history_class to);
-
-#endif

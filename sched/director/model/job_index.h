@@ -15,8 +15,7 @@
  *  6. An array is in the fair queue while it can start an element (array_index.h).
  *  7. A retry that waits for another worker is in a flow whose class has a failed_worker. It is in
  *     retry_timers exactly while it is in the fair queue. */
-#ifndef SCHED_DIRECTOR_MODEL_JOB_INDEX_H
-#define SCHED_DIRECTOR_MODEL_JOB_INDEX_H
+#pragma once
 
 #include "core/base/crc.h"
 #include "sched/director/model/array_index.h"
@@ -213,5 +212,3 @@ static inline struct job_entry *worker_jobs_next(const struct job_entry *entry)
 {
 	return LIST_NEXT(entry, worker_link);
 }
-
-#endif

@@ -3,8 +3,7 @@
  * It is an array sorted by (submitted_us, id), which is the same on every scheduler. Stamps
  * increase, so adding a job nearly always appends. Removal leaves a hole, and the array is
  * compacted once half of it is holes. */
-#ifndef SCHED_DIRECTOR_MODEL_JOB_ORDER_H
-#define SCHED_DIRECTOR_MODEL_JOB_ORDER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -35,5 +34,3 @@ void job_order_load(struct job_order *order, struct job_entry *const *entries, u
 uint32_t job_order_rank(const struct job_order *order, uint64_t submitted_us, struct id id);
 /* No job in the order was submitted later. */
 uint64_t job_order_latest_us(const struct job_order *order);
-
-#endif

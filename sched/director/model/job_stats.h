@@ -1,7 +1,6 @@
 /* A time series of queue depth and throughput. Every scheduler keeps its own in memory, so the
  * series survives a failover. An array counts as its elements. */
-#ifndef SCHED_DIRECTOR_MODEL_JOB_STATS_H
-#define SCHED_DIRECTOR_MODEL_JOB_STATS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -48,5 +47,3 @@ void job_stats_count(struct job_stats *stats, const struct job *job);
 void job_stats_end_batch(struct job_stats *stats, uint64_t stamp_us);
 /* `age` is below stats->count; 0 is the interval in progress. */
 const struct job_sample *job_stats_sample(const struct job_stats *stats, uint32_t age);
-
-#endif

@@ -1,6 +1,5 @@
 /* The storage of the job index's entries, and their lookup by id. */
-#ifndef SCHED_DIRECTOR_MODEL_JOB_TABLE_H
-#define SCHED_DIRECTOR_MODEL_JOB_TABLE_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 
@@ -9,5 +8,3 @@ struct job_entry *job_table_allocate(struct job_index *index);
 struct job_entry *job_table_add(struct job_index *index, struct id id);
 void job_table_remove(struct job_index *index, struct id id);
 void job_table_fini(struct job_index *index);
-
-#endif

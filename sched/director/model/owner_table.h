@@ -1,7 +1,6 @@
 /* The owners that have active jobs, limits or recent use, with what their jobs hold. The usage is
  * derived from the job records, so every scheduler has the same numbers. */
-#ifndef SCHED_DIRECTOR_MODEL_OWNER_TABLE_H
-#define SCHED_DIRECTOR_MODEL_OWNER_TABLE_H
+#pragma once
 
 #include <sys/queue.h>
 
@@ -88,5 +87,3 @@ struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
 				      const struct job_size *size, const struct job_size *kept);
-
-#endif

@@ -4,8 +4,7 @@
  * Invariants:
  *  1. An action runs only after its batch is committed and applied locally, never if it failed.
  *  2. Batches are sent in order of creation, with at most PENDING_BATCHES_MAX in flight. */
-#ifndef SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
-#define SCHED_DIRECTOR_MODEL_PENDING_BATCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -96,5 +95,3 @@ static inline bool pending_batches_is_empty(const struct pending_batches *batche
 {
 	return TAILQ_EMPTY(&batches->list);
 }
-
-#endif

@@ -1,7 +1,6 @@
 /* Accepted submissions that are not yet committed, in order of arrival and indexed by idempotency
  * key. The caller owns the elements. */
-#ifndef SCHED_DIRECTOR_MODEL_PENDING_SUBMIT_H
-#define SCHED_DIRECTOR_MODEL_PENDING_SUBMIT_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
@@ -49,5 +48,3 @@ static inline struct pending_submit *pending_submits_next(const struct pending_s
 {
 	return TAILQ_NEXT(submit, link);
 }
-
-#endif

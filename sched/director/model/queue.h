@@ -2,8 +2,7 @@
  * nothing is allocated, and any node can be removed.
  *
  * Invariant: stamps never decrease along a list. */
-#ifndef SCHED_DIRECTOR_MODEL_QUEUE_H
-#define SCHED_DIRECTOR_MODEL_QUEUE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -44,5 +43,3 @@ void job_queue_remove(struct job_queue *queue, struct queue_node *node);
 struct queue_node *job_queue_first(const struct job_queue *queue);
 /* The following node in that order, or NULL. */
 struct queue_node *job_queue_next(const struct job_queue *queue, const struct queue_node *node);
-
-#endif

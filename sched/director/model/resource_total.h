@@ -1,6 +1,5 @@
 /* A sum of slots, CPU, memory and named resources over many attempts or workers. */
-#ifndef SCHED_DIRECTOR_MODEL_RESOURCE_TOTAL_H
-#define SCHED_DIRECTOR_MODEL_RESOURCE_TOTAL_H
+#pragma once
 
 #include "sched/director/model/allocation.h"
 
@@ -25,5 +24,3 @@ uint64_t resource_total_units(const struct resource_total *total, const char *na
 /* The largest fraction that `part` has of any resource in `whole`, at most 1. */
 double resource_total_dominant_share(const struct resource_total *part,
 				     const struct resource_total *whole);
-
-#endif

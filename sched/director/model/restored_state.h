@@ -1,11 +1,8 @@
 /* Adjusts the map from a backup for the time that has passed since, before any director sees it. */
-#ifndef SCHED_DIRECTOR_MODEL_RESTORED_STATE_H
-#define SCHED_DIRECTOR_MODEL_RESTORED_STATE_H
+#pragma once
 
 #include "sched/state/kv.h"
 
 /* Drop the records that reserve the director's role for a former scheduler, and keep assignments
  * from being sent again. Returns ERR_VERSION if the state is too new for this program. */
 MUST_USE enum err restored_state_prepare(struct kv *map);
-
-#endif

@@ -7,8 +7,7 @@
  *     held  [node, since_us, expires_us, is_voter, name, by_operator, boot, [scheduler, ...]]
  *
  * Times are wall-clock batch stamps. Decoders skip trailing fields added by later versions. */
-#ifndef SCHED_DIRECTOR_MODEL_ROLE_CODEC_H
-#define SCHED_DIRECTOR_MODEL_ROLE_CODEC_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -61,5 +60,3 @@ MUST_USE enum err role_record_encode(const struct role_record *role, struct buff
 MUST_USE enum err role_record_decode(struct bytes record, struct role_record *out);
 MUST_USE enum err held_record_encode(const struct held_record *held, struct buffer *out);
 MUST_USE enum err held_record_decode(struct bytes record, struct held_record *out);
-
-#endif

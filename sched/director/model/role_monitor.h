@@ -19,8 +19,7 @@
  *
  * COUPLED, SWITCHED_OVER and FAILED_OVER differ only in how the role last moved. A hand-over that
  * takes less than 100 ms does not pass through NO_DIRECTOR. */
-#ifndef SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
-#define SCHED_DIRECTOR_MODEL_ROLE_MONITOR_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
@@ -79,5 +78,3 @@ bool role_monitor_is_held_for_other(const struct role_monitor *monitor);
 /* role_held_text describes a hold for operators and returns `out`. */
 #define ROLE_HELD_TEXT_MAX 192u
 const char *role_held_text(const struct held_record *held, char out[ROLE_HELD_TEXT_MAX]);
-
-#endif

@@ -3,8 +3,7 @@
  * TAILQ_LAST and TAILQ_PREV read an element's link as if it were a list head. That breaks strict
  * aliasing, so the compiler may reorder them with a nearby insertion or removal. These compute the
  * address of the element instead. */
-#ifndef SCHED_DIRECTOR_MODEL_TAILQ_H
-#define SCHED_DIRECTOR_MODEL_TAILQ_H
+#pragma once
 
 #include <stddef.h>
 #include <sys/queue.h>
@@ -18,5 +17,3 @@
 #define TAILQ_PREV_FAST(element, head, type, field)                                                \
 	((element) == TAILQ_FIRST(head) ? NULL                                                     \
 					: TAILQ_CONTAINER((element)->field.tqe_prev, type, field))
-
-#endif

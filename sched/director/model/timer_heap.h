@@ -2,8 +2,7 @@
  * removed. The heap does not own the nodes.
  *
  * Invariant: no node is due before its parent. */
-#ifndef SCHED_DIRECTOR_MODEL_TIMER_HEAP_H
-#define SCHED_DIRECTOR_MODEL_TIMER_HEAP_H
+#pragma once
 
 #include <stdint.h>
 
@@ -22,5 +21,3 @@ void timer_heap_add(struct timer_heap *heap, struct timer_node *node, uint64_t d
 /* Does nothing if the node is not in the heap. */
 void timer_heap_remove(struct timer_heap *heap, struct timer_node *node);
 struct timer_node *timer_heap_first(const struct timer_heap *heap); /* NULL if empty */
-
-#endif

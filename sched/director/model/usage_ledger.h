@@ -8,8 +8,7 @@
  * Invariants:
  *  1. Usage is the sum of the totals and the journal. No merge changes that sum.
  *  2. Only merges write totals, and at most one merge is uncommitted. */
-#ifndef SCHED_DIRECTOR_MODEL_USAGE_LEDGER_H
-#define SCHED_DIRECTOR_MODEL_USAGE_LEDGER_H
+#pragma once
 
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/usage_record.h"
@@ -47,5 +46,3 @@ typedef void usage_visitor(void *context, const struct usage_row *row);
 void usage_ledger_scan(const struct kv *map, uint32_t first_day, uint32_t end_day,
 		       usage_visitor *visit, void *context);
 struct usage_totals usage_ledger_array_totals(const struct kv *map, struct id array);
-
-#endif

@@ -3,8 +3,7 @@
  * A key is `usage/`, a tier, and then what identifies the record within that tier. A value is one
  * encoded usage_row, or in the journal several. Days are in UTC. Times are whole milliseconds,
  * which is the difference of two truncated timestamps and so has no bias. */
-#ifndef SCHED_DIRECTOR_MODEL_USAGE_RECORD_H
-#define SCHED_DIRECTOR_MODEL_USAGE_RECORD_H
+#pragma once
 
 #include "core/base/id.h"
 #include "core/base/limits.h"
@@ -81,5 +80,3 @@ void usage_totals_add(struct usage_totals *sum, const struct usage_totals *part)
 void usage_sums_add(struct kv **sums, struct bytes key, const struct usage_row *row);
 /* Iterate in order. `key` starts empty, and `sums` may be NULL. */
 bool usage_sums_next(const struct kv *sums, struct bytes *key, struct usage_row *out);
-
-#endif

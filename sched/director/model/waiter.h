@@ -1,7 +1,6 @@
 /* Pending RPC_JOB_WAIT long polls. Each is kept until its job changes, it times out, or this node
  * stops being director. */
-#ifndef SCHED_DIRECTOR_MODEL_WAITER_H
-#define SCHED_DIRECTOR_MODEL_WAITER_H
+#pragma once
 
 #include "core/base/request_table.h"
 #include "sched/director/model/pending_batch.h"
@@ -38,5 +37,3 @@ struct waiter *waiters_take_any(struct waiters *w);
 void waiters_expire_changed(struct waiters *w, struct id job, uint64_t cursor, uint64_t now_us);
 /* Free the waiters of a closed connection. */
 void waiters_remove_link(struct waiters *w, uint64_t link);
-
-#endif

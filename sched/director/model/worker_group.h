@@ -4,8 +4,7 @@
  * selects them by constraints. The group `all` always exists and contains every worker.
  *
  * Invariant: any other group exists exactly while it has a record or a job refers to it. */
-#ifndef SCHED_DIRECTOR_MODEL_WORKER_GROUP_H
-#define SCHED_DIRECTOR_MODEL_WORKER_GROUP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -65,5 +64,3 @@ void worker_group_refresh(const struct worker_table *table, struct worker_group 
 const struct group_member *worker_group_find_member(const struct worker_table *table,
 						    struct worker_group *group,
 						    const struct worker_entry *worker);
-
-#endif

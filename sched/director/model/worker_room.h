@@ -1,7 +1,6 @@
 /* Arithmetic on a worker's room that includes its slots. A job that runs alone takes all of them.
  * Sizes are those of one task, or of all the tasks that a gang runs on the worker. */
-#ifndef SCHED_DIRECTOR_MODEL_WORKER_ROOM_H
-#define SCHED_DIRECTOR_MODEL_WORKER_ROOM_H
+#pragma once
 
 #include "sched/director/model/worker_table.h"
 
@@ -31,5 +30,3 @@ static inline bool worker_room_fits(const struct worker_entry *worker, const str
 	return room->slots >= (size->nodes ? size->tasks_per_node : 1) &&
 	       room_fits(room, &worker->capacity, size);
 }
-
-#endif

@@ -10,8 +10,7 @@
  *     to an attempt's grace and to an extension.
  *  4. Every worker that wants a lease is in the lease queue. Fence tokens never decrease along the
  *     queue, and requests without a fence come last. */
-#ifndef SCHED_DIRECTOR_MODEL_WORKER_TABLE_H
-#define SCHED_DIRECTOR_MODEL_WORKER_TABLE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -336,5 +335,3 @@ static inline struct worker_entry *worker_table_next_pinned(const struct worker_
 
 /* Take a worker whose pinned queue is empty off that list. */
 void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker);
-
-#endif

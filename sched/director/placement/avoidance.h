@@ -1,7 +1,6 @@
 /* The workers that a job stays away from because of failures: the one on which its last attempt
  * failed, and those that are paused for its owner (sched/director/model/failure_streak.h). */
-#ifndef SCHED_DIRECTOR_PLACEMENT_AVOIDANCE_H
-#define SCHED_DIRECTOR_PLACEMENT_AVOIDANCE_H
+#pragma once
 
 #include "sched/director/model/fair_queue.h"
 
@@ -12,5 +11,3 @@ const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidan
 			     const struct worker_entry *worker);
 /* Whether a job may wait for this worker in order to avoid another. */
 bool avoidance_is_alternative(const struct worker_table *table, const struct worker_entry *worker);
-
-#endif

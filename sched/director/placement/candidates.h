@@ -2,8 +2,7 @@
  * share, then by how long they have waited since their submitter's last turn.
  *
  * Unlike the fair queue's rotation, this order does not change when a job is backfilled. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_CANDIDATES_H
-#define SCHED_DIRECTOR_PLACEMENT_CANDIDATES_H
+#pragma once
 
 #include "sched/director/model/fair_queue.h"
 
@@ -20,5 +19,3 @@ struct candidate {
 /* Returns their number. Of a submitter's flows that are at a limit, only a few large ones count. */
 uint32_t candidates_list(const struct fair_queue *queue, uint32_t per_submitter, uint32_t per_flow,
 			 struct candidate out[PLAN_DEPTH]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Decides whether a job fits into what a worker has left, and gives the numbers if it does not. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_FIT_H
-#define SCHED_DIRECTOR_PLACEMENT_FIT_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 
@@ -46,5 +45,3 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 /* Such as "needs 4 gpu, has 2", for a job that fit_is_possible() rejects. */
 struct fit_text fit_too_small_reason(const struct worker_entry *worker,
 				     const struct job_size *size);
-
-#endif

@@ -1,7 +1,6 @@
 /* The expected starts of the first queued jobs, for display. The forecast starts them in the order
  * of the plan, and assumes that every job runs until its time limit. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_FORECAST_H
-#define SCHED_DIRECTOR_PLACEMENT_FORECAST_H
+#pragma once
 
 #include "sched/director/placement/candidates.h"
 #include "sched/director/placement/timeline.h"
@@ -16,5 +15,3 @@ struct forecast {
 void forecast_make(struct forecast *forecast, const struct job_index *index, uint64_t now_us);
 /* 0 if it is unknown. */
 uint64_t forecast_start_us(const struct forecast *forecast, struct id job);
-
-#endif

@@ -1,6 +1,5 @@
 /* Which workers can take one node's share of a multi-node job. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_GANG_FIT_H
-#define SCHED_DIRECTOR_PLACEMENT_GANG_FIT_H
+#pragma once
 
 #include "sched/director/placement/placement.h"
 
@@ -12,5 +11,3 @@ uint32_t placement_select_all(const struct worker_table *table,
 const char *gang_pending_reason(const struct worker_table *table,
 				const struct placement_requirements *req,
 				char out[PLACEMENT_REASON_MAX]);
-
-#endif

@@ -4,8 +4,7 @@
  * the highest member priority wins, then the group's policy decides, and ties go round-robin.
  *
  * Flow control is credit-based: a worker is never sent more attempts than the slots it offered. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_PLACEMENT_H
-#define SCHED_DIRECTOR_PLACEMENT_PLACEMENT_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "sched/director/model/fair_queue.h"
@@ -101,5 +100,3 @@ const char *placement_pending_reason(const struct worker_table *table,
 /* The warning for a job that is larger than every worker. Returns `out`, which is otherwise empty. */
 const char *placement_warning(const struct placement_requirements *req,
 			      char out[PLACEMENT_REASON_MAX]);
-
-#endif

@@ -8,8 +8,7 @@
  * Each pass replaces the whole plan, and nothing is stored. Passes take a bounded share of the
  * director's time; when they fall behind, the last plan stays in force. A queue whose jobs need
  * only a slot has no plan. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_PLANNER_H
-#define SCHED_DIRECTOR_PLACEMENT_PLANNER_H
+#pragma once
 
 #include "sched/director/placement/preemption.h"
 
@@ -37,5 +36,3 @@ void planner_preview(struct planner *planner, struct job_index *index);
 /* The flow to serve when the fair queue's first job is of `first`: one whose reservation has begun,
  * a smaller one if `first` would be backfilled, or `first`. */
 struct job_flow *planner_choose(const struct fair_queue *queue, struct job_flow *first);
-
-#endif

@@ -7,8 +7,7 @@
  * Stopping a job frees its owner's limit too, which can give the room to a job that cannot start yet.
  * The victim would start and be stopped again without end, so a claim that has stopped a job lasts
  * until another starts there, or for a minute. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_PREEMPTION_H
-#define SCHED_DIRECTOR_PLACEMENT_PREEMPTION_H
+#pragma once
 
 #include "sched/director/placement/timeline.h"
 
@@ -27,5 +26,3 @@ bool preemption_claim(struct timeline *timeline, const struct job_flow *flow, ui
 		      struct victims *victims);
 /* Call in every pass. Returns when the first such claim ends, or TIME_UNKNOWN. */
 uint64_t preemption_keep_claims(const struct timeline *timeline);
-
-#endif

@@ -5,8 +5,7 @@
  * more stays idle meanwhile. Every job that ends is young enough in the long run, so nothing
  * starves. One that never ends becomes too old, and the reservation moves or lapses. The rule has
  * no unit of time. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_RESERVATION_H
-#define SCHED_DIRECTOR_PLACEMENT_RESERVATION_H
+#pragma once
 
 #include "sched/director/placement/candidates.h"
 #include "sched/director/placement/timeline.h"
@@ -17,5 +16,3 @@ uint64_t reservation_make(struct fair_queue *queue, struct timeline *timeline,
 			  const struct candidate *candidate, uint64_t position);
 /* Call when an attempt ends. This history only delays estimates, and a failover discards it. */
 void reservation_record_end(const struct job_entry *entry, uint64_t now_us);
-
-#endif

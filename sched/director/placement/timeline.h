@@ -1,8 +1,7 @@
 /* When the jobs on each worker will end, and from that, when a waiting job will have room.
  *
  * A timeline is a snapshot for one pass over the queue. Times are batch stamps. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_TIMELINE_H
-#define SCHED_DIRECTOR_PLACEMENT_TIMELINE_H
+#pragma once
 
 #include "sched/director/placement/placement.h"
 
@@ -59,5 +58,3 @@ uint64_t timeline_room_us(struct timeline *timeline, struct worker_timeline *lin
 			  const struct job_size *size, uint64_t ignored_from_us);
 /* Add a future job. It counts from now until its end. Call timeline_room_us() first. */
 void timeline_add(struct worker_timeline *line, struct span span);
-
-#endif

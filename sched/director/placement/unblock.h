@@ -3,8 +3,7 @@
  * A blocked flow records which workers could run it and how much it needs, and each worker remembers
  * up to which flow it has searched in vain. That stays valid until its room changes, so jobs that
  * use only a slot cause no new search. */
-#ifndef SCHED_DIRECTOR_PLACEMENT_UNBLOCK_H
-#define SCHED_DIRECTOR_PLACEMENT_UNBLOCK_H
+#pragma once
 
 #include "sched/director/model/fair_queue.h"
 
@@ -15,5 +14,3 @@ struct unblock_result {
 
 /* Call before a scheduling pass. */
 struct unblock_result placement_unblock(struct fair_queue *queue);
-
-#endif

@@ -1,6 +1,5 @@
 /* Routes client requests to their handlers. */
-#ifndef SCHED_DIRECTOR_RPC_DISPATCH_H
-#define SCHED_DIRECTOR_RPC_DISPATCH_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -9,5 +8,3 @@ struct director;
 
 /* Handle a request frame. A standby refuses it with EXIT_NO_DIRECTOR. */
 void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox);
-
-#endif

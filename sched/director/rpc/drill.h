@@ -4,13 +4,10 @@
  * few seconds. The other schedulers get no warning: they detect the silence and fail over as if
  * it had hung, and it rejoins as a standby. The client then asks the director of a later epoch
  * for the result. */
-#ifndef SCHED_DIRECTOR_RPC_DRILL_H
-#define SCHED_DIRECTOR_RPC_DRILL_H
+#pragma once
 
 #include "sched/director/rpc/handlers.h"
 
 /* The drill's audit record has committed: respond and go silent. */
 void rpc_drill_committed(struct director *d, const struct commit_action *action,
 			 struct outbox *outbox);
-
-#endif

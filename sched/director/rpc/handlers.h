@@ -3,8 +3,7 @@
  * Handlers run only on the active director. Each decodes its arguments and responds once:
  * immediately, or after a commit, fence or long poll. Held requests are bounded in number and
  * time. `request` and `reply` are borrowed for the call. */
-#ifndef SCHED_DIRECTOR_RPC_HANDLERS_H
-#define SCHED_DIRECTOR_RPC_HANDLERS_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
@@ -122,5 +121,3 @@ rpc_handler rpc_handle_login_node_change;
 rpc_handler rpc_handle_invite_change;
 /* Lists the invites that are neither expired nor revoked. */
 rpc_handler rpc_handle_invite_list;
-
-#endif

@@ -4,8 +4,7 @@
  * An action that is already in effect succeeds without a write, so clients can retry. While a
  * job's worker is unreachable only cancel is accepted; it is recorded, and carried out when the
  * worker returns. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
-#define SCHED_DIRECTOR_RPC_JOB_ACTIONS_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/director/model/job_index.h"
@@ -21,5 +20,3 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 
 /* Run the actions that waited for their job's batch. Call after a batch has committed or failed. */
 void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox);
-
-#endif

@@ -1,6 +1,5 @@
 /* The rows of a job's attempts. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_ATTEMPTS_H
-#define SCHED_DIRECTOR_RPC_JOB_ATTEMPTS_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/director/model/job_index.h"
@@ -11,5 +10,3 @@ struct director;
 void job_attempts_listing(const struct director *d, const struct rpc_request *request,
 			  const struct job_entry *entry, const struct job *job,
 			  struct listing_builder *listing);
-
-#endif

@@ -1,7 +1,6 @@
 /* The attributes of a job as users see them: each row of the attribute table that is set, in the
  * form that a job file takes. The values of variables and secrets are never shown. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_ATTRIBUTES_H
-#define SCHED_DIRECTOR_RPC_JOB_ATTRIBUTES_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/job/job.h"
@@ -14,5 +13,3 @@ struct listing_cell job_attributes_step_cell(struct buffer *scratch, const struc
 					     uint32_t index);
 /* The lines of `download` or `input`, separated by spaces. */
 struct listing_cell job_attributes_lines_cell(struct buffer *scratch, struct bytes lines);
-
-#endif

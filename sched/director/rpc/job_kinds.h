@@ -1,6 +1,5 @@
 /* Counts the jobs on a worker by their kind. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_KINDS_H
-#define SCHED_DIRECTOR_RPC_JOB_KINDS_H
+#pragma once
 
 #include "core/proto/column.h"
 
@@ -10,5 +9,3 @@ struct worker_entry;
 /* `control=1,deployment=2`, or the same items as a list. Nil if no job there has a kind. */
 struct listing_cell job_kinds_cell(struct buffer *scratch, const struct director *d,
 				   const struct worker_entry *worker, bool as_list);
-
-#endif

@@ -1,6 +1,5 @@
 /* Selects the jobs that RPC_JOBS lists. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_LISTING_H
-#define SCHED_DIRECTOR_RPC_JOB_LISTING_H
+#pragma once
 
 #include "core/proto/listing_page.h"
 #include "sched/api/jobs.h"
@@ -19,5 +18,3 @@ bool job_listing_fill_page(struct director *d, struct listing_page *page,
  * first and a quarter of the rows is reserved for ended jobs. */
 void job_listing_fill_overview(struct director *d, struct listing_builder *listing,
 			       const struct job_list_request *args);
-
-#endif

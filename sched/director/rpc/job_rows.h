@@ -1,6 +1,5 @@
 /* The rows of the job listings. */
-#ifndef SCHED_DIRECTOR_RPC_JOB_ROWS_H
-#define SCHED_DIRECTOR_RPC_JOB_ROWS_H
+#pragma once
 
 #include "core/proto/column.h"
 #include "sched/director/model/job_index.h"
@@ -25,5 +24,3 @@ void job_rows_add(const struct director *d, struct listing_builder *listing,
 /* A row of RPC_JOB_STEPS. `may_skip` is from job_actions_allow_skip(). */
 void job_rows_add_step(const struct director *d, struct listing_builder *listing,
 		       const struct job *parent, uint32_t i, bool may_skip);
-
-#endif

@@ -1,6 +1,5 @@
 /* Gives each owner its own idempotency keys. */
-#ifndef SCHED_DIRECTOR_RPC_KEY_SCOPE_H
-#define SCHED_DIRECTOR_RPC_KEY_SCOPE_H
+#pragma once
 
 #include "sched/director/rpc/submit.h"
 
@@ -9,5 +8,3 @@
  * is the start time that the request gives, or 0. */
 uint64_t key_scope_apply(const struct director *d, const struct submit_origin *origin,
 			 uint64_t not_before_us, char key[JOB_KEY_MAX + 1]);
-
-#endif

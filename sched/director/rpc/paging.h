@@ -1,6 +1,5 @@
 /* What the handlers of paged listings share. */
-#ifndef SCHED_DIRECTOR_RPC_PAGING_H
-#define SCHED_DIRECTOR_RPC_PAGING_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "core/proto/listing_page.h"
@@ -16,5 +15,3 @@ bool rpc_page_begin(struct director *d, struct listing_page *page,
 /* Whether the `user` filter names a record's author or its owner, in any form of owner_parse(). */
 bool rpc_page_matches_owner(const struct kv *map, const struct listing_query *query, uint32_t uid,
 			    const char *login, const char *account);
-
-#endif

@@ -1,6 +1,5 @@
 /* Request handler for job submission. */
-#ifndef SCHED_DIRECTOR_RPC_SUBMIT_H
-#define SCHED_DIRECTOR_RPC_SUBMIT_H
+#pragma once
 
 #include <stdint.h>
 
@@ -22,5 +21,3 @@ struct submit_origin {
  * its commit. */
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		    const struct submit_origin *origin, struct outbox *outbox);
-
-#endif

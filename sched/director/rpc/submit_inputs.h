@@ -1,6 +1,5 @@
 /* Checks the inputs of a job that is being submitted. */
-#ifndef SCHED_DIRECTOR_RPC_SUBMIT_INPUTS_H
-#define SCHED_DIRECTOR_RPC_SUBMIT_INPUTS_H
+#pragma once
 
 #include "sched/director/control/txn.h"
 
@@ -10,5 +9,3 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 			   const struct reply_target *reply, struct outbox *outbox);
 /* Returns NULL or an error message. */
 const char *submit_inputs_check_replicate(const struct job_spec *spec);
-
-#endif

@@ -1,6 +1,5 @@
 /* The listings of workers, on their own and as candidates for a job. */
-#ifndef SCHED_DIRECTOR_RPC_WORKER_LISTING_H
-#define SCHED_DIRECTOR_RPC_WORKER_LISTING_H
+#pragma once
 
 #include "sched/director/placement/placement.h"
 #include "sched/director/rpc/handlers.h"
@@ -14,5 +13,3 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct placement_requirements *requirements, const char *summary,
 			 const struct reply_target *reply, struct outbox *outbox);
-
-#endif

@@ -1,11 +1,8 @@
 /* Request handlers that administer workers. */
-#ifndef SCHED_DIRECTOR_RPC_WORKERS_H
-#define SCHED_DIRECTOR_RPC_WORKERS_H
+#pragma once
 
 #include "sched/director/rpc/handlers.h"
 
 /* A worker record has committed: respond to the client that requested the change, if any. */
 void rpc_workers_committed(struct director *d, const struct commit_action *action,
 			   struct outbox *outbox);
-
-#endif

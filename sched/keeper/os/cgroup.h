@@ -8,8 +8,7 @@
  *
  * cgroup v1 has neither CLONE_INTO_CGROUP nor cgroup.kill. There the child joins the cgroup itself,
  * and members are killed one by one until it is empty. So they are on v2 before Linux 5.14. */
-#ifndef SCHED_KEEPER_OS_CGROUP_H
-#define SCHED_KEEPER_OS_CGROUP_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -43,5 +42,3 @@ bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size);
 /* Write a short value to an interface file. False, with errno, on failure. */
 bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
-
-#endif

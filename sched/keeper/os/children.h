@@ -8,8 +8,7 @@
  *
  * An attempt ends when its first process exits. After SIGTERM it lasts until all its processes have
  * exited, or until SIGKILL. */
-#ifndef SCHED_KEEPER_OS_CHILDREN_H
-#define SCHED_KEEPER_OS_CHILDREN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -72,5 +71,3 @@ uint64_t children_deadline_us(const struct children *c);
  * environment, and members of the slot cgroups under `cgroup` (may be ""). Returns the number found
  * by environment. */
 uint32_t children_kill_leftovers(const char *node, const char *cgroup);
-
-#endif

@@ -1,6 +1,5 @@
 /* The agent's entry point to the keeper process. */
-#ifndef SCHED_KEEPER_OS_CLIENT_H
-#define SCHED_KEEPER_OS_CLIENT_H
+#pragma once
 
 #include "sched/proto/keeper_start.h"
 
@@ -9,5 +8,3 @@
  * most. A keeper that is exiting may close the connection without a response; connect again in that
  * case. */
 int keeper_connect(struct keeper_start_options *options);
-
-#endif

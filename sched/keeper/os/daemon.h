@@ -4,8 +4,7 @@
  * serves one agent at a time, the newest, which must run as the keeper's user or as root. One
  * poll() covers the sockets, signals, inotify and a CLOCK_BOOTTIME timer, so it needs no event
  * library. */
-#ifndef SCHED_KEEPER_OS_DAEMON_H
-#define SCHED_KEEPER_OS_DAEMON_H
+#pragma once
 
 /* Run the keeper and return its exit code.
  *
@@ -15,5 +14,3 @@
  * With --listen it daemonizes and serves that inherited listener; --unit-error TEXT explains why it
  * was not started in its own unit. With --service the agent sends the options (service.h). */
 int keeper_main(int argc, char **argv);
-
-#endif

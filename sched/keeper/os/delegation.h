@@ -9,8 +9,7 @@
  *
  * The agent's unit cannot have that shape: systemd before 254 starts a restarted agent in the
  * unit's own group, which the kernel refuses while jobs with limits still run below it. */
-#ifndef SCHED_KEEPER_OS_DELEGATION_H
-#define SCHED_KEEPER_OS_DELEGATION_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -36,5 +35,3 @@ struct delegation delegation_claim(uid_t uid, gid_t gid);
  * makes it a threaded domain, whose children can hold no process, not even systemd's ExecReload.
  * Undo it. */
 void delegation_repair(void);
-
-#endif

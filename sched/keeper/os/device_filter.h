@@ -3,8 +3,7 @@
  * Loading a program needs root, but attaching it to a group that one owns does not (from Linux
  * 5.19, or earlier if unprivileged BPF is enabled). The keeper therefore loads one program for each
  * GPU before it gives up its privileges. */
-#ifndef SCHED_KEEPER_OS_DEVICE_FILTER_H
-#define SCHED_KEEPER_OS_DEVICE_FILTER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,5 +15,3 @@ bool device_filter_is_loaded(void);
 /* Bit N of `denied` is the Nth GPU of gpu_detect(). Returns false with errno if the kernel refuses,
  * but true where the keeper cannot filter at all. */
 bool device_filter_apply(int cgroup_fd, uint64_t denied);
-
-#endif

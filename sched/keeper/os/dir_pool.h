@@ -6,8 +6,7 @@
  * agent adds expired ones after emptying them. Only the keeper takes from the pool. Entries are
  * named `.stock.N.old` in the spool and move by atomic rename, so the two processes need no lock.
  * The agent deletes leftovers at startup. */
-#ifndef SCHED_KEEPER_OS_DIR_POOL_H
-#define SCHED_KEEPER_OS_DIR_POOL_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -22,5 +21,3 @@ bool dir_pool_put_unused(const char *path);
  * that an isolated job with `guard_gid` has used (0: no isolated job), since it can keep its
  * workdir. */
 bool dir_pool_take(const char *to, gid_t guard_gid);
-
-#endif

@@ -1,8 +1,7 @@
 /* Launches one job process: resolves the user, prepares directories, pipes, secrets and cgroups,
  * then forks and execs. The keeper's descriptors, signal mask and privileges do not leak into the
  * job. */
-#ifndef SCHED_KEEPER_OS_EXEC_H
-#define SCHED_KEEPER_OS_EXEC_H
+#pragma once
 
 #include <stdint.h>
 
@@ -76,5 +75,3 @@ struct launch_result launch_run_prepared(struct launch_plan *plan);
 void launch_plan_close_fds(const struct launch_plan *plan);
 /* After fork(), lets the child run its copy of a plan while the parent reuses the original. */
 void launch_plan_detach(struct launch_plan *plan);
-
-#endif

@@ -1,6 +1,5 @@
 /* Creates a job's process and takes it from vfork to exec. */
-#ifndef SCHED_KEEPER_OS_EXEC_CHILD_H
-#define SCHED_KEEPER_OS_EXEC_CHILD_H
+#pragma once
 
 #include "sched/keeper/os/launch_plan.h"
 
@@ -9,5 +8,3 @@ bool exec_child_has_clone3(void);
 /* Block until the child has called exec or exited; plan->status tells which. Returns its pid, or -1
  * with errno. */
 pid_t exec_child_start(const struct launch_plan *plan);
-
-#endif

@@ -3,8 +3,7 @@
  * A node started with sudo in the service's data directory must not leave files that the service
  * cannot open. It stays root, so that it can still run jobs as any user, and changes only its file
  * system uid and gid. exec resets them. */
-#ifndef SCHED_KEEPER_OS_FILE_OWNER_H
-#define SCHED_KEEPER_OS_FILE_OWNER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -14,5 +13,3 @@ uid_t file_owner(void);
 /* In this thread, create files as `uid` from now on; keeps capabilities and errno. Returns the
  * previous owner. */
 uid_t file_owner_set(uid_t uid);
-
-#endif

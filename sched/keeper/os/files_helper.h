@@ -1,7 +1,6 @@
 /* Opens the helper that runs a job with files, and the files that it needs. The job's user may be
  * unable to reach any of them by name. */
-#ifndef SCHED_KEEPER_OS_FILES_HELPER_H
-#define SCHED_KEEPER_OS_FILES_HELPER_H
+#pragma once
 
 #include <limits.h>
 
@@ -34,5 +33,3 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us);
 /* After an OOM kill, whose victim may have been writing the checkpoint. */
 void files_helper_discard_checkpoint(const char *out_path);
-
-#endif

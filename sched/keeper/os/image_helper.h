@@ -1,7 +1,6 @@
 /* What the keeper does for a job with an image: it opens witan-image, and offers a cache directory.
  * The rest is in the helper's arguments (sched/proto/exec_strings.h). */
-#ifndef SCHED_KEEPER_OS_IMAGE_HELPER_H
-#define SCHED_KEEPER_OS_IMAGE_HELPER_H
+#pragma once
 
 #include "sched/keeper/os/launch_plan.h"
 
@@ -13,5 +12,3 @@ uint32_t image_helper_capabilities(void);
 bool image_helper_prepare(struct launch_plan *plan);
 /* The directory in plan->image_cache. */
 const char *image_helper_cache(const struct launch_plan *plan);
-
-#endif

@@ -1,7 +1,6 @@
 /* Finds the scratch directories that killed processes have left in an image cache
  * (sched/image/cache.h). Follows no symbolic link, so the launcher can use it as root. */
-#ifndef SCHED_KEEPER_OS_IMAGE_SCRATCH_H
-#define SCHED_KEEPER_OS_IMAGE_SCRATCH_H
+#pragma once
 
 #define SCRATCH_PREFIX "tmp."
 
@@ -17,5 +16,3 @@ void image_scratch_sweep(int parent, const char *cache, scratch_remover *remove,
 			 const void *context);
 void image_scratch_sweep_account(int parent, const char *account, scratch_remover *remove,
 				 const void *context);
-
-#endif

@@ -1,7 +1,6 @@
 /* Explains why a program that exists cannot be executed. execve reports a fault of the program's
  * `#!` interpreter or ELF loader as if it were the program's own. */
-#ifndef SCHED_KEEPER_OS_INTERPRETER_H
-#define SCHED_KEEPER_OS_INTERPRETER_H
+#pragma once
 
 #include <limits.h>
 #include <stdbool.h>
@@ -26,5 +25,3 @@ bool interpreter_find_fault(const char *program, const char *search_path,
 			    struct interpreter_fault *out);
 /* "interpreter PATH: REASON" */
 struct interpreter_message interpreter_describe(const struct interpreter_fault *fault);
-
-#endif

@@ -6,8 +6,7 @@
  * that a large tree does not hold up the keeper.
  *
  * Another child removes the roots of killed containers, whether or not their jobs were isolated. */
-#ifndef SCHED_KEEPER_OS_JANITOR_H
-#define SCHED_KEEPER_OS_JANITOR_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -39,5 +38,3 @@ void janitor_run(struct janitor *janitor, uint64_t now_us);
 bool janitor_has_child(const struct janitor *janitor, pid_t pid);
 /* The caller reaps the janitor's children. */
 void janitor_forget_child(struct janitor *janitor, pid_t pid);
-
-#endif

@@ -4,8 +4,7 @@
  * job's group can enter. The job cannot change the guard, so its files stay private even if it
  * opens up its workdir, as `cp -a` and tar do. The guard of a private workdir is the attempt's
  * directory. For a shared workdir, it is the directory that the worker names. */
-#ifndef SCHED_KEEPER_OS_JOB_DIRS_H
-#define SCHED_KEEPER_OS_JOB_DIRS_H
+#pragma once
 
 #include "sched/keeper/os/launch_plan.h"
 
@@ -30,5 +29,3 @@ bool job_dirs_workdir_is_missing(const struct spawn_request *spawn);
 bool job_dirs_workdir_is_shared(const struct spawn_request *spawn);
 /* Sets plan->directory. On failure, sets errno and plan->error. */
 bool job_dirs_prepare(struct launch_plan *plan);
-
-#endif

@@ -4,8 +4,7 @@
  * user, and maps that user and the job uids, each to itself. The kernel gives a namespace's owner
  * every capability over the ids in it, and none over any other. So neither a keeper nor an agent
  * that is taken over can reach root or another account through it. */
-#ifndef SCHED_KEEPER_OS_JOB_NAMESPACE_H
-#define SCHED_KEEPER_OS_JOB_NAMESPACE_H
+#pragma once
 
 #include <stdint.h>
 #include <sys/types.h>
@@ -32,5 +31,3 @@ void job_namespace_create(struct job_namespace *ns, uid_t uid, gid_t gid);
 /* Like fork, but the child shares the descriptor table, so that it can hand back a namespace. It
  * may only make system calls. */
 pid_t job_namespace_fork(void);
-
-#endif

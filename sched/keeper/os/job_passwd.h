@@ -1,7 +1,6 @@
 /* Gives a job uid a name, which programs such as ssh and whoami need. The machine's own files stay
  * unchanged. Isolation does not depend on this. */
-#ifndef SCHED_KEEPER_OS_JOB_PASSWD_H
-#define SCHED_KEEPER_OS_JOB_PASSWD_H
+#pragma once
 
 #include "sched/keeper/os/job_user.h"
 
@@ -10,5 +9,3 @@
  * -1. */
 int job_passwd_open_namespace(int user_namespace_fd, const struct job_user *user,
 			      const char *directory);
-
-#endif

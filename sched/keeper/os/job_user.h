@@ -1,6 +1,5 @@
 /* The Unix identity that a job runs as. */
-#ifndef SCHED_KEEPER_OS_JOB_USER_H
-#define SCHED_KEEPER_OS_JOB_USER_H
+#pragma once
 
 #include <sys/types.h>
 
@@ -24,5 +23,3 @@ extern const char job_user_unavailable[];
 /* Look up a user by name, or the keeper's own for "". Returns NULL on success, else a static
  * message. May block on a directory server. */
 const char *job_user_resolve(const char *name, struct job_user *out);
-
-#endif

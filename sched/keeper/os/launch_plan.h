@@ -1,6 +1,5 @@
 /* The state of one launch, which exec.c prepares and exec_child.c carries out. */
-#ifndef SCHED_KEEPER_OS_LAUNCH_PLAN_H
-#define SCHED_KEEPER_OS_LAUNCH_PLAN_H
+#pragma once
 
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
@@ -65,5 +64,3 @@ struct launch_plan {
 	char job_login[JOB_KEY_FILE_MAX + sizeof(struct job_token_text)];
 	char user_env[2][KEEPER_TEXT_MAX + 16];
 };
-
-#endif

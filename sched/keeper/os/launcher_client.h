@@ -1,7 +1,6 @@
 /* The keeper's connections to witan-launcher, which is the parent of the jobs that run as real
  * accounts. Each such job has a connection, which the next one reuses. */
-#ifndef SCHED_KEEPER_OS_LAUNCHER_CLIENT_H
-#define SCHED_KEEPER_OS_LAUNCHER_CLIENT_H
+#pragma once
 
 #include "sched/keeper/os/exec.h"
 #include "sched/proto/launcher_protocol.h"
@@ -44,5 +43,3 @@ void launcher_client_warn_of_oom(int fd);
 int launcher_client_next_exit(struct launcher_client *c);
 /* Read how it ended, and take the connection back. False if the launcher was lost instead. */
 bool launcher_client_finish(struct launcher_client *c, uint64_t token, struct launcher_reply *out);
-
-#endif

@@ -1,6 +1,5 @@
 /* Frames with descriptors on the blocking socket between the keeper and the launcher. */
-#ifndef SCHED_KEEPER_OS_LAUNCHER_SOCKET_H
-#define SCHED_KEEPER_OS_LAUNCHER_SOCKET_H
+#pragma once
 
 #include "sched/proto/launcher_protocol.h"
 
@@ -14,5 +13,3 @@ bool launcher_receive_request(int fd, struct buffer *storage, struct launcher_re
 			      int fds[LAUNCHER_FD_COUNT]);
 bool launcher_send_reply(int fd, const struct launcher_reply *reply);
 bool launcher_receive_reply(int fd, struct launcher_reply *out);
-
-#endif

@@ -4,8 +4,7 @@
  * splices the data, so a slow disk blocks only the writer and never lease enforcement. If the disk
  * is full, the job blocks until the agent frees space, for at most a minute. A very short job gets
  * no thread: its pipes are drained at exit, and if they are empty no files are created. */
-#ifndef SCHED_KEEPER_OS_OUTPUT_PUMP_H
-#define SCHED_KEEPER_OS_OUTPUT_PUMP_H
+#pragma once
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -35,5 +34,3 @@ bool output_pump_is_empty(const struct output_pump *p);
 /* Stop the thread, drain the pipes as far as disk space allows, and close everything. Returns
  * whether any output file was opened. */
 bool output_pump_close(struct output_pump *p);
-
-#endif

@@ -4,8 +4,7 @@
  * OUTPUT_INDEX_INTERVAL_US instead, which avoids inotify's cost per write. Growth is recorded in
  * the index (sched/proto/output_index.h), and a stream that exceeds max_output loses its middle.
  * All jobs share one `inotify_fd`. If that is -1, idle jobs are polled too. */
-#ifndef SCHED_KEEPER_OS_OUTPUT_WATCH_H
-#define SCHED_KEEPER_OS_OUTPUT_WATCH_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -32,5 +31,3 @@ bool output_watch_notify(struct output_watch *w, int32_t wd, uint64_t now_us);
 bool output_watch_check(struct output_watch *w, int inotify_fd, uint64_t now_us);
 /* Do the last check after the job has exited, and return the final sizes in `size`. */
 void output_watch_finish(struct output_watch *w, int inotify_fd, uint64_t size[STREAM_COUNT]);
-
-#endif

@@ -3,8 +3,7 @@
  * The uid is a hash of the owner, so that nodes agree on it in a shared file system. The symbolic
  * link DATA/job-users/UID names the owner that has claimed it, and on a collision the next uid is
  * tried. A claim is never released, because the owner's files may remain anywhere. */
-#ifndef SCHED_KEEPER_OS_OWNER_TABLE_H
-#define SCHED_KEEPER_OS_OWNER_TABLE_H
+#pragma once
 
 #include "sched/keeper/os/job_namespace.h"
 #include "sched/keeper/os/job_user.h"
@@ -22,5 +21,3 @@ void owner_table_close(struct owner_table *table);
  * caller closes, or -1. False, with errno, on failure. */
 bool owner_table_resolve(struct owner_table *table, const char *owner, struct job_user *user,
 			 int *mount_fd, struct os_error *error);
-
-#endif

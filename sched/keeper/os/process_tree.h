@@ -4,8 +4,7 @@
  * their descendants. An orphan is a process that was reparented to the keeper. It is matched by its
  * session, by its cgroup, or by WITAN_JOB, WITAN_STEP and WITAN_ATTEMPT in its environment. A
  * session's helper is also matched by its arguments. */
-#ifndef SCHED_KEEPER_OS_PROCESS_TREE_H
-#define SCHED_KEEPER_OS_PROCESS_TREE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -45,5 +44,3 @@ void process_trees_sample(struct process_tree *const *trees, uint32_t count,
 void process_signal_outside_group(int32_t pid, int32_t leader, int signal);
 /* Call after sending the signal that it is to handle, or it could stop again first. */
 void process_continue_if_stopped(int32_t pid);
-
-#endif

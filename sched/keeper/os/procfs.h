@@ -1,6 +1,5 @@
 /* Process information from /proc: ancestry, memory use and environment. */
-#ifndef SCHED_KEEPER_OS_PROCFS_H
-#define SCHED_KEEPER_OS_PROCFS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -55,5 +54,3 @@ void procfs_read_text(int32_t pid, const char *file, char *out, size_t size);
 size_t procfs_read_environment(int32_t pid, char *out, size_t size);
 /* Whether the environment contains exactly `entry` ("NAME=value"). */
 bool procfs_environment_has(const char *environment, size_t len, const char *entry);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * Cgroups are recreated before and after a job with limits. Jobs without limits reuse the slot's
  * cgroup and pay nothing. */
-#ifndef SCHED_KEEPER_OS_RESOURCE_LIMITS_H
-#define SCHED_KEEPER_OS_RESOURCE_LIMITS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -60,5 +59,3 @@ const char *resource_limits_refuse_session(const struct cgroup_controllers *c,
 void resource_limits_kill_singly(const struct cgroup_controllers *c, const char *cgroup);
 /* Whether the OOM killer has killed a process in the slot's cgroup. */
 bool resource_limits_oom_killed(const struct cgroup_controllers *c, const char *cgroup);
-
-#endif

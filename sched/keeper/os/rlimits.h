@@ -2,8 +2,7 @@
  *
  * A job gets the limits that this process started with, except those that are configured. Raising a
  * hard limit needs a privilege that the keeper gives up, so both raise their own at once. */
-#ifndef SCHED_KEEPER_OS_RLIMITS_H
-#define SCHED_KEEPER_OS_RLIMITS_H
+#pragma once
 
 #include <sys/resource.h>
 
@@ -23,5 +22,3 @@ void rlimits_init(void);
 struct launch_rlimits rlimits_choose(const struct job_rlimits *configured);
 /* Log each setting that a hard limit lowers. */
 void rlimits_log_capped(const struct launch_rlimits *limits, const char *prefix);
-
-#endif

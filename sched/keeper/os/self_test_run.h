@@ -1,7 +1,6 @@
 /* The keeper's self-test: launch a trial process exactly as a job is launched, and fall back until
  * that works. */
-#ifndef SCHED_KEEPER_OS_SELF_TEST_RUN_H
-#define SCHED_KEEPER_OS_SELF_TEST_RUN_H
+#pragma once
 
 #include "sched/keeper/os/exec.h"
 #include "sched/proto/self_test.h"
@@ -15,5 +14,3 @@ struct self_test self_test_run(struct launcher *launcher, struct cgroup_controll
 			       char *cgroup, const char *data_dir);
 /* Launch an isolated trial process. There is no fallback. */
 struct self_test self_test_isolation(struct launcher *launcher, const char *data_dir);
-
-#endif

@@ -5,8 +5,7 @@
  * as root. Before it reads the message, it claims the unit's cgroup, creates the jobs' user
  * namespace and takes the user and groups that the kernel reports for the agent. So the keeper has
  * the settings and the identity of a child of the agent, but neither its cgroup nor its sandbox. */
-#ifndef SCHED_KEEPER_OS_SERVICE_H
-#define SCHED_KEEPER_OS_SERVICE_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -38,5 +37,3 @@ bool keeper_service_accept(struct keeper_service *out, struct os_error *error);
 /* Fill `argc` and `argv` from the first `len` bytes of `text`: NUL-terminated arguments. False if
  * they are malformed. */
 bool keeper_service_decode(struct keeper_service *service, size_t len);
-
-#endif

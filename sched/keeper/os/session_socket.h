@@ -3,8 +3,7 @@
  * It has an abstract name, so it needs no disk and disappears with the helper. Any process can bind
  * or connect to such a name, so each end checks the other's user. The keeper creates the listener,
  * and runs as the same user as the agent. */
-#ifndef SCHED_KEEPER_OS_SESSION_SOCKET_H
-#define SCHED_KEEPER_OS_SESSION_SOCKET_H
+#pragma once
 
 #include "core/base/bytes.h"
 
@@ -12,5 +11,3 @@
 int session_socket_listen(struct bytes name);
 int session_socket_dial(struct bytes name);
 int session_socket_accept(int listen_fd);
-
-#endif

@@ -1,6 +1,5 @@
 /* The keeper's Unix socket. Paths may be longer than sun_path. */
-#ifndef SCHED_KEEPER_OS_SOCKET_H
-#define SCHED_KEEPER_OS_SOCKET_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -11,5 +10,3 @@ int keeper_listen(const char *path);
 int keeper_dial(const char *path);
 /* Whether the peer runs as our own user or as root. */
 bool keeper_peer_allowed(int fd);
-
-#endif

@@ -5,8 +5,7 @@
  * More than four threads are no faster, so the pool grows beyond that only when all are stalled.
  * Threads live as long as the pool, because PR_SET_PDEATHSIG kills a thread's children when it
  * exits. */
-#ifndef SCHED_KEEPER_OS_SPAWN_POOL_H
-#define SCHED_KEEPER_OS_SPAWN_POOL_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -32,5 +31,3 @@ bool spawn_pool_take_result(struct spawn_pool *pool, uint64_t now_us, struct lau
 int spawn_pool_poll_timeout_ms(const struct spawn_pool *pool, uint64_t now_us);
 /* Whether `pid` belongs to a spawn whose result has not been taken. */
 bool spawn_pool_has_pid(const struct spawn_pool *pool, int32_t pid);
-
-#endif

@@ -1,6 +1,5 @@
 /* Passes the parts of an incremental upload to witan-files, which cannot open them by name. */
-#ifndef SCHED_KEEPER_OS_UPLOAD_PARTS_H
-#define SCHED_KEEPER_OS_UPLOAD_PARTS_H
+#pragma once
 
 #include "sched/keeper/os_error.h"
 #include "sched/proto/job_files.h"
@@ -12,5 +11,3 @@ bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *f
 /* Describe the failure to open a blob, and return false. A missing one was deleted as damaged since
  * the worker looked, so errno becomes one for which the attempt is refused, and does not fail. */
 bool blob_open_failed(struct os_error *error, const char *path);
-
-#endif

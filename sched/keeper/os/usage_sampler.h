@@ -4,8 +4,7 @@
  * memory.peak includes the page cache. A sample comes from the cgroup v2 memory controller, or
  * else from /proc. Reading /proc can block on a job's address space, so a thread does the work. It
  * samples young jobs often and old ones rarely, and limits its own CPU time. */
-#ifndef SCHED_KEEPER_OS_USAGE_SAMPLER_H
-#define SCHED_KEEPER_OS_USAGE_SAMPLER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,5 +26,3 @@ uint64_t usage_sampler_remove(struct usage_sampler *sampler, struct usage_probe 
 /* The leader of the tree in which the latest sample saw this orphan, or 0. An orphan that has
  * exited has no environment to match it by. */
 int32_t usage_sampler_find_leader(struct usage_sampler *sampler, int32_t orphan);
-
-#endif

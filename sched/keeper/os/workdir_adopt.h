@@ -1,7 +1,6 @@
 /* Gives a shared workdir from before isolation to the job's uid, so that the remaining steps run
  * isolated and keep the earlier ones' files. */
-#ifndef SCHED_KEEPER_OS_WORKDIR_ADOPT_H
-#define SCHED_KEEPER_OS_WORKDIR_ADOPT_H
+#pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -9,5 +8,3 @@
 /* Adopt the current directory, unless `uid` has it already. Makes only system calls, and can be
  * repeated after an interruption. False, with errno, on failure. */
 bool workdir_adopt(uid_t uid, gid_t gid);
-
-#endif

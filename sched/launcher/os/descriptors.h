@@ -2,8 +2,7 @@
  *
  * The keeper is not trusted. Root changes or writes to nothing through them except the keeper's own
  * pipes and cgroups, and no program is taken from them. */
-#ifndef SCHED_LAUNCHER_OS_DESCRIPTORS_H
-#define SCHED_LAUNCHER_OS_DESCRIPTORS_H
+#pragma once
 
 #include "sched/keeper/os/launch_plan.h"
 #include "sched/proto/launcher_protocol.h"
@@ -13,5 +12,3 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 		       const struct exec_options *options);
 /* Whether `fd` is a Unix socket that is connected to the keeper's user. */
 bool descriptor_leads_to_keeper(int fd, uid_t keeper_uid);
-
-#endif

@@ -1,6 +1,5 @@
 /* Turns a launch order into a running process: checks, account, workdir, environment and exec. */
-#ifndef SCHED_LAUNCHER_OS_JOB_START_H
-#define SCHED_LAUNCHER_OS_JOB_START_H
+#pragma once
 
 #include "sched/keeper/os/exec.h"
 #include "sched/launcher/os/workdirs.h"
@@ -31,5 +30,3 @@ struct launcher_reply job_start(struct job_starter *s, const struct launcher_req
  * LAUNCHER_FD_REPLY, since the keeper expects only the job's exit on the connection. */
 void job_join(struct job_starter *s, const struct launcher_request *request,
 	      const int fds[LAUNCHER_FD_COUNT]);
-
-#endif

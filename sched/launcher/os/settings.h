@@ -1,6 +1,5 @@
 /* The launcher's settings, read only from files that nobody but root can change. */
-#ifndef SCHED_LAUNCHER_OS_SETTINGS_H
-#define SCHED_LAUNCHER_OS_SETTINGS_H
+#pragma once
 
 #include <limits.h>
 #include <sys/stat.h>
@@ -29,5 +28,3 @@ bool launcher_settings_refresh(struct launcher_settings *s);
 bool program_was_replaced(pid_t pid);
 /* Whether `path` and all directories above it are root's, and writable by nobody else. */
 bool path_is_protected(const char *path);
-
-#endif

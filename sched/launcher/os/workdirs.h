@@ -7,8 +7,7 @@
  *
  * They are outside the node's data directory, where the agent could fill or swap them. UID belongs
  * to the account, with mode 0700. Root follows no symbolic link in it. */
-#ifndef SCHED_LAUNCHER_OS_WORKDIRS_H
-#define SCHED_LAUNCHER_OS_WORKDIRS_H
+#pragma once
 
 #include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os_error.h"
@@ -52,5 +51,3 @@ void workdirs_discard_unused(const struct workdirs *w, int spool_fd);
 void workdirs_discard_private(const struct workdirs *w);
 /* Become a process that empties the trash. Returns on failure, or if another one is doing that. */
 void workdirs_exec_cleaner(const struct workdirs *w);
-
-#endif

@@ -1,6 +1,5 @@
 /* The JSON bodies of DynamoDB's item requests. */
-#ifndef SCHED_STORE_DYNAMODB_REQUEST_H
-#define SCHED_STORE_DYNAMODB_REQUEST_H
+#pragma once
 
 #include "core/cloud/url.h"
 #include "sched/store/external/database.h"
@@ -15,5 +14,3 @@ struct dynamodb_partition {
 const char *dynamodb_request_encode(const struct database_request *request,
 				    const struct dynamodb_partition *partition,
 				    struct url_builder *body);
-
-#endif

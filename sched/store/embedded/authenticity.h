@@ -3,8 +3,7 @@
  * A batch is authenticated by its encryption. In a cluster with a CA, every other entry ends with a
  * tag, which is keyed with the CA's secret and also covers the term of the previous entry. A term
  * never starts with a batch, so authentic entries cannot be attached to another history. */
-#ifndef SCHED_STORE_EMBEDDED_AUTHENTICITY_H
-#define SCHED_STORE_EMBEDDED_AUTHENTICITY_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/log.h"
@@ -18,5 +17,3 @@ void authenticity_append_tag(void *context, const struct raft_entry *entry, uint
  * shared-key mode. */
 bool authenticity_check_entry(struct embedded_store *s, const struct raft_entry *entry,
 			      uint64_t prev_term);
-
-#endif

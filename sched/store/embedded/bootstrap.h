@@ -1,6 +1,5 @@
 /* Creates a new store, on the founder alone or on bootstrap_expect schedulers together. */
-#ifndef SCHED_STORE_EMBEDDED_BOOTSTRAP_H
-#define SCHED_STORE_EMBEDDED_BOOTSTRAP_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -42,5 +41,3 @@ bool bootstrap_is_missing(const struct embedded_store *s, uint32_t slot);
 /* Withdraw a stalled proposal everywhere. Safe only after an operator has confirmed that the
  * missing nodes are permanently lost. */
 void bootstrap_abort(struct embedded_store *s, struct outbox *outbox);
-
-#endif

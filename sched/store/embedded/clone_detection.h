@@ -1,6 +1,5 @@
 /* Detects voters whose WAL was cloned or restored from a backup. */
-#ifndef SCHED_STORE_EMBEDDED_CLONE_DETECTION_H
-#define SCHED_STORE_EMBEDDED_CLONE_DETECTION_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -55,5 +54,3 @@ void clone_check_lost_entries(struct embedded_store *s, struct outbox *outbox);
 /* Handle RAFT_CLONE_NOTICE: quarantine the replica if the notice is for this boot. */
 void clone_handle_notice(struct embedded_store *s, const struct raft_message *msg,
 			 struct outbox *outbox);
-
-#endif

@@ -1,6 +1,5 @@
 /* Commit and fence requests from the director, and the application of committed entries. */
-#ifndef SCHED_STORE_EMBEDDED_COMMITS_H
-#define SCHED_STORE_EMBEDDED_COMMITS_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 
@@ -35,5 +34,3 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox);
 void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox);
 /* For export.c: apply the uncommitted entries too. The store must not run afterwards. */
 MUST_USE enum err commits_apply_whole_log(struct embedded_store *s);
-
-#endif

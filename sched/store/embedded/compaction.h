@@ -1,6 +1,5 @@
 /* Log compaction: takes snapshots, and discards the entries and files that they replace. */
-#ifndef SCHED_STORE_EMBEDDED_COMPACTION_H
-#define SCHED_STORE_EMBEDDED_COMPACTION_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/snapshot.h"
@@ -36,5 +35,3 @@ void compaction_schedule(struct embedded_store *s);
 void compaction_abort_snapshot(struct embedded_store *s, struct outbox *outbox);
 /* Suspend snapshots for a while because the disk is full. */
 void compaction_back_off(struct embedded_store *s, struct outbox *outbox);
-
-#endif

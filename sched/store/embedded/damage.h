@@ -1,6 +1,5 @@
 /* A replica that has lost synced data, and waits to be replaced from its peers. */
-#ifndef SCHED_STORE_EMBEDDED_DAMAGE_H
-#define SCHED_STORE_EMBEDDED_DAMAGE_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -25,5 +24,3 @@ uint64_t damage_deadline_us(const struct embedded_store *s);
 bool damage_is_only_member(const struct embedded_store *s);
 /* True if the files that were loaded show that the store has other replicas. */
 bool damage_has_peers(const struct embedded_store *s);
-
-#endif

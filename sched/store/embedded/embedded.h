@@ -12,8 +12,7 @@
  *      for the others this also holds across crashes.
  *   7. No vote or acknowledgement is sent before the state it promises is synced.
  *   8. Only the founder, or a complete set of bootstrap_expect schedulers, creates a store. */
-#ifndef SCHED_STORE_EMBEDDED_EMBEDDED_H
-#define SCHED_STORE_EMBEDDED_EMBEDDED_H
+#pragma once
 
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
@@ -103,5 +102,3 @@ bool embedded_is_retired(const struct embedded_store *s, struct id store);
 /* True if the peer is in a generation of our store that is neither ours nor an ancestor of ours.
  * Directors and workers must ignore each other across such a split. */
 bool embedded_is_diverged(const struct embedded_store *s, const struct embedded_identity *theirs);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads the state of a stopped scheduler's embedded store. */
-#ifndef SCHED_STORE_EMBEDDED_EXPORT_H
-#define SCHED_STORE_EMBEDDED_EXPORT_H
+#pragma once
 
 #include "core/base/addr.h"
 #include "core/base/limits.h"
@@ -28,5 +27,3 @@ struct embedded_export {
 /* Writes nothing. On failure, `error` has a message and there is no map. */
 MUST_USE enum err embedded_export(const struct keyring *keyring, const struct disk_reader *disk,
 				  struct embedded_export *out, char error[200]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Spreads generation records (sched/store/raft/generation.h) between nodes and acts on them. */
-#ifndef SCHED_STORE_EMBEDDED_GENERATION_SYNC_H
-#define SCHED_STORE_EMBEDDED_GENERATION_SYNC_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/generation.h"
@@ -48,5 +47,3 @@ void generation_sync_send(struct embedded_store *s, const struct peer *to, struc
 /* Enter `gen`, keeping the log. It must be a child of our generation and list us as a voter. */
 void generation_sync_adopt(struct embedded_store *s, const struct generation *gen,
 			   struct outbox *outbox);
-
-#endif

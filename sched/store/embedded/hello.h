@@ -1,7 +1,6 @@
 /* Sends HELLO messages. A hello and its response describe the sender's replica and schema version,
  * and work between nodes that share no store yet. join.c handles the incoming ones. */
-#ifndef SCHED_STORE_EMBEDDED_HELLO_H
-#define SCHED_STORE_EMBEDDED_HELLO_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/known_nodes.h"
@@ -22,5 +21,3 @@ void hello_send(struct embedded_store *s, struct known_node *known, struct outbo
 void hello_send_response(struct embedded_store *s, const struct peer *to, struct outbox *outbox);
 /* Keep the connections between voters open, so that an election need not dial first. */
 void hello_send_keepalives(struct embedded_store *s, struct outbox *outbox);
-
-#endif

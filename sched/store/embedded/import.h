@@ -1,7 +1,6 @@
 /* Creates the files of an embedded store from a restored map. They describe the generation after
  * the backup's, with one node as its only voter, so the usual rules supersede older replicas. */
-#ifndef SCHED_STORE_EMBEDDED_IMPORT_H
-#define SCHED_STORE_EMBEDDED_IMPORT_H
+#pragma once
 
 #include "core/machine/effect.h"
 #include "sched/state/backup_file.h"
@@ -26,5 +25,3 @@ struct embedded_import {
 
 /* Returns the first error of `write`, or ERR_FULL if no generation number is left. */
 MUST_USE enum err embedded_import(const struct embedded_import *import);
-
-#endif

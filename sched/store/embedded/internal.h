@@ -1,7 +1,6 @@
 /* The state of the embedded store, and the low-level helpers that its modules share. Private to
  * this folder and its tests. */
-#ifndef SCHED_STORE_EMBEDDED_INTERNAL_H
-#define SCHED_STORE_EMBEDDED_INTERNAL_H
+#pragma once
 
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
@@ -116,5 +115,3 @@ void embedded_notify_fault(enum err err, const char *reason, struct outbox *outb
 /* Handle a fatal error: log it, send NOTIFY_FAULT and ask the process to exit. */
 void embedded_fail(struct embedded_store *s, enum err err, const char *reason,
 		   struct outbox *outbox);
-
-#endif

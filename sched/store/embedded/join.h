@@ -1,7 +1,6 @@
 /* Brings nodes into the store. A node joins when a leader invites it, and otherwise takes part in a
  * bootstrap (bootstrap.h), which this module drives. */
-#ifndef SCHED_STORE_EMBEDDED_JOIN_H
-#define SCHED_STORE_EMBEDDED_JOIN_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -16,5 +15,3 @@ void join_step(struct embedded_store *s, const struct peer *from, const struct r
 	       struct outbox *outbox);
 void join_turn(struct embedded_store *s, struct outbox *outbox);
 uint64_t join_deadline_us(const struct embedded_store *s);
-
-#endif

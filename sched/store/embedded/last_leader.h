@@ -6,8 +6,7 @@
  * their addresses, so that the migration can at least refuse while one of them runs.
  *
  * File: msgpack [voter, boot, term, commit index, [address as text, ...]]. */
-#ifndef SCHED_STORE_EMBEDDED_LAST_LEADER_H
-#define SCHED_STORE_EMBEDDED_LAST_LEADER_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/store/embedded/export.h"
@@ -29,5 +28,3 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox);
 /* True if the record is from the last boot and term of the replica just opened. Fills `peers`. */
 bool last_leader_verify(const struct embedded_store *s, const struct disk_reader *disk,
 			struct embedded_export *out);
-
-#endif

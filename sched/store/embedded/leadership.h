@@ -1,6 +1,5 @@
 /* Reports leadership changes to the node (NOTIFY_LEADER) and to the log. */
-#ifndef SCHED_STORE_EMBEDDED_LEADERSHIP_H
-#define SCHED_STORE_EMBEDDED_LEADERSHIP_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 
@@ -27,5 +26,3 @@ void leadership_log_loss(struct embedded_store *s, struct outbox *outbox);
 void leadership_reset(struct embedded_store *s, struct outbox *outbox);
 /* A learner has no election timer, so Raft never makes it forget a silent leader. */
 bool embedded_is_leaderless_learner(const struct embedded_store *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* Releases the vote of a node that stops or leaves gracefully. */
-#ifndef SCHED_STORE_EMBEDDED_LEAVE_H
-#define SCHED_STORE_EMBEDDED_LEAVE_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -37,5 +36,3 @@ void leave_turn(struct embedded_store *s, struct outbox *outbox);
 uint64_t leave_deadline_us(const struct embedded_store *s);
 /* The release in progress for `node`, or NULL. */
 const struct vote_release *leave_find(const struct embedded_store *s, struct id node);
-
-#endif

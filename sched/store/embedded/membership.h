@@ -1,6 +1,5 @@
 /* Automatic Raft membership: gathers the input for membership_plan.h and carries out its plans. */
-#ifndef SCHED_STORE_EMBEDDED_MEMBERSHIP_H
-#define SCHED_STORE_EMBEDDED_MEMBERSHIP_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/membership_plan.h"
@@ -23,5 +22,3 @@ struct membership_policy membership_policy(const struct embedded_store *s);
 /* Whether membership_turn() has work now. */
 bool membership_is_due(const struct embedded_store *s);
 void membership_turn(struct embedded_store *s, struct outbox *outbox);
-
-#endif

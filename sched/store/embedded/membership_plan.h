@@ -5,8 +5,7 @@
  * schedulers over witnesses, then distinct zones. A node that left or was cloned loses its vote at
  * once. One that is dead or lost its WAL keeps the vote until there is a replacement. A witness
  * replaces a scheduler only once that has expired. */
-#ifndef SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
-#define SCHED_STORE_EMBEDDED_MEMBERSHIP_PLAN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -58,5 +57,3 @@ bool membership_plan_next(const struct voters *current,
 uint32_t membership_plan_pick_witness(const struct voters *current,
 				      const struct membership_candidate *candidates, uint32_t count,
 				      struct membership_policy policy);
-
-#endif

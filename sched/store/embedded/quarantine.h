@@ -1,6 +1,5 @@
 /* Sets aside a replica that must no longer be used, without deleting it. */
-#ifndef SCHED_STORE_EMBEDDED_QUARANTINE_H
-#define SCHED_STORE_EMBEDDED_QUARANTINE_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 
@@ -18,5 +17,3 @@ void quarantine_move_files(struct embedded_store *s, const char *reason, struct 
 /* True until the rename completes. No new replica may be created meanwhile. */
 bool quarantine_in_progress(const struct embedded_store *s);
 void quarantine_handle_rename(struct embedded_store *s, enum err err, struct outbox *outbox);
-
-#endif

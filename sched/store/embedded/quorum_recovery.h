@@ -1,6 +1,5 @@
 /* Disaster recovery by an operator: `witan director confirm-loss` and `witan store retire`. */
-#ifndef SCHED_STORE_EMBEDDED_QUORUM_RECOVERY_H
-#define SCHED_STORE_EMBEDDED_QUORUM_RECOVERY_H
+#pragma once
 
 #include "core/proto/node_rpc.h"
 #include "sched/store/embedded/embedded.h"
@@ -52,5 +51,3 @@ void quorum_recovery_handle_probe_response(struct embedded_store *s, const struc
 					   const struct raft_message *msg);
 void quorum_recovery_turn(struct embedded_store *s, struct outbox *outbox);
 uint64_t quorum_recovery_deadline_us(const struct embedded_store *s);
-
-#endif

@@ -1,6 +1,5 @@
 /* Reads what is still valid in a stopped scheduler's damaged replica. */
-#ifndef SCHED_STORE_EMBEDDED_SALVAGE_H
-#define SCHED_STORE_EMBEDDED_SALVAGE_H
+#pragma once
 
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
@@ -20,5 +19,3 @@ struct embedded_salvage {
 /* Writes nothing. On failure, `error` has a message and there is no map. */
 MUST_USE enum err embedded_salvage(const struct keyring *keyring, const struct disk_reader *disk,
 				   struct embedded_salvage *out, char error[200]);
-
-#endif

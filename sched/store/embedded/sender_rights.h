@@ -1,7 +1,6 @@
 /* Limits a worker's store messages to what a witness needs, in secure mode. The rules are in
  * sched/store/README.md. */
-#ifndef SCHED_STORE_EMBEDDED_SENDER_RIGHTS_H
-#define SCHED_STORE_EMBEDDED_SENDER_RIGHTS_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/raft_message.h"
@@ -9,5 +8,3 @@
 /* Check a message from a node without a scheduler's certificate. Returns false if it must be
  * dropped. Otherwise clears the claims in `msg` that only a scheduler may make. */
 bool sender_rights_admit_worker(struct embedded_store *s, struct id node, struct raft_message *msg);
-
-#endif

@@ -9,8 +9,7 @@
  * A file without END is incomplete and is ignored. A snapshot is written in chunks from a frozen
  * copy of the map, is sent to followers verbatim, and can be parsed in slices of any size. A
  * witness verifies the checksums without decrypting. */
-#ifndef SCHED_STORE_EMBEDDED_SNAPSHOT_H
-#define SCHED_STORE_EMBEDDED_SNAPSHOT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -99,5 +98,3 @@ struct snapshot_loaded {
 MUST_USE enum err snapshot_load_latest(const struct disk_reader *disk,
 				       const struct keyring *keyring,
 				       struct snapshot_loaded *loaded, char error[200]);
-
-#endif

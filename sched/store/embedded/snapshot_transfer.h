@@ -1,6 +1,5 @@
 /* InstallSnapshot: sends the latest snapshot to followers, and installs one from the leader. */
-#ifndef SCHED_STORE_EMBEDDED_SNAPSHOT_TRANSFER_H
-#define SCHED_STORE_EMBEDDED_SNAPSHOT_TRANSFER_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/snapshot.h"
@@ -46,5 +45,3 @@ void snapshot_transfer_handle_sync(struct embedded_store *s, uint64_t token, str
 void snapshot_transfer_end_receive(struct embedded_store *s);
 /* Free the incoming transfer, if any, and delete its file. */
 void snapshot_transfer_abort_receive(struct embedded_store *s, struct outbox *outbox);
-
-#endif

@@ -1,6 +1,5 @@
 /* Tells the director which schedulers could take over from it (NOTIFY_STANDBYS). */
-#ifndef SCHED_STORE_EMBEDDED_STANDBY_H
-#define SCHED_STORE_EMBEDDED_STANDBY_H
+#pragma once
 
 #include "sched/store/backend.h"
 #include "sched/store/embedded/embedded.h"
@@ -15,5 +14,3 @@ struct standby_tracker {
 void standby_turn(struct embedded_store *s, struct outbox *outbox);
 /* True if the follower has everything that was committed at the older sample. Leader only. */
 bool standby_is_caught_up(const struct embedded_store *s, const struct raft_progress *follower);
-
-#endif

@@ -1,6 +1,5 @@
 /* Computes the results of store_status and store_describe, which store.h documents. */
-#ifndef SCHED_STORE_EMBEDDED_STATUS_H
-#define SCHED_STORE_EMBEDDED_STATUS_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/raft/voters.h"
@@ -20,5 +19,3 @@ bool embedded_member_has_name(const struct embedded_store *s, const struct raft_
 			      const char *name);
 /* True in a joint configuration whose new half is this node alone. */
 bool embedded_is_becoming_sole_voter(const struct embedded_store *s);
-
-#endif

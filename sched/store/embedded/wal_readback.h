@@ -1,6 +1,5 @@
 /* Reads evicted log entries back from the WAL when a witness leads. */
-#ifndef SCHED_STORE_EMBEDDED_WAL_READBACK_H
-#define SCHED_STORE_EMBEDDED_WAL_READBACK_H
+#pragma once
 
 #include "sched/store/embedded/embedded.h"
 
@@ -9,5 +8,3 @@ void wal_readback_turn(struct embedded_store *s, struct outbox *outbox);
 /* Restore the entries from the EVENT_READ for `readback_token`. */
 void wal_readback_handle_read(struct embedded_store *s, const struct event *event,
 			      struct outbox *outbox);
-
-#endif

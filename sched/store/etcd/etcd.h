@@ -1,7 +1,6 @@
 /* The database adapter for etcd 3.4 and later, over its JSON gateway. A cluster's keys start with
  * /witan/CLUSTER_ID/. It stays with one member until that member fails. */
-#ifndef SCHED_STORE_ETCD_ETCD_H
-#define SCHED_STORE_ETCD_ETCD_H
+#pragma once
 
 #include "core/config/config.h"
 #include "sched/store/external/database.h"
@@ -10,5 +9,3 @@
 struct database *etcd_open(const struct config *config, const char *cluster_id, uint64_t seed);
 /* The prefix of all keys, borrowed from an adapter that etcd_open() returned. */
 struct bytes etcd_key_prefix(const struct database *database);
-
-#endif

@@ -1,6 +1,5 @@
 /* The JSON bodies of etcd's key-value requests. */
-#ifndef SCHED_STORE_ETCD_REQUEST_H
-#define SCHED_STORE_ETCD_REQUEST_H
+#pragma once
 
 #include "core/cloud/url.h"
 #include "sched/store/external/database.h"
@@ -11,5 +10,3 @@
 /* Append the body, with `prefix` before every key. Returns the path of the URL. */
 const char *etcd_request_encode(const struct database_request *request, struct bytes prefix,
 				struct url_builder *body);
-
-#endif

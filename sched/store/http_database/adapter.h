@@ -8,8 +8,7 @@
  *
  * A login is a request for credentials. At most one runs, and it outlives the call that waits for
  * it, so that a slow login still completes. */
-#ifndef SCHED_STORE_HTTP_DATABASE_ADAPTER_H
-#define SCHED_STORE_HTTP_DATABASE_ADAPTER_H
+#pragma once
 
 #include "core/base/rng.h"
 #include "core/cloud/url.h"
@@ -111,5 +110,3 @@ void adapter_fail_queued(struct adapter *adapter, enum database_status status, c
 /* Classify and describe a response whose `err` is set. */
 enum database_status adapter_transport_error(const struct fetch_response *response,
 					     char cause[FETCH_ERROR_MAX]);
-
-#endif

@@ -1,6 +1,5 @@
 /* Appends JSON strings to a request body. */
-#ifndef SCHED_STORE_HTTP_DATABASE_JSON_BODY_H
-#define SCHED_STORE_HTTP_DATABASE_JSON_BODY_H
+#pragma once
 
 #include "core/cloud/url.h"
 
@@ -8,5 +7,3 @@
 void json_body_string(struct url_builder *body, const char *prefix, struct bytes text);
 void json_body_base64(struct url_builder *body, const char *prefix, struct bytes data);
 void json_body_number(struct url_builder *body, const char *prefix, uint64_t number);
-
-#endif

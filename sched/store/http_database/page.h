@@ -1,6 +1,5 @@
 /* Collects and validates the records of one database response. */
-#ifndef SCHED_STORE_HTTP_DATABASE_PAGE_H
-#define SCHED_STORE_HTTP_DATABASE_PAGE_H
+#pragma once
 
 #include "core/proto/fetch.h"
 #include "sched/store/external/database.h"
@@ -32,5 +31,3 @@ struct page_query page_query_make(const struct database_request *request);
 bool page_decode(struct page *page, const struct page_query *query,
 		 const struct page_format *format, const struct fetch_response *response);
 void page_fini(struct page *page);
-
-#endif

@@ -13,8 +13,7 @@
  *
  * Encoding: [number, id, store, [ancestor, ...], voters as bin, base index, base term, node, uid,
  * wall_us, retired]. */
-#ifndef SCHED_STORE_RAFT_GENERATION_H
-#define SCHED_STORE_RAFT_GENERATION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -84,5 +83,3 @@ struct generation_text {
 	char s[224];
 };
 struct generation_text generation_text(const struct generation *gen);
-
-#endif

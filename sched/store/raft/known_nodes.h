@@ -1,7 +1,6 @@
 /* The gossip members that matter to the store: all schedulers, and some workers as potential
  * witnesses. Combines both gossip views with what the nodes report in store messages. */
-#ifndef SCHED_STORE_RAFT_KNOWN_NODES_H
-#define SCHED_STORE_RAFT_KNOWN_NODES_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -49,5 +48,3 @@ bool known_node_is_scheduler(const struct known_node *known);
 bool known_node_is_alive(const struct known_node *known);
 /* True if it is suspect, dead or left in any view. */
 bool known_node_is_suspected(const struct known_node *known);
-
-#endif

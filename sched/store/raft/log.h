@@ -6,8 +6,7 @@
  *
  * Invariants: indexes are contiguous, entry i is at ring position i - base_index - 1, terms never
  * decrease, and eviction keeps resident_size within resident_max. */
-#ifndef SCHED_STORE_RAFT_LOG_H
-#define SCHED_STORE_RAFT_LOG_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -79,5 +78,3 @@ void log_truncate(struct raft_log *log, uint64_t from);
 void log_compact(struct raft_log *log, uint64_t base);
 /* Remove all entries and continue after index `base`. */
 void log_reset(struct raft_log *log, uint64_t base, uint64_t term);
-
-#endif

@@ -15,8 +15,7 @@
  * Disk writes are asynchronous. `synced_index` is how far the local log is durable, and
  * `verified_index` is how far it is known to match the current leader's. A follower acknowledges
  * the smaller of the two, because a durable suffix may come from an earlier leader. */
-#ifndef SCHED_STORE_RAFT_RAFT_H
-#define SCHED_STORE_RAFT_RAFT_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -257,5 +256,3 @@ void raft_send(struct raft *r, const struct peer *to, struct id voter, struct ra
 /* The peer for `node`, without an address if gossip does not know it. */
 struct peer raft_peer(const struct raft *r, struct id node);
 void raft_reset_election_timer(struct raft *r);
-
-#endif

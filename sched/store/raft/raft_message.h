@@ -5,8 +5,7 @@
  * A message from another generation is rejected and answered with the generation record. `boot` and
  * `nonce` identify the sender's boot, which reveals a cloned voter. Unknown trailing fields are
  * skipped. */
-#ifndef SCHED_STORE_RAFT_RAFT_MESSAGE_H
-#define SCHED_STORE_RAFT_RAFT_MESSAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -183,5 +182,3 @@ MUST_USE enum err raft_message_decode(struct bytes body, struct raft_message *ou
 /* Consume the next entry of a decoded AppendEntries. Indexes are not on the wire, so the caller
  * supplies `index`. */
 struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index);
-
-#endif

@@ -1,6 +1,5 @@
 /* Raft log replication: AppendEntries on both sides, commitment and configuration entries. */
-#ifndef SCHED_STORE_RAFT_REPLICATE_H
-#define SCHED_STORE_RAFT_REPLICATE_H
+#pragma once
 
 #include "sched/store/raft/raft.h"
 
@@ -31,5 +30,3 @@ void replicate_handle_append(struct raft *r, const struct peer *from,
 			     const struct raft_message *msg, struct outbox *outbox);
 /* Send the pending AppendEntries response, if it is ready. Term and vote must be durable. */
 void replicate_send_ack(struct raft *r, struct outbox *outbox);
-
-#endif

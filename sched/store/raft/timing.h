@@ -5,8 +5,7 @@
  * the delay within which a quorum responds, and send it with their requests. The minimum election
  * timeout is twice that delay or the configured value, whichever is more. Only the latest samples
  * count, so the timeouts shrink as soon as the delay ends. */
-#ifndef SCHED_STORE_RAFT_TIMING_H
-#define SCHED_STORE_RAFT_TIMING_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/store/raft/raft_message.h"
@@ -64,5 +63,3 @@ void raft_timing_sample_lag(struct raft *r);
 void raft_timing_watch_disk(struct raft *r, struct outbox *outbox);
 /* When raft_timing_watch_disk is next due. */
 uint64_t raft_timing_deadline_us(const struct raft *r);
-
-#endif

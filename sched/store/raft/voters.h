@@ -10,8 +10,7 @@
  *
  * Encoding: [[voter, node, scheduler, votes, boot, nonce, votes_in_old, outgoing, name], ...]. An
  * empty name is omitted. The first protocol version writes and reads only the first four fields. */
-#ifndef SCHED_STORE_RAFT_VOTERS_H
-#define SCHED_STORE_RAFT_VOTERS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -75,5 +74,3 @@ MUST_USE enum err voters_decode(struct bytes packed, struct voters *out);
 /* True if the kind is known and, for a configuration, the body decodes. Every entry from disk or
  * the network must pass this. */
 bool raft_entry_is_valid(uint8_t kind, struct bytes body);
-
-#endif

@@ -17,8 +17,7 @@
  * An entry with an existing index replaces that entry and all after it. A file has no entry below
  * its first index; a truncation that goes further back starts a new file. Each file begins with the
  * current state, so older files can be deleted once a snapshot covers their entries. */
-#ifndef SCHED_STORE_RAFT_WAL_H
-#define SCHED_STORE_RAFT_WAL_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -145,5 +144,3 @@ struct wal_record {
 	size_t len; /* on disk */
 };
 MUST_USE enum err wal_record_decode(struct bytes file, size_t offset, struct wal_record *out);
-
-#endif

@@ -7,8 +7,7 @@
  * The mark is overwritten after each sync of the WAL, and is never synced itself. A power failure
  * can therefore leave it old, invalid or missing, but never ahead of the log. Earlier releases
  * ignore it, and only move the log further past it. */
-#ifndef SCHED_STORE_RAFT_WAL_MARK_H
-#define SCHED_STORE_RAFT_WAL_MARK_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,5 +36,3 @@ struct wal_mark {
 void wal_mark_write(const struct wal_mark *mark, struct outbox *outbox);
 /* Returns a zeroed mark if the file is missing, unreadable or invalid. */
 struct wal_mark wal_mark_read(const struct disk_reader *disk);
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs a workload through the production director, in virtual time. The store commits at once, and
  * the workers only answer its frames, so months take seconds. */
-#ifndef TEST_SIM_SCHEDULE_CLUSTER_H
-#define TEST_SIM_SCHEDULE_CLUSTER_H
+#pragma once
 
 #include "core/base/id_map.h"
 #include "sched/director/director.h"
@@ -43,5 +42,3 @@ struct cluster {
 void cluster_run(struct cluster *c);
 /* The cores that one of the job's tasks keeps from others. */
 uint32_t cluster_task_cores(const struct cluster *c, const struct workload_job *job);
-
-#endif

@@ -1,6 +1,5 @@
 /* Textbook policies for workers with one slot. They share no code with the director. */
-#ifndef TEST_SIM_SCHEDULE_REFERENCE_H
-#define TEST_SIM_SCHEDULE_REFERENCE_H
+#pragma once
 
 #include "test/sim/schedule/workload.h"
 
@@ -8,5 +7,3 @@ enum reference_policy { REFERENCE_FCFS, REFERENCE_EASY };
 
 /* Sets every job's start_us. EASY needs the jobs' limits. */
 void reference_run(struct workload *workload, enum reference_policy policy);
-
-#endif

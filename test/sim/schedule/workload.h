@@ -1,6 +1,5 @@
 /* The jobs and workers of a scheduling run, from a trace or a seed. */
-#ifndef TEST_SIM_SCHEDULE_WORKLOAD_H
-#define TEST_SIM_SCHEDULE_WORKLOAD_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,5 +30,3 @@ void workload_add(struct workload *workload, struct workload_job job);
 struct workload workload_read(const char *path);
 /* Mostly narrow jobs of a minute to a day, with limits that are too long, at a load of 75%. */
 struct workload workload_generate(uint64_t seed, uint32_t count, uint32_t workers, uint32_t cores);
-
-#endif

@@ -1,7 +1,6 @@
 /* What every test of a mechanism that asks an API needs: a discovery with one cloud, the question it asked last, and
  * answers to it. */
-#ifndef TEST_UNIT_DISCOVERY_CLOUDY_H
-#define TEST_UNIT_DISCOVERY_CLOUDY_H
+#pragma once
 
 #include <stdio.h>
 
@@ -168,5 +167,3 @@ static inline bool cloudy_logged(const struct cloudy *c, const char *part)
 
 /* Set a text setting, without the checks of config_set(). */
 #define SET_TEXT(setting, value) snprintf(setting, sizeof(setting), "%s", value)
-
-#endif

@@ -1,6 +1,5 @@
 /* A small world around one discovery: its outbox, its time. */
-#ifndef TEST_UNIT_DISCOVERY_WORLD_H
-#define TEST_UNIT_DISCOVERY_WORLD_H
+#pragma once
 
 #include <string.h>
 
@@ -132,5 +131,3 @@ static inline void world_beacon(struct world *w, struct id sender, struct addr a
 	world_step(w, e);
 	buffer_fini(&body);
 }
-
-#endif

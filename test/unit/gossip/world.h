@@ -1,7 +1,6 @@
 /* A small world for swims: a wire that loses and delays, streams that can be cut, disks that survive a kill, and one
  * clock. Everything that happens follows from one seed. */
-#ifndef TEST_UNIT_GOSSIP_WORLD_H
-#define TEST_UNIT_GOSSIP_WORLD_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -576,5 +575,3 @@ static inline struct world *world_grown(uint32_t count, uint64_t seed)
 	world_run(w, 5 * SECOND);
 	return w;
 }
-
-#endif

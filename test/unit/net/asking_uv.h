@@ -1,6 +1,5 @@
 /* A door, the program behind it, and a question with its answer in one line. */
-#ifndef TEST_UNIT_NET_ASKING_UV_H
-#define TEST_UNIT_NET_ASKING_UV_H
+#pragma once
 
 #include "core/proto/fetch.h"
 #include "net/uv/fetch.h"
@@ -101,5 +100,3 @@ static inline const char *asking(struct asking *a, const struct fetch_request *f
 	asking_put(a, f, 77);
 	return asking_told(a, f, from);
 }
-
-#endif

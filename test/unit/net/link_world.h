@@ -1,6 +1,5 @@
 /* Two tables of streams and the wire between them. */
-#ifndef TEST_LINK_WORLD_H
-#define TEST_LINK_WORLD_H
+#pragma once
 
 /* Each program uses of it what it needs. */
 #pragma GCC diagnostic ignored "-Wunused-function"
@@ -342,5 +341,3 @@ static void join(struct world *w, struct side *a, struct side *b, enum link_purp
 }
 
 /* --- refusals --- */
-
-#endif

@@ -1,6 +1,5 @@
 /* A small HTTP server on loopback, in the test's own loop, that can be as bad as servers are. */
-#ifndef TEST_UNIT_NET_SERVER_UV_H
-#define TEST_UNIT_NET_SERVER_UV_H
+#pragma once
 
 #include "core/base/bytes.h"
 #include "test/unit/net/world_uv.h"
@@ -137,5 +136,3 @@ static inline void server_close(struct server *s)
 {
 	uv_close((uv_handle_t *)&s->listener, NULL);
 }
-
-#endif

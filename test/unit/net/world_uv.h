@@ -1,6 +1,5 @@
 /* A loop whose doors tell into a list; tests run it until what they wait for has come. */
-#ifndef TEST_UNIT_NET_WORLD_UV_H
-#define TEST_UNIT_NET_WORLD_UV_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -122,5 +121,3 @@ static inline void world_close(struct world *w)
 		free(w->body[i]);
 	free(w);
 }
-
-#endif

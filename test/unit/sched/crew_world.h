@@ -1,6 +1,5 @@
 /* Some workers, as the director knows them, without a director. */
-#ifndef TEST_CREW_WORLD_H
-#define TEST_CREW_WORLD_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -94,5 +93,3 @@ static inline const char *picks(struct worker_table *crew, const struct placemen
 	}
 	return text;
 }
-
-#endif

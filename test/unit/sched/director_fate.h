@@ -1,6 +1,5 @@
 /* What goes its way while a seed decides what happens: workers and their leases, in director_world.h. */
-#ifndef TEST_DIRECTOR_FATE_H
-#define TEST_DIRECTOR_FATE_H
+#pragma once
 
 #include "sched/job/state_key.h"
 #include "test/unit/sched/director_world.h"
@@ -75,5 +74,3 @@ static void restart(struct world *w, int i, bool machine)
 	}
 	world_connect(w, i);
 }
-
-#endif

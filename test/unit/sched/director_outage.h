@@ -1,6 +1,5 @@
 /* Set-up for the tests of outage_grace and lease_extension. */
-#ifndef TEST_DIRECTOR_OUTAGE_H
-#define TEST_DIRECTOR_OUTAGE_H
+#pragma once
 
 #include "test/unit/sched/director_trace.h"
 
@@ -34,5 +33,3 @@ static void expect_loss_after(struct world *w, uint64_t us)
 	advance(w, us / 10 + 2 * (uint64_t)SECOND);
 	assert_non_null(strstr(trace.text, "job 1 requeued"));
 }
-
-#endif

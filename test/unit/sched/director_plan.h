@@ -1,6 +1,5 @@
 /* Jobs of several steps, and what a person says of them, in director_world.h. */
-#ifndef TEST_DIRECTOR_PLAN_H
-#define TEST_DIRECTOR_PLAN_H
+#pragma once
 
 #include "sched/api/jobs.h"
 #include "test/unit/sched/director_talk.h"
@@ -98,5 +97,3 @@ static void state_is(struct world *w, struct id job, enum job_state state, const
 	assert_string_equal(job_state_name(n.state), job_state_name(state));
 	assert_non_null(strstr(n.reason, why));
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* What a test of the director says and hears, in director_world.h. */
-#ifndef TEST_DIRECTOR_TALK_H
-#define TEST_DIRECTOR_TALK_H
+#pragma once
 
 /* Each program uses of it what it needs. */
 #pragma GCC diagnostic ignored "-Wunused-function"
@@ -166,5 +165,3 @@ static struct heard_answer *set_group(struct world *w, const char *name, enum gr
 {
 	return change_group(w, name, policy, members, max_active, 0);
 }
-
-#endif

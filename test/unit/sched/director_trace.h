@@ -3,8 +3,7 @@
  *
  * The trace has a line for each change of a worker's status or lease, as the director sees it, and
  * for each committed change of a job. Workers are "w1" to "w3", and jobs count from 1. */
-#ifndef TEST_DIRECTOR_TRACE_H
-#define TEST_DIRECTOR_TRACE_H
+#pragma once
 
 #include "sched/director/control/context.h"
 #include "test/unit/sched/director_plan.h"
@@ -175,5 +174,3 @@ static int close_world(void **state)
 }
 
 #define trace_test(name) cmocka_unit_test_teardown(name, close_world)
-
-#endif

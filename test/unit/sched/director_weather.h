@@ -1,7 +1,6 @@
 /* What can happen to a director: each kind of thing is one function, and draws by the walk's seed what it is exactly. Which of
  * them happens, and what must hold then, is said in test_director_weather.c. */
-#ifndef TEST_DIRECTOR_WEATHER_H
-#define TEST_DIRECTOR_WEATHER_H
+#pragma once
 
 #include "core/base/rng.h"
 #include "sched/api/calendar.h"
@@ -399,5 +398,3 @@ static void the_store_is_slow(struct walk *k)
 	}
 	world_release(k->w, ends[below(k, 8)]);
 }
-
-#endif

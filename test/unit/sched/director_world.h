@@ -3,8 +3,7 @@
  *   - an order's assignment is committed, to that worker, with that number
  *   - no worker is ordered more than the slots it offered
  *   - no job runs at two workers at one moment, but for steps that its record says run beside each other */
-#ifndef TEST_DIRECTOR_WORLD_H
-#define TEST_DIRECTOR_WORLD_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -767,5 +766,3 @@ static uint64_t cancel(struct world *w, struct id job)
 {
 	return by_prefix(w, RPC_JOB_CANCEL, id_text(job).s);
 }
-
-#endif

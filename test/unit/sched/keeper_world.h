@@ -1,6 +1,5 @@
 /* The keeper as a process, with real children in a directory of its own. Nothing sleeps: every wait is for a word. */
-#ifndef TEST_KEEPER_WORLD_H
-#define TEST_KEEPER_WORLD_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -252,5 +251,3 @@ static void begin(int argc, char **argv)
 }
 
 #define WITH_KEEPER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
-#endif

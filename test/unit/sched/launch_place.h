@@ -1,6 +1,5 @@
 /* A spool of its own, and a launcher that starts children there, for tests of what a child begins with. */
-#ifndef TEST_LAUNCH_PLACE_H
-#define TEST_LAUNCH_PLACE_H
+#pragma once
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,5 +51,3 @@ static struct spawn_request place_spawn(const struct place *p, const char *const
 				      .start_deadline_us = UINT64_MAX,
 				      .create_workdir = true};
 }
-
-#endif

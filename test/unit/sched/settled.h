@@ -1,6 +1,5 @@
 /* What several tests of the store begin and end with: a small world where a founder and its friends have settled. */
-#ifndef TEST_UNIT_SCHED_SETTLED_H
-#define TEST_UNIT_SCHED_SETTLED_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -69,5 +68,3 @@ static inline bool votes(const struct world *w, uint32_t node)
 
 	return at != VOTERS_NONE && set(w)->members[at].votes;
 }
-
-#endif

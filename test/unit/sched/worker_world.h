@@ -1,7 +1,6 @@
 /* A worker in a small world: a disk that keeps what was put, a keeper core with children that are not there, and
  * directors played by hand. */
-#ifndef TEST_WORKER_WORLD_H
-#define TEST_WORKER_WORLD_H
+#pragma once
 
 /* Each program uses of it what it needs. */
 #pragma GCC diagnostic ignored "-Wunused-function"
@@ -687,5 +686,3 @@ static void join(struct world *w, uint64_t term)
 }
 
 /* --- tests --- */
-
-#endif

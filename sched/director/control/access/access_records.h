@@ -3,8 +3,7 @@
  * Changes are decided on a view that includes the uncommitted ones, so concurrent requests cannot
  * take the same name, exceed a limit or bring back a removed user. Tokens are verified only against
  * the committed map. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_ACCESS_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_ACCESS_RECORDS_H
+#pragma once
 
 #include "sched/auth/records.h"
 #include "sched/director/model/pending_batch.h"
@@ -42,5 +41,3 @@ uint32_t access_records_delete_tokens(struct director *d, const char *name);
 void access_records_turn(struct director *d);
 /* Call when a batch has committed or failed. */
 void access_records_batch_done(struct director *d, uint64_t token);
-
-#endif

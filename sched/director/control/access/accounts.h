@@ -1,7 +1,6 @@
 /* Writing the records of accounts and links (sched/auth/account_records.h). All writes belong to
  * the change that access_records_begin() started. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_ACCOUNTS_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_ACCOUNTS_H
+#pragma once
 
 #include "sched/auth/account_records.h"
 
@@ -17,5 +16,3 @@ void accounts_link(struct director *d, const char *login, const char *account, u
 void accounts_unlink(struct director *d, const char *login);
 /* Unlink a removed user. A later one with that name is a new owner. */
 void accounts_retire_login(struct director *d, const char *login);
-
-#endif

@@ -23,8 +23,7 @@
  * Job output is served by the workers, which do not check the uid either.
  *
  * Each function returns NULL if the action is allowed, otherwise a static error message. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_AUTHORIZE_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_AUTHORIZE_H
+#pragma once
 
 #include <stdint.h>
 
@@ -59,5 +58,3 @@ const char *authorize_worker_action(const struct reply_target *reply, enum worke
  * the job is gone or the caller may not manage it. */
 bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
 			    const struct reply_target *reply, struct outbox *outbox);
-
-#endif

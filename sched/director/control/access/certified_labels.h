@@ -1,6 +1,5 @@
 /* Granting certified labels (sched/auth/certified_record.h). */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_CERTIFIED_LABELS_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_CERTIFIED_LABELS_H
+#pragma once
 
 #include "sched/director/control/reply.h"
 
@@ -14,5 +13,3 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
  * returns false if the node has other labels, or if the state is full. */
 bool certified_labels_grant(struct director *d, struct id node, const char *labels,
 			    const struct reply_target *reply, struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  * Invites are access records: decisions see uncommitted changes, so two nodes cannot both take the
  * last use. A record outlives its invite until its room is needed, so that a refusal can name the
  * cause. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_INVITES_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_INVITES_H
+#pragma once
 
 #include "sched/auth/invite_record.h"
 #include "sched/director/control/reply.h"
@@ -23,5 +22,3 @@ void invites_create_first(struct director *d, const struct identity *ca);
  * repeated request from the same node is not another use. */
 bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
 		    const struct reply_target *reply, struct outbox *outbox);
-
-#endif

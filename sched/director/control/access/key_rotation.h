@@ -4,8 +4,7 @@
  * notifies every node until it confirms that the version is on its disk. A rotation goes to its
  * next phase once all live nodes have confirmed. The phase is part of the bundle, so a new director
  * only has to collect the confirmations again. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_KEY_ROTATION_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_KEY_ROTATION_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/director/model/pending_batch.h"
@@ -38,5 +37,3 @@ bool key_rotation_may_change(const struct director *d);
 void key_rotation_begin(const struct director *d, struct trust_bundle *bundle, bool store_key);
 /* Sign `bundle` as the next version, and write it in the batch that is returned. */
 struct pending_batch *key_rotation_stage(struct director *d, struct trust_bundle *bundle);
-
-#endif

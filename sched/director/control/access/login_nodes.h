@@ -1,7 +1,6 @@
 /* Granting the users of login nodes (sched/auth/login_users.h). The functions that
  * take a `reply` return false after refusing the request. */
-#ifndef SCHED_DIRECTOR_CONTROL_ACCESS_LOGIN_NODES_H
-#define SCHED_DIRECTOR_CONTROL_ACCESS_LOGIN_NODES_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/auth/login_users.h"
@@ -19,5 +18,3 @@ bool login_nodes_put(struct director *d, struct id node, struct bytes users,
  * that using the invite again does not undo an admin's change. */
 bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
 		       const struct reply_target *reply, struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  * Every change to a job passes through txn_stage_job(), which calls these functions. An attempt ends
  * when a change takes it out of the job's record. That happens once, and its usage is in the same
  * batch, so it counts once whatever ended it. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ACCOUNTING_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_ACCOUNTING_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/usage_ledger.h"
@@ -41,5 +40,3 @@ const struct job *accounting_observe(struct director *d, const struct job_entry 
 				     const struct job *job, struct job *copy);
 /* Add the usage that accounting_observe() found to the batch that has the job's record. */
 void accounting_stage(struct director *d, struct pending_batch *batch);
-
-#endif

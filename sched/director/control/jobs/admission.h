@@ -6,8 +6,7 @@
  *
  * The admission_check_* functions return NULL if the check passes, otherwise an error message,
  * which may be in the caller's buffer. `code` is then the exit code. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ADMISSION_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_ADMISSION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -89,5 +88,3 @@ void admission_committed(struct director *d, const struct commit_action *action,
 
 /* Free the job's pending submission, if any. The index entry stays. */
 void admission_drop_pending(struct director *d, struct id job);
-
-#endif

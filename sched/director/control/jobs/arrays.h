@@ -7,8 +7,7 @@
  * array's counters in the same batch.
  *
  * An element that is cancelled before its turn gets its record then, and so is passed over. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_ARRAYS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -76,5 +75,3 @@ uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEM
 bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token);
 /* Every element below the returned index has started, according to the applied state. */
 uint32_t arrays_first_uncommitted(const struct director *d, const struct array_state *elements);
-
-#endif

@@ -1,7 +1,6 @@
 /* The scheduling loop: takes jobs from the fair queue and assigns them to the workers that
  * placement selects. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_ASSIGN_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_ASSIGN_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -32,5 +31,3 @@ void assign_turn(struct director *d);
 uint64_t assign_deadline_us(const struct director *d);
 /* Forget the plan. */
 void assign_stop(struct director *d);
-
-#endif

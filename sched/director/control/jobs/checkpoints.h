@@ -1,7 +1,6 @@
 /* Stores the checkpoints of attempts that have ended (sched/job/checkpoint.h). Their copy tasks run
  * among those of result_copies.h. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_CHECKPOINTS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_CHECKPOINTS_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 #include "sched/job/result_copy.h"
@@ -18,5 +17,3 @@ void checkpoints_finish_task(struct director *d, const struct copy_task *task,
 			     const struct copy_outcome *outcome);
 /* Whether only its worker has the checkpoint of this attempt. */
 bool checkpoints_is_unstored(const struct director *d, struct attempt attempt);
-
-#endif

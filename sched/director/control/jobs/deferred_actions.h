@@ -1,6 +1,5 @@
 /* Operator actions that wait because their job has an uncommitted change. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_DEFERRED_ACTIONS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_DEFERRED_ACTIONS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -40,5 +39,3 @@ void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox 
 void deferred_actions_stop(struct director *d, struct outbox *outbox);
 
 void deferred_actions_fini(struct director *d);
-
-#endif

@@ -3,8 +3,7 @@
  * A prerequisite is evaluated right after its end commits. If it is met, it is removed from the
  * dependent's record, so retrying, archiving or deleting it later has no effect. Retention keeps
  * a job while it has dependents. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_DEPENDENCIES_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_DEPENDENCIES_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 
@@ -19,5 +18,3 @@ void dependencies_job_committed(struct director *d, const struct job_entry *entr
 
 /* Evaluate up to SWEEP_PER_TURN queued dependents. */
 void dependencies_turn(struct director *d);
-
-#endif

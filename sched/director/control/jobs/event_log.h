@@ -11,8 +11,7 @@
  * retention time. A reader whose cursor is before `dropped`, or in another log, is told of the gap.
  * A restore or a confirmed loss may forget positions that a reader has seen, so the log then continues
  * under a new id. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_EVENT_LOG_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_EVENT_LOG_H
+#pragma once
 
 #include "sched/api/job_events.h"
 #include "sched/director/model/pending_batch.h"
@@ -57,5 +56,3 @@ void event_log_batch_done(struct director *d, uint64_t token);
 bool event_log_request(struct director *d, struct event_log_head *out);
 /* Move a reader's cursor into the log. Returns false if the reader has missed events. */
 bool event_log_seek(const struct event_log_head *head, struct job_event_cursor *cursor);
-
-#endif

@@ -1,6 +1,5 @@
 /* Starts multi-node jobs (sched/job/gang.h) on all their workers at once, and frees those together. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_GANGS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_GANGS_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
@@ -21,5 +20,3 @@ struct pending_batch *gangs_assign(struct director *d, struct job_entry *entry, 
 void gangs_task_ended(struct director *d, const struct job_entry *task);
 /* Call before assigning jobs. */
 void gangs_turn(struct director *d);
-
-#endif

@@ -3,8 +3,7 @@
  * While the reference has no digest, an assigned attempt has ATTEMPT_RESOLVES_IMAGE in its step. To
  * the worker that is an attempt like any other, which prints the digest. The director appends the
  * digest to the reference, and then starts the real attempt under the same number. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_IMAGE_PIN_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_IMAGE_PIN_H
+#pragma once
 
 #include "sched/director/control/txn.h"
 
@@ -12,5 +11,3 @@
  * report it again later. */
 struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
 				       const struct attempt_report *report);
-
-#endif

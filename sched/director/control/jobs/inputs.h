@@ -4,8 +4,7 @@
  * (result_copies.h). Then its record gets the id of its bundle, once. A failed input may be retried,
  * so the job keeps waiting. It is cancelled only when an input can never arrive. Inputs stay in the
  * history until the job can no longer run or be retried. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_INPUTS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_INPUTS_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 
@@ -24,5 +23,3 @@ bool inputs_retain_job(const struct director *d, const struct job_entry *entry);
 /* Why a job whose inputs are pending has to wait. Returns `out`. */
 const char *inputs_wait_reason(const struct director *d, const struct job *job,
 			       char out[JOB_REASON_MAX]);
-
-#endif

@@ -1,8 +1,7 @@
 /* State changes of a single attempt: assigned, refused or lost.
  *
  * These functions only stage changes. Workers are told after the commit (worker_command.h). */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_ATTEMPTS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_ATTEMPTS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -52,5 +51,3 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 void job_attempts_expire_backoff(struct director *d);
 
 uint64_t job_attempts_deadline_us(const struct director *d);
-
-#endif

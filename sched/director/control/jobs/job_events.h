@@ -3,8 +3,7 @@
  *
  * A job starts once, with the first assignment after its submission or a requeue. Later steps and
  * tries are no events. An array starts with its first element; otherwise elements have no events. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_EVENTS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_EVENTS_H
+#pragma once
 
 #include "sched/api/job_events.h"
 #include "sched/director/model/job_index.h"
@@ -28,5 +27,3 @@ void job_events_stage(struct director *d, struct pending_batch *batch, const str
 /* A pre-assigned job may go back to the queue, after its start has been announced. That cannot happen
  * to the elements of an array after the first. */
 bool job_events_allow_preassign(const struct director *d, const struct job_entry *entry);
-
-#endif

@@ -1,7 +1,6 @@
 /* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, or ID.INDEX
  * for an array element. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_LOOKUP_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_LOOKUP_H
+#pragma once
 
 #include <stdint.h>
 
@@ -23,5 +22,3 @@ struct job_entry *job_lookup(struct director *d, const char *prefix,
  * index. Otherwise that is left unchanged. With NULL, this is job_lookup(). */
 struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
 				      const struct reply_target *reply, struct outbox *outbox);
-
-#endif

@@ -1,7 +1,6 @@
 /* Gives out job numbers (sched/job/job_number.h). The next number commits together with the jobs
  * that took the ones before it, so no client sees a number twice. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_NUMBERS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_NUMBERS_H
+#pragma once
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
@@ -28,5 +27,3 @@ uint32_t job_numbers_of(const struct director *d, const struct job *job);
 /* The array that has an element with this number, and that element's index; or NULL. */
 const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,
 						   uint32_t number, uint32_t *index);
-
-#endif

@@ -1,7 +1,6 @@
 /* Scheduled jobs: those that wait for their start time or for a retry back-off, by the wall
  * clock. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_TIMERS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_TIMERS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -24,5 +23,3 @@ void job_timers_job_committed(struct director *d, const struct job_entry *entry)
 void job_timers_turn(struct director *d);
 
 uint64_t job_timers_deadline_us(const struct director *d);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A client sends the cursor of the last status it saw. The response is held until the job's
  * cursor differs or the wait times out. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_JOB_WATCH_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_JOB_WATCH_H
+#pragma once
 
 #include <stdint.h>
 
@@ -42,5 +41,3 @@ void job_watch_link_down(struct director *d, uint64_t link);
 
 /* Tell all waiters to retry with the next director. */
 void job_watch_stop(struct director *d, struct outbox *outbox);
-
-#endif

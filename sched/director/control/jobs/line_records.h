@@ -2,8 +2,7 @@
  *
  * A row is deleted once it has expired and no array needs it. A new array may use only unexpired
  * rows, so it never relies on one whose deletion is being committed. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_LINE_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_LINE_RECORDS_H
+#pragma once
 
 #include "sched/auth/principal.h"
 #include "sched/job/lines.h"
@@ -28,5 +27,3 @@ bool line_records_find(const struct director *d, struct id list, uint32_t number
 		       struct bytes *line);
 /* Stage a bounded number of deletions. */
 void line_records_sweep(struct director *d);
-
-#endif

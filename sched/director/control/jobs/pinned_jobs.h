@@ -1,8 +1,7 @@
 /* Scheduling of jobs that can continue only on the worker that has their shared workdir.
  *
  * They wait in that worker's own queue and go before all other jobs there. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_PINNED_JOBS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_PINNED_JOBS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,5 +18,3 @@ void pinned_jobs_turn(struct director *d);
 
 /* The next lease expiry of a detached worker that has pinned jobs. */
 uint64_t pinned_jobs_deadline_us(const struct director *d);
-
-#endif

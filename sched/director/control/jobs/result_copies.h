@@ -5,8 +5,7 @@
  * dependent has it as an input.
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_RESULT_COPIES_H
+#pragma once
 
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
@@ -65,5 +64,3 @@ struct replication {
 };
 
 struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
-
-#endif

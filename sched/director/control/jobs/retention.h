@@ -2,8 +2,7 @@
  *
  * Each turn stages a bounded number of deletions in the ordinary batches. There is no timer,
  * because other activity triggers turns often enough. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RETENTION_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_RETENTION_H
+#pragma once
 
 #include <stdint.h>
 
@@ -31,5 +30,3 @@ void retention_turn(struct director *d, struct outbox *outbox);
 
 /* Call when a batch has committed or failed. */
 void retention_batch_done(struct director *d, uint64_t token);
-
-#endif

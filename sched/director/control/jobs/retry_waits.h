@@ -3,8 +3,7 @@
  * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
  * to its ordinary class, unless it is the job's last try and the worker is suspected
  * (control/workers/failing_workers.h). A new director starts the minute again. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_RETRY_WAITS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -12,5 +11,3 @@ struct director;
 
 void retry_waits_turn(struct director *d);
 uint64_t retry_waits_deadline_us(const struct director *d);
-
-#endif

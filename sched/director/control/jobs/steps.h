@@ -1,6 +1,5 @@
 /* A job's progress from one attempt to the next: further steps, retries and the shared workdir. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_STEPS_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_STEPS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -27,5 +26,3 @@ void steps_retry_job(struct director *d, struct job *job);
 
 /* Cancel a job with all of its parallel steps or tasks. The caller stages it. */
 void steps_cancel_job(struct director *d, struct job *job, const char *reason);
-
-#endif

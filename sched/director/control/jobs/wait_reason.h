@@ -1,8 +1,7 @@
 /* Explanations of why a job is not making progress.
  *
  * Each function writes its text into the caller's buffer and returns that buffer. */
-#ifndef SCHED_DIRECTOR_CONTROL_JOBS_WAIT_REASON_H
-#define SCHED_DIRECTOR_CONTROL_JOBS_WAIT_REASON_H
+#pragma once
 
 #include <stdint.h>
 
@@ -50,5 +49,3 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 
 /* When a queued job should start by the wall clock, or 0 if that is unknown. */
 uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry);
-
-#endif

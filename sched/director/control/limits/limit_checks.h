@@ -2,8 +2,7 @@
  * on running jobs are applied by the fair queue and to the pinned jobs.
  *
  * Each function that returns a string returns NULL, or `text` with the reason. */
-#ifndef SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_CHECKS_H
-#define SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_CHECKS_H
+#pragma once
 
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
@@ -25,5 +24,3 @@ uint8_t limit_checks_retry(const struct director *d, const struct job_entry *ent
 /* The limit that keeps the flow's jobs from starting, and the usage. */
 const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,
 				     char text[REASON_TEXT_MAX]);
-
-#endif

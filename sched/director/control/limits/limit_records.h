@@ -2,8 +2,7 @@
  *
  * A change binds from the moment it is staged, and is undone if its batch fails. Every admission
  * and assignment thus meets the limits that precede it in the log. */
-#ifndef SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_LIMITS_LIMIT_RECORDS_H
+#pragma once
 
 #include "sched/auth/owner_limits.h"
 
@@ -29,5 +28,3 @@ void limit_records_stage(struct director *d, const char *key, const struct owner
 void limit_records_batch_done(struct director *d);
 /* Move the limits of newly linked logins to their accounts. */
 void limit_records_turn(struct director *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* Runs fair share on the active director (sched/director/model/fair_share.h), and stores each
  * owner's use about once a minute, for the next director to continue from. */
-#ifndef SCHED_DIRECTOR_CONTROL_LIMITS_SHARE_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_LIMITS_SHARE_RECORDS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -19,5 +18,3 @@ void share_records_configure(struct director *d);
 void share_records_move_use(struct director *d, const char *from_key, const char *to_key);
 /* Call before jobs are assigned. */
 void share_records_turn(struct director *d);
-
-#endif

@@ -3,8 +3,7 @@
  * A session freezes the map when its first request arrives. It responds once a fence confirms that
  * this node still leads, so the backup has every change that was acknowledged before. Each further
  * request encrypts one chunk, and the client sets the pace. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_BACKUP_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_BACKUP_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/api/backup.h"
@@ -54,5 +53,3 @@ void backup_stop(struct director *d, struct outbox *outbox);
 /* Expire and free sessions. Also runs on a standby. */
 void backup_turn(struct director *d, struct outbox *outbox);
 uint64_t backup_deadline_us(const struct director *d);
-
-#endif

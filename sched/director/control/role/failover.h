@@ -12,8 +12,7 @@
  * and transfers leadership as soon as that node is a reachable, up-to-date voter. It takes the
  * role itself if that node is replaced as a voter, an operator switches over, or the marker
  * expires. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_FAILOVER_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_FAILOVER_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -155,5 +154,3 @@ void failover_override_hold(struct director *d, const struct reply_target *reply
 void failover_turn(struct director *d, struct outbox *outbox);
 
 uint64_t failover_deadline_us(const struct director *d);
-
-#endif

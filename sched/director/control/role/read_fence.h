@@ -3,8 +3,7 @@
  * A fence asks the store to confirm that this node still leads, like Raft's ReadIndex. Lease
  * grants and "not found" responses wait for a fence that started after their request arrived.
  * All requests of one turn share a fence. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_READ_FENCE_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_READ_FENCE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -53,5 +52,3 @@ void read_fence_done(struct director *d, uint64_t token, enum err err, struct ou
 void read_fence_stop(struct director *d, struct outbox *outbox);
 
 void read_fence_fini(struct director *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* The schema version of the replicated state, and its upgrade once all nodes support a newer
  * one. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_SCHEMA_UPGRADE_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_SCHEMA_UPGRADE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -31,5 +30,3 @@ void schema_upgrade_turn(struct director *d);
 
 /* Call when a batch has committed or failed. */
 void schema_upgrade_batch_done(struct director *d, uint64_t token);
-
-#endif

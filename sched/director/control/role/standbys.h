@@ -1,6 +1,5 @@
 /* The other schedulers that could take over, as the store reports them to the leader. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_STANDBYS_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_STANDBYS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -33,5 +32,3 @@ bool standbys_is_ready(const struct standby *standby);
 
 /* Returns NULL if no standby is ready. */
 const struct standby *standbys_first_ready(const struct director *d);
-
-#endif

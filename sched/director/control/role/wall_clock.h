@@ -1,7 +1,6 @@
 /* Follows steps of the director's wall clock, and brings timestamps back after it was ahead.
  * sched/README.md, "Wrong clocks", lists what depends on the order of timestamps. */
-#ifndef SCHED_DIRECTOR_CONTROL_ROLE_WALL_CLOCK_H
-#define SCHED_DIRECTOR_CONTROL_ROLE_WALL_CLOCK_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -34,5 +33,3 @@ bool wall_clock_is_rewinding(const struct director *d);
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
 void wall_clock_update(struct director *d, struct outbox *outbox);
 uint64_t wall_clock_deadline_us(const struct director *d);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * `failed/NAME` exists from a run that failed or could not be submitted, until one succeeds. It is a
  * row of its own because the job may be deleted, and the next run may begin, before anyone looks. */
-#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_FAILURES_H
-#define SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_FAILURES_H
+#pragma once
 
 #include "sched/director/model/pending_batch.h"
 #include "sched/job/job.h"
@@ -17,5 +16,3 @@ void calendar_failures_clear(struct director *d, struct pending_batch *batch, co
 void calendar_failures_record_job(struct director *d, struct pending_batch *batch,
 				  const struct job *job);
 bool calendar_failures_has(const struct director *d, const char *name);
-
-#endif

@@ -3,8 +3,7 @@
  * `fired/NAME` has the job of the last scheduled run, and `manual/NAME` the 16-byte id of the last
  * manual one. The rows are separate so that a manual run never rewrites the schedule's position,
  * which a batch in flight may be changing. Until a row commits, next_run.admitted_job stands in. */
-#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_OVERLAP_H
-#define SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_OVERLAP_H
+#pragma once
 
 #include "core/base/id.h"
 #include "sched/calendar/next_runs.h"
@@ -21,5 +20,3 @@ void calendar_overlap_stage_manual_run(struct director *d, struct pending_batch 
 
 void calendar_overlap_stage_removal(struct director *d, struct pending_batch *batch,
 				    const char *name);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * `calendar/NAME` defines an entry. `fired/NAME` holds the last scheduled time that was handled,
  * from which the next one follows. */
-#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RECORDS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -41,5 +40,3 @@ void calendar_records_apply(struct director *d, enum state_kind kind, struct byt
 
 /* Build the index from the map. This node must be serving. */
 void calendar_records_load(struct director *d, struct outbox *outbox);
-
-#endif

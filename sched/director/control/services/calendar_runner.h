@@ -2,8 +2,7 @@
  *
  * The `fired` record of a run commits together with its job. A run that is skipped, because the
  * previous job is still active or the job file is invalid, commits that record alone. */
-#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RUNNER_H
-#define SCHED_DIRECTOR_CONTROL_SERVICES_CALENDAR_RUNNER_H
+#pragma once
 
 #include <stdint.h>
 
@@ -44,5 +43,3 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 void calendar_runner_turn(struct director *d, struct outbox *outbox);
 
 uint64_t calendar_runner_deadline_us(const struct director *d);
-
-#endif

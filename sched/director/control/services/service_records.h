@@ -1,6 +1,5 @@
 /* Reading services: named job files in the replicated state. */
-#ifndef SCHED_DIRECTOR_CONTROL_SERVICES_SERVICE_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_SERVICES_SERVICE_RECORDS_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,5 +21,3 @@ uint32_t service_records_count(const struct director *d);
 MUST_USE enum err service_records_build_job(const struct director *d, const char *name,
 					    struct job_file_options *options, struct job_file *out,
 					    uint32_t *uid, char reason[JOB_FILE_ERROR_MAX]);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A new director announces itself to every worker. Later announcements make a worker attach
  * again, which is how the director obtains a current inventory. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_ANNOUNCE_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_ANNOUNCE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -58,5 +57,3 @@ void announce_turn(struct director *d, struct outbox *outbox);
 
 /* Time of the next retry. An unfinished broadcast needs a turn at once instead. */
 uint64_t announce_deadline_us(const struct director *d);
-
-#endif

@@ -3,8 +3,7 @@
  * An attach request lists the attempts that the worker holds. The director compares this
  * inventory with its own assignments: it repeats commands that never arrived, applies on_lost to
  * attempts that have vanished, and kills attempts that it has given up. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_ATTACH_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_ATTACH_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -25,5 +24,3 @@ void attach_registration_failed(struct director *d, const struct commit_action *
 
 /* Handle a worker's attach request. */
 void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox);
-
-#endif

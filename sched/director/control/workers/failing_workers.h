@@ -17,8 +17,7 @@
  * workers outnumber.
  *
  * Nothing is stored. A new director replays the outcomes in the latest job records. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_FAILING_WORKERS_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/director/model/job_index.h"
@@ -52,5 +51,3 @@ bool failing_workers_describe(const struct director *d, const struct worker_entr
 /* Call before jobs are assigned. */
 void failing_workers_turn(struct director *d, struct outbox *outbox);
 uint64_t failing_workers_deadline_us(const struct director *d);
-
-#endif

@@ -1,6 +1,5 @@
 /* Worker group records and their round-robin cursors in the replicated state. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_GROUP_RECORDS_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_GROUP_RECORDS_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -23,5 +22,3 @@ void group_records_load(struct director *d);
 /* Whether the group is built in or has a record. A removed group stays in the model while jobs
  * refer to it, but does not count here. */
 bool group_records_exists(const struct director *d, const char *name);
-
-#endif

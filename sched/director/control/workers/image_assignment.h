@@ -1,7 +1,6 @@
 /* Completes the assignment of a job with an image, or cuts it down to the attempt that resolves the
  * image's tag (control/jobs/image_pin.h). */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_IMAGE_ASSIGNMENT_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_IMAGE_ASSIGNMENT_H
+#pragma once
 
 #include "sched/job/job.h"
 
@@ -9,5 +8,3 @@ struct director;
 
 void image_assignment_complete(const struct director *d, const struct job *job,
 			       struct assignment *assignment);
-
-#endif

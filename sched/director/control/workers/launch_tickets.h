@@ -1,6 +1,5 @@
 /* Decides which Unix account a job runs as, and signs that for the worker's launcher. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LAUNCH_TICKETS_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_LAUNCH_TICKETS_H
+#pragma once
 
 #include "sched/proto/launch_ticket.h"
 #include "sched/proto/worker_protocol.h"
@@ -34,5 +33,3 @@ const char *launch_tickets_refusal(const struct director *d, const struct worker
 void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
 			   const struct job *job, struct assignment *assignment,
 			   uint8_t storage[LAUNCH_TICKET_MAX]);
-
-#endif

@@ -9,8 +9,7 @@
  *
  * The worker's record holds the length, so a new director counts it from its own start. The worker
  * gets the change with its next lease, which it requests at once when told to attach again. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LEASE_EXTENSION_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_LEASE_EXTENSION_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -46,5 +45,3 @@ void lease_extension_confirm(struct director *d, struct worker_entry *worker, ui
 /* Clear the records of the workers whose extensions are over. */
 void lease_extension_turn(struct director *d);
 uint64_t lease_extension_deadline_us(const struct director *d);
-
-#endif

@@ -5,8 +5,7 @@
  * lease that its successor considers expired. liveness.h acts on expiry.
  *
  * outage_grace.h and lease_extension.h let running attempts outlast the lease. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_LEASES_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -61,5 +60,3 @@ void leases_grant_restart_grace(struct director *d, const struct commit_action *
 
 /* Make the workers report their load with their lease requests, for a while. */
 void leases_request_load(struct director *d);
-
-#endif

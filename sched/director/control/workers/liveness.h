@@ -2,8 +2,7 @@
  *
  * Unreachable does not mean dead. A disconnected worker gets no new jobs and its jobs show as
  * unknown, but only the expiry of its lease makes them lost. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_LIVENESS_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_LIVENESS_H
+#pragma once
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
@@ -20,5 +19,3 @@ void liveness_handle_link(struct director *d, const struct event *event, struct 
 
 /* Handle NOTIFY_MEMBER: update the worker table from gossip. */
 void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox);
-
-#endif

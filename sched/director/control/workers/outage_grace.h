@@ -14,8 +14,7 @@
  *  2. The record is lowered only to terms that cover every grant that has not expired.
  *  3. A worker's `grace_horizon_us` covers every grant to it that has not expired, also those of
  *     earlier directors. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_OUTAGE_GRACE_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_OUTAGE_GRACE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -49,5 +48,3 @@ uint32_t outage_grace_under_ms(const struct director *d, struct grace_terms term
 			       const struct job_entry *entry);
 /* The longest grace that the attempt's keeper may have. */
 uint32_t outage_grace_granted_ms(const struct director *d, const struct job_entry *entry);
-
-#endif

@@ -7,8 +7,7 @@
  * If no slot frees up soon, the jobs go back to the queue, without having used an attempt.
  * A new director cannot tell whether an assignment was sent, so only jobs with
  * on_lost = restart are pre-assigned. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_PREASSIGN_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_PREASSIGN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -39,5 +38,3 @@ void preassign_expire(struct director *d, struct worker_entry *worker);
 /* Clear the marks of an earlier epoch. Another director may have sent the assignments since; the
  * worker's inventory will show that. */
 void preassign_reset(struct worker_entry *worker);
-
-#endif

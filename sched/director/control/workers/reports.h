@@ -2,8 +2,7 @@
  *
  * A worker resends a result until it is acknowledged. The director records it once, acknowledges
  * it after the commit, and can safely drop any report that it cannot handle yet. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_REPORTS_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_REPORTS_H
+#pragma once
 
 #include <stdint.h>
 
@@ -37,5 +36,3 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 void reports_process_deferred(struct director *d, struct outbox *outbox);
 
 void reports_drop_deferred(struct director *d);
-
-#endif

@@ -1,7 +1,6 @@
 /* The director's side of sched/proto/result_moves.h. It marks a job's record, and result_copies.h
  * does the rest. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_RESULT_MOVES_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_RESULT_MOVES_H
+#pragma once
 
 #include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
@@ -13,5 +12,3 @@ void result_moves_remind(struct director *d, const struct worker_entry *worker,
 			 struct outbox *outbox);
 void result_moves_handle_request(struct director *d, const struct event *event,
 				 struct outbox *outbox);
-
-#endif

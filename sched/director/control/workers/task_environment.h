@@ -1,6 +1,5 @@
 /* The variables that tell each task of a multi-node job its rank, and where the others are. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_TASK_ENVIRONMENT_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_TASK_ENVIRONMENT_H
+#pragma once
 
 #include "sched/director/model/worker_table.h"
 #include "sched/job/launch.h"
@@ -9,5 +8,3 @@
  * `tasks_per_node`. */
 void task_environment_add(const struct worker_table *workers, const struct job *job,
 			  uint32_t port_seed, struct launch_variables *out);
-
-#endif

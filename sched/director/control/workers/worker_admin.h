@@ -4,8 +4,7 @@
  * A removed worker that comes back registers again. Jobs assigned to it before that are stale:
  * they keep running, but their results are not recorded until an operator restores or discards
  * them. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_ADMIN_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_ADMIN_H
+#pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -36,5 +35,3 @@ uint64_t worker_admin_deadline_us(const struct director *d);
 /* Apply worker->stale_decision to the worker's stale jobs and have it attach again. Returns
  * false if there was nothing to do. */
 bool worker_admin_resolve_stale(struct director *d, struct worker_entry *worker);
-
-#endif

@@ -2,8 +2,7 @@
  *
  * A command for a worker that is not attached is dropped. When it attaches again, reconciliation
  * repeats whatever is still needed (attach.h). */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_COMMAND_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_COMMAND_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -42,5 +41,3 @@ void worker_command_cancel(struct director *d, const struct job_entry *entry,
 /* End the entry's attempt because the drain deadline has passed. The worker echoes the reason in
  * its report, and on_lost then applies. */
 void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox);
-
-#endif

@@ -6,8 +6,7 @@
  *
  * A worker with assigned or pinned jobs, or one that an operator disabled, does not expire. Any
  * other worker just registers again if it returns, so a wrong wall clock cannot harm a job. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_EXPIRY_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_EXPIRY_H
+#pragma once
 
 #include <stdint.h>
 
@@ -20,5 +19,3 @@ struct director;
  * UINT64_MAX if none is needed before its connection, gossip state or record changes. */
 uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker,
 			     struct outbox *outbox);
-
-#endif

@@ -3,8 +3,7 @@
  * A record holds a worker's registration and admin state, so both bind later directors. A worker
  * gets no new jobs while a write to its record is pending. A restriction therefore takes effect
  * when it is staged, and a permission only when it commits. */
-#ifndef SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_REGISTRY_H
-#define SCHED_DIRECTOR_CONTROL_WORKERS_WORKER_REGISTRY_H
+#pragma once
 
 #include <stdbool.h>
 
@@ -39,5 +38,3 @@ void worker_registry_load(struct director *d);
 void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed);
 /* Record whether an attached scheduler runs jobs, if that has changed. */
 void worker_registry_update_role(struct director *d, struct worker_entry *worker);
-
-#endif

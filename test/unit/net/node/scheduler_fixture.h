@@ -1,7 +1,6 @@
 /* A whole scheduler node that directs a cluster of one, with a client on its local socket. Disk
  * writes succeed at once, and no other effect is executed. */
-#ifndef TEST_UNIT_NET_NODE_SCHEDULER_FIXTURE_H
-#define TEST_UNIT_NET_NODE_SCHEDULER_FIXTURE_H
+#pragma once
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -239,5 +238,3 @@ static inline uint32_t occurrences(struct rpc_response response, const char *tex
 		count += memcmp(response.body.data + i, text, strlen(text)) == 0;
 	return count;
 }
-
-#endif

@@ -1,6 +1,5 @@
 /* An exchange without a server or an agent. The test answers its RPCs and runs its timer. */
-#ifndef TEST_UNIT_NET_HTTP_API_FAKE_EXCHANGE_H
-#define TEST_UNIT_NET_HTTP_API_FAKE_EXCHANGE_H
+#pragma once
 
 #include <stdlib.h>
 
@@ -195,5 +194,3 @@ static inline void fake_answer(struct fake *f, struct rpc_response response)
 		next(&f->x);
 	}
 }
-
-#endif
