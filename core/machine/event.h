@@ -96,7 +96,7 @@ struct event {
 			bool up;
 			bool broken;  /* down by reset or EOF, not by a local close or timeout */
 			bool refused; /* broken because nothing listens on the port */
-			bool idle;    /* closed as unused, by us or (for gossip) by the peer */
+			bool idle;    /* closed by this node for lack of traffic */
 		} link;
 		struct {
 			struct peer peer;

@@ -24,7 +24,7 @@ static void deliver_link_event(struct links *l, const struct link *link, bool br
 	event.link.up = link->up && !link->removed;
 	event.link.broken = broken;
 	event.link.refused = broken && !link->connected;
-	event.link.idle = link->idle || (broken && link->up && link->purpose == PURPOSE_GOSSIP);
+	event.link.idle = link->idle;
 	l->config.deliver(l->config.context, &event);
 }
 

@@ -28,7 +28,7 @@ struct seen {
 	enum event_kind kind;
 	struct peer peer;
 	enum link_purpose purpose;
-	bool up, broken, refused, idle;
+	bool up, broken, refused;
 	uint8_t type;
 	uint64_t request;
 	size_t len;
@@ -84,7 +84,6 @@ static void deliver(void *with, const struct event *e)
 		seen->up = e->link.up;
 		seen->broken = e->link.broken;
 		seen->refused = e->link.refused;
-		seen->idle = e->link.idle;
 	} else {
 		assert_int_equal(e->kind, EVENT_FRAME);
 		seen->peer = e->frame.peer;

@@ -79,30 +79,9 @@ static void member_closes_idle_links_in_both_directions(void **state)
 	assert_int_equal(links_after(w, LINK_IDLE_GOSSIP_MS), 0);
 }
 
-static bool hangup_counts_as_idle(struct world *w, enum link_purpose purpose)
-{
-	struct side *ours = &w->side[0], *peer = &w->side[1];
-
-	join(w, ours, peer, purpose);
-	unlink_peer(peer, peer_of(ours), purpose);
-	pump(w);
-	assert_int_equal(ours->count, 1);
-	assert_true(ours->seen[0].broken);
-	ours->count = peer->count = 0;
-	return ours->seen[0].idle;
-}
-
-static void peer_that_closes_a_gossip_link_stays_reachable(void **state)
-{
-	assert_true(hangup_counts_as_idle(*state, PURPOSE_GOSSIP));
-	assert_false(hangup_counts_as_idle(*state, PURPOSE_RPC));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(peer_that_closes_a_gossip_link_stays_reachable,
-						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(worker_certificate_carries_worker_frames, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(member_certificate_carries_only_gossip_and_requests,
