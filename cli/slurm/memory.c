@@ -1,14 +1,20 @@
-/* Reads the kill counter of this process's memory cgroup. */
+/* Reads the kill counter of this process's memory cgroup, and adjusts its OOM score. */
 #include "cli/slurm/memory.h"
 
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "cli/slurm/strings.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 
-#define KILL_COUNTER "oom_kill "
+#define KILL_COUNTER    "oom_kill "
+#define SCORE_FILE      "/proc/self/oom_score_adj"
+#define SCORE_MAX       1000L /* the score is in thousandths of the limit */
+#define SUPERVISOR_SIZE (UINT64_C(4) << 20)
 
 static bool has_kills(const char *cgroup, const char *limit_file, const char *events_file,
 		      uint64_t limit)
@@ -44,4 +50,19 @@ bool slurm_memory_was_exceeded(uint64_t limit)
 					 "memory.events", limit);
 	}
 	return false;
+}
+
+void slurm_memory_prefer_as_victim(uint64_t limit)
+{
+	char score[16];
+
+	if (limit == 0 || !read_file_string(SCORE_FILE, score, sizeof(score)))
+		return;
+	const long raised =
+		strtol(score, NULL, 10) + (long)(SCORE_MAX * SUPERVISOR_SIZE / limit) + 1;
+	const int fd = open(SCORE_FILE, O_WRONLY | O_CLOEXEC);
+
+	if (fd >= 0)
+		dprintf(fd, "%ld", MIN(raised, SCORE_MAX));
+	fd_close(fd);
 }

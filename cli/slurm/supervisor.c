@@ -408,6 +408,7 @@ static int start_script(struct supervisor *s)
 		words_add(&command, arguments->items[i]);
 	s->script = fork();
 	if (s->script == 0) {
+		slurm_memory_prefer_as_victim(s->shape.node_memory);
 		slurm_set_number("SLURM_TASK_PID", (uint64_t)getpid());
 		slurm_exec(&command, &s->payload.rlimits);
 	}
@@ -443,6 +444,7 @@ static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds
 			slurm_listener_close(&s->listener);
 			for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
 				slurm_close(&s->peers[rank]);
+			slurm_memory_prefer_as_victim(s->shape.node_memory);
 			slurm_tasks_serve(&srun, s->signal_fd);
 			_exit(0);
 		}
