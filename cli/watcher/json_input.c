@@ -176,5 +176,5 @@ void json_input_delivered(struct json_input *input, const struct member_snapshot
 	member_list_fini(&input->delivered.members);
 	input->has_delivered = true;
 	input->delivered.director = now->director;
-	member_list_keep_missing(&input->delivered.members, &now->members, 0, false);
+	member_list_keep_missing(&input->delivered.members, &now->members, 0);
 }

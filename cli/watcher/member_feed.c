@@ -104,6 +104,7 @@ static void delay_departures(struct member_feed *feed, struct member_list *membe
 		} else if (has_failed) {
 			feed->next_failures_ms = now_ms + FAILURE_BATCH_MS;
 		}
+		member->matches_if_left = member->matches && (states & 1u << MEMBER_LEFT);
 		member->matches = member->matches && (states & 1u << member->state);
 	}
 }
@@ -121,8 +122,7 @@ static void update_snapshot(struct member_feed *feed, const struct table *listin
 	member_list_read(&next.members, listing, feed->filter);
 	delay_departures(feed, &next.members);
 	member_list_keep_missing(&next.members, &feed->snapshot.members,
-				 unsettled_ms > 0 ? 0 : now_ms,
-				 feed->filter->states & 1u << MEMBER_LEFT);
+				 unsettled_ms > 0 ? 0 : now_ms);
 	if (unsettled_ms > 0 && id_is_none(next.director))
 		next.director = feed->snapshot.director;
 	for (uint32_t i = 0; i < next.members.count; i++)

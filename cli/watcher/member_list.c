@@ -139,7 +139,7 @@ const struct watched_member *member_list_find(const struct member_list *list, st
 }
 
 void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
-			      int64_t min_due_ms, bool selects_left)
+			      int64_t min_due_ms)
 {
 	const uint32_t sorted_count = list->count;
 
@@ -154,7 +154,7 @@ void member_list_keep_missing(struct member_list *list, const struct member_list
 			    member.due_ms + KEEP_LEFT_MS < min_due_ms)
 				continue;
 			member.state = MEMBER_LEFT;
-			member.matches &= selects_left;
+			member.matches = member.matches_if_left;
 		}
 		member_list_add(list, &member);
 	}

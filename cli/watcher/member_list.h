@@ -12,9 +12,10 @@ struct watched_member {
 	const char *roles, *labels; /* comma-separated */
 	enum member_state state;
 	uint64_t state_age_s;
-	int64_t due_ms;        /* until then its departure is not reported, or 0 */
-	bool may_restart;      /* it left because its agent got a signal */
-	bool matches;          /* the filter selects it */
+	int64_t due_ms;   /* until then its departure is not reported, or 0 */
+	bool may_restart; /* it left because its agent got a signal */
+	bool matches;     /* the filter selects it */
+	bool matches_if_left;
 	uint8_t pending_event; /* for serf_events.c */
 };
 
@@ -50,4 +51,4 @@ const struct watched_member *member_list_find(const struct member_list *list, st
 /* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`.
  * Those whose grace period has ended are added as left. */
 void member_list_keep_missing(struct member_list *list, const struct member_list *previous,
-			      int64_t min_due_ms, bool selects_left);
+			      int64_t min_due_ms);
