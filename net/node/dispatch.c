@@ -132,12 +132,15 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		node_queue_event(n, COMPONENT_COUNT, &event);
 		break;
 	}
+	case EFFECT_EXIT:
+		user_events_log_unhandled(&n->user_events, n->outbox);
+		outbox_add(n->outbox, effect);
+		break;
 	case EFFECT_APPEND:
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_KEEPER:
 	case EFFECT_LOG:
 	case EFFECT_READY:
-	case EFFECT_EXIT:
 	case EFFECT_PACKET:
 	case EFFECT_DIAL:
 	case EFFECT_OUTPUT:

@@ -99,7 +99,6 @@ static void finish_self_restart(struct node *n, enum err err, struct outbox *out
 		return;
 	}
 	n->lifecycle.state = LIFECYCLE_STOPPED;
-	user_events_log_unhandled(&n->user_events, outbox);
 	outbox_exit(outbox, EXIT_RESTART);
 }
 
@@ -469,7 +468,6 @@ static void enter_stopped(struct node *n, struct outbox *outbox)
 {
 	n->lifecycle.state = LIFECYCLE_STOPPED;
 	n->lifecycle.wake_us = UINT64_MAX;
-	user_events_log_unhandled(&n->user_events, outbox);
 	outbox_log(outbox, LOG_LEVEL_INFO, "stopped: after_s=%llu",
 		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
 	outbox_exit(outbox, EXIT_OK);
@@ -548,7 +546,6 @@ static void handle_signal(struct node *n, const struct event *event, struct outb
 		/* No peer is reachable, so there is nothing to hand over. Jobs keep running. */
 		if (n->lifecycle.state == LIFECYCLE_RUNNING) {
 			n->lifecycle.state = LIFECYCLE_STOPPED;
-			user_events_log_unhandled(&n->user_events, outbox);
 			outbox_exit(outbox, EXIT_RESTART);
 		}
 		break;
