@@ -509,7 +509,7 @@ static bool is_keeper(const struct dev_cluster *d, pid_t pid)
 	struct stat output, log;
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/2", (int)pid);
-	if (stat(path, &output) != 0)
+	if (stat(path, &output) != 0 || !S_ISREG(output.st_mode))
 		return false;
 	for (uint32_t i = 0; i < NODES_MAX; i++) { /* an earlier run may have had more nodes */
 		snprintf(name, sizeof(name), "%c%u", i % 2 ? 's' : 'w', i / 2 + 1);
