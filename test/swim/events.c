@@ -109,8 +109,9 @@ static double crash(const struct stable *t, const struct swim_config *config, ui
 	w->with = &e;
 	w->told = listen;
 	w->bytes = 0;
-	for (uint32_t i = 0; i < 50 && floods; i++) {
-		say_all(w);
+	for (uint32_t i = 0; i < 50; i++) {
+		if (floods)
+			say_all(w);
 		world_run(w, w->now_us + LOOK_US);
 	}
 	uint64_t began_us = w->now_us;
