@@ -9,18 +9,24 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/syscall.h>
+#include <linux/magic.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
 #include "sched/image/contents.h"
 #include "sched/image/files.h"
+#include "sched/image/id_filter.h"
+#include "sched/image/id_range.h"
 #include "sched/image/pull.h"
+#include "sched/proto/exec_options.h"
 #include "sched/report/report.h"
 
 /* Symbolic links in a container's scratch directory once it is ready: the process that others can
- * join, and the directory in which its command started. */
+ * join, the directory in which its command started, and the key of its image. */
 #define PID_LINK       "pid"
 #define DIRECTORY_LINK "directory"
+#define IMAGE_LINK     "image"
 
 #define JOIN_POLL_MS   50
 #define JOIN_NOTICE_MS 2000
@@ -29,7 +35,7 @@ struct attempt_image {
 	const struct image_plan *plan;
 	struct cache cache;
 	struct source source;
-	int image_fd;
+	struct pulled_image image;
 	struct image_config config;
 	struct image_user user;
 	struct binds binds;
@@ -62,6 +68,7 @@ static bool find_digest(struct attempt_image *job)
 		return report_image(job, error.text);
 	if (job->source.digest[0])
 		return true;
+	job->source.allows_stale = job->plan->allows_stale;
 	if (!source_open(&job->source, &job->cache, &error))
 		return report_image(job, error.text);
 	source_close(&job->source);
@@ -81,24 +88,54 @@ static struct attempt_image *open_image(const struct image_plan *plan)
 	return find_digest(&job) ? &job : NULL;
 }
 
+static enum image_owners choose_owners(const struct image_plan *plan)
+{
+	if (!id_range_is_entered())
+		return OWNERS_DROPPED;
+	/* There chown would fail, whereas with one user it is ignored. */
+	for (uint32_t i = 0; i < plan->mount_count; i++)
+		if (!plan->mounts[i].read_only && !id_range_applies_to(plan->mounts[i].host))
+			return OWNERS_DROPPED;
+	if (!plan->user[0])
+		return OWNERS_KEPT_IF_ROOT;
+	return image_user_is_root(plan->user) ? OWNERS_KEPT : OWNERS_DROPPED;
+}
+
+static bool pull_image(struct attempt_image *job)
+{
+	struct pull_error error = {0};
+	const bool ok = pull_if_missing(&job->source, &job->cache, choose_owners(job->plan),
+					&job->image, &error);
+
+	source_drop_login();
+	return ok || report_image(job, error.text);
+}
+
 bool attempt_image_print_digest(const struct image_plan *plan)
 {
-	const struct attempt_image *job = open_image(plan);
+	id_range_enter();
+	struct attempt_image *job = open_image(plan);
 
-	return job && fd_write_all(STDOUT_FILENO, bytes_str(job->source.digest));
+	if (!job || (plan->resolver_pulls && !pull_image(job)))
+		return false;
+	return dprintf(STDOUT_FILENO, "%s%s", job->source.digest,
+		       job->source.is_stale ? IMAGE_STALE_SUFFIX : "") > 0;
 }
 
 static bool load_image(struct attempt_image *job)
 {
 	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	const bool ok = file_read_at(job->image_fd, IMAGE_CONFIG, &text) &&
+	const bool ok = file_read_at(job->image.fd, IMAGE_CONFIG, &text) &&
 			image_config_parse(buffer_bytes(&text), &job->config);
 
 	if (!ok)
 		return report("the cached image is damaged; remove %s/%s", job->cache.path,
-			      source_key(&job->source).s);
-	return image_user_find(job->image_fd, job->config.user, &job->user) &&
-	       contents_prepare(&job->config, &job->user, &job->binds);
+			      job->image.key.s);
+	if (!image_user_find(job->image.fd, job->plan->user[0] ? job->plan->user : job->config.user,
+			     &job->user))
+		return false;
+	job->user.has_range = job->image.has_owners;
+	return true;
 }
 
 struct container_name {
@@ -139,12 +176,12 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 		return NULL;
 	if (!plan->is_swept)
 		cache_sweep(&job->cache);
-	job->image_fd = pull_if_missing(&job->source, &job->cache, &error);
-	source_drop_login();
-	if (job->image_fd < 0) {
-		report_image(job, error.text);
+	if (plan->is_stale)
+		report("warning: the registry of %.*s did not answer, so this job runs the image "
+		       "that the tag last named (%.19s)",
+		       BYTES_ARG(job->source.reference.name), job->source.digest);
+	if (!pull_image(job) || !load_image(job))
 		return NULL;
-	}
 	if (!scratch_open(&job->cache, container_name().s, true, &job->root)) {
 		pull_fail_errno(&error, "create the container's root");
 		report_image(job, error.text);
@@ -153,15 +190,40 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 	return job;
 }
 
+int attempt_image_watch_switches(const struct attempt_image *job)
+{
+	return job->user.has_range ? -1 : id_filter_watch_switches(&job->user);
+}
+
 static bool accept_joins(const struct attempt_image *job, const char *directory)
 {
 	char pid[16];
 
 	snprintf(pid, sizeof(pid), "%d", (int)getpid());
 	if (symlinkat(directory, job->root.fd, DIRECTORY_LINK) != 0 ||
+	    symlinkat(job->image.key.s, job->root.fd, IMAGE_LINK) != 0 ||
 	    symlinkat(pid, job->root.fd, PID_LINK) != 0)
 		return report("cannot register the container: %s", strerror(errno));
 	return true;
+}
+
+/* On the worker, the directory above and the rules of /proc still keep other accounts out. */
+static void share_with_other_users(const struct image_plan *plan)
+{
+	mode_t mode = 0777;
+	struct statfs fs;
+
+	/* `cp -a . PATH` would give that mode to a directory of the worker. */
+	for (uint32_t i = 0; i < plan->mount_count; i++)
+		if (!plan->mounts[i].read_only)
+			mode = 0755;
+	(void)chmod(".", mode);
+	/* Opening /dev/stdout or a secret's /dev/fd/N checks these modes. */
+	for (int fd = 0; fd < (int)(SECRET_FIRST_FD + SECRETS_MAX); fd++)
+		if (fstatfs(fd, &fs) == 0 && fs.f_type == PIPEFS_MAGIC)
+			(void)fchmod(fd, 0666);
+		else if (fcntl(fd, F_GET_SEALS) > F_SEAL_SEAL) /* which any file on a tmpfs has */
+			(void)fchmod(fd, 0444);
 }
 
 static bool create_container(struct attempt_image *job, const char *directory)
@@ -171,8 +233,9 @@ static bool create_container(struct attempt_image *job, const char *directory)
 
 		binds_add(&job->binds, mount->host, mount->path, mount->read_only);
 	}
-	if (!container_create(&job->cache, source_key(&job->source).s, &job->root, &job->user,
-			      &job->binds))
+	if (job->user.has_range)
+		share_with_other_users(job->plan);
+	if (!container_create(&job->cache, job->image.key.s, &job->root, &job->user, &job->binds))
 		return false;
 	if (!container_enter_directory(directory))
 		return false;
@@ -181,7 +244,7 @@ static bool create_container(struct attempt_image *job, const char *directory)
 
 char **attempt_image_enter(struct attempt_image *job, char **command)
 {
-	if (!load_image(job))
+	if (!contents_prepare(&job->config, &job->user, &job->binds))
 		return NULL;
 	const char **argv = image_config_argv(&job->config, job->plan->entrypoint, command);
 
@@ -220,9 +283,11 @@ void attempt_image_empty_root(struct attempt_image *job)
 
 void attempt_image_remove(struct attempt_image *job)
 {
+	if (job->user.has_range)
+		(void)!chown(".", 0, 0); /* the next step enters it as the account */
 	unmount_root(job);
 	scratch_remove(&job->cache, &job->root);
-	close(job->image_fd);
+	close(job->image.fd);
 	cache_trim_if_due(&job->cache);
 }
 
@@ -249,17 +314,19 @@ static int open_container_process(int root_fd, char directory[PATH_MAX])
 }
 
 /* The session's helper ends this process when the job ends or the client leaves. */
-static int await_container(const struct cache *cache, char directory[PATH_MAX])
+static int await_container(struct attempt_image *job, char directory[PATH_MAX])
 {
 	char name[128];
 
 	snprintf(name, sizeof(name), SCRATCH_PREFIX "%s", container_name().s);
 	for (uint64_t waited_ms = 0;; waited_ms += JOIN_POLL_MS) {
-		const int root_fd = directory_open(cache->fd, name);
+		const int root_fd = directory_open(job->cache.fd, name);
 
 		if (root_fd >= 0) {
 			const int pid_fd = open_container_process(root_fd, directory);
 
+			(void)!readlinkat(root_fd, IMAGE_LINK, job->image.key.s,
+					  sizeof(job->image.key.s) - 1);
 			close(root_fd);
 			if (pid_fd >= 0)
 				return pid_fd;
@@ -277,13 +344,16 @@ bool attempt_image_join(const struct image_plan *plan)
 
 	if (!job)
 		return false;
-	const int pid_fd = await_container(&job->cache, directory);
+	job->image.key = source_key(&job->source); /* a container of 0.3.0 has no IMAGE_LINK */
+	const int pid_fd = await_container(job, directory);
 
 	source_drop_login();
-	job->image_fd = cache_use(&job->cache, source_key(&job->source).s);
-	if (job->image_fd < 0)
+	job->image.fd = cache_use(&job->cache, job->image.key.s);
+	if (job->image.fd < 0)
 		return report("the job's container has ended");
-	if (!load_image(job) || !container_join(pid_fd))
+	if (!load_image(job) || !contents_prepare(&job->config, &job->user, &job->binds))
+		return false;
+	if (!container_join(pid_fd))
 		return false;
 	return container_enter_directory(directory) && image_user_restrict();
 }

@@ -6,8 +6,8 @@
 /* As in struct job_image. */
 struct image_plan {
 	const char *reference; /* NULL: the job has no image */
-	const char *entrypoint, *workdir, *owner;
-	bool uses_job_directory;
+	const char *entrypoint, *workdir, *owner, *user;
+	bool uses_job_directory, allows_stale, is_stale, resolver_pulls;
 	bool is_swept; /* from 0.4.0 on, the keeper or the launcher removes abandoned roots */
 	struct image_mount mounts[IMAGE_MOUNTS_MAX];
 	uint32_t mount_count;
@@ -18,6 +18,8 @@ struct attempt_image;
 /* Pull the image if necessary, and lock it and a directory for the container's root. Borrows `plan`.
  * Returns NULL on failure. */
 struct attempt_image *attempt_image_prepare(const struct image_plan *plan);
+/* Before the command's process is created: see id_filter_watch_switches(). */
+int attempt_image_watch_switches(const struct attempt_image *job);
 /* In the command's process: create the container and enter it. Returns the arguments to execute,
  * with the image's entry point, or NULL. */
 char **attempt_image_enter(struct attempt_image *job, char **command);

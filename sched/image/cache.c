@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,6 +38,17 @@ struct cache_key cache_key(struct bytes text)
 	crypto_hash_sha256(hash, text.data, text.len);
 	sodium_bin2hex(key.s, sizeof(key.s), hash, sizeof(hash));
 	return key;
+}
+
+struct cache_key cache_key_of(const char *format, ...)
+{
+	char subject[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(subject, sizeof(subject), format, args);
+	va_end(args);
+	return cache_key(bytes_str(subject));
 }
 
 bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota)

@@ -31,6 +31,7 @@ struct scratch {
 };
 
 struct cache_key cache_key(struct bytes text);
+__attribute__((format(printf, 1, 2))) struct cache_key cache_key_of(const char *format, ...);
 
 /* `directory` must belong to this user alone. A `quota` of 0 is a tenth of the disk. Reports a
  * failure. */

@@ -56,6 +56,8 @@ static bool create_namespaces(const struct image_user *user)
 {
 	char uid_map[32], gid_map[32];
 
+	if (user->has_range)
+		return unshare(CLONE_NEWNS) == 0 || fail("create a mount namespace", "");
 	snprintf(uid_map, sizeof(uid_map), "%u %u 1", user->uid, geteuid());
 	snprintf(gid_map, sizeof(gid_map), "%u %u 1", user->gid, getegid());
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0)

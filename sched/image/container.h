@@ -1,5 +1,5 @@
 /* The namespaces and mounts of a container. It shares the network, the process ids and the cgroup
- * with the job, and its one user is the job's account under the image's uid. */
+ * with the job, and the user that it starts as is the job's account. */
 #pragma once
 
 #include "sched/image/cache.h"

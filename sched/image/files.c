@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,6 +31,23 @@ bool file_replace_at(int directory, const char *name, struct bytes content)
 
 	fd_close(fd);
 	return ok;
+}
+
+bool file_digest(int fd, char digest[IMAGE_DIGEST_LEN + 1])
+{
+	static uint8_t block[1u << 18];
+	const size_t prefix_len = strlen(IMAGE_DIGEST_PREFIX);
+	uint8_t hash[crypto_hash_sha256_BYTES];
+	crypto_hash_sha256_state state;
+	ssize_t len;
+
+	crypto_hash_sha256_init(&state);
+	while ((len = read(fd, block, sizeof(block))) > 0)
+		crypto_hash_sha256_update(&state, block, (size_t)len);
+	crypto_hash_sha256_final(&state, hash);
+	memcpy(digest, IMAGE_DIGEST_PREFIX, prefix_len + 1);
+	sodium_bin2hex(digest + prefix_len, IMAGE_DIGEST_LEN + 1 - prefix_len, hash, sizeof(hash));
+	return len == 0;
 }
 
 static FTS *walk(int directory)

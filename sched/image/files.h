@@ -5,6 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/os/directory.h"
+#include "sched/proto/job_image.h"
 
 struct fd_path {
 	char s[320];
@@ -14,6 +15,8 @@ struct fd_path {
 struct fd_path fd_path(int fd, const char *name);
 /* Replace whatever has that name by a file. */
 bool file_replace_at(int directory, const char *name, struct bytes content);
+/* Hash the rest of the file. */
+bool file_digest(int fd, char digest[IMAGE_DIGEST_LEN + 1]);
 /* Remove a directory's contents, whatever their modes. */
 bool tree_empty(int directory);
 /* The bytes of disk that a directory's contents take. */

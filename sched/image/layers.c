@@ -59,16 +59,37 @@ uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64
 	return link_files(fd_path(scratch_fd, BLOBS "/*"), &manifest, image_fd, IMAGE_LAYERS, room);
 }
 
-bool layers_discard(const struct cache *cache, struct bytes manifest)
+static bool is_damaged(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char digest[IMAGE_DIGEST_LEN + 1];
+
+	if (fd < 0)
+		return false;
+	const bool is_readable = file_digest(fd, digest);
+
+	close(fd);
+	return !is_readable || strcmp(digest + strlen(IMAGE_DIGEST_PREFIX), basename(path)) != 0;
+}
+
+static bool remove_damaged(struct fd_path pattern, struct bytes manifest)
 {
 	bool found = false;
 	glob_t files;
 
-	if (manifest.len == 0 || glob(fd_path(cache->fd, ALL_LAYERS).s, 0, NULL, &files) != 0)
+	if (manifest.len == 0 || glob(pattern.s, 0, NULL, &files) != 0)
 		return false;
 	for (size_t i = 0; i < files.gl_pathc; i++)
-		if (is_named(manifest, files.gl_pathv[i]))
+		if (is_named(manifest, files.gl_pathv[i]) && is_damaged(files.gl_pathv[i]))
 			found |= unlink(files.gl_pathv[i]) == 0;
 	globfree(&files);
 	return found;
+}
+
+bool layers_discard_damaged(const struct cache *cache, int scratch_fd, struct bytes manifest)
+{
+	if (!remove_damaged(fd_path(scratch_fd, BLOBS "/*"), manifest))
+		return false;
+	(void)remove_damaged(fd_path(cache->fd, ALL_LAYERS), manifest);
+	return true;
 }

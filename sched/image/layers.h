@@ -12,5 +12,5 @@
 void layers_offer(const struct cache *cache, int scratch_fd);
 /* Add the layout's blobs that `manifest` names to an image, up to `room` bytes. Returns their size. */
 uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64_t room);
-/* Remove the layers that `manifest` names from all images. Returns false if there were none. */
-bool layers_discard(const struct cache *cache, struct bytes manifest);
+/* Returns whether the layout had a damaged layer of `manifest`, and then removes the cache's copies. */
+bool layers_discard_damaged(const struct cache *cache, int scratch_fd, struct bytes manifest);

@@ -7,9 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "sched/image/config.h"
 #include "sched/image/files.h"
+#include "sched/image/id_range.h"
 #include "sched/image/layers.h"
+#include "sched/image/user.h"
 #include "sched/report/report.h"
 
 #if defined(__x86_64__)
@@ -34,21 +37,69 @@
 #define SKOPEO   "skopeo", "--tmpdir=/proc/self/cwd"
 /* Uncompressed layers of a Docker archive would keep the media type of gzip. */
 #define FAST_GZIP "--dest-compress-level=1"
-#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 struct pull {
 	struct source *source;
 	const struct cache *cache;
 	struct scratch scratch;
 	int unpacked_fd;
-	bool discarded_layers; /* from the cache, because one of them may be damaged */
+	bool had_damaged_layer;
+	enum image_owners owners;
+	struct pulled_image *image;
 	struct pull_error *error;
 };
 
 static bool run(const struct pull *pull, const char *const *argv, const char *progress,
 		struct buffer *output)
 {
-	return tool_run(&(struct tool_call){argv, pull->scratch.fd, progress, output}, pull->error);
+	return tool_run(&(struct tool_call){.argv = argv,
+					    .directory = pull->scratch.fd,
+					    .progress = progress,
+					    .output = output},
+			pull->error);
+}
+
+/* A command that does not start as root cannot switch users, so it may as well own every file. */
+static bool wants_owners(const struct pull *pull, int image_fd)
+{
+	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	struct image_config config;
+
+	if (pull->owners != OWNERS_KEPT_IF_ROOT)
+		return pull->owners == OWNERS_KEPT;
+	if (!file_read_at(image_fd, IMAGE_CONFIG, &text) ||
+	    !image_config_parse(buffer_bytes(&text), &config))
+		return false;
+	const bool is_root = image_user_is_root(config.user);
+
+	image_config_fini(&config);
+	return is_root;
+}
+
+static void choose_entry(const struct pull *pull, bool has_owners)
+{
+	const struct cache_key key = source_key(pull->source);
+
+	pull->image->has_owners = has_owners;
+	pull->image->key = has_owners ? id_range_cache_key(key) : key;
+}
+
+static int use_entry(const struct pull *pull, bool has_owners)
+{
+	choose_entry(pull, has_owners);
+	const int fd = cache_use(pull->cache, pull->image->key.s);
+
+	if (fd >= 0 && wants_owners(pull, fd) == has_owners)
+		return fd;
+	fd_close(fd);
+	return -1;
+}
+
+static int use_cached(const struct pull *pull)
+{
+	const int fd = pull->owners == OWNERS_DROPPED ? -1 : use_entry(pull, true);
+
+	return fd >= 0 ? fd : use_entry(pull, false);
 }
 
 static bool check_platform(struct bytes text, struct pull_error *error)
@@ -60,6 +111,7 @@ static bool check_platform(struct bytes text, struct pull_error *error)
 	const bool ok = (!config.os[0] || strcmp(config.os, "linux") == 0) &&
 			(!config.architecture[0] || strcmp(config.architecture, ARCHITECTURE) == 0);
 
+	error->is_permanent = !ok;
 	if (!ok)
 		pull_fail(error, "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
 			  config.os, config.architecture);
@@ -154,17 +206,23 @@ static bool unpack_layout(const struct pull *pull, struct buffer *manifest)
 		return pull_fail(pull->error, "its manifest is empty");
 	if (memmem(manifest->data, manifest->len, "+zstd\"", 6) && !decompress_zstd(pull))
 		return false;
-	return run(pull,
-		   ARGV("umoci", "raw", "unpack", "--rootless", "--image", (LAYOUT),
-			(UNPACKED "/" IMAGE_ROOT)),
-		   "unpacking the image", NULL);
+	choose_entry(pull, wants_owners(pull, pull->unpacked_fd));
+	const char *mode = pull->image->has_owners ? "--rootless=false" : "--rootless";
+	const struct tool_call unpack = {.argv = ARGV("umoci", "raw", "unpack", mode, "--image",
+						      (LAYOUT), (UNPACKED "/" IMAGE_ROOT)),
+					 .directory = pull->scratch.fd,
+					 .progress = "unpacking the image",
+					 .keeps_owners = pull->image->has_owners};
+
+	return tool_run(&unpack, pull->error);
 }
 
-static int add_to_cache(const struct pull *pull, const char *key, struct bytes manifest)
+static int add_to_cache(const struct pull *pull, struct bytes manifest)
 {
 	uint64_t size = tree_size(pull->unpacked_fd);
 
 	if (size > pull->cache->quota) {
+		pull->error->is_permanent = true;
 		pull_fail(pull->error,
 			  "its %" PRIu64 " MiB exceed this worker's image_cache_max of %" PRIu64
 			  " MiB",
@@ -175,14 +233,14 @@ static int add_to_cache(const struct pull *pull, const char *key, struct bytes m
 		size += layers_keep(pull->scratch.fd, manifest, pull->unpacked_fd,
 				    pull->cache->quota - size);
 	discard(pull, LAYOUT_DIRECTORY);
-	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key, size);
+	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, pull->image->key.s, size);
 
 	if (fd < 0)
 		pull_fail_errno(pull->error, "add it to the cache");
 	return fd;
 }
 
-static int pull_into_scratch(struct pull *pull, const char *key)
+static int pull_into_scratch(struct pull *pull)
 {
 	const bool is_remote = pull->source->reference.source == IMAGE_REGISTRY;
 	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
@@ -197,10 +255,10 @@ static int pull_into_scratch(struct pull *pull, const char *key)
 		layers_offer(pull->cache, pull->scratch.fd);
 	if (is_remote ? download(pull) : copy_archive(pull)) {
 		if (unpack_layout(pull, &manifest))
-			fd = add_to_cache(pull, key, buffer_bytes(&manifest));
+			fd = add_to_cache(pull, buffer_bytes(&manifest));
 		else if (is_remote && pull->error->has_unknown_cause)
-			pull->discarded_layers =
-				layers_discard(pull->cache, buffer_bytes(&manifest));
+			pull->had_damaged_layer = layers_discard_damaged(
+				pull->cache, pull->scratch.fd, buffer_bytes(&manifest));
 	}
 	close(pull->unpacked_fd);
 	return fd;
@@ -228,11 +286,13 @@ static int try_pull(struct pull *pull, const char *key)
 	sigaddset(&termination, SIGTERM);
 	sigaddset(&termination, SIGINT);
 	sigprocmask(SIG_BLOCK, &termination, &previous);
-	int fd = cache_use(pull->cache, key);
+	int fd = use_cached(pull);
 
 	if (fd < 0 && source_open(pull->source, pull->cache, pull->error)) {
 		report("pulling %.*s (%.19s)", BYTES_ARG(name), pull->source->digest);
-		fd = pull_into_scratch(pull, key);
+		fd = pull_into_scratch(pull);
+		if (fd < 0)
+			source_record_failure(pull->source, pull->cache, pull->error);
 		source_close(pull->source);
 	}
 	scratch_remove(pull->cache, &pull->scratch);
@@ -240,20 +300,22 @@ static int try_pull(struct pull *pull, const char *key)
 	return fd;
 }
 
-int pull_if_missing(struct source *source, const struct cache *cache, struct pull_error *error)
+bool pull_if_missing(struct source *source, const struct cache *cache, enum image_owners owners,
+		     struct pulled_image *out, struct pull_error *error)
 {
 	const struct cache_key key = source_key(source);
-	struct pull pull = {.source = source, .cache = cache, .error = error};
-	int fd = cache_use(cache, key.s);
+	struct pull pull = {
+		.source = source, .cache = cache, .owners = owners, .image = out, .error = error};
 
-	if (fd >= 0)
-		return fd;
-	fd = try_pull(&pull, key.s);
-	if (fd < 0 && pull.discarded_layers)
-		fd = try_pull(&pull, key.s);
-	if (fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
-		fd = try_pull(&pull, key.s);
-	if (fd >= 0)
+	out->fd = use_cached(&pull);
+	if (out->fd >= 0)
+		return true;
+	out->fd = try_pull(&pull, key.s);
+	if (out->fd < 0 && pull.had_damaged_layer)
+		out->fd = try_pull(&pull, key.s);
+	if (out->fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
+		out->fd = try_pull(&pull, key.s);
+	if (out->fd >= 0)
 		(void)cache_trim(cache, cache->quota);
-	return fd;
+	return out->fd >= 0;
 }

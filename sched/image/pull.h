@@ -3,7 +3,19 @@
 
 #include "sched/image/source.h"
 
-/* Returns what cache_use() does, after pulling the image unless it is cached or another process
- * does so first. The source needs a digest. On failure returns -1, and the cache has no trace of
- * the image. */
-int pull_if_missing(struct source *source, const struct cache *cache, struct pull_error *error);
+/* Whether the image's files keep their owners, which makes it another entry in the cache. */
+enum image_owners {
+	OWNERS_DROPPED,
+	OWNERS_KEPT,
+	OWNERS_KEPT_IF_ROOT /* if its own user is root */
+};
+
+struct pulled_image {
+	int fd; /* as from cache_use() */
+	struct cache_key key;
+	bool has_owners;
+};
+
+/* Use the cached image, after pulling it if necessary. Requires the digest. */
+bool pull_if_missing(struct source *source, const struct cache *cache, enum image_owners owners,
+		     struct pulled_image *out, struct pull_error *error);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,9 +16,12 @@
 #include "core/os/fd.h"
 #include "sched/image/config.h"
 #include "sched/image/files.h"
+#include "sched/image/notes.h"
+#include "sched/image/tag_check.h"
 
-#define AUTH_VARIABLE "WITAN_SECRET_" AUTH_SECRET
-#define AUTH_MAX      (1u << 20)
+#define AUTH_VARIABLE   "WITAN_SECRET_" AUTH_SECRET
+#define AUTH_MAX        (1u << 20)
+#define ARRAY_FAILURE_S 600
 
 bool source_init(struct source *source, const char *text, struct pull_error *error)
 {
@@ -36,11 +40,36 @@ struct cache_key source_key(const struct source *source)
 	const struct image_reference *reference = &source->reference;
 	const struct bytes name =
 		reference->source == IMAGE_REGISTRY ? reference->name : reference->tag;
-	char text[IMAGE_REFERENCE_MAX + 16];
 
-	snprintf(text, sizeof(text), "%d %s %.*s", (int)reference->source, source->digest,
-		 BYTES_ARG(name));
-	return cache_key(bytes_str(text));
+	return cache_key_of("%d %s %.*s", (int)reference->source, source->digest, BYTES_ARG(name));
+}
+
+/* With the attempt's number, so that a retry tries again. */
+static struct cache_key failure_key(const struct source *source)
+{
+	const char *attempt = getenv("WITAN_ATTEMPT");
+
+	return cache_key_of("failure %s %s %s", getenv("WITAN_ARRAY"), attempt ? attempt : "",
+			    source->digest);
+}
+
+static bool check_array(const struct source *source, const struct cache *cache,
+			struct pull_error *error)
+{
+	if (!getenv("WITAN_ARRAY"))
+		return true;
+	const struct note failure = note_read(cache, failure_key(source));
+
+	if (!failure.text[0] || failure.written + ARRAY_FAILURE_S < time(NULL))
+		return true;
+	return pull_fail(error, "%s", failure.text);
+}
+
+void source_record_failure(const struct source *source, const struct cache *cache,
+			   const struct pull_error *error)
+{
+	if (error->is_permanent && getenv("WITAN_ARRAY"))
+		note_write(cache, failure_key(source), error->text);
 }
 
 /* --- Registries --- */
@@ -107,26 +136,91 @@ void source_drop_login(void)
 	unsetenv(AUTH_VARIABLE);
 }
 
+/* What this owner's last lookup of a tag has found. */
+struct known_tag {
+	char digest[IMAGE_DIGEST_LEN + 1], url[TAG_URL_MAX]; /* each may be "" */
+};
+
+static bool have_mirrors_changed(time_t since)
+{
+	bool changed = false;
+	glob_t files;
+	struct stat st;
+
+	if (glob("/etc/containers/{.,registries.conf*,registries.conf.d/*}", GLOB_BRACE, NULL,
+		 &files) != 0)
+		return false;
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		changed |= stat(files.gl_pathv[i], &st) == 0 && st.st_ctime > since;
+	globfree(&files);
+	return changed;
+}
+
+static struct known_tag read_known_tag(const struct cache *cache, struct cache_key key)
+{
+	const struct note note = note_read(cache, key);
+	struct bytes url;
+	const struct bytes digest = bytes_split(bytes_str(note.text), ' ', &url);
+	struct known_tag known = {0};
+
+	if (!image_digest_is_valid(digest))
+		return known;
+	memcpy(known.digest, digest.data, IMAGE_DIGEST_LEN);
+	if (!have_mirrors_changed(note.written))
+		snprintf(known.url, sizeof(known.url), "%.*s", BYTES_ARG(url));
+	return known;
+}
+
 /* The digest of an image, or of an index of platforms, is the hash of its manifest. */
+static bool download_manifest(const struct source *source, const struct cache *cache,
+			      struct known_tag *known, struct pull_error *error)
+{
+	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	AUTO_BUFFER log = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	const struct tool_call call = {.argv = ARGV("skopeo", "--debug", "--command-timeout=60s",
+						    "inspect", "--raw", source->auth_option,
+						    source->skopeo_name),
+				       .directory = cache->fd,
+				       .output = &manifest,
+				       .log = &log,
+				       .has_fallback = source->allows_stale && known->digest[0]};
+
+	if (!tool_run(&call, error))
+		return false;
+	snprintf(known->digest, sizeof(known->digest), IMAGE_DIGEST_PREFIX "%s",
+		 cache_key(buffer_bytes(&manifest)).s);
+	tag_find_url(buffer_bytes(&log), known->url);
+	return true;
+}
+
+/* Only skopeo's answer can give a new digest or an error. */
 static bool resolve_tag(struct source *source, const struct cache *cache, struct pull_error *error)
 {
 	const struct image_reference *reference = &source->reference;
 	const struct bytes tag = reference->tag.len > 0 ? reference->tag : BYTES("latest");
-	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
+	struct note note;
 
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
 		 BYTES_ARG(reference->name), BYTES_ARG(tag));
-	const char *const argv[] = {"skopeo", "--command-timeout=60s", "inspect",
-				    "--raw",  source->auth_option,     source->skopeo_name,
-				    NULL};
-	const bool ok = tool_run(
-		&(struct tool_call){.argv = argv, .directory = cache->fd, .output = &manifest},
-		error);
+	const struct cache_key key = cache_key(bytes_str(source->skopeo_name));
+	struct known_tag known = read_known_tag(cache, key);
+	const enum tag_state state =
+		known.url[0] ? tag_check(known.url, known.digest, source->fd, cache->fd)
+			     : TAG_UNCONFIRMED;
 
-	if (ok)
-		snprintf(source->digest, sizeof(source->digest), IMAGE_DIGEST_PREFIX "%s",
-			 cache_key(buffer_bytes(&manifest)).s);
-	return ok;
+	if (state == TAG_UNCHANGED || download_manifest(source, cache, &known, error)) {
+		snprintf(note.text, sizeof(note.text), "%s %s", known.digest, known.url);
+		note_write(cache, key, note.text);
+	} else if (state == TAG_REFUSED || error->is_permanent) {
+		note_remove(cache, key); /* a later outage must not bring the image back */
+		return false;
+	} else if (source->allows_stale && known.digest[0] && error->is_unreachable) {
+		source->is_stale = true;
+	} else {
+		return false;
+	}
+	memcpy(source->digest, known.digest, sizeof(source->digest));
+	return true;
 }
 
 static bool open_registry(struct source *source, const struct cache *cache,
@@ -156,42 +250,25 @@ static struct file_version file_version(const struct stat *st)
 	return version;
 }
 
-static bool hash_file(int fd, char digest[IMAGE_DIGEST_LEN + 1])
-{
-	static uint8_t block[1u << 18];
-	const size_t prefix_len = strlen(IMAGE_DIGEST_PREFIX);
-	uint8_t hash[crypto_hash_sha256_BYTES];
-	crypto_hash_sha256_state state;
-	ssize_t len;
-
-	crypto_hash_sha256_init(&state);
-	while ((len = read(fd, block, sizeof(block))) > 0)
-		crypto_hash_sha256_update(&state, block, (size_t)len);
-	crypto_hash_sha256_final(&state, hash);
-	memcpy(digest, IMAGE_DIGEST_PREFIX, prefix_len + 1);
-	sodium_bin2hex(digest + prefix_len, IMAGE_DIGEST_LEN + 1 - prefix_len, hash, sizeof(hash));
-	return len == 0;
-}
-
 /* An archive can have gigabytes, so a note in the cache keeps the digest of each absolute path. */
 static bool find_digest(const struct source *source, const struct cache *cache,
 			char digest[IMAGE_DIGEST_LEN + 1], struct pull_error *error)
 {
 	const struct file_version version = file_version(&source->opened);
 	const size_t len = strlen(version.s);
-	char name[80], note[sizeof(version.s) + IMAGE_DIGEST_LEN];
+	const struct cache_key key = cache_key(source->reference.name);
+	struct note note = note_read(cache, key);
 
-	snprintf(name, sizeof(name), "digest.%s", cache_key(source->reference.name).s);
-	read_file_string(fd_path(cache->fd, name).s, note, sizeof(note));
-	if (strncmp(note, version.s, len) == 0 && image_digest_is_valid(bytes_str(note + len))) {
-		memcpy(digest, note + len, IMAGE_DIGEST_LEN + 1);
+	if (strncmp(note.text, version.s, len) == 0 &&
+	    image_digest_is_valid(bytes_str(note.text + len))) {
+		memcpy(digest, note.text + len, IMAGE_DIGEST_LEN + 1);
 		return true;
 	}
-	if (!hash_file(source->fd, digest))
+	if (!file_digest(source->fd, digest))
 		return pull_fail_errno(error, "read the file");
-	snprintf(note, sizeof(note), "%s%s", version.s, digest);
+	snprintf(note.text, sizeof(note.text), "%s%s", version.s, digest);
 	if (source->reference.name.data[0] == '/')
-		(void)file_replace_at(cache->fd, name, bytes_str(note));
+		note_write(cache, key, note.text);
 	return source_is_unchanged(source, error);
 }
 
@@ -240,12 +317,16 @@ bool source_is_unchanged(const struct source *source, struct pull_error *error)
 
 bool source_open(struct source *source, const struct cache *cache, struct pull_error *error)
 {
+	if (!check_array(source, cache, error))
+		return false;
 	const bool ok = source->reference.source == IMAGE_REGISTRY
 				? open_registry(source, cache, error)
 				: open_archive(source, cache, error);
 
-	if (!ok)
+	if (!ok) {
+		source_record_failure(source, cache, error);
 		source_close(source);
+	}
 	return ok;
 }
 

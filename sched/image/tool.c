@@ -16,9 +16,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/backoff.h"
 #include "core/os/fd.h"
 #include "sched/image/files.h"
-#include "sched/image/user.h"
+#include "sched/image/id_filter.h"
+#include "sched/image/id_range.h"
 #include "sched/proto/job_image.h"
 #include "sched/report/report.h"
 
@@ -54,20 +56,23 @@ static const struct {
 };
 
 /* Each has a space, so that the name of an image cannot match. */
+#define STATUS   "(status:?|code:?|code from registry|HTTP) "
+#define REFUSALS STATUS "40[134]| denied: "
 #define TRANSIENT_ERRORS                                                                           \
-	"(status:?|code:?|code from registry|HTTP) (408|429|5[0-9][0-9])|too many requests|"       \
-	" toomanyrequests:|service unavailable| EOF|connection (refused|reset|timed out)|"         \
-	"(i/o|handshake) timeout|no route to host|network is unreachable|server misbehaving|"      \
-	"temporary failure|stream error"
+	STATUS "(408|429|5[0-9][0-9])|too many requests|"                                          \
+	       " toomanyrequests:|service unavailable| EOF|connection (refused|reset|timed out)|"  \
+	       "(i/o|handshake) timeout|no route to host|network is unreachable|server "           \
+	       "misbehaving|"                                                                      \
+	       "temporary failure|stream error|deadline exceeded"
 
-static bool is_transient(const struct tool_call *call, const char *message)
+static bool is_registry_error(const struct tool_call *call, const char *message, const char *errors)
 {
 	bool uses_registry = false;
 	regex_t pattern;
 
 	for (const char *const *word = call->argv; *word; word++)
 		uses_registry |= strncmp(*word, "docker://", 9) == 0;
-	if (!uses_registry || regcomp(&pattern, TRANSIENT_ERRORS, REG_EXTENDED | REG_ICASE) != 0)
+	if (!uses_registry || regcomp(&pattern, errors, REG_EXTENDED | REG_ICASE) != 0)
 		return false;
 	const bool matches = regexec(&pattern, message, 0, NULL, 0) == 0;
 
@@ -116,7 +121,7 @@ static _Noreturn void exec_tool(const struct tool_call *call, int out_fd, int er
 	if (dup2(out_fd, STDOUT_FILENO) >= 0 && dup2(err_fd, STDERR_FILENO) >= 0 &&
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
 	    sigprocmask(SIG_SETMASK, &none, NULL) == 0 && fchdir(call->directory) == 0 &&
-	    ignore_chown())
+	    id_filter_ignore_chown(call->keeps_owners ? id_range_count() : 1))
 		execvp(call->argv[0], (char *const *)call->argv);
 	fprintf(stderr, "cannot start it: %s\n", strerror(errno));
 	_exit(127);
@@ -191,12 +196,18 @@ static bool explain_failure(const struct tool_call *call, int status, int err_fd
 				 tool);
 	const char *message = last_message(text);
 
+	/* The registry's own answer follows "(Mirrors also failed: [...]): ". */
+	if (strstr(message, "]): "))
+		message = strstr(message, "]): ") + strlen("]): ");
 	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++)
 		if (strcasestr(message, causes[i].text)) {
 			error->disk_full = causes[i].disk_full;
+			error->is_permanent = !causes[i].disk_full;
 			return pull_fail(error, "%s", causes[i].cause);
 		}
-	error->is_transient = is_transient(call, message);
+	error->is_permanent = is_registry_error(call, message, REFUSALS);
+	error->is_transient = is_registry_error(call, message, TRANSIENT_ERRORS);
+	error->is_unreachable = error->is_transient || strstr(message, "dial tcp");
 	if (strstr(message, "dial tcp"))
 		return pull_fail(error, "cannot reach the registry: %s",
 				 strstr(message, "dial tcp"));
@@ -228,6 +239,8 @@ static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 		return pull_fail(error, "%s", stopped);
 	if (status != 0)
 		return explain_failure(call, status, err_fd, error);
+	if (call->log && lseek(err_fd, 0, SEEK_SET) == 0)
+		(void)!fd_read_all(err_fd, call->log);
 	return !call->output ||
 	       (lseek(out_fd, 0, SEEK_SET) == 0 && fd_read_all(out_fd, call->output)) ||
 	       pull_fail_errno(error, "read the image's description");
@@ -252,12 +265,13 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 		*error = (struct pull_error){0};
 		if (run_once(call, error))
 			return true;
-		if (!error->is_transient || retries == RETRIES_MAX)
+		if (!error->is_transient || retries == (call->has_fallback ? 1 : RETRIES_MAX))
 			return false;
-		/* A lookup stays quiet, because its first line becomes the job's reason. */
+		/* A lookup stays quiet, because an older director takes its first line as the reason. */
 		if (call->progress)
 			report("%s; trying again", error->text);
-		const uint32_t ticks = (RETRY_TICKS << retries) + randombytes_uniform(RETRY_TICKS);
+		const uint32_t ticks = backoff_nth(RETRY_TICKS, retries, STALL_TICKS) +
+				       randombytes_uniform(RETRY_TICKS);
 
 		for (uint32_t tick = 0; tick < ticks && !is_interrupted(); tick++)
 			(void)poll(NULL, 0, TICK_MS);

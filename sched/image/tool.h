@@ -6,8 +6,12 @@
 /* The secret with the login for the registry. */
 #define AUTH_SECRET "REGISTRY_AUTH"
 
+#define ARGV(...)   ((const char *const[]){__VA_ARGS__, NULL})
+
 struct pull_error {
 	bool disk_full, is_transient, has_unknown_cause;
+	bool is_unreachable; /* the registry is down or overloaded */
+	bool is_permanent;   /* the registry has refused, or the image cannot run on this worker */
 	char text[768];
 };
 
@@ -16,6 +20,9 @@ struct tool_call {
 	int directory;         /* the working directory */
 	const char *progress;  /* if set, a label for the growing size of that directory */
 	struct buffer *output; /* for stdout; may be NULL */
+	struct buffer *log;    /* likewise for stderr */
+	bool has_fallback;     /* retry only once */
+	bool keeps_owners;     /* let chown take effect within the range of id_range.h */
 };
 
 /* Returns false. */

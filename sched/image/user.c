@@ -4,13 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <linux/audit.h>
 #include <linux/capability.h>
-#include <linux/filter.h>
 #include <linux/openat2.h>
-#include <linux/seccomp.h>
 #include <pwd.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -20,6 +16,8 @@
 #include "core/base/text.h"
 #include "sched/image/cache.h"
 #include "sched/image/files.h"
+#include "sched/image/id_filter.h"
+#include "sched/image/id_range.h"
 #include "sched/report/report.h"
 
 static FILE *open_in_image(int image_fd, const char *path)
@@ -84,46 +82,17 @@ bool image_user_find(int image_fd, const char *text, struct image_user *out)
 	       report("the image's user %s is not in its /etc/passwd or /etc/group", text);
 }
 
-#if defined(__x86_64__)
-#define NATIVE_ABI AUDIT_ARCH_X86_64
-#elif defined(__aarch64__)
-#define NATIVE_ABI AUDIT_ARCH_AARCH64
-#elif defined(__powerpc64__)
-#define NATIVE_ABI AUDIT_ARCH_PPC64LE
-#elif defined(__riscv)
-#define NATIVE_ABI AUDIT_ARCH_RISCV64
-#elif defined(__s390x__)
-#define NATIVE_ABI AUDIT_ARCH_S390X
-#else
-#define NATIVE_ABI 0
-#endif
-
-#define LOAD(member) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member))
-#define SUCCEED_IF(call)                                                                           \
-	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),                                           \
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO)
-
-bool ignore_chown(void)
+static bool names_root(struct bytes name)
 {
-	struct sock_filter filter[] = {
-		LOAD(arch),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, NATIVE_ABI, 1, 0),
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-		LOAD(nr),
-		SUCCEED_IF(SYS_fchown),
-		SUCCEED_IF(SYS_fchownat),
-#ifdef SYS_chown
-		SUCCEED_IF(SYS_chown),
-		SUCCEED_IF(SYS_lchown),
-#endif
-		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-	};
-	const struct sock_fprog program = {sizeof(filter) / sizeof(*filter), filter};
+	return name.len == 0 || bytes_equal(name, BYTES("0")) || bytes_equal(name, BYTES("root"));
+}
 
-	/* The flag avoids the slow mitigations that older kernels tie to any filter. */
-	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-	       syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW,
-		       &program) == 0;
+bool image_user_is_root(const char *text)
+{
+	struct bytes group;
+	const struct bytes user = bytes_split(bytes_str(text), ':', &group);
+
+	return names_root(user) && names_root(group);
 }
 
 bool image_user_restrict(void)
@@ -134,8 +103,7 @@ bool image_user_restrict(void)
 			      1u << CAP_FSETID | 1u << CAP_KILL | 1u << CAP_SETGID |
 			      1u << CAP_SETUID | 1u << CAP_SETPCAP | 1u << CAP_SYS_CHROOT;
 
-	/* Every other id is unmapped, so chown would fail, and with it tar, cp -a and dpkg. */
-	if (geteuid() == 0 && !ignore_chown())
+	if (geteuid() == 0 && !id_filter_ignore_chown(id_range_count()))
 		return report("cannot install a system call filter: %s", strerror(errno));
 	for (unsigned capability = 0; capability < 64; capability++)
 		if (!(kept >> capability & 1) && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) != 0)

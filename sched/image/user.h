@@ -6,13 +6,14 @@
 
 struct image_user {
 	uint32_t uid, gid;
+	bool has_range; /* it is root, and the container has the other users too */
 	char home[256];
 };
 
 /* Look up the image's USER[:GROUP] in the image in directory `image_fd`. Reports a failure. */
 bool image_user_find(int image_fd, const char *text, struct image_user *out);
-/* Make chown succeed without effect, in this process and its descendants. Sets errno on failure. */
-bool ignore_chown(void);
-/* Before exec: give up the capabilities that could change the container's mounts, and as root ignore chown.
- * Reports a failure. */
+/* Whether USER[:GROUP] is root in any image. */
+bool image_user_is_root(const char *text);
+/* Before exec: give up the capabilities that could change the container's mounts, and as root ignore
+ * chown to the ids that it lacks. Reports a failure. */
 bool image_user_restrict(void);

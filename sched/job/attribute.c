@@ -71,6 +71,7 @@ void job_attribute_set(const struct job_attribute *attribute, void *owner, uint6
 	void *member = job_attribute_member(attribute, owner);
 
 	must(value <= attribute->max);
+	must(attribute->type == ATTRIBUTE_BOOL || attribute->size >= sizeof(uint32_t));
 	if (attribute->type == ATTRIBUTE_BOOL)
 		*(bool *)member = value;
 	else if (attribute->size == sizeof(uint32_t))

@@ -25,6 +25,9 @@
 const char *const on_lost_names[] = {
 	[ON_LOST_RESTART] = "restart", [ON_LOST_FAIL] = "fail", [ON_LOST_HOLD] = "hold", NULL};
 
+static const char *const pull_names[] = {
+	[IMAGE_PULL_ALWAYS] = "always", [IMAGE_PULL_IF_REACHABLE] = "if-reachable", NULL};
+
 /* clang-format off */
 const struct job_attribute job_attributes[] = {
 	{.name = "command", .flag = "", .key = "run",
@@ -63,6 +66,11 @@ const struct job_attribute job_attributes[] = {
 	 .audience = SHOWN_TO_OWNER,
 	 .value = "PATH",
 	 .help = "Directory in the image to start in; the job's own is /job"},
+	{.name = "image_user", TEXT(exec_options.image.user), EXTENSION(53, SCHEMA_IMAGE_OPTIONS),
+	 .value = "USER[:GROUP]", .help = "Start as this user of the image, by name or number"},
+	{.name = "pull", JOB(exec_options.image.pull), CHOICE(pull_names),
+	 EXTENSION(54, SCHEMA_IMAGE_OPTIONS), .value = "POLICY",
+	 .help = "With if-reachable, run the tag's last known image while its registry is down"},
 
 	/* Placement. */
 	{.name = "on", JOB(constraints), .type = ATTRIBUTE_LIST, EXTENSION(4, SCHEMA_STEPS),
@@ -210,6 +218,11 @@ const struct job_attribute job_attributes[] = {
 	 .flag = "", .key = "", .api = ""},
 	{.name = "calendar", TEXT(calendar), EXTENSION(48, SCHEMA_NOTIFICATIONS),
 	 .flag = "", .key = "", .api = ""},
+	{.name = "image_is_stale", JOB(exec_options.image.is_stale), BOOL,
+	 EXTENSION(55, SCHEMA_IMAGE_OPTIONS), .flag = "", .key = "", .api = ""},
+	{.name = "awaits_pulls", JOB(exec_options.image.awaits_pulls), BOOL,
+	 EXTENSION(56, SCHEMA_IMAGE_OPTIONS), .flag = "", .key = "", .api = "",
+	 .audience = SHOWN_TO_NOBODY},
 	{0},
 };
 /* clang-format on */

@@ -145,8 +145,10 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		job->exit_code = view->exit_code;
 		job->signal = view->signal;
 	}
-	/* Other tasks may have run, so even a refusal must not start the job again. */
-	if (!job_restarts_when_lost(job) &&
+	const bool may_have_run = was_lost || !job->spec.exec_options.image.awaits_pulls;
+
+	/* If other tasks may have run, even a refusal must not start the job again. */
+	if (may_have_run && !job_restarts_when_lost(job) &&
 	    (view->was_drained || step_results_at(job->step_results, view->step).attempt == 0)) {
 		job->exit_code = job->restart_pending ? EXIT_RUN_FAILED : job->exit_code;
 		job->restart_pending = false;

@@ -37,7 +37,7 @@ bool job_must_wait(const struct job *job)
 struct attempt job_attempt(const struct job *job)
 {
 	const uint32_t flag =
-		job_image_is_unpinned(&job->spec.exec_options.image) ? ATTEMPT_RESOLVES_IMAGE : 0;
+		job_image_is_pending(&job->spec.exec_options.image) ? ATTEMPT_RESOLVES_IMAGE : 0;
 
 	return (struct attempt){.job = job->id, .step = job->step | flag, .number = job->attempt};
 }

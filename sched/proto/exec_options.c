@@ -175,6 +175,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
+	       (options->image.user[0] || options->image.pull ? EXEC_CAP_SUPERVISION : 0u) |
 	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
 	       exec_options_path_capabilities(&options->files,
 					      options->files.checkpoint.path.len > 0) |

@@ -80,6 +80,13 @@ static void add_image(struct words *words, const struct job_image *image)
 	add_option(words, "--entrypoint", bytes_str(image->entrypoint));
 	add_option(words, "--workdir", bytes_str(image->workdir));
 	add_option(words, "--owner", bytes_str(image->owner));
+	add_option(words, "--user", bytes_str(image->user));
+	if (image->pull == IMAGE_PULL_IF_REACHABLE)
+		add_word(words, BYTES("--allow-stale"));
+	if (image->is_stale)
+		add_word(words, BYTES("--stale"));
+	if (image->awaits_pulls)
+		add_word(words, BYTES("--pull"));
 	if (image->uses_job_directory)
 		add_word(words, BYTES("--job-directory"));
 	for (uint32_t left = unpack_init_array(&mounts, image->mounts); left > 0; left--)

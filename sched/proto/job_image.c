@@ -113,6 +113,8 @@ const char *job_image_validate(const struct job_image *image)
 {
 	struct image_reference reference;
 
+	if (!image->reference[0] && (image->user[0] || image->pull))
+		return "image_user and pull require an image";
 	if (!image->reference[0])
 		return image->entrypoint[0] || image->workdir[0] || image->mounts.len > 1
 			       ? "entrypoint, workdir and mount require an image"
@@ -132,6 +134,11 @@ struct bytes job_image_digest(const struct job_image *image)
 bool job_image_is_unpinned(const struct job_image *image)
 {
 	return image->reference[0] && job_image_digest(image).len == 0;
+}
+
+bool job_image_is_pending(const struct job_image *image)
+{
+	return job_image_is_unpinned(image) || (image->reference[0] && image->awaits_pulls);
 }
 
 bool job_image_pin(struct job_image *image, struct bytes digest)
@@ -162,7 +169,8 @@ CODEC_TABLE(job_image, job_image,
 	    FIELD_STR(owner),
 	    FIELD_BOOL(resolve_only),
 	    FIELD_BOOL(uses_job_directory),
-	    FIELD_U32(outer_words));
+	    FIELD_U32(outer_words),
+	    FIELDS_IF_SET(FIELD_STR(user), FIELD_U32(pull), FIELD_BOOL(is_stale), FIELD_BOOL(awaits_pulls)));
 
 void job_image_encode(struct pack *p, const struct job_image *image)
 {

@@ -14,12 +14,23 @@
 /* The encoded command of a job that runs the image's own: one empty string. */
 #define IMAGE_COMMAND BYTES("\x91\xa0")
 
+/* After the digest in a resolver's output, if the registry did not answer. */
+#define IMAGE_STALE_SUFFIX " stale"
+
+enum image_pull { IMAGE_PULL_ALWAYS, IMAGE_PULL_IF_REACHABLE };
+
 struct job_image {
 	/* "": the job has no image. The director appends the digest that a worker has resolved. */
 	char reference[IMAGE_REFERENCE_MAX + 1];
 	char entrypoint[256]; /* "": the image's; NO_ENTRYPOINT; or a program */
 	char workdir[256];    /* in the container; "": the default */
 	struct bytes mounts;  /* borrowed: an encoded array of HOST:PATH[:ro] */
+	char user[66];        /* USER[:GROUP]; "": the image's */
+	uint32_t pull;        /* enum image_pull */
+
+	/* Set by the director. */
+	bool is_stale;     /* the digest is an earlier one, because the registry did not answer */
+	bool awaits_pulls; /* the tasks of a multi-node job are pulling, and none has started */
 
 	/* Only in assignments. */
 	char owner[80]; /* names the cache */
@@ -54,6 +65,8 @@ bool image_digest_is_valid(struct bytes text);
 struct bytes job_image_digest(const struct job_image *image);
 /* Whether there is an image, and its reference has no digest yet. */
 bool job_image_is_unpinned(const struct job_image *image);
+/* Whether the job's attempts have ATTEMPT_RESOLVES_IMAGE. */
+bool job_image_is_pending(const struct job_image *image);
 /* Append a valid digest to an unpinned reference. Returns false if it does not fit. */
 bool job_image_pin(struct job_image *image, struct bytes digest);
 /* Whether the image is an archive in the job's directory. */
@@ -74,3 +87,5 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
+/* From the launcher, if the account has subordinate ids: see sched/image/id_range.h. */
+#define IMAGE_RANGE_FD 41

@@ -35,7 +35,8 @@
  *              the grace record, and lease extensions in worker records;
  *              the log of job events, a job's mail settings, and failures of calendar entries;
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
- *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency */
+ *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
+ *              the user and pull policy of an image, and tasks that wait for each other's pull */
 #pragma once
 
 #include <stdint.h>
@@ -74,6 +75,7 @@
 #define SCHEMA_NOTIFICATIONS  7u
 #define SCHEMA_SUPERVISION    7u
 #define SCHEMA_COMBINATIONS   7u
+#define SCHEMA_IMAGE_OPTIONS  7u
 #define SCHEMA_PLANNING       7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */

@@ -16,7 +16,9 @@
 
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
+#include "sched/image/id_filter.h"
 #include "sched/keeper/os/interpreter.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/report/report.h"
@@ -250,6 +252,7 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 			       stdin_reader *read_stdin)
 {
 	struct command c = {.plan = plan, .read_stdin = read_stdin};
+	const int switch_fd = image ? attempt_image_watch_switches(image) : -1;
 
 	if (!start_child(&c, image)) {
 		report("cannot start the job's command: %s", strerror(errno));
@@ -260,9 +263,12 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 			clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS));
 	while (!c.has_exited) {
 		struct pollfd fds[] = {{.fd = c.stdin_fd, .events = POLLOUT},
-				       {.fd = c.signal_fd, .events = POLLIN}};
+				       {.fd = c.signal_fd, .events = POLLIN},
+				       {.fd = switch_fd, .events = POLLIN}};
 
-		(void)poll(fds, 2, warn_if_due(&c));
+		(void)poll(fds, 3, warn_if_due(&c));
+		if (fds[2].revents)
+			id_filter_explain_switch(switch_fd);
 		if (fds[0].revents && !feed_stdin(&c)) {
 			/* No process may see the end of that input, so the pipe stays open. */
 			descendants_kill();
@@ -275,5 +281,6 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 	}
 	read_signals(&c); /* the SIGTERM that has just ended the command */
 	close_stdin(&c);
+	fd_close(switch_fd); /* or a remaining process would wait for an answer */
 	return (struct command_end){c.status, find_cause(&c)};
 }

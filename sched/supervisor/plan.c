@@ -49,12 +49,30 @@ static bool read_mount(const char *text, struct image_plan *image)
 	return !problem || report("%s", problem);
 }
 
+/* Returns false if `word` is not an option without a value. */
+static bool read_flag(struct image_plan *image, const char *word)
+{
+	if (strcmp(word, "--job-directory") == 0)
+		image->uses_job_directory = true;
+	else if (strcmp(word, "--allow-stale") == 0)
+		image->allows_stale = true;
+	else if (strcmp(word, "--stale") == 0)
+		image->is_stale = true;
+	else if (strcmp(word, "--pull") == 0)
+		image->resolver_pulls = true;
+	else
+		return false;
+	return true;
+}
+
 static bool read_option(struct job_plan *plan, const char *option, const char *value)
 {
 	if (strcmp(option, "--entrypoint") == 0)
 		plan->image.entrypoint = value;
 	else if (strcmp(option, "--workdir") == 0)
 		plan->image.workdir = value;
+	else if (strcmp(option, "--user") == 0)
+		plan->image.user = value;
 	else if (strcmp(option, "--owner") == 0)
 		plan->image.owner = value;
 	else if (strcmp(option, "--stdout-file") == 0)
@@ -82,12 +100,11 @@ bool plan_read_arguments(struct job_plan *plan, char **words)
 					  .entrypoint = "",
 					  .workdir = "",
 					  .owner = "",
+					  .user = "",
 					  .is_swept = take_variable(IMAGE_SWEPT_VARIABLE) != NULL};
 	for (words++; *words && strcmp(*words, "--") != 0; words++) {
-		if (strcmp(*words, "--job-directory") == 0) {
-			plan->image.uses_job_directory = true;
+		if (read_flag(&plan->image, *words))
 			continue;
-		}
 		if (!words[1])
 			return report("%s needs a value", words[0]);
 		if (!read_option(plan, words[0], words[1]))

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/proto/rpc.h"
+#include "sched/image/id_range.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -109,6 +110,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	struct command_end end = {.status = STATUS_FAILED, .cause = STOP_EXITED};
 	struct attempt_image *image = NULL;
 
+	if (plan->image.reference)
+		id_range_enter(); /* an earlier step may have left files of other users */
 	if (files && !files->prepare(&plan->files)) {
 		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
 
@@ -127,6 +130,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 				  files && plan->files.has_stdin ? files->read_stdin : NULL);
 	if (image)
 		attempt_image_refuse_joins(image);
+	else
+		id_range_enter(); /* for the results of a container below a terminal's helper */
 	const int status =
 		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, image, end);
 

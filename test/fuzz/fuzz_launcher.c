@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/proto/identity.h"
 #include "sched/launcher/check.h"
+#include "sched/launcher/subordinate_ids.h"
 #include "sched/proto/exec_strings.h"
 #include "sched/worker/job_environment.h"
 
@@ -39,6 +40,15 @@ static void check_signed(struct bytes description)
 	buffer_fini(&env);
 }
 
+static void check_subordinate_ids(struct bytes text)
+{
+	const struct subordinate_query query = {.account = "a", .ranges = text, .real_ids = text};
+	struct id_span span;
+
+	if (subordinate_ids_find(&query, &span) == NULL && span.count > 0)
+		must(span.first >= 1000 && span.first + span.count > span.first);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes input = bytes_of(data, size);
@@ -62,5 +72,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(strlen(launcher_trust_text(&trust).s) == size);
 	if (launch_description_decode(input, &launch.assignment) == OK)
 		check_signed(input);
+	check_subordinate_ids(input);
 	return 0;
 }

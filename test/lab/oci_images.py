@@ -13,8 +13,9 @@ ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), p
 BUSYBOX = Path("/bin/busybox")
 MEDIA_TYPE = "application/vnd.oci.image."
 
-# Content; or content and mode; or the target of a symbolic link. A name that ends with / is a directory.
-Entry = bytes | tuple[bytes, int] | str
+# Content; or content, mode and optionally owner; or the target of a symbolic link.
+# A name that ends with / is a directory.
+Entry = bytes | tuple[bytes, int] | tuple[bytes, int, int] | str
 
 
 def tar(entries: dict[str, Entry]) -> bytes:
@@ -25,7 +26,8 @@ def tar(entries: dict[str, Entry]) -> bytes:
             if isinstance(entry, str):
                 info.type, info.linkname, content = tarfile.SYMTYPE, entry, b""
             else:
-                content, info.mode = entry if isinstance(entry, tuple) else (entry, 0o755)
+                content, info.mode, *owner = entry if isinstance(entry, tuple) else (entry, 0o755)
+                info.uid = info.gid = owner[0] if owner else 0
                 info.type, info.size = tarfile.DIRTYPE if name.endswith("/") else tarfile.REGTYPE, len(content)
             archive.addfile(info, io.BytesIO(content))
     return out.getvalue()

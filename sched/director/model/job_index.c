@@ -431,7 +431,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 				   job_state_is_assigned(job->state);
 
 	if (!is_same_attempt)
-		entry->acknowledged = entry->undelivered = false;
+		entry->acknowledged = entry->undelivered = entry->has_pulled = false;
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;

@@ -64,6 +64,7 @@ struct job_entry {
 	uint8_t priority;
 	bool acknowledged : 1; /* the worker has confirmed the attempt to this director */
 	bool undelivered : 1;  /* this director committed the attempt, and has not sent it */
+	bool has_pulled : 1;   /* this task waits for the other tasks' pulls */
 	bool ended;
 	bool has_workdir;   /* the job has a shared workdir */
 	bool is_retry;      /* the current step has failed before */

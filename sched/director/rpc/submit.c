@@ -158,6 +158,8 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */
+	submit.spec.exec_options.image.is_stale = false;
+	submit.spec.exec_options.image.awaits_pulls = false;
 	origin.has_own_uploads = true;
 	origin.request = request->arguments;
 	origin.digest = idempotency_digest(request->arguments, request->uid);

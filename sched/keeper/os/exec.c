@@ -279,6 +279,7 @@ void launch_plan_close_fds(const struct launch_plan *plan)
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)
 		fd_close(plan->helper_fds[i]);
 	fd_close(plan->image_fd);
+	fd_close(plan->image_range_fd);
 }
 
 /* Write the failure to the job's stderr, where the submitter will see it. */
@@ -410,7 +411,7 @@ void launch_plan_reset(struct launch_plan *plan)
 		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
 	plan->cgroup_fd = -1;
-	plan->image_fd = -1;
+	plan->image_fd = plan->image_range_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
 		plan->join_fds[i] = -1;
 	for (uint32_t i = 0; i < HELPER_FD_COUNT; i++)

@@ -140,6 +140,7 @@ static void child_unshare_fds(const struct launch_plan *plan)
 	highest = highest_fd(highest, plan->secret_fds, plan->secret_count);
 	highest = highest_fd(highest, plan->helper_fds, HELPER_FD_COUNT);
 	highest = highest_fd(highest, &plan->image_fd, 1);
+	highest = highest_fd(highest, &plan->image_range_fd, 1);
 	child_check(plan, "close_range",
 		    syscall(SYS_close_range, (unsigned)highest + 1, ~0u, CLOSE_RANGE_UNSHARE));
 }
@@ -159,6 +160,8 @@ static void child_set_up_helper_fds(const struct launch_plan *plan)
 					 i == HELPER_PROGRAM ? O_CLOEXEC : 0));
 	if (plan->image_fd >= 0)
 		child_check(plan, "dup2", dup2(plan->image_fd, IMAGE_HELPER_FD));
+	if (plan->image_range_fd >= 0)
+		child_check(plan, "dup2", dup2(plan->image_range_fd, IMAGE_RANGE_FD));
 	child_close_range(plan, HIGH_FD, ~0u);
 }
 

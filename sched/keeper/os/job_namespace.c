@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/base/text.h"
+#include "core/os/fd.h"
 
 /* Above the ranges of systemd's containers, SSSD and FreeIPA, and below 2^31. */
 #define DEFAULT_FIRST_UID 0x78000000u
@@ -63,8 +64,10 @@ pid_t job_namespace_fork(void)
 static _Noreturn void hold_namespace(int fd, uid_t uid, gid_t gid)
 {
 	if (prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP, 0, 0, 0) != 0 ||
-	    setresgid(gid, gid, gid) != 0 || setresuid(uid, uid, uid) != 0 ||
-	    unshare(CLONE_NEWUSER) != 0)
+	    setresgid(gid, gid, gid) != 0 || setresuid(uid, uid, uid) != 0)
+		_exit(errno);
+	/* Whatever fs.suid_dumpable says, the user must not trace a process with root's descriptors. */
+	if (prctl(PR_SET_DUMPABLE, 0) != 0 || unshare(CLONE_NEWUSER) != 0)
 		_exit(errno);
 	int own_fd = open("/proc/self/ns/user", O_RDONLY | O_CLOEXEC);
 	if (own_fd < 0 || dup3(own_fd, fd, O_CLOEXEC) < 0)
@@ -74,23 +77,27 @@ static _Noreturn void hold_namespace(int fd, uid_t uid, gid_t gid)
 	_exit(EINTR);
 }
 
-static bool write_map(struct job_namespace *ns, pid_t pid, const char *file, uint32_t node_id,
-		      int group_count)
+static bool write_map(pid_t pid, const char *file, const char *map)
 {
-	char path[64], map[(JOB_GROUPS_MAX + 2) * 36];
-	size_t len = (size_t)snprintf(map, sizeof(map), "%u %u 1\n%u %u %u\n", node_id, node_id,
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+	const bool written = fd >= 0 && fd_write_all(fd, bytes_str(map));
+
+	fd_close(fd);
+	return written;
+}
+
+static void format_map(const struct job_namespace *ns, uint32_t node_id, int group_count,
+		       char map[ID_MAP_MAX])
+{
+	size_t len = (size_t)snprintf(map, ID_MAP_MAX, "%u %u 1\n%u %u %u\n", node_id, node_id,
 				      ns->first_uid, ns->first_uid, ns->uid_count);
 
 	for (int i = 0; i < group_count; i++)
-		len += (size_t)snprintf(map + len, sizeof(map) - len, "%u %u 1\n", ns->groups[i],
+		len += (size_t)snprintf(map + len, ID_MAP_MAX - len, "%u %u 1\n", ns->groups[i],
 					ns->groups[i]);
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	int fd = open(path, O_WRONLY | O_CLOEXEC);
-	bool written = (fd >= 0 && write(fd, map, len) == (ssize_t)len) ||
-		       os_error_set(&ns->error, "write WITAN_JOB_UIDS to", file);
-	if (fd >= 0)
-		close(fd);
-	return written;
 }
 
 /* The groups of root and of the node would undo the isolation. */
@@ -107,7 +114,8 @@ static bool collect_groups(struct job_namespace *ns, gid_t node_gid)
 	return count >= 0 || os_error_set(&ns->error, "more than 32 groups: getgroups", "");
 }
 
-static bool create_on(int fd, struct job_namespace *ns, uid_t uid, gid_t gid)
+static bool create_on(int fd, uid_t uid, gid_t gid, const struct id_maps *maps,
+		      struct os_error *error)
 {
 	const pid_t pid = job_namespace_fork();
 	int status;
@@ -115,28 +123,44 @@ static bool create_on(int fd, struct job_namespace *ns, uid_t uid, gid_t gid)
 	if (pid == 0)
 		hold_namespace(fd, uid, gid);
 	if (pid < 0 || waitpid(pid, &status, WUNTRACED) != pid)
-		return os_error_set(&ns->error, "clone", "");
+		return os_error_set(error, "clone", "");
 	if (!WIFSTOPPED(status)) {
 		errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
-		return os_error_set(&ns->error, "create a user namespace", "");
+		return os_error_set(error, "create a user namespace", "");
 	}
-	bool mapped = write_map(ns, pid, "uid_map", uid, 0) &&
-		      write_map(ns, pid, "gid_map", gid, ns->group_count);
+	bool mapped = false;
+
+	if (!write_map(pid, "uid_map", maps->uids))
+		os_error_set(error, maps->action, "uid_map");
+	else if (!write_map(pid, "gid_map", maps->gids))
+		os_error_set(error, maps->action, "gid_map");
+	else
+		mapped = true;
 	if (kill(pid, SIGKILL) == 0)
 		waitpid(pid, NULL, 0);
 	return mapped;
 }
 
+int job_namespace_open(uid_t uid, gid_t gid, const struct id_maps *maps, struct os_error *error)
+{
+	const int fd = open("/dev/null", O_RDONLY | O_CLOEXEC); /* reserves the number */
+
+	if (fd < 0)
+		os_error_set(error, "open", "/dev/null");
+	else if (create_on(fd, uid, gid, maps, error))
+		return fd;
+	fd_close(fd);
+	return -1;
+}
+
 void job_namespace_create(struct job_namespace *ns, uid_t uid, gid_t gid)
 {
+	struct id_maps maps = {.action = "write WITAN_JOB_UIDS to"};
+
 	job_namespace_init(ns);
 	if (ns->error.text[0] != '\0' || !collect_groups(ns, gid) || uid == 0)
 		return;
-	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC); /* reserves the number */
-	if (fd < 0)
-		os_error_set(&ns->error, "open", "/dev/null");
-	else if (create_on(fd, ns, uid, gid))
-		ns->fd = fd;
-	else
-		close(fd);
+	format_map(ns, uid, 0, maps.uids);
+	format_map(ns, gid, ns->group_count, maps.gids);
+	ns->fd = job_namespace_open(uid, gid, &maps, &ns->error);
 }

@@ -13,6 +13,13 @@
 
 /* A unit names a few groups, for devices and shared directories. */
 #define JOB_GROUPS_MAX 32
+#define ID_MAP_MAX     ((JOB_GROUPS_MAX + 2) * 36UL)
+
+/* As in /proc/PID/uid_map. */
+struct id_maps {
+	char uids[ID_MAP_MAX], gids[ID_MAP_MAX];
+	const char *action; /* for an error message */
+};
 
 struct job_namespace {
 	int fd;             /* -1: none. A keeper that is root needs none. */
@@ -28,6 +35,8 @@ void job_namespace_init(struct job_namespace *ns);
 /* For a keeper that systemd started, before it becomes `uid` and `gid`. Jobs get its present
  * supplementary groups. */
 void job_namespace_create(struct job_namespace *ns, uid_t uid, gid_t gid);
+/* As root: create a user namespace that `uid` owns. Returns its descriptor, or -1. */
+int job_namespace_open(uid_t uid, gid_t gid, const struct id_maps *maps, struct os_error *error);
 /* Like fork, but the child shares the descriptor table, so that it can hand back a namespace. It
  * may only make system calls. */
 pid_t job_namespace_fork(void);

@@ -44,7 +44,7 @@ struct launch_plan {
 	int secret_fds[SECRETS_MAX];
 	uint32_t secret_count;
 	int helper_fds[HELPER_FD_COUNT];        /* -1: none */
-	int image_fd;                           /* -1: none */
+	int image_fd, image_range_fd;           /* -1: none */
 	char image_cache[KEEPER_TEXT_MAX + 48]; /* an entry of the environment */
 	bool switches_user;                     /* the job's uid differs from the keeper's */
 	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */

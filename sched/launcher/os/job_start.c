@@ -15,10 +15,12 @@
 
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
 #include "sched/keeper/os/launcher_socket.h"
 #include "sched/keeper/session_argv.h"
 #include "sched/launcher/os/descriptors.h"
+#include "sched/launcher/os/image_range.h"
 #include "sched/proto/exec_strings.h"
 #include "sched/worker/job_environment.h"
 
@@ -307,6 +309,13 @@ static void log_refusal(const struct launcher_reply *reply)
 		fprintf(stderr, "refused a launch: why=\"%s\"\n", reply->reason);
 }
 
+/* The files in a directory that the job has named must stay the account's. */
+static void prepare_image_range(struct launch_plan *plan, const struct assignment *assignment)
+{
+	if (assignment->options.image.reference[0] && !assignment->directory[0])
+		plan->image_range_fd = fd_move_up(image_range_open(&plan->user), HIGH_FD);
+}
+
 /* The ticket is used before the workdir is touched: a replay must not disturb the running job. */
 struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,
 				const int fds[LAUNCHER_FD_COUNT])
@@ -315,8 +324,13 @@ struct launcher_reply job_start(struct job_starter *s, const struct launcher_req
 	struct checked_launch launch;
 
 	if (admit(s, request->order, fds, &launch, &reply) &&
-	    prepare_directory(s, &launch.assignment, &reply))
+	    prepare_directory(s, &launch.assignment, &reply)) {
+		prepare_image_range(s->plan, &launch.assignment);
 		execute(s, &launch, request->deadline_us, &reply);
+	}
+	/* Sessions need only the container, whose other users can lock the account out of its workdir. */
+	if (s->plan->image_range_fd >= 0)
+		strcpy(s->plan->directory, "/");
 	launch_plan_close_fds(s->plan);
 	if (reply.type == LAUNCHER_STARTED) {
 		s->leader = reply.pid;

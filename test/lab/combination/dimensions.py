@@ -23,6 +23,8 @@ ATTRIBUTES = {
     "entrypoint": [None, "none", "/bin/other-entry"],
     "mount": [None, True],
     "workdir": [None, "/elsewhere"],
+    "image_user": [None, "app"],
+    "pull": [None, "if-reachable"],
     "on": [None, "disk=ssd"],
     "group": [None, True],
     "affinity": [None, "key"],

@@ -46,7 +46,7 @@ warned() {
 : >"$folder/began.$key"
 say error >&2
 if [ -e /in-image ]; then
-	say "start=$PWD entry=$ENTRY"
+	say "start=$PWD entry=$ENTRY uid=$(id -u)"
 	: >"/root.${folder##*/}"
 	cd /job || exit 99
 fi

@@ -127,7 +127,7 @@ def stdout(job, index, attempt):
     lines = []
     if job["image"]:
         entry = {None: "own", "none": "", "/bin/other-entry": "other"}[job["entrypoint"]]
-        lines.append(f"start={start_directory(job)} entry={entry}")
+        lines.append(f"start={start_directory(job)} entry={entry} uid={1000 if job['image_user'] else 0}")
     tasks = (job["nodes"] or 1) * (job["tasks_per_node"] or 1)
     directory = "chosen" if job["directory"] else "submitted" if job["route"] == "sbatch" else ""
     has_gpus = job["gpus"] or (job["route"] == "sbatch" and job["exclusive"])

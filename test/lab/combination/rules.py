@@ -44,7 +44,7 @@ IMPOSSIBLE = [
 # The reason is a regular expression that the message must contain.
 REFUSED = [
     *(Rule("directory", directory=SET, **{name: SET}) for name in ("upload", "upload_id", "input", "checkpoint")),
-    *(Rule("image", image=None, **{name: SET}) for name in ("entrypoint", "mount", "workdir")),
+    *(Rule("image", image=None, **{name: SET}) for name in ("entrypoint", "mount", "workdir", "image_user", "pull")),
     *(Rule("array", array=None, each_line=None, **{name: SET}) for name in ("max_parallel", "max_failures")),
     *(Rule("node", nodes=SET, **{name: SET}) for name in ("steps", "checkpoint")),
     *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET}) for name in ("steps", "checkpoint")),

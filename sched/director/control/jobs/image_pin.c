@@ -7,20 +7,33 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_attempts.h"
+#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/jobs/steps.h"
 
-/* The attempt counts as a failed try of its step. Its message is the reason. */
+static struct bytes last_line(struct bytes text)
+{
+	struct bytes line = {0};
+
+	while (text.len > 0)
+		line = bytes_split(text, '\n', &text);
+	return line;
+}
+
+/* The attempt counts as a failed try of its step. Its last message is the reason. */
 static struct pending_batch *record_failure(struct director *d, struct job_entry *entry,
 					    struct job *job, const struct attempt_report *report)
 {
 	struct attempt_report failure = *report;
-	struct bytes rest, message = bytes_split(report->err_tail, '\n', &rest);
+	struct bytes message = last_line(report->err_tail);
 
 	if (bytes_has_prefix(message, BYTES("witan: ")))
 		(void)bytes_split(message, ' ', &message);
 	failure.out_size = failure.out_tail.len = 0;
 	if (failure.code == 0)
 		failure.code = EXIT_RUN_FAILED;
+	if (report->code == 0 && report->out_tail.len > 0)
+		message = BYTES("its command had not started");
 	if (message.len == 0)
 		message = BYTES("the job's image was not resolved");
 	if (!failure.reason[0])
@@ -45,12 +58,48 @@ static struct pending_batch *stage_and_start(struct director *d, struct job_entr
 	return batch;
 }
 
+static bool may_start(const struct job *job)
+{
+	return job->state == JOB_EXECUTING || job->state == JOB_STOPPING;
+}
+
+bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job, const struct attempt_report *report, const struct peer *peer)
+{
+	if (!entry->resolves_image || !job->spec.exec_options.image.awaits_pulls)
+		return false;
+	if (report->code != 0 || !may_start(job))
+		return false;
+	if (entry->worker->slots == 0 || worker_admin_drain_expired(d, entry->worker)) {
+		job_requeue(job, "its worker stopped taking jobs before all tasks had the image");
+		job_attempts_ack_on_commit(txn_stage_job(d, entry, job), report->attempt, peer);
+		return true;
+	}
+	entry->has_pulled = true;
+	for (const struct job_entry *task = job_entry_root(entry)->next_step; task;
+	     task = task->next_step)
+		if (task->worker && !task->has_pulled)
+			return true;
+	return false;
+}
+
+/* Returns whether the image has a digest now. */
+static bool pin(struct job_image *image, struct bytes digest, bool is_stale)
+{
+	image->awaits_pulls = false;
+	if (!job_image_is_unpinned(image))
+		return true;
+	image->is_stale = is_stale;
+	return image_digest_is_valid(digest) && job_image_pin(image, digest);
+}
+
 struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
 				       const struct attempt_report *report)
 {
 	struct job_entry *root = job_entry_root(entry);
 	struct array_state *elements = job_index_parent_array(&d->jobs, root);
-	struct bytes digest = report->code == 0 ? report->out_tail : (struct bytes){0};
+	const struct bytes output = report->code == 0 ? report->out_tail : BYTES("");
+	struct bytes suffix, digest = bytes_split(output, ' ', &suffix);
+	bool is_stale = suffix.len > 0;
 	struct job whole, array;
 
 	if (txn_read_job(d, root, &whole) != OK)
@@ -60,14 +109,17 @@ struct pending_batch *image_pin_record(struct director *d, struct job_entry *ent
 	if (elements && (!job_entry_is_committed(elements->entry) ||
 			 txn_read_job(d, elements->entry, &array) != OK))
 		return NULL;
-	if (elements && !job_image_is_unpinned(&array.spec.exec_options.image))
+	if (elements && !job_image_is_unpinned(&array.spec.exec_options.image)) {
 		digest = job_image_digest(&array.spec.exec_options.image);
-	if ((job->state != JOB_EXECUTING && job->state != JOB_STOPPING) ||
-	    !image_digest_is_valid(digest) ||
-	    !job_image_pin(&whole.spec.exec_options.image, digest))
+		is_stale = array.spec.exec_options.image.is_stale;
+	}
+	const bool has_failed_pull = job->spec.exec_options.image.awaits_pulls && output.len == 0;
+
+	if (!may_start(job) || has_failed_pull ||
+	    !pin(&whole.spec.exec_options.image, digest, is_stale))
 		return record_failure(d, entry, job, report);
 	if (elements && job_image_is_unpinned(&array.spec.exec_options.image) &&
-	    job_image_pin(&array.spec.exec_options.image, digest)) {
+	    pin(&array.spec.exec_options.image, digest, is_stale)) {
 		(void)txn_stage_job(d, elements->entry, &array);
 		job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	}

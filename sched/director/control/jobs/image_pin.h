@@ -2,7 +2,10 @@
  *
  * While the reference has no digest, an assigned attempt has ATTEMPT_RESOLVES_IMAGE in its step. To
  * the worker that is an attempt like any other, which prints the digest. The director appends the
- * digest to the reference, and then starts the real attempt under the same number. */
+ * digest to the reference, and then starts the real attempt under the same number.
+ *
+ * The tasks of a multi-node job have such an attempt before every start, and pull the image in it. The
+ * director acts only on the last one's report. Workers repeat the others, also to a new director. */
 #pragma once
 
 #include "sched/director/control/txn.h"
@@ -11,3 +14,6 @@
  * report it again later. */
 struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
 				       const struct attempt_report *report);
+/* Returns true if the report is of a task that has its image but cannot start yet. If its worker will
+ * not start it at all, the job is queued again. */
+bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job, const struct attempt_report *report, const struct peer *peer);

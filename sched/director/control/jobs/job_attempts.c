@@ -67,6 +67,9 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 					       struct job *job, struct parallel_step *tasks)
 {
 	skip_forgotten_attempts(d, job);
+	if (job->spec.exec_options.image.reference[0] &&
+	    schema_upgrade_reached(d, SCHEMA_IMAGE_OPTIONS))
+		job->spec.exec_options.image.awaits_pulls = true;
 	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 

@@ -19,7 +19,7 @@ void image_assignment_complete(const struct director *d, const struct job *job,
 		job->spec.directory[0] || has_steps || job->spec.checkpoint[0] ||
 		options->files.upload.size > 0 || options->files.inputs.text.len > 0 ||
 		options->files.download.len > 0;
-	if (!job_image_is_unpinned(&options->image))
+	if (!job_image_is_pending(&options->image))
 		return;
 	/* Whatever creates a shared workdir has to unpack the files. */
 	const struct exec_options all = *options;
@@ -28,6 +28,8 @@ void image_assignment_complete(const struct director *d, const struct job *job,
 	if (assignment->run != 0 || job_image_is_in_job_directory(&all.image))
 		options->files =
 			(struct job_files){.upload = all.files.upload, .inputs = all.files.inputs};
+	if (all.image.awaits_pulls)
+		options->limits = all.limits;
 	options->image.resolve_only = true;
 	assignment->noop = false;
 }

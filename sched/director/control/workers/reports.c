@@ -47,6 +47,8 @@ static void record_result(struct director *d, struct job_entry *entry,
 
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
+	if (image_pin_intercept_report(d, entry, &job, report, peer))
+		return;
 	failing_workers_observe(d, entry, &job, report);
 	reservation_record_end(entry, d->wall_us);
 	if (entry->parent && job_spec_is_gang(&job.spec))

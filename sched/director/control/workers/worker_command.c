@@ -77,6 +77,9 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
 		image_assignment_complete(d, job, assignment);
+	/* An older worker only resolves. It would drop the field, which its launch ticket covers. */
+	if (!(worker->capabilities & EXEC_CAP_SUPERVISION))
+		assignment->options.image.awaits_pulls = false;
 }
 
 /* The assignment borrows from `paths`. */

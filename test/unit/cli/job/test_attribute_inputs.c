@@ -182,7 +182,8 @@ static void describe(struct job_forms *job, const struct job_attribute *a, bool 
 		add_key(job, "retries", "2");
 		json_object_set_new(job->request, "retries", json_integer(2));
 	}
-	if (!strcmp(a->name, "entrypoint") || !strcmp(a->name, "workdir")) {
+	if (!strcmp(a->name, "entrypoint") || !strcmp(a->name, "workdir") ||
+	    !strcmp(a->name, "image_user") || !strcmp(a->name, "pull")) {
 		add_flag(job, "--image", "a");
 		add_key(job, "image", "a");
 		json_object_set_new(job->request, "image", json_string("a"));
