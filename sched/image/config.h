@@ -11,6 +11,7 @@
 struct image_config {
 	json_t *document;
 	const char *os, *architecture, *user, *directory;
+	const char *base_layer; /* its digest */
 	const json_t *env, *entrypoint, *command;
 };
 

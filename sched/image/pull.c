@@ -42,6 +42,8 @@ struct pull {
 	struct source *source;
 	const struct cache *cache;
 	struct scratch scratch;
+	struct cache_key base_layer;
+	struct scratch base_lock; /* its fd is -1 unless it is held */
 	int unpacked_fd;
 	bool had_damaged_layer;
 	enum image_owners owners;
@@ -102,8 +104,9 @@ static int use_cached(const struct pull *pull)
 	return fd >= 0 ? fd : use_entry(pull, false);
 }
 
-static bool check_platform(struct bytes text, struct pull_error *error)
+static bool read_config(struct pull *pull, struct bytes text)
 {
+	struct pull_error *error = pull->error;
 	struct image_config config;
 
 	if (!image_config_parse(text, &config))
@@ -111,6 +114,7 @@ static bool check_platform(struct bytes text, struct pull_error *error)
 	const bool ok = (!config.os[0] || strcmp(config.os, "linux") == 0) &&
 			(!config.architecture[0] || strcmp(config.architecture, ARCHITECTURE) == 0);
 
+	pull->base_layer = cache_key_of("layer %s", config.base_layer);
 	error->is_permanent = !ok;
 	if (!ok)
 		pull_fail(error, "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
@@ -119,23 +123,43 @@ static bool check_platform(struct bytes text, struct pull_error *error)
 	return ok;
 }
 
-static bool save_config(const struct pull *pull, const char *const *argv)
+static bool save_config(struct pull *pull, const char *const *argv)
 {
 	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	return run(pull, argv, NULL, &text) && check_platform(buffer_bytes(&text), pull->error) &&
+	return run(pull, argv, NULL, &text) && read_config(pull, buffer_bytes(&text)) &&
 	       (file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
 		pull_fail_errno(pull->error, "save its configuration"));
 }
 
+/* Images with a common base are pulled one after the other, so that the second finds its layers. */
+static bool lock_base_layer(struct pull *pull)
+{
+	for (uint32_t tries = 0;
+	     !scratch_open(pull->cache, pull->base_layer.s, false, &pull->base_lock); tries++) {
+		pull->base_lock.fd = -1;
+		if (errno != EWOULDBLOCK)
+			return pull_fail_errno(pull->error, "create a directory in the cache");
+		if (tries == 0)
+			report("waiting for another job, which pulls some of the same layers");
+		if (!tool_pause(pull->error))
+			return false;
+	}
+	return true;
+}
+
 /* A registry can tell the platform before the layers are downloaded. */
-static bool download(const struct pull *pull)
+static bool download(struct pull *pull)
 {
 	const struct source *source = pull->source;
 
-	return save_config(pull, ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
-				      source->auth_option, source->skopeo_name)) &&
-	       run(pull,
+	if (!save_config(pull, ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
+				    source->auth_option, source->skopeo_name)))
+		return false;
+	if (!lock_base_layer(pull))
+		return false;
+	layers_offer(pull->cache, pull->scratch.fd);
+	return run(pull,
 		   ARGV(SKOPEO, "copy", "--quiet", "--remove-signatures", FAST_GZIP,
 			source->auth_option, source->skopeo_name, ("oci:" LAYOUT)),
 		   "downloading the image", NULL);
@@ -156,7 +180,7 @@ static bool gunzip_if_needed(const struct pull *pull)
 	return run(pull, ARGV("gzip", "-df", (ARCHIVE ".gz")), "decompressing the image", NULL);
 }
 
-static bool copy_archive(const struct pull *pull)
+static bool copy_archive(struct pull *pull)
 {
 	if (!gunzip_if_needed(pull))
 		return false;
@@ -251,8 +275,7 @@ static int pull_into_scratch(struct pull *pull)
 		pull_fail_errno(pull->error, "create a directory in the cache");
 		return -1;
 	}
-	if (is_remote)
-		layers_offer(pull->cache, pull->scratch.fd);
+	pull->base_lock.fd = -1;
 	if (is_remote ? download(pull) : copy_archive(pull)) {
 		if (unpack_layout(pull, &manifest))
 			fd = add_to_cache(pull, buffer_bytes(&manifest));
@@ -260,6 +283,8 @@ static int pull_into_scratch(struct pull *pull)
 			pull->had_damaged_layer = layers_discard_damaged(
 				pull->cache, pull->scratch.fd, buffer_bytes(&manifest));
 	}
+	if (pull->base_lock.fd >= 0)
+		scratch_remove(pull->cache, &pull->base_lock);
 	close(pull->unpacked_fd);
 	return fd;
 }

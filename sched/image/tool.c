@@ -135,6 +135,12 @@ static bool is_interrupted(void)
 	       (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT));
 }
 
+bool tool_pause(struct pull_error *error)
+{
+	(void)poll(NULL, 0, TICK_MS);
+	return !is_interrupted() || pull_fail(error, "the pull was interrupted");
+}
+
 /* Returns NULL once the tool has exited, or why it has to be killed. */
 static const char *watch_tool(const struct tool_call *call, int pid_fd)
 {
@@ -273,7 +279,8 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 		const uint32_t ticks = backoff_nth(RETRY_TICKS, retries, STALL_TICKS) +
 				       randombytes_uniform(RETRY_TICKS);
 
-		for (uint32_t tick = 0; tick < ticks && !is_interrupted(); tick++)
-			(void)poll(NULL, 0, TICK_MS);
+		for (uint32_t tick = 0; tick < ticks; tick++)
+			if (!tool_pause(error))
+				return false;
 	}
 }

@@ -34,3 +34,5 @@ bool pull_fail_errno(struct pull_error *error, const char *action);
 /* The tool inherits the descriptors that lack FD_CLOEXEC. A blocked SIGTERM or SIGINT ends it, and
  * stays pending. A transient error of a registry is retried. */
 bool tool_run(const struct tool_call *call, struct pull_error *error);
+/* Sleep briefly. Fails if such a signal is pending. */
+bool tool_pause(struct pull_error *error);

@@ -3,6 +3,7 @@ import http.client
 import http.server
 import json
 import ssl
+import sys
 import threading
 import urllib.parse
 
@@ -70,3 +71,7 @@ class Proxy(http.server.ThreadingHTTPServer):
         with self.lock:
             self.requests.append(kind)
             return self.faults[kind].pop(0) if self.faults.get(kind) else None
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exception(), (ssl.SSLEOFError, ConnectionError)):  # as after a cancelled pull
+            super().handle_error(request, client_address)
