@@ -79,6 +79,18 @@ bool node_store_is_muted(const struct node *n)
 	return n->now_us < n->lifecycle.store_muted_until_us;
 }
 
+/* Warn of the handler runs that are lost because the agent exits. */
+static void log_unhandled_events(const struct user_events *state, struct outbox *outbox)
+{
+	uint32_t count = state->held.count;
+
+	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++)
+		count += state->handlers[i].count;
+	if (count > 0)
+		outbox_log(outbox, LOG_LEVEL_WARN, "stopping with unhandled events: count=%u",
+			   count);
+}
+
 /* Handle one effect of `component`: queue it within the node, or pass it to the I/O drivers. */
 static void dispatch_effect(struct node *n, enum component component, const struct effect *effect)
 {
@@ -133,7 +145,7 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		break;
 	}
 	case EFFECT_EXIT:
-		user_events_log_unhandled(&n->user_events, n->outbox);
+		log_unhandled_events(&n->user_events, n->outbox);
 		outbox_add(n->outbox, effect);
 		break;
 	case EFFECT_APPEND:

@@ -32,17 +32,6 @@ uint64_t user_events_deadline_us(const struct user_events *state)
 		       state->held.count > 0 ? state->held_until_us : UINT64_MAX);
 }
 
-void user_events_log_unhandled(const struct user_events *state, struct outbox *outbox)
-{
-	uint32_t count = state->held.count;
-
-	for (uint32_t i = 0; i <= EVENT_WATCHERS_MAX; i++)
-		count += state->handlers[i].count;
-	if (count > 0)
-		outbox_log(outbox, LOG_LEVEL_WARN, "stopping with unhandled events: count=%u",
-			   count);
-}
-
 /* --- built-in queries --- */
 
 static void respond(struct node *n, const struct user_event *query, uint8_t code, const char *text,

@@ -39,6 +39,4 @@ void user_events_handle_watcher(struct node *n, const struct event *event,
 				const struct rpc_request *request, struct outbox *outbox);
 /* The queue of the watcher on this link, or NULL. Link 0 finds an unused queue. */
 struct event_handlers *user_events_find_watcher(struct user_events *state, uint64_t link);
-/* Warn of the handler runs that are lost because the agent exits. */
-void user_events_log_unhandled(const struct user_events *state, struct outbox *outbox);
 uint64_t user_events_deadline_us(const struct user_events *state);
