@@ -107,6 +107,16 @@ void routing_turn(struct node *n)
 				 epoch);
 }
 
+/* A member-only node has no session that redials the director, and its requests may be far apart.
+ * So it avoids the director until a link is up again. */
+static bool is_avoided(const struct node *n, struct id peer)
+{
+	if (node_is_member_only(n) && id_equal(peer, routing_director_id(n)) &&
+	    !links_is_connected(n->links, peer))
+		return router_last_link_failed(n->router, peer);
+	return router_is_unreachable(n->router, peer, n->now_us);
+}
+
 /* Choose a member with `roles` to forward to. Skips `excluded`, the lost leader and nodes that were
  * recently unreachable. */
 static struct peer pick_other_member(struct node *n, struct id excluded, uint8_t roles)
@@ -117,8 +127,7 @@ static struct peer pick_other_member(struct node *n, struct id excluded, uint8_t
 			     swim_next_member(n->views[VIEW_ALL], candidate, roles, &candidate);
 	     i++)
 		if (!id_equal(candidate, excluded) &&
-		    !id_equal(candidate, n->lifecycle.lost_leader) &&
-		    !router_is_unreachable(n->router, candidate, n->now_us))
+		    !id_equal(candidate, n->lifecycle.lost_leader) && !is_avoided(n, candidate))
 			return member_peer(n, candidate);
 	return (struct peer){0};
 }
@@ -141,22 +150,13 @@ static struct peer pick_relay(struct node *n, const struct event *event, struct 
 	return id_is_none(scheduler.id) ? pick_any_member(n, event->frame.peer.id) : scheduler;
 }
 
-/* A member-only node has no session that redials the director, and its requests may be far apart.
- * So it avoids the director until a link is up again. */
-static bool avoids_director(const struct node *n, struct id director)
-{
-	if (node_is_member_only(n) && !links_is_connected(n->links, director))
-		return router_last_link_failed(n->router, director);
-	return router_is_unreachable(n->router, director, n->now_us);
-}
-
 /* Prefer the director, because only the leader knows the state of every replica. */
 static struct peer pick_scheduler(struct node *n, const struct event *event)
 {
 	const struct peer director = routing_director_peer(n);
 
 	if (!id_is_none(director.id) && !id_equal(director.id, event->frame.peer.id) &&
-	    !avoids_director(n, director.id))
+	    !is_avoided(n, director.id))
 		return director;
 	const struct peer other = pick_other_member(n, event->frame.peer.id, ROLE_SCHEDULER);
 
@@ -179,8 +179,7 @@ static struct peer pick_named_relay(struct node *n, struct id target)
 	if (!member || !member_is_live(member))
 		return (struct peer){0};
 	if (id_is_none(relay.id) || id_equal(relay.id, target) ||
-	    id_equal(relay.id, n->identity->id) ||
-	    router_is_unreachable(n->router, relay.id, n->now_us))
+	    id_equal(relay.id, n->identity->id) || is_avoided(n, relay.id))
 		relay = pick_other_member(n, target, ROLE_SCHEDULER);
 	return id_is_none(relay.id) ? pick_any_member(n, target) : relay;
 }
