@@ -17,6 +17,7 @@
 #include "net/session/job_signal.h"
 #include "net/session/slurm_context.h"
 #include "sched/keeper/os/interpreter.h"
+#include "sched/keeper/os/loader_variables.h"
 #include "sched/keeper/os/process_tree.h"
 
 #define HANG_UP_GRACE_MS 5000
@@ -62,6 +63,7 @@ static _Noreturn void exec_command(const struct session_command *command, const 
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (command->signalled_leader)
 		_exit(job_signal_send(command->signalled_leader, argv));
+	loader_variables_restore(argv[0]);
 	slurm_context_enter(argv[0]);
 	execvp(argv[0], argv);
 	const int errnum = errno;
