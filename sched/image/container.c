@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -117,20 +118,21 @@ static bool change_root(const char *directory)
 	       fail("enter the container's root", "");
 }
 
-/* Like `mkdir -p`, or the same for an empty file. */
+/* Like `mkdir -p`, or the same for an empty file. A dangling symbolic link gets its target. */
 static bool create_path(const char *path, bool is_directory)
 {
-	char parent[PATH_MAX];
+	char missing[PATH_MAX] = "";
 
-	if (access(path, F_OK) == 0)
-		return true;
-	for (size_t i = 1; i < sizeof(parent) && path[0] && path[i]; i++)
-		if (path[i] == '/') {
-			snprintf(parent, i + 1, "%s", path);
-			(void)mkdir(parent, 0755);
-		}
-	return (is_directory ? mkdir(path, 0755) : mknod(path, S_IFREG | 0644, 0)) == 0 ||
-	       errno == EEXIST;
+	/* On ENOENT, glibc's realpath() leaves the path up to the first missing name. */
+	while (access(path, F_OK) != 0 && realpath(path, missing) == NULL) {
+		if (errno != ENOENT)
+			return false;
+		if (!is_directory)
+			fd_close(open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0644));
+		if (mkdir(missing, 0755) != 0 && errno != EEXIST)
+			return false;
+	}
+	return true;
 }
 
 /* After the change of root, so that the image's symbolic links cannot lead out of it. */
@@ -152,7 +154,7 @@ static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
 {
 	if (mkdir("/tmp", 0700) == 0)
 		(void)chmod("/tmp", 01777);
-	(void)mkdir("/etc", 0755);
+	(void)create_path("/etc", true);
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		if (contents[i].len > 0 &&
 		    !file_replace_at(AT_FDCWD, network_files[i], buffer_bytes(&contents[i])))

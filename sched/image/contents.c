@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/image/cdi.h"
+#include "sched/keeper/os/loader_variables.h"
 #include "sched/proto/job_image.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -35,8 +36,11 @@ bool contents_prepare(const struct image_config *config, const struct image_user
 
 	unsetenv(IMAGE_CACHE_VARIABLE);
 	unsetenv(IMAGE_QUOTA_VARIABLE);
+	loader_variables_restore("");
 	add_image_variables(config);
 	setenv("PATH", DEFAULT_PATH, false);
-	setenv("HOME", user->home, false);
+	const char *home = getenv("HOME");
+
+	setenv("HOME", user->home, home && !home[0]);
 	return cdi_add_gpus(binds);
 }

@@ -28,6 +28,8 @@
 
 #define LOW_WORD     (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0)
 #define UNCHANGED_ID UINT32_MAX
+/* sshd gives each terminal to this group. That would fail, because terminals are the worker's. */
+#define TTY_GID 5
 
 #define LOAD(member, offset)                                                                       \
 	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, member) + (offset))
@@ -43,8 +45,9 @@
 	LOAD(args[argument], LOW_WORD), SKIP_IF(BPF_JEQ, UNCHANGED_ID, 2),                         \
 		SKIP_UNLESS(BPF_JGE, id, 1), SUCCEED
 #define IGNORE_CHOWN(call, uid_argument, id)                                                       \
-	SKIP_UNLESS(BPF_JEQ, call, 9), SUCCEED_FROM(uid_argument, id),                             \
-		SUCCEED_FROM((uid_argument) + 1, id), ALLOW
+	SKIP_UNLESS(BPF_JEQ, call, 11), SUCCEED_FROM(uid_argument, id),                            \
+		SUCCEED_FROM((uid_argument) + 1, id), SKIP_UNLESS(BPF_JEQ, TTY_GID, 1), SUCCEED,   \
+		ALLOW
 #define WATCH_SWITCH(call, argument, id)                                                           \
 	SKIP_UNLESS(BPF_JEQ, call, 5), LOAD(args[argument], LOW_WORD),                             \
 		SKIP_IF(BPF_JEQ, UNCHANGED_ID, 2), SKIP_IF(BPF_JEQ, id, 1), NOTIFY, ALLOW

@@ -20,6 +20,7 @@
 #include "core/proto/rpc.h"
 #include "sched/image/id_filter.h"
 #include "sched/keeper/os/interpreter.h"
+#include "sched/keeper/os/loader_variables.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
@@ -47,6 +48,7 @@ void command_exec_program(char *const *argv, bool is_in_image)
 {
 	struct interpreter_fault fault;
 
+	loader_variables_restore(argv[0]);
 	execvp(argv[0], argv);
 	const int errnum = errno;
 	const bool is_local = !is_in_image && argv[0][0] != '/' && strchr(argv[0], '/');

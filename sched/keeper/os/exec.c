@@ -25,6 +25,7 @@
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/job_login.h"
 #include "sched/keeper/os/launcher_client.h"
+#include "sched/keeper/os/loader_variables.h"
 #include "sched/keeper/os/owner_table.h"
 #include "sched/proto/slurm_job.h"
 
@@ -362,12 +363,23 @@ static bool is_slurm_job(const struct spawn_request *spawn)
 static struct launch_result start_child(struct launch_plan *plan)
 {
 	const uint64_t latest_us = clock_now_us() + EXEC_TIMEOUT_US;
+	const bool has_helper = plan->image_fd >= 0 || plan->helper_fds[HELPER_PROGRAM] >= 0 ||
+				plan->helper_fds[HELPER_SESSION_PROGRAM] >= 0;
+	char *deferred[sizeof(plan->env) / sizeof(*plan->env)];
+	uint32_t count = 0;
 
+	for (const char **entry = plan->env; has_helper && *entry != NULL; entry++) {
+		deferred[count] = loader_variable_defer(*entry);
+		if (deferred[count] != NULL)
+			*entry = deferred[count++];
+	}
 	plan->deadline_us = min_u64(plan->spawn->start_deadline_us, latest_us);
 	pid_t pid = exec_child_start(plan);
 	const int errnum = plan->status->errnum;
 	int status;
 
+	while (count > 0)
+		free(deferred[--count]);
 	if (pid < 0)
 		return plan->cgroup_fd >= 0
 			       ? call_failure(ERR_IO, errno, "clone3", plan->spawn->cgroup)

@@ -8,8 +8,8 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/jobs/steps.h"
+#include "sched/director/control/workers/worker_admin.h"
 
 static struct bytes last_line(struct bytes text)
 {
@@ -63,7 +63,8 @@ static bool may_start(const struct job *job)
 	return job->state == JOB_EXECUTING || job->state == JOB_STOPPING;
 }
 
-bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job, const struct attempt_report *report, const struct peer *peer)
+bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job,
+				const struct attempt_report *report, const struct peer *peer)
 {
 	if (!entry->resolves_image || !job->spec.exec_options.image.awaits_pulls)
 		return false;

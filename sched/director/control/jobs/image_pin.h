@@ -16,4 +16,5 @@ struct pending_batch *image_pin_record(struct director *d, struct job_entry *ent
 				       const struct attempt_report *report);
 /* Returns true if the report is of a task that has its image but cannot start yet. If its worker will
  * not start it at all, the job is queued again. */
-bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job, const struct attempt_report *report, const struct peer *peer);
+bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job,
+				const struct attempt_report *report, const struct peer *peer);
