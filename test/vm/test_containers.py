@@ -92,6 +92,18 @@ def test_images_run_as_their_submitter(a: Machine) -> None:
     a.run(f"ls /var/lib/witan-launcher/work/{a.root('id -u ci')}/images/*/*/rootfs/bin/sh", user="ci")
 
 
+def test_image_drops_root_with_the_range_from_useradd(a: Machine) -> None:
+    first = int(a.root("grep ^ci: /etc/subuid | cut -d: -f2"))
+    script = "su app -c 'echo served >index.html; httpd -p 127.0.0.1:8765; echo ready'; sleep 600"
+    running = a.run(f"witan submit --image {IMAGE} -- sh -c {shlex.quote(script)} 2>/dev/null", user="ci")
+    a.until(f"witan logs {running}", "^ready$")
+    a.root(f"pgrep -u {first + 999} httpd")
+    a.root(f"systemd-run --unit=forward --uid=ci witan job forward {running} 8766:8765")
+    a.until(f"witan job exec {running} -- wget -qO- http://127.0.0.1:8766/", "^served$")
+    a.run(f"witan job cancel {running}", user="ci")
+    a.until(f"! pgrep -u {first + 999}")
+
+
 def test_worker_without_user_namespaces_gets_no_such_job(a: Machine) -> None:
     a.root("echo 0 >/proc/sys/kernel/unprivileged_userns_clone")
     checks.restart(a, "scheduler")
