@@ -529,6 +529,9 @@ static bool read_job(struct builder *b, const json_t *input)
 		return false;
 	if (b->too_large)
 		return fail_too_large(b);
+	value_copy(input, "session", spec->terminal, sizeof(spec->terminal));
+	if (value_has(input, "session") && id_parse(spec->terminal, &(struct id){0}) != OK)
+		return api_fail(b->call, 400, "session", "`session` must be a UUID");
 	const char *error = job_spec_validate(spec);
 
 	if (error)

@@ -127,12 +127,18 @@ static void submit_job(struct api_call *call)
 	start_submission(call, send_job);
 }
 
+static API_SCHEMA(submit_query_schema, NULL, NULL,
+		  FIELD("session", STRING,
+			"For the Python package: the session that gets the job's standard streams",
+			.max = ID_TEXT_LEN));
+
 const struct api_operation api_job_submit = {
 	.id = "submitJob",
 	.summary = "Submit a job",
 	.description = "Give one of `command`, `steps` and `file`. The job is committed before the "
 		       "response.",
 	.handler = submit_job,
+	.query = &submit_query_schema,
 	.rpc = RPC_SUBMIT,
 	.keyed = true,
 	.body = &job_request_schema,
