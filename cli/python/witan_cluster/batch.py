@@ -1,7 +1,9 @@
 """The calls that one job of an Executor makes: pickles them, and turns the ended job into values and exceptions."""
 from __future__ import annotations
 
+import concurrent.futures
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
 
 from . import calls, runner
@@ -21,19 +23,19 @@ def read_stderr_tail(job: Job) -> str:
     return tail.decode(errors="replace").strip()
 
 
-def check_version(job: Job, status: dict[str, Any]) -> None:
+def check_version(job: Job, status: dict[str, Any], printed: str = "") -> None:
     if status["exit_code"] != runner.EXIT_WRONG_VERSION:
         return
-    stderr = read_stderr_tail(job)
+    stderr = printed.strip() or read_stderr_tail(job)
     # A function can exit with the same code.
     if f"the client runs {runner.VERSION}" in stderr:
         raise PythonVersionError(f"worker {status['worker']} has no matching Python: {stderr}; "
                                  "select one with Executor(python=...) or Executor(image=...)", status)
 
 
-def process_error(job: Job, status: dict[str, Any]) -> ProcessError:
+def process_error(job: Job, status: dict[str, Any], printed: str) -> ProcessError:
     summary = f"job {job.id} exited without the call's result" if status["succeeded"] else describe_failure(status)
-    return ProcessError(f"{summary}\n{read_stderr_tail(job)}".strip(), status)
+    return ProcessError(f"{summary}\n{printed}{read_stderr_tail(job)}".strip(), status)
 
 
 class Batch:
@@ -41,7 +43,7 @@ class Batch:
 
     def __init__(self) -> None:
         self._definitions = calls.Definitions()
-        self._sent_count = 0
+        self.sent_count = 0
         self._usable_count = 0  # the calls before the first that could not be pickled, or did not end
         self._failure: BaseException | None = None  # raised after the usable calls
         self._outcomes: list[calls.Outcome] = []
@@ -63,27 +65,32 @@ class Batch:
                     self._failure = error
             if self._failure is None:
                 self._usable_count += 1
-        self._definitions, self._sent_count = writer.definitions, len(writer.calls)
+        self._definitions, self.sent_count = writer.definitions, len(writer.calls)
         return writer.payload() if writer.calls else b""
 
     def receive(self, job: Job) -> None:
         """Wait for the job. If its process died, the calls before that keep their outcomes."""
         status = job.wait()
         check_version(job, status)
-        self._origin = f"in job {job.id} on {status['worker']}"
+        outcomes = []
         try:
-            self._outcomes = calls.read_outcomes(job.read(runner.RESULT_FILE))
+            outcomes = calls.read_outcomes(job.read(runner.RESULT_FILE))
         except FileNotFoundError:
             pass
         except WitanError:
             if status["succeeded"]:
                 raise
-        count = len(self._outcomes)
+        self.accept(job, status, outcomes)
+
+    def accept(self, job: Job, status: dict[str, Any], outcomes: list[calls.Outcome], printed: str = "") -> None:
+        """`printed` is the end of the standard error that is not in the job's log."""
+        self._origin = f"in job {job.id} on {status['worker']}"
+        self._outcomes, count = outcomes, len(outcomes)
         # A crash after the last call harms no call. A failure with a reason, such as a timeout, is always reported.
-        if not status["succeeded"] and status["reason"]:
-            count = min(count, self._sent_count - 1)
+        if status["succeeded"] is False and status["reason"]:
+            count = min(count, self.sent_count - 1)
         if count < self._usable_count:
-            self._usable_count, self._failure = count, process_error(job, status)
+            self._usable_count, self._failure = count, process_error(job, status, printed)
 
     def _load_exception(self, pickled: bytes, text: bytes) -> BaseException:
         remote = RemoteTraceback(f"{self._origin}:\n{text.decode(errors='replace')}")
@@ -107,3 +114,36 @@ class Batch:
         if text:
             raise self._load_exception(pickled, text)
         return self._definitions.loads(pickled)
+
+
+class JobFuture(concurrent.futures.Future):  # type: ignore[type-arg]
+    """It stays pending until its job has ended, because the base class cannot cancel a running future."""
+    job: Job | None = None  # set once it is submitted
+    task: concurrent.futures.Future[None]  # of the thread that submits the job and waits for it
+
+    def running(self) -> bool:
+        return self.job is not None and not self.done()
+
+
+@dataclass
+class Task:
+    """A batch on its way to its future."""
+    future: JobFuture
+    batch: Batch
+    payload: bytes
+    is_map: bool
+    losses: int = 0
+
+    def finish(self, failure: BaseException | None = None) -> None:
+        result: Any = self.batch
+        try:
+            if failure is None and not self.is_map and not self.future.cancelled():
+                result = self.batch.load(list(self.batch.outcomes())[0])
+        except BaseException as error:
+            # A traceback through this frame would keep the job's input and the Executor in memory.
+            failure = error.with_traceback(None) if isinstance(error.__cause__, RemoteTraceback) else error
+        with suppress(concurrent.futures.InvalidStateError):  # it was cancelled
+            if failure is None:
+                self.future.set_result(result)
+            else:
+                self.future.set_exception(failure)

@@ -31,6 +31,15 @@ Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
 Function = Union[bytes, int]  # a pickle of it and the keywords, or without keywords, the number of a definition
 State = dict[Union[int, str], Any]  # of a function, by the index of a cell or the name of an attribute
 
+# On the worker: the global variables of the caller's main script, and the names of those that the initializer uses.
+main_globals: dict[str, Any] = {}
+initialized_names: set[str] = set()
+
+
+def witan_main_globals(attributes: dict[str, Any]) -> dict[str, Any]:
+    main_globals.update(attributes)
+    return main_globals
+
 
 def witan_definition(number: int) -> Any:
     """Only its name is used: Unpickler replaces it with a look-up."""
@@ -65,7 +74,7 @@ def witan_copy_function(original: FunctionType, state: State | None = None) -> F
 
 
 # Pickles name these functions, whose module has another name on the worker.
-HELPERS: tuple[Any, ...] = witan_definition, witan_set_state, witan_copy_function
+HELPERS: tuple[Any, ...] = witan_definition, witan_set_state, witan_copy_function, witan_main_globals
 
 
 def is_shareable(value: Any) -> bool:
@@ -161,6 +170,14 @@ class Definitions:
 # --- the client ---
 
 
+class MainGlobals:
+    """Gives the main script's functions the same global variables in all batches of an interpreter."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        main = vars(sys.modules["__main__"])
+        return witan_main_globals, ({key: main[key] for key in ("__name__", "__package__", "__file__") if key in main},)
+
+
 class DefinitionWriter:
     """Writes pairs of pickles with one memo: a definition, then the list of all the new ones that it contained."""
 
@@ -170,6 +187,7 @@ class DefinitionWriter:
         self.pairs = 0
         self._contained: list[Any] = []
         self._pickler = Pickler(self.stream, self._contained.append)
+        self._pickler.globals_ref[id(vars(sys.modules["__main__"]))] = MainGlobals()
 
     def define(self, value: Any) -> int | None:
         number = self.definitions.find_number(value)
@@ -267,7 +285,7 @@ def read_outcomes(data: bytes) -> list[Outcome]:
 def load_definitions(stream: bytes, pairs: int) -> Definitions:
     """If one cannot be loaded, only the calls that need it or a later one fail."""
     definitions = Definitions()
-    unpickler = pickle.Unpickler(io.BytesIO(stream))
+    unpickler = definitions.unpickler(stream)
     try:
         for _ in range(pairs):
             unpickler.load()
@@ -310,10 +328,13 @@ def make_call(definitions: Definitions, sent_function: Function, call: Arguments
 def run_calls(source: IO[bytes]) -> Iterator[bytes]:
     """Make each call of a CallWriter's payload, and yield its encoded outcome."""
     stream, pairs, pickled_initializer, function, calls = pickle.load(source)
+    initialized = {name: main_globals[name] for name in initialized_names & main_globals.keys()}
     definitions = load_definitions(stream, pairs)
+    main_globals.update(initialized)
     initializer = definitions.loads(pickled_initializer)
     if initializer is not None:
         initializer()
+        initialized_names.update(main_globals)
     for call in calls:
         try:
             pickled, text = definitions.dumps(make_call(definitions, function, call)), b""

@@ -13,7 +13,7 @@ from . import files
 from .errors import IncompleteOutputError, JobError
 from .job import Job, Result, describe_failure
 from .login import find_login
-from .transport import Transport
+from .transport import Transport, with_query
 
 
 def parse_size(size: int | str) -> int:
@@ -80,7 +80,8 @@ class Client:
         if stdin:
             content = io.BytesIO(stdin.encode() if isinstance(stdin, str) else stdin)
             fields["stdin_id"] = files.upload(self._transport, content)
-        response = self.request("POST", "/v1/jobs", json.loads(json.dumps(fields, default=job_id)),
+        path = with_query("/v1/jobs", {"session": fields.pop("session", None)})
+        response = self.request("POST", path, json.loads(json.dumps(fields, default=job_id)),
                                 key=key or str(uuid.uuid4()))
         for warning in response["warnings"]:
             warnings.warn(warning, stacklevel=2)

@@ -10,7 +10,6 @@ import tempfile
 import threading
 import time
 import weakref
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, cast
@@ -18,9 +17,9 @@ from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, ca
 import cloudpickle
 
 from . import calls, files, runner
-from .batch import Batch
+from .batch import Batch, JobFuture, Task
 from .client import Client
-from .errors import ApiError, RemoteTraceback
+from .errors import ApiError
 from .job import Job
 
 T = TypeVar("T")
@@ -28,20 +27,12 @@ T = TypeVar("T")
 DEFAULT_WORKERS_MAX = 256
 REFUSED_KEYWORDS = {"array", "each_line", "key", "stdin", "directory", "steps", "file", "mp_context",
                     "max_tasks_per_child"}
+REFUSED_WITH_REUSE = {"retries", "checkpoint", "preemptible", "nodes", "tasks_per_node"}
 CACHE_NAME = f"__pycache__/{{}}.{sys.implementation.cache_tag}.pyc"
 # Runs the first of its arguments that exists.
 FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
-               f'exec "$python" -B {runner.DIRECTORY}/runner.py "$0"; done; '
+               f'exec "$python" -B {runner.DIRECTORY}/runner.py "$0"%s; done; '
                f'echo "found none of $*, and the client runs $0" >&2; exit {runner.EXIT_WRONG_VERSION}')
-
-
-class JobFuture(concurrent.futures.Future):  # type: ignore[type-arg]
-    """It stays pending until its job has ended, because the base class cannot cancel a running future."""
-    job: Job | None = None  # set once it is submitted
-    task: concurrent.futures.Future[None]  # of the thread that submits the job and waits for it
-
-    def running(self) -> bool:
-        return self.job is not None and not self.done()
 
 
 class MappedFile(mmap.mmap):
@@ -82,13 +73,19 @@ class Executor(concurrent.futures.Executor):
     At most `max_workers` jobs are in the cluster at a time: by default twice its slots. Each job first calls
     `initializer(*initargs)`. `python` is the interpreter on the workers. Modules among the `upload` paths can be
     imported. Other keywords are those of Client.submit().
+
+    With `reuse`, a job makes one call after another, and ends after `idle_s` seconds without one. `max_workers` is then
+    the cluster's slots by default.
     """
 
     def __init__(self, max_workers: int | None = None, *, client: Client | None = None, python: str | None = None,
                  initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (),
-                 upload: files.PathName | Iterable[files.PathName] = (), **attributes: Any) -> None:
+                 upload: files.PathName | Iterable[files.PathName] = (), reuse: bool = False, idle_s: float = 10,
+                 **attributes: Any) -> None:
         if refused := REFUSED_KEYWORDS & set(attributes):
             raise TypeError(f"an Executor takes no {', '.join(sorted(refused))}")
+        if reuse and (refused := REFUSED_WITH_REUSE & set(attributes)):
+            raise TypeError(f"an Executor with reuse=True takes no {', '.join(sorted(refused))}")
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
         self._initializer = None if initializer is None else partial(initializer, *initargs)
@@ -96,14 +93,24 @@ class Executor(concurrent.futures.Executor):
         self._owns_client = client is None
         if max_workers is None:
             slots = sum(worker["slots_total"] or 0 for worker in self._client.workers())
-            max_workers = max(2, min(2 * slots, DEFAULT_WORKERS_MAX))
+            max_workers = max(2, min(slots if reuse else 2 * slots, DEFAULT_WORKERS_MAX))
         self._max_workers = max_workers  # Dask reads this name
         self._reset_threads()
         self._is_shut_down = False
         pythons = [python] if python else [sys.executable, "python%d.%d" % sys.version_info[:2], "python3"]
-        self._command = ["sh", "-c", FIND_PYTHON, runner.VERSION, *pythons]
+        self._command = ["sh", "-c", FIND_PYTHON % (" reuse" if reuse else ""), runner.VERSION, *pythons]
         self._attributes: dict[str, Any] = {"name": "python", **attributes}
-        self._attributes["download"] = [runner.RESULT_FILE, *files.path_list(attributes.get("download", ()))]
+        self._pool = None
+        if reuse:
+            from .pool import Pool  # it has further dependencies
+
+            repeats_lost = attributes.get("on_lost", "restart") == "restart"
+            if repeats_lost:
+                self._attributes["on_lost"] = "fail"  # a session belongs to one attempt
+            self._pool = Pool(self._client._transport, self._submit_job, max_workers, idle_s, self._initializer,
+                              repeats_lost)
+        else:
+            self._attributes["download"] = [runner.RESULT_FILE, *files.path_list(attributes.get("download", ()))]
         self._archive = pack(files.path_list(upload))
         self._upload_id = ""
         executors.add(self)
@@ -121,8 +128,8 @@ class Executor(concurrent.futures.Executor):
             JobFuture.__init__(future)  # drops the parent's callbacks, and a lock that may be held
             future.set_exception(RuntimeError("the call was submitted before a fork; its result goes to the parent"))
         self._reset_threads()
-        if self._is_shut_down:
-            self._threads.shutdown()
+        if self._pool:
+            self._pool.reset_threads()
 
     def _upload(self, unless_newer_than: str = "") -> str:
         with self._archive_lock:
@@ -130,54 +137,50 @@ class Executor(concurrent.futures.Executor):
                 self._upload_id = files.upload(self._client._transport, self._archive)
             return self._upload_id
 
-    def _submit_job(self, payload: bytes) -> Job:
+    def _submit_job(self, **fields: Any) -> Job:
         upload_id = self._upload()
         try:
-            return self._client.submit(self._command, upload_id=upload_id, stdin=payload, **self._attributes)
+            return self._client.submit(self._command, upload_id=upload_id, **fields, **self._attributes)
         except ApiError:
             # The cluster may have evicted the upload since the last job.
-            return self._client.submit(self._command, upload_id=self._upload(upload_id), stdin=payload,
-                                       **self._attributes)
+            return self._client.submit(self._command, upload_id=self._upload(upload_id), **fields, **self._attributes)
 
-    def _run(self, future: JobFuture, batch: Batch, payload: bytes, is_map: bool) -> None:
-        result: Any = None
-        failure: BaseException | None = None
+    def _run(self, task: Task) -> None:
+        future = task.future
         try:
-            if payload and not future.cancelled():
-                future.job = self._submit_job(payload)
+            if task.payload and not future.cancelled():
+                future.job = self._submit_job(stdin=task.payload)
                 if future.cancelled():
                     future.job.cancel()
                 else:
-                    batch.receive(future.job)
-            if future.cancelled():
-                return
-            result = batch if is_map else batch.load(list(batch.outcomes())[0])
+                    task.batch.receive(future.job)
+            task.finish()
         except BaseException as error:
-            # A traceback through this frame would keep the job's input and the Executor in memory.
-            failure = error.with_traceback(None) if isinstance(error.__cause__, RemoteTraceback) else error
-        with suppress(concurrent.futures.InvalidStateError):  # it was cancelled
-            if failure is None:
-                future.set_result(result)
-            else:
-                future.set_exception(failure)
+            task.finish(error)
 
     def _on_done(self, future: Any) -> None:
         with self._lock:
             self._unfinished.discard(future)
         if future.cancelled():
             future.set_running_or_notify_cancel()  # wakes wait() and as_completed()
-            if future.job:
+            if job := future.job:
                 # Not in the caller's thread, which may be an event loop's.
-                threading.Thread(target=future.job.cancel, name="witan-cancel").start()
+                threading.Thread(target=job.cancel, name="witan-cancel").start()
 
     def _start(self, function: Callable[..., Any], arguments: list[tuple[Any, ...]], keywords: dict[str, Any],
                is_map: bool) -> JobFuture:
         batch = Batch()
-        payload = batch.pack(function, arguments, keywords, self._initializer)
+        payload = batch.pack(function, arguments, keywords, None if self._pool else self._initializer)
         future = JobFuture()
         future.add_done_callback(self._on_done)
+        task = Task(future, batch, payload, is_map)
         with self._lock:
-            future.task = self._threads.submit(self._run, future, batch, payload, is_map)
+            if self._is_shut_down:
+                raise RuntimeError("cannot schedule new futures after shutdown")
+            if self._pool and payload:
+                self._pool.submit(task)
+            else:
+                future.task = self._threads.submit(self._run, task)
             self._unfinished.add(future)
         return future
 
@@ -215,7 +218,9 @@ class Executor(concurrent.futures.Executor):
         with self._lock:
             self._threads.shutdown(wait=False)
         if cancel_futures:
-            self._cancel(lambda future: future.task.cancel())
+            self._cancel(lambda future: future.job is None if self._pool else future.task.cancel())
+        if self._pool:
+            self._pool.shutdown(wait)
         self._threads.shutdown(wait)
         if wait:
             self._archive.close()

@@ -49,12 +49,15 @@ class Job:
         """All that is known about the job, such as `state`, `succeeded`, `exit_code` and `worker`."""
         return dict(self._transport.get(self._path))
 
+    def _poll(self, timeout_s: float) -> dict[str, Any]:
+        return dict(self._transport.get(f"{self._path}/wait", timeout_ms=round(timeout_s * 1000)))
+
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
         """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError."""
         deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         while True:
             poll_s = max(0.0, min(POLL_S, deadline - time.monotonic()))
-            status: dict[str, Any] = self._transport.get(f"{self._path}/wait", timeout_ms=round(poll_s * 1000))
+            status = self._poll(poll_s)
             if status["ended"]:
                 if check and not status["succeeded"]:
                     raise JobError(describe_failure(status), status)
@@ -67,7 +70,7 @@ class Job:
         try:
             self._transport.call("POST", f"{self._path}/cancel")
         except ApiError as error:
-            if error.code != "conflict" or not self._transport.get(f"{self._path}/wait", timeout_ms=0)["ended"]:
+            if error.code != "conflict" or not self._poll(0)["ended"]:
                 raise
 
     def logs(self, stream: str | None = None, *, tail_bytes: int | None = None) -> bytes:

@@ -1,5 +1,8 @@
 """The program that an Executor runs on a worker: `runner.py VERSION`, with a function and its calls on stdin.
 
+With the further argument `reuse`, stdin has a random marker and then requests. Outcomes share stdout with what the
+functions print, as frames: the marker, a length of two bytes, and data. A short frame ends an outcome.
+
 It must start under any Python 3, in order to report a wrong version.
 """
 import atexit
@@ -9,6 +12,7 @@ import sys
 import threading
 from contextlib import suppress
 from importlib import import_module
+from types import ModuleType
 
 DIRECTORY = ".witan-python"
 CALLS_MODULE = "witan_calls"  # calls.py, under a name that hides none of the user's modules
@@ -17,6 +21,10 @@ VERSION = "%s %d.%d" % (sys.implementation.name, *sys.version_info[:2])
 EXIT_WRONG_VERSION = 86
 EXIT_GRACE_S = 5  # for the threads, child processes and exit handlers that the functions left behind
 EXIT_LIMIT_S = 60  # for destructors, which run after all threads have stopped
+CALLS, FILLER, EXIT = b"c", b" ", b"x"  # the first byte of a request
+MARKER_SIZE = 16
+FRAME_HEADER_SIZE = MARKER_SIZE + 2
+FRAME_SIZE = 4096  # PIPE_BUF, so that no other writer's output lands within a frame
 
 
 def flush_streams() -> None:
@@ -43,6 +51,25 @@ def exit_within_limits(status: int) -> None:
     sys.exit(status)
 
 
+def serve(calls: ModuleType) -> None:
+    source, out = open(os.dup(0), "rb"), os.dup(1)
+    os.register_at_fork(after_in_child=source.raw.close)
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    for stream in sys.stdout, sys.stderr:
+        stream.reconfigure(encoding="utf-8", errors=stream.errors, line_buffering=True)  # type: ignore
+    marker, data_max = source.read(MARKER_SIZE), FRAME_SIZE - FRAME_HEADER_SIZE
+    for request in iter(lambda: source.read(1) or EXIT, EXIT):
+        if request == FILLER:
+            continue
+        for outcome in calls.run_calls(source):
+            flush_streams()
+            if source.closed:
+                os._exit(0)  # as in main()
+            for start in range(0, len(outcome) + 1, data_max):
+                data = outcome[start:start + data_max]
+                os.write(out, marker + len(data).to_bytes(2, "big") + data)
+
+
 def main() -> None:
     # Byte code from another version can crash the interpreter.
     if sys.argv[1] != VERSION:
@@ -53,16 +80,19 @@ def main() -> None:
     sys.path.insert(0, os.getcwd())
     status = 0
     try:
-        # Not buffered, because the next call may end the process.
-        with open(RESULT_FILE, "wb", buffering=0) as out:
-            os.register_at_fork(after_in_child=out.close)
-            for outcome in calls.run_calls(sys.stdin.buffer):
-                if out.closed:
-                    flush_streams()
-                    os._exit(0)  # the function forked, and returned in the child too
-                while outcome:
-                    written = out.write(outcome)
-                    outcome = outcome[written:]
+        if sys.argv[2:]:
+            serve(calls)
+        else:
+            # Not buffered, because the next call may end the process.
+            with open(RESULT_FILE, "wb", buffering=0) as out:
+                os.register_at_fork(after_in_child=out.close)
+                for outcome in calls.run_calls(sys.stdin.buffer):
+                    if out.closed:
+                        flush_streams()
+                        os._exit(0)  # the function forked, and returned in the child too
+                    while outcome:
+                        written = out.write(outcome)
+                        outcome = outcome[written:]
     except BaseException as error:
         status = 1
         os.write(2, calls.describe(error))
