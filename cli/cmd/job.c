@@ -12,6 +12,7 @@
 #include "cli/job/bulk_action.h"
 #include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
+#include "cli/job/upload.h"
 #include "cli/job/wait.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
@@ -113,6 +114,21 @@ static int run_job_listing(struct command_context *ctx)
 }
 
 /* --- wait --- */
+
+static int run_upload(struct command_context *ctx)
+{
+	AUTO_BUFFER paths = BUFFER_INIT(FRAME_MAX);
+	struct blob_id id;
+
+	for (const char **path = ctx->line->arguments; *path; path++)
+		if (buffer_append(&paths, bytes_of(*path, strlen(*path) + 1)) != OK)
+			return fail(EXIT_USAGE, "there are too many paths; name their directory");
+	const int code = upload_paths(ctx->client, ".", buffer_bytes(&paths), false, &id);
+
+	if (code == EXIT_OK)
+		puts(blob_id_text(&id).s);
+	return code;
+}
 
 static int run_fetch(struct command_context *ctx)
 {
@@ -361,6 +377,16 @@ static const struct command subcommands[] = {
 		.options = {job_signal_options},
 		.examples = {"witan job signal 3ce67dc0 USR1"},
 		.run = job_signal_run,
+	},
+	{
+		.name = "upload",
+		.summary = "Store files, and print their upload_id for the API",
+		.arguments = {{.name = "PATH",
+			       .help = "A file or directory, as for `witan run --upload`",
+			       .kind = VALUE_FILE,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job upload ."},
+		.run = run_upload,
 	},
 	{
 		.name = "fetch",
