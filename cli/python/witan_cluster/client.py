@@ -74,6 +74,8 @@ class Client:
         if patterns := files.path_list(download):
             fields["download"] = patterns
         if paths := files.path_list(upload):
+            fields["upload_id"] = files.upload_changes(self._transport, paths)
+        if paths and not fields["upload_id"]:
             with tempfile.TemporaryFile() as archive:
                 files.pack(paths, archive)
                 fields["upload_id"] = files.upload(self._transport, archive)

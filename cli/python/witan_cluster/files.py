@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
+import warnings
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, Iterable, Union
 
@@ -85,6 +86,25 @@ def upload(transport: Transport, content: IO[bytes]) -> str:
         return str(response["id"])
 
     return transport.retry(send)
+
+
+def upload_changes(transport: Transport, paths: list[str]) -> str:
+    """Have the CLI send what has changed. Returns the id, or "" if the caller must send a whole archive."""
+    helper = shutil.which("witan-files")
+    program = helper and shutil.which("witan", path=str(Path(helper).resolve().parent))
+    if not program:
+        return ""
+    login = transport.login
+    addresses = [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in login.addresses]
+    environment = {**os.environ, "no_proxy": "*", "WITAN_ADDRESS": ",".join(addresses), "WITAN_TOKEN": login.token,
+                   "WITAN_CA_FILE": login.ca_file, "WITAN_CA_FINGERPRINT": login.fingerprint}
+    result = subprocess.run([program, "job", "upload", "--", *paths], env=environment,
+                            stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
+    for line in result.stderr.splitlines():
+        # EX_USAGE is from an older CLI, or for a fault in the files, which packing them raises.
+        if "warning:" in line or result.returncode not in (0, os.EX_USAGE):
+            warnings.warn(line, stacklevel=3)
+    return result.stdout.strip() if result.returncode == 0 else ""
 
 
 def receive(transport: Transport, path: str, out: IO[bytes]) -> None:
