@@ -2,14 +2,17 @@
 from __future__ import annotations
 
 import concurrent.futures
+import hashlib
 import mmap
 import os
+import shutil
 import sys
 import tarfile
 import tempfile
 import threading
 import time
 import weakref
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, cast
@@ -43,26 +46,45 @@ class MappedFile(mmap.mmap):
         return self.tell()
 
 
-def add_module(archive: tarfile.TarFile, source: Path, name: Path) -> None:
-    """Cached byte code shortens the start of each job. Python ignores it unless it matches the source."""
-    archive.add(source, str(name), filter=files.normalize_entry)
-    cached = source.parent / CACHE_NAME.format(source.stem)
-    if os.access(cached, os.R_OK):
-        archive.add(cached, str(name.parent / CACHE_NAME.format(name.stem)), filter=files.normalize_entry)
+def runtime_files() -> dict[Path, Path]:
+    """The sources, by name, of what every job gets. They include cloudpickle, so that a worker needs only Python."""
+    sources = {Path("runner.py"): Path(runner.__file__), Path(f"{runner.CALLS_MODULE}.py"): Path(calls.__file__)}
+    for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
+        sources[Path("cloudpickle", path.name)] = path
+    # Cached byte code shortens the start of each job. Python ignores it unless it matches the source.
+    for name, source in list(sources.items()):
+        cached = source.parent / CACHE_NAME.format(source.stem)
+        if os.access(cached, os.R_OK):
+            sources[name.parent / CACHE_NAME.format(name.stem)] = cached
+    return sources
+
+
+def stage_runtime() -> str:
+    """Copy it to a directory for the CLI. The path stays the same, because it is a key of the CLI's cache."""
+    cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+    installation = hashlib.sha256(os.fsencode(runner.__file__ + cloudpickle.__file__)).hexdigest()[:16]
+    directory = Path(cache, "witan/python", installation, runner.DIRECTORY).absolute()
+    if any(path.exists() and path.stat().st_uid not in (0, os.geteuid()) for path in directory.parents):
+        raise PermissionError(f"another user could replace the code in {directory}")
+    directory.parent.mkdir(0o700, parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=directory.parent) as temporary:
+        for name, source in runtime_files().items():
+            (directory / name).parent.mkdir(parents=True, exist_ok=True)
+            os.replace(shutil.copy2(source, temporary), directory / name)
+        Path(temporary, "rules").write_text("!*\n")  # overrides the project's
+        os.replace(Path(temporary, "rules"), directory / ".witanignore")
+    return str(directory)
 
 
 def pack(paths: list[str]) -> IO[bytes]:
-    """The upload of every job. cloudpickle travels with it, so that a worker needs only Python."""
-    sources = {"runner.py": runner.__file__, f"{runner.CALLS_MODULE}.py": calls.__file__}
-    for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
-        sources[f"cloudpickle/{path.name}"] = str(path)
+    """The whole upload, which is kept in case the cluster evicts it."""
     with tempfile.TemporaryFile() as content:
         files.pack(paths, content)
         content.seek(0)
         with tarfile.open(fileobj=content, mode="a") as archive:
             archive.dereference = True
-            for name, source in sources.items():
-                add_module(archive, Path(source), Path(runner.DIRECTORY, name))
+            for name, source in runtime_files().items():
+                archive.add(source, str(runner.DIRECTORY / name), filter=files.normalize_entry)
         content.flush()
         return cast(IO[bytes], MappedFile(content.fileno(), 0, access=mmap.ACCESS_READ))
 
@@ -111,8 +133,12 @@ class Executor(concurrent.futures.Executor):
                               repeats_lost)
         else:
             self._attributes["download"] = [runner.RESULT_FILE, *files.path_list(attributes.get("download", ()))]
-        self._archive = pack(files.path_list(upload))
+        paths = files.path_list(upload)
+        self._archive = pack(paths)
         self._upload_id = ""
+        if paths and shutil.which("witan-files"):
+            with suppress(OSError):  # the cache is not usable
+                self._upload_id = files.upload_changes(self._client._transport, [*paths, stage_runtime()])
         executors.add(self)
 
     def _reset_threads(self) -> None:
