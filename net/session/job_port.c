@@ -272,7 +272,10 @@ static int check_hidden_holders(const struct job_port *p, const struct procfs_sn
 				struct sockets *sockets)
 {
 	const uint32_t count = sockets->count;
-	bool job_may_hold[LISTENERS_MAX] = {false}, other_may_hold = false;
+	bool job_may_hold[LISTENERS_MAX] = {false};
+	const bool has_own_cgroup = p->tree.cgroup[0] && p->cgroup_id > ROOT_CGROUP_ID;
+	/* With hidepid, the list lacks the other holders. */
+	bool other_may_hold = !has_own_cgroup && procfs_find(processes, 1) == NULL;
 
 	for (uint32_t i = 0; i < processes->count; i++) {
 		const struct procfs_process *process = &processes->items[i];
