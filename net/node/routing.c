@@ -179,7 +179,8 @@ static struct peer pick_named_relay(struct node *n, struct id target)
 	if (!member || !member_is_live(member))
 		return (struct peer){0};
 	if (id_is_none(relay.id) || id_equal(relay.id, target) ||
-	    id_equal(relay.id, n->identity->id) || is_avoided(n, relay.id))
+	    id_equal(relay.id, n->identity->id) ||
+	    router_is_unreachable(n->router, relay.id, n->now_us))
 		relay = pick_other_member(n, target, ROLE_SCHEDULER);
 	return id_is_none(relay.id) ? pick_any_member(n, target) : relay;
 }
