@@ -5,7 +5,8 @@
 #include "sched/image/user.h"
 
 /* Make chown to an id from `id_count` on succeed without effect. It would fail, and with it tar,
- * cp -a and dpkg. With a count of 1, every chown and setgroups is ignored. */
+ * cp -a and dpkg. With a count of 1, every chown and setgroups is ignored. So is, always, a
+ * chown to the group of terminals. */
 bool id_filter_ignore_chown(uint32_t id_count);
 /* For a container whose only user is `user`. Returns a descriptor that is readable
  * while a switch to another id waits for id_filter_explain_switch(), or -1. */

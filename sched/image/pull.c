@@ -29,6 +29,9 @@
 #define ARCHITECTURE "unknown"
 #endif
 
+/* 30 s. A small image must not use up its timeout behind a large one. */
+#define BASE_LOCK_TRIES 150u
+
 /* In the scratch directory. */
 #define LAYOUT   LAYOUT_DIRECTORY ":image"
 #define ARCHIVE  "archive.tar"
@@ -140,6 +143,8 @@ static bool lock_base_layer(struct pull *pull)
 		pull->base_lock.fd = -1;
 		if (errno != EWOULDBLOCK)
 			return pull_fail_errno(pull->error, "create a directory in the cache");
+		if (tries == BASE_LOCK_TRIES)
+			break;
 		if (tries == 0)
 			report("waiting for another job, which pulls some of the same layers");
 		if (!tool_pause(pull->error))

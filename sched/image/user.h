@@ -14,6 +14,6 @@ struct image_user {
 bool image_user_find(int image_fd, const char *text, struct image_user *out);
 /* Whether USER[:GROUP] is root in any image. */
 bool image_user_is_root(const char *text);
-/* Before exec: give up the capabilities that could change the container's mounts, and ignore
- * chown to the ids that it lacks. Reports a failure. */
+/* Before exec: give up the capabilities that could change the container's mounts, and as root
+ * ignore chown to the ids that it lacks. Reports a failure. */
 bool image_user_restrict(void);

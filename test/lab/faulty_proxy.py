@@ -33,7 +33,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif "/blobs/" in self.path:
             kind = "config" if body.startswith(b"{") else "layer"
         else:
-            kind = "manifest" if "/manifests/" in self.path else "ping"
+            kind = "manifest" if "/manifests/" in self.path else "ping" if self.path == "/v2/" else "other"
         fault = self.server.take_fault(kind)
         if isinstance(fault, threading.Event):
             fault.wait()

@@ -75,7 +75,7 @@ static void check_scalar(const struct job_attribute *a)
 	if (a->type == ATTRIBUTE_TEXT)
 		assert_string_equal(value, strcmp(a->name, "terminal") == 0 ? "" : "a=b");
 	else if (a->type == ATTRIBUTE_BOOL)
-		assert_string_equal(value, "yes");
+		assert_string_equal(value, strcmp(a->name, "awaits_pulls") == 0 ? "" : "yes");
 	else if (a->choices)
 		assert_string_equal(value, a->choices[number]);
 	else if (!job_attribute_parse(a, value, &parsed, &expected) || parsed != number)
