@@ -12,6 +12,7 @@
 #include "sched/image/files.h"
 #include "sched/image/id_range.h"
 #include "sched/image/layers.h"
+#include "sched/image/notes.h"
 #include "sched/image/user.h"
 #include "sched/report/report.h"
 
@@ -34,6 +35,7 @@
 
 /* In the scratch directory. */
 #define LAYOUT   LAYOUT_DIRECTORY ":image"
+#define INDEX    LAYOUT_DIRECTORY "/index.json"
 #define ARCHIVE  "archive.tar"
 #define UNPACKED "image"
 
@@ -48,7 +50,7 @@ struct pull {
 	struct cache_key base_layer;
 	struct scratch base_lock; /* its fd is -1 unless it is held */
 	int unpacked_fd;
-	bool had_damaged_layer;
+	bool had_bad_layer; /* one from the cache was damaged or missing, and is forgotten now */
 	enum image_owners owners;
 	struct pulled_image *image;
 	struct pull_error *error;
@@ -170,6 +172,36 @@ static bool download(struct pull *pull)
 		   "downloading the image", NULL);
 }
 
+/* If the image is cached with other owners, its layers spare the registry, which may be down. */
+static bool restore_layout(struct pull *pull)
+{
+	const struct note index = note_read(pull->cache, source_key(pull->source));
+
+	if (!index.text[0])
+		return false;
+	layers_offer(pull->cache, pull->scratch.fd);
+	if (!file_replace_at(pull->scratch.fd, LAYOUT_DIRECTORY "/oci-layout",
+			     BYTES("{\"imageLayoutVersion\": \"1.0.0\"}")))
+		return false;
+	if (file_replace_at(pull->scratch.fd, INDEX, bytes_str(index.text)) &&
+	    save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT))))
+		return true;
+	(void)unlinkat(pull->scratch.fd, INDEX, 0);
+	return false;
+}
+
+/* Returns the size of what it has kept. */
+static uint64_t keep_layout(const struct pull *pull, struct bytes manifest, uint64_t room)
+{
+	const uint64_t size = layers_keep(pull->scratch.fd, manifest, pull->unpacked_fd, room);
+	struct note index;
+
+	(void)read_file_string(fd_path(pull->scratch.fd, INDEX).s, index.text, sizeof(index.text));
+	note_write(pull->cache, source_key(pull->source), index.text);
+	return size +
+	       layers_keep(pull->scratch.fd, bytes_str(index.text), pull->unpacked_fd, room - size);
+}
+
 /* skopeo 1.9 misreads a Docker archive that is compressed with gzip. It reads all other kinds. */
 static bool gunzip_if_needed(const struct pull *pull)
 {
@@ -259,8 +291,7 @@ static int add_to_cache(const struct pull *pull, struct bytes manifest)
 		return -1;
 	}
 	if (pull->source->reference.source == IMAGE_REGISTRY)
-		size += layers_keep(pull->scratch.fd, manifest, pull->unpacked_fd,
-				    pull->cache->quota - size);
+		size += keep_layout(pull, manifest, pull->cache->quota - size);
 	discard(pull, LAYOUT_DIRECTORY);
 	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, pull->image->key.s, size);
 
@@ -281,12 +312,17 @@ static int pull_into_scratch(struct pull *pull)
 		return -1;
 	}
 	pull->base_lock.fd = -1;
-	if (is_remote ? download(pull) : copy_archive(pull)) {
-		if (unpack_layout(pull, &manifest))
+	const bool is_restored = is_remote && restore_layout(pull);
+
+	if (is_restored || (is_remote ? download(pull) : copy_archive(pull))) {
+		if (unpack_layout(pull, &manifest)) {
 			fd = add_to_cache(pull, buffer_bytes(&manifest));
-		else if (is_remote && pull->error->has_unknown_cause)
-			pull->had_damaged_layer = layers_discard_damaged(
-				pull->cache, pull->scratch.fd, buffer_bytes(&manifest));
+		} else if (is_remote && pull->error->has_unknown_cause) {
+			note_remove(pull->cache, source_key(pull->source));
+			pull->had_bad_layer = layers_discard_damaged(pull->cache, pull->scratch.fd,
+								     buffer_bytes(&manifest)) ||
+					      is_restored;
+		}
 	}
 	if (pull->base_lock.fd >= 0)
 		scratch_remove(pull->cache, &pull->base_lock);
@@ -341,7 +377,7 @@ bool pull_if_missing(struct source *source, const struct cache *cache, enum imag
 	if (out->fd >= 0)
 		return true;
 	out->fd = try_pull(&pull, key.s);
-	if (out->fd < 0 && pull.had_damaged_layer)
+	if (out->fd < 0 && pull.had_bad_layer)
 		out->fd = try_pull(&pull, key.s);
 	if (out->fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
 		out->fd = try_pull(&pull, key.s);

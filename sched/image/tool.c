@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -24,14 +25,15 @@
 #include "sched/proto/job_image.h"
 #include "sched/report/report.h"
 
-#define TICK_MS        200
-#define PROGRESS_TICKS 15u   /* 3 s */
-#define STALL_TICKS    3000u /* 10 min in which nothing was written */
-#define MESSAGE_MAX    4096
-#define RETRIES_MAX    4u
-#define RETRY_TICKS    5u /* 1 s, then doubled */
+#define TICK_MS          200
+#define PROGRESS_TICKS   15u   /* 3 s */
+#define STALL_TICKS      3000u /* 10 min in which nothing was written */
+#define MESSAGE_MAX      4096
+#define FULL_DISK_MARGIN (4u << 20)
+#define RETRIES_MAX      4u
+#define RETRY_TICKS      5u /* 1 s, then doubled */
 
-#define DISK_FULL      "the worker's disk is full"
+#define DISK_FULL        "the worker's disk is full"
 #define NO_LOGIN                                                                                   \
 	"the registry refused access; check the name, and the login in --secret " AUTH_SECRET      \
 	"=FILE"
@@ -187,6 +189,21 @@ static char *last_message(char *text)
 	return message;
 }
 
+/* umoci 0.4 can crash while it handles a full disk, and may have freed some of it by then. */
+static bool explain_crash(const struct tool_call *call, struct pull_error *error)
+{
+	struct statvfs disk;
+
+	error->disk_full = fstatvfs(call->directory, &disk) == 0 &&
+			   disk.f_bavail * disk.f_frsize < FULL_DISK_MARGIN;
+	if (error->disk_full)
+		return pull_fail(error, DISK_FULL);
+	return pull_fail(error,
+			 "%s crashed; the job's --processes may be too low for it, or the worker's "
+			 "disk full",
+			 call->argv[0]);
+}
+
 static bool explain_failure(const struct tool_call *call, int status, int err_fd,
 			    struct pull_error *error)
 {
@@ -198,8 +215,7 @@ static bool explain_failure(const struct tool_call *call, int status, int err_fd
 		return pull_fail(error, "%s was killed by signal %d", tool, WTERMSIG(status));
 	(void)!pread(err_fd, text, MESSAGE_MAX, size > MESSAGE_MAX ? size - MESSAGE_MAX : 0);
 	if (WEXITSTATUS(status) == 2 && strstr(text, "goroutine "))
-		return pull_fail(error, "%s crashed; the job's --processes may be too low for it",
-				 tool);
+		return explain_crash(call, error);
 	const char *message = last_message(text);
 
 	/* The registry's own answer follows "(Mirrors also failed: [...]): ". */
