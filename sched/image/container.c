@@ -180,6 +180,11 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 	     change_root(scratch->name) && complete_root(contents);
 	for (uint32_t i = 0; ok && i < binds->count; i++)
 		ok = attach_tree(&binds->items[i]);
+	/* sshd gives each terminal to its user, which it cannot do with the worker's. But a command that
+	 * is on one of those needs its name. */
+	if (ok && user->has_range && !isatty(STDIN_FILENO))
+		(void)mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
+			    "gid=5,mode=620,ptmxmode=666");
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		buffer_fini(&contents[i]);
 	return ok;
@@ -187,8 +192,12 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 
 bool container_join(int pid_fd)
 {
-	return setns(pid_fd, CLONE_NEWUSER | CLONE_NEWNS) == 0 ||
-	       fail("enter the job's container", "");
+	if (setns(pid_fd, CLONE_NEWUSER | CLONE_NEWNS) != 0)
+		return fail("enter the job's container", "");
+	/* Uncover the worker's terminals, for this session alone. */
+	if (isatty(STDIN_FILENO) && !ttyname(STDIN_FILENO) && unshare(CLONE_NEWNS) == 0)
+		(void)umount2("/dev/pts", MNT_DETACH);
+	return true;
 }
 
 bool container_enter_directory(const char *path)

@@ -28,7 +28,7 @@
 
 #define LOW_WORD     (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0)
 #define UNCHANGED_ID UINT32_MAX
-/* sshd gives each terminal to this group. That would fail, because terminals are the worker's. */
+/* sshd gives each terminal to this group. That would fail in a container with one user. */
 #define TTY_GID 5
 
 #define LOAD(member, offset)                                                                       \
@@ -44,10 +44,9 @@
 #define SUCCEED_FROM(argument, id)                                                                 \
 	LOAD(args[argument], LOW_WORD), SKIP_IF(BPF_JEQ, UNCHANGED_ID, 2),                         \
 		SKIP_UNLESS(BPF_JGE, id, 1), SUCCEED
-#define IGNORE_CHOWN(call, uid_argument, id)                                                       \
+#define IGNORE_CHOWN(call, uid_argument, id, gid)                                                  \
 	SKIP_UNLESS(BPF_JEQ, call, 11), SUCCEED_FROM(uid_argument, id),                            \
-		SUCCEED_FROM((uid_argument) + 1, id), SKIP_UNLESS(BPF_JEQ, TTY_GID, 1), SUCCEED,   \
-		ALLOW
+		SUCCEED_FROM((uid_argument) + 1, id), SKIP_UNLESS(BPF_JEQ, gid, 1), SUCCEED, ALLOW
 #define WATCH_SWITCH(call, argument, id)                                                           \
 	SKIP_UNLESS(BPF_JEQ, call, 5), LOAD(args[argument], LOW_WORD),                             \
 		SKIP_IF(BPF_JEQ, UNCHANGED_ID, 2), SKIP_IF(BPF_JEQ, id, 1), NOTIFY, ALLOW
@@ -64,13 +63,14 @@ static int install(struct sock_fprog program, unsigned flags)
 bool id_filter_ignore_chown(uint32_t id_count)
 {
 	const uint32_t first_ignored = id_count > 1 ? id_count : 0;
+	const uint32_t ignored_gid = id_count == ONLY_TTY_GROUP ? TTY_GID : first_ignored;
 	struct sock_filter filter[] = {
 		LOAD_NATIVE_CALL,
-		IGNORE_CHOWN(SYS_fchown, 1, first_ignored),
-		IGNORE_CHOWN(SYS_fchownat, 2, first_ignored),
+		IGNORE_CHOWN(SYS_fchown, 1, first_ignored, ignored_gid),
+		IGNORE_CHOWN(SYS_fchownat, 2, first_ignored, ignored_gid),
 #ifdef SYS_chown
-		IGNORE_CHOWN(SYS_chown, 1, first_ignored),
-		IGNORE_CHOWN(SYS_lchown, 1, first_ignored),
+		IGNORE_CHOWN(SYS_chown, 1, first_ignored, ignored_gid),
+		IGNORE_CHOWN(SYS_lchown, 1, first_ignored, ignored_gid),
 #endif
 		SKIP_UNLESS(BPF_JEQ, SYS_setgroups, 1),
 		BPF_STMT(BPF_RET | BPF_K, id_count > 1 ? SECCOMP_RET_ALLOW : SECCOMP_RET_ERRNO),

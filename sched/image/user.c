@@ -103,7 +103,7 @@ bool image_user_restrict(void)
 			      1u << CAP_FSETID | 1u << CAP_KILL | 1u << CAP_SETGID |
 			      1u << CAP_SETUID | 1u << CAP_SETPCAP | 1u << CAP_SYS_CHROOT;
 
-	if (!id_filter_ignore_chown(geteuid() == 0 ? id_range_count() : UINT32_MAX))
+	if (!id_filter_ignore_chown(geteuid() == 0 ? id_range_count() : ONLY_TTY_GROUP))
 		return report("cannot install a system call filter: %s", strerror(errno));
 	for (unsigned capability = 0; capability < 64; capability++)
 		if (!(kept >> capability & 1) && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) != 0)
