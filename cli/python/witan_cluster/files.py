@@ -4,12 +4,12 @@ from __future__ import annotations
 import hashlib
 import http.client
 import json
+import logging
 import os
 import shutil
 import subprocess
 import tarfile
 import tempfile
-import warnings
 from pathlib import Path, PurePosixPath
 from typing import IO, Any, Iterable, Union
 
@@ -98,12 +98,15 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     addresses = [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in login.addresses]
     environment = {**os.environ, "no_proxy": "*", "WITAN_ADDRESS": ",".join(addresses), "WITAN_TOKEN": login.token,
                    "WITAN_CA_FILE": login.ca_file, "WITAN_CA_FINGERPRINT": login.fingerprint}
-    result = subprocess.run([program, "job", "upload", "--", *paths], env=environment,
-                            stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
+    try:
+        result = subprocess.run([program, "job", "upload", "--", *paths], env=environment,
+                                stdin=subprocess.DEVNULL, capture_output=True, errors="replace")
+    except OSError:  # such as too many paths for a command line
+        return ""
     for line in result.stderr.splitlines():
         # EX_USAGE is from an older CLI, or for a fault in the files, which packing them raises.
         if "warning:" in line or result.returncode not in (0, os.EX_USAGE):
-            warnings.warn(line, stacklevel=3)
+            logging.getLogger(__package__).warning(line)
     return result.stdout.strip() if result.returncode == 0 else ""
 
 
