@@ -74,7 +74,8 @@ class Client:
         if patterns := files.path_list(download):
             fields["download"] = patterns
         if paths := files.path_list(upload):
-            fields["upload_id"] = files.upload_changes(self._transport, paths)
+            # A repeated key needs the same upload id, but the CLI's depends on its cache.
+            fields["upload_id"] = "" if key else files.upload_changes(self._transport, paths)
         if paths and not fields["upload_id"]:
             with tempfile.TemporaryFile() as archive:
                 files.pack(paths, archive)
