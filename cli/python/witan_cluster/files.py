@@ -88,11 +88,20 @@ def upload(transport: Transport, content: IO[bytes]) -> str:
     return transport.retry(send)
 
 
+def differs_in_cli(path: str) -> bool:
+    """Whether the CLI may select other files than pack(), or give them other names."""
+    if os.path.exists(".witanignore"):
+        return False  # pack() runs witan-files too
+    if path.rstrip("/").endswith(("..", "/.")) or os.path.normpath(path) != str(Path(path)):
+        return True
+    return not os.path.isabs(path) and any(os.path.exists(parent / ".witanignore") for parent in Path(path).parents)
+
+
 def upload_changes(transport: Transport, paths: list[str]) -> str:
     """Have the CLI send what has changed. Returns the id, or "" if the caller must send a whole archive."""
     helper = shutil.which("witan-files")
     program = helper and shutil.which("witan", path=str(Path(helper).resolve().parent))
-    if not program:
+    if not program or any(map(differs_in_cli, paths)):
         return ""
     login = transport.login
     addresses = [f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in login.addresses]
