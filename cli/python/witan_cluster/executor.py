@@ -61,18 +61,25 @@ def runtime_files() -> dict[Path, Path]:
 
 def stage_runtime() -> str:
     """Copy it to a directory for the CLI. The path stays the same, because it is a key of the CLI's cache."""
-    cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+    cache = os.environ.get("XDG_CACHE_HOME", "")
+    cache = cache if os.path.isabs(cache) else os.path.expanduser("~/.cache")
+    if not os.path.isabs(cache):
+        raise FileNotFoundError("the user has no home directory")
     installation = hashlib.sha256(os.fsencode(runner.__file__ + cloudpickle.__file__)).hexdigest()[:16]
-    directory = Path(cache, "witan/python", installation, runner.DIRECTORY).absolute()
+    directory = Path(cache, "witan/python", installation, runner.DIRECTORY)
     if any(path.exists() and path.stat().st_uid not in (0, os.geteuid()) for path in directory.parents):
         raise PermissionError(f"another user could replace the code in {directory}")
     directory.parent.mkdir(0o700, parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=directory.parent) as temporary:
-        for name, source in runtime_files().items():
-            (directory / name).parent.mkdir(parents=True, exist_ok=True)
-            os.replace(shutil.copy2(source, temporary), directory / name)
-        Path(temporary, "rules").write_text("!*\n")  # overrides the project's
-        os.replace(Path(temporary, "rules"), directory / ".witanignore")
+        rules = Path(temporary, "rules")
+        rules.write_text("!*\n")  # overrides the project's
+        for name, source in {**runtime_files(), Path(".witanignore"): rules}.items():
+            target = directory / name
+            if target.exists() and target.read_bytes() == source.read_bytes():
+                if source is rules or target.stat().st_mtime == source.stat().st_mtime:  # byte code names that time
+                    continue  # another Executor may be uploading it
+            target.parent.mkdir(parents=True, exist_ok=True)
+            os.replace(shutil.copy2(source, Path(temporary, "copy")), target)
     return str(directory)
 
 
