@@ -50,10 +50,10 @@ class Batch:
         self._origin = ""
 
     def pack(self, function: Callable[..., Any], arguments: Sequence[tuple[Any, ...]], keywords: dict[str, Any],
-             initializer: Callable[[], object] | None) -> bytes:
+             initializer: Callable[[], object] | None, known: Sequence[Any] = ()) -> bytes:
         """Return the job's input, which is empty if no call can be pickled."""
         try:
-            writer = calls.CallWriter(function, keywords, initializer)
+            writer = calls.CallWriter(function, keywords, initializer, known)
         except (Exception, SystemExit) as error:
             self._failure = error
             return b""

@@ -16,9 +16,9 @@ import struct
 import sys
 import traceback
 from contextlib import suppress
-from functools import WRAPPER_ASSIGNMENTS
+from functools import WRAPPER_ASSIGNMENTS, partial
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
-from typing import IO, Any, Callable, Iterator, Union
+from typing import IO, Any, Callable, Iterator, Sequence, Union
 
 import cloudpickle
 
@@ -34,6 +34,7 @@ State = dict[Union[int, str], Any]  # of a function, by the index of a cell or t
 # On the worker: the global variables of the caller's main script, and the names of those that the initializer uses.
 main_globals: dict[str, Any] = {}
 initialized_names: set[str] = set()
+initialized_definitions: list[Any] = []  # they have the first numbers in each later batch of a reused interpreter
 
 
 def witan_main_globals(attributes: dict[str, Any]) -> dict[str, Any]:
@@ -134,9 +135,9 @@ class Unpickler(pickle.Unpickler):
 class Definitions:
     """The definitions of one job, which have the same numbers in the client and on the worker."""
 
-    def __init__(self) -> None:
-        self.values: list[Any] = []
-        self.numbers: dict[int, int] = {}  # by id()
+    def __init__(self, known: Sequence[Any] = ()) -> None:
+        self.values = list(known)
+        self.numbers = {id(value): number for number, value in enumerate(known)}
         self.failure: BaseException | None = None  # why there are no further ones
 
     def append(self, value: Any) -> None:
@@ -181,13 +182,21 @@ class MainGlobals:
 class DefinitionWriter:
     """Writes pairs of pickles with one memo: a definition, then the list of all the new ones that it contained."""
 
-    def __init__(self) -> None:
-        self.definitions = Definitions()
+    def __init__(self, known: Sequence[Any]) -> None:
+        self.definitions = Definitions(known)
         self.stream = io.BytesIO()
         self.pairs = 0
         self._contained: list[Any] = []
-        self._pickler = Pickler(self.stream, self._contained.append)
+        self._pickler = Pickler(self.stream, partial(self._find_known, Definitions(known), self._contained))
         self._pickler.globals_ref[id(vars(sys.modules["__main__"]))] = MainGlobals()
+
+    @staticmethod
+    def _find_known(known: Definitions, contained: list[Any], value: Any) -> int | None:
+        """Static, because a reference cycle would keep the pickles in memory."""
+        number = known.find_number(value)
+        if number is None:
+            contained.append(value)
+        return number
 
     def define(self, value: Any) -> int | None:
         number = self.definitions.find_number(value)
@@ -234,8 +243,9 @@ class Reference:
 class CallWriter:
     """Pickles calls of one function. The constructor and add() raise whatever pickling raises."""
 
-    def __init__(self, function: Callable[..., Any], keywords: dict[str, Any], initializer: Any) -> None:
-        self._writer = DefinitionWriter()
+    def __init__(self, function: Callable[..., Any], keywords: dict[str, Any], initializer: Any,
+                 known: Sequence[Any] = ()) -> None:
+        self._writer = DefinitionWriter(known)
         self.definitions = self._writer.definitions
         self.calls: list[Arguments] = []
         self._initializer, _ = self._dump(initializer)
@@ -284,7 +294,7 @@ def read_outcomes(data: bytes) -> list[Outcome]:
 
 def load_definitions(stream: bytes, pairs: int) -> Definitions:
     """If one cannot be loaded, only the calls that need it or a later one fail."""
-    definitions = Definitions()
+    definitions = Definitions(initialized_definitions)
     unpickler = definitions.unpickler(stream)
     try:
         for _ in range(pairs):
@@ -335,6 +345,7 @@ def run_calls(source: IO[bytes]) -> Iterator[bytes]:
     if initializer is not None:
         initializer()
         initialized_names.update(main_globals)
+        initialized_definitions[:] = definitions.values
     for call in calls:
         try:
             pickled, text = definitions.dumps(make_call(definitions, function, call)), b""

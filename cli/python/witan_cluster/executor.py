@@ -203,7 +203,10 @@ class Executor(concurrent.futures.Executor):
     def _start(self, function: Callable[..., Any], arguments: list[tuple[Any, ...]], keywords: dict[str, Any],
                is_map: bool) -> JobFuture:
         batch = Batch()
-        payload = batch.pack(function, arguments, keywords, None if self._pool else self._initializer)
+        if self._pool:
+            payload = batch.pack(function, arguments, keywords, None, self._pool.definitions)
+        else:
+            payload = batch.pack(function, arguments, keywords, self._initializer)
         future = JobFuture()
         future.add_done_callback(self._on_done)
         task = Task(future, batch, payload, is_map)

@@ -21,8 +21,7 @@ FRESH_S = 0.05  # after a longer pause, an interpreter must answer a ping before
 LOSSES_MAX = 3
 
 
-def empty_call(initializer: Callable[[], object] | None = None) -> bytes:
-    writer = calls.CallWriter(int, {}, initializer)
+def empty_call(writer: calls.CallWriter) -> bytes:
     writer.add(())
     return runner.CALLS + writer.payload()
 
@@ -32,7 +31,10 @@ class Pool:
                  initializer: Callable[[], object] | None, repeats_lost: bool) -> None:
         self._transport, self._submit_job = transport, submit_job
         self._size, self._idle_s = size, idle_s
-        self._first_call, self._ping = empty_call(initializer), empty_call()
+        writer = calls.CallWriter(int, {}, initializer)
+        self._first_call = empty_call(writer)
+        self.definitions = writer.definitions.values if initializer else []  # every interpreter has these
+        self._ping = empty_call(calls.CallWriter(int, {}, None, self.definitions))
         self._losses_max = LOSSES_MAX if repeats_lost else 0
         self.reset_threads()
 
