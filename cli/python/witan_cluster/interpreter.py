@@ -55,8 +55,11 @@ class Interpreter:
         text = self._decoders[stream].decode(data)
         if stream == "stderr":
             self.stderr_tail = (self.stderr_tail + text)[-STDERR_TAIL_BYTES:]
-        if text:
-            print(text, end="", file=getattr(sys, stream), flush=True)
+        out = getattr(sys, stream)
+        if text and out is not None:
+            encoding = getattr(out, "encoding", None) or "utf-8"
+            with suppress(OSError, ValueError):  # a closed stream must not cost a call its result
+                print(text.encode(encoding, "backslashreplace").decode(encoding), end="", file=out, flush=True)
 
     def _parse_stdout(self) -> None:
         data = self._unparsed
