@@ -23,7 +23,7 @@ FEATURES = {
                                     "reattach rerun spool", "outages self_test", "sched/worker"),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
                              "logs-requeued refused-user safe soak "
-                     "step* supervisor* variables", "jobs", "sched/job sched/keeper"),
+                     "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",

@@ -113,7 +113,7 @@ static int run_job_listing(struct command_context *ctx)
 	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
 }
 
-/* --- wait --- */
+/* --- upload, fetch and wait --- */
 
 static int run_upload(struct command_context *ctx)
 {
