@@ -104,20 +104,24 @@ static enum image_owners choose_owners(const struct image_plan *plan)
 static bool pull_image(struct attempt_image *job)
 {
 	struct pull_error error = {0};
-	bool ok = pull_if_missing(&job->source, &job->cache, choose_owners(job->plan), &job->image,
-				  &error);
-
 	/* 0.3.0 has kept no layers, and jobs rely on its cache to run without a registry or a login. */
-	if (!ok) {
-		job->image = (struct pulled_image){.key = source_key(&job->source)};
-		job->image.fd = cache_use(&job->cache, job->image.key.s);
-		ok = job->image.fd >= 0;
-		if (ok)
-			report("warning: running the cached image with only one user: %s",
-			       error.text);
-	}
+	struct pulled_image fallback = {.key = source_key(&job->source)};
+
+	fallback.fd = cache_use(&job->cache, fallback.key.s);
+	job->source.has_fallback = fallback.fd >= 0;
+	const bool ok = pull_if_missing(&job->source, &job->cache, choose_owners(job->plan),
+					&job->image, &error);
+
 	source_drop_login();
-	return ok || report_image(job, error.text);
+	if (ok) {
+		fd_close(fallback.fd);
+		return true;
+	}
+	if (fallback.fd < 0)
+		return report_image(job, error.text);
+	report("warning: running the cached image with only one user: %s", error.text);
+	job->image = fallback;
+	return true;
 }
 
 bool attempt_image_print_digest(const struct image_plan *plan)

@@ -162,6 +162,19 @@ static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
 	return true;
 }
 
+/* sshd gives each terminal to its user, which it cannot do with the worker's. But a command that is
+ * on one of those needs its name, and under LXC /dev/ptmx is tied to them. */
+static void mount_own_terminals(void)
+{
+	struct stat ptmx, pts;
+
+	if (isatty(STDIN_FILENO) || lstat("/dev/ptmx", &ptmx) != 0 || stat("/dev/pts", &pts) != 0)
+		return;
+	if (ptmx.st_dev != pts.st_dev)
+		(void)mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
+			    "gid=5,mode=620,ptmxmode=666");
+}
+
 bool container_create(const struct cache *cache, const char *key, const struct scratch *scratch,
 		      const struct image_user *user, struct binds *binds)
 {
@@ -180,11 +193,8 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 	     change_root(scratch->name) && complete_root(contents);
 	for (uint32_t i = 0; ok && i < binds->count; i++)
 		ok = attach_tree(&binds->items[i]);
-	/* sshd gives each terminal to its user, which it cannot do with the worker's. But a command that
-	 * is on one of those needs its name. */
-	if (ok && user->has_range && !isatty(STDIN_FILENO))
-		(void)mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
-			    "gid=5,mode=620,ptmxmode=666");
+	if (ok && user->has_range)
+		mount_own_terminals();
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		buffer_fini(&contents[i]);
 	return ok;

@@ -28,7 +28,7 @@
 
 #define LOW_WORD     (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? 4 : 0)
 #define UNCHANGED_ID UINT32_MAX
-/* sshd gives each terminal to this group. That would fail in a container with one user. */
+/* sshd gives each terminal to this group. That would fail with the worker's terminals. */
 #define TTY_GID 5
 
 #define LOAD(member, offset)                                                                       \
@@ -60,10 +60,10 @@ static int install(struct sock_fprog program, unsigned flags)
 			    flags | SECCOMP_FILTER_FLAG_SPEC_ALLOW, &program);
 }
 
-bool id_filter_ignore_chown(uint32_t id_count)
+bool id_filter_ignore_chown(uint32_t id_count, bool ignores_tty_group)
 {
 	const uint32_t first_ignored = id_count > 1 ? id_count : 0;
-	const uint32_t ignored_gid = id_count == ONLY_TTY_GROUP ? TTY_GID : first_ignored;
+	const uint32_t ignored_gid = ignores_tty_group ? TTY_GID : first_ignored;
 	struct sock_filter filter[] = {
 		LOAD_NATIVE_CALL,
 		IGNORE_CHOWN(SYS_fchown, 1, first_ignored, ignored_gid),

@@ -4,12 +4,9 @@
 
 #include "sched/image/user.h"
 
-#define ONLY_TTY_GROUP UINT32_MAX
-
 /* Make chown to an id from `id_count` on succeed without effect. It would fail, and with it tar,
- * cp -a and dpkg. With a count of 1, every chown and setgroups is ignored. With
- * ONLY_TTY_GROUP, only a chown to the group of terminals is. */
-bool id_filter_ignore_chown(uint32_t id_count);
+ * cp -a and dpkg. With a count of 1, every chown and setgroups is ignored. */
+bool id_filter_ignore_chown(uint32_t id_count, bool ignores_tty_group);
 /* For a container whose only user is `user`. Returns a descriptor that is readable
  * while a switch to another id waits for id_filter_explain_switch(), or -1. */
 int id_filter_watch_switches(const struct image_user *user);

@@ -49,6 +49,7 @@ struct pull {
 	struct scratch scratch;
 	struct cache_key base_layer;
 	struct scratch base_lock; /* its fd is -1 unless it is held */
+	struct note index;        /* of the layout as it was downloaded */
 	int unpacked_fd;
 	bool had_bad_layer; /* one from the cache was damaged or missing, and is forgotten now */
 	enum image_owners owners;
@@ -62,7 +63,8 @@ static bool run(const struct pull *pull, const char *const *argv, const char *pr
 	return tool_run(&(struct tool_call){.argv = argv,
 					    .directory = pull->scratch.fd,
 					    .progress = progress,
-					    .output = output},
+					    .output = output,
+					    .has_fallback = pull->source->has_fallback},
 			pull->error);
 }
 
@@ -194,12 +196,10 @@ static bool restore_layout(struct pull *pull)
 static uint64_t keep_layout(const struct pull *pull, struct bytes manifest, uint64_t room)
 {
 	const uint64_t size = layers_keep(pull->scratch.fd, manifest, pull->unpacked_fd, room);
-	struct note index;
 
-	(void)read_file_string(fd_path(pull->scratch.fd, INDEX).s, index.text, sizeof(index.text));
-	note_write(pull->cache, source_key(pull->source), index.text);
-	return size +
-	       layers_keep(pull->scratch.fd, bytes_str(index.text), pull->unpacked_fd, room - size);
+	note_write(pull->cache, source_key(pull->source), pull->index.text);
+	return size + layers_keep(pull->scratch.fd, bytes_str(pull->index.text), pull->unpacked_fd,
+				  room - size);
 }
 
 /* skopeo 1.9 misreads a Docker archive that is compressed with gzip. It reads all other kinds. */
@@ -315,6 +315,8 @@ static int pull_into_scratch(struct pull *pull)
 	const bool is_restored = is_remote && restore_layout(pull);
 
 	if (is_restored || (is_remote ? download(pull) : copy_archive(pull))) {
+		(void)read_file_string(fd_path(pull->scratch.fd, INDEX).s, pull->index.text,
+				       sizeof(pull->index.text));
 		if (unpack_layout(pull, &manifest)) {
 			fd = add_to_cache(pull, buffer_bytes(&manifest));
 		} else if (is_remote && pull->error->has_unknown_cause) {

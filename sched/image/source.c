@@ -19,9 +19,9 @@
 #include "sched/image/notes.h"
 #include "sched/image/tag_check.h"
 
-#define AUTH_VARIABLE   "WITAN_SECRET_" AUTH_SECRET
-#define AUTH_MAX        (1u << 20)
-#define ARRAY_FAILURE_S 600
+#define AUTH_VARIABLE    "WITAN_SECRET_" AUTH_SECRET
+#define AUTH_MAX         (1u << 20)
+#define FAILURE_MEMORY_S 600
 
 bool source_init(struct source *source, const char *text, struct pull_error *error)
 {
@@ -49,18 +49,20 @@ static struct cache_key failure_key(const struct source *source)
 {
 	const char *attempt = getenv("WITAN_ATTEMPT");
 
+	if (source->has_fallback)
+		return cache_key_of("unreachable %s", source_key(source).s);
 	return cache_key_of("failure %s %s %s", getenv("WITAN_ARRAY"), attempt ? attempt : "",
 			    source->digest);
 }
 
-static bool check_array(const struct source *source, const struct cache *cache,
-			struct pull_error *error)
+static bool check_recent_failure(const struct source *source, const struct cache *cache,
+				 struct pull_error *error)
 {
-	if (!getenv("WITAN_ARRAY"))
+	if (!source->has_fallback && !getenv("WITAN_ARRAY"))
 		return true;
 	const struct note failure = note_read(cache, failure_key(source));
 
-	if (!failure.text[0] || failure.written + ARRAY_FAILURE_S < time(NULL))
+	if (!failure.text[0] || failure.written + FAILURE_MEMORY_S < time(NULL))
 		return true;
 	return pull_fail(error, "%s", failure.text);
 }
@@ -68,7 +70,8 @@ static bool check_array(const struct source *source, const struct cache *cache,
 void source_record_failure(const struct source *source, const struct cache *cache,
 			   const struct pull_error *error)
 {
-	if (error->is_permanent && getenv("WITAN_ARRAY"))
+	if (source->has_fallback ? error->is_unreachable
+				 : error->is_permanent && getenv("WITAN_ARRAY"))
 		note_write(cache, failure_key(source), error->text);
 }
 
@@ -317,7 +320,7 @@ bool source_is_unchanged(const struct source *source, struct pull_error *error)
 
 bool source_open(struct source *source, const struct cache *cache, struct pull_error *error)
 {
-	if (!check_array(source, cache, error))
+	if (!check_recent_failure(source, cache, error))
 		return false;
 	const bool ok = source->reference.source == IMAGE_REGISTRY
 				? open_registry(source, cache, error)

@@ -11,7 +11,8 @@ struct source {
 	struct image_reference reference;
 	char digest[IMAGE_DIGEST_LEN + 1]; /* "" until it is resolved */
 	bool allows_stale,
-		is_stale; /* the tag's previous digest, if the registry does not answer */
+		is_stale;  /* the tag's previous digest, if the registry does not answer */
+	bool has_fallback; /* the job can run without this pull */
 	/* The rest is valid between source_open() and source_close(). */
 	int fd; /* the archive or the authentication file, which the tools inherit */
 	struct stat opened;
@@ -30,7 +31,8 @@ bool source_is_unchanged(const struct source *source, struct pull_error *error);
 void source_close(const struct source *source);
 /* The image's name in the cache. Requires the digest. */
 struct cache_key source_key(const struct source *source);
-/* If the error is permanent, make source_open() fail for the array's other elements on this worker. */
+/* If the error is permanent, make source_open() fail for the array's other elements on this worker.
+ * Likewise for all jobs with a fallback, if the registry is unreachable. */
 void source_record_failure(const struct source *source, const struct cache *cache,
 			   const struct pull_error *error);
 /* Close the secret with the login, and remove its variable: the image must not see it. */

@@ -123,7 +123,7 @@ static _Noreturn void exec_tool(const struct tool_call *call, int out_fd, int er
 	if (dup2(out_fd, STDOUT_FILENO) >= 0 && dup2(err_fd, STDERR_FILENO) >= 0 &&
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
 	    sigprocmask(SIG_SETMASK, &none, NULL) == 0 && fchdir(call->directory) == 0 &&
-	    id_filter_ignore_chown(call->keeps_owners ? id_range_count() : 1))
+	    id_filter_ignore_chown(call->keeps_owners ? id_range_count() : 1, false))
 		execvp(call->argv[0], (char *const *)call->argv);
 	fprintf(stderr, "cannot start it: %s\n", strerror(errno));
 	_exit(127);

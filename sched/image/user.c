@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -102,8 +103,11 @@ bool image_user_restrict(void)
 	const uint64_t kept = 1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER |
 			      1u << CAP_FSETID | 1u << CAP_KILL | 1u << CAP_SETGID |
 			      1u << CAP_SETUID | 1u << CAP_SETPCAP | 1u << CAP_SYS_CHROOT;
+	struct stat st;
+	const bool has_own_terminals = stat("/dev/pts/ptmx", &st) == 0 && st.st_uid == 0;
 
-	if (!id_filter_ignore_chown(geteuid() == 0 ? id_range_count() : ONLY_TTY_GROUP))
+	if (!id_filter_ignore_chown(geteuid() == 0 ? id_range_count() : UINT32_MAX,
+				    !has_own_terminals))
 		return report("cannot install a system call filter: %s", strerror(errno));
 	for (unsigned capability = 0; capability < 64; capability++)
 		if (!(kept >> capability & 1) && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) != 0)

@@ -63,6 +63,16 @@ static bool may_start(const struct job *job)
 	return job->state == JOB_EXECUTING || job->state == JOB_STOPPING;
 }
 
+static bool would_refuse(const struct director *d, const struct worker_entry *worker)
+{
+	return worker->slots == 0 || worker_admin_drain_expired(d, worker);
+}
+
+static bool is_ready(const struct director *d, const struct job_entry *task)
+{
+	return task->has_pulled && task->worker->attached && !would_refuse(d, task->worker);
+}
+
 bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job,
 				const struct attempt_report *report, const struct peer *peer)
 {
@@ -70,7 +80,7 @@ bool image_pin_intercept_report(struct director *d, struct job_entry *entry, str
 		return false;
 	if (report->code != 0 || !may_start(job))
 		return false;
-	if (entry->worker->slots == 0 || worker_admin_drain_expired(d, entry->worker)) {
+	if (would_refuse(d, entry->worker)) {
 		job_requeue(job, "its worker stopped taking jobs before all tasks had the image");
 		job_attempts_ack_on_commit(txn_stage_job(d, entry, job), report->attempt, peer);
 		return true;
@@ -78,7 +88,7 @@ bool image_pin_intercept_report(struct director *d, struct job_entry *entry, str
 	entry->has_pulled = true;
 	for (const struct job_entry *task = job_entry_root(entry)->next_step; task;
 	     task = task->next_step)
-		if (task->worker && !task->has_pulled)
+		if (task->worker && !is_ready(d, task))
 			return true;
 	return false;
 }
