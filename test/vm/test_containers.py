@@ -97,11 +97,12 @@ def test_image_drops_root_with_the_range_from_useradd(a: Machine) -> None:
     script = "su app -c 'echo served >index.html; httpd -p 127.0.0.1:8765; echo ready'; sleep 600"
     running = a.run(f"witan submit --image {IMAGE} -- sh -c {shlex.quote(script)} 2>/dev/null", user="ci")
     a.until(f"witan logs {running}", "^ready$")
-    a.root(f"pgrep -u {first + 999} httpd")
+    has_server = f"ls -dn /proc/[0-9]* | grep -w {first + 999}"
+    a.until(has_server)
     a.root(f"systemd-run --unit=forward --uid=ci witan job forward {running} 8766:8765")
     a.until(f"witan job exec {running} -- wget -qO- http://127.0.0.1:8766/", "^served$")
     a.run(f"witan job cancel {running}", user="ci")
-    a.until(f"! pgrep -u {first + 999}")
+    a.until(f"! {has_server}")
 
 
 def test_worker_without_user_namespaces_gets_no_such_job(a: Machine) -> None:
