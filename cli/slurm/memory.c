@@ -60,9 +60,7 @@ void slurm_memory_prefer_as_victim(uint64_t limit)
 		return;
 	const long raised =
 		strtol(score, NULL, 10) + (long)(SCORE_MAX * SUPERVISOR_SIZE / limit) + 1;
-	const int fd = open(SCORE_FILE, O_WRONLY | O_CLOEXEC);
 
-	if (fd >= 0)
-		dprintf(fd, "%ld", MIN(raised, SCORE_MAX));
-	fd_close(fd);
+	snprintf(score, sizeof(score), "%d", (int)MIN(raised, SCORE_MAX));
+	(void)write_file_string(SCORE_FILE, score);
 }

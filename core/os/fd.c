@@ -128,3 +128,12 @@ char *read_file_text(const char *path)
 	buffer_must_append(&text, bytes_of("", 1));
 	return (char *)text.data;
 }
+
+bool write_file_string(const char *path, const char *text)
+{
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+	const bool ok = fd >= 0 && fd_write_all(fd, bytes_str(text));
+
+	fd_close(fd);
+	return ok;
+}

@@ -29,3 +29,5 @@ ssize_t read_file_start(const char *path, char *out, size_t size);
 bool read_file_string(const char *path, char *out, size_t size);
 /* The same without a limit, for the kernel's files. The caller frees the result. */
 char *read_file_text(const char *path);
+/* Write to a file that exists, such as one of the kernel's. Sets errno on failure. */
+bool write_file_string(const char *path, const char *text);

@@ -36,7 +36,6 @@ struct attempt_image {
 	struct cache cache;
 	struct source source;
 	struct pulled_image image;
-	struct image_config config;
 	struct image_user user;
 	struct binds binds;
 	struct scratch root;
@@ -104,24 +103,11 @@ static enum image_owners choose_owners(const struct image_plan *plan)
 static bool pull_image(struct attempt_image *job)
 {
 	struct pull_error error = {0};
-	/* 0.3.0 has kept no layers, and jobs rely on its cache to run without a registry or a login. */
-	struct pulled_image fallback = {.key = source_key(&job->source)};
-
-	fallback.fd = cache_use(&job->cache, fallback.key.s);
-	job->source.has_fallback = fallback.fd >= 0;
 	const bool ok = pull_if_missing(&job->source, &job->cache, choose_owners(job->plan),
 					&job->image, &error);
 
 	source_drop_login();
-	if (ok) {
-		fd_close(fallback.fd);
-		return true;
-	}
-	if (fallback.fd < 0)
-		return report_image(job, error.text);
-	report("warning: running the cached image with only one user: %s", error.text);
-	job->image = fallback;
-	return true;
+	return ok || report_image(job, error.text);
 }
 
 bool attempt_image_print_digest(const struct image_plan *plan)
@@ -135,20 +121,11 @@ bool attempt_image_print_digest(const struct image_plan *plan)
 		       job->source.is_stale ? IMAGE_STALE_SUFFIX : "") > 0;
 }
 
-static bool load_image(struct attempt_image *job)
+static bool find_user(struct attempt_image *job)
 {
-	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	const bool ok = file_read_at(job->image.fd, IMAGE_CONFIG, &text) &&
-			image_config_parse(buffer_bytes(&text), &job->config);
+	const char *name = job->plan->user[0] ? job->plan->user : job->image.config.user;
 
-	if (!ok)
-		return report("the cached image is damaged; remove %s/%s", job->cache.path,
-			      job->image.key.s);
-	if (!image_user_find(job->image.fd, job->plan->user[0] ? job->plan->user : job->config.user,
-			     &job->user))
-		return false;
-	job->user.has_range = job->image.has_owners;
-	return true;
+	return image_user_find(job->image.fd, name, &job->user);
 }
 
 struct container_name {
@@ -171,7 +148,7 @@ static struct container_name container_name(void)
 /* An image's own command expects the image's directory, and a job's command the job's files. */
 static const char *start_directory(const struct attempt_image *job, char *const *command)
 {
-	const char *own = job->config.directory;
+	const char *own = job->image.config.directory;
 
 	if (job->plan->workdir[0])
 		return job->plan->workdir;
@@ -193,7 +170,7 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 		report("warning: the registry of %.*s did not answer, so this job runs the image "
 		       "that the tag last named (%.19s)",
 		       BYTES_ARG(job->source.reference.name), job->source.digest);
-	if (!pull_image(job) || !load_image(job))
+	if (!pull_image(job) || !find_user(job))
 		return NULL;
 	if (!scratch_open(&job->cache, container_name().s, true, &job->root)) {
 		pull_fail_errno(&error, "create the container's root");
@@ -205,7 +182,7 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 
 int attempt_image_watch_switches(const struct attempt_image *job)
 {
-	return job->user.has_range ? -1 : id_filter_watch_switches(&job->user);
+	return job->image.stack.has_owners ? -1 : id_filter_watch_switches(&job->user);
 }
 
 static bool accept_joins(const struct attempt_image *job, const char *directory)
@@ -246,9 +223,9 @@ static bool create_container(struct attempt_image *job, const char *directory)
 
 		binds_add(&job->binds, mount->host, mount->path, mount->read_only);
 	}
-	if (job->user.has_range)
+	if (job->image.stack.has_owners)
 		share_with_other_users(job->plan);
-	if (!container_create(&job->cache, job->image.key.s, &job->root, &job->user, &job->binds))
+	if (!container_create(&job->cache, &job->image.stack, &job->root, &job->user, &job->binds))
 		return false;
 	if (!container_enter_directory(directory))
 		return false;
@@ -257,9 +234,9 @@ static bool create_container(struct attempt_image *job, const char *directory)
 
 char **attempt_image_enter(struct attempt_image *job, char **command)
 {
-	if (!contents_prepare(&job->config, &job->user, &job->binds))
+	if (!contents_prepare(&job->image.config, &job->user, &job->binds))
 		return NULL;
-	const char **argv = image_config_argv(&job->config, job->plan->entrypoint, command);
+	const char **argv = image_config_argv(&job->image.config, job->plan->entrypoint, command);
 
 	if (!argv[0])
 		report_image(job, "it has no command of its own; give one after --");
@@ -296,11 +273,11 @@ void attempt_image_empty_root(struct attempt_image *job)
 
 void attempt_image_remove(struct attempt_image *job)
 {
-	if (job->user.has_range)
+	if (job->image.stack.has_owners)
 		(void)!chown(".", 0, 0); /* the next step enters it as the account */
 	unmount_root(job);
 	scratch_remove(&job->cache, &job->root);
-	close(job->image.fd);
+	pulled_image_release(&job->image);
 	cache_trim_if_due(&job->cache);
 }
 
@@ -361,10 +338,9 @@ bool attempt_image_join(const struct image_plan *plan)
 	const int pid_fd = await_container(job, directory);
 
 	source_drop_login();
-	job->image.fd = cache_use(&job->cache, job->image.key.s);
-	if (job->image.fd < 0)
+	if (!pulled_image_open(&job->image, &job->cache, job->image.key))
 		return report("the job's container has ended");
-	if (!load_image(job) || !contents_prepare(&job->config, &job->user, &job->binds))
+	if (!find_user(job) || !contents_prepare(&job->image.config, &job->user, &job->binds))
 		return false;
 	if (!container_join(pid_fd))
 		return false;

@@ -73,6 +73,19 @@ bool cache_open(struct cache *cache, const char *directory, const char *owner, u
 	       report("cannot create the image cache in %s: %s", directory, strerror(errno));
 }
 
+int cache_reopen(const struct cache *cache)
+{
+	const int fd = directory_open(AT_FDCWD, cache->path);
+	struct stat before, now;
+
+	if (fstat(fd, &now) == 0 && fstat(cache->fd, &before) == 0 && now.st_dev == before.st_dev &&
+	    now.st_ino == before.st_ino)
+		return fd;
+	fd_close(fd);
+	report("the image cache %s was replaced", cache->path);
+	return -1;
+}
+
 /* --- Scratch space --- */
 
 bool scratch_open(const struct cache *cache, const char *name, bool wait, struct scratch *out)
@@ -155,19 +168,12 @@ int cache_use(const struct cache *cache, const char *key)
 	return fd;
 }
 
-int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
-	      const char *key, uint64_t size)
+uint64_t cache_entry_size(int fd)
 {
-	const int fd = directory_lock(scratch->fd, name, LOCK_SH);
 	char text[24];
 
-	snprintf(text, sizeof(text), "%" PRIu64, size);
-	/* After a power failure, the name must not vouch for content that was lost. */
-	if (fd < 0 || (file_replace_at(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0 &&
-		       renameat(scratch->fd, name, cache->fd, key) == 0))
-		return fd;
-	fd_close(fd);
-	return -1;
+	read_file_string(fd_path(fd, IMAGE_SIZE).s, text, sizeof(text));
+	return strtoull(text, NULL, 10);
 }
 
 static bool evict(const struct cache *cache, const char *key)
@@ -186,6 +192,25 @@ static bool evict(const struct cache *cache, const char *key)
 	return true;
 }
 
+int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
+	      const char *key, uint64_t size)
+{
+	const int fd = directory_lock(scratch->fd, name, LOCK_SH);
+	char text[24];
+
+	if (fd < 0)
+		return -1;
+	snprintf(text, sizeof(text), "%" PRIu64, size);
+	(void)evict(cache, key); /* an image that has lost a layer */
+	/* After a power failure, the name must not vouch for content that was lost. */
+	const bool is_synced = file_replace_at(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0;
+
+	if (is_synced && renameat(scratch->fd, name, cache->fd, key) == 0)
+		return fd;
+	fd_close(fd);
+	return errno == ENOTEMPTY || errno == EEXIST ? cache_use(cache, key) : -1;
+}
+
 static int compare_last_use(const void *a, const void *b)
 {
 	const struct timespec *x = &((const struct cached_image *)a)->used,
@@ -197,15 +222,15 @@ static int compare_last_use(const void *a, const void *b)
 
 static bool describe_image(const struct cache *cache, const char *name, struct cached_image *out)
 {
-	char path[sizeof(out->key.s) + sizeof(IMAGE_SIZE)], size[24];
 	struct stat st;
 
 	if (strlen(name) != sizeof(out->key.s) - 1 || fstatat(cache->fd, name, &st, 0) != 0)
 		return false;
+	const int fd = directory_open(cache->fd, name);
+
 	memcpy(out->key.s, name, sizeof(out->key.s));
-	snprintf(path, sizeof(path), "%s/" IMAGE_SIZE, out->key.s);
-	read_file_string(fd_path(cache->fd, path).s, size, sizeof(size));
-	out->size = strtoull(size, NULL, 10);
+	out->size = cache_entry_size(fd);
+	fd_close(fd);
 	out->used = st.st_mtim;
 	return true;
 }

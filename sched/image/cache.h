@@ -1,7 +1,8 @@
 /* One owner's unpacked images on a worker. Locks are flock() on directories.
  *
- *     KEY/          an image: rootfs, config.json, layers and size. It appears and disappears by a
- *                   rename. Its users hold a shared lock; its mtime is the last use.
+ *     KEY/          an entry, with its size. It appears and disappears by a rename. Its users hold a
+ *                   shared lock; its mtime is the last use. A layer or an upload has rootfs. An image
+ *                   has config.json, layers, and either passwd and group or, without a stack, rootfs.
  *     tmp.NAME/     scratch space of one process, which holds an exclusive lock. Without the lock
  *                   it is garbage. A pull uses tmp.KEY, so that a second pull waits for the first. */
 #pragma once
@@ -36,10 +37,13 @@ __attribute__((format(printf, 1, 2))) struct cache_key cache_key_of(const char *
 /* `directory` must belong to this user alone. A `quota` of 0 is a tenth of the disk. Reports a
  * failure. */
 bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota);
-/* Returns a descriptor that keeps the image from eviction, or -1 if it is not cached. */
+/* Open the same directory in the current mount namespace. Reports a failure, and returns -1. */
+int cache_reopen(const struct cache *cache);
+uint64_t cache_entry_size(int fd);
+/* Returns a descriptor that keeps the entry from eviction, or -1 if it is not cached. */
 int cache_use(const struct cache *cache, const char *key);
-/* Move the complete image `name` from `scratch` into the cache, and use it. Returns -1 and sets
- * errno on failure. */
+/* Move the complete entry `name` from `scratch` into the cache, unless another process uses one with
+ * that key, and use it. Returns -1 and sets errno on failure. */
 int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,
 	      const char *key, uint64_t size);
 /* Evict unused images, least recently used first, down to `limit` bytes. Returns their number. */

@@ -28,15 +28,13 @@ bool image_config_parse(struct bytes text, struct image_config *out)
 {
 	json_t *document = json_loadb((const char *)text.data, text.len, 0, NULL);
 	const json_t *config = json_object_get(document, "config");
-	const json_t *layers = json_object_get(json_object_get(document, "rootfs"), "diff_ids");
-	const char *base_layer = json_string_value(json_array_get(layers, 0));
 
-	*out = (struct image_config){.document = document,
-				     .base_layer = base_layer ? base_layer : ""};
+	*out = (struct image_config){.document = document};
 	if (json_is_object(document) && read_text(document, "os", &out->os) &&
 	    read_text(document, "architecture", &out->architecture) &&
 	    read_text(config, "User", &out->user) &&
 	    read_text(config, "WorkingDir", &out->directory) &&
+	    read_list(json_object_get(document, "rootfs"), "diff_ids", &out->layers) &&
 	    read_list(config, "Env", &out->env) &&
 	    read_list(config, "Entrypoint", &out->entrypoint) &&
 	    read_list(config, "Cmd", &out->command))

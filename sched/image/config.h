@@ -11,7 +11,7 @@
 struct image_config {
 	json_t *document;
 	const char *os, *architecture, *user, *directory;
-	const char *base_layer; /* its digest */
+	const json_t *layers; /* their uncompressed digests, the lowest first */
 	const json_t *env, *entrypoint, *command;
 };
 

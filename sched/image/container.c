@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -24,12 +23,6 @@
 static const char *const network_files[] = {"/etc/resolv.conf", "/etc/hosts"};
 #define NETWORK_FILE_COUNT (sizeof(network_files) / sizeof(*network_files))
 
-static bool fail(const char *action, const char *path)
-{
-	return report("cannot %s%s: %s", action, path,
-		      errno == ENOSPC ? "the worker's disk is full" : strerror(errno));
-}
-
 void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool read_only)
 {
 	const struct bind bind = {.host = must_strndup((const char *)host.data, host.len),
@@ -44,32 +37,6 @@ void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool r
 	binds->items[i] = bind;
 }
 
-static bool write_proc(const char *path, const char *text)
-{
-	const int fd = open(path, O_WRONLY | O_CLOEXEC);
-	const bool ok = fd >= 0 && fd_write_all(fd, bytes_str(text));
-
-	fd_close(fd);
-	return ok || fail("write ", path);
-}
-
-static bool create_namespaces(const struct image_user *user)
-{
-	char uid_map[32], gid_map[32];
-
-	if (user->has_range)
-		return unshare(CLONE_NEWNS) == 0 || fail("create a mount namespace", "");
-	snprintf(uid_map, sizeof(uid_map), "%u %u 1", user->uid, geteuid());
-	snprintf(gid_map, sizeof(gid_map), "%u %u 1", user->gid, getegid());
-	if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0)
-		return report("cannot create a user namespace: %s",
-			      errno == ENOSPC ? "user.max_user_namespaces is too low"
-					      : strerror(errno));
-	return write_proc("/proc/self/setgroups", "deny") &&
-	       write_proc("/proc/self/uid_map", uid_map) &&
-	       write_proc("/proc/self/gid_map", gid_map);
-}
-
 /* The kernel checks the path with the account's own rights, and keeps restrictions such as
  * read-only on the copy. */
 static bool clone_tree(struct bind *bind)
@@ -81,41 +48,27 @@ static bool clone_tree(struct bind *bind)
 	return (bind->tree_fd >= 0 &&
 		(!bind->read_only || mount_setattr(bind->tree_fd, "", AT_EMPTY_PATH | AT_RECURSIVE,
 						   &read_only, sizeof(read_only)) == 0)) ||
-	       fail("mount the worker's ", bind->host);
+	       report_errno("mount the worker's ", bind->host);
 }
 
-/* Paths are relative, because a comma or colon in one would be syntax. The overlay covers `layer`.
- * `volatile` spares the sync of the whole file system when it is unmounted. */
-static bool mount_overlay(const char *lower, const char *layer)
+/* To the current directory. */
+static bool change_root(void)
 {
-	char upper[160], work[160], options[512];
-
-	snprintf(upper, sizeof(upper), "%s/upper", layer);
-	snprintf(work, sizeof(work), "%s/work", layer);
-	snprintf(options, sizeof(options), "lowerdir=%s,upperdir=%s,workdir=%s,userxattr,volatile",
-		 lower, upper, work);
-	if (mkdir(upper, 0755) != 0 || mkdir(work, 0700) != 0)
-		return fail("create the container's root", "");
-	return mount("overlay", layer, "overlay", 0, options) == 0 ||
-	       fail("mount an overlay on the image cache's file system", "");
+	return (syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 &&
+		chdir("/") == 0) ||
+	       report_errno("enter the container's root", "");
 }
 
-/* The cache's descriptor belongs to the previous mount namespace, where nothing can be mounted. */
-static bool enter_cache(const struct cache *cache)
+static bool enter_scratch(const struct cache *cache, const struct scratch *scratch)
 {
-	struct stat opened, entered;
+	const int fd = cache_reopen(cache);
 
-	if (chdir(cache->path) != 0 || stat(".", &entered) != 0 || fstat(cache->fd, &opened) != 0)
-		return fail("enter ", cache->path);
-	return (entered.st_dev == opened.st_dev && entered.st_ino == opened.st_ino) ||
-	       report("the image cache %s was replaced", cache->path);
-}
+	if (fd < 0)
+		return false;
+	const bool ok = chdir(fd_path(fd, scratch->name).s) == 0;
 
-static bool change_root(const char *directory)
-{
-	return (chdir(directory) == 0 && syscall(SYS_pivot_root, ".", ".") == 0 &&
-		umount2(".", MNT_DETACH) == 0 && chdir("/") == 0) ||
-	       fail("enter the container's root", "");
+	fd_close(fd);
+	return ok || report_errno("enter the container's root", "");
 }
 
 /* Like `mkdir -p`, or the same for an empty file. A dangling symbolic link gets its target. */
@@ -158,7 +111,7 @@ static bool complete_root(const struct buffer contents[NETWORK_FILE_COUNT])
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		if (contents[i].len > 0 &&
 		    !file_replace_at(AT_FDCWD, network_files[i], buffer_bytes(&contents[i])))
-			return fail("write the container's ", network_files[i]);
+			return report_errno("write the container's ", network_files[i]);
 	return true;
 }
 
@@ -175,12 +128,13 @@ static void mount_own_terminals(void)
 			    "gid=5,mode=620,ptmxmode=666");
 }
 
-bool container_create(const struct cache *cache, const char *key, const struct scratch *scratch,
-		      const struct image_user *user, struct binds *binds)
+bool container_create(const struct cache *cache, const struct layer_stack *stack,
+		      const struct scratch *scratch, const struct image_user *user,
+		      struct binds *binds)
 {
+	const struct overlay root = {cache, stack->keys, stack->count, IMAGE_ROOT};
 	struct buffer contents[NETWORK_FILE_COUNT];
-	char lower[128];
-	bool ok = create_namespaces(user);
+	bool ok = overlay_unshare(stack->has_owners, user->uid, user->gid);
 
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++) {
 		buffer_init(&contents[i], NETWORK_FILE_MAX);
@@ -188,12 +142,11 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 	}
 	for (uint32_t i = 0; ok && i < binds->count; i++)
 		ok = clone_tree(&binds->items[i]);
-	snprintf(lower, sizeof(lower), "%s/" IMAGE_ROOT, key);
-	ok = ok && enter_cache(cache) && mount_overlay(lower, scratch->name) &&
-	     change_root(scratch->name) && complete_root(contents);
+	ok = ok && enter_scratch(cache, scratch) && overlay_mount(&root) && change_root() &&
+	     complete_root(contents);
 	for (uint32_t i = 0; ok && i < binds->count; i++)
 		ok = attach_tree(&binds->items[i]);
-	if (ok && user->has_range)
+	if (ok && stack->has_owners)
 		mount_own_terminals();
 	for (size_t i = 0; i < NETWORK_FILE_COUNT; i++)
 		buffer_fini(&contents[i]);
@@ -203,7 +156,7 @@ bool container_create(const struct cache *cache, const char *key, const struct s
 bool container_join(int pid_fd)
 {
 	if (setns(pid_fd, CLONE_NEWUSER | CLONE_NEWNS) != 0)
-		return fail("enter the job's container", "");
+		return report_errno("enter the job's container", "");
 	/* Uncover the worker's terminals, for this session alone. */
 	if (isatty(STDIN_FILENO) && !ttyname(STDIN_FILENO) && unshare(CLONE_NEWNS) == 0)
 		(void)umount2("/dev/pts", MNT_DETACH);
@@ -212,16 +165,21 @@ bool container_join(int pid_fd)
 
 bool container_enter_directory(const char *path)
 {
-	return (create_path(path, true) && chdir(path) == 0) || fail("enter the directory ", path);
+	return (create_path(path, true) && chdir(path) == 0) ||
+	       report_errno("enter the directory ", path);
 }
 
 bool container_check(void)
 {
 	struct bind bind = {.host = (char[]){"/proc"}, .read_only = true};
+	struct cache cache = {.path = "/dev"};
 
-	return create_namespaces(&(struct image_user){0}) && clone_tree(&bind) &&
-	       ((mount("tmpfs", "/dev", "tmpfs", 0, NULL) == 0 && chdir("/dev") == 0 &&
-		 mkdir("lower", 0700) == 0 && mkdir("layer", 0700) == 0) ||
-		fail("mount a tmpfs", "")) &&
-	       mount_overlay("lower", "layer") && change_root("layer");
+	if (!overlay_unshare(false, 0, 0) || !clone_tree(&bind))
+		return false;
+	if (mount("tmpfs", "/dev", "tmpfs", 0, NULL) != 0 || chdir("/dev") != 0 ||
+	    mkdir("lower", 0700) != 0)
+		return report_errno("mount a tmpfs", "");
+	cache.fd = directory_open(AT_FDCWD, ".");
+	return overlay_mount(&(struct overlay){&cache, &(struct cache_key){"lower"}, 1, "."}) &&
+	       change_root();
 }

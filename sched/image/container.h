@@ -2,7 +2,7 @@
  * with the job, and the user that it starts as is the job's account. */
 #pragma once
 
-#include "sched/image/cache.h"
+#include "sched/image/stack.h"
 #include "sched/image/user.h"
 
 #define CONTAINER_JOB_DIRECTORY "/job"
@@ -24,10 +24,11 @@ void binds_add(struct binds *binds, struct bytes host, struct bytes path, bool r
 
 /* These report their failures. */
 
-/* Move this process into a new container, whose root is the cached image `key` below a writable
+/* Move this process into a new container, whose root is `stack` below a writable
  * layer in `scratch`. A relative `host` path starts in the current directory. */
-bool container_create(const struct cache *cache, const char *key, const struct scratch *scratch,
-		      const struct image_user *user, struct binds *binds);
+bool container_create(const struct cache *cache, const struct layer_stack *stack,
+		      const struct scratch *scratch, const struct image_user *user,
+		      struct binds *binds);
 /* Move this process into the container of another. */
 bool container_join(int pid_fd);
 /* Create the directory if necessary, and enter it. */

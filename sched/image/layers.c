@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <glob.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "sched/image/files.h"
 
 #define BLOBS        LAYOUT_DIRECTORY "/blobs/sha256"
+#define MEDIA_TYPE   "application/vnd.oci.image."
 #define IMAGE_LAYERS "layers"
 #define ALL_LAYERS   "[0-9a-f]*/" IMAGE_LAYERS "/*"
 
@@ -92,4 +94,42 @@ bool layers_discard_damaged(const struct cache *cache, int scratch_fd, struct by
 		return false;
 	(void)remove_damaged(fd_path(cache->fd, ALL_LAYERS), manifest);
 	return true;
+}
+
+/* Frees `document`, and returns its descriptor. Like json_pack(), it passes a NULL on. */
+static json_t *write_blob(int fd, const char *media_type, json_t *document)
+{
+	char *text = json_dumps(document, 0), path[128];
+	json_t *descriptor = NULL;
+
+	json_decref(document);
+	if (!text)
+		return NULL;
+	const struct cache_key hash = cache_key(bytes_str(text));
+
+	snprintf(path, sizeof(path), "blobs/sha256/%s", hash.s);
+	if (file_replace_at(fd, path, bytes_str(text)))
+		descriptor =
+			json_pack("{ss ss+ si s{ss}}", "mediaType", media_type, "digest",
+				  IMAGE_DIGEST_PREFIX, hash.s, "size", (int)strlen(text),
+				  "annotations", "org.opencontainers.image.ref.name", LAYOUT_TAG);
+	free(text);
+	return descriptor;
+}
+
+bool layers_select(int fd, json_t *descriptor, const char *uncompressed_digest)
+{
+	if (symlinkat("../" LAYOUT_DIRECTORY "/blobs", fd, "blobs") != 0)
+		return false;
+	json_t *config = json_pack("{s{ss s[s]}}", "rootfs", "type", "layers", "diff_ids",
+				   uncompressed_digest);
+	json_t *manifest = json_pack("{si so s[O]}", "schemaVersion", 2, "config",
+				     write_blob(fd, MEDIA_TYPE "config.v1+json", config), "layers",
+				     descriptor);
+	json_t *index = json_pack("{si s[o]}", "schemaVersion", 2, "manifests",
+				  write_blob(fd, MEDIA_TYPE "manifest.v1+json", manifest));
+	const bool has_index = index && json_dump_file(index, fd_path(fd, "index.json").s, 0) == 0;
+
+	json_decref(index);
+	return has_index && file_replace_at(fd, "oci-layout", BYTES(LAYOUT_MARKER));
 }

@@ -2,13 +2,11 @@
 #include "sched/image/pull.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/image/config.h"
 #include "sched/image/files.h"
 #include "sched/image/id_range.h"
 #include "sched/image/layers.h"
@@ -34,7 +32,6 @@
 #define BASE_LOCK_TRIES 150u
 
 /* In the scratch directory. */
-#define LAYOUT   LAYOUT_DIRECTORY ":image"
 #define INDEX    LAYOUT_DIRECTORY "/index.json"
 #define ARCHIVE  "archive.tar"
 #define UNPACKED "image"
@@ -47,7 +44,8 @@ struct pull {
 	struct source *source;
 	const struct cache *cache;
 	struct scratch scratch;
-	struct cache_key base_layer;
+	struct image_config config;
+	struct layer_stack stack;
 	struct scratch base_lock; /* its fd is -1 unless it is held */
 	struct note index;        /* of the layout as it was downloaded */
 	int unpacked_fd;
@@ -68,66 +66,77 @@ static bool run(const struct pull *pull, const char *const *argv, const char *pr
 			pull->error);
 }
 
-/* A command that does not start as root cannot switch users, so it may as well own every file. */
-static bool wants_owners(const struct pull *pull, int image_fd)
+void pulled_image_release(struct pulled_image *image)
+{
+	stack_release(&image->stack);
+	image_config_fini(&image->config);
+	fd_close(image->fd);
+	image->fd = -1;
+}
+
+static struct cache_key entry_key(const struct source *source, bool has_owners)
+{
+	return has_owners ? id_range_cache_key(source_key(source)) : source_key(source);
+}
+
+bool pulled_image_open(struct pulled_image *image, const struct cache *cache, struct cache_key key)
 {
 	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	struct image_config config;
 
-	if (pull->owners != OWNERS_KEPT_IF_ROOT)
-		return pull->owners == OWNERS_KEPT;
-	if (!file_read_at(image_fd, IMAGE_CONFIG, &text) ||
-	    !image_config_parse(buffer_bytes(&text), &config))
-		return false;
-	const bool is_root = image_user_is_root(config.user);
-
-	image_config_fini(&config);
-	return is_root;
+	*image = (struct pulled_image){.fd = cache_use(cache, key.s), .key = key};
+	return image->fd >= 0 && file_read_at(image->fd, IMAGE_CONFIG, &text) &&
+	       image_config_parse(buffer_bytes(&text), &image->config);
 }
 
-static void choose_entry(const struct pull *pull, bool has_owners)
+static bool use_entry(const struct pull *pull, bool has_owners, struct pulled_image *out)
 {
-	const struct cache_key key = source_key(pull->source);
+	const bool is_open =
+		pulled_image_open(out, pull->cache, entry_key(pull->source, has_owners));
 
-	pull->image->has_owners = has_owners;
-	pull->image->key = has_owners ? id_range_cache_key(key) : key;
+	out->stack.has_owners = has_owners;
+	if (is_open && stack_use(&out->stack, pull->cache, out->key, &out->config))
+		return true;
+	pulled_image_release(out);
+	return false;
 }
 
-static int use_entry(const struct pull *pull, bool has_owners)
+/* A command that does not start as root cannot switch users, so it may as well own every file. */
+static bool wants_owners(const struct pull *pull, const struct image_config *config)
 {
-	choose_entry(pull, has_owners);
-	const int fd = cache_use(pull->cache, pull->image->key.s);
-
-	if (fd >= 0 && wants_owners(pull, fd) == has_owners)
-		return fd;
-	fd_close(fd);
-	return -1;
+	if (pull->owners == OWNERS_KEPT_IF_ROOT)
+		return image_user_is_root(config->user);
+	return pull->owners == OWNERS_KEPT;
 }
 
-static int use_cached(const struct pull *pull)
+static bool use_if_wanted(const struct pull *pull, bool has_owners)
 {
-	const int fd = pull->owners == OWNERS_DROPPED ? -1 : use_entry(pull, true);
+	if (use_entry(pull, has_owners, pull->image) &&
+	    wants_owners(pull, &pull->image->config) == has_owners)
+		return true;
+	pulled_image_release(pull->image);
+	return false;
+}
 
-	return fd >= 0 ? fd : use_entry(pull, false);
+static bool use_cached(const struct pull *pull)
+{
+	return (pull->owners != OWNERS_DROPPED && use_if_wanted(pull, true)) ||
+	       use_if_wanted(pull, false);
 }
 
 static bool read_config(struct pull *pull, struct bytes text)
 {
-	struct pull_error *error = pull->error;
-	struct image_config config;
+	struct image_config *config = &pull->config;
 
-	if (!image_config_parse(text, &config))
-		return pull_fail(error, "its configuration is malformed");
-	const bool ok = (!config.os[0] || strcmp(config.os, "linux") == 0) &&
-			(!config.architecture[0] || strcmp(config.architecture, ARCHITECTURE) == 0);
-
-	pull->base_layer = cache_key_of("layer %s", config.base_layer);
-	error->is_permanent = !ok;
-	if (!ok)
-		pull_fail(error, "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
-			  config.os, config.architecture);
-	image_config_fini(&config);
-	return ok;
+	image_config_fini(config);
+	if (!image_config_parse(text, config))
+		return pull_fail(pull->error, "its configuration is malformed");
+	if ((!config->os[0] || strcmp(config->os, "linux") == 0) &&
+	    (!config->architecture[0] || strcmp(config->architecture, ARCHITECTURE) == 0))
+		return true;
+	pull->error->is_permanent = true;
+	return pull_fail(pull->error,
+			 "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
+			 config->os, config->architecture);
 }
 
 static bool save_config(struct pull *pull, const char *const *argv)
@@ -142,8 +151,11 @@ static bool save_config(struct pull *pull, const char *const *argv)
 /* Images with a common base are pulled one after the other, so that the second finds its layers. */
 static bool lock_base_layer(struct pull *pull)
 {
-	for (uint32_t tries = 0;
-	     !scratch_open(pull->cache, pull->base_layer.s, false, &pull->base_lock); tries++) {
+	const char *base = json_string_value(json_array_get(pull->config.layers, 0));
+	const struct cache_key key = cache_key_of("layer %s", base ? base : "");
+
+	for (uint32_t tries = 0; !scratch_open(pull->cache, key.s, false, &pull->base_lock);
+	     tries++) {
 		pull->base_lock.fd = -1;
 		if (errno != EWOULDBLOCK)
 			return pull_fail_errno(pull->error, "create a directory in the cache");
@@ -183,7 +195,7 @@ static bool restore_layout(struct pull *pull)
 		return false;
 	layers_offer(pull->cache, pull->scratch.fd);
 	if (!file_replace_at(pull->scratch.fd, LAYOUT_DIRECTORY "/oci-layout",
-			     BYTES("{\"imageLayoutVersion\": \"1.0.0\"}")))
+			     BYTES(LAYOUT_MARKER)))
 		return false;
 	if (file_replace_at(pull->scratch.fd, INDEX, bytes_str(index.text)) &&
 	    save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT))))
@@ -258,59 +270,57 @@ static bool decompress_zstd(const struct pull *pull)
 	return true;
 }
 
-/* umoci checks the digest of each layer. */
-static bool unpack_layout(const struct pull *pull, struct buffer *manifest)
+static bool read_manifest(const struct pull *pull, struct buffer *out)
 {
-	if (!run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, manifest))
+	if (!run(pull, ARGV(SKOPEO, "inspect", "--raw", ("oci:" LAYOUT)), NULL, out))
 		return false;
-	if (manifest->len == 0)
-		return pull_fail(pull->error, "its manifest is empty");
-	if (memmem(manifest->data, manifest->len, "+zstd\"", 6) && !decompress_zstd(pull))
-		return false;
-	choose_entry(pull, wants_owners(pull, pull->unpacked_fd));
-	const char *mode = pull->image->has_owners ? "--rootless=false" : "--rootless";
-	const struct tool_call unpack = {.argv = ARGV("umoci", "raw", "unpack", mode, "--image",
-						      (LAYOUT), (UNPACKED "/" IMAGE_ROOT)),
-					 .directory = pull->scratch.fd,
-					 .progress = "unpacking the image",
-					 .keeps_owners = pull->image->has_owners};
-
-	return tool_run(&unpack, pull->error);
+	return out->len > 0 || pull_fail(pull->error, "its manifest is empty");
 }
 
-static int add_to_cache(const struct pull *pull, struct bytes manifest)
+static bool unpack_layout(struct pull *pull, struct buffer *manifest)
 {
-	uint64_t size = tree_size(pull->unpacked_fd);
+	const struct unpack_request request = {pull->cache, &pull->scratch, &pull->config,
+					       pull->unpacked_fd, pull->error};
+	AUTO_BUFFER converted = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	if (size > pull->cache->quota) {
-		pull->error->is_permanent = true;
-		pull_fail(pull->error,
-			  "its %" PRIu64 " MiB exceed this worker's image_cache_max of %" PRIu64
-			  " MiB",
-			  (size >> 20) + 1, pull->cache->quota >> 20);
-		return -1;
+	if (!read_manifest(pull, manifest))
+		return false;
+	if (memmem(manifest->data, manifest->len, "+zstd\"", 6)) {
+		if (!decompress_zstd(pull) || !read_manifest(pull, &converted))
+			return false;
+		manifest = &converted;
 	}
-	if (pull->source->reference.source == IMAGE_REGISTRY)
-		size += keep_layout(pull, manifest, pull->cache->quota - size);
-	discard(pull, LAYOUT_DIRECTORY);
-	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, pull->image->key.s, size);
-
-	if (fd < 0)
-		pull_fail_errno(pull->error, "add it to the cache");
-	return fd;
+	pull->stack.has_owners = wants_owners(pull, &pull->config);
+	return stack_unpack(&pull->stack, &request, buffer_bytes(manifest));
 }
 
-static int pull_into_scratch(struct pull *pull)
+static bool add_to_cache(const struct pull *pull, struct bytes manifest)
+{
+	const struct cache_key key = entry_key(pull->source, pull->stack.has_owners);
+	uint64_t size = tree_size(pull->unpacked_fd);
+	const uint64_t total = size + stack_size(&pull->stack);
+
+	if (!pull_check_quota(pull->error, total, pull->cache->quota))
+		return false;
+	if (pull->source->reference.source == IMAGE_REGISTRY)
+		size += keep_layout(pull, manifest, pull->cache->quota - total);
+	discard(pull, LAYOUT_DIRECTORY);
+	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key.s, size);
+	const bool is_added = fd >= 0 && use_entry(pull, pull->stack.has_owners, pull->image);
+
+	fd_close(fd);
+	return is_added || pull_fail_errno(pull->error, "add it to the cache");
+}
+
+static bool pull_into_scratch(struct pull *pull)
 {
 	const bool is_remote = pull->source->reference.source == IMAGE_REGISTRY;
 	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	int fd = -1;
+	bool is_added = false;
 
 	if (mkdirat(pull->scratch.fd, UNPACKED, 0700) != 0 ||
-	    (pull->unpacked_fd = directory_open(pull->scratch.fd, UNPACKED)) < 0) {
-		pull_fail_errno(pull->error, "create a directory in the cache");
-		return -1;
-	}
+	    (pull->unpacked_fd = directory_open(pull->scratch.fd, UNPACKED)) < 0)
+		return pull_fail_errno(pull->error, "create a directory in the cache");
 	pull->base_lock.fd = -1;
 	const bool is_restored = is_remote && restore_layout(pull);
 
@@ -318,7 +328,7 @@ static int pull_into_scratch(struct pull *pull)
 		(void)read_file_string(fd_path(pull->scratch.fd, INDEX).s, pull->index.text,
 				       sizeof(pull->index.text));
 		if (unpack_layout(pull, &manifest)) {
-			fd = add_to_cache(pull, buffer_bytes(&manifest));
+			is_added = add_to_cache(pull, buffer_bytes(&manifest));
 		} else if (is_remote && pull->error->has_unknown_cause) {
 			note_remove(pull->cache, source_key(pull->source));
 			pull->had_bad_layer = layers_discard_damaged(pull->cache, pull->scratch.fd,
@@ -328,8 +338,10 @@ static int pull_into_scratch(struct pull *pull)
 	}
 	if (pull->base_lock.fd >= 0)
 		scratch_remove(pull->cache, &pull->base_lock);
+	stack_release(&pull->stack);
+	image_config_fini(&pull->config);
 	close(pull->unpacked_fd);
-	return fd;
+	return is_added;
 }
 
 static bool lock_pull(struct pull *pull, const char *key)
@@ -342,48 +354,56 @@ static bool lock_pull(struct pull *pull, const char *key)
 	       pull_fail_errno(pull->error, "create a directory in the cache");
 }
 
-static int try_pull(struct pull *pull, const char *key)
+static bool try_pull(struct pull *pull)
 {
 	const struct bytes name = pull->source->reference.name;
 	sigset_t termination, previous;
 
-	if (!lock_pull(pull, key))
-		return -1;
+	if (!lock_pull(pull, source_key(pull->source).s))
+		return false;
 	/* These take effect once the scratch space is gone. */
 	sigemptyset(&termination);
 	sigaddset(&termination, SIGTERM);
 	sigaddset(&termination, SIGINT);
 	sigprocmask(SIG_BLOCK, &termination, &previous);
-	int fd = use_cached(pull);
+	bool ok = use_cached(pull);
 
-	if (fd < 0 && source_open(pull->source, pull->cache, pull->error)) {
+	if (!ok && source_open(pull->source, pull->cache, pull->error)) {
 		report("pulling %.*s (%.19s)", BYTES_ARG(name), pull->source->digest);
-		fd = pull_into_scratch(pull);
-		if (fd < 0)
+		ok = pull_into_scratch(pull);
+		if (!ok)
 			source_record_failure(pull->source, pull->cache, pull->error);
 		source_close(pull->source);
 	}
 	scratch_remove(pull->cache, &pull->scratch);
 	sigprocmask(SIG_SETMASK, &previous, NULL);
-	return fd;
+	return ok;
 }
 
 bool pull_if_missing(struct source *source, const struct cache *cache, enum image_owners owners,
 		     struct pulled_image *out, struct pull_error *error)
 {
-	const struct cache_key key = source_key(source);
 	struct pull pull = {
 		.source = source, .cache = cache, .owners = owners, .image = out, .error = error};
+	struct pulled_image fallback;
 
-	out->fd = use_cached(&pull);
-	if (out->fd >= 0)
+	if (use_cached(&pull))
 		return true;
-	out->fd = try_pull(&pull, key.s);
-	if (out->fd < 0 && pull.had_bad_layer)
-		out->fd = try_pull(&pull, key.s);
-	if (out->fd < 0 && error->disk_full && cache_trim(cache, 0) > 0)
-		out->fd = try_pull(&pull, key.s);
-	if (out->fd >= 0)
+	/* 0.3.0 has kept no layers, and jobs rely on its cache to run without a registry or a login. */
+	source->has_fallback = use_entry(&pull, false, &fallback);
+	bool ok = try_pull(&pull);
+
+	if (!ok && pull.had_bad_layer)
+		ok = try_pull(&pull);
+	if (!ok && error->disk_full && cache_trim(cache, 0) > 0)
+		ok = try_pull(&pull);
+	if (!ok && source->has_fallback) {
+		report("warning: running the cached image with only one user: %s", error->text);
+		*out = fallback;
+		return true;
+	}
+	pulled_image_release(&fallback);
+	if (ok)
 		(void)cache_trim(cache, cache->quota);
-	return out->fd >= 0;
+	return ok;
 }

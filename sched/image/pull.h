@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sched/image/source.h"
+#include "sched/image/stack.h"
 
 /* Whether the image's files keep their owners, which makes it another entry in the cache. */
 enum image_owners {
@@ -13,9 +14,13 @@ enum image_owners {
 struct pulled_image {
 	int fd; /* as from cache_use() */
 	struct cache_key key;
-	bool has_owners;
+	struct image_config config;
+	struct layer_stack stack;
 };
 
+/* Use a cached image without its stack. Release it after a failure too. */
+bool pulled_image_open(struct pulled_image *image, const struct cache *cache, struct cache_key key);
+void pulled_image_release(struct pulled_image *image);
 /* Use the cached image, after pulling it if necessary. Requires the digest. */
 bool pull_if_missing(struct source *source, const struct cache *cache, enum image_owners owners,
 		     struct pulled_image *out, struct pull_error *error);

@@ -15,31 +15,52 @@
 #include <unistd.h>
 
 #include "core/base/text.h"
+#include "core/os/fd.h"
 #include "sched/image/cache.h"
 #include "sched/image/files.h"
 #include "sched/image/id_filter.h"
 #include "sched/image/id_range.h"
 #include "sched/report/report.h"
 
-static FILE *open_in_image(int image_fd, const char *path)
+#define ACCOUNT_FILE_MAX (256u << 20)
+
+static int open_in_image(int image_fd, const char *path)
 {
 	struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
 			       .resolve = RESOLVE_IN_ROOT};
 	const int root = directory_open(image_fd, IMAGE_ROOT);
+	int fd;
 
 	if (root < 0)
-		return NULL;
-	const int fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
-
+		return openat(image_fd, basename(path), O_RDONLY | O_CLOEXEC);
+	do /* any rename or mount on the machine can interrupt the lookup of a link with `..` */
+		fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
+	while (fd < 0 && errno == EAGAIN);
 	close(root);
-	return fd < 0 ? NULL : fdopen(fd, "r");
+	return fd;
+}
+
+static bool save_copy(int merged_fd, int image_fd, const char *path)
+{
+	AUTO_BUFFER text = BUFFER_INIT(ACCOUNT_FILE_MAX);
+	const int fd = open_in_image(merged_fd, path);
+	const bool is_readable = fd >= 0 && fd_read_all(fd, &text);
+
+	fd_close(fd);
+	return !is_readable || file_replace_at(image_fd, basename(path), buffer_bytes(&text));
+}
+
+bool image_user_save_accounts(int merged_fd, int image_fd)
+{
+	return save_copy(merged_fd, image_fd, "/etc/passwd") &&
+	       save_copy(merged_fd, image_fd, "/etc/group");
 }
 
 /* A number needs no entry. */
 static bool find_user(int image_fd, const char *name, struct image_user *out)
 {
 	const bool is_number = text_to_u32(name, &out->uid) == OK;
-	FILE *file = open_in_image(image_fd, "/etc/passwd");
+	FILE *file = fdopen(open_in_image(image_fd, "/etc/passwd"), "r");
 	const struct passwd *entry = NULL;
 
 	while (file && (entry = fgetpwent(file)))
@@ -58,7 +79,7 @@ static bool find_group(int image_fd, const char *name, uint32_t *gid)
 {
 	if (text_to_u32(name, gid) == OK)
 		return true;
-	FILE *file = open_in_image(image_fd, "/etc/group");
+	FILE *file = fdopen(open_in_image(image_fd, "/etc/group"), "r");
 	const struct group *entry = NULL;
 
 	while (file && (entry = fgetgrent(file)))

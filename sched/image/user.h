@@ -6,10 +6,12 @@
 
 struct image_user {
 	uint32_t uid, gid;
-	bool has_range; /* it is root, and the container has the other users too */
 	char home[256];
 };
 
+/* Copy the account files from IMAGE_ROOT in `merged_fd`, so that a lookup needs no overlay. Sets errno
+ * on failure. */
+bool image_user_save_accounts(int merged_fd, int image_fd);
 /* Look up the image's USER[:GROUP] in the image in directory `image_fd`. Reports a failure. */
 bool image_user_find(int image_fd, const char *text, struct image_user *out);
 /* Whether USER[:GROUP] is root in any image. */

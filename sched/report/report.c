@@ -1,6 +1,7 @@
 /* Error messages of witan-files and witan-image. */
 #include "sched/report/report.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -37,4 +38,10 @@ bool report_damage(const char *what, const uint8_t *hash)
 bool report_has_seen_damage(void)
 {
 	return has_seen_damage;
+}
+
+bool report_errno(const char *action, const char *path)
+{
+	return report("cannot %s%s: %s", action, path,
+		      errno == ENOSPC ? "the worker's disk is full" : strerror(errno));
 }

@@ -82,11 +82,7 @@ static bool write_map(pid_t pid, const char *file, const char *map)
 	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	const int fd = open(path, O_WRONLY | O_CLOEXEC);
-	const bool written = fd >= 0 && fd_write_all(fd, bytes_str(map));
-
-	fd_close(fd);
-	return written;
+	return write_file_string(path, map);
 }
 
 static void format_map(const struct job_namespace *ns, uint32_t node_id, int group_count,
