@@ -99,7 +99,7 @@ struct spawn_request {
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
-	bool has_image;
+	bool has_image, uses_image_cache;
 
 	struct id job;
 	uint32_t attempt;

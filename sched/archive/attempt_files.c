@@ -13,14 +13,17 @@
 #include "sched/archive/inputs.h"
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
+#include "sched/image/upload_overlay.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/report/report.h"
 
 /* What the job was submitted with. */
 struct submitted_files {
 	const struct files_plan *plan;
+	const struct image_plan *image;
 	bool has_upload;
 	bool is_tree;
+	const struct tree *tree;
 	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
 	struct verified_file *input;
 };
@@ -62,11 +65,22 @@ static int lock_workdir(void)
 	return fd;
 }
 
+static bool unpack_tree(void)
+{
+	return tree_extract(submitted.tree);
+}
+
 static bool unpack_upload(struct submitted_files *files)
 {
 	if (files->is_tree) {
-		const struct tree *tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
-		const bool ok = tree && tree_extract(tree);
+		files->tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
+		if (!files->tree)
+			return false;
+		const struct overlay_upload upload = {&files->plan->upload_id, files->tree->size,
+						      unpack_tree};
+		const bool ok = files->image->overlays_upload
+					? upload_overlay_create(files->image, &upload)
+					: unpack_tree();
 
 		tree_close_packs();
 		return ok;
@@ -155,13 +169,15 @@ static bool write_results(struct submitted_files *files, struct bytes patterns, 
 
 /* --- The steps --- */
 
-static bool prepare(const struct files_plan *plan)
+static bool prepare(const struct job_plan *job)
 {
+	const struct files_plan *plan = &job->files;
 	static const int own_fds[] = {FILES_UPLOAD_FD, FILES_INPUT_FD,   FILES_RESULTS_FD,
 				      FILES_BUNDLE_FD, FILES_RESTORE_FD, FILES_SAVE_FD};
 
 	for (size_t i = 0; i < sizeof(own_fds) / sizeof(*own_fds); i++)
 		(void)fcntl(own_fds[i], F_SETFD, FD_CLOEXEC);
+	submitted.image = &job->image;
 	if (!find_submitted_files(&submitted, plan))
 		return false;
 	if (!unpack(&submitted, plan->unpack))

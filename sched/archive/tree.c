@@ -32,9 +32,11 @@ static bool count_entries(struct tree *tree)
 	struct manifest_entry entry;
 	struct unpack u;
 
-	for (unpack_init(&u, tree->manifest); !unpack_done(&u); tree->entry_count++)
+	for (unpack_init(&u, tree->manifest); !unpack_done(&u); tree->entry_count++) {
 		if (tree->entry_count == MANIFEST_ENTRIES_MAX || !manifest_entry_decode(&u, &entry))
 			return report_invalid_upload();
+		tree->size += entry.size + PACK_ALIGNMENT;
+	}
 	return true;
 }
 

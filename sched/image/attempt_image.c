@@ -1,16 +1,12 @@
 /* The supervisor holds the cache's locks and stays outside the container, which its child creates. */
 #include "sched/image/attempt_image.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/statfs.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
@@ -18,18 +14,10 @@
 #include "sched/image/files.h"
 #include "sched/image/id_filter.h"
 #include "sched/image/id_range.h"
+#include "sched/image/joins.h"
 #include "sched/image/pull.h"
 #include "sched/proto/exec_options.h"
 #include "sched/report/report.h"
-
-/* Symbolic links in a container's scratch directory once it is ready: the process that others can
- * join, the directory in which its command started, and the key of its image. */
-#define PID_LINK       "pid"
-#define DIRECTORY_LINK "directory"
-#define IMAGE_LINK     "image"
-
-#define JOIN_POLL_MS   50
-#define JOIN_NOTICE_MS 2000
 
 struct attempt_image {
 	const struct image_plan *plan;
@@ -41,13 +29,6 @@ struct attempt_image {
 	struct scratch root;
 	int mount_namespace_fd; /* -1: none */
 };
-
-static const char *variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value ? value : "";
-}
 
 /* Without the digest, which is long and which `job show` has. */
 static bool report_image(const struct attempt_image *job, const char *cause)
@@ -78,11 +59,10 @@ static bool find_digest(struct attempt_image *job)
 static struct attempt_image *open_image(const struct image_plan *plan)
 {
 	static struct attempt_image job;
-	const uint64_t quota = strtoull(variable(IMAGE_QUOTA_VARIABLE), NULL, 10);
 
 	job.plan = plan;
 	job.mount_namespace_fd = -1;
-	if (!cache_open(&job.cache, variable(IMAGE_CACHE_VARIABLE), plan->owner, quota))
+	if (!cache_open(&job.cache, plan->owner))
 		return NULL;
 	return find_digest(&job) ? &job : NULL;
 }
@@ -128,23 +108,6 @@ static bool find_user(struct attempt_image *job)
 	return image_user_find(job->image.fd, name, &job->user);
 }
 
-struct container_name {
-	char s[96];
-};
-
-/* Of the attempt, so that `job exec` can find it. */
-static struct container_name container_name(void)
-{
-	struct container_name name;
-
-	if (getenv("WITAN_JOB"))
-		snprintf(name.s, sizeof(name.s), "%.40s.%.12s.%.12s", variable("WITAN_JOB"),
-			 variable("WITAN_STEP"), variable("WITAN_ATTEMPT"));
-	else
-		snprintf(name.s, sizeof(name.s), "%d", (int)getpid());
-	return name;
-}
-
 /* An image's own command expects the image's directory, and a job's command the job's files. */
 static const char *start_directory(const struct attempt_image *job, char *const *command)
 {
@@ -172,7 +135,7 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 		       BYTES_ARG(job->source.reference.name), job->source.digest);
 	if (!pull_image(job) || !find_user(job))
 		return NULL;
-	if (!scratch_open(&job->cache, container_name().s, true, &job->root)) {
+	if (!joins_open_scratch(&job->cache, &job->root)) {
 		pull_fail_errno(&error, "create the container's root");
 		report_image(job, error.text);
 		return NULL;
@@ -183,18 +146,6 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 int attempt_image_watch_switches(const struct attempt_image *job)
 {
 	return job->image.stack.has_owners ? -1 : id_filter_watch_switches(&job->user);
-}
-
-static bool accept_joins(const struct attempt_image *job, const char *directory)
-{
-	char pid[16];
-
-	snprintf(pid, sizeof(pid), "%d", (int)getpid());
-	if (symlinkat(directory, job->root.fd, DIRECTORY_LINK) != 0 ||
-	    symlinkat(job->image.key.s, job->root.fd, IMAGE_LINK) != 0 ||
-	    symlinkat(pid, job->root.fd, PID_LINK) != 0)
-		return report("cannot register the container: %s", strerror(errno));
-	return true;
 }
 
 /* On the worker, the directory above and the rules of /proc still keep other accounts out. */
@@ -229,7 +180,7 @@ static bool create_container(struct attempt_image *job, const char *directory)
 		return false;
 	if (!container_enter_directory(directory))
 		return false;
-	return accept_joins(job, directory) && image_user_restrict();
+	return joins_accept(&job->root, directory, job->image.key) && image_user_restrict();
 }
 
 char **attempt_image_enter(struct attempt_image *job, char **command)
@@ -256,7 +207,7 @@ void attempt_image_keep_mounted(struct attempt_image *job, int pid)
 
 void attempt_image_refuse_joins(const struct attempt_image *job)
 {
-	(void)unlinkat(job->root.fd, PID_LINK, 0);
+	joins_refuse(&job->root);
 }
 
 static void unmount_root(struct attempt_image *job)
@@ -281,68 +232,21 @@ void attempt_image_remove(struct attempt_image *job)
 	cache_trim_if_due(&job->cache);
 }
 
-/* A pidfd of the container's process, or -1. */
-static int open_container_process(int root_fd, char directory[PATH_MAX])
-{
-	char pid[16] = "", cwd[48];
-
-	if (readlinkat(root_fd, PID_LINK, pid, sizeof(pid) - 1) <= 0)
-		return -1;
-	snprintf(cwd, sizeof(cwd), "/proc/%s/cwd", pid);
-	/* A container of 0.3.0 has no such link, and its process stays in that directory. */
-	if (readlinkat(root_fd, DIRECTORY_LINK, directory, PATH_MAX - 1) <= 0 &&
-	    readlink(cwd, directory, PATH_MAX - 1) <= 0)
-		return -1;
-	const int pid_fd = (int)syscall(SYS_pidfd_open, strtol(pid, NULL, 10), 0);
-
-	/* Without the supervisor's lock, the pid may be another process's by now. */
-	if (pid_fd >= 0 && flock(root_fd, LOCK_SH | LOCK_NB) == 0) {
-		close(pid_fd);
-		return -1;
-	}
-	return pid_fd;
-}
-
-/* The session's helper ends this process when the job ends or the client leaves. */
-static int await_container(struct attempt_image *job, char directory[PATH_MAX])
-{
-	char name[128];
-
-	snprintf(name, sizeof(name), SCRATCH_PREFIX "%s", container_name().s);
-	for (uint64_t waited_ms = 0;; waited_ms += JOIN_POLL_MS) {
-		const int root_fd = directory_open(job->cache.fd, name);
-
-		if (root_fd >= 0) {
-			const int pid_fd = open_container_process(root_fd, directory);
-
-			(void)!readlinkat(root_fd, IMAGE_LINK, job->image.key.s,
-					  sizeof(job->image.key.s) - 1);
-			close(root_fd);
-			if (pid_fd >= 0)
-				return pid_fd;
-		}
-		if (waited_ms == JOIN_NOTICE_MS)
-			report("waiting for the job's container");
-		(void)poll(NULL, 0, JOIN_POLL_MS);
-	}
-}
-
 bool attempt_image_join(const struct image_plan *plan)
 {
 	struct attempt_image *job = open_image(plan);
-	char directory[PATH_MAX] = "";
+	struct join_target target;
 
 	if (!job)
 		return false;
-	job->image.key = source_key(&job->source); /* a container of 0.3.0 has no IMAGE_LINK */
-	const int pid_fd = await_container(job, directory);
-
+	joins_await(&job->cache, "container", &target);
 	source_drop_login();
-	if (!pulled_image_open(&job->image, &job->cache, job->image.key))
+	if (!pulled_image_open(&job->image, &job->cache,
+			       target.key.s[0] ? target.key : source_key(&job->source)))
 		return report("the job's container has ended");
 	if (!find_user(job) || !contents_prepare(&job->image.config, &job->user, &job->binds))
 		return false;
-	if (!container_join(pid_fd))
+	if (!container_join(target.pid_fd))
 		return false;
-	return container_enter_directory(directory) && image_user_restrict();
+	return container_enter_directory(target.directory) && image_user_restrict();
 }

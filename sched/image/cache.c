@@ -51,8 +51,19 @@ struct cache_key cache_key_of(const char *format, ...)
 	return cache_key(bytes_str(subject));
 }
 
-bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota)
+void cache_unset_variables(void)
 {
+	unsetenv(IMAGE_CACHE_VARIABLE);
+	unsetenv(IMAGE_QUOTA_VARIABLE);
+}
+
+bool cache_open(struct cache *cache, const char *owner)
+{
+	const char *directory = getenv(IMAGE_CACHE_VARIABLE), *limit = getenv(IMAGE_QUOTA_VARIABLE);
+	const uint64_t quota = limit ? strtoull(limit, NULL, 10) : 0;
+
+	if (!directory)
+		return report("cannot open the image cache: " IMAGE_CACHE_VARIABLE " is not set");
 	const struct cache_key key = cache_key(bytes_str(owner));
 	const int parent = directory_open(AT_FDCWD, directory);
 	struct statvfs disk;

@@ -34,9 +34,10 @@ struct scratch {
 struct cache_key cache_key(struct bytes text);
 __attribute__((format(printf, 1, 2))) struct cache_key cache_key_of(const char *format, ...);
 
-/* `directory` must belong to this user alone. A `quota` of 0 is a tenth of the disk. Reports a
- * failure. */
-bool cache_open(struct cache *cache, const char *directory, const char *owner, uint64_t quota);
+/* Variables name the directory, which must belong to this user alone, and the quota, by default a tenth
+ * of the disk. Reports a failure. */
+bool cache_open(struct cache *cache, const char *owner);
+void cache_unset_variables(void);
 /* Open the same directory in the current mount namespace. Reports a failure, and returns -1. */
 int cache_reopen(const struct cache *cache);
 uint64_t cache_entry_size(int fd);

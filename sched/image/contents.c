@@ -7,7 +7,6 @@
 #include "core/base/must.h"
 #include "sched/image/cdi.h"
 #include "sched/keeper/os/loader_variables.h"
-#include "sched/proto/job_image.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -34,8 +33,7 @@ bool contents_prepare(const struct image_config *config, const struct image_user
 	binds_add(binds, BYTES("/sys"), BYTES("/sys"), false);
 	binds_add(binds, BYTES("."), BYTES(CONTAINER_JOB_DIRECTORY), false);
 
-	unsetenv(IMAGE_CACHE_VARIABLE);
-	unsetenv(IMAGE_QUOTA_VARIABLE);
+	cache_unset_variables();
 	loader_variables_restore("");
 	add_image_variables(config);
 	setenv("PATH", DEFAULT_PATH, false);

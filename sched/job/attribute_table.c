@@ -172,6 +172,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "upload", .api = ""},
 	{.name = "upload_id", .flag = "", .api_with_file = true,
 	 .help = "Instead of `upload`: the ID of a finished upload"},
+	{.name = "overlay", JOB(overlay), BOOL, EXTENSION(57, SCHEMA_IMAGE_OPTIONS),
+	 .help = "Unpack the upload once on each worker, and give each job a private layer over it"},
 	{.name = "stdin", .key = "", .api = "stdin_id", .api_with_file = true},
 	{.name = "array", JOB(array), .type = ATTRIBUTE_ARRAY, EXTENSION(15, SCHEMA_ARRAYS)},
 	{.name = "each_line", JOB(lines), .type = ATTRIBUTE_LINES, EXTENSION(17, SCHEMA_WORKLOADS),

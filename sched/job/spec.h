@@ -68,6 +68,7 @@ struct job_spec {
 	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
 	bool exclusive;          /* no other job runs on its worker */
 	bool preemptible;
+	bool overlay;                            /* see sched/image/upload_overlay.h */
 	bool hold;                               /* submit it in the state `stopped` */
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */

@@ -151,6 +151,11 @@ bool exec_options_any(const struct exec_options *options)
 	return count_set(options) > 0;
 }
 
+bool exec_options_use_image_cache(const struct exec_options *options)
+{
+	return options->image.reference[0] || options->supervision.overlays_upload;
+}
+
 uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint)
 {
 	const struct bytes download = files->download;

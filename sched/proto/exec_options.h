@@ -81,6 +81,7 @@ enum {
 const char *exec_capabilities_accounts(uint32_t capabilities);
 
 bool exec_options_any(const struct exec_options *options);
+bool exec_options_use_image_cache(const struct exec_options *options);
 /* The EXEC_CAP_* bits that a worker needs for these options. */
 uint32_t exec_options_required_capabilities(const struct exec_options *options);
 /* The part of those that depends on which paths are saved and restored. */

@@ -121,6 +121,8 @@ const char *job_image_validate(const struct job_image *image)
 			       : NULL;
 	if (image->workdir[0] && image->workdir[0] != '/')
 		return "the workdir is not an absolute path";
+	if (strchr(image->user, ':') != strrchr(image->user, ':') || strpbrk(image->user, " \t\n,"))
+		return "the image's user is not USER or USER:GROUP";
 	const char *problem = image_reference_parse(image->reference, &reference);
 
 	return problem ? problem : validate_mounts(image->mounts);

@@ -8,12 +8,13 @@ CODEC_TABLE(supervision, supervision,
 	    FIELD_TEXT(stdout_path, OUTPUT_PATH_MAX),
 	    FIELD_TEXT(stderr_path, OUTPUT_PATH_MAX),
 	    FIELD_U64(warn_after_ms),
-	    FIELD_U32_IN(warn_signal, 0, SIGNAL_NAME_COUNT - 1));
+	    FIELD_U32_IN(warn_signal, 0, SIGNAL_NAME_COUNT - 1),
+	    FIELDS_IF_SET(FIELD_BOOL(overlays_upload), FIELD_STR(owner)));
 
 bool supervision_any(const struct supervision *supervision)
 {
 	return supervision->stdout_path.len > 0 || supervision->stderr_path.len > 0 ||
-	       supervision->warn_after_ms > 0;
+	       supervision->warn_after_ms > 0 || supervision->overlays_upload;
 }
 
 void supervision_encode(struct pack *p, const struct supervision *supervision)

@@ -12,6 +12,8 @@ struct supervision {
 	struct bytes stdout_path, stderr_path; /* borrowed; empty: the job's log */
 	uint64_t warn_after_ms;                /* from the attempt's start; 0: no warning */
 	uint32_t warn_signal;                  /* a position in signal_names */
+	bool overlays_upload;
+	char owner[80]; /* with that: names the cache, as for an image */
 };
 
 bool supervision_any(const struct supervision *supervision);

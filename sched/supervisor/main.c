@@ -13,6 +13,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/image/container.h"
+#include "sched/image/upload_overlay.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/supervisor.h"
 
@@ -30,10 +31,12 @@ static int check(void)
 
 static int join(const struct job_plan *plan)
 {
+	const bool has_image = plan->image.reference != NULL;
+
 	if (!plan->command[0])
 		report("missing command");
-	else if (attempt_image_join(&plan->image))
-		command_exec_program(plan->command, true);
+	else if (has_image ? attempt_image_join(&plan->image) : upload_overlay_join(&plan->image))
+		command_exec_program(plan->command, has_image);
 	return EXIT_RUN_FAILED;
 }
 
@@ -52,7 +55,7 @@ int main(int argc, char **argv)
 		return EXIT_RUN_FAILED;
 	if (strcmp(mode, "run") == 0 && plan.command)
 		supervise(&plan, NULL);
-	if (strcmp(mode, "join") == 0 && plan.image.reference)
+	if (strcmp(mode, "join") == 0 && (plan.image.reference || plan.image.overlays_upload))
 		return join(&plan);
 	if (strcmp(mode, "resolve") == 0 && plan.image.reference)
 		return attempt_image_print_digest(&plan.image) ? EXIT_OK : EXIT_RUN_FAILED;

@@ -11,8 +11,8 @@
 
 bool plan_has_later_steps(const struct job_plan *plan)
 {
-	return plan->image.reference || plan->files.has_stdin || plan->files.download.len > 0 ||
-	       plan->files.checkpoint;
+	return plan->image.reference || plan->image.overlays_upload || plan->files.has_stdin ||
+	       plan->files.download.len > 0 || plan->files.checkpoint;
 }
 
 /* The value stays valid, because the C library never frees an entry of the environment. */
@@ -60,6 +60,8 @@ static bool read_flag(struct image_plan *image, const char *word)
 		image->is_stale = true;
 	else if (strcmp(word, "--pull") == 0)
 		image->resolver_pulls = true;
+	else if (strcmp(word, "--overlay") == 0)
+		image->overlays_upload = true;
 	else
 		return false;
 	return true;

@@ -9,6 +9,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/image/id_range.h"
+#include "sched/image/upload_overlay.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -112,7 +113,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 
 	if (plan->image.reference)
 		id_range_enter(); /* an earlier step may have left files of other users */
-	if (files && !files->prepare(&plan->files)) {
+	if (files && !files->prepare(plan)) {
 		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
 
 		exit_like(is_damaged ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL) : STATUS_FAILED);
@@ -140,5 +141,6 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 			      end.cause == STOP_EXITED ? CLEANUP_LIMIT : STOPPED_CLEANUP_LIMIT);
 	if (image)
 		attempt_image_remove(image);
+	upload_overlay_release();
 	exit_like(status);
 }

@@ -7,7 +7,7 @@
  * current directory, and report their failures. */
 struct file_steps {
 	/* Unpack the upload and the inputs, and restore the checkpoint. */
-	bool (*prepare)(const struct files_plan *plan);
+	bool (*prepare)(const struct job_plan *plan);
 	stdin_reader *read_stdin;
 	/* Set what later saves do, once, before they give up for lack of space. */
 	void (*on_full_disk)(void (*make_room)(void *context), void *context);

@@ -123,10 +123,10 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		(unsigned long long)epoch.term);
 	env_add(&added, "WITAN_NODE=%s", id_text(host->node).s);
 	env_add(&added, "WITAN_NODE_NAME=%s", host->name);
-	if (assignment->options.image.reference[0]) { /* the image has the defaults */
+	if (exec_options_use_image_cache(&assignment->options))
 		env_add(&added, IMAGE_QUOTA_VARIABLE "=%llu",
 			(unsigned long long)host->image_cache_max);
-	} else {
+	if (!assignment->options.image.reference[0]) { /* an image has its own defaults */
 		env_add_default(&added, assignment, "PATH=", host->path);
 		if (assignment->user[0] ==
 		    '\0') /* otherwise the keeper looks up that user's home */

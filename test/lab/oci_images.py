@@ -18,13 +18,18 @@ MEDIA_TYPE = "application/vnd.oci.image."
 Entry = bytes | tuple[bytes, int] | tuple[bytes, int, int] | str
 
 
+class HardLink(str):
+    """An entry that is another name of this file."""
+
+
 def tar(entries: dict[str, Entry]) -> bytes:
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as archive:
         for name, entry in entries.items():
             info = tarfile.TarInfo(name)
             if isinstance(entry, str):
-                info.type, info.linkname, content = tarfile.SYMTYPE, entry, b""
+                info.type = tarfile.LNKTYPE if isinstance(entry, HardLink) else tarfile.SYMTYPE
+                info.linkname, content = entry, b""
             else:
                 content, info.mode, *owner = entry if isinstance(entry, tuple) else (entry, 0o755)
                 info.uid = info.gid = owner[0] if owner else 0
@@ -47,13 +52,16 @@ def sha256(content: bytes) -> str:
 def write_archive(path: Path, files: Optional[dict[str, Entry]] = None, architecture: str = ARCHITECTURE,
                   **config: Any) -> Path:
     """`files` is a second layer. `config` has keys such as Env and Entrypoint."""
+    return write_layers(path, [tar(busybox_layer()), tar(files or {})], architecture, **config)
+
+
+def write_layers(path: Path, layers: list[bytes], architecture: str = ARCHITECTURE, **config: Any) -> Path:
     entries: dict[str, Entry] = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'}
 
     def add(media_type: str, content: bytes) -> dict[str, Any]:
         entries["blobs/" + sha256(content).replace(":", "/")] = content
         return {"mediaType": MEDIA_TYPE + media_type, "digest": sha256(content), "size": len(content)}
 
-    layers = [tar(busybox_layer()), tar(files or {})]
     description = {"os": "linux", "architecture": architecture, "config": config,
                    "rootfs": {"type": "layers", "diff_ids": [sha256(layer) for layer in layers]}}
     manifest = {"schemaVersion": 2, "mediaType": MEDIA_TYPE + "manifest.v1+json",

@@ -74,7 +74,7 @@ struct child {
 	bool has_files;
 	bool may_share_results; /* with parallel steps, also in a directory of the user's */
 	bool isolated;
-	bool has_image;
+	bool uses_image_cache;
 	bool has_limits;
 	bool oom_killed;
 	bool reports_oom;      /* see struct launch_result */
@@ -215,7 +215,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->has_files = spawn->files.len > 0;
 	child->may_share_results =
 		child->has_files && (child->shares_workdir || !spawn->create_workdir);
-	child->has_image = spawn->has_image;
+	child->uses_image_cache = spawn->uses_image_cache;
 	child->has_limits = resource_limits_requested(spawn);
 	child->memory_limit = spawn->memory;
 	process_tree_init(&child->tree, spawn);
@@ -675,7 +675,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 			files_helper_end_time_us(child->output.paths[STREAM_OUT], out->wall_us);
 	out->exited.clean = recycle_directory(c, child, size, now_us);
 	out->exited.output_lost = child->pump.output_lost;
-	if (is_ours && child->has_image)
+	if (is_ours && child->uses_image_cache)
 		janitor_schedule_sweep(&c->janitor, now_us);
 	if (child->has_limits)
 		resource_limits_reset(&c->controllers, child->tree.cgroup);

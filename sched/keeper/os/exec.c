@@ -134,12 +134,11 @@ static bool fill_environment(struct launch_plan *plan)
 	const char *const values[] = {plan->isolated ? plan->directory : plan->user.home,
 				      plan->user.name};
 	uint32_t count = 0;
-	bool found[2] = {false, false};
+	bool found[2] = {plan->spawn->has_image, plan->spawn->has_image}; /* it has its own user */
 
-	if (plan->spawn->has_image) { /* the image has its own user */
+	if (plan->spawn->uses_image_cache) {
 		plan->env[count++] = plan->image_cache;
 		plan->env[count++] = IMAGE_SWEPT_VARIABLE "=1";
-		found[0] = found[1] = true;
 	}
 	if (job_login_prepare(plan))
 		plan->env[count++] = plan->job_login;

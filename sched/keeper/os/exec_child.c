@@ -101,7 +101,7 @@ static void child_take_ownership(const struct launch_plan *plan)
 		child_check(plan, "fchown", fchown(fd, plan->user.uid, plan->user.gid));
 	if (plan->adopts_workdir && !workdir_adopt(plan->user.uid, plan->user.gid))
 		child_fail(plan, STAGE_SETUP, "chown", plan->directory);
-	if (plan->spawn->has_image)
+	if (plan->spawn->uses_image_cache)
 		child_check(plan, "chown",
 			    lchown(image_helper_cache(plan), plan->user.uid, plan->user.gid));
 	if (!plan->takes_workdir)

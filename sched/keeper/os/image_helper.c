@@ -84,5 +84,5 @@ bool image_helper_prepare(struct launch_plan *plan)
 	helper_find(IMAGE_HELPER, path);
 	if (!open_staged(path, O_PATH, &plan->image_fd, &plan->error))
 		return false;
-	return !plan->spawn->has_image || create_cache(plan);
+	return !plan->spawn->uses_image_cache || create_cache(plan);
 }

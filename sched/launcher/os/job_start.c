@@ -141,7 +141,7 @@ static bool prepare_directory(struct job_starter *s, const struct assignment *as
 	struct launch_plan *plan = s->plan;
 
 	if (!workdirs_set_account(&s->workdirs, &plan->user, &plan->error) ||
-	    (assignment->options.image.reference[0] &&
+	    (exec_options_use_image_cache(&assignment->options) &&
 	     !workdirs_create_image_cache(&s->workdirs, &plan->user, &plan->error)))
 		return set_reply(out, LAUNCHER_REFUSED, "%s", plan->error.text);
 	snprintf(plan->image_cache, sizeof(plan->image_cache),
@@ -241,7 +241,8 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 	const char **argv = exec_command_decode(launch->assignment.command,
 						&launch->assignment.options, clock_now_us());
 	const char **env = build_environment(s, launch, &added);
-	const struct session_spec *session = &launch->assignment.options.session;
+	const struct exec_options *options = &launch->assignment.options;
+	const struct session_spec *session = &options->session;
 	const char **helper_argv = session->kind ? session_argv(session, s->leader, argv) : NULL;
 	const struct spawn_request spawn = {.argv = helper_argv ? helper_argv : argv,
 					    .env = env,
@@ -249,8 +250,9 @@ static void execute(struct job_starter *s, const struct checked_launch *launch,
 					    .attempt = launch->assignment.attempt.number,
 					    .directory = s->plan->directory,
 					    .only_signals = session->kind == SESSION_SIGNAL,
-					    .has_image =
-						    launch->assignment.options.image.reference[0],
+					    .has_image = options->image.reference[0],
+					    .uses_image_cache =
+						    exec_options_use_image_cache(options),
 					    .cgroup = "the job's cgroup",
 					    .start_deadline_us = deadline_us,
 					    .secrets = launch->assignment.options.secrets};

@@ -154,7 +154,7 @@ static bool create_workdir(const struct workdirs *w, const char *name, const str
 bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user,
 				 struct os_error *error)
 {
-	w->has_image = true;
+	w->uses_image_cache = true;
 	return create_workdir(w, IMAGE_CACHE_NAME, user) ||
 	       os_error_set(error, "mkdir " IMAGE_CACHE_NAME " in", w->account_path);
 }
@@ -222,9 +222,9 @@ static void discard_scratch(const void *context, int parent, const char *name, i
 
 void workdirs_end_job(struct workdirs *w)
 {
-	if (w->has_image)
+	if (w->uses_image_cache)
 		image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
-	w->has_image = false;
+	w->uses_image_cache = false;
 	if (w->private_name[0] != '\0' && !is_reusable(w))
 		discard_private_name(w);
 }

@@ -26,7 +26,7 @@ struct workdirs {
 	char account_path[CONFIG_PATH_MAX + 24];
 	/* In account_fd: the running job's, or an empty one to reuse; or "". */
 	char private_name[80];
-	bool has_image; /* the running job may leave its container's root behind */
+	bool uses_image_cache; /* the running job may leave its container's root behind */
 };
 
 /* `w` starts as zero, except for main_pid. Does nothing if it is already open at `root`. */

@@ -55,6 +55,7 @@ ATTRIBUTES = {
     "beside": [None, True],
     "upload": [None, "uploaded"],
     "upload_id": [None, "stored"],
+    "overlay": [None, True],
     "stdin_id": [None, "typed"],
     "array": [None, "1-2"],
     "each_line": [None, True],

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/role/schema_upgrade.h"
@@ -82,14 +83,29 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		assignment->options.image.awaits_pulls = false;
 }
 
+/* Steps share their directory, and a small upload is not a tree. Such jobs get a copy, as on an older
+ * worker. */
+static void add_overlay(const struct director *d, const struct worker_entry *worker,
+			const struct job *job, struct supervision *supervision)
+{
+	if (!job->spec.overlay || !(worker->capabilities & EXEC_CAP_SUPERVISION))
+		return;
+	if (job_has_shared_workdir(job) && !job_step_has_own_placement(job, job->step))
+		return;
+	if (job->spec.terminal[0] || job->spec.exec_options.files.upload.parts_size == 0)
+		return;
+	supervision->overlays_upload = true;
+	snprintf(supervision->owner, sizeof(supervision->owner), "%s", OWNER_OF(d->map, job).key);
+}
+
 /* The assignment borrows from `paths`. */
 static void add_supervision(struct director *d, const struct worker_entry *worker,
 			    const struct job *job, struct output_path paths[2],
 			    struct assignment *assignment)
 {
-	const struct supervision supervision =
-		launch_supervision(job, job_numbers_of(d, job), paths);
+	struct supervision supervision = launch_supervision(job, job_numbers_of(d, job), paths);
 
+	add_overlay(d, worker, job, &supervision);
 	if (!supervision_any(&supervision))
 		return;
 	/* Until the level has risen, a worker may go back to a version that cannot read the option. */
@@ -170,6 +186,8 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	assignment.options.session = request->spec;
 	if (request->spec.kind != SESSION_EXEC) /* only that has a command for the image */
 		assignment.options.image = (struct job_image){0};
+	else
+		add_overlay(d, entry->worker, job, &assignment.options.supervision);
 	assignment.options.files = (struct job_files){0};
 	if (assignment.command.len + assignment.env.len + assignment.options.secrets.len >
 	    JOB_SIZE_MAX)

@@ -1,0 +1,139 @@
+/* The supervisor itself enters the overlay, so that it saves what the command sees. The changes lie in
+ * the covered directory, which is removed like that of any job. */
+#include "sched/image/upload_overlay.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "core/os/fd.h"
+#include "sched/image/container.h"
+#include "sched/image/files.h"
+#include "sched/image/id_range.h"
+#include "sched/image/joins.h"
+#include "sched/report/report.h"
+
+#define ENTRY "entry" /* in the scratch directory */
+/* For `job exec`, in place of the upload's key. */
+#define COPY_KEY "copy"
+
+static struct cache cache;
+static struct scratch joins = {.fd = -1};
+static int entry_fd = -1;
+
+/* A trial, because a process cannot leave a user namespace that turns out to be useless. Without
+ * extended attributes, the job could not replace a directory. */
+static bool has_overlays(void)
+{
+	const int directory = directory_open(AT_FDCWD, ".");
+	const int fd = overlay_open(&(struct overlay){&cache, &(struct cache_key){"."}, 1, "."},
+				    directory);
+	const bool works = fd >= 0 && fsetxattr(fd, "user.witan", "", 0, 0) == 0;
+
+	fd_close(fd);
+	(void)tree_empty(directory);
+	fd_close(directory);
+	return works;
+}
+
+static bool add_entry(const struct scratch *scratch, const char *key,
+		      const struct overlay_upload *upload)
+{
+	struct statvfs disk;
+
+	(void)cache_trim(&cache, cache.quota - upload->size);
+	if (fstatvfs(cache.fd, &disk) == 0 && disk.f_bavail * disk.f_frsize < upload->size)
+		(void)cache_trim(&cache, 0);
+	if (fchdir(scratch->fd) != 0 || !container_enter_directory(ENTRY "/" IMAGE_ROOT))
+		return false;
+	if (!upload->unpack())
+		return false;
+	entry_fd = cache_add(&cache, scratch, ENTRY, key, upload->size);
+	return entry_fd >= 0 || report_errno("add the upload to the cache", "");
+}
+
+/* Of the jobs that start together, one unpacks and the others wait. */
+static bool use_entry(const char *key, const struct overlay_upload *upload)
+{
+	struct scratch scratch;
+
+	entry_fd = cache_use(&cache, key);
+	if (entry_fd >= 0)
+		return true;
+	if (!scratch_open(&cache, key, true, &scratch))
+		return report_errno("create a directory in the cache", "");
+	const int job_directory = directory_open(AT_FDCWD, ".");
+
+	entry_fd = cache_use(&cache, key);
+	const bool is_cached = entry_fd >= 0 || add_entry(&scratch, key, upload);
+	const bool is_back =
+		fchdir(job_directory) == 0 || report_errno("enter the job's directory", "");
+
+	fd_close(job_directory);
+	scratch_remove(&cache, &scratch);
+	return is_cached && is_back;
+}
+
+static bool mount_entry(const struct cache_key *key)
+{
+	struct stat covered = {.st_mode = S_IRWXU};
+
+	(void)stat(".", &covered);
+	if (!overlay_unshare(id_range_is_entered(), geteuid(), getegid()))
+		return false;
+	if (!overlay_mount(&(struct overlay){&cache, key, 1, IMAGE_ROOT}))
+		return false;
+	(void)chmod(".", covered.st_mode & ALLPERMS);
+	return true;
+}
+
+bool upload_overlay_create(const struct image_plan *plan, const struct overlay_upload *upload)
+{
+	struct cache_key key = cache_key_of("upload %s %u", blob_id_text(upload->id).s, getegid());
+	char directory[PATH_MAX];
+	bool ok;
+
+	if (!cache_open(&cache, plan->owner))
+		return false;
+	const bool fits = upload->size <= cache.quota;
+
+	if (fits && has_overlays()) {
+		ok = use_entry(key.s, upload) && mount_entry(&key);
+	} else {
+		report("warning: the job gets a copy of its upload, because %s",
+		       fits ? "overlays do not work on this worker"
+			    : "that exceeds this worker's image_cache_max");
+		key = (struct cache_key){COPY_KEY};
+		ok = upload->unpack();
+	}
+	if (!ok || plan->reference) /* `job exec` then enters the container */
+		return ok;
+	cache_unset_variables();
+	if (!getcwd(directory, sizeof(directory)) || !joins_open_scratch(&cache, &joins))
+		return report_errno("create a directory in the cache", "");
+	return joins_accept(&joins, directory, key);
+}
+
+void upload_overlay_release(void)
+{
+	if (joins.fd >= 0)
+		scratch_remove(&cache, &joins);
+}
+
+bool upload_overlay_join(const struct image_plan *plan)
+{
+	struct join_target target;
+
+	if (!cache_open(&cache, plan->owner))
+		return false;
+	cache_unset_variables();
+	joins_await(&cache, "files", &target);
+	if (strcmp(target.key.s, COPY_KEY) == 0)
+		return true;
+	if (setns(target.pid_fd, CLONE_NEWUSER | CLONE_NEWNS) != 0)
+		return report_errno("enter the job's overlay", "");
+	return container_enter_directory(target.directory);
+}
