@@ -187,7 +187,6 @@ void poller_finish(struct poller *poller)
 
 void poller_mark_incomplete(struct poller *poller, const char *format, ...)
 {
-	size_t len = strlen(poller->missing);
 	char detail[FETCH_ERROR_MAX];
 	va_list args;
 
@@ -197,8 +196,7 @@ void poller_mark_incomplete(struct poller *poller, const char *format, ...)
 	detail[strcspn(detail, "\r\n")] = '\0';
 	/* Every page may report the same problem. */
 	if (!strstr(poller->missing, detail))
-		snprintf(poller->missing + len, sizeof(poller->missing) - len, "%s%s",
-			 len > 0 ? "; " : "", detail);
+		text_append_item(poller->missing, sizeof(poller->missing), "; ", detail);
 }
 
 void poller_fail(struct poller *poller, const char *format, ...)

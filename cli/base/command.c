@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
+
 const struct command *command_find(const struct command_topic *topics, const char *name)
 {
 	for (const struct command_topic *topic = topics; topic->title; topic++)
@@ -52,10 +54,8 @@ struct command_text command_choices(const struct command_option *option)
 
 	for (size_t i = 0; option->choices[i]; i++) {
 		const char *separator = option->choices[i + 1] ? ", " : " or ";
-		size_t len = strlen(text.s);
 
-		snprintf(text.s + len, sizeof(text.s) - len, "%s%s", i ? separator : "",
-			 option->choices[i]);
+		text_append_item(text.s, sizeof(text.s), separator, option->choices[i]);
 	}
 	return text;
 }

@@ -14,6 +14,7 @@
 #include "cli/base/retry.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/frame_types.h"
@@ -121,9 +122,7 @@ int client_fail_response(struct client *c, const struct rpc_response *response)
 
 void client_append_error(struct client *c, const char *text)
 {
-	const size_t len = strlen(c->error);
-
-	snprintf(c->error + len, sizeof(c->error) - len, "; %s", text);
+	text_append(c->error, sizeof(c->error), "; %s", text);
 }
 
 int client_connect(struct client *c, const struct config *config)

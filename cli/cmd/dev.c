@@ -229,11 +229,9 @@ static int prepare_nodes(struct dev_cluster *d)
 		if (port == 0)
 			return fail(EXIT_ERROR, "no ports are free on 127.0.0.1");
 		node->port = port++;
-		if (scheduler) {
-			size_t len = strlen(d->seeds);
-			snprintf(d->seeds + len, sizeof(d->seeds) - len, "%s127.0.0.1:%u",
-				 len ? "," : "", node->port);
-		}
+		if (scheduler)
+			text_append(d->seeds, sizeof(d->seeds), "%s127.0.0.1:%u",
+				    d->seeds[0] ? "," : "", node->port);
 		build_path(d, node->name, "", path);
 		if (directory_create(path, 0700) != OK)
 			return fail(EXIT_CONFIG, "cannot create %s: %s", path, strerror(errno));

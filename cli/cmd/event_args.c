@@ -1,7 +1,6 @@
 /* Arguments and options of `witan event` and `witan query`. */
 #include "cli/cmd/event_args.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "cli/base/fail.h"
@@ -12,15 +11,6 @@
 
 #define DEFAULT_TIMEOUT_MS 5000u
 
-static void append_item(char *list, size_t size, char separator, const char *item)
-{
-	size_t len = strlen(list);
-
-	if (len > 0 && len + 1 < size)
-		list[len++] = separator;
-	snprintf(list + len, size - len, "%s", item);
-}
-
 static int add_selector(void *target, const char *value)
 {
 	struct event_args *args = target;
@@ -29,7 +19,7 @@ static int add_selector(void *target, const char *value)
 		return fail(EXIT_USAGE, "--on: certified labels apply only to jobs and groups");
 	if (!option_is_pair(value) || strchr(value, ','))
 		return fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
-	append_item(args->selector, sizeof(args->selector), ',', value);
+	text_append_item(args->selector, sizeof(args->selector), ",", value);
 	return EXIT_OK;
 }
 
@@ -67,7 +57,8 @@ int event_args_read(struct event_args *args, bool is_query, const struct command
 		return code;
 	for (uint32_t i = 0; i < line->argument_count; i++) {
 		if (name[0])
-			append_item(args->payload, sizeof(args->payload), ' ', line->arguments[i]);
+			text_append_item(args->payload, sizeof(args->payload), " ",
+					 line->arguments[i]);
 		else
 			name = line->arguments[i];
 	}

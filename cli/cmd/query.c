@@ -1,7 +1,6 @@
 /* `witan query`: send a query over gossip and print the responses as they arrive. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -58,11 +57,9 @@ static void handle_row(struct query_results *results, const struct table *table,
 		render_json_row(table, row);
 	}
 	if (read_cell(table, row, QUERY_CODE).kind == CELL_NIL) {
-		size_t len = strlen(results->silent_names);
-
 		if (results->silent++ < SILENT_NAMES_MAX)
-			snprintf(results->silent_names + len, sizeof(results->silent_names) - len,
-				 "%s%s", len ? ", " : "", name);
+			text_append_item(results->silent_names, sizeof(results->silent_names), ", ",
+					 name);
 		return;
 	}
 	results->answered++;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "core/base/text.h"
 #include "core/config/label_overrides.h"
 #include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
@@ -51,11 +52,9 @@ struct gpu_list *gpu_settings_detect(const struct config *config)
 
 static bool append_item(char *list, size_t size, const char *item)
 {
-	const size_t len = strlen(list);
-
-	if (len + 1 + strlen(item) >= size)
+	if (strlen(list) + 1 + strlen(item) >= size)
 		return false;
-	snprintf(list + len, size - len, "%s%s", len ? "," : "", item);
+	text_append_item(list, size, ",", item);
 	return true;
 }
 

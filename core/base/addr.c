@@ -165,11 +165,8 @@ struct addr_text addr_ip_text(struct addr a)
 	const char *s =
 		inet_ntop(a.family == ADDR_V4 ? AF_INET : AF_INET6, a.ip, text.s, INET6_ADDRSTRLEN);
 	must(s != NULL);
-	if (a.scope != 0) {
-		size_t len = strlen(text.s);
-
-		snprintf(text.s + len, sizeof(text.s) - len, "%%%u", a.scope);
-	}
+	if (a.scope != 0)
+		text_append(text.s, sizeof(text.s), "%%%u", a.scope);
 	return text;
 }
 

@@ -2,6 +2,7 @@
 #include "core/base/text.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -369,4 +370,19 @@ void text_sanitize(char *text, bool keep_newlines)
 		len += len == 0;
 		remaining = bytes_of(remaining.data + len, remaining.len - len);
 	}
+}
+
+void text_append(char *text, size_t size, const char *format, ...)
+{
+	const size_t len = strlen(text);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text + len, size - len, format, args);
+	va_end(args);
+}
+
+void text_append_item(char *list, size_t size, const char *separator, const char *item)
+{
+	text_append(list, size, "%s%s", list[0] ? separator : "", item);
 }

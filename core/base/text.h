@@ -39,6 +39,12 @@ struct text_short text_size(uint64_t bytes);
 /* Wall clock in UTC, to the second: 2026-11-21T23:55:06Z. */
 struct text_short text_time(uint64_t wall_us);
 
+/* Append to the string in an array of `size` bytes. What does not fit is cut off. */
+void text_append(char *text, size_t size, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+/* The same for an item, which follows `separator` unless the list is empty. */
+void text_append_item(char *list, size_t size, const char *separator, const char *item);
+
 /* Decode the first character of the non-empty `text`. Returns its length in bytes, or 0 if it is
  * not well-formed UTF-8 (Unicode, table 3-7). */
 size_t text_decode_utf8(struct bytes text, uint32_t *code_point);

@@ -154,10 +154,8 @@ void config_fingerprint(const struct config *c, uint8_t out[16])
 
 static void add_name(char list[CONFIG_ERROR_MAX], const char *name)
 {
-	size_t len = strlen(list);
-
-	if (len + strlen(name) + 2 <= CONFIG_ERROR_MAX)
-		(void)snprintf(list + len, CONFIG_ERROR_MAX - len, "%s%s", len ? " " : "", name);
+	if (strlen(list) + strlen(name) + 2 <= CONFIG_ERROR_MAX)
+		text_append_item(list, CONFIG_ERROR_MAX, " ", name);
 }
 
 /* Values are compared as text, because a string field may hold stale bytes after its NUL. */

@@ -1,10 +1,10 @@
 /* Message ids and journal fields of member and director events. */
 #include "core/machine/log_event.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 #define FIELDS_MAX (LABELS_MAX_LEN + 512u)
 
@@ -44,10 +44,7 @@ const char *log_event_name(enum log_event event)
 /* A value ends at a newline, so that it cannot start another field. */
 static void add_field(char fields[FIELDS_MAX], const char *name, const char *value)
 {
-	size_t len = strlen(fields);
-
-	snprintf(fields + len, FIELDS_MAX - len, "%s=%.*s\n", name, (int)strcspn(value, "\n"),
-		 value);
+	text_append(fields, FIELDS_MAX, "%s=%.*s\n", name, (int)strcspn(value, "\n"), value);
 }
 
 void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_event event,

@@ -2,11 +2,11 @@
 #include "core/proto/invite.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/base/text.h"
 #include "core/proto/trust.h"
 
 #define INVITE_PREFIX "wi1-"
@@ -200,10 +200,9 @@ enum err invite_parse(const char *text, struct invite *out)
 
 void invite_add_address(struct invite *invite, struct addr addr)
 {
-	const size_t len = strlen(invite->address);
-
-	snprintf(invite->address + len, sizeof(invite->address) - len, "%s%s", len ? "," : "",
-		 addr.port == INVITE_DEFAULT_PORT ? addr_ip_text(addr).s : addr_text(addr).s);
+	text_append_item(invite->address, sizeof(invite->address), ",",
+			 addr.port == INVITE_DEFAULT_PORT ? addr_ip_text(addr).s
+							  : addr_text(addr).s);
 }
 
 void invite_init_secure(struct invite *invite, const char *cluster, const uint8_t ca_key[32],

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "core/base/text.h"
 #include "core/os/clock.h"
 
 /* The head start of an address over the next one. */
@@ -43,8 +44,7 @@ static void reset_probes(struct selector *s)
 /* An untrusted certificate is reported alone: it is what keeps the user from a running server. */
 static int describe_failures(const struct selector *s, char error[RPC_ERROR_MAX])
 {
-	size_t len = 0;
-
+	error[0] = '\0';
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct probe *p = &s->probes[i];
 
@@ -52,9 +52,7 @@ static int describe_failures(const struct selector *s, char error[RPC_ERROR_MAX]
 			memcpy(error, p->error, RPC_ERROR_MAX);
 			return EXIT_CONFIG;
 		}
-		if (len < RPC_ERROR_MAX)
-			len += (size_t)snprintf(error + len, RPC_ERROR_MAX - len, "%s%s",
-						i > 0 ? "; " : "", p->error);
+		text_append(error, RPC_ERROR_MAX, "%s%s", i > 0 ? "; " : "", p->error);
 	}
 	return EXIT_UNAVAILABLE;
 }

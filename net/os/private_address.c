@@ -2,25 +2,12 @@
 #include "net/os/private_address.h"
 
 #include <fnmatch.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 #define LISTED_MAX 6u /* addresses in a message, which must have room for its advice */
-
-/* Append to the message, truncating it at the end of the buffer. */
-__attribute__((format(printf, 2, 3))) static void append_text(char text[PRIVATE_ADDRESS_TEXT_MAX],
-							      const char *format, ...)
-{
-	size_t len = strlen(text);
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(text + len, PRIVATE_ADDRESS_TEXT_MAX - len, format, args);
-	va_end(args);
-}
 
 static bool in_ranges(const struct private_address_input *input, struct addr addr)
 {
@@ -141,9 +128,9 @@ static void append_matches(const struct private_address_input *input, enum addre
 		if (interface == except || !matches_filter(input, filter, interface))
 			continue;
 		if (listed < LISTED_MAX || (interface->default_route && !has_default)) {
-			append_text(text, "%s%s (%s%s)", listed > 0 ? ", " : "",
-				    addr_ip_text(interface->addr).s, interface->name,
-				    interface->up ? "" : ", down");
+			text_append(text, PRIVATE_ADDRESS_TEXT_MAX, "%s%s (%s%s)",
+				    listed > 0 ? ", " : "", addr_ip_text(interface->addr).s,
+				    interface->name, interface->up ? "" : ", down");
 			listed++;
 		} else {
 			omitted++;
@@ -151,7 +138,7 @@ static void append_matches(const struct private_address_input *input, enum addre
 		has_default |= interface->default_route;
 	}
 	if (omitted > 0)
-		append_text(text, " and %u more", omitted);
+		text_append(text, PRIVATE_ADDRESS_TEXT_MAX, " and %u more", omitted);
 }
 
 static enum err use_address(const struct interface *interface, struct interface *out)
@@ -168,16 +155,17 @@ static enum err select_by_ranges(const struct private_address_input *input, stru
 	uint32_t n = count_matches(input, FILTER_SELECTED, &first);
 
 	if (n == 0) {
-		append_text(text, "no address matches private_ip_selector; this machine has: ");
+		text_append(text, PRIVATE_ADDRESS_TEXT_MAX,
+			    "no address matches private_ip_selector; this machine has: ");
 		append_matches(input, FILTER_NON_LOOPBACK, NULL, text);
 		if (count_matches(input, FILTER_NON_LOOPBACK, NULL) == 0)
-			append_text(text, "only loopback");
+			text_append(text, PRIVATE_ADDRESS_TEXT_MAX, "only loopback");
 		return ERR_NOT_FOUND;
 	}
 	(void)count_matches(input, FILTER_SELECTED_NON_CONTAINER, &first);
 	if (n > 1) {
-		append_text(
-			text,
+		text_append(
+			text, PRIVATE_ADDRESS_TEXT_MAX,
 			"private_ip_selector matches several addresses: using %s (%s), ignoring ",
 			addr_ip_text(first->addr).s, first->name);
 		append_matches(input, FILTER_SELECTED, first, text);
@@ -189,10 +177,10 @@ static enum err fail_with_candidates(const struct private_address_input *input,
 				     enum address_filter filter, const struct interface *first,
 				     const char *reason, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	append_text(text, "%s: ", reason);
+	text_append(text, PRIVATE_ADDRESS_TEXT_MAX, "%s: ", reason);
 	append_matches(input, filter, NULL, text);
-	append_text(text, ": " PRIVATE_ADDRESS_FIX "%s/%d", addr_ip_text(first->addr).s,
-		    first->addr.family == ADDR_V4 ? 32 : 128);
+	text_append(text, PRIVATE_ADDRESS_TEXT_MAX, ": " PRIVATE_ADDRESS_FIX "%s/%d",
+		    addr_ip_text(first->addr).s, first->addr.family == ADDR_V4 ? 32 : 128);
 	if (count_matches(input, FILTER_DEFAULT_ROUTE, NULL) == 0)
 		return ERR_NOT_FOUND;
 	return filter == FILTER_EXTERNAL ? ERR_UNREACHABLE : ERR_REFUSED;
@@ -227,7 +215,7 @@ enum err private_address_select(const struct private_address_input *input, struc
 		return fail_with_candidates(
 			input, FILTER_EXTERNAL, first,
 			"no private address, only public ones or ones that are down", text);
-	append_text(text,
+	text_append(text, PRIVATE_ADDRESS_TEXT_MAX,
 		    "no address but loopback%s: " PRIVATE_ADDRESS_FIX
 		    "127.0.0.1/32 for a cluster on "
 		    "this machine alone",

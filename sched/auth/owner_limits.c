@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/limits.h"
+#include "core/base/text.h"
 #include "sched/job/state_key.h"
 #include "sched/proto/resources.h"
 
@@ -157,9 +158,7 @@ const char *owner_limits_apply_change(struct owner_limits *limits,
 
 static void append_value(char *out, size_t size, const char *name, struct text_short value)
 {
-	const size_t len = strlen(out);
-
-	snprintf(out + len, size - len, "%s%s=%s", len ? " " : "", name, value.s);
+	text_append(out, size, "%s%s=%s", out[0] ? " " : "", name, value.s);
 }
 
 const char *owner_limits_text(const struct owner_limits *limits, char *out, size_t size)

@@ -86,9 +86,8 @@ static enum err parse_choice(struct job_file_parser *parser, const char *value,
 	if (suggestion)
 		return job_file_error(parser, "%s: unknown value `%.64s`: did you mean `%s`?",
 				      parser->key, value, suggestion);
-	for (size_t i = 0, len = 0; choices[i] && len < sizeof(list); i++)
-		len += (size_t)snprintf(list + len, sizeof(list) - len, "%s%s", i ? ", " : "",
-					choices[i]);
+	for (size_t i = 0; choices[i]; i++)
+		text_append_item(list, sizeof(list), ", ", choices[i]);
 	return job_file_error(parser, "%s: unknown value `%.64s`: expected one of %s", parser->key,
 			      value, list);
 }

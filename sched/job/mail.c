@@ -1,9 +1,10 @@
 /* The names of the mail types. */
 #include "sched/job/mail.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
+
+#include "core/base/text.h"
 
 static const struct mail_type_name {
 	const char *name;
@@ -48,11 +49,9 @@ void mail_types_format(uint32_t types, char out[MAIL_TYPE_MAX + 1])
 {
 	out[0] = '\0';
 	for (const struct mail_type_name *row = names; row->types; row++) {
-		const size_t len = strlen(out);
-
 		if ((types & row->types) != row->types)
 			continue;
-		snprintf(out + len, MAIL_TYPE_MAX + 1 - len, "%s%s", len ? "," : "", row->name);
+		text_append_item(out, MAIL_TYPE_MAX + 1, ",", row->name);
 		types &= ~row->types;
 	}
 }

@@ -1,8 +1,7 @@
 /* Finds a request's route, and validates the request for its handler. */
 #include "net/http/api/api.h"
 
-#include <stdio.h>
-
+#include "core/base/text.h"
 #include "net/http/api/routes.h"
 #include "net/http/api/validate.h"
 #include "net/http/builtin/builtin.h"
@@ -37,14 +36,12 @@ static const struct api_route *find_route(struct exchange *x, struct bytes *para
 	while (first->method && !match_path(first->path, x->path, parameter))
 		first++;
 	for (const struct api_route *route = first; route->method; route++) {
-		size_t len = strlen(allowed);
-
 		if (strcmp(route->path, first->path) != 0)
 			continue;
 		if (strcmp(route->method, x->method) == 0)
 			return route;
-		snprintf(allowed + len, sizeof(allowed) - len, "%s%s%s", len ? ", " : "",
-			 route->method, strcmp(route->method, "GET") == 0 ? ", HEAD" : "");
+		text_append(allowed, sizeof(allowed), "%s%s%s", allowed[0] ? ", " : "",
+			    route->method, strcmp(route->method, "GET") == 0 ? ", HEAD" : "");
 	}
 	if (allowed[0])
 		fail_method(x, allowed);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "net/os/interfaces.h"
 
 #define RENEWAL_PERIOD_S (CERTIFICATE_LIFETIME_S / 3)
@@ -219,10 +220,8 @@ void tls_configure(struct tls *tls, const struct https_settings *settings, time_
 		report_invalid_name(tls);
 		(void)issue_if_needed(tls, now);
 	} else if (!load_files(tls, now)) {
-		size_t len = strlen(error);
-
-		snprintf(error + len, sizeof tls->status.error - len, "; serving %s certificate",
-			 tls->current ? "the previous" : "a generated");
+		text_append(error, sizeof tls->status.error, "; serving %s certificate",
+			    tls->current ? "the previous" : "a generated");
 		if (!tls->current)
 			(void)issue_if_needed(tls, now);
 	}

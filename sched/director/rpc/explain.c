@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "core/base/text.h"
 #include "core/proto/listing_query.h"
 #include "sched/api/jobs.h"
 #include "sched/api/worker_columns.h"
@@ -129,13 +130,12 @@ static void describe_step_wait(const struct director *d, const struct job_entry 
 			       size_t size)
 {
 	const struct job_entry *step = job_entry_queued_step(entry);
-	const size_t len = strlen(out);
 	char reason[REASON_TEXT_MAX];
 
 	if (step != entry && step->flow && limit_checks_wait_reason(d, step->flow, reason))
-		snprintf(out + len, size - len, "; %s", reason);
+		text_append(out, size, "; %s", reason);
 	else if (entry->next_step && wait_reason_unreachable(d, entry, reason))
-		snprintf(out + len, size - len, "; %s", reason);
+		text_append(out, size, "; %s", reason);
 }
 
 static void describe_queued(const struct director *d, const struct job_entry *entry, char *out,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
@@ -125,13 +126,11 @@ static void list_workers(struct director *d, const struct rpc_request *request, 
 	struct worker_group *group = worker_group_find(&d->workers, name);
 	struct placement_requirements requirements = {.group = group};
 	char summary[REASON_TEXT_MAX];
-	size_t len;
 
-	len = (size_t)snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
-			       group_policy_names[group->record.policy], group->active_jobs);
+	snprintf(summary, sizeof(summary), "%s, %" PRIu32 " active jobs",
+		 group_policy_names[group->record.policy], group->active_jobs);
 	if (group->record.max_active)
-		snprintf(summary + len, sizeof(summary) - len, " of %" PRIu32,
-			 group->record.max_active);
+		text_append(summary, sizeof(summary), " of %" PRIu32, group->record.max_active);
 	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
 }
 

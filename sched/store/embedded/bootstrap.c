@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
@@ -353,13 +354,12 @@ static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		const struct known_node *known =
 			known_nodes_find_const(&s->known_nodes, s->wal.proposal[i]);
-		size_t len = strlen(names);
 
 		if (bootstrap_is_missing(s, i))
-			snprintf(names + len, sizeof(names) - len, " %s",
-				 known != NULL && known->name[0] != '\0'
-					 ? known->name
-					 : id_text(s->wal.proposal[i]).s);
+			text_append(names, sizeof(names), " %s",
+				    known != NULL && known->name[0] != '\0'
+					    ? known->name
+					    : id_text(s->wal.proposal[i]).s);
 	}
 	if (names[0] != '\0')
 		outbox_log(outbox, LOG_LEVEL_WARN,

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "sched/store/embedded/internal.h"
 
 #define LOG_INTERVAL_US 60000000u
@@ -42,13 +43,12 @@ const char *embedded_damage(const struct embedded_store *s)
 enum err damage_handle(struct embedded_store *s, char error[200])
 {
 	const bool has_peers = damage_has_peers(s) || !embedded_is_scheduler(s);
-	const size_t len = strlen(error);
 
 	if (s->cfg.on_damage == DAMAGE_REFUSE ||
 	    (s->cfg.on_damage == DAMAGE_REJOIN && !has_peers)) {
-		snprintf(error + len, 200 - len, "; %s, and run `witan store salvage --check`",
-			 has_peers ? "use another replica, or keep store/"
-				   : "this may be the only copy: keep store/");
+		text_append(error, 200, "; %s, and run `witan store salvage --check`",
+			    has_peers ? "use another replica, or keep store/"
+				      : "this may be the only copy: keep store/");
 		return ERR_CORRUPT;
 	}
 	snprintf(s->damage.reason, sizeof(s->damage.reason), "%s", error);

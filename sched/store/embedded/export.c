@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/text.h"
 #include "core/proto/node_info.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/embedded/last_leader.h"
@@ -12,11 +13,9 @@ static void list_voters(const struct voters *voters, char *out, size_t size)
 	for (uint32_t i = 0; i < voters->count; i++) {
 		const struct raft_member *member = &voters->members[i];
 		const struct id_text id = id_text(member->node);
-		const size_t len = strlen(out);
 
 		if (voters_has_vote(voters, member->voter))
-			snprintf(out + len, size - len, "%s%s", len > 0 ? ", " : "",
-				 member->name[0] ? member->name : id.s);
+			text_append_item(out, size, ", ", member->name[0] ? member->name : id.s);
 	}
 }
 

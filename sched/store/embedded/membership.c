@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/internal.h"
 
@@ -219,15 +220,14 @@ static void append_changes(const struct embedded_store *s, const struct voters *
 	for (uint32_t i = 0; i < set->count; i++) {
 		enum member_status before = member_status(from, &set->members[i]);
 		enum member_status after = member_status(to, &set->members[i]);
-		size_t len = strlen(text);
 		const char *name = embedded_node_name(s, set->members[i].node);
 
 		if (before == after || (only_removed && after != STATUS_REMOVED))
 			continue;
 		if (name[0] == '\0')
 			name = set->members[i].name;
-		snprintf(text + len, capacity - len, " %s=%s", status_names[after],
-			 name[0] != '\0' ? name : id_text(set->members[i].node).s);
+		text_append(text, capacity, " %s=%s", status_names[after],
+			    name[0] != '\0' ? name : id_text(set->members[i].node).s);
 	}
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/embedded/leadership.h"
@@ -150,7 +151,6 @@ static void append_name(const struct embedded_store *s, const struct raft_member
 {
 	const char *name = embedded_node_name(s, member->node);
 	const struct id_text id = id_text(member->node);
-	const size_t len = strlen(out);
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct id other = s->raft.voters.members[i].node;
@@ -159,8 +159,7 @@ static void append_name(const struct embedded_store *s, const struct raft_member
 		    strcmp(embedded_node_name(s, other), name) == 0)
 			name = "";
 	}
-	snprintf(out + len, STORE_NAMES_MAX - len, "%s%s", len > 0 ? separator : "",
-		 name[0] != '\0' ? name : id.s);
+	text_append_item(out, STORE_NAMES_MAX, separator, name[0] != '\0' ? name : id.s);
 }
 
 static struct store_missing find_missing(const struct embedded_store *s)
