@@ -106,8 +106,7 @@ static void request_list(struct gcp *g, struct poller *poller)
 	for (uint32_t i = 0; i < FIELD_LABEL; i++)
 		fetch_request_add_path(&request, list_paths[is_aggregated(g)][i]);
 	if (g->config->gcp_scheduler_label[0]) {
-		struct bytes value,
-			name = bytes_split(bytes_str(g->config->gcp_scheduler_label), '=', &value);
+		struct bytes name = bytes_before(bytes_str(g->config->gcp_scheduler_label), '=');
 
 		snprintf(label, sizeof(label), "%s/labels/%.*s", request.paths[FIELD_INSTANCE],
 			 BYTES_ARG(name));

@@ -9,11 +9,10 @@
 
 struct bytes slurm_script_normalize(struct bytes text)
 {
-	struct bytes rest;
 	size_t len = 0;
 
 	(void)bytes_strip_prefix(&text, BYTES("\xef\xbb\xbf"));
-	const struct bytes first = bytes_split(text, '\n', &rest);
+	const struct bytes first = bytes_before(text, '\n');
 
 	if (first.len == 0 || first.data[first.len - 1] != '\r')
 		return text;
@@ -79,8 +78,7 @@ static const char *parse_directive(const char *line, struct slurm_options *optio
 
 const char *slurm_script_check(struct bytes script)
 {
-	struct bytes rest;
-	const struct bytes first = bytes_split(script, '\n', &rest);
+	const struct bytes first = bytes_before(script, '\n');
 
 	if (script.len == 0)
 		return "the script is empty";

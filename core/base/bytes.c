@@ -46,6 +46,11 @@ struct bytes bytes_split(struct bytes text, uint8_t separator, struct bytes *res
 	return bytes_of(text.data, len);
 }
 
+struct bytes bytes_before(struct bytes text, uint8_t separator)
+{
+	return bytes_split(text, separator, &text);
+}
+
 void buffer_init(struct buffer *b, size_t limit)
 {
 	must(b != NULL);

@@ -35,6 +35,8 @@ int bytes_cmp(struct bytes a, struct bytes b);
 /* Return the part before the first `separator` and set `rest` to the part after it. Without a
  * separator, returns all of `text` and `rest` is empty. */
 struct bytes bytes_split(struct bytes text, uint8_t separator, struct bytes *rest);
+/* The same, without the rest. */
+struct bytes bytes_before(struct bytes text, uint8_t separator);
 
 /* Initialize an empty buffer that may grow to `limit` bytes. Does not allocate. */
 void buffer_init(struct buffer *b, size_t limit);

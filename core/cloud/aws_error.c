@@ -71,10 +71,10 @@ void aws_error_describe(const struct aws_error *error, const struct aws_identity
 	const struct aws_principal principal = aws_identity_principal(identity);
 	const struct bytes code = strip_namespace(error->code);
 	const long long skew_s = clock_skew_us(wall_us, error->date) / 1000000;
-	struct bytes message = error->message.len > 0 ? error->message : BYTES(""), rest;
+	struct bytes message = error->message.len > 0 ? error->message : BYTES("");
 
 	/* The further lines of a signature error quote the request, with its session token. */
-	message = bytes_split(message, '\n', &rest);
+	message = bytes_before(message, '\n');
 	if (code.len == 0)
 		snprintf(out, FETCH_ERROR_MAX, "%s: HTTP %u", action, error->status);
 	else if (kind == AWS_ERROR_CLOCK)

@@ -41,9 +41,7 @@ enum err host_spec_parse(const char *text, uint16_t default_port, struct host_sp
 
 struct bytes host_list_line(struct bytes line)
 {
-	struct bytes comment;
-
-	return text_plain(text_strip_comment(bytes_split(line, '#', &comment), ";"));
+	return text_plain(text_strip_comment(bytes_before(line, '#'), ";"));
 }
 
 bool host_spec_equal(const struct host_spec *a, const struct host_spec *b)

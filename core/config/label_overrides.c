@@ -9,16 +9,9 @@
 
 static_assert(CONFIG_HOST_MAX == 128, "label_problem() names the limit");
 
-static struct bytes name_of(struct bytes item)
-{
-	struct bytes value;
-
-	return bytes_split(item, '=', &value);
-}
-
 static bool has_value(struct bytes item)
 {
-	return name_of(item).len < item.len;
+	return bytes_before(item, '=').len < item.len;
 }
 
 /* These would be accepted, but no selector could match them. */
@@ -38,7 +31,7 @@ static const char *unselectable_problem(struct bytes item)
 
 const char *label_problem(enum label_action action, struct bytes item)
 {
-	if (name_of(item).len == 0)
+	if (bytes_before(item, '=').len == 0)
 		return "the name is empty";
 	if (item.len > CONFIG_HOST_MAX)
 		return "it is longer than 128 bytes";
@@ -58,7 +51,7 @@ struct bytes label_find(const char *list, struct bytes item)
 	struct bytes candidate;
 
 	while (config_next_item(&list, &candidate))
-		if (bytes_equal(name_of(candidate), name_of(item)))
+		if (bytes_equal(bytes_before(candidate, '='), bytes_before(item, '=')))
 			return candidate;
 	return BYTES("");
 }

@@ -89,8 +89,7 @@ static struct listing_cell label_cell(struct buffer *scratch, const void *data, 
 {
 	const struct label_row *row = data;
 	const struct bytes item = row->override.len > 0 ? row->override : row->configured;
-	struct bytes value;
-	const struct bytes name = bytes_split(item, '=', &value);
+	const struct bytes name = bytes_before(item, '=');
 
 	switch ((enum label_column)column) {
 	case LABEL_NAME:

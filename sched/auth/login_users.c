@@ -42,9 +42,7 @@ bool login_users_next(struct bytes *list, struct bytes *entry)
 
 struct bytes login_user_name(struct bytes entry)
 {
-	struct bytes uid;
-
-	return bytes_split(entry, ':', &uid);
+	return bytes_before(entry, ':');
 }
 
 uint32_t login_users_count(struct bytes list)

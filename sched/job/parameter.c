@@ -178,10 +178,8 @@ static enum err bind_setting(struct parameters *params, struct bytes setting,
 /* A value of the right type that most keys accept; `/1` also passes as a path. */
 static struct bytes placeholder_value(const struct parameter *param)
 {
-	struct bytes rest;
-
 	if (param->allowed.len)
-		return text_trim(bytes_split(param->allowed, ',', &rest));
+		return text_trim(bytes_before(param->allowed, ','));
 	if (param->type == PARAMETER_NUMBER)
 		return BYTES("1");
 	return param->type == PARAMETER_BOOL ? BYTES("yes") : BYTES("/1");

@@ -20,13 +20,6 @@
 
 enum fate { PASSED, RESERVED, REPLACED };
 
-static struct bytes name_of(struct bytes entry)
-{
-	struct bytes value;
-
-	return bytes_split(entry, '=', &value);
-}
-
 static bool is_listed(struct bytes name, const char *names)
 {
 	for (struct bytes rest = bytes_str(names); rest.len > 0;)
@@ -61,7 +54,7 @@ static enum fate fate_of(const struct job_spec *spec, struct bytes entry)
 {
 	if (variable_is_reserved(entry))
 		return RESERVED;
-	if (is_replaced(spec, name_of(entry)))
+	if (is_replaced(spec, bytes_before(entry, '=')))
 		return REPLACED;
 	return PASSED;
 }
@@ -75,7 +68,8 @@ static bool describe(const struct job_spec *spec, enum fate fate, const char *re
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, spec->env); left > 0; left--) {
-		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX), name = name_of(entry);
+		const struct bytes entry = unpack_text(&u, JOB_TEXT_MAX),
+				   name = bytes_before(entry, '=');
 
 		if (fate_of(spec, entry) != fate)
 			continue;
@@ -100,7 +94,7 @@ static bool is_copied_environment(struct bytes env)
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, env); left > 0; left--)
-		if (is_listed(name_of(unpack_text(&u, JOB_TEXT_MAX)), "PATH WITAN_JOB"))
+		if (is_listed(bytes_before(unpack_text(&u, JOB_TEXT_MAX), '='), "PATH WITAN_JOB"))
 			return true;
 	return false;
 }

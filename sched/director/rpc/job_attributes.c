@@ -22,11 +22,10 @@ struct listing_cell job_attributes_lines_cell(struct buffer *scratch, struct byt
 
 static void add_variable_names(struct buffer *text, struct bytes env)
 {
-	struct bytes value;
 	struct unpack u;
 
 	for (uint32_t count = unpack_init_array(&u, env); count > 0; count--)
-		cell_append(text, " ", bytes_split(unpack_text(&u, FRAME_MAX), '=', &value));
+		cell_append(text, " ", bytes_before(unpack_text(&u, FRAME_MAX), '='));
 }
 
 static void add_secret_names(struct buffer *text, struct bytes encoded)
