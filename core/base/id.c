@@ -61,12 +61,12 @@ static bool has_dash_before(size_t byte)
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;
 }
 
-enum err id_parse(const char *text, struct id *out)
+enum err id_parse_start(const char *text, struct id *out)
 {
 	struct id id;
 
 	must(text != NULL);
-	if (strnlen(text, ID_TEXT_LEN + 1) != ID_TEXT_LEN)
+	if (strnlen(text, ID_TEXT_LEN) != ID_TEXT_LEN)
 		return ERR_MALFORMED;
 	for (size_t i = 0; i < sizeof(id.b); i++) {
 		if (has_dash_before(i) && *text++ != '-')
@@ -75,9 +75,15 @@ enum err id_parse(const char *text, struct id *out)
 			return ERR_MALFORMED;
 		text += 2;
 	}
-	must(*text == '\0');
 	*out = id;
 	return OK;
+}
+
+enum err id_parse(const char *text, struct id *out)
+{
+	must(text != NULL);
+	return strnlen(text, ID_TEXT_LEN + 1) == ID_TEXT_LEN ? id_parse_start(text, out)
+							     : ERR_MALFORMED;
 }
 
 char *id_format(struct id id, char out[ID_TEXT_LEN + 1])

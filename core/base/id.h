@@ -44,6 +44,8 @@ struct id id_from_key(const uint8_t public_key[32]);
 struct id id_from_random(const uint8_t random[16]);
 struct id id_random(struct rng *rng);
 MUST_USE enum err id_parse(const char *text, struct id *out);
+/* Parse the id at the start of `text`, and read nothing after it. */
+MUST_USE enum err id_parse_start(const char *text, struct id *out);
 
 /* Write the NUL-terminated UUID to `out` and return `out`. */
 char *id_format(struct id id, char out[ID_TEXT_LEN + 1]);

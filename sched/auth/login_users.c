@@ -109,7 +109,6 @@ bool login_users_identify(const struct kv *map, struct id node, const char *acco
 bool login_node_cursor_next(const struct kv *map, struct login_node_cursor *cursor)
 {
 	const size_t prefix_len = strlen(KEY_PREFIX);
-	char id[ID_TEXT_LEN + 1] = "";
 	struct bytes name;
 
 	if (cursor->key.len == 0)
@@ -117,6 +116,5 @@ bool login_node_cursor_next(const struct kv *map, struct login_node_cursor *curs
 	if (!records_next(map, STATE_IDENTITY, &cursor->key, &name, &cursor->users) ||
 	    name.len != prefix_len + ID_TEXT_LEN || memcmp(name.data, KEY_PREFIX, prefix_len) != 0)
 		return false;
-	memcpy(id, name.data + prefix_len, ID_TEXT_LEN);
-	return id_parse(id, &cursor->node) == OK;
+	return id_parse_start((const char *)name.data + prefix_len, &cursor->node) == OK;
 }

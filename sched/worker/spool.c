@@ -303,13 +303,9 @@ bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct att
 
 enum err spool_parse_name(const char *name, struct attempt *out)
 {
-	char job[ID_TEXT_LEN + 1];
 	struct attempt attempt;
 
-	if (strlen(name) <= ID_TEXT_LEN)
-		return ERR_MALFORMED;
-	snprintf(job, sizeof(job), "%.*s", (int)ID_TEXT_LEN, name);
-	if (id_parse(job, &attempt.job) != OK ||
+	if (id_parse_start(name, &attempt.job) != OK ||
 	    sscanf(name + ID_TEXT_LEN, ".%u.%u", &attempt.step, &attempt.number) != 2 ||
 	    attempt.number == 0)
 		return ERR_MALFORMED;

@@ -70,15 +70,11 @@ struct spool_path workdir_path(struct id job, uint32_t run)
 
 enum err workdir_parse_name(const char *name, struct id *job, uint32_t *run)
 {
-	char text[ID_TEXT_LEN + 1];
 	struct id id;
 	uint32_t n;
 
-	if (strlen(name) <= ID_TEXT_LEN)
-		return ERR_MALFORMED;
-	snprintf(text, sizeof(text), "%.*s", (int)ID_TEXT_LEN, name);
-	if (id_parse(text, &id) != OK || sscanf(name + ID_TEXT_LEN, ".%u", &n) != 1 || n == 0 ||
-	    strcmp(workdir_path(id, n).s + strlen("spool/"), name) != 0)
+	if (id_parse_start(name, &id) != OK || sscanf(name + ID_TEXT_LEN, ".%u", &n) != 1 ||
+	    n == 0 || strcmp(workdir_path(id, n).s + strlen("spool/"), name) != 0)
 		return ERR_MALFORMED;
 	*job = id;
 	*run = n;

@@ -99,10 +99,7 @@ static void on_begun(struct api_call *call, struct bytes body)
 
 static bool parse_session(const char *text, struct upload_session *out)
 {
-	char node[ID_TEXT_LEN + 1];
-
-	snprintf(node, sizeof(node), "%.*s", ID_TEXT_LEN, text);
-	return strlen(text) > ID_TEXT_LEN && id_parse(node, &out->node) == OK &&
+	return strlen(text) > ID_TEXT_LEN && id_parse_start(text, &out->node) == OK &&
 	       text_to_u64(text + ID_TEXT_LEN + 1, &out->serial) == OK;
 }
 
