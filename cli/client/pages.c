@@ -16,11 +16,10 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 {
 	const bool has_begun = pages->query.cursor[0] != '\0';
 	int64_t started_ms;
-	struct buffer arguments;
+	AUTO_BUFFER arguments = BUFFER_INIT(pages->arguments.len + LISTING_QUERY_MAX);
 	int code;
 
 	pages->query.limit = pages->max_rows ? pages->max_rows - pages->row_count : 0;
-	buffer_init(&arguments, pages->arguments.len + LISTING_QUERY_MAX);
 	must_ok(listing_query_encode((uint8_t)pages->method, pages->arguments, &pages->query,
 				     &arguments));
 	/* Rows may have been printed, so a listing that has begun waits in any case. */
@@ -32,7 +31,6 @@ static int request_page(struct pages *pages, struct client *c, struct bytes *bod
 	} while (has_begun && client_is_retryable(code) && failover_wait(c, started_ms));
 	if (has_begun && code == EXIT_OK)
 		failover_end(c);
-	buffer_fini(&arguments);
 	return code;
 }
 

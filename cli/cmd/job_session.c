@@ -49,18 +49,16 @@ int job_exec_run(struct command_context *ctx)
 	const struct command_line *line = ctx->line;
 	struct session_open_request request = {.spec.kind = SESSION_EXEC};
 	struct session_address address;
-	struct buffer command;
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
 
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command: witan job exec ID -- COMMAND...");
-	buffer_init(&command, JOB_SIZE_MAX);
 	const char *error =
 		job_command_encode((const char *const *)line->job_argv, line->job_argc, &command);
 
 	request.command = buffer_bytes(&command);
 	int code = error ? fail(EXIT_USAGE, "%s", error) : open_session(ctx, request, &address);
 
-	buffer_fini(&command);
 	if (code == EXIT_OK && session_attach(ctx->client, &address, option_is_set(line, "--pty"),
 					      &code) == ATTACH_JOB_ENDED)
 		fail(code, "%s, which ends the command", ctx->client->error);
@@ -78,7 +76,7 @@ int job_signal_run(struct command_context *ctx)
 	const int position = signal_name_find(ctx->line->arguments[1]);
 	struct session_open_request request = {.spec.kind = SESSION_SIGNAL};
 	struct session_address address;
-	struct buffer command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
 
 	if (position < 0)
 		return fail(EXIT_USAGE,
@@ -91,7 +89,6 @@ int job_signal_run(struct command_context *ctx)
 	request.command = buffer_bytes(&command);
 	int code = open_session(ctx, request, &address);
 
-	buffer_fini(&command);
 	/* The signal may end the job before the answer has left it. */
 	if (code == EXIT_OK &&
 	    session_attach(ctx->client, &address, false, &code) == ATTACH_JOB_ENDED)

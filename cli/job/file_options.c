@@ -150,7 +150,9 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		       struct client *c, enum rpc_method method, struct buffer *request,
 		       bool *has_results)
 {
-	struct buffer original = *request, downloads, inputs;
+	struct buffer original = *request;
+	AUTO_BUFFER downloads = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
+	AUTO_BUFFER inputs = BUFFER_INIT(INPUTS_TEXT_MAX);
 	struct submit_request job;
 	struct job_files *files = &job.spec.exec_options.files;
 
@@ -160,8 +162,6 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 	if (submit_request_decode(buffer_bytes(&original), &job) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	buffer_init(request, original.limit);
-	buffer_init(&downloads, DOWNLOAD_TEXT_MAX);
-	buffer_init(&inputs, INPUTS_TEXT_MAX);
 	int code = check_upload(line, listed, &job.spec);
 
 	if (code == EXIT_OK)
@@ -175,8 +175,6 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 	if (code == EXIT_OK)
 		warn_if_results_may_expire(&job.spec);
 	*has_results = downloads.len > 0;
-	buffer_fini(&downloads);
-	buffer_fini(&inputs);
 	buffer_fini(&original);
 	return code;
 }

@@ -157,12 +157,11 @@ static void write_piece(struct step *s, uint32_t index, struct bytes piece)
 {
 	struct stream *stream = &s->streams[index];
 	char label[16] = "";
-	struct buffer out;
+	AUTO_BUFFER out = BUFFER_INIT(sizeof(label) + piece.len);
 
 	if (s->label_width && !stream->is_mid_line)
 		snprintf(label, sizeof(label), "%*u: ", s->label_width, index / 2);
 	stream->is_mid_line = piece.data[piece.len - 1] != '\n';
-	buffer_init(&out, sizeof(label) + piece.len);
 	buffer_must_append(&out, bytes_str(label));
 	buffer_must_append(&out, piece);
 	if (!fd_write_all(stream->fd, buffer_bytes(&out)) && !s->has_lost_output) {
@@ -173,7 +172,6 @@ static void write_piece(struct step *s, uint32_t index, struct bytes piece)
 		s->code = MAX(s->code, 1);
 		stop_tasks(s);
 	}
-	buffer_fini(&out);
 }
 
 /* Write the complete lines, or with `all` everything. */

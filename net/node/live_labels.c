@@ -28,14 +28,12 @@ struct label_change {
 enum err live_labels_init(struct node *n, const struct disk_reader *disk, char error[200])
 {
 	char overrides[LABEL_OVERRIDES_MAX_LEN + 1] = "";
-	struct buffer file;
+	AUTO_BUFFER file = BUFFER_INIT(sizeof(overrides));
 
 	STAILQ_INIT(&n->labels.changes);
-	buffer_init(&file, sizeof(overrides));
 	enum err err = disk->read(disk->self, OVERRIDES_FILE, &file);
 	if (err == OK)
 		err = label_overrides_parse(buffer_bytes(&file), overrides);
-	buffer_fini(&file);
 	if (err != OK && err != ERR_NOT_FOUND) {
 		snprintf(error, 200,
 			 "cannot read " OVERRIDES_FILE " in the data directory: %s; correct it, or "

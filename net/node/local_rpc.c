@@ -24,15 +24,14 @@
 static void respond_with_listing(const struct event *event, struct listing_builder *listing,
 				 struct outbox *outbox)
 {
-	struct buffer body;
+	/* Leave room for the envelope. */
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
 
-	buffer_init(&body, FRAME_MAX - NODE_RPC_SMALL_MAX); /* leave room for the envelope */
 	if (listing_encode(listing, &body) == OK)
 		router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
 	else
 		router_respond_error(event, EXIT_ERROR, "the listing is too large for one response",
 				     outbox);
-	buffer_fini(&body);
 	listing_fini(listing);
 }
 

@@ -14,11 +14,10 @@
 json_t *value_from_bytes(struct bytes text)
 {
 	json_t *value = json_stringn(text.len ? (const char *)text.data : "", text.len);
-	struct buffer valid;
+	AUTO_BUFFER valid = BUFFER_INIT(3 * text.len);
 
 	if (value)
 		return value;
-	buffer_init(&valid, 3 * text.len);
 	for (size_t i = 0; i < text.len;) {
 		uint32_t code_point;
 		size_t len = text_decode_utf8(bytes_of(text.data + i, text.len - i), &code_point);
@@ -26,9 +25,7 @@ json_t *value_from_bytes(struct bytes text)
 				   len ? bytes_of(text.data + i, len) : BYTES("\xef\xbf\xbd"));
 		i += len ? len : 1;
 	}
-	value = json_stringn((const char *)valid.data, valid.len);
-	buffer_fini(&valid);
-	return value;
+	return json_stringn((const char *)valid.data, valid.len);
 }
 
 json_t *value_from_string(const char *text)

@@ -46,7 +46,7 @@ struct job_row {
 
 /* A row repeats a command and must fit a frame, so a large job shows only the first arguments, and
  * then one that counts the others. The job has `rows` rows in this listing. The result may borrow
- * from `storage`, which the caller frees. */
+ * from `storage`. */
 static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t rows,
 				  struct buffer *storage)
 {
@@ -57,7 +57,6 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 	struct pack p;
 	uint32_t kept = 0;
 
-	buffer_init(storage, FRAME_MAX);
 	/* Each task of a multi-node job repeats the command. */
 	const bool all_fit = !job_spec_is_gang(&job->spec) &&
 			     job->spec.command.len + job->spec.steps.len <= JOB_TEXT_MAX;
@@ -85,13 +84,11 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 static struct listing_cell command_cell(struct buffer *scratch, const struct job *job,
 					uint32_t step, uint32_t rows, bool as_list)
 {
-	struct buffer storage;
+	AUTO_BUFFER storage = BUFFER_INIT(FRAME_MAX);
 	const struct bytes command = shown_command(job, step, rows, &storage);
-	const struct listing_cell cell = as_list ? cell_strings(scratch, command)
-						 : cell_append_strings(scratch, " ", command);
 
-	buffer_fini(&storage);
-	return cell;
+	return as_list ? cell_strings(scratch, command)
+		       : cell_append_strings(scratch, " ", command);
 }
 
 struct listing_cell job_rows_name(struct buffer *scratch, const struct job *job)
