@@ -219,8 +219,7 @@ void owner_limits_unpack(struct unpack *u, struct owner_limits *out)
 		if (item_count % 2 != 0 || owner_limits_set_resource(out, name, unpack_u64(u)))
 			unpack_fail(u, ERR_MALFORMED);
 	}
-	if (unpack_err(u) == OK)
-		unpack_skip(u, field_count - 2);
+	unpack_skip(u, field_count - 2);
 }
 
 enum err owner_limits_encode(const struct owner_limits *limits, struct buffer *out)

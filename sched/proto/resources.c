@@ -28,8 +28,7 @@ void resources_decode(struct unpack *u, struct resources *out)
 	out->cpu_percent = unpack_u64(u);
 	out->memory = unpack_u64(u);
 	resource_set_decode(u, &out->named);
-	if (unpack_err(u) == OK)
-		unpack_skip(u, n - RESOURCES_FIELDS);
+	unpack_skip(u, n - RESOURCES_FIELDS);
 }
 
 struct text_short resources_cpu_text(uint64_t cpu_percent)
