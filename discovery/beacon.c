@@ -23,8 +23,7 @@ enum err beacon_decode(struct bytes body, struct beacon *out)
 	struct unpack u;
 
 	/* Another format may have fewer fields. */
-	unpack_init(&u, body);
-	(void)unpack_array(&u, 1);
+	(void)unpack_begin(&u, body, 1);
 	if (unpack_u64(&u) != BEACON_FORMAT && unpack_err(&u) == OK)
 		return ERR_VERSION;
 	enum err err = codec_decode(beacon_table(), body, &beacon);

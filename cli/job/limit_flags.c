@@ -68,8 +68,7 @@ enum err secret_list_encode(const struct secret_list *secrets, struct buffer *ou
 
 	if (secrets->count == 0)
 		return OK;
-	pack_init(&p, out);
-	pack_array(&p, 2 * secrets->count);
+	pack_begin(&p, out, 2 * secrets->count);
 	for (uint32_t i = 0; i < secrets->count; i++) {
 		pack_str(&p, secrets->items[i].name);
 		pack_bin(&p, buffer_bytes(&secrets->values[i]));

@@ -336,8 +336,7 @@ static const char *set_command(struct builder *b)
 		words_add(&variables,
 			  slurm_printf(SLURM_PART_VARIABLE "=%s", variables.count, text));
 	}
-	pack_init(&p, &b->buffers[SECRETS]);
-	pack_array(&p, 2);
+	pack_begin(&p, &b->buffers[SECRETS], 2);
 	pack_str(&p, SLURM_SECRET);
 	pack_bin(&p, bytes_of(encoded.data, MIN(encoded.len, SLURM_PART_SIZE)));
 	if (pack_end(&p) != OK ||

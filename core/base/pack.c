@@ -13,6 +13,12 @@ void pack_init(struct pack *p, struct buffer *buffer)
 	*p = (struct pack){.out = buffer, .start_len = buffer->len};
 }
 
+void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count)
+{
+	pack_init(p, buffer);
+	pack_array(p, count);
+}
+
 enum err pack_err(const struct pack *p)
 {
 	return p->err;

@@ -8,7 +8,7 @@
  * A record is an array of fields in a fixed order. Decoders skip trailing fields that they do not
  * know, so later versions can append more:
  *
- *     uint32_t n = unpack_array(&u, 3);          // fails with fewer than 3 fields
+ *     uint32_t n = unpack_begin(&u, body, 3);    // fails with fewer than 3 fields
  *     uint64_t seq = unpack_u64(&u);
  *     struct id target = unpack_id(&u);
  *     struct bytes name = unpack_text(&u, NAME_MAX_LEN);
@@ -39,6 +39,8 @@ bool unpack_done(const struct unpack *u); /* all input was consumed without erro
 uint32_t unpack_array(struct unpack *u, uint32_t min_count);
 /* The same, and a count above `max_count` is ERR_TOO_BIG. */
 uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_count);
+/* Start reading a message: unpack_init(), then unpack_array(). */
+uint32_t unpack_begin(struct unpack *u, struct bytes input, uint32_t min_count);
 /* Start reading `array`, and return its element count. No bytes count as an empty array. */
 uint32_t unpack_init_array(struct unpack *u, struct bytes array);
 uint64_t unpack_u64(struct unpack *u);
@@ -79,6 +81,8 @@ struct pack {
 };
 
 void pack_init(struct pack *p, struct buffer *buffer);
+/* Start a message of `count` elements: pack_init(), then pack_array(). */
+void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count);
 enum err pack_err(const struct pack *p);
 /* Finish a message and return the first error. On error, the buffer is restored to its length at
  * pack_init(). */

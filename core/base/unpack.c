@@ -153,6 +153,12 @@ uint32_t unpack_array_in(struct unpack *u, uint32_t min_count, uint32_t max_coun
 	return 0;
 }
 
+uint32_t unpack_begin(struct unpack *u, struct bytes input, uint32_t min_count)
+{
+	unpack_init(u, input);
+	return unpack_array(u, min_count);
+}
+
 uint32_t unpack_init_array(struct unpack *u, struct bytes array)
 {
 	unpack_init(u, array);

@@ -249,8 +249,7 @@ static enum err decode_fields(struct bytes record, struct credentials *c)
 {
 	struct unpack u;
 
-	unpack_init(&u, record);
-	uint32_t count = unpack_array(&u, FILE_FIELDS);
+	uint32_t count = unpack_begin(&u, record, FILE_FIELDS);
 	unpack_str(&u, c->keyring.cluster, sizeof(c->keyring.cluster));
 	certificate_unpack(&u, &c->trust.certificate);
 	if (trust_bundle_decode(unpack_raw(&u, TRUST_BUNDLE_MAX), &c->bundle) != OK)

@@ -7,8 +7,7 @@ enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out)
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, FIELDS);
+	pack_begin(&p, out, FIELDS);
 	pack_u64(&p, info->scheduler_count);
 	pack_str(&p, info->store);
 	pack_array(&p, info->addr_count);
@@ -22,8 +21,7 @@ enum err enrol_info_decode(struct bytes body, struct enrol_info *out)
 	struct unpack u;
 
 	*out = (struct enrol_info){0};
-	unpack_init(&u, body);
-	const uint32_t fields = unpack_array(&u, FIELDS);
+	const uint32_t fields = unpack_begin(&u, body, FIELDS);
 
 	out->scheduler_count = unpack_u32(&u);
 	unpack_str(&u, out->store, sizeof(out->store));

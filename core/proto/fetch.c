@@ -39,8 +39,7 @@ enum err fetch_request_encode(const struct fetch_request *request, struct buffer
 	must(request->file_use == FETCH_FILE_UNUSED || request->file[0] != '\0');
 	must(request->timeout_ms > 0);
 
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS);
+	pack_begin(&p, out, REQUEST_FIELDS);
 	pack_str(&p, request->method);
 	pack_str(&p, request->url);
 	pack_str(&p, request->headers);
@@ -93,8 +92,7 @@ enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct 
 	buffer_clear(strings);
 	if (buffer_reserve(strings, body.len + REQUEST_FIELDS + FETCH_PATHS_MAX) == NULL)
 		return ERR_TOO_BIG;
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, REQUEST_FIELDS_MIN);
+	uint32_t n = unpack_begin(&u, body, REQUEST_FIELDS_MIN);
 	request.method = decode_string(&u, strings);
 	request.url = decode_string(&u, strings);
 	request.headers = decode_string(&u, strings);
@@ -129,8 +127,7 @@ bool fetch_request_is_database(struct bytes body)
 {
 	struct unpack u;
 
-	unpack_init(&u, body);
-	(void)unpack_array(&u, REQUEST_FIELDS);
+	(void)unpack_begin(&u, body, REQUEST_FIELDS);
 	unpack_skip(&u, REQUEST_FIELDS_MIN);
 	return unpack_bool(&u);
 }

@@ -104,8 +104,7 @@ enum err invite_decode_payload(struct bytes payload, struct invite *invite)
 	struct bytes secret = {0};
 	struct unpack u;
 
-	unpack_init(&u, payload);
-	const uint32_t count = unpack_array(&u, known);
+	const uint32_t count = unpack_begin(&u, payload, known);
 
 	unpack_str(&u, cluster, sizeof(cluster));
 	const struct bytes key = unpack_bin(&u, 32);

@@ -201,8 +201,7 @@ enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 		return pack_err(&listing->pack);
 	if (pack_err(&listing->data_pack) != OK)
 		return pack_err(&listing->data_pack);
-	pack_init(&p, out);
-	pack_array(&p, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
+	pack_begin(&p, out, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
 	encode_columns(&p, &listing->names, listing->column_count - listing->data_column_count,
 		       &listing->rows, listing->row_count);
 	if (!extended)
@@ -332,8 +331,7 @@ enum err listing_cursor_init(struct bytes encoded, struct listing_cursor *cursor
 	struct listing_cursor result = {.next = BYTES("")};
 	struct unpack u;
 
-	unpack_init(&u, encoded);
-	uint32_t n = unpack_array(&u, LISTING_FIELDS);
+	uint32_t n = unpack_begin(&u, encoded, LISTING_FIELDS);
 	result.column_count = check_names(&u, 1, LISTING_COLUMNS_MAX, &result.names);
 	result.row_count = check_rows(&u, result.column_count, decode_cell, &result.u);
 	if (n >= EXTENDED_FIELDS)

@@ -39,12 +39,10 @@ enum err listing_query_encode(uint8_t method, struct bytes arguments,
 
 	if (method == RPC_PLAN && !query->cursor[0])
 		return buffer_append(out, arguments);
-	unpack_init(&u, arguments.len ? arguments : RPC_NO_ARGUMENTS);
-	uint32_t count = unpack_array(&u, 0);
+	uint32_t count = unpack_begin(&u, arguments.len ? arguments : RPC_NO_ARGUMENTS, 0);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	pack_init(&p, out);
-	pack_array(&p, count + 1);
+	pack_begin(&p, out, count + 1);
 	if (count > 0)
 		pack_raw(&p, u.remaining);
 	codec_pack(&p, query_table(), query);
@@ -56,8 +54,7 @@ static struct bytes find_query(struct bytes arguments)
 {
 	struct unpack u;
 
-	unpack_init(&u, arguments);
-	uint32_t count = unpack_array(&u, 1);
+	uint32_t count = unpack_begin(&u, arguments, 1);
 	unpack_skip(&u, count ? count - 1 : 0);
 	const struct bytes last = u.remaining;
 	unpack_array(&u, 1);
@@ -90,8 +87,7 @@ enum err listing_query_strip(struct bytes arguments, struct buffer *out)
 	if (query_len == 0)
 		return buffer_append(out, arguments);
 	unpack_init(&u, arguments);
-	pack_init(&p, out);
-	pack_array(&p, unpack_array(&u, 1) - 1);
+	pack_begin(&p, out, unpack_array(&u, 1) - 1);
 	if (u.remaining.len > query_len)
 		pack_raw(&p, bytes_of(u.remaining.data, u.remaining.len - query_len));
 	return pack_end(&p);

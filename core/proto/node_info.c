@@ -115,8 +115,7 @@ enum err node_info_encode(const struct node_info *info, struct buffer *out)
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, FIELDS + certificate_is_present(&info->certificate));
+	pack_begin(&p, out, FIELDS + certificate_is_present(&info->certificate));
 	encode_signed_fields(&p, info);
 	pack_bin(&p, bytes_of(info->signature, sizeof(info->signature)));
 	if (pack_err(&p) == OK)
@@ -144,8 +143,7 @@ enum err node_info_decode(struct bytes encoded, struct node_info *out)
 
 	if (encoded.len > NODE_INFO_MAX)
 		return ERR_TOO_BIG;
-	unpack_init(&u, encoded);
-	uint32_t field_count = unpack_array(&u, 1);
+	uint32_t field_count = unpack_begin(&u, encoded, 1);
 	if (field_count != FIELDS && field_count != FIELDS + 1)
 		unpack_fail(&u, ERR_VERSION);
 	info.id = unpack_id(&u);

@@ -30,9 +30,9 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 
 	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
-	pack_init(&p, out);
-	pack_array(&p, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
-			       has_cells_field + has_account);
+	pack_begin(&p, out,
+		   REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
+			   has_cells_field + has_account);
 	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
@@ -80,8 +80,7 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	struct unpack u;
 	struct rpc_request request = {0};
 
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, REQUEST_FIELDS);
+	uint32_t n = unpack_begin(&u, body, REQUEST_FIELDS);
 	request.method = unpack_u8(&u);
 	request.node = unpack_id(&u);
 	request.uid = unpack_u32(&u);
@@ -126,8 +125,7 @@ enum err rpc_response_encode(const struct rpc_response *response, struct buffer 
 
 	if (error.len > RPC_ERROR_MAX)
 		error.len = RPC_ERROR_MAX;
-	pack_init(&p, out);
-	pack_array(&p, RESPONSE_FIELDS + (response->kind != RPC_ERROR_OTHER));
+	pack_begin(&p, out, RESPONSE_FIELDS + (response->kind != RPC_ERROR_OTHER));
 	pack_u64(&p, response->code);
 	pack_bin(&p, response->body);
 	pack_text(&p, error);
@@ -170,8 +168,7 @@ enum err rpc_response_decode(struct bytes body, struct rpc_response *out)
 	struct unpack u;
 	struct rpc_response response;
 
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, RESPONSE_FIELDS);
+	uint32_t n = unpack_begin(&u, body, RESPONSE_FIELDS);
 	response.code = unpack_u8(&u);
 	response.body = unpack_bin(&u, FRAME_MAX);
 	response.error = unpack_text(&u, RPC_ERROR_MAX);

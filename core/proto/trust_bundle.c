@@ -57,8 +57,7 @@ enum err trust_bundle_decode(struct bytes encoded, struct trust_bundle *out)
 {
 	struct unpack u;
 
-	unpack_init(&u, encoded);
-	uint32_t count = unpack_array(&u, FIELD_COUNT);
+	uint32_t count = unpack_begin(&u, encoded, FIELD_COUNT);
 	unpack_items(&u, out->ca_key, sizeof(out->ca_key), 1, 1);
 	out->version = unpack_u64(&u);
 	out->mode = unpack_u8(&u);
@@ -122,8 +121,7 @@ uint64_t trust_bundle_peek_digest(struct bytes encoded)
 	uint8_t signature[64] = {0};
 	struct unpack u;
 
-	unpack_init(&u, encoded);
-	unpack_array(&u, FIELD_COUNT);
+	unpack_begin(&u, encoded, FIELD_COUNT);
 	unpack_skip(&u, FIELD_COUNT - 1);
 	unpack_items(&u, signature, sizeof(signature), 1, 1);
 	return get_u64(signature);

@@ -44,8 +44,7 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 	AUTO_BUFFER plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
 	struct pack p;
 
-	pack_init(&p, &plaintext);
-	pack_array(&p, list->count);
+	pack_begin(&p, &plaintext, list->count);
 	for (uint32_t i = 0; i < list->count; i++)
 		codec_pack(&p, contact_table(), &list->items[i]);
 	must_ok(pack_end(&p));
@@ -56,8 +55,7 @@ enum err contact_list_decode(struct bytes plaintext, struct contact_list *out)
 {
 	struct unpack u;
 
-	unpack_init(&u, plaintext);
-	const uint32_t count = unpack_array(&u, 0);
+	const uint32_t count = unpack_begin(&u, plaintext, 0);
 
 	for (out->count = 0; out->count < count && out->count < CONTACTS_MAX; out->count++)
 		codec_unpack(&u, contact_table(), &out->items[out->count]);

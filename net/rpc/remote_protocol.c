@@ -157,8 +157,7 @@ enum err remote_config_encode(const struct remote_config *config, struct buffer 
 	char addresses[REMOTE_LIST_SIZE];
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, CONFIG_FIELDS);
+	pack_begin(&p, out, CONFIG_FIELDS);
 	pack_str(&p, remote_addresses_format(&config->addresses, addresses));
 	pack_str(&p, config->token);
 	pack_str(&p, config->ca_file);
@@ -174,8 +173,7 @@ enum err remote_config_decode(struct bytes body, struct remote_config *out)
 	char addresses[REMOTE_LIST_SIZE];
 	struct unpack u;
 
-	unpack_init(&u, body);
-	uint32_t n = unpack_array(&u, CONFIG_FIELDS);
+	uint32_t n = unpack_begin(&u, body, CONFIG_FIELDS);
 	unpack_str(&u, addresses, sizeof(addresses));
 	unpack_str(&u, out->token, sizeof(out->token));
 	unpack_str(&u, out->ca_file, sizeof(out->ca_file));

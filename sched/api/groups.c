@@ -98,8 +98,7 @@ enum err group_members_encode(const char *text, enum group_policy policy, struct
 
 	if (count > GROUP_MEMBERS_MAX)
 		return ERR_TOO_BIG;
-	pack_init(&p, out);
-	pack_array(&p, 2 * count);
+	pack_begin(&p, out, 2 * count);
 	while (config_next_item(&text, &item)) {
 		if (encode_member(&p, item, &priority) != OK)
 			return ERR_MALFORMED;

@@ -17,8 +17,7 @@ enum err job_request_encode(const char *prefix, struct buffer *out)
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, 1);
+	pack_begin(&p, out, 1);
 	pack_str(&p, prefix);
 	return pack_err(&p);
 }
@@ -27,8 +26,7 @@ enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1])
 {
 	struct unpack u;
 
-	unpack_init(&u, body);
-	const uint32_t n = unpack_array(&u, 1);
+	const uint32_t n = unpack_begin(&u, body, 1);
 
 	unpack_str(&u, prefix, JOB_REF_LEN + 1);
 	return unpack_end(&u, n - 1);

@@ -55,8 +55,7 @@ enum err drill_request_encode(const struct drill_request *request, struct buffer
 
 	if (!request->start)
 		return drill_start_response_encode(&request->epoch, out);
-	pack_init(&p, out);
-	pack_array(&p, 0);
+	pack_begin(&p, out, 0);
 	return pack_end(&p);
 }
 
@@ -65,8 +64,7 @@ enum err drill_request_decode(struct bytes body, struct drill_request *out)
 	struct drill_request request = {0};
 	struct unpack u;
 
-	unpack_init(&u, body);
-	request.start = unpack_array(&u, 0) == 0;
+	request.start = unpack_begin(&u, body, 0) == 0;
 	if (!request.start) {
 		request.epoch.generation = unpack_u64(&u);
 		request.epoch.term = unpack_u64(&u);

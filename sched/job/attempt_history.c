@@ -75,8 +75,7 @@ struct bytes attempt_history_append(struct bytes history, const struct past_atte
 	struct pack p;
 
 	buffer_clear(scratch);
-	pack_init(&p, scratch);
-	pack_array(&p, is_full ? count : count + 1);
+	pack_begin(&p, scratch, is_full ? count : count + 1);
 	for (uint32_t i = 0; i < count; i++)
 		if (i != dropped)
 			codec_pack(&p, past_attempt_table(), &attempts[i]);

@@ -149,8 +149,7 @@ enum err certified_constraints_copy(const char *first, struct bytes constraints,
 
 	for (struct cursor c = cursor_of(constraints); cursor_next(&c);)
 		count++;
-	pack_init(&p, out);
-	pack_array(&p, count);
+	pack_begin(&p, out, count);
 	pack_str(&p, first);
 	for (struct cursor c = cursor_of(constraints); cursor_next(&c);)
 		pack_text(&p, c.text);

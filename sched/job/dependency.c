@@ -119,8 +119,7 @@ enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t
 	must(count <= DEPENDENCIES_MAX);
 	if (count == 0)
 		return OK;
-	pack_init(&p, out);
-	pack_array(&p, count);
+	pack_begin(&p, out, count);
 	for (uint32_t i = 0; i < count; i++) {
 		char text[PREFIX_MAX_LEN + JOB_REF_LEN + 1] = "";
 

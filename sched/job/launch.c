@@ -59,8 +59,7 @@ struct bytes launch_environment(const struct job *job, struct launch_variables *
 	struct pack p;
 
 	buffer_clear(scratch);
-	pack_init(&p, scratch);
-	pack_array(&p, count);
+	pack_begin(&p, scratch, count);
 	for (uint32_t i = 0; i < added->count; i++)
 		pack_str(&p, added->entries[i]);
 	encode_other_variables(&p, job->spec.env, added);

@@ -64,8 +64,7 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 	struct pack p;
 
 	buffer_clear(out);
-	pack_init(&p, out);
-	pack_array(&p, n + 1);
+	pack_begin(&p, out, n + 1);
 	pack_bool(&p, restart_pending);
 	for (uint32_t i = 0; i < n; i++)
 		codec_pack(&p, parallel_step_table(), &steps[i]);
@@ -81,8 +80,7 @@ bool parallel_steps_find(struct bytes encoded, uint32_t step, struct parallel_st
 
 	if (encoded.len == 0)
 		return false;
-	unpack_init(&u, encoded);
-	n = unpack_array(&u, 2);
+	n = unpack_begin(&u, encoded, 2);
 	(void)unpack_bool(&u);
 	for (uint32_t i = 1; i < n && member.step != step; i++)
 		member = decode_step(&u);
@@ -104,8 +102,7 @@ uint32_t parallel_steps_list(const struct job *job, struct parallel_step out[STE
 	struct unpack u;
 
 	if (job->parallel_steps.len > 0) {
-		unpack_init(&u, job->parallel_steps);
-		n = unpack_array(&u, 2) - 1;
+		n = unpack_begin(&u, job->parallel_steps, 2) - 1;
 		(void)unpack_bool(&u);
 		for (uint32_t i = 0; i < n; i++)
 			out[i] = decode_step(&u);

@@ -356,8 +356,7 @@ enum err parameters_split_command(const struct parameters *params, struct bytes 
 	if (err == OK && splitter.count == 0)
 		err = usage_error(error, "the command is empty");
 	if (err == OK) {
-		pack_init(&p, out);
-		pack_array(&p, splitter.count);
+		pack_begin(&p, out, splitter.count);
 		pack_raw(&p, buffer_bytes(&splitter.packed));
 		if (pack_end(&p) != OK)
 			err = usage_error(error, "longer than %u KiB", JOB_SIZE_MAX >> 10);

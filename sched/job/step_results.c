@@ -83,8 +83,7 @@ static struct bytes encode_all(const struct step_result *results, uint32_t n, st
 	struct pack p;
 
 	buffer_clear(out);
-	pack_init(&p, out);
-	pack_array(&p, n);
+	pack_begin(&p, out, n);
 	for (uint32_t i = 0; i < n; i++)
 		encode_result(&p, &results[i]);
 	must(pack_err(&p) == OK);

@@ -7,8 +7,7 @@ enum err submit_request_encode(const struct submit_request *request, struct buff
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, 1 + job_spec_field_count(&request->spec));
+	pack_begin(&p, out, 1 + job_spec_field_count(&request->spec));
 	pack_str(&p, request->key);
 	job_spec_encode(&p, &request->spec);
 	return pack_err(&p);
@@ -22,8 +21,7 @@ enum err submit_request_decode(struct bytes body, struct submit_request *out)
 
 	if (body.len > JOB_SIZE_MAX)
 		return ERR_TOO_BIG;
-	unpack_init(&u, body);
-	n = unpack_array(&u, 2);
+	n = unpack_begin(&u, body, 2);
 	unpack_str(&u, request.key, sizeof(request.key));
 	job_spec_decode(&u, n ? n - 1 : 0, &request.spec);
 	if (unpack_end(&u, 0) != OK)

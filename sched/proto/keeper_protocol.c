@@ -196,8 +196,7 @@ enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
 {
 	struct unpack u;
 
-	unpack_init(&u, body);
-	(void)unpack_array(&u, 1);
+	(void)unpack_begin(&u, body, 1);
 	out->type = (enum keeper_message_type)unpack_u8(&u);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);

@@ -39,8 +39,7 @@ static uint32_t field_count(struct bytes body)
 {
 	struct unpack u;
 
-	unpack_init(&u, body);
-	return unpack_array(&u, 0);
+	return unpack_begin(&u, body, 0);
 }
 
 enum err output_request_encode(const struct output_request *request, struct buffer *out)

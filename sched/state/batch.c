@@ -53,8 +53,7 @@ enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffe
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, 2);
+	pack_begin(&p, out, 2);
 	pack_u64(&p, timestamp_us);
 	pack_array(&p, b->count * 2);
 	if (p.err == OK)
@@ -71,8 +70,7 @@ enum err batch_reader_init(struct bytes encoded, struct batch_reader *r)
 
 	if (encoded.len > BATCH_MAX)
 		return ERR_TOO_BIG;
-	unpack_init(&u, encoded);
-	unpack_array(&u, 2);
+	unpack_begin(&u, encoded, 2);
 	r->timestamp_us = unpack_u64(&u);
 	elements = unpack_array(&u, 0);
 	if (elements % 2 != 0)

@@ -29,8 +29,7 @@ uint32_t schema_version_decode(struct bytes row)
 {
 	struct unpack u;
 
-	unpack_init(&u, row);
-	uint32_t fields = unpack_array(&u, 1);
+	uint32_t fields = unpack_begin(&u, row, 1);
 	uint32_t version = unpack_u32(&u);
 	return unpack_end(&u, fields - 1) != OK || version == 0 ? UINT32_MAX : version;
 }
@@ -48,8 +47,7 @@ enum err schema_version_encode(uint32_t version, struct buffer *out)
 	struct pack p;
 
 	must(version > 0);
-	pack_init(&p, out);
-	pack_array(&p, 1);
+	pack_begin(&p, out, 1);
 	pack_u64(&p, version);
 	return pack_err(&p);
 }

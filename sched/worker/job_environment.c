@@ -19,8 +19,7 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	struct unpack u;
 	uint32_t encoded = 0;
 
-	unpack_init(&u, assignment->env);
-	uint32_t count = unpack_array(&u, 0);
+	uint32_t count = unpack_begin(&u, assignment->env, 0);
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
@@ -141,11 +140,11 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		env_add_default(&added, assignment, "CUDA_DEVICE_ORDER=", "PCI_BUS_ID");
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
-	pack_init(&p, out);
-	pack_array(&p, added.count + 3 * has_files +
-			       (assignment->options.files.checkpoint.path.len > 0) +
-			       device_env_encode(NULL, &assignment->resources, host->gpus) +
-			       encode_job_env(NULL, assignment, NULL, NULL));
+	pack_begin(&p, out,
+		   added.count + 3 * has_files +
+			   (assignment->options.files.checkpoint.path.len > 0) +
+			   device_env_encode(NULL, &assignment->resources, host->gpus) +
+			   encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
 	if (has_files)

@@ -113,8 +113,7 @@ static enum err encode_members(const json_t *members, enum group_policy policy, 
 	uint32_t next = count;
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, 2 * count);
+	pack_begin(&p, out, 2 * count);
 	for (uint32_t i = 0; i < count; i++) {
 		const json_t *member = json_array_get(members, i);
 		uint32_t priority =

@@ -391,8 +391,7 @@ static bool read_secrets(struct builder *b, json_t *secrets, struct job_spec *sp
 		return true;
 	const char **names = value_sorted_keys(secrets);
 
-	pack_init(&p, &b->parts);
-	pack_array(&p, 2 * (uint32_t)json_object_size(secrets));
+	pack_begin(&p, &b->parts, 2 * (uint32_t)json_object_size(secrets));
 	for (size_t i = 0; names[i]; i++) {
 		valid = valid && strlen(names[i]) <= NAME_MAX_LEN && secret_name_is_valid(names[i]);
 		pack_str(&p, names[i]);

@@ -190,8 +190,7 @@ enum err value_encode_strings(const json_t *array, struct buffer *out)
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, (uint32_t)json_array_size(array));
+	pack_begin(&p, out, (uint32_t)json_array_size(array));
 	for (size_t i = 0; i < json_array_size(array); i++)
 		pack_str(&p, json_string_value(json_array_get(array, i)));
 	return pack_end(&p);

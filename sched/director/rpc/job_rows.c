@@ -63,8 +63,7 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 
 	if (all_fit || command.len <= budget)
 		return command;
-	unpack_init(&u, command);
-	const uint32_t count = unpack_array(&u, 1);
+	const uint32_t count = unpack_begin(&u, command, 1);
 	struct bytes shown = bytes_of(u.remaining.data, 0);
 
 	for (unpack_skip(&u, 1); command.len - u.remaining.len <= budget; unpack_skip(&u, 1)) {
@@ -72,8 +71,7 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 		kept++;
 	}
 	snprintf(note, sizeof(note), "… (%u more arguments)", count - kept);
-	pack_init(&p, storage);
-	pack_array(&p, kept + 1);
+	pack_begin(&p, storage, kept + 1);
 	if (kept > 0)
 		pack_raw(&p, shown);
 	pack_str(&p, note);

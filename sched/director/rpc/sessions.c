@@ -42,8 +42,7 @@ static void audit(struct director *d, const struct session_open_request *args,
 	char text[AUDIT_TEXT_MAX];
 	struct unpack u;
 
-	unpack_init(&u, args->command);
-	(void)unpack_array(&u, 1);
+	(void)unpack_begin(&u, args->command, 1);
 	const struct bytes program = unpack_text(&u, JOB_TEXT_MAX);
 
 	if (is_forward)

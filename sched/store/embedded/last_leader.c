@@ -59,8 +59,7 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 		    !addr_is_none(addr))
 			peers[count++] = addr;
 	}
-	pack_init(&p, &body);
-	pack_array(&p, RECORD_FIELDS);
+	pack_begin(&p, &body, RECORD_FIELDS);
 	pack_id(&p, s->wal.voter);
 	pack_u64(&p, s->wal.state.boot);
 	pack_u64(&p, raft_term(r));
@@ -76,8 +75,7 @@ enum err last_leader_decode(struct bytes bytes, struct last_leader *out)
 {
 	struct unpack u;
 
-	unpack_init(&u, bytes);
-	const uint32_t fields = unpack_array(&u, RECORD_FIELDS);
+	const uint32_t fields = unpack_begin(&u, bytes, RECORD_FIELDS);
 
 	out->voter = unpack_id(&u);
 	out->boot = unpack_u64(&u);

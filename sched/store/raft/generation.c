@@ -129,8 +129,7 @@ enum err generation_encode(const struct generation *gen, struct buffer *out)
 	must(gen->number > 0);
 	must(gen->ancestor_count <= GENERATION_ANCESTORS_MAX);
 	must_ok(voters_encode(&gen->voters, &voters));
-	pack_init(&p, out);
-	pack_array(&p, FIELDS);
+	pack_begin(&p, out, FIELDS);
 	pack_u64(&p, gen->number);
 	pack_id(&p, gen->id);
 	pack_id(&p, gen->store);
@@ -179,8 +178,7 @@ enum err generation_decode(struct bytes packed, struct generation *out)
 	uint32_t fields;
 	enum err err;
 
-	unpack_init(&u, packed);
-	fields = unpack_array(&u, FIELDS);
+	fields = unpack_begin(&u, packed, FIELDS);
 	gen.number = unpack_u64(&u);
 	gen.id = unpack_id(&u);
 	gen.store = unpack_id(&u);

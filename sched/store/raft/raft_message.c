@@ -22,8 +22,7 @@ enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, 3);
+	pack_begin(&p, out, 3);
 	pack_u64(&p, entry->term);
 	pack_u64(&p, entry->kind);
 	pack_bin(&p, entry->body);
@@ -300,8 +299,7 @@ enum err raft_message_decode(struct bytes body, struct raft_message *out)
 	struct raft_message msg;
 	struct unpack u;
 
-	unpack_init(&u, body);
-	const uint32_t fields = unpack_array(&u, HEADER_FIELDS);
+	const uint32_t fields = unpack_begin(&u, body, HEADER_FIELDS);
 	const struct codec_field *table = table_of((enum raft_message_kind)unpack_u8(&u));
 	if (table == NULL)
 		return ERR_MALFORMED;

@@ -172,8 +172,7 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 {
 	struct pack p;
 
-	pack_init(&p, out);
-	pack_array(&p, set->count);
+	pack_begin(&p, out, set->count);
 	for (uint32_t i = 0; i < set->count; i++)
 		codec_pack(&p, member_table(), &set->members[i]);
 	return pack_err(&p);

@@ -55,8 +55,7 @@ static struct bytes encode_step_names(struct director *d, const struct job_spec 
 	if (count == 1)
 		return (struct bytes){0};
 	buffer_clear(&d->scratch.record);
-	pack_init(&p, &d->scratch.record);
-	pack_array(&p, count);
+	pack_begin(&p, &d->scratch.record, count);
 	for (uint32_t i = 0; i < count; i++)
 		pack_str(&p, job_spec_step(spec, i).name);
 	must(pack_err(&p) == OK);
