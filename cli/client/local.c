@@ -12,13 +12,11 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
-#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "core/proto/frame_types.h"
-#include "net/rpc/remote_protocol.h"
 
 #define READ_CHUNK                   65536u
 #define SEND_BATCH_MAX               65536u /* flush once this many bytes are queued */

@@ -8,7 +8,6 @@
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "core/base/text.h"
-#include "sched/api/record_columns.h"
 
 #define POLL_MS            200
 #define DEFAULT_TIMEOUT_MS 120000

@@ -10,7 +10,6 @@
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
-#include "sched/api/workers.h"
 #include "sched/proto/held_results.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/result_moves.h"

@@ -1,7 +1,6 @@
 /* Table and JSON output. */
 #include "cli/format/render.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>

@@ -2,7 +2,6 @@
 #include "core/base/bytes.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "core/base/must.h"
 

@@ -3,7 +3,6 @@
 
 #include <sodium.h>
 #include <stddef.h>
-#include <string.h>
 
 #include "core/base/bytes.h"
 #include "core/base/must.h"

@@ -13,7 +13,6 @@
 #include <sys/queue.h>
 
 #include "core/base/limits.h"
-#include "core/base/must.h"
 
 #define BLOCK_EFFECTS 256u
 #define BLOCK_BYTES   (64u << 10)

@@ -4,7 +4,6 @@
 #include <endian.h>
 #include <stdio.h>
 
-#include "core/base/limits.h"
 #include "core/base/must.h"
 
 #define LISTING_FIELDS  2u

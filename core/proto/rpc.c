@@ -1,7 +1,6 @@
 /* Codecs for the RPC request and response envelopes. */
 #include "core/proto/rpc.h"
 
-#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
 

@@ -10,7 +10,6 @@
 #include "core/machine/respond.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
-#include "net/node/internal.h"
 #include "net/node/reload.h"
 #include "sched/api/role.h"
 #include "sched/api/workers.h"

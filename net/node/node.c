@@ -3,7 +3,6 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "core/proto/node_info.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
@@ -17,7 +16,6 @@
 #include "net/node/local_rpc.h"
 #include "net/node/reload.h"
 #include "net/node/routing.h"
-#include "net/rpc/router.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"

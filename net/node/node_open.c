@@ -15,7 +15,6 @@
 #include "net/node/reload.h"
 #include "net/node/store_discovery.h"
 #include "net/transport/link.h"
-#include "net/transport/seal.h"
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"

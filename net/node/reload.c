@@ -13,7 +13,6 @@
 #include "discovery/configure.h"
 #include "gossip/swim.h"
 #include "net/node/dispatch.h"
-#include "net/node/internal.h"
 #include "net/transport/link.h"
 #include "sched/worker/worker.h"
 

@@ -2,7 +2,6 @@
 #include "net/transport/hello.h"
 
 #include "core/base/codec.h"
-#include "core/base/limits.h"
 #include "core/base/must.h"
 
 /* A format that this release does not know counts as no certificate. */

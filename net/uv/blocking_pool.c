@@ -2,7 +2,6 @@
 #include "net/uv/blocking_pool.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "core/base/limits.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "core/base/limits.h"
-#include "core/base/text.h"
 #include "sched/job/state_key.h"
 #include "sched/proto/resources.h"
 

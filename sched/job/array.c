@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/base/bytes.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"

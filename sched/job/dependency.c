@@ -7,7 +7,6 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/base/pack.h"
 
 #define PREFIX_MAX_LEN 13u
 

@@ -3,7 +3,6 @@
 
 #include "core/base/must.h"
 #include "core/machine/respond.h"
-#include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 
 static void send_response(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,

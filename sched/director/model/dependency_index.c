@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/job/dependency.h"
 #include "sched/proto/job_inputs.h"
 
 _Static_assert(offsetof(struct dependent, job) == 0, "compare_ids reads the first field");

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "core/base/text.h"
-#include "sched/state/schema_version.h"
 #include "sched/store/embedded/internal.h"
 
 /* How long a sole voter waits for a third candidate before it settles for two voters. */

@@ -9,7 +9,6 @@
 #include "core/base/crc.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/store/encryption.h"
 
 enum {
 	RECORD_HEADER = 1,

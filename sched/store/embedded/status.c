@@ -8,7 +8,6 @@
 #include "core/base/text.h"
 #include "core/proto/status_values.h"
 #include "sched/store/embedded/internal.h"
-#include "sched/store/embedded/leadership.h"
 
 /* A new leader initializes last_contact_us to leader_since_us, so only a later time is real. */
 static bool has_responded(const struct embedded_store *s, const struct raft_progress *follower)

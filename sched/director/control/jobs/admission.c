@@ -11,7 +11,6 @@
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/wait_reason.h"
-#include "sched/director/control/reply.h"
 #include "sched/director/control/role/failover.h"
 #include "sched/director/control/role/schema_upgrade.h"
 #include "sched/director/control/services/calendar_records.h"

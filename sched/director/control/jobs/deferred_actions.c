@@ -6,7 +6,6 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 

@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/api/jobs.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"

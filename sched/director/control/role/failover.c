@@ -9,14 +9,12 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/api/role.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/role/standbys.h"
 #include "sched/director/control/txn.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_monitor.h"
-#include "sched/job/state_key.h"
 
 /* Limit for the marking and the transferring phase. After it this node resumes as director. */
 #define HANDOVER_TIMEOUT_US UINT64_C(3000000)

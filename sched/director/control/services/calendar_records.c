@@ -4,7 +4,6 @@
 #include "core/base/clock_step.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
 
 bool calendar_records_read(const struct director *d, const char *name, struct calendar_record *out)
 {

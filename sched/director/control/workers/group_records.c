@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
 
 void group_records_stage_cursors(struct director *d, struct pending_batch *batch)
 {
