@@ -56,7 +56,7 @@ static bool has_our_id(const struct loop_options *agent, struct addr addr)
 static struct addr member_addr(struct bytes listing, struct id id)
 {
 	char text[ADDR_TEXT_LEN] = "";
-	struct table table;
+	AUTO_TABLE table = {0};
 	struct addr addr;
 
 	if (table_decode(listing, &table) != OK)
@@ -65,7 +65,6 @@ static struct addr member_addr(struct bytes listing, struct id id)
 
 	if (row < table.row_count)
 		table_text(&table, row, "address", text, sizeof(text));
-	table_fini(&table);
 	if (addr_parse(text, 0, &addr) != OK)
 		return (struct addr){0};
 	return addr_with_port(addr, (uint16_t)(addr.port - (VIEW_ALL + 1) * VIEW_PORT_STEP));

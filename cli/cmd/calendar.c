@@ -167,7 +167,7 @@ static int call_entry(struct command_context *ctx, enum rpc_method method, bool 
 
 static int run_show(struct command_context *ctx)
 {
-	struct table table;
+	AUTO_TABLE table = {0};
 	struct bytes body;
 	int code = call_entry(ctx, RPC_CALENDAR, false, &body);
 
@@ -185,7 +185,6 @@ static int run_show(struct command_context *ctx)
 		putchar('\n');
 		render_text(file);
 	}
-	table_fini(&table);
 	return code;
 }
 

@@ -53,8 +53,8 @@ struct drill_report drill_report_build(struct bytes before, struct bytes after,
 				       void *context)
 {
 	const char *id_column = job_columns[JOB_COLUMN_ID].name;
-	struct table old_jobs = table_decode_or_empty(before);
-	struct table new_jobs = table_decode_or_empty(after);
+	AUTO_TABLE old_jobs = table_decode_or_empty(before);
+	AUTO_TABLE new_jobs = table_decode_or_empty(after);
 	struct drill_report report = {0};
 	char id[ID_TEXT_LEN + 1];
 
@@ -64,14 +64,11 @@ struct drill_report drill_report_build(struct bytes before, struct bytes after,
 			read_job(&new_jobs, table_find_row(&new_jobs, id_column, id));
 
 		if (!job.exists) {
-			struct table single = table_decode_or_empty(fetch_job(context, id));
+			AUTO_TABLE single = table_decode_or_empty(fetch_job(context, id));
 
 			job = read_job(&single, 0);
-			table_fini(&single);
 		}
 		count_job(&report, read_job(&old_jobs, row), job);
 	}
-	table_fini(&old_jobs);
-	table_fini(&new_jobs);
 	return report;
 }

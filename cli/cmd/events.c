@@ -46,7 +46,7 @@ static int fetch_new_events(void *context, struct client *c, bool reconnected, s
 static int print_new_events(void *context, struct bytes body)
 {
 	struct event_cursor *cursor = context;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
@@ -60,7 +60,6 @@ static int print_new_events(void *context, struct bytes body)
 	else
 		render_table(&table, cursor->format == FORMAT_JSON ? FORMAT_JSONL : cursor->format,
 			     false);
-	table_fini(&table);
 	return EXIT_OK;
 }
 

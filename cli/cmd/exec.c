@@ -134,7 +134,7 @@ static void limit_priority(struct exec *exec)
 {
 	const struct limits_request request = {.for_caller = true};
 	struct bytes body;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (client_call(exec->client, RPC_LIMITS, id_none,
 			ARGUMENTS(limits_request_encode, &request), REQUEST_TIMEOUT_MS,
@@ -148,13 +148,12 @@ static void limit_priority(struct exec *exec)
 		buffer_clear(&exec->plan_request);
 		must_ok(submit_request_encode(&exec->submission, &exec->plan_request));
 	}
-	table_fini(&table);
 }
 
 static int select_workers(struct exec *exec)
 {
 	struct bytes body;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	limit_priority(exec);
 	int code = client_call_or_fail(exec->client, RPC_PLAN, buffer_bytes(&exec->plan_request),
@@ -164,13 +163,10 @@ static int select_workers(struct exec *exec)
 		return code;
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
-	if (table.row_count && !table_has_column(&table, worker_columns[CANDIDATE_FITS].name)) {
-		table_fini(&table);
+	if (table.row_count && !table_has_column(&table, worker_columns[CANDIDATE_FITS].name))
 		return fail(EXIT_ERROR, "the director is too old for `witan exec`; upgrade it");
-	}
 	if (table.row_count >= JOB_LISTING_ROWS_MAX &&
 	    matches_constraints(&table, table.row_count - 1)) {
-		table_fini(&table);
 		return fail(EXIT_USAGE,
 			    "more than %u workers match; narrow the selection with --on",
 			    JOB_LISTING_ROWS_MAX - 1);
@@ -178,7 +174,6 @@ static int select_workers(struct exec *exec)
 	exec->tasks = must_calloc(table.row_count + 1, sizeof(*exec->tasks));
 	exec->results = must_calloc(table.row_count + 1, sizeof(*exec->results));
 	add_tasks(exec, &table);
-	table_fini(&table);
 	return exec->task_count
 		       ? EXIT_OK
 		       : fail(EXIT_UNAVAILABLE,
@@ -245,7 +240,7 @@ static void check_queued_task(const struct exec *exec, struct exec_task *task,
 static void handle_response(struct exec *exec, uint64_t request_id,
 			    const struct rpc_response *response)
 {
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	for (uint32_t i = 0; i < exec->task_count; i++)
 		if (exec_task_handle_response(&exec->tasks[i], request_id, response))
@@ -258,7 +253,6 @@ static void handle_response(struct exec *exec, uint64_t request_id,
 	for (uint32_t i = 0; i < exec->task_count; i++)
 		if (is_queued(&exec->tasks[i]))
 			check_queued_task(exec, &exec->tasks[i], &table);
-	table_fini(&table);
 }
 
 static struct listing_cell text_cell(struct bytes text)

@@ -143,7 +143,7 @@ static int send_record(struct command_context *ctx, const struct group_record *r
 static void warn_unknown_members(struct command_context *ctx, const char *members)
 {
 	struct bytes body;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (fetch_group(ctx, &body) != EXIT_OK || table_decode(body, &table) != OK)
 		return;
@@ -159,7 +159,6 @@ static void warn_unknown_members(struct command_context *ctx, const char *member
 				"witan: warning: no worker is named %s; see `witan workers`\n",
 				name);
 	}
-	table_fini(&table);
 }
 
 static int run_set(struct command_context *ctx)

@@ -26,7 +26,7 @@
 static int print_steps_if_several(struct command_context *ctx, const char *job)
 {
 	struct bytes body;
-	struct table table;
+	AUTO_TABLE table = {0};
 	int code = command_call_job(ctx, RPC_JOB_STEPS, job, &body);
 
 	if (code != EXIT_OK)
@@ -37,7 +37,6 @@ static int print_steps_if_several(struct command_context *ctx, const char *job)
 		putchar('\n');
 		render_table(&table, ctx->format, false);
 	}
-	table_fini(&table);
 	return EXIT_OK;
 }
 
@@ -62,7 +61,7 @@ static int print_array_usage(struct command_context *ctx, struct id array)
 static int print_attributes(struct bytes body)
 {
 	struct listing_cell pair;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (table_decode(body, &table) != OK)
 		return fail_bad_response();
@@ -80,7 +79,6 @@ static int print_attributes(struct bytes body)
 		    table_find_column(&table, name) >= table.column_count - table.data_column_count)
 			printf("%-18s %s\n", name, value);
 	}
-	table_fini(&table);
 	return EXIT_OK;
 }
 

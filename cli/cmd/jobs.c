@@ -37,18 +37,12 @@ static void order_like(struct table *jobs, const struct table *overview)
 
 static int render_ordered(struct bytes listing, struct bytes overview, enum output_format format)
 {
-	struct table jobs, order;
+	AUTO_TABLE jobs = {0}, order = {0};
 
-	if (table_decode(listing, &jobs) != OK)
+	if (table_decode(listing, &jobs) != OK || table_decode(overview, &order) != OK)
 		return fail_bad_response();
-	if (table_decode(overview, &order) != OK) {
-		table_fini(&jobs);
-		return fail_bad_response();
-	}
 	order_like(&jobs, &order);
 	render_table(&jobs, format, false);
-	table_fini(&order);
-	table_fini(&jobs);
 	return EXIT_OK;
 }
 

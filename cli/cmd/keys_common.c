@@ -112,14 +112,12 @@ static int wait_for_nodes(struct command_context *ctx, const struct keys_request
 
 	do {
 		struct bytes encoded;
-		struct table nodes;
+		AUTO_TABLE nodes = {0};
 		int code = keys_fetch(ctx, &encoded, &nodes);
 
 		if (code != EXIT_OK)
 			return code;
-		const bool complete = observe(&progress, request, &nodes);
-		table_fini(&nodes);
-		if (complete)
+		if (observe(&progress, request, &nodes))
 			return EXIT_OK;
 	} while (retry_wait(&retry));
 	return fail(EXIT_TIMEOUT,
@@ -191,7 +189,7 @@ int keys_find_node(struct command_context *ctx, const char *text, struct id *id)
 {
 	uint32_t row = UINT32_MAX;
 	struct bytes encoded;
-	struct table nodes;
+	AUTO_TABLE nodes = {0};
 	const int code = keys_fetch(ctx, &encoded, &nodes);
 
 	if (code != EXIT_OK)
@@ -199,7 +197,6 @@ int keys_find_node(struct command_context *ctx, const char *text, struct id *id)
 	const uint32_t matches = find_node(&nodes, text, &row);
 
 	*id = row_id(encoded, row, keys_columns[KEYS_NODE_ID].name);
-	table_fini(&nodes);
 	return check_matches(text, matches, id);
 }
 
@@ -209,7 +206,7 @@ int keys_run_revoke(struct command_context *ctx)
 	char warning[RPC_ERROR_MAX], name[NAME_MAX_LEN + 1] = "node";
 	uint32_t row = UINT32_MAX;
 	struct bytes encoded;
-	struct table nodes;
+	AUTO_TABLE nodes = {0};
 	int code = keys_fetch(ctx, &encoded, &nodes);
 
 	if (code != EXIT_OK)
@@ -221,7 +218,6 @@ int keys_run_revoke(struct command_context *ctx)
 
 	if (matches == 1)
 		table_text(&nodes, row, keys_columns[KEYS_NODE_NAME].name, name, sizeof(name));
-	table_fini(&nodes);
 	code = check_matches(text, matches, &id);
 	if (code != EXIT_OK)
 		return code;

@@ -125,7 +125,7 @@ static int print_stream(struct command_context *ctx, struct pages *pages)
 {
 	while (!pages->done && !ferror(stdout)) {
 		const uint32_t printed = pages->row_count;
-		struct table page;
+		AUTO_TABLE page = {0};
 		int code = pages_next(pages, ctx->client, &page);
 
 		if (code != EXIT_OK)
@@ -134,7 +134,6 @@ static int print_stream(struct command_context *ctx, struct pages *pages)
 			render_json_part(&page, printed, pages->done && !pages->cut);
 		else
 			render_table(&page, ctx->format, false);
-		table_fini(&page);
 	}
 	return pages->cut ? fail(EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT) : EXIT_OK;
 }

@@ -71,7 +71,7 @@ static void handle_row(struct query_results *results, const struct table *table,
 static int handle_batch(struct query_results *results, struct bytes body)
 {
 	struct query_progress progress;
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (query_progress_decode(body, &progress) != OK ||
 	    table_decode(progress.listing, &table) != OK)
@@ -83,7 +83,6 @@ static int handle_batch(struct query_results *results, struct bytes body)
 	if (results->format == FORMAT_JSONL)
 		render_table(&table, results->format, false);
 	(void)fflush(stdout);
-	table_fini(&table);
 	return EXIT_OK;
 }
 

@@ -119,7 +119,7 @@ static int find_endpoints(struct command_context *ctx, struct endpoint endpoints
 {
 	const char *const *names = ctx->line->arguments;
 	char local_id[ID_TEXT_LEN + 1];
-	struct table members;
+	AUTO_TABLE members = {0};
 	struct bytes body;
 	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &body);
 
@@ -132,7 +132,6 @@ static int find_endpoints(struct command_context *ctx, struct endpoint endpoints
 	code = find_member(&members, names[1] ? names[0] : local_id, &endpoints[0]);
 	if (code == EXIT_OK)
 		code = find_member(&members, names[1] ? names[1] : names[0], &endpoints[1]);
-	table_fini(&members);
 	if (code == EXIT_OK && id_equal(endpoints[0].id, endpoints[1].id))
 		return fail(EXIT_USAGE, "both ends are %s; name two different nodes",
 			    endpoints[0].name);

@@ -40,17 +40,14 @@ static int confirm(struct command_context *ctx, struct bytes listing)
 static int run_secure(struct command_context *ctx)
 {
 	struct bytes listing;
-	struct table nodes;
+	AUTO_TABLE nodes = {0};
 	int code = require_scheduler(ctx);
 
 	if (code == EXIT_OK)
 		code = keys_fetch(ctx, &listing, &nodes);
 	if (code != EXIT_OK)
 		return code;
-	const bool is_secure = keys_cell_is(&nodes, 0, KEYS_MODE, KEYS_MODE_SECURE);
-
-	table_fini(&nodes);
-	if (is_secure) {
+	if (keys_cell_is(&nodes, 0, KEYS_MODE, KEYS_MODE_SECURE)) {
 		fputs("the cluster is already in secure mode\n", stderr);
 		return keys_report(ctx);
 	}

@@ -102,7 +102,7 @@ static int check_ready(const struct table *status)
 static int run_status(struct command_context *ctx)
 {
 	AUTO_BUFFER copy = BUFFER_INIT(FRAME_MAX); /* the next call overwrites `body` */
-	struct table status;
+	AUTO_TABLE status = {0};
 	struct bytes body;
 	int code = client_call_or_fail(ctx->client, RPC_STATUS, RPC_NO_ARGUMENTS, &body);
 
@@ -114,7 +114,6 @@ static int run_status(struct command_context *ctx)
 		code = check_ready(&status);
 	else
 		print_status(ctx, &status);
-	table_fini(&status);
 	return code;
 }
 

@@ -110,7 +110,7 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 	listing_init_view(&listing, &replica_view, NULL, FRAME_MAX);
 	for (uint32_t i = 0; i < replicas->count; i++) {
 		const struct replica *replica = &replicas->items[i];
-		struct table row = table_decode_or_empty(buffer_bytes(&replica->row));
+		AUTO_TABLE row = table_decode_or_empty(buffer_bytes(&replica->row));
 		if (!replica->side[0])
 			fail(EXIT_ERROR, "cannot get the store status of %s: %s", replica->name,
 			     replica->error);
@@ -118,21 +118,19 @@ static int print_replicas(struct replica_list *replicas, enum output_format form
 			listing_copy(
 				&listing,
 				table_get(&row, 0, replica_columns[listing.column_ids[n]].name));
-		table_fini(&row);
 	}
 	return render_builder(&listing, format, false);
 }
 
 static int run_store(struct command_context *ctx)
 {
-	struct table members;
+	AUTO_TABLE members = {0};
 	int code = command_fetch_members(ctx, &members);
 
 	if (code != EXIT_OK)
 		return code;
 	struct replica_list *replicas = must_calloc(1, sizeof(*replicas));
 	collect_schedulers(&members, replicas);
-	table_fini(&members);
 	fetch_statuses(ctx->client, replicas);
 	code = print_replicas(replicas, ctx->format);
 	for (uint32_t i = 0; i < replicas->count; i++)

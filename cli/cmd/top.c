@@ -98,7 +98,7 @@ static int refresh(struct top *top)
 static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 {
 	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
-	struct table nodes;
+	AUTO_TABLE nodes = {0};
 	struct listing_builder listing;
 
 	listing_init(&listing, top_view_columns, FRAME_MAX);
@@ -107,7 +107,6 @@ static void draw_nodes(const struct top_view *view, uint32_t max_rows)
 	    table_decode(buffer_bytes(&encoded), &nodes) == OK) {
 		nodes.truncate_lines = true;
 		render_table(&nodes, FORMAT_TABLE, false);
-		table_fini(&nodes);
 	}
 	if (view->members.row_count > max_rows)
 		printf("and %u more\n", view->members.row_count - max_rows);

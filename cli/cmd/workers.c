@@ -38,23 +38,18 @@ static void report_idle_schedulers(const struct table *members, const struct tab
 
 static void check_idle_schedulers(struct command_context *ctx)
 {
-	struct table members, workers;
+	AUTO_TABLE members = {0}, workers = {0};
 	struct bytes listing;
-	struct buffer copy; /* fetching the members overwrites `listing` */
+	AUTO_BUFFER copy = {0}; /* fetching the members overwrites `listing` */
 
 	if (pages_read_all(&(struct pages){.method = RPC_WORKERS}, ctx->client, &listing) !=
 	    EXIT_OK)
 		return;
 	buffer_init(&copy, listing.len);
 	if (buffer_append(&copy, listing) == OK &&
-	    table_decode(buffer_bytes(&copy), &workers) == OK) {
-		if (command_fetch_members(ctx, &members) == EXIT_OK) {
-			report_idle_schedulers(&members, &workers);
-			table_fini(&members);
-		}
-		table_fini(&workers);
-	}
-	buffer_fini(&copy);
+	    table_decode(buffer_bytes(&copy), &workers) == OK &&
+	    command_fetch_members(ctx, &members) == EXIT_OK)
+		report_idle_schedulers(&members, &workers);
 }
 
 static int run_workers(struct command_context *ctx)

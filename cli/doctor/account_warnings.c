@@ -29,7 +29,7 @@ static bool read_table(struct client *client, enum rpc_method method, struct byt
 
 bool account_warnings_apply(struct client *client)
 {
-	struct table workers;
+	AUTO_TABLE workers = {0};
 	bool found = false;
 
 	if (!read_table(client, RPC_WORKERS, RPC_NO_ARGUMENTS, &workers))
@@ -37,7 +37,6 @@ bool account_warnings_apply(struct client *client)
 	for (uint32_t row = 0; !found && row < workers.row_count; row++)
 		found = strstr(table_string(&workers, row, &worker_columns[WORKER_RUNS_AS]).s,
 			       "submitter") != NULL;
-	table_fini(&workers);
 	return found;
 }
 
@@ -53,7 +52,7 @@ static bool check_rows(struct client *client, struct findings *findings, enum rp
 		       struct bytes arguments, row_check *check)
 {
 	char text[FINDING_MAX];
-	struct table table;
+	AUTO_TABLE table = {0};
 	uint32_t count = 0;
 
 	if (!read_table(client, method, arguments, &table))
@@ -61,7 +60,6 @@ static bool check_rows(struct client *client, struct findings *findings, enum rp
 	for (uint32_t row = 0; row < table.row_count; row++)
 		if (check(&table, row, text) && ++count <= WARNINGS_MAX)
 			report(findings, text);
-	table_fini(&table);
 	if (count > WARNINGS_MAX) {
 		snprintf(text, sizeof(text), "%u more have such a problem", count - WARNINGS_MAX);
 		report(findings, text);

@@ -62,10 +62,9 @@ static void check_health(struct doctor *d, struct bytes status)
 /* Returns whether the keeper is old. That is not a failure, because it follows every upgrade. */
 static bool check_keeper(struct doctor *d, struct bytes status)
 {
-	struct table table = table_decode_or_empty(status);
+	AUTO_TABLE table = table_decode_or_empty(status);
 	const bool is_old = column_read(&table, 0, &status_columns[STATUS_OLD_KEEPER]).number != 0;
 
-	table_fini(&table);
 	if (is_old)
 		finding_warning(
 			&d->findings, "keeper",
@@ -160,9 +159,8 @@ static void check_worker(struct doctor *d, const struct table *workers, uint32_t
 
 void doctor_check_workers(struct doctor *d, struct bytes listing)
 {
-	struct table workers = table_decode_or_empty(listing);
+	AUTO_TABLE workers = table_decode_or_empty(listing);
 
 	for (uint32_t row = 0; row < workers.row_count; row++)
 		check_worker(d, &workers, row);
-	table_fini(&workers);
 }

@@ -256,12 +256,11 @@ void table_diff(const struct table *before, const struct table *after, bool wide
 
 bool row_text(struct bytes encoded, uint32_t row, const char *column, char *out, size_t size)
 {
-	struct table table = table_decode_or_empty(encoded);
+	AUTO_TABLE table = table_decode_or_empty(encoded);
 	const bool found = row < table.row_count && table_has_column(&table, column);
 	const struct listing_cell cell = table_get(&table, row, column);
 
 	must(size > 0);
-	table_fini(&table);
 	if (found && format_raw_cell(&cell, out, size))
 		return true;
 	out[0] = '\0';

@@ -334,7 +334,7 @@ void render_text(struct bytes text)
 
 int render_with_header(struct bytes encoded, enum output_format format, uint32_t header_columns)
 {
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (!output_format_is_table(format))
 		return render_listing(encoded, format, false);
@@ -348,7 +348,6 @@ int render_with_header(struct bytes encoded, enum output_format format, uint32_t
 		putchar('\n');
 		print_columns(&table, header_columns, format == FORMAT_WIDE);
 	}
-	table_fini(&table);
 	return EXIT_OK;
 }
 
@@ -391,12 +390,11 @@ void render_table(const struct table *table, enum output_format format, bool ver
 
 int render_listing(struct bytes encoded, enum output_format format, bool vertical)
 {
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (table_decode(encoded, &table) != OK)
 		return fail_bad_response();
 	render_table(&table, format, vertical);
-	table_fini(&table);
 	return EXIT_OK;
 }
 

@@ -90,7 +90,7 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		       struct job_array *out, struct element_counts *counts)
 {
 	char name[ID_TEXT_LEN + 1];
-	struct table table;
+	AUTO_TABLE table = {0};
 	const struct bytes arguments = ARGUMENTS(job_request_encode, id_format(array, name));
 	struct bytes body;
 
@@ -106,7 +106,6 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 
 	counts->waiting =
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
-	table_fini(&table);
 	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
 		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	counts->reached = next.kind != CELL_NIL && next.number <= out->last

@@ -62,7 +62,7 @@ static bool wait_for_hit(struct client *c, struct probe *probes, uint32_t count,
 bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 {
 	struct bytes body;
-	struct table table;
+	AUTO_TABLE table = {0};
 	struct pages pages = {.method = RPC_WORKERS, .timeout_ms = LOCATE_TIMEOUT_MS};
 
 	if (pages_read_all(&pages, c, &body) != EXIT_OK || table_decode(body, &table) != OK)
@@ -71,6 +71,5 @@ bool output_locate(struct client *c, struct attempt attempt, struct id *worker)
 	uint32_t count = probe_workers(c, &table, attempt, probes);
 	bool found = wait_for_hit(c, probes, count, worker);
 	free(probes);
-	table_fini(&table);
 	return found;
 }

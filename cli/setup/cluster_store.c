@@ -55,16 +55,14 @@ struct cluster_store cluster_store_query(const struct keyring *keyring, struct a
 	const struct members_request request = {.view = VIEW_ALL};
 	struct cluster_store store = ask_node(keyring, contact);
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	struct table members;
+	AUTO_TABLE members = {0};
 
 	if (store.name[0])
 		return store;
 	if (remote_call_once(keyring, contact, RPC_MEMBERS,
 			     ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body) &&
-	    table_decode(buffer_bytes(&body), &members) == OK) {
+	    table_decode(buffer_bytes(&body), &members) == OK)
 		store = ask_schedulers(keyring, &members);
-		table_fini(&members);
-	}
 
 	return store;
 }

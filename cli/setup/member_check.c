@@ -36,7 +36,7 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 	const struct members_request request = {.view = VIEW_ALL};
 	struct remote remote;
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	struct table members;
+	AUTO_TABLE members = {0};
 
 	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
 		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
@@ -51,7 +51,6 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 	} else {
 		for (uint32_t row = 0; row < members.row_count && code == EXIT_OK; row++)
 			code = check_row(&members, row);
-		table_fini(&members);
 	}
 	remote_close(&remote);
 	return code;

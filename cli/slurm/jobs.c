@@ -182,7 +182,7 @@ const char *slurm_job_id(const struct slurm_job *job)
 const char *slurm_job_nodes(const struct slurm_job *job)
 {
 	struct words names = {0};
-	struct table steps;
+	AUTO_TABLE steps = {0};
 
 	if (job->state == SLURM_PENDING || job->is_unstarted)
 		return "";
@@ -196,7 +196,6 @@ const char *slurm_job_nodes(const struct slurm_job *job)
 		if (name[0] && !words_contain(&names, name))
 			words_add(&names, name);
 	}
-	table_fini(&steps);
 	return words_join(&names, ",");
 }
 
@@ -278,7 +277,7 @@ static struct job_array read_indexes(struct row row, const struct slurm_job *arr
 				  .last = (uint32_t)number(row, JOB_COLUMN_ARRAY_LAST),
 				  .step = (uint32_t)number(row, JOB_COLUMN_ARRAY_STEP),
 				  .max_parallel = (uint32_t)number(row, JOB_COLUMN_MAX_PARALLEL)};
-	struct table detail;
+	AUTO_TABLE detail = {0};
 
 	if (job_array_count(&range) != number(row, JOB_COLUMN_ARRAY_TOTAL) &&
 	    slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, id_text(array->id).s),
@@ -286,7 +285,6 @@ static struct job_array read_indexes(struct row row, const struct slurm_job *arr
 		(void)job_array_parse_list(
 			bytes_str(text((struct row){&detail, 0}, JOB_COLUMN_ARRAY_INDEXES)),
 			storage, &range);
-		table_fini(&detail);
 	}
 	return range;
 }
@@ -384,7 +382,7 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 	struct job_array cancelled = {.first = 1, .last = 0, .step = 1}; /* none */
 	struct words never_ran = {0};
 	const struct job_array range = read_indexes(row, &array, &storage);
-	struct table elements;
+	AUTO_TABLE elements = {0};
 	uint32_t first;
 
 	if (column_read(row.table, row.index, &job_columns[JOB_COLUMN_ARRAY_NEXT]).kind != CELL_NIL)
@@ -406,7 +404,6 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 		if (!only || index == *only)
 			add_element(jobs, element, array.number);
 	}
-	table_fini(&elements);
 	(void)job_array_parse_list(bytes_str(words_join(&never_ran, ",")), &cancelled_storage,
 				   &cancelled);
 	while (job_array_contains(&cancelled, first))
@@ -424,7 +421,7 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 {
 	const char *array_id = text(row, JOB_COLUMN_ARRAY_ID);
 	const struct slurm_job job = read_job(row);
-	struct table array;
+	AUTO_TABLE array = {0};
 
 	if (number(row, JOB_COLUMN_ARRAY_STEP) > 0) {
 		add_array(jobs, row, job, only);
@@ -432,7 +429,6 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 		   slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, array_id), &array)) {
 		add_element(jobs, row,
 			    (uint32_t)number((struct row){&array, 0}, JOB_COLUMN_NUMBER));
-		table_fini(&array);
 	} else if (!only) {
 		add_if_wanted(jobs, &job);
 	}
@@ -481,7 +477,7 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 {
 	const char *reference = slurm_job_reference(id);
 	const char *dot = reference ? strchr(reference, '.') : NULL;
-	struct table detail;
+	AUTO_TABLE detail = {0};
 	uint32_t index;
 
 	if (!reference)
@@ -505,7 +501,6 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 	jobs->last_ended_us = read_job((struct row){&detail, 0}).ended_us;
 	if (is_owned(jobs, (struct row){&detail, 0}))
 		add_row(jobs, (struct row){&detail, 0}, asks_array ? &index : NULL);
-	table_fini(&detail);
 	return true;
 }
 
@@ -514,7 +509,7 @@ static void read_listing(struct slurm_jobs *jobs, struct pages pages,
 {
 	const struct job_list_request request = {.all = !jobs->states ||
 							(jobs->states & ~SLURM_ACTIVE_STATES)};
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (jobs->names && !strchr(jobs->names, ','))
 		snprintf(pages.query.name, sizeof(pages.query.name), "%s",
@@ -524,7 +519,6 @@ static void read_listing(struct slurm_jobs *jobs, struct pages pages,
 	for (struct row row = {&table, 0}; row.index < table.row_count; row.index++)
 		if (!has_other_owner(caller, row))
 			add_row(jobs, row, NULL);
-	table_fini(&table);
 }
 
 static int compare_jobs(const void *left, const void *right)

@@ -43,7 +43,7 @@ void slurm_warn(const struct slurm_options *options, const char *text)
 /* Returns false if the partition does not exist. */
 static bool survey(struct rpc_response response, struct survey *out)
 {
-	struct table workers;
+	AUTO_TABLE workers = {0};
 
 	if (!slurm_response_table(response, &workers))
 		return false;
@@ -70,7 +70,6 @@ static bool survey(struct rpc_response response, struct survey *out)
 		out->most_gpus = MAX(out->most_gpus, gpus);
 		out->has_room |= strcmp(verdict, "next") == 0;
 	}
-	table_fini(&workers);
 	return true;
 }
 

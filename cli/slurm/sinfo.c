@@ -179,7 +179,7 @@ static struct words read_members(const char *partition)
 {
 	struct group_request group = {0};
 	struct words ids = {0};
-	struct table members;
+	AUTO_TABLE members = {0};
 
 	snprintf(group.name, sizeof(group.name), "%s", partition);
 	if (!slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
@@ -188,7 +188,6 @@ static struct words read_members(const char *partition)
 		if (slurm_cell_number(&members, row, &worker_columns[CANDIDATE_FITS]))
 			words_add(&ids,
 				  slurm_cell_text(&members, row, &worker_columns[CANDIDATE_ID]));
-	table_fini(&members);
 	return ids;
 }
 
@@ -304,7 +303,7 @@ int sinfo_run(struct slurm_options *options)
 		   *names = slurm_option(options, "Format");
 	struct words partitions = words_split(SLURM_DEFAULT_PARTITION, ",");
 	static struct report r;
-	struct table groups;
+	AUTO_TABLE groups = {0};
 
 	r.options = options;
 	if (options->arguments.count > 0 ||
@@ -326,7 +325,6 @@ int sinfo_run(struct slurm_options *options)
 			   SLURM_DEFAULT_PARTITION) != 0)
 			words_add(&partitions,
 				  slurm_cell_text(&groups, row, &group_columns[GROUP_NAME]));
-	table_fini(&groups);
 	const char *error =
 		names ? slurm_format_parse_names(fields, names, &r.format)
 		      : slurm_format_parse_letters(

@@ -45,7 +45,7 @@ static bool input_is_short(void)
 
 static bool has_older_worker(void)
 {
-	struct table workers;
+	AUTO_TABLE workers = {0};
 	bool found = false;
 
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
@@ -55,7 +55,6 @@ static bool has_older_worker(void)
 
 		found = version[0] && strverscmp(version, "0.4") < 0;
 	}
-	table_fini(&workers);
 	return found;
 }
 

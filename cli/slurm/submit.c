@@ -186,7 +186,7 @@ static bool describes_outer_job(const char *entry)
 static bool cluster_runs_jobs_as_submitters(void)
 {
 	struct principal caller;
-	struct table workers;
+	AUTO_TABLE workers = {0};
 	bool found = false;
 
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
@@ -197,7 +197,6 @@ static bool cluster_runs_jobs_as_submitters(void)
 		slurm_read_caller(&caller);
 		found = caller.account[0] != '\0';
 	}
-	table_fini(&workers);
 	return found;
 }
 
@@ -379,13 +378,12 @@ static int read_number(struct id job, uint32_t *number)
 {
 	const struct rpc_response response = slurm_try(
 		RPC_JOB, ARGUMENTS(job_request_encode, id_text(job).s), NUMBER_TIMEOUT_MS);
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (response.code != EXIT_OK || table_decode(response.body, &table) != OK)
 		return slurm_fail("the job was accepted as %s, but its number cannot be read: %s",
 				  id_text(job).s, slurm_copy(response.error));
 	*number = (uint32_t)slurm_cell_number(&table, 0, &job_columns[JOB_COLUMN_NUMBER]);
-	table_fini(&table);
 	return 0;
 }
 

@@ -136,7 +136,7 @@ static void update_snapshot(struct member_feed *feed, const struct table *listin
 static int refresh(struct member_feed *feed)
 {
 	struct client *c = feed->client;
-	struct table listing;
+	AUTO_TABLE listing = {0};
 	int code = EXIT_OK;
 
 	sleep_until(feed->next_listing_ms);
@@ -156,7 +156,6 @@ static int refresh(struct member_feed *feed)
 	/* While a large cluster keeps changing, leave the agent at least half of its time. */
 	feed->next_listing_ms = 2 * monotonic_ms() - started_ms;
 	update_snapshot(feed, &listing);
-	table_fini(&listing);
 	return EXIT_OK;
 }
 

@@ -19,6 +19,8 @@ struct table {
 /* The table borrows from `encoded`. On failure there is nothing to free. */
 MUST_USE enum err table_decode(struct bytes encoded, struct table *table);
 void table_fini(struct table *table);
+/* Declare a local table that is freed at the end of its scope. Initialize it in the declaration. */
+#define AUTO_TABLE __attribute__((cleanup(table_fini))) struct table
 const struct listing_cell *table_cell(const struct table *table, uint32_t row, uint32_t column);
 /* Returns column_count if there is no such column. */
 uint32_t table_find_column(const struct table *table, const char *name);

@@ -124,7 +124,7 @@ static void on_members(struct api_call *call, struct bytes body)
 {
 	const uint32_t limit = value_u32(call->input, "limit", API_PAGE_MAX);
 	struct member_filter filter;
-	struct table members;
+	AUTO_TABLE members = {0};
 	uint32_t row = 0;
 
 	if (table_decode(body, &members) != OK) {
@@ -144,7 +144,6 @@ static void on_members(struct api_call *call, struct bytes body)
 		page_request_again(call, &members.next, API_PAGE_MAX);
 	else
 		api_respond_list(call, json_incref(items), api_listing_cursor(body));
-	table_fini(&members);
 }
 
 static void list_members(struct api_call *call)

@@ -151,7 +151,7 @@ json_t *api_row_source(const struct table *table, uint32_t row, const struct api
 static json_t *read_rows(struct bytes listing, const struct api_schema *schema, bool render,
 			 uint32_t limit)
 {
-	struct table table;
+	AUTO_TABLE table = {0};
 
 	if (table_decode(listing, &table) != OK)
 		return NULL;
@@ -162,7 +162,6 @@ static json_t *read_rows(struct bytes listing, const struct api_schema *schema, 
 
 		json_array_append_new(rows, render ? api_render(schema, source) : source);
 	}
-	table_fini(&table);
 	return rows;
 }
 
