@@ -9,6 +9,14 @@
 
 const struct id id_none = {{0}};
 
+bool ids_contain(const struct id *ids, uint32_t count, struct id id)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (id_equal(ids[i], id))
+			return true;
+	return false;
+}
+
 int id_cmp(struct id a, struct id b)
 {
 	int order = memcmp(a.b, b.b, sizeof(a.b));

@@ -36,6 +36,7 @@ static inline bool id_is_none(struct id id)
 	return id_equal(id, id_none);
 }
 
+bool ids_contain(const struct id *ids, uint32_t count, struct id id);
 int id_cmp(struct id a, struct id b);
 /* The first 8 bytes, which are already random enough for a hash table. */
 uint64_t id_hash(struct id id);

@@ -24,9 +24,8 @@ static uint8_t conversion_roles(const struct node *n, const struct event *event,
 		return 0;
 	if (!(wanted & ROLE_SCHEDULER))
 		return wanted == ROLE_MEMBER ? ROLE_MEMBER : ROLE_WORKER;
-	for (uint32_t i = 0; i < bundle->scheduler_count; i++)
-		if (id_equal(bundle->schedulers[i], event->frame.peer.id))
-			return ROLE_SCHEDULER;
+	if (ids_contain(bundle->schedulers, bundle->scheduler_count, event->frame.peer.id))
+		return ROLE_SCHEDULER;
 	return 0;
 }
 

@@ -304,9 +304,8 @@ static void handle_probe_response(struct embedded_store *s, const struct peer *f
 		return;
 	if (msg->probe_response.has_leader)
 		state->probe_deadline_us = s->now_us;
-	for (uint32_t i = 0; i < state->responder_count; i++)
-		if (id_equal(state->responders[i], msg->from))
-			return;
+	if (ids_contain(state->responders, state->responder_count, msg->from))
+		return;
 	if (state->responder_count < STORE_REPLICAS_MAX)
 		state->responders[state->responder_count++] = msg->from;
 }
@@ -415,12 +414,9 @@ static bool all_voters_responded(const struct embedded_store *s)
 {
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		struct id voter = s->raft.voters.members[i].voter;
-		bool responded =
-			id_equal(voter, s->wal.voter) || !voters_has_vote(&s->raft.voters, voter);
 
-		for (uint32_t j = 0; j < s->generations.responder_count && !responded; j++)
-			responded = id_equal(s->generations.responders[j], voter);
-		if (!responded)
+		if (!id_equal(voter, s->wal.voter) && voters_has_vote(&s->raft.voters, voter) &&
+		    !ids_contain(s->generations.responders, s->generations.responder_count, voter))
 			return false;
 	}
 	return true;

@@ -36,8 +36,5 @@ enum err witness_list_parse(const char *text, struct witness_list *out, char err
 
 bool witness_list_allows(const struct witness_list *list, struct id node)
 {
-	for (uint32_t i = 0; i < list->count; i++)
-		if (id_equal(list->nodes[i], node))
-			return true;
-	return !list->restricted;
+	return !list->restricted || ids_contain(list->nodes, list->count, node);
 }

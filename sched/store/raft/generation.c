@@ -46,10 +46,7 @@ void generation_add_retired(struct generation *gen, struct id other)
 
 bool generation_has_ancestor(const struct generation *gen, struct id id)
 {
-	for (uint32_t i = 0; i < gen->ancestor_count; i++)
-		if (id_equal(gen->ancestors[i], id))
-			return true;
-	return false;
+	return ids_contain(gen->ancestors, gen->ancestor_count, id);
 }
 
 static uint64_t make_tag(uint64_t number, struct id id)

@@ -116,10 +116,7 @@ void raft_timing_stamp(const struct raft *r, const struct raft_progress *peer,
 
 static bool is_listed_unhealthy(const struct raft_message *msg, struct id voter)
 {
-	for (uint32_t i = 0; i < msg->timing.unhealthy_count; i++)
-		if (id_equal(msg->timing.unhealthy[i], voter))
-			return true;
-	return false;
+	return ids_contain(msg->timing.unhealthy, msg->timing.unhealthy_count, voter);
 }
 
 /* Take the delay of the fastest quorum. Keeps the old value unless a quorum has recent samples. */

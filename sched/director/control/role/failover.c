@@ -564,10 +564,8 @@ static bool held_node_is_back(const struct director *d)
 
 static bool joined_after_stop(const struct held_record *held, struct id node)
 {
-	for (uint32_t i = 0; i < held->scheduler_count; i++)
-		if (id_equal(held->schedulers[i], node))
-			return false;
-	return held->scheduler_count > 0;
+	return held->scheduler_count > 0 &&
+	       !ids_contain(held->schedulers, held->scheduler_count, node);
 }
 
 /* True if a scheduler that the stopped director did not know leads, or could take over. */
