@@ -359,6 +359,7 @@ bench-sessions:
 bench-images:
 	@$(MAKE) --no-print-directory MODE=release all
 	test/bench/images build/release/witan
+	test/bench/pulls build/release/witan || [ $$? = 77 ]
 .PHONY: bench-secure
 bench-secure:
 	@$(MAKE) --no-print-directory MODE=release all
@@ -442,7 +443,7 @@ help:
 	@echo 'make bench-accounts compare jobs that run as their submitter with isolated ones (root): ROUNDS= JOBS='
 	@echo 'make bench-api    benchmark submits, paging and streams over HTTPS (root): ROUNDS= JOBS= STREAMS='
 	@echo 'make bench-sessions compare keystroke echo and port forwarding with OpenSSH (root): ROUNDS= MIB='
-	@echo 'make bench-images compare the start of a cached image with runc (root): ROUNDS='
+	@echo 'make bench-images compare the start of a cached image with runc, and pulls with Podman (root): ROUNDS='
 	@echo 'make bench-gossip benchmark membership against serf, if installed (root)'
 	@echo 'make lab          test real processes in network namespaces (root): LAB=name; see test/INDEX.md'
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
