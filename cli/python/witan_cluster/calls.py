@@ -122,6 +122,7 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
+    kept_classes: Sequence[Any] = ()  # cloudpickle would overwrite their attributes with the pickle's
 
     def find_class(self, module: str, name: str) -> Any:
         if name == witan_definition.__name__:
@@ -129,7 +130,10 @@ class Unpickler(pickle.Unpickler):
         for helper in HELPERS:
             if name == helper.__name__:
                 return helper
-        return super().find_class(module, name)
+        found, kept = super().find_class(module, name), self.kept_classes
+        if name == "_class_setstate" and module.startswith("cloudpickle."):
+            return lambda cls, state: cls if cls in kept else found(cls, state)
+        return found
 
 
 class Definitions:
@@ -158,7 +162,12 @@ class Definitions:
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        return self.unpickler(data).load() if b"witan_" in data else pickle.loads(data)
+        """A class that this process already has stays as it is, even if `data` contains a copy of it."""
+        if b"_class_setstate" not in data:
+            return self.unpickler(data).load() if b"witan_" in data else pickle.loads(data)
+        unpickler = self.unpickler(data)
+        unpickler.kept_classes = [ref() for ref in cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID.valuerefs()]
+        return unpickler.load()
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:

@@ -18,6 +18,7 @@ from .transport import Transport
 
 PING_INTERVAL_S = 1.0  # keeps an idle session open
 FRESH_S = 0.05  # after a longer pause, an interpreter must answer a ping before it gets a call
+CALLBACK_WAIT_S = 0.05  # then the next call starts beside the callbacks, which may be waiting for it
 LOSSES_MAX = 3
 
 
@@ -42,6 +43,7 @@ class Pool:
         self._lock = threading.RLock()
         self._queue: deque[Task] = deque()
         self._threads: set[threading.Thread] = set()
+        self._finishers: set[threading.Thread] = set()  # those whose callbacks may still run
         self._busy: set[int] = set()  # the threads that will not take a task soon
         self._waiting: dict[int, threading.Condition] = {}
 
@@ -63,6 +65,21 @@ class Pool:
                 self._waiting.popitem()[1].notify()
         while wait and (threads := self._threads.copy()):
             threads.pop().join()
+        if wait and threading.current_thread() not in self._finishers:
+            for thread in self._finishers:
+                thread.join()
+
+    def _finish(self, task: Task, failure: BaseException | None = None) -> None:
+        thread = threading.Thread(target=task.finish, args=[failure], name="witan-callbacks")
+        try:
+            thread.start()
+        except RuntimeError:  # there are too many threads, or Python is exiting
+            return task.finish(failure)
+        thread.join(CALLBACK_WAIT_S)
+        while not task.future.done():  # until then, cancelling it cancels the interpreter's job
+            thread.join(CALLBACK_WAIT_S)
+        with self._lock:
+            self._finishers = {other for other in (thread, *self._finishers) if other.is_alive()}
 
     def _has_work(self) -> bool:
         with self._lock:
@@ -121,7 +138,7 @@ class Pool:
             interpreter.close()
         except BaseException as error:
             if task := task or self._take():
-                task.finish(error)
+                self._finish(task, error)
             else:
                 print(f"witan: gave up an idle interpreter: {error}", file=sys.stderr)
             if job:
@@ -144,6 +161,6 @@ class Pool:
         interpreter.has_task = False
         batch.accept(interpreter.job, status, outcomes, interpreter.stderr_tail)
         self._busy.discard(threading.get_ident())
-        task.finish()
+        self._finish(task)
         if future.cancelled():
             interpreter.close()  # its job is being cancelled, so it must not get another call
