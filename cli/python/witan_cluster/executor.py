@@ -38,14 +38,6 @@ FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
                f'echo "found none of $*, and the client runs $0" >&2; exit {runner.EXIT_WRONG_VERSION}')
 
 
-class MappedFile(mmap.mmap):
-    """Unlike an open file, it does not share its position with forked processes."""
-
-    def seek(self, offset: int, whence: int = os.SEEK_SET) -> int:  # type: ignore[override]
-        super().seek(offset, whence)
-        return self.tell()
-
-
 def runtime_files() -> dict[Path, Path]:
     """The sources, by name, of what every job gets. They include cloudpickle, so that a worker needs only Python."""
     sources = {Path("runner.py"): Path(runner.__file__), Path(f"{runner.CALLS_MODULE}.py"): Path(calls.__file__)}
@@ -83,17 +75,12 @@ def stage_runtime() -> str:
     return str(directory)
 
 
-def pack(paths: list[str]) -> IO[bytes]:
-    """The whole upload, which is kept in case the cluster evicts it."""
-    with tempfile.TemporaryFile() as content:
-        files.pack(paths, content)
-        content.seek(0)
-        with tarfile.open(fileobj=content, mode="a") as archive:
-            archive.dereference = True
-            for name, source in runtime_files().items():
-                archive.add(source, str(runner.DIRECTORY / name), filter=files.normalize_entry)
-        content.flush()
-        return cast(IO[bytes], MappedFile(content.fileno(), 0, access=mmap.ACCESS_READ))
+def pack_with_runtime(paths: list[str], out: IO[bytes]) -> None:
+    files.pack(paths, out)
+    out.seek(0)
+    with tarfile.open(fileobj=out, mode="a", dereference=True) as archive:
+        for name, source in runtime_files().items():
+            archive.add(source, str(runner.DIRECTORY / name), filter=files.normalize_entry)
 
 
 class Executor(concurrent.futures.Executor):
@@ -141,11 +128,20 @@ class Executor(concurrent.futures.Executor):
         else:
             self._attributes["download"] = [runner.RESULT_FILE, *files.path_list(attributes.get("download", ()))]
         paths = files.path_list(upload)
-        self._archive = pack(paths)
         self._upload_id = ""
         if paths and shutil.which("witan-files"):
             with suppress(OSError):  # the cache is not usable
-                self._upload_id = files.upload_changes(self._client._transport, [*paths, stage_runtime()])
+                cli_paths = [*paths, stage_runtime()]
+                self._upload_id = files.upload_changes(self._client._transport, cli_paths)
+        # The files may have changed by the time that the cluster evicts the upload, so a copy is kept.
+        with tempfile.TemporaryFile() as content:
+            if self._upload_id:
+                files.pack_as_cli(cli_paths, content)
+            else:
+                pack_with_runtime(paths, content)
+            content.flush()
+            # Unlike an open file, a mapping does not share its position with forked processes.
+            self._archive = cast(IO[bytes], mmap.mmap(content.fileno(), 0, access=mmap.ACCESS_READ))
         executors.add(self)
 
     def _reset_threads(self) -> None:

@@ -63,14 +63,19 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
             raise WitanError("applying .witanignore needs the program witan-files, which is not on PATH") from None
         out.seek(0)
         out.truncate()
-        packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
-        if packer.returncode:
-            raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
+        pack_as_cli(paths, out)
+
+
+def pack_as_cli(paths: list[str], out: IO[bytes]) -> None:
+    packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
+    if packer.returncode:
+        raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
 
 
 def upload(transport: Transport, content: IO[bytes]) -> str:
     """Store the content, and return its id. After a failure it is sent from the start."""
-    size = content.seek(0, os.SEEK_END)
+    content.seek(0, os.SEEK_END)  # that of an mmap returns nothing
+    size = content.tell()
 
     def send() -> str:
         response: dict[str, Any] = {}
