@@ -39,15 +39,6 @@ struct sockets {
 
 /* --- Sockets --- */
 
-static bool is_ipv4(const struct inet_diag_msg *socket, uint32_t *address)
-{
-	const uint32_t *words = socket->id.idiag_src;
-
-	*address = ntohl(words[socket->idiag_family == AF_INET ? 0 : 3]);
-	return socket->idiag_family == AF_INET ||
-	       (words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff));
-}
-
 static uint64_t read_cgroup_id(struct nlmsghdr *message)
 {
 	struct rtattr *a = (struct rtattr *)((struct inet_diag_msg *)NLMSG_DATA(message) + 1);
@@ -65,8 +56,9 @@ static bool add_socket(struct sockets *found, struct nlmsghdr *message)
 {
 	const struct inet_diag_msg *socket = NLMSG_DATA(message);
 	const uint32_t *words = socket->id.idiag_src;
-	uint32_t last;
-	const bool ipv4 = is_ipv4(socket, &last);
+	const uint32_t last = ntohl(words[socket->idiag_family == AF_INET ? 0 : 3]);
+	const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
+	const bool ipv4 = socket->idiag_family == AF_INET || is_mapped;
 
 	if (ipv4 ? last != INADDR_ANY && last != INADDR_LOOPBACK
 		 : (words[0] | words[1] | words[2]) != 0 || last > 1)
@@ -273,9 +265,8 @@ static int check_hidden_holders(const struct job_port *p, const struct procfs_sn
 {
 	const uint32_t count = sockets->count;
 	bool job_may_hold[LISTENERS_MAX] = {false};
-	const bool has_own_cgroup = p->tree.cgroup[0] && p->cgroup_id > ROOT_CGROUP_ID;
 	/* With hidepid, the list lacks the other holders. */
-	bool other_may_hold = !has_own_cgroup && procfs_find(processes, 1) == NULL;
+	bool other_may_hold = !p->has_own_cgroup && procfs_find(processes, 1) == NULL;
 
 	for (uint32_t i = 0; i < processes->count; i++) {
 		const struct procfs_process *process = &processes->items[i];
@@ -353,6 +344,7 @@ static int check_owner(struct job_port *p, int fd, struct sockets *sockets)
 void job_port_init(struct job_port *p, struct channels *channels, uint16_t port, int32_t leader)
 {
 	char *cgroups = read_file_text("/proc/self/cgroup"), *rest;
+	const char *v2_line = strstr(cgroups, "0::/"); /* always the last */
 	struct spawn_request own = {.cgroup = "", .env = (const char *const *)environ};
 
 	for (char *line = strtok_r(cgroups, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
@@ -365,6 +357,7 @@ void job_port_init(struct job_port *p, struct channels *channels, uint16_t port,
 	process_tree_init(&p->tree, &own);
 	p->tree.leader = leader;
 	p->cgroup_id = find_own_cgroup_id(p);
+	p->has_own_cgroup = v2_line && strstr(v2_line, "/slot-") && p->cgroup_id > ROOT_CGROUP_ID;
 	free(cgroups);
 }
 

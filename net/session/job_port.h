@@ -21,6 +21,7 @@ struct job_port {
 	int32_t holder; /* the process that had the last socket; it is searched first */
 	uint64_t holder_start_ticks;
 	uint64_t cgroup_id; /* of the sockets that the job creates; 0: unknown */
+	bool has_own_cgroup;
 	int diag_fd;
 };
 
