@@ -84,9 +84,9 @@ class Machine(Shell):
         code, output = self.port.readline().split(" ")
         return int(code), base64.b64decode(output).decode(errors="replace")
 
-    def until(self, command, pattern=""):
+    def until(self, command, pattern="", timeout_s=EVENT_TIMEOUT_S):
         """Repeat a command as root until it succeeds and its output matches."""
-        deadline = time.monotonic() + EVENT_TIMEOUT_S
+        deadline = time.monotonic() + timeout_s
         while True:
             code, output = self.attempt(command, "root")
             if code == 0 and re.search(pattern, output, re.MULTILINE):

@@ -47,6 +47,14 @@ def check_grace_period(a: Machine, user: str) -> None:
     expect(a.run(f"witan logs {running}", user=user), "^saved$")
 
 
+def check_overlay(a: Machine, user: str) -> None:
+    a.run("cd && mkdir -p project/old && seq 100000 >project/old/file", user=user)
+    script = "wc -l project/old/file; rm -r project/old; mkdir project/old; ls project/old; stat -f -c %t ."
+    for image in "", f"--image {IMAGE}":
+        expect(a.run(f"cd && witan run {image} --upload project --overlay -- sh -ec '{script}'", user=user),
+               "^100000 project/old/file\n794c7630$")
+
+
 def check_container(a: Machine, user: str, account: str) -> None:
     for image in (IMAGE, ARCHIVE, "docker-archive:/srv/docker.tar"):
         expect(a.run(f"witan run --image {image}", user=user), "^default$")
@@ -59,6 +67,7 @@ def check_container(a: Machine, user: str, account: str) -> None:
     expect(a.root("stat -c %u /var/tmp/made && rm /var/tmp/made"), f"^{account}$")
     expect(job(a, "tail /dev/zero", "--memory 32M", 137, user), "needed more than 32MiB")
     check_grace_period(a, user)
+    check_overlay(a, user)
     a.root(f"! ls -d {CACHE}/{account}/*/tmp.*")
 
 
@@ -90,6 +99,8 @@ def test_images_run_as_their_submitter(a: Machine) -> None:
     expect(job(a, "id -u; touch /home/made", "--mount /home/ci:/home", user="ci"), "^0$")
     expect(a.root("stat -c %U /home/ci/made"), "^ci$")
     a.run(f"ls /var/lib/witan-launcher/work/{a.root('id -u ci')}/images/*/*/rootfs/bin/sh", user="ci")
+    a.run("test ! -e $(echo /var/lib/witan-launcher/work/$(id -u)/images/*/*/rootfs/bin)/../locked", user="ci")
+    check_overlay(a, "ci")
 
 
 def test_image_drops_root_with_the_range_from_useradd(a: Machine) -> None:
@@ -111,4 +122,5 @@ def test_worker_without_user_namespaces_gets_no_such_job(a: Machine) -> None:
     a.until("witan doctor | cat", "^images .*cannot create user namespaces")
     waiting = a.run(f"witan submit --image {IMAGE} 2>/dev/null", user="ci")
     a.until(f"witan why {waiting}", "cannot create user namespaces")
-    a.run("witan run -- true", user="ci")
+    expect(a.run("cd && witan run --upload project --overlay -- ls project/old", user="ci"),
+           "(?s)gets a copy.*file|file.*gets a copy")
