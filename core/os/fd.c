@@ -59,6 +59,11 @@ void fd_close(int fd)
 	errno = saved_errno;
 }
 
+void fd_close_at(const int *fd)
+{
+	fd_close(*fd);
+}
+
 int fd_move_up(int fd, int min)
 {
 	const int moved = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, min);

@@ -51,6 +51,8 @@ static bool is_pulling_image(pid_t pid)
 	struct stat own, other;
 
 	procfs_read_text(pid, "comm", name, sizeof(name));
+	if (strcmp(name, IMAGE_PULL_NAME "\n") == 0)
+		return true;
 	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)pid);
 	return strcmp(name, "witan-image\n") == 0 && stat("/proc/self/ns/mnt", &own) == 0 &&
 	       stat(path, &other) == 0 && own.st_ino == other.st_ino;

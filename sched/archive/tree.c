@@ -35,7 +35,9 @@ static bool count_entries(struct tree *tree)
 	for (unpack_init(&u, tree->manifest); !unpack_done(&u); tree->entry_count++) {
 		if (tree->entry_count == MANIFEST_ENTRIES_MAX || !manifest_entry_decode(&u, &entry))
 			return report_invalid_upload();
-		tree->size += entry.size + PACK_ALIGNMENT;
+		tree->size += PACK_ALIGNMENT;
+		for (size_t i = 0; i < entry.extents.len / EXTENT_SIZE; i++)
+			tree->size += extents_at(entry.extents, i).len;
 	}
 	return true;
 }

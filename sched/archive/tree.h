@@ -7,7 +7,7 @@ struct tree {
 	struct pack_set packs;
 	struct bytes manifest; /* all its entries are valid */
 	uint32_t entry_count;
-	uint64_t size; /* when unpacked, at most */
+	uint64_t size; /* about the disk space that its files take */
 };
 
 /* `packs` has the root's parts and trailer. The caller frees the manifest, also after a failure. */

@@ -187,6 +187,14 @@ uint64_t cache_entry_size(int fd)
 	return strtoull(text, NULL, 10);
 }
 
+bool cache_entry_set_size(int fd, uint64_t size)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%" PRIu64, size);
+	return file_replace_at(fd, IMAGE_SIZE, bytes_str(text));
+}
+
 static bool evict(const struct cache *cache, const char *key)
 {
 	const int fd = directory_lock(cache->fd, key, LOCK_EX | LOCK_NB);
@@ -207,14 +215,12 @@ int cache_add(const struct cache *cache, const struct scratch *scratch, const ch
 	      const char *key, uint64_t size)
 {
 	const int fd = directory_lock(scratch->fd, name, LOCK_SH);
-	char text[24];
 
 	if (fd < 0)
 		return -1;
-	snprintf(text, sizeof(text), "%" PRIu64, size);
 	(void)evict(cache, key); /* an image that has lost a layer */
 	/* After a power failure, the name must not vouch for content that was lost. */
-	const bool is_synced = file_replace_at(fd, IMAGE_SIZE, bytes_str(text)) && syncfs(fd) == 0;
+	const bool is_synced = cache_entry_set_size(fd, size) && syncfs(fd) == 0;
 
 	if (is_synced && renameat(scratch->fd, name, cache->fd, key) == 0)
 		return fd;

@@ -41,6 +41,7 @@ void cache_unset_variables(void);
 /* Open the same directory in the current mount namespace. Reports a failure, and returns -1. */
 int cache_reopen(const struct cache *cache);
 uint64_t cache_entry_size(int fd);
+bool cache_entry_set_size(int fd, uint64_t size);
 /* Returns a descriptor that keeps the entry from eviction, or -1 if it is not cached. */
 int cache_use(const struct cache *cache, const char *key);
 /* Move the complete entry `name` from `scratch` into the cache, unless another process uses one with

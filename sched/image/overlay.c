@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/base/text.h"
 #include "core/os/fd.h"
 #include "sched/image/files.h"
 #include "sched/image/id_range.h"
@@ -45,14 +46,13 @@ static bool mount_layers(const struct overlay *overlay, int cache_fd)
 	int fds[OVERLAY_LAYERS_MAX];
 
 	for (uint32_t i = 0; i < overlay->count; i++) {
-		const size_t len = strlen(options);
 		char name[128];
 
 		snprintf(name, sizeof(name), "%s/%s", overlay->layers[overlay->count - 1 - i].s,
 			 overlay->subdirectory);
 		fds[i] = directory_open(cache_fd, name);
-		snprintf(options + len, sizeof(options) - len, "%c%s", i == 0 ? '=' : ':',
-			 fd_path(fds[i], "").s);
+		text_append(options, sizeof(options), "%c%s", i == 0 ? '=' : ':',
+			    fd_path(fds[i], "").s);
 	}
 	const bool is_mounted = mount("overlay", ".", "overlay", 0, options) == 0;
 
@@ -66,11 +66,9 @@ bool overlay_mount(const struct overlay *overlay)
 	if (mkdir(OVERLAY_UPPER, 0755) != 0 || mkdir("work", 0700) != 0)
 		return report_errno("create the overlay's directories", "");
 	/* The cache's own descriptor belongs to the previous mount namespace. */
-	const int cache_fd = cache_reopen(overlay->cache);
-	const bool is_mounted = cache_fd >= 0 && mount_layers(overlay, cache_fd);
+	AUTO_FD cache_fd = cache_reopen(overlay->cache);
 
-	fd_close(cache_fd);
-	if (!is_mounted)
+	if (cache_fd < 0 || !mount_layers(overlay, cache_fd))
 		return false;
 	/* Unlike ".", this path crosses the mount point. */
 	return chdir("work/..") == 0 || report_errno("enter the overlay", "");
@@ -78,7 +76,8 @@ bool overlay_mount(const struct overlay *overlay)
 
 struct open_request {
 	const struct overlay *overlay;
-	int fd; /* the directory, and then the overlay */
+	int directory;
+	int fd; /* the number that the overlay gets */
 };
 
 /* In a child that shares its parent's descriptors. Returns its exit code. */
@@ -86,26 +85,26 @@ static int open_in_child(void *context)
 {
 	const struct open_request *request = context;
 
-	if (fchdir(request->fd) != 0 || !overlay_unshare(id_range_is_entered(), 0, 0))
+	if (fchdir(request->directory) != 0 || !overlay_unshare(id_range_is_entered(), 0, 0))
 		return 1;
 	if (!overlay_mount(request->overlay))
 		return 1;
-	const int fd = directory_open(AT_FDCWD, ".");
-	const bool is_open = dup2(fd, request->fd) >= 0;
+	AUTO_FD fd = directory_open(AT_FDCWD, ".");
 
-	fd_close(fd);
-	return is_open ? 0 : 1;
+	return dup2(fd, request->fd) >= 0 ? 0 : 1;
 }
 
 int overlay_open(const struct overlay *overlay, int directory)
 {
 	static _Alignas(16) char stack[256u << 10];
-	struct open_request request = {overlay, dup(directory)};
+	struct open_request request = {overlay, directory, dup(directory)};
 	const pid_t pid =
 		clone(open_in_child, stack + sizeof(stack), CLONE_FILES | SIGCHLD, &request);
 	int status;
 
-	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+	if (pid < 0)
+		report_errno("start a process", "");
+	else if (waitpid(pid, &status, 0) == pid && status == 0)
 		return request.fd;
 	fd_close(request.fd);
 	return -1;

@@ -2,6 +2,7 @@
 #include "sched/image/pull.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -74,9 +75,12 @@ void pulled_image_release(struct pulled_image *image)
 	image->fd = -1;
 }
 
+/* Not source_key() itself: a worker may go back to 0.3.0, which expects a whole image there. */
 static struct cache_key entry_key(const struct source *source, bool has_owners)
 {
-	return has_owners ? id_range_cache_key(source_key(source)) : source_key(source);
+	const struct cache_key key = cache_key_of("image %s", source_key(source).s);
+
+	return has_owners ? id_range_cache_key(key) : key;
 }
 
 bool pulled_image_open(struct pulled_image *image, const struct cache *cache, struct cache_key key)
@@ -88,16 +92,23 @@ bool pulled_image_open(struct pulled_image *image, const struct cache *cache, st
 	       image_config_parse(buffer_bytes(&text), &image->config);
 }
 
-static bool use_entry(const struct pull *pull, bool has_owners, struct pulled_image *out)
+/* A failure leaves `out` empty. */
+static bool use_key(const struct pull *pull, struct cache_key key, bool has_owners,
+		    struct pulled_image *out)
 {
-	const bool is_open =
-		pulled_image_open(out, pull->cache, entry_key(pull->source, has_owners));
+	const bool is_open = pulled_image_open(out, pull->cache, key);
 
 	out->stack.has_owners = has_owners;
 	if (is_open && stack_use(&out->stack, pull->cache, out->key, &out->config))
 		return true;
 	pulled_image_release(out);
 	return false;
+}
+
+static bool use_entry(const struct pull *pull, bool has_owners, struct pulled_image *out)
+{
+	return use_key(pull, entry_key(pull->source, has_owners), has_owners, out) ||
+	       (!has_owners && use_key(pull, source_key(pull->source), false, out));
 }
 
 /* A command that does not start as root cannot switch users, so it may as well own every file. */
@@ -300,16 +311,22 @@ static bool add_to_cache(const struct pull *pull, struct bytes manifest)
 	uint64_t size = tree_size(pull->unpacked_fd);
 	const uint64_t total = size + stack_size(&pull->stack);
 
-	if (!pull_check_quota(pull->error, total, pull->cache->quota))
-		return false;
+	pull->error->is_permanent = total > pull->cache->quota;
+	if (pull->error->is_permanent)
+		return pull_fail(pull->error,
+				 "its %" PRIu64
+				 " MiB exceed this worker's image_cache_max of %" PRIu64 " MiB",
+				 (total >> 20) + 1, pull->cache->quota >> 20);
 	if (pull->source->reference.source == IMAGE_REGISTRY)
 		size += keep_layout(pull, manifest, pull->cache->quota - total);
 	discard(pull, LAYOUT_DIRECTORY);
-	const int fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key.s, size);
-	const bool is_added = fd >= 0 && use_entry(pull, pull->stack.has_owners, pull->image);
+	AUTO_FD fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key.s, size);
 
-	fd_close(fd);
-	return is_added || pull_fail_errno(pull->error, "add it to the cache");
+	if (fd < 0)
+		return pull_fail_errno(pull->error, "add it to the cache");
+	stack_add_to_cache(&pull->stack, pull->cache, &pull->scratch);
+	return use_entry(pull, pull->stack.has_owners, pull->image) ||
+	       pull_fail_errno(pull->error, "add its layers to the cache");
 }
 
 static bool pull_into_scratch(struct pull *pull)

@@ -4,16 +4,20 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/text.h"
 #include "core/os/fd.h"
 #include "sched/image/files.h"
 #include "sched/image/id_range.h"
 #include "sched/image/layers.h"
 #include "sched/image/user.h"
+#include "sched/report/report.h"
 
-/* In the scratch directory: the layout of one layer, and the overlay's directories. */
+/* In the scratch directory: the layout of one layer, and the overlay's directories. Beside it, each
+ * layer so far has its key as its name: a new directory, or a link into the cache. */
 #define STEP "step"
 
 static const char *next_digest(const struct layer_stack *stack, const struct image_config *config)
@@ -82,13 +86,13 @@ void stack_release(struct layer_stack *stack)
 /* --- Unpacking --- */
 
 static bool run_umoci(const struct layer_stack *stack, const struct unpack_request *r,
-		      const char *image, int entry_fd)
+		      int directory, const char *image, int entry_fd)
 {
 	const char *mode = stack->has_owners ? "--rootless=false" : "--rootless";
 	const struct fd_path root = fd_path(entry_fd, IMAGE_ROOT);
 	const struct tool_call call = {
 		.argv = ARGV("umoci", "raw", "unpack", mode, "--image", image, root.s),
-		.directory = r->scratch->fd,
+		.directory = directory,
 		.progress = "unpacking the image",
 		.keeps_owners = stack->has_owners};
 
@@ -100,11 +104,13 @@ static bool run_umoci(const struct layer_stack *stack, const struct unpack_reque
 static int open_writable(const struct layer_stack *stack, const struct unpack_request *r,
 			 int step_fd)
 {
+	struct cache staged = {.fd = r->scratch->fd};
 	int fd = -1;
 
+	text_append(staged.path, sizeof(staged.path), "%s/%s", r->cache->path, r->scratch->name);
 	(void)tree_empty(step_fd);
 	if (stack->count > 0)
-		fd = overlay_open(&(struct overlay){r->cache, stack->keys, stack->count, "."},
+		fd = overlay_open(&(struct overlay){&staged, stack->keys, stack->count, "."},
 				  step_fd);
 	else if (mkdirat(step_fd, OVERLAY_UPPER, 0700) == 0)
 		fd = directory_open(step_fd, OVERLAY_UPPER);
@@ -112,31 +118,36 @@ static int open_writable(const struct layer_stack *stack, const struct unpack_re
 	return fd;
 }
 
+static bool unpack_layer(const struct layer_stack *stack, const struct unpack_request *r,
+			 int step_fd, json_t *descriptor)
+{
+	AUTO_FD fd = open_writable(stack, r, step_fd);
+
+	if (fd < 0)
+		return false;
+	if (!layers_select(step_fd, descriptor, next_digest(stack, r->config)))
+		return pull_fail_errno(r->error, "create a file in the cache");
+	return run_umoci(stack, r, step_fd, ".:" LAYOUT_TAG, fd);
+}
+
 static bool add_layer(struct layer_stack *stack, const struct unpack_request *r, int step_fd,
 		      json_t *descriptor)
 {
 	const struct cache_key key = next_key(stack, r->config);
+	char cached[128];
 
+	snprintf(cached, sizeof(cached), "../%s", key.s);
 	if (push(stack, key, cache_use(r->cache, key.s)))
-		return true;
-	const int fd = open_writable(stack, r, step_fd);
-
-	if (fd < 0)
+		return symlinkat(cached, r->scratch->fd, key.s) == 0 ||
+		       pull_fail_errno(r->error, "create a file in the cache");
+	if (!unpack_layer(stack, r, step_fd, descriptor))
 		return false;
-	const bool is_unpacked = layers_select(step_fd, descriptor, next_digest(stack, r->config))
-					 ? run_umoci(stack, r, STEP ":" LAYOUT_TAG, fd)
-					 : pull_fail_errno(r->error, "create a file in the cache");
+	const int fd = directory_lock(step_fd, OVERLAY_UPPER, LOCK_SH);
 
-	close(fd);
-	if (!is_unpacked)
-		return false;
-	const uint64_t size = tree_size(step_fd);
-
-	if (!pull_check_quota(r->error, stack_size(stack) + size, r->cache->quota))
-		return false;
-	return push(stack, key,
-		    cache_add(r->cache, r->scratch, STEP "/" OVERLAY_UPPER, key.s, size)) ||
-	       pull_fail_errno(r->error, "add it to the cache");
+	if (!push(stack, key, fd) || !cache_entry_set_size(fd, tree_size(fd)))
+		return pull_fail_errno(r->error, "record a layer's size");
+	return renameat(step_fd, OVERLAY_UPPER, r->scratch->fd, key.s) == 0 ||
+	       pull_fail_errno(r->error, "rename a layer");
 }
 
 static bool add_layers(struct layer_stack *stack, const struct unpack_request *r, int step_fd,
@@ -145,14 +156,12 @@ static bool add_layers(struct layer_stack *stack, const struct unpack_request *r
 	while (next_digest(stack, r->config))
 		if (!add_layer(stack, r, step_fd, json_array_get(descriptors, stack->count)))
 			return false;
-	const int fd = open_writable(stack, r, step_fd);
+	AUTO_FD fd = open_writable(stack, r, step_fd);
 
 	if (fd < 0)
 		return false;
-	const bool is_saved = image_user_save_accounts(fd, r->image_fd);
-
-	fd_close(fd);
-	return is_saved || pull_fail_errno(r->error, "copy its /etc/passwd and /etc/group");
+	return image_user_save_accounts(fd, r->image_fd) ||
+	       pull_fail_errno(r->error, "copy its /etc/passwd and /etc/group");
 }
 
 static bool unpack_stacked(struct layer_stack *stack, const struct unpack_request *r,
@@ -160,11 +169,10 @@ static bool unpack_stacked(struct layer_stack *stack, const struct unpack_reques
 {
 	if (mkdirat(r->scratch->fd, STEP, 0700) != 0)
 		return pull_fail_errno(r->error, "create a directory in the cache");
-	const int step_fd = directory_open(r->scratch->fd, STEP);
+	AUTO_FD step_fd = directory_open(r->scratch->fd, STEP);
 	const bool ok = add_layers(stack, r, step_fd, descriptors);
 
 	(void)tree_empty(step_fd);
-	fd_close(step_fd);
 	if (!ok)
 		stack_release(stack);
 	return ok;
@@ -172,17 +180,25 @@ static bool unpack_stacked(struct layer_stack *stack, const struct unpack_reques
 
 bool stack_unpack(struct layer_stack *stack, const struct unpack_request *r, struct bytes manifest)
 {
-	json_t *document = json_loadb((const char *)manifest.data, manifest.len, 0, NULL);
+	json_auto_t *document = json_loadb((const char *)manifest.data, manifest.len, 0, NULL);
 	const json_t *descriptors = json_object_get(document, "layers");
-	const bool tries_stack = can_stack(r->config) &&
-				 json_array_size(descriptors) == json_array_size(r->config->layers);
-	const bool is_stacked = tries_stack && unpack_stacked(stack, r, descriptors);
 
-	json_decref(document);
-	if (is_stacked)
-		return true;
-	/* On a file system without extended attributes, an overlay cannot record every change. */
-	if (tries_stack && !r->error->has_unknown_cause)
-		return false;
-	return run_umoci(stack, r, LAYOUT, r->image_fd);
+	if (can_stack(r->config) &&
+	    json_array_size(descriptors) == json_array_size(r->config->layers)) {
+		if (unpack_stacked(stack, r, descriptors))
+			return true;
+		if (!r->error->has_unknown_cause)
+			return false;
+		/* Without extended attributes, for example, an overlay cannot record every change. */
+		report("cannot unpack the layers separately; trying the whole image");
+	}
+	return run_umoci(stack, r, r->scratch->fd, LAYOUT, r->image_fd);
+}
+
+void stack_add_to_cache(const struct layer_stack *stack, const struct cache *cache,
+			const struct scratch *scratch)
+{
+	/* This fails for the layers that the cache has. */
+	for (uint32_t i = 0; i < stack->count; i++)
+		(void)renameat(scratch->fd, stack->keys[i].s, cache->fd, stack->keys[i].s);
 }

@@ -31,5 +31,8 @@ bool stack_use(struct layer_stack *stack, const struct cache *cache, struct cach
 bool stack_unpack(struct layer_stack *stack, const struct unpack_request *request,
 		  struct bytes manifest);
 
+/* Move the new layers out of `scratch`, once cache_add() has synced them with their image. */
+void stack_add_to_cache(const struct layer_stack *stack, const struct cache *cache,
+			const struct scratch *scratch);
 uint64_t stack_size(const struct layer_stack *stack);
 void stack_release(struct layer_stack *stack);

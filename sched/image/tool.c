@@ -99,17 +99,6 @@ bool pull_fail_errno(struct pull_error *error, const char *action)
 				: pull_fail(error, "cannot %s: %s", action, strerror(errno));
 }
 
-bool pull_check_quota(struct pull_error *error, uint64_t size, uint64_t quota)
-{
-	if (size <= quota)
-		return true;
-	error->is_permanent = true;
-	return pull_fail(error,
-			 "at least %" PRIu64 " MiB exceed this worker's image_cache_max of %" PRIu64
-			 " MiB",
-			 (size >> 20) + 1, quota >> 20);
-}
-
 /* The job's other variables are meant for the image. */
 static bool is_proxy_variable(const char *entry)
 {

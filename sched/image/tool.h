@@ -30,7 +30,6 @@ __attribute__((format(printf, 2, 3))) bool pull_fail(struct pull_error *error, c
 						     ...);
 /* The same, for errno. */
 bool pull_fail_errno(struct pull_error *error, const char *action);
-bool pull_check_quota(struct pull_error *error, uint64_t size, uint64_t quota);
 
 /* The tool inherits the descriptors that lack FD_CLOEXEC. A blocked SIGTERM or SIGINT ends it, and
  * stays pending. A transient error of a registry is retried. */

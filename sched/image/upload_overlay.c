@@ -16,7 +16,8 @@
 #include "sched/image/joins.h"
 #include "sched/report/report.h"
 
-#define ENTRY "entry" /* in the scratch directory */
+#define ENTRY        "entry"    /* in the scratch directory */
+#define OVERLAY_ROOM (1u << 20) /* for its directories */
 /* For `job exec`, in place of the upload's key. */
 #define COPY_KEY "copy"
 
@@ -28,31 +29,42 @@ static int entry_fd = -1;
  * extended attributes, the job could not replace a directory. */
 static bool has_overlays(void)
 {
-	const int directory = directory_open(AT_FDCWD, ".");
-	const int fd = overlay_open(&(struct overlay){&cache, &(struct cache_key){"."}, 1, "."},
-				    directory);
+	const struct cache job_directory = {.fd = AT_FDCWD};
+	struct scratch trial;
+
+	if (!scratch_open(&job_directory, "overlay", false, &trial))
+		return report_errno("write to the job's directory", "");
+	const int fd =
+		overlay_open(&(struct overlay){&cache, &(struct cache_key){"."}, 1, "."}, trial.fd);
 	const bool works = fd >= 0 && fsetxattr(fd, "user.witan", "", 0, 0) == 0;
 
 	fd_close(fd);
-	(void)tree_empty(directory);
-	fd_close(directory);
+	scratch_remove(&job_directory, &trial);
 	return works;
+}
+
+static void make_room(uint64_t size)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(cache.fd, &disk) == 0 && disk.f_bavail * disk.f_frsize < size)
+		(void)cache_trim(&cache, 0);
 }
 
 static bool add_entry(const struct scratch *scratch, const char *key,
 		      const struct overlay_upload *upload)
 {
-	struct statvfs disk;
-
 	(void)cache_trim(&cache, cache.quota - upload->size);
-	if (fstatvfs(cache.fd, &disk) == 0 && disk.f_bavail * disk.f_frsize < upload->size)
-		(void)cache_trim(&cache, 0);
+	make_room(upload->size);
 	if (fchdir(scratch->fd) != 0 || !container_enter_directory(ENTRY "/" IMAGE_ROOT))
 		return false;
 	if (!upload->unpack())
 		return false;
 	entry_fd = cache_add(&cache, scratch, ENTRY, key, upload->size);
-	return entry_fd >= 0 || report_errno("add the upload to the cache", "");
+	if (entry_fd < 0)
+		return report_errno("add the upload to the cache", "");
+	(void)cache_trim(&cache, cache.quota);
+	return true;
 }
 
 /* Of the jobs that start together, one unpacks and the others wait. */
@@ -60,19 +72,17 @@ static bool use_entry(const char *key, const struct overlay_upload *upload)
 {
 	struct scratch scratch;
 
-	entry_fd = cache_use(&cache, key);
 	if (entry_fd >= 0)
 		return true;
 	if (!scratch_open(&cache, key, true, &scratch))
 		return report_errno("create a directory in the cache", "");
-	const int job_directory = directory_open(AT_FDCWD, ".");
+	AUTO_FD job_directory = directory_open(AT_FDCWD, ".");
 
 	entry_fd = cache_use(&cache, key);
 	const bool is_cached = entry_fd >= 0 || add_entry(&scratch, key, upload);
 	const bool is_back =
 		fchdir(job_directory) == 0 || report_errno("enter the job's directory", "");
 
-	fd_close(job_directory);
 	scratch_remove(&cache, &scratch);
 	return is_cached && is_back;
 }
@@ -100,6 +110,8 @@ bool upload_overlay_create(const struct image_plan *plan, const struct overlay_u
 		return false;
 	const bool fits = upload->size <= cache.quota;
 
+	entry_fd = cache_use(&cache, key.s);
+	make_room(OVERLAY_ROOM);
 	if (fits && has_overlays()) {
 		ok = use_entry(key.s, upload) && mount_entry(&key);
 	} else {
@@ -121,6 +133,10 @@ void upload_overlay_release(void)
 {
 	if (joins.fd >= 0)
 		scratch_remove(&cache, &joins);
+	if (entry_fd < 0)
+		return;
+	close(entry_fd);
+	cache_trim_if_due(&cache);
 }
 
 bool upload_overlay_join(const struct image_plan *plan)

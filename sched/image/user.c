@@ -31,7 +31,7 @@ static int open_in_image(int image_fd, const char *path)
 	const int root = directory_open(image_fd, IMAGE_ROOT);
 	int fd;
 
-	if (root < 0)
+	if (root < 0) /* a stacked image has copies */
 		return openat(image_fd, basename(path), O_RDONLY | O_CLOEXEC);
 	do /* any rename or mount on the machine can interrupt the lookup of a link with `..` */
 		fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));

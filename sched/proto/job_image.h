@@ -78,6 +78,7 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 /* The job's user may be unable to reach the helper by name, so the keeper opens it on a descriptor.
  * Other helpers that come first keep that open, and execute IMAGE_HELPER_PATH like any command. */
 #define IMAGE_HELPER      "witan-image"
+#define IMAGE_PULL_NAME   "witan-pull" /* of a supervisor that pulls from within an overlay */
 #define IMAGE_HELPER_FD   40
 #define IMAGE_HELPER_PATH "/proc/self/fd/40"
 #define IMAGE_TOOL_PATH   "/usr/local/bin:/usr/bin:/bin" /* of skopeo and umoci */

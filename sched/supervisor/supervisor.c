@@ -91,7 +91,7 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))
 		await_descendants(plan, files, end);
 	/* The keeper would kill them next, but they must not see their root disappear. */
-	if (plan->image.reference)
+	if (plan->image.reference || plan->image.overlays_upload)
 		descendants_kill();
 	if (!files)
 		return end.status;
@@ -122,7 +122,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		command_exec(plan, NULL);
 	if (plan->image.reference) {
 		/* This name tells `job signal` that the children are the tools of a pull. */
-		prctl(PR_SET_NAME, IMAGE_HELPER);
+		prctl(PR_SET_NAME, plan->image.overlays_upload ? IMAGE_PULL_NAME : IMAGE_HELPER);
 		image = attempt_image_prepare(&plan->image);
 	}
 	prctl(PR_SET_NAME, "witan-job");
@@ -136,7 +136,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	const int status =
 		end.cause == STOP_INPUT_FAILED ? STATUS_FAILED : finish(plan, files, image, end);
 
-	if (image && plan->image.is_swept)
+	if (plan->image.is_swept)
 		limit_cleanup(status,
 			      end.cause == STOP_EXITED ? CLEANUP_LIMIT : STOPPED_CLEANUP_LIMIT);
 	if (image)

@@ -134,7 +134,7 @@ static bool fill_environment(struct launch_plan *plan)
 	const char *const values[] = {plan->isolated ? plan->directory : plan->user.home,
 				      plan->user.name};
 	uint32_t count = 0;
-	bool found[2] = {plan->spawn->has_image, plan->spawn->has_image}; /* it has its own user */
+	bool found[2] = {false, false};
 
 	if (plan->spawn->uses_image_cache) {
 		plan->env[count++] = plan->image_cache;
@@ -155,7 +155,8 @@ static bool fill_environment(struct launch_plan *plan)
 		plan->env[count++] = *entry;
 	}
 	for (uint32_t i = 0; i < 2; i++) {
-		if (found[i] || values[i][0] == '\0')
+		/* An image has its own user. */
+		if (found[i] || plan->spawn->has_image || values[i][0] == '\0')
 			continue;
 		snprintf(plan->user_env[i], sizeof(plan->user_env[i]), "%s%s", names[i], values[i]);
 		plan->env[count++] = plan->user_env[i];
