@@ -14,6 +14,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
@@ -149,12 +150,10 @@ static bool is_locked(const char *data_dir)
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/lock", data_dir);
-	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return false;
-	const bool locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
-	close(fd);
-	return locked;
+	return flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
 static void read_record(const char *path, char out[RECORD_MAX])

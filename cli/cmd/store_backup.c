@@ -16,6 +16,7 @@
 #include "cli/client/arguments.h"
 #include "cli/store_copy/backup_files.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/api/backup.h"
 
 #define TRIES_MAX      10u
@@ -101,12 +102,10 @@ static int rename_durably(const char *from, const char *to)
 	char copy[PATH_MAX];
 
 	snprintf(copy, sizeof(copy), "%s", to);
-	int dir_fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD dir_fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (dir_fd < 0)
 		return fail_write(to);
-	int code = rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
-	close(dir_fd);
-	return code;
+	return rename(from, to) == 0 && fsync(dir_fd) == 0 ? EXIT_OK : fail_write(to);
 }
 
 int store_backup_run(struct command_context *ctx)

@@ -18,16 +18,14 @@ bool port_is_free(int type, struct addr addr)
 	union sockaddr_any sockaddr;
 	socklen_t len = sockaddr_from_addr(addr, &sockaddr);
 	int one = 1;
-	int fd = socket(sockaddr.any.sa_family, type | SOCK_CLOEXEC, 0);
+	AUTO_FD fd = socket(sockaddr.any.sa_family, type | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return false;
 	/* Like the node, ignore connections in TIME_WAIT. */
 	if (type == SOCK_STREAM)
 		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-	bool is_free = bind(fd, &sockaddr.any, len) == 0;
-	close(fd);
-	return is_free;
+	return bind(fd, &sockaddr.any, len) == 0;
 }
 
 static bool is_free_on_loopback(int type, uint32_t port)

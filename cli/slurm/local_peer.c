@@ -31,11 +31,10 @@ static bool is_own_user(int connection)
 		struct nlmsghdr header;
 		struct inet_diag_msg body;
 	} answer = {0};
-	const int fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+	AUTO_FD fd = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
 
 	if (fd >= 0 && send(fd, &request, sizeof(request), 0) > 0)
 		(void)recv(fd, &answer, sizeof(answer), 0);
-	fd_close(fd);
 	return own.sin_family == AF_INET && answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY &&
 	       answer.body.idiag_state == TCP_ESTABLISHED && answer.body.idiag_uid == geteuid();
 }

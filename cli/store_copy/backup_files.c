@@ -15,6 +15,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 #include "sched/api/files.h"
 #include "sched/proto/blob_parts.h"
 
@@ -235,12 +236,9 @@ static bool save_partial(struct backup_files *files)
 
 static bool sync_directory(const struct backup_files *files, const char *name)
 {
-	const int fd = open(data_path(files, name).s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const bool ok = fd >= 0 && fsync(fd) == 0;
+	AUTO_FD fd = open(data_path(files, name).s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (fd >= 0)
-		close(fd);
-	return ok;
+	return fd >= 0 && fsync(fd) == 0;
 }
 
 static bool begin_file(struct backup_files *files, struct bytes name)

@@ -150,14 +150,11 @@ static enum err sync_directory(const struct state_file *file)
 	char path[PATH_MAX];
 
 	memcpy(path, file->path, sizeof(path));
-	const int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd < 0)
 		return ERR_IO;
-	const enum err err = fsync(fd) == 0 ? OK : ERR_IO;
-
-	fd_close(fd);
-	return err;
+	return fsync(fd) == 0 ? OK : ERR_IO;
 }
 
 enum err state_file_save(struct state_file *file, const struct event_queue *queue)

@@ -93,19 +93,16 @@ uid_t fd_peer_uid(int fd)
 
 bool file_read_at(int directory, const char *name, struct buffer *out)
 {
-	const int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	AUTO_FD fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return false;
-	const bool ok = fd_read_all(fd, out);
-
-	fd_close(fd);
-	return ok;
+	return fd_read_all(fd, out);
 }
 
 ssize_t read_file_start(const char *path, char *out, size_t size)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC);
 	size_t len = 0;
 	ssize_t n;
 
@@ -113,7 +110,6 @@ ssize_t read_file_start(const char *path, char *out, size_t size)
 		return -1;
 	while (len < size && (n = read_some(fd, out + len, size - len)) > 0)
 		len += (size_t)n;
-	close(fd);
 	return (ssize_t)len;
 }
 
@@ -136,9 +132,7 @@ char *read_file_text(const char *path)
 
 bool write_file_string(const char *path, const char *text)
 {
-	const int fd = open(path, O_WRONLY | O_CLOEXEC);
-	const bool ok = fd >= 0 && fd_write_all(fd, bytes_str(text));
+	AUTO_FD fd = open(path, O_WRONLY | O_CLOEXEC);
 
-	fd_close(fd);
-	return ok;
+	return fd >= 0 && fd_write_all(fd, bytes_str(text));
 }

@@ -14,7 +14,7 @@ MUST_USE bool fd_read_all(int fd, struct buffer *out);
 void fd_close(int fd);
 void fd_close_at(const int *fd);
 /* Declare a descriptor that fd_close() closes at the end of its scope. */
-#define AUTO_FD __attribute__((cleanup(fd_close_at))) const int
+#define AUTO_FD __attribute__((cleanup(fd_close_at), unused)) const int
 /* Move `fd` to a close-on-exec descriptor of at least `min`. Always closes `fd`. Returns -1, with
  * errno set, if that fails or `fd` is the -1 of a failed call. */
 int fd_move_up(int fd, int min);

@@ -118,13 +118,11 @@ static int create_file_at(int dir_fd, const char *leaf, uint32_t reserve)
 static int open_file(struct data_dir *dir, const char *name, int flags)
 {
 	const char *leaf;
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
 	if (dir_fd < 0)
 		return -1;
-	int fd = openat(dir_fd, leaf, flags | O_NOFOLLOW | O_CLOEXEC);
-	fd_close(dir_fd);
-	return fd;
+	return openat(dir_fd, leaf, flags | O_NOFOLLOW | O_CLOEXEC);
 }
 
 static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
@@ -276,12 +274,9 @@ enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache, const
  * earlier content. */
 static bool write_if_empty(int dir_fd, const char *leaf, struct bytes body)
 {
-	int fd = openat(dir_fd, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	AUTO_FD fd = openat(dir_fd, leaf, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	struct stat st;
-	bool done = fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && fd_write_all(fd, body);
-
-	fd_close(fd);
-	return done;
+	return fd >= 0 && fstat(fd, &st) == 0 && st.st_size == 0 && fd_write_all(fd, body);
 }
 
 /* Write a temporary file and rename it over `leaf` (invariant 1). With `sync`, sync the file before
@@ -334,7 +329,7 @@ enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const c
 {
 	const char *leaf;
 	char trash_name[FILE_NAME_MAX + 8];
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 	enum err err = OK;
 
 	if (dir_fd < 0)
@@ -343,10 +338,8 @@ enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const c
 	if (unlinkat(dir_fd, leaf, 0) < 0) {
 		bool is_directory = errno == EISDIR || errno == EPERM;
 
-		if (is_directory && !sync && dir_pool_put(dir_fd, leaf)) {
-			close(dir_fd);
+		if (is_directory && !sync && dir_pool_put(dir_fd, leaf))
 			return OK;
-		}
 		if (is_directory) {
 			snprintf(trash_name, sizeof trash_name, ".%s.old", leaf);
 			safe_path_remove(dir_fd, trash_name);
@@ -361,26 +354,24 @@ enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const c
 	} else if (sync && fsync(dir_fd) < 0) {
 		err = err_from_file_errno(errno);
 	}
-	close(dir_fd);
 	return err;
 }
 
 void data_dir_clear_dir(struct data_dir *dir, const char *name)
 {
 	const char *leaf;
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 
 	if (dir_fd < 0)
 		return;
 	safe_path_clear(dir_fd, leaf);
-	close(dir_fd);
 }
 
 enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
 			 const char *to)
 {
 	const char *leaf, *slash = strrchr(to, '/');
-	int dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
 	enum err err = OK;
 
 	if (dir_fd < 0)
@@ -393,7 +384,6 @@ enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const c
 					: err_from_file_errno(errno);
 	else if (fsync(dir_fd) < 0)
 		err = err_from_file_errno(errno);
-	close(dir_fd);
 	return err;
 }
 

@@ -12,6 +12,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
 _Static_assert(INTERFACE_NAME_MAX == IFNAMSIZ, "must match the kernel's limit");
@@ -126,11 +127,9 @@ bool interfaces_have_addr(struct addr addr)
 {
 	union sockaddr_any sa;
 	socklen_t len = sockaddr_from_addr(addr_with_port(addr, 0), &sa);
-	int fd = socket(sa.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	AUTO_FD fd = socket(sa.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	bool missing = fd >= 0 && bind(fd, &sa.any, len) < 0 && errno == EADDRNOTAVAIL;
 
 	must(len > 0);
-	if (fd >= 0)
-		close(fd);
 	return !missing;
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "net/os/safe_path.h"
 
 /* The ".new" suffix makes startup delete a spare that a crash left unfinished. */
@@ -85,16 +86,13 @@ void wal_prealloc_prepare_spare(int root_fd, const char *name, uint32_t size)
 {
 	const char *leaf;
 	struct stat st;
-	int dir_fd = safe_path_open_parent(root_fd, name, &leaf);
+	AUTO_FD dir_fd = safe_path_open_parent(root_fd, name, &leaf);
 
 	must(size > 0);
 	if (dir_fd < 0)
 		return;
-	if (fstatat(dir_fd, SPARE_NAME, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-	    st.st_size == (off_t)size) {
-		close(dir_fd);
+	if (fstatat(dir_fd, SPARE_NAME, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_size == (off_t)size)
 		return;
-	}
 	int fd = openat(dir_fd, SPARE_TEMP_NAME,
 			O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd >= 0) {
@@ -104,5 +102,4 @@ void wal_prealloc_prepare_spare(int root_fd, const char *name, uint32_t size)
 		if (!filled || renameat(dir_fd, SPARE_TEMP_NAME, dir_fd, SPARE_NAME) < 0)
 			unlinkat(dir_fd, SPARE_TEMP_NAME, 0);
 	}
-	close(dir_fd);
 }

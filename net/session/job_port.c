@@ -144,7 +144,7 @@ static uint64_t find_own_cgroup_id(const struct job_port *p)
 {
 	union sockaddr_any own;
 	socklen_t len = sockaddr_from_addr(addr_v4(127, 0, 0, 1, 0), &own);
-	const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	AUTO_FD fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct sockets found = {0};
 
 	if (fd < 0)
@@ -152,7 +152,6 @@ static uint64_t find_own_cgroup_id(const struct job_port *p)
 	if (bind(fd, &own.any, len) == 0 && listen(fd, 0) == 0 &&
 	    getsockname(fd, &own.any, &len) == 0)
 		(void)find_listeners(p, ntohs(own.v4.sin_port), &found);
-	close(fd);
 	return found.items[0].cgroup_id;
 }
 

@@ -13,6 +13,7 @@
 #include "core/base/signal_name.h"
 #include "core/proto/rpc.h"
 #include "sched/keeper/os/procfs.h"
+#include "sched/proto/job_image.h"
 #include "sched/proto/session_spec.h"
 
 #define PIDS_PER_TICK_MAX 16384

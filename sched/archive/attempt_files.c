@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "sched/archive/checkpoint.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
@@ -98,15 +99,13 @@ static bool unpack_files(struct submitted_files *files)
 
 static bool unpack_with_marker(struct submitted_files *files)
 {
-	const int fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	AUTO_FD fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return report("cannot create " UNPACK_MARKER ": %s", strerror(errno));
-	const bool ok = unpack_files(files) &&
-			(ftruncate(fd, 1) == 0 ||
-			 report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
-	close(fd);
-	return ok;
+	return unpack_files(files) &&
+	       (ftruncate(fd, 1) == 0 ||
+		report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
 }
 
 static bool unpack(struct submitted_files *files, enum unpack_mode mode)
@@ -115,14 +114,10 @@ static bool unpack(struct submitted_files *files, enum unpack_mode mode)
 
 	if (mode == UNPACK_NOTHING || mode == UNPACK_PRIVATE)
 		return mode == UNPACK_NOTHING || unpack_files(files);
-	const int lock = lock_workdir();
+	AUTO_FD lock = lock_workdir();
 	const bool due =
 		lstat(UNPACK_MARKER, &marker) == 0 ? marker.st_size == 0 : mode == UNPACK_SHARED;
-	const bool ok = !due || unpack_with_marker(files);
-
-	if (lock >= 0)
-		close(lock);
-	return ok;
+	return !due || unpack_with_marker(files);
 }
 
 static bool compare_upload(struct submitted_files *files, struct bytes patterns,

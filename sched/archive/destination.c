@@ -17,6 +17,7 @@
 #include "core/base/grow.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "sched/archive/digest.h"
 #include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
@@ -101,12 +102,9 @@ static const char *enter(const char *component, mode_t mode, bool *created)
 	*created = !exists && mkdir(component, mode) == 0;
 	if (!exists && !*created && errno != EEXIST)
 		return strerror(errno);
-	const int fd = open(component, DIRECTORY_FLAGS | O_NOFOLLOW);
-	const char *why = fd >= 0 && fchdir(fd) == 0 ? NULL : strerror(errno);
+	AUTO_FD fd = open(component, DIRECTORY_FLAGS | O_NOFOLLOW);
 
-	if (fd >= 0)
-		close(fd);
-	return why;
+	return fd >= 0 && fchdir(fd) == 0 ? NULL : strerror(errno);
 }
 
 /* Sets the target's names. */

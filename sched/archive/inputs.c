@@ -329,7 +329,7 @@ static bool move_into_place(const struct unpacker *u)
 	char name[16];
 
 	(void)mkdir(INPUTS_DIRECTORY, 0777);
-	const int fd = open(INPUTS_DIRECTORY, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FD fd = open(INPUTS_DIRECTORY, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	bool ok = fd >= 0 || report("cannot create " INPUTS_DIRECTORY "/: %s", strerror(errno));
 
 	for (uint32_t i = 1; ok && i <= u->input_count; i++) {
@@ -338,7 +338,6 @@ static bool move_into_place(const struct unpacker *u)
 		     report("cannot create " INPUTS_DIRECTORY "/%s: %s; does the upload have it?",
 			    name, strerror(errno));
 	}
-	fd_close(fd);
 	return ok;
 }
 

@@ -65,7 +65,7 @@ bool cache_open(struct cache *cache, const char *owner)
 	if (!directory)
 		return report("cannot open the image cache: " IMAGE_CACHE_VARIABLE " is not set");
 	const struct cache_key key = cache_key(bytes_str(owner));
-	const int parent = directory_open(AT_FDCWD, directory);
+	AUTO_FD parent = directory_open(AT_FDCWD, directory);
 	struct statvfs disk;
 	struct stat st;
 
@@ -79,7 +79,6 @@ bool cache_open(struct cache *cache, const char *owner)
 	cache->fd = mkdirat(parent, key.s, 0700) == 0 || errno == EEXIST
 			    ? directory_open(parent, key.s)
 			    : -1;
-	fd_close(parent);
 	return cache->fd >= 0 ||
 	       report("cannot create the image cache in %s: %s", directory, strerror(errno));
 }
@@ -139,7 +138,7 @@ void cache_sweep(const struct cache *cache)
 /* With the account's uid, because its other jobs can change the tree meanwhile. */
 static void sweep_account(int parent, const char *name)
 {
-	const int fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FD fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0)
@@ -150,7 +149,6 @@ static void sweep_account(int parent, const char *name)
 			image_scratch_sweep_account(fd, ".", remove_directory, NULL);
 		(void)setfsuid(geteuid());
 	}
-	close(fd);
 }
 
 bool cache_sweep_accounts(const char *path)

@@ -61,14 +61,12 @@ static bool change_root(void)
 
 static bool enter_scratch(const struct cache *cache, const struct scratch *scratch)
 {
-	const int fd = cache_reopen(cache);
+	AUTO_FD fd = cache_reopen(cache);
 
 	if (fd < 0)
 		return false;
-	const bool ok = chdir(fd_path(fd, scratch->name).s) == 0;
-
-	fd_close(fd);
-	return ok || report_errno("enter the container's root", "");
+	return chdir(fd_path(fd, scratch->name).s) == 0 ||
+	       report_errno("enter the container's root", "");
 }
 
 /* Like `mkdir -p`, or the same for an empty file. A dangling symbolic link gets its target. */

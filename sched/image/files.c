@@ -23,14 +23,11 @@ struct fd_path fd_path(int fd, const char *name)
 bool file_replace_at(int directory, const char *name, struct bytes content)
 {
 	(void)unlinkat(directory, name, 0);
-	const int fd = openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	AUTO_FD fd = openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
 	if (fd < 0)
 		return false;
-	const bool ok = fd_write_all(fd, content);
-
-	fd_close(fd);
-	return ok;
+	return fd_write_all(fd, content);
 }
 
 bool file_digest(int fd, char digest[IMAGE_DIGEST_LEN + 1])

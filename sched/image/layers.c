@@ -63,14 +63,13 @@ uint64_t layers_keep(int scratch_fd, struct bytes manifest, int image_fd, uint64
 
 static bool is_damaged(const char *path)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC);
 	char digest[IMAGE_DIGEST_LEN + 1];
 
 	if (fd < 0)
 		return false;
 	const bool is_readable = file_digest(fd, digest);
 
-	close(fd);
 	return !is_readable || strcmp(digest + strlen(IMAGE_DIGEST_PREFIX), basename(path)) != 0;
 }
 

@@ -74,7 +74,7 @@ void tag_find_url(struct bytes log, char url[TAG_URL_MAX])
 static void send_request(struct registry *r, const char *const *options, const char *scheme,
 			 const char *credentials)
 {
-	const int headers_fd = memfd_create("headers", 0);
+	AUTO_FD headers_fd = memfd_create("headers", 0);
 	const char *protocols = strncmp(r->url, "https:", 6) == 0 ? "=https" : "=http,https";
 	char headers[48];
 	const char *argv[24] = {"curl",       "--disable", "--silent",
@@ -100,7 +100,6 @@ static void send_request(struct registry *r, const char *const *options, const c
 					   .directory = r->directory,
 					   .output = &r->response},
 		       &(struct pull_error){0});
-	fd_close(headers_fd);
 }
 
 /* Follow the challenge in the latest response. Returns the token server's answer, or NULL. */

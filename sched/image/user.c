@@ -28,7 +28,7 @@ static int open_in_image(int image_fd, const char *path)
 {
 	struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC,
 			       .resolve = RESOLVE_IN_ROOT};
-	const int root = directory_open(image_fd, IMAGE_ROOT);
+	AUTO_FD root = directory_open(image_fd, IMAGE_ROOT);
 	int fd;
 
 	if (root < 0) /* a stacked image has copies */
@@ -36,17 +36,15 @@ static int open_in_image(int image_fd, const char *path)
 	do /* any rename or mount on the machine can interrupt the lookup of a link with `..` */
 		fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
 	while (fd < 0 && errno == EAGAIN);
-	close(root);
 	return fd;
 }
 
 static bool save_copy(int merged_fd, int image_fd, const char *path)
 {
 	AUTO_BUFFER text = BUFFER_INIT(ACCOUNT_FILE_MAX);
-	const int fd = open_in_image(merged_fd, path);
+	AUTO_FD fd = open_in_image(merged_fd, path);
 	const bool is_readable = fd >= 0 && fd_read_all(fd, &text);
 
-	fd_close(fd);
 	return !is_readable || file_replace_at(image_fd, basename(path), buffer_bytes(&text));
 }
 

@@ -67,13 +67,12 @@ static void redirect(int stream, const char *path)
 {
 	if (!path)
 		return;
-	const int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY, 0666);
+	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY, 0666);
 
 	if (fd < 0 || dup2(fd, stream) < 0) {
 		report("cannot open the output file %s: %s", path, strerror(errno));
 		_exit(EXIT_RUN_FAILED);
 	}
-	close(fd);
 }
 
 void command_exec(const struct job_plan *plan, struct attempt_image *image)

@@ -103,12 +103,10 @@ bool cgroup_write(int cgroup_fd, const char *file, const char *format, ...)
 	va_start(args, format);
 	int len = vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	int fd = openat(cgroup_fd, file, O_WRONLY | O_APPEND | O_CLOEXEC);
+	AUTO_FD fd = openat(cgroup_fd, file, O_WRONLY | O_APPEND | O_CLOEXEC);
 	if (fd < 0)
 		return false;
-	bool written = write(fd, text, (size_t)len) == len;
-	fd_close(fd);
-	return written;
+	return write(fd, text, (size_t)len) == len;
 }
 
 bool cgroup_read(const char *cgroup, const char *file, char *out, size_t size)
@@ -202,7 +200,7 @@ void cgroup_kill(const char *cgroup)
 	if (strstr(text, "populated 0") != NULL)
 		return;
 	snprintf(path, sizeof(path), "%s/cgroup.kill", cgroup);
-	int fd = open(path, O_WRONLY | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0) {
 		kill_members(cgroup);
 		return;
@@ -211,5 +209,4 @@ void cgroup_kill(const char *cgroup)
 	 * would kill the next attempt. */
 	cgroup_mark_stale(cgroup);
 	(void)!write(fd, "1", 1); /* fails if the cgroup is gone, with nothing left to kill */
-	close(fd);
 }

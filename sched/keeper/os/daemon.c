@@ -489,11 +489,10 @@ static void update_pid_file(const char *socket, bool running)
 		unlink(path);
 		return;
 	}
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
+	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644);
 	int len = snprintf(text, sizeof(text), "%d\n", (int)getpid());
 	if (fd < 0 || write(fd, text, (size_t)len) != len)
 		log_line(LOG_LEVEL_WARN, "cannot write the pid file: continuing without it");
-	fd_close(fd);
 }
 
 /* Detach from the agent, which waits for the intermediate process. Logs go to SOCKET.log: the

@@ -12,6 +12,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/resource_limits.h"
 
@@ -143,13 +144,11 @@ struct delegation delegation_claim(uid_t uid, gid_t gid)
 
 	if (!find_own_group(d.path))
 		return (struct delegation){.error = {"no usable entry in /proc/self/cgroup"}};
-	int fd = open(d.path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+	AUTO_FD fd = open(d.path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		os_error_set(&d.error, "open", d.path);
 	if (fd < 0 || !claim(fd, uid, gid, &d))
 		d.path[0] = '\0';
-	if (fd >= 0)
-		close(fd);
 	return d;
 }
 
@@ -161,9 +160,8 @@ void delegation_repair(void)
 	    !cgroup_read(path, "cgroup.type", type, sizeof(type)) ||
 	    strcmp(type, "domain threaded\n") != 0)
 		return;
-	int fd = open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return;
 	(void)cgroup_write(fd, "cgroup.subtree_control", "-cpu -pids");
-	close(fd);
 }

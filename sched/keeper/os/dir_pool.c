@@ -58,11 +58,9 @@ static bool reject_entry(int dir_fd, const char *name)
 
 static bool is_empty(int dir_fd, const char *name)
 {
-	int fd = directory_open(dir_fd, name);
-	bool empty = fd >= 0 && for_each_entry(fd, reject_entry);
+	AUTO_FD fd = directory_open(dir_fd, name);
 
-	fd_close(fd);
-	return empty;
+	return fd >= 0 && for_each_entry(fd, reject_entry);
 }
 
 /* A write lease is granted only if no other descriptor is open on the file, such as a reader's or
@@ -90,11 +88,9 @@ static bool is_reusable_name(const char *name)
 
 static bool reuse_file(int dir_fd, const char *name, off_t max_size)
 {
-	int fd = openat(dir_fd, name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
-	bool reused = truncate_if_reusable(fd, max_size);
+	AUTO_FD fd = openat(dir_fd, name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
 
-	fd_close(fd);
-	return reused;
+	return truncate_if_reusable(fd, max_size);
 }
 
 /* Truncate a reusable file, keep an empty `work` directory, and unlink anything else. */
@@ -131,11 +127,9 @@ static bool is_attempt_name(const char *name)
 /* Whether `name` is a private directory and `visit` accepts all its entries. */
 static bool all_entries_pass(int dir_fd, const char *name, bool (*visit)(int, const char *))
 {
-	int fd = directory_open(dir_fd, name);
-	bool passed = fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
+	AUTO_FD fd = directory_open(dir_fd, name);
 
-	fd_close(fd);
-	return passed;
+	return fd >= 0 && is_private(fd) && for_each_entry(fd, visit);
 }
 
 bool dir_pool_put(int dir_fd, const char *name)
@@ -184,12 +178,10 @@ bool dir_pool_put_unused(const char *path)
 	if (name == NULL)
 		return false;
 	*name++ = '\0';
-	int dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	bool pooled = dir_fd >= 0 && is_attempt_name(name) &&
-		      all_entries_pass(dir_fd, name, is_untouched) &&
-		      add_keeper_entry(dir_fd, name);
-	fd_close(dir_fd);
-	return pooled;
+	AUTO_FD dir_fd = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return dir_fd >= 0 && is_attempt_name(name) &&
+	       all_entries_pass(dir_fd, name, is_untouched) && add_keeper_entry(dir_fd, name);
 }
 
 static bool take_numbered(const char *path, unsigned number)

@@ -11,25 +11,23 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "sched/keeper/os/job_namespace.h"
 
 static bool copy_with_entry(const char *from, const char *to, const char *entry)
 {
-	int in = open(from, O_RDONLY | O_CLOEXEC);
+	AUTO_FD in = open(from, O_RDONLY | O_CLOEXEC);
 	char last = '\n';
 	off_t size = 0;
 
 	if (in < 0)
 		return false;
 	unlink(to);
-	int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	bool copied = out >= 0 && fchmod(out, 0644) == 0 && sendfile(out, in, &size, INT_MAX) > 0 &&
-		      pread(in, &last, 1, size - 1) == 1 &&
-		      dprintf(out, "%s%s\n", last == '\n' ? "" : "\n", entry) > 0;
-	if (out >= 0)
-		close(out);
-	close(in);
-	return copied;
+	AUTO_FD out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	return out >= 0 && fchmod(out, 0644) == 0 && sendfile(out, in, &size, INT_MAX) > 0 &&
+	       pread(in, &last, 1, size - 1) == 1 &&
+	       dprintf(out, "%s%s\n", last == '\n' ? "" : "\n", entry) > 0;
 }
 
 /* In a child: create the namespace and put it on `fd`. */
@@ -39,12 +37,10 @@ static bool mount_copies(int fd, const char *passwd, const char *group)
 	    mount(passwd, "/etc/passwd", NULL, MS_BIND, NULL) != 0 ||
 	    mount(group, "/etc/group", NULL, MS_BIND, NULL) != 0)
 		return false;
-	int own_fd = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	AUTO_FD own_fd = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
 	if (own_fd < 0)
 		return false;
-	bool moved = dup3(own_fd, fd, O_CLOEXEC) >= 0;
-	close(own_fd);
-	return moved;
+	return dup3(own_fd, fd, O_CLOEXEC) >= 0;
 }
 
 static int create_namespace(int user_namespace_fd, const char *passwd, const char *group)

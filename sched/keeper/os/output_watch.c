@@ -9,6 +9,7 @@
 
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/fd.h"
 
 #define FALLBACK_POLL_US UINT64_C(50000) /* when inotify is unavailable */
 #define HOLE_ALIGNMENT   UINT64_C(4096)
@@ -32,7 +33,7 @@ static void write_index(struct output_watch *w, const void *bytes, size_t len, u
 	uint8_t header[OUTPUT_INDEX_HEADER_SIZE];
 
 	snprintf(path, sizeof(path), "%s.index", w->paths[STREAM_OUT]);
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	AUTO_FD fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
 	if (fd < 0)
 		return; /* directory removed or disk full; readers work without an index */
 	output_index_header_encode(&w->header, header);
@@ -40,7 +41,6 @@ static void write_index(struct output_watch *w, const void *bytes, size_t len, u
 		w->has_index = pwrite(fd, header, sizeof(header), 0) == (ssize_t)sizeof(header);
 	if (w->has_index && pwrite(fd, bytes, len, (off_t)offset) != (ssize_t)len)
 		w->has_index = false; /* rewrite the header with the next entry */
-	close(fd);
 }
 
 static void record_sizes(struct output_watch *w, const uint64_t size[STREAM_COUNT])
@@ -72,7 +72,7 @@ static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t
 	must(gap->to > gap->from);
 	output_index_header_encode(&w->header, header);
 	write_index(w, header, sizeof(header), 0);
-	int fd = w->has_index ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
+	AUTO_FD fd = w->has_index ? open(w->paths[stream], O_WRONLY | O_CLOEXEC | O_NOFOLLOW) : -1;
 	if (fd < 0) {
 		*gap = previous; /* retry at the next check */
 		return;
@@ -80,7 +80,6 @@ static void enforce_max_output(struct output_watch *w, uint32_t stream, uint64_t
 	uint64_t from = previous.to > gap->from ? previous.to : gap->from;
 	(void)!fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from,
 			 (off_t)(gap->to - from));
-	close(fd);
 }
 
 /* --- Polling --- */

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 
 /* The agent sends right after it connects. */
 #define RECEIVE_TIMEOUT_S 10
@@ -46,7 +47,7 @@ bool keeper_service_request(const char *socket_path, char *const *argv, int list
 			    struct os_error *error)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	AUTO_FD fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	bool sent = true;
 
 	if (fd < 0)
@@ -56,7 +57,6 @@ bool keeper_service_request(const char *socket_path, char *const *argv, int list
 		sent = os_error_set(error, "connect", socket_path);
 	else if (!send_request(fd, argv, listen_fd))
 		sent = os_error_set(error, "sendmsg", socket_path);
-	close(fd);
 	return sent;
 }
 
@@ -141,10 +141,8 @@ bool keeper_service_accept(struct keeper_service *out, struct os_error *error)
 		return false;
 	}
 	out->activation_fd = SD_LISTEN_FDS_START;
-	int fd = accept4(out->activation_fd, NULL, NULL, SOCK_CLOEXEC);
+	AUTO_FD fd = accept4(out->activation_fd, NULL, NULL, SOCK_CLOEXEC);
 	if (fd < 0)
 		return os_error_set(error, "accept", "");
-	bool accepted = become_peer(fd, out, error) && receive_request(fd, out, error);
-	close(fd);
-	return accepted;
+	return become_peer(fd, out, error) && receive_request(fd, out, error);
 }

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
+
 /* Each level takes 1 KiB of a spawn thread's stack. Deeper files keep their owner. */
 #define ADOPT_DEPTH_MAX 64u
 
@@ -21,7 +23,7 @@ static void adopt_entries(const struct adoption *a, int parent_fd, unsigned dept
 /* A file with several links keeps its owner, because it may also be one of the node's. */
 static void adopt_entry(const struct adoption *a, int dir_fd, const char *name, unsigned depth)
 {
-	int fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	AUTO_FD fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0)
@@ -32,12 +34,11 @@ static void adopt_entry(const struct adoption *a, int dir_fd, const char *name, 
 			adopt_entries(a, fd, depth + 1);
 		(void)!fchownat(fd, "", a->uid, a->gid, AT_EMPTY_PATH);
 	}
-	close(fd);
 }
 
 static void adopt_entries(const struct adoption *a, int parent_fd, unsigned depth)
 {
-	int fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	AUTO_FD fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	_Alignas(struct dirent64) char entries[512];
 	ssize_t len;
 
@@ -51,7 +52,6 @@ static void adopt_entries(const struct adoption *a, int parent_fd, unsigned dept
 			if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
 				adopt_entry(a, fd, entry->d_name, depth);
 		}
-	close(fd);
 }
 
 bool workdir_adopt(uid_t uid, gid_t gid)

@@ -144,11 +144,9 @@ bool workdirs_set_account(struct workdirs *w, const struct job_user *user, struc
 
 static bool create_workdir(const struct workdirs *w, const char *name, const struct job_user *user)
 {
-	const int fd = open_or_create(w->account_fd, name, PRIVATE_MODE);
-	const bool created = hand_over(fd, user);
+	AUTO_FD fd = open_or_create(w->account_fd, name, PRIVATE_MODE);
 
-	fd_close(fd);
-	return created;
+	return hand_over(fd, user);
 }
 
 bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user,
@@ -286,7 +284,7 @@ void workdirs_discard_private(const struct workdirs *w)
 void workdirs_exec_cleaner(const struct workdirs *w)
 {
 	static char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
-	const int fd = openat(w->trash_fd, ".", O_RDONLY | O_DIRECTORY);
+	AUTO_FD fd = openat(w->trash_fd, ".", O_RDONLY | O_DIRECTORY);
 	sigset_t none;
 
 	if (fd < 0)
@@ -296,5 +294,4 @@ void workdirs_exec_cleaner(const struct workdirs *w)
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fchdir(fd) == 0)
 		execle("/usr/bin/find", "find", ".", "-xdev", "-mindepth", "1", "-delete",
 		       (char *)NULL, environment);
-	close(fd);
 }
