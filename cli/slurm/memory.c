@@ -1,7 +1,6 @@
 /* Reads the kill counter of this process's memory cgroup, and adjusts its OOM score. */
 #include "cli/slurm/memory.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "core/base/bytes_ops.h"
@@ -89,6 +88,20 @@ uid_t fd_peer_uid(int fd)
 	socklen_t len = sizeof(peer);
 
 	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.uid : (uid_t)-1;
+}
+
+ssize_t fd_send(int socket, struct msghdr message, const int *fds, size_t count, int flags)
+{
+	_Alignas(struct cmsghdr) char control[CMSG_SPACE(253 * sizeof(int))] = {0};
+	const struct cmsghdr header = {CMSG_LEN(count * sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
+
+	if (count > 0) {
+		memcpy(control, &header, sizeof(header));
+		memcpy(control + CMSG_LEN(0), fds, count * sizeof(int));
+		message.msg_control = control;
+		message.msg_controllen = CMSG_SPACE(count * sizeof(int));
+	}
+	return sendmsg(socket, &message, flags | MSG_NOSIGNAL);
 }
 
 bool file_read_at(int directory, const char *name, struct buffer *out)

@@ -1,7 +1,7 @@
 /* Blocking I/O on descriptors. Reads and writes continue after a signal. */
 #pragma once
 
-#include <sys/types.h>
+#include <sys/socket.h>
 
 #include "core/base/bytes.h"
 
@@ -22,6 +22,8 @@ int fd_move_up(int fd, int min);
 uint64_t fd_raise_limit(void);
 /* The user at the other end of a Unix socket, or -1. */
 uid_t fd_peer_uid(int fd);
+/* sendmsg() with up to 253 descriptors, which is the kernel's limit, and without SIGPIPE. */
+ssize_t fd_send(int socket, struct msghdr message, const int *fds, size_t count, int flags);
 
 /* fd_read_all() for the file `name`, as openat() finds it. Does not wait for a FIFO. */
 bool file_read_at(int directory, const char *name, struct buffer *out);

@@ -1,7 +1,6 @@
 /* The agent's event loop, with signal handling and process-wide tuning. */
 #include "net/uv/loop.h"
 
-#include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
 #include <sodium.h>

@@ -4,22 +4,7 @@
 #include "core/base/must.h"
 #include "sched/director/commit.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/admission.h"
-#include "sched/director/control/jobs/deferred_actions.h"
-#include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/jobs/job_timers.h"
-#include "sched/director/control/jobs/job_watch.h"
-#include "sched/director/control/role/backup.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/read_fence.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/services/calendar_runner.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/attach.h"
-#include "sched/director/control/workers/leases.h"
-#include "sched/director/control/workers/reports.h"
-#include "sched/director/control/workers/worker_admin.h"
 
 static void start_serving(struct director *d, const struct notification *notification,
 			  struct outbox *outbox)

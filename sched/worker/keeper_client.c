@@ -5,11 +5,12 @@
 
 #include "core/base/backoff.h"
 #include "core/base/must.h"
+#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/launcher_protocol.h"
 #include "sched/proto/slurm_job.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/job_environment.h"
-#include "sched/worker/launch_order.h"
 
 #define LIST_RETRY_US     UINT64_C(2000000)
 #define INHERITED_IDLE_US UINT64_C(1000000)
@@ -217,6 +218,33 @@ static struct path attempt_path(const struct worker *w, struct attempt attempt, 
 	return absolute_path(w, spool_path(attempt, name));
 }
 
+/* If the assignment has a ticket, replace the command, environment and secrets of `spawn` by a launch
+ * order, which overwrites `storage` and borrows from it. */
+static void apply_launch_order(const struct job_host *host, const struct assignment *assignment,
+			       struct epoch epoch, struct keeper_message *spawn,
+			       struct buffer *storage)
+{
+	struct launch_order order = {.ticket = assignment->ticket,
+				     .epoch = epoch,
+				     .has_gpus = host->has_gpus,
+				     .image_cache_max = host->image_cache_max};
+	AUTO_BUFFER description = BUFFER_INIT(KEEPER_FRAME_MAX);
+
+	if (assignment->ticket.len == 0)
+		return;
+	snprintf(order.node_name, sizeof(order.node_name), "%s", host->name);
+	must_ok(launch_description_encode(assignment, &description));
+	order.description = buffer_bytes(&description);
+	buffer_clear(storage);
+	must_ok(launch_order_encode(&order, storage));
+	spawn->spawn.launch_order = buffer_bytes(storage);
+	/* A keeper that ignored the order could not execute this. */
+	spawn->spawn.argv = BYTES("\x91\xa1/");
+	spawn->spawn.env = BYTES("\x90");
+	spawn->spawn.user = "";
+	spawn->spawn.options.secrets = (struct bytes){0};
+}
+
 static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		       const struct assignment *assignment, struct outbox *outbox)
 {
@@ -256,7 +284,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
-	launch_order_apply(&host, assignment, entry->epoch, &message, &env);
+	apply_launch_order(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(&message, outbox);
 }
 

@@ -1,7 +1,8 @@
 /* The director's state: the shared model and one member for each stateful module.
  *
  * Any module may read any member. A module's state is written only by the module it is named
- * after. The model is updated by the modules that make decisions. */
+ * after. The model is updated by the modules that make decisions. A file that includes this header
+ * does not repeat those of the members' modules. */
 #pragma once
 
 #include <stdbool.h>

@@ -7,7 +7,6 @@
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 /* --- Links --- */

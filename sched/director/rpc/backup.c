@@ -1,9 +1,7 @@
 /* Request handler for backups. */
-#include "sched/director/control/role/backup.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 
 void rpc_handle_backup(struct director *d, const struct rpc_request *request,

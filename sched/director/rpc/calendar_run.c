@@ -5,7 +5,6 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/submit.h"

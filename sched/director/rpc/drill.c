@@ -7,9 +7,6 @@
 #include "sched/api/role.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/standbys.h"
-#include "sched/director/control/txn.h"
 
 /* Returns an error message if the cluster would not survive the drill or the result would be
  * ambiguous, otherwise NULL. */

@@ -5,7 +5,6 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 

@@ -4,13 +4,11 @@
 #include "core/base/text.h"
 #include "sched/api/invites.h"
 #include "sched/api/record_columns.h"
-#include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 /* At the limit, delete the oldest invite that has ended. Returns false if there is none. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 

@@ -4,7 +4,6 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/rpc/handlers.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */

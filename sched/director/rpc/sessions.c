@@ -4,7 +4,6 @@
 #include "core/base/text.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/proto/session_protocol.h"

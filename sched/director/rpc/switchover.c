@@ -6,9 +6,6 @@
 #include "sched/api/role.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/read_fence.h"
-#include "sched/director/control/role/standbys.h"
 #include "sched/director/rpc/handlers.h"
 
 static bool is_member(const struct worker_entry *worker)

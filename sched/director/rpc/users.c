@@ -3,10 +3,8 @@
 
 #include "core/base/text.h"
 #include "sched/api/access.h"
-#include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/accounts.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/director/rpc/handlers.h"
 
 /* A login this recent proves that a user who sets a new password knows the current one. */

@@ -10,7 +10,6 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/job_rows.h"

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/fd.h"
 
 #define HEADER_SIZE 4u
 #define REPLY_MAX   4096u
@@ -35,23 +36,12 @@ static bool send_frame(int fd, struct buffer *frame, const int *fds, uint32_t fd
 {
 	struct iovec rest = {frame->data, frame->len};
 	struct msghdr message = {.msg_iov = &rest, .msg_iovlen = 1};
-	struct fd_control control = {0};
 	ssize_t sent = 0;
 
 	put_u32(frame->data, (uint32_t)(frame->len - HEADER_SIZE));
-	if (fd_count > 0) {
-		struct cmsghdr *header = (struct cmsghdr *)&control;
-
-		header->cmsg_level = SOL_SOCKET;
-		header->cmsg_type = SCM_RIGHTS;
-		header->cmsg_len = CMSG_LEN(fd_count * sizeof(int));
-		memcpy(CMSG_DATA(header), fds, fd_count * sizeof(int));
-		message.msg_control = &control;
-		message.msg_controllen = CMSG_SPACE(fd_count * sizeof(int));
-	}
-	while (rest.iov_len > 0 && (sent = sendmsg(fd, &message, MSG_NOSIGNAL)) > 0) {
+	while (rest.iov_len > 0 && (sent = fd_send(fd, message, fds, fd_count, 0)) > 0) {
 		rest = (struct iovec){(uint8_t *)rest.iov_base + sent, rest.iov_len - (size_t)sent};
-		message.msg_controllen = 0;
+		fd_count = 0;
 	}
 	const int errnum = errno;
 

@@ -27,20 +27,13 @@ struct fd_control {
 static bool send_request(int fd, char *const *argv, int listen_fd)
 {
 	struct iovec parts[KEEPER_SERVICE_ARGS_MAX];
-	struct fd_control control = {0};
-	struct msghdr message = {
-		.msg_iov = parts, .msg_control = &control, .msg_controllen = sizeof(control)};
-	struct cmsghdr *header = (struct cmsghdr *)&control;
+	struct msghdr message = {.msg_iov = parts};
 
 	for (; *argv != NULL; argv++) {
 		must(message.msg_iovlen < KEEPER_SERVICE_ARGS_MAX);
 		parts[message.msg_iovlen++] = (struct iovec){*argv, strlen(*argv) + 1};
 	}
-	header->cmsg_level = SOL_SOCKET;
-	header->cmsg_type = SCM_RIGHTS;
-	header->cmsg_len = CMSG_LEN(sizeof(listen_fd));
-	memcpy(CMSG_DATA(header), &listen_fd, sizeof(listen_fd));
-	return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0;
+	return fd_send(fd, message, &listen_fd, 1, 0) >= 0;
 }
 
 bool keeper_service_request(const char *socket_path, char *const *argv, int listen_fd,
@@ -48,16 +41,13 @@ bool keeper_service_request(const char *socket_path, char *const *argv, int list
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	AUTO_FD fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	bool sent = true;
 
 	if (fd < 0)
 		return os_error_set(error, "socket", "");
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", socket_path);
 	if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0)
-		sent = os_error_set(error, "connect", socket_path);
-	else if (!send_request(fd, argv, listen_fd))
-		sent = os_error_set(error, "sendmsg", socket_path);
-	return sent;
+		return os_error_set(error, "connect", socket_path);
+	return send_request(fd, argv, listen_fd) || os_error_set(error, "sendmsg", socket_path);
 }
 
 static bool adopt_peer_groups(int fd)

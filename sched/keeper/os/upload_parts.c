@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
 #include "sched/proto/blob_parts.h"
 
 struct sender {
@@ -22,22 +23,10 @@ struct sender {
 /* Closes the descriptors, also after a failure. */
 static bool flush(struct sender *s)
 {
-	union {
-		struct cmsghdr header;
-		char space[CMSG_SPACE(sizeof(s->fds))];
-	} control = {.space = {0}};
-	const size_t size = s->count * sizeof(int);
 	struct iovec text = {s->root.s, strlen(s->root.s)};
-	const struct msghdr message = {.msg_iov = &text,
-				       .msg_iovlen = 1,
-				       .msg_control = &control,
-				       .msg_controllen = CMSG_SPACE(size)};
-
-	control.header.cmsg_len = CMSG_LEN(size);
-	control.header.cmsg_level = SOL_SOCKET;
-	control.header.cmsg_type = SCM_RIGHTS;
-	memcpy(control.space + CMSG_LEN(0), s->fds, size);
-	const bool sent = s->count == 0 || sendmsg(s->socket, &message, MSG_DONTWAIT) >= 0;
+	const struct msghdr message = {.msg_iov = &text, .msg_iovlen = 1};
+	const bool sent =
+		s->count == 0 || fd_send(s->socket, message, s->fds, s->count, MSG_DONTWAIT) >= 0;
 	const int errnum = errno == ETOOMANYREFS ? EMFILE : errno;
 
 	while (s->count > 0)

@@ -8,7 +8,6 @@
 #include "sched/store/embedded/damage.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "core/base/text.h"
 #include "sched/store/embedded/internal.h"

@@ -6,11 +6,9 @@
 
 #include "core/base/text.h"
 #include "sched/api/invites.h"
-#include "sched/director/control/access/access_records.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
 #include "sched/job/state_key.h"
 
 /* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */

@@ -7,9 +7,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
 #include "sched/director/control/jobs/steps.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/launch.h"
 #include "sched/job/state_key.h"
 

@@ -3,8 +3,6 @@
 
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/txn.h"
 
 static bool read_unchecked(const struct director *d, const struct job_entry *entry, struct job *job)
 {

@@ -6,7 +6,6 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/dependency.h"
 
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };

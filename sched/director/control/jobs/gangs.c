@@ -3,7 +3,6 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/job_attempts.h"
 
 #define GANG_WAIT_US UINT64_C(1000000)
 

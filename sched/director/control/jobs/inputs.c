@@ -7,7 +7,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/input_list.h"
 
 /* Listing an archive takes a few microseconds. The pause keeps that a small share of the CPU. */

@@ -5,9 +5,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/admission.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"

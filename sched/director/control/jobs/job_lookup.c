@@ -8,8 +8,6 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/state_key.h"
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"

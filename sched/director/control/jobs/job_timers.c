@@ -4,8 +4,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/admission.h"
-#include "sched/director/control/txn.h"
 
 /* Smaller backward jumps of the wall clock are ignored. */
 #define CLOCK_SLACK_US UINT64_C(1000000)

@@ -10,10 +10,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/txn.h"
 
 void job_watch_init(struct director *d)
 {

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
 
 #define ROW_BYTES 8192u
 /* As long as the client may take to submit the job. */

@@ -6,10 +6,6 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/placement/fit.h"
 
 /* Jobs examined behind one that does not fit, in every turn. */

@@ -10,8 +10,6 @@
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/txn.h"
 #include "sched/proto/job_inputs.h"
 
 /* The pauses grow with the number of copies, so that their share of the CPU does not. */

@@ -9,7 +9,6 @@
 #include "sched/auth/records.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/idempotency.h"
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */

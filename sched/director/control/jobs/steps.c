@@ -5,9 +5,6 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/job/gang.h"
 
 /* A worker may run the next step of its job even while it accepts no other jobs. */

@@ -9,7 +9,6 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/limits/limit_checks.h"
-#include "sched/director/control/role/failover.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/job/dependency.h"

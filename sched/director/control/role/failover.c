@@ -11,8 +11,6 @@
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/control/role/standbys.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/model/audit.h"
 #include "sched/director/model/role_monitor.h"
 

@@ -4,7 +4,6 @@
 #include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 #define RETRY_US UINT64_C(1000000)

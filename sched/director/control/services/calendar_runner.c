@@ -9,15 +9,11 @@
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/admission.h"
 #include "sched/director/control/limits/limit_checks.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/wall_clock.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
-#include "sched/director/control/txn.h"
 
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
 #define ZONE_FILE_MAX          (64u << 10)

@@ -5,13 +5,7 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/jobs/job_watch.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/announce.h"
-#include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/state/schema_version.h"

@@ -4,9 +4,6 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/read_fence.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 void leases_init(struct director *d)

@@ -5,12 +5,7 @@
 #include <stdio.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/jobs/job_watch.h"
-#include "sched/director/control/workers/announce.h"
-#include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
-#include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 /* When to revisit a lost worker's job that had an uncommitted change. Parallel steps are lost one

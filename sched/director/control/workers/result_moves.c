@@ -2,9 +2,6 @@
 #include "sched/director/control/workers/result_moves.h"
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/failover.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/txn.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/result_moves.h"
 

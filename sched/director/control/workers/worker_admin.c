@@ -3,8 +3,6 @@
 #include "sched/director/control/workers/worker_admin.h"
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/announce.h"
 #include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_expiry.h"

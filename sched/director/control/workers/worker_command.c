@@ -8,13 +8,6 @@
 #include "core/base/must.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/job_attempts.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/txn.h"
-#include "sched/director/control/workers/announce.h"
-#include "sched/director/control/workers/image_assignment.h"
-#include "sched/director/control/workers/launch_tickets.h"
-#include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/job/launch.h"
@@ -28,6 +21,35 @@ static uint32_t port_offset(const struct director *d, const struct job *job)
 	const uint32_t stride = 1237; /* far from the ports of the following jobs */
 
 	return schema_upgrade_reached(d, SCHEMA_COMBINATIONS) ? stride * (job->attempt - 1) : 0;
+}
+
+/* Without a digest, the attempt only resolves the tag (control/jobs/image_pin.h). */
+static void complete_image(const struct director *d, const struct job *job,
+			   struct assignment *assignment)
+{
+	struct exec_options *options = &assignment->options;
+
+	snprintf(options->image.owner, sizeof(options->image.owner), "%s",
+		 OWNER_OF(d->map, job).key);
+	const bool has_steps = job_has_shared_workdir(job) && !job_spec_is_gang(&job->spec);
+
+	options->image.uses_job_directory =
+		job->spec.directory[0] || has_steps || job->spec.checkpoint[0] ||
+		options->files.upload.size > 0 || options->files.inputs.text.len > 0 ||
+		options->files.download.len > 0;
+	if (!job_image_is_pending(&options->image))
+		return;
+	/* Whatever creates a shared workdir has to unpack the files. */
+	const struct exec_options all = *options;
+
+	*options = (struct exec_options){.secrets = all.secrets, .image = all.image};
+	if (assignment->run != 0 || job_image_is_in_job_directory(&all.image))
+		options->files =
+			(struct job_files){.upload = all.files.upload, .inputs = all.files.inputs};
+	if (all.image.awaits_pulls)
+		options->limits = all.limits;
+	options->image.resolve_only = true;
+	assignment->noop = false;
 }
 
 static void build_assignment(struct director *d, const struct worker_entry *worker,
@@ -77,7 +99,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 		assignment->options.session.kind = SESSION_JOB;
 	assignment->options.image.outer_words = 0;
 	if (assignment->options.image.reference[0])
-		image_assignment_complete(d, job, assignment);
+		complete_image(d, job, assignment);
 	/* An older worker only resolves. It would drop the field, which its launch ticket covers. */
 	if (!(worker->capabilities & EXEC_CAP_SUPERVISION))
 		assignment->options.image.awaits_pulls = false;

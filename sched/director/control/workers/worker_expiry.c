@@ -6,8 +6,6 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/role/schema_upgrade.h"
-#include "sched/director/control/txn.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 /* Delay before revisiting a worker whose change is due but cannot be made yet. */

@@ -5,7 +5,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/workers/announce.h"
 #include "sched/job/state_key.h"
 #include "sched/job/worker_record.h"
 
