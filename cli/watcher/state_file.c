@@ -159,13 +159,11 @@ static enum err sync_directory(const struct state_file *file)
 
 enum err state_file_save(struct state_file *file, const struct event_queue *queue)
 {
-	struct buffer content = BUFFER_INIT(FILE_SIZE_MAX);
-
+	AUTO_BUFFER content = BUFFER_INIT(FILE_SIZE_MAX);
 	enum err err = encode(queue, &content);
 
 	if (err == OK)
 		err = file_write(file->path, buffer_bytes(&content), 0600, (gid_t)-1);
-	buffer_fini(&content);
 	/* A power cut may undo a later version, but must not leave none. */
 	if (err == OK && !file->exists)
 		err = sync_directory(file);

@@ -7,6 +7,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "core/os/fd.h"
+
 static uint8_t block[64 << 10];
 
 struct id digest_name(const char *name, size_t len)
@@ -45,14 +47,9 @@ struct id digest_path(const char *path)
 		return digest_name(target, (size_t)len);
 	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
 		return id_none;
-	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	AUTO_FD fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
-	if (fd < 0)
-		return id_none;
-	const struct id digest = digest_content(NULL, fd);
-
-	close(fd);
-	return digest;
+	return fd < 0 ? id_none : digest_content(NULL, fd);
 }
 
 struct id digest_entry(struct archive *archive, struct archive_entry *entry)

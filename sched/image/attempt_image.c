@@ -123,7 +123,6 @@ static const char *start_directory(const struct attempt_image *job, char *const 
 struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 {
 	struct attempt_image *job = open_image(plan);
-	struct pull_error error = {0};
 
 	if (!job)
 		return NULL;
@@ -136,8 +135,7 @@ struct attempt_image *attempt_image_prepare(const struct image_plan *plan)
 	if (!pull_image(job) || !find_user(job))
 		return NULL;
 	if (!joins_open_scratch(&job->cache, &job->root)) {
-		pull_fail_errno(&error, "create the container's root");
-		report_image(job, error.text);
+		report_errno("create the container's root", "");
 		return NULL;
 	}
 	return job;

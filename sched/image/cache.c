@@ -119,15 +119,10 @@ static void remove_directory(const void *context, int parent, const char *name, 
 		(void)unlinkat(parent, name, AT_REMOVEDIR);
 }
 
-static void remove_locked(const struct cache *cache, int fd, const char *name)
-{
-	remove_directory(NULL, cache->fd, name, fd);
-	close(fd);
-}
-
 void scratch_remove(const struct cache *cache, const struct scratch *scratch)
 {
-	remove_locked(cache, scratch->fd, scratch->name);
+	remove_directory(NULL, cache->fd, scratch->name, scratch->fd);
+	close(scratch->fd);
 }
 
 void cache_sweep(const struct cache *cache)
@@ -195,17 +190,15 @@ bool cache_entry_set_size(int fd, uint64_t size)
 
 static bool evict(const struct cache *cache, const char *key)
 {
-	const int fd = directory_lock(cache->fd, key, LOCK_EX | LOCK_NB);
+	AUTO_FD fd = directory_lock(cache->fd, key, LOCK_EX | LOCK_NB);
 	char name[128];
 
 	if (fd < 0)
 		return false;
 	snprintf(name, sizeof(name), SCRATCH_PREFIX "evicted-%d-%s", (int)getpid(), key);
-	if (renameat(cache->fd, key, cache->fd, name) != 0) {
-		close(fd);
+	if (renameat(cache->fd, key, cache->fd, name) != 0)
 		return false;
-	}
-	remove_locked(cache, fd, name);
+	remove_directory(NULL, cache->fd, name, fd);
 	return true;
 }
 
@@ -241,11 +234,10 @@ static bool describe_image(const struct cache *cache, const char *name, struct c
 
 	if (strlen(name) != sizeof(out->key.s) - 1 || fstatat(cache->fd, name, &st, 0) != 0)
 		return false;
-	const int fd = directory_open(cache->fd, name);
+	AUTO_FD fd = directory_open(cache->fd, name);
 
 	memcpy(out->key.s, name, sizeof(out->key.s));
 	out->size = cache_entry_size(fd);
-	fd_close(fd);
 	out->used = st.st_mtim;
 	return true;
 }

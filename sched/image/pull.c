@@ -256,12 +256,10 @@ static bool copy_archive(struct pull *pull)
 
 static void discard(const struct pull *pull, const char *name)
 {
-	const int fd = directory_open(pull->scratch.fd, name);
+	AUTO_FD fd = directory_open(pull->scratch.fd, name);
 
-	if (fd >= 0) {
+	if (fd >= 0)
 		(void)tree_empty(fd);
-		close(fd);
-	}
 }
 
 /* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */

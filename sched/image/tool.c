@@ -271,14 +271,12 @@ static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 static bool run_once(const struct tool_call *call, struct pull_error *error)
 {
 	/* In memory, because the disk may be full. */
-	const int out_fd = memfd_create("stdout", MFD_CLOEXEC),
-		  err_fd = memfd_create("stderr", MFD_CLOEXEC);
-	const bool ok = out_fd >= 0 && err_fd >= 0 ? run_with_files(call, out_fd, err_fd, error)
-						   : pull_fail_errno(error, "create a file");
+	AUTO_FD out_fd = memfd_create("stdout", MFD_CLOEXEC);
+	AUTO_FD err_fd = memfd_create("stderr", MFD_CLOEXEC);
 
-	fd_close(out_fd);
-	fd_close(err_fd);
-	return ok;
+	if (out_fd < 0 || err_fd < 0)
+		return pull_fail_errno(error, "create a file");
+	return run_with_files(call, out_fd, err_fd, error);
 }
 
 bool tool_run(const struct tool_call *call, struct pull_error *error)
