@@ -19,6 +19,7 @@ from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, partial
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
 from typing import IO, Any, Callable, Iterator, Sequence, Union
+from weakref import WeakSet
 
 import cloudpickle
 
@@ -123,6 +124,7 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
     kept_classes: Sequence[Any] = ()  # cloudpickle would overwrite their attributes with the pickle's
+    received_classes: WeakSet[type] = WeakSet()  # those that came from a pickle, which may update them
 
     def find_class(self, module: str, name: str) -> Any:
         if name == witan_definition.__name__:
@@ -131,8 +133,17 @@ class Unpickler(pickle.Unpickler):
             if name == helper.__name__:
                 return helper
         found, kept = super().find_class(module, name), self.kept_classes
+        received = self.received_classes
+
+        def make_class(*arguments: Any) -> Any:
+            if (cls := found(*arguments)) not in kept:
+                received.add(cls)
+            return cls
+
+        if name.startswith("_make_skeleton_") and module.startswith("cloudpickle."):
+            return make_class
         if name == "_class_setstate" and module.startswith("cloudpickle."):
-            return lambda cls, state: cls if cls in kept else found(cls, state)
+            return lambda cls, state: found(cls, state) if cls in received else cls
         return found
 
 
