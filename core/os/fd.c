@@ -108,9 +108,7 @@ bool file_read_at(int directory, const char *name, struct buffer *out)
 {
 	AUTO_FD fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
-	if (fd < 0)
-		return false;
-	return fd_read_all(fd, out);
+	return fd >= 0 && fd_read_all(fd, out);
 }
 
 ssize_t read_file_start(const char *path, char *out, size_t size)

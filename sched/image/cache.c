@@ -267,11 +267,13 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit)
 	free(images);
 	if (total > cache->quota)
 		(void)file_replace_at(cache->fd, TRIM_DUE, BYTES(""));
+	else
+		(void)unlinkat(cache->fd, TRIM_DUE, 0);
 	return evicted;
 }
 
 void cache_trim_if_due(const struct cache *cache)
 {
-	if (unlinkat(cache->fd, TRIM_DUE, 0) == 0)
+	if (faccessat(cache->fd, TRIM_DUE, F_OK, 0) == 0)
 		(void)cache_trim(cache, cache->quota);
 }

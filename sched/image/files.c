@@ -25,9 +25,7 @@ bool file_replace_at(int directory, const char *name, struct bytes content)
 	(void)unlinkat(directory, name, 0);
 	AUTO_FD fd = openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
-	if (fd < 0)
-		return false;
-	return fd_write_all(fd, content);
+	return fd >= 0 && fd_write_all(fd, content);
 }
 
 bool file_digest(int fd, char digest[IMAGE_DIGEST_LEN + 1])
@@ -71,6 +69,14 @@ bool tree_empty(int directory)
 		fts_close(tree);
 	errno = errnum;
 	return errnum == 0;
+}
+
+void tree_empty_at(int parent, const char *name)
+{
+	AUTO_FD fd = directory_open(parent, name);
+
+	if (fd >= 0)
+		(void)tree_empty(fd);
 }
 
 uint64_t tree_size(int directory)

@@ -254,14 +254,6 @@ static bool copy_archive(struct pull *pull)
 	       save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)));
 }
 
-static void discard(const struct pull *pull, const char *name)
-{
-	AUTO_FD fd = directory_open(pull->scratch.fd, name);
-
-	if (fd >= 0)
-		(void)tree_empty(fd);
-}
-
 /* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */
 static bool decompress_zstd(const struct pull *pull)
 {
@@ -275,7 +267,7 @@ static bool decompress_zstd(const struct pull *pull)
 		      ("oci:" LAYOUT)),
 		 "decompressing the image", NULL))
 		return false;
-	discard(pull, "plain");
+	tree_empty_at(pull->scratch.fd, "plain");
 	return true;
 }
 
@@ -312,12 +304,12 @@ static bool add_to_cache(const struct pull *pull, struct bytes manifest)
 	pull->error->is_permanent = total > pull->cache->quota;
 	if (pull->error->is_permanent)
 		return pull_fail(pull->error,
-				 "its %" PRIu64
+				 "at least %" PRIu64
 				 " MiB exceed this worker's image_cache_max of %" PRIu64 " MiB",
 				 (total >> 20) + 1, pull->cache->quota >> 20);
 	if (pull->source->reference.source == IMAGE_REGISTRY)
 		size += keep_layout(pull, manifest, pull->cache->quota - total);
-	discard(pull, LAYOUT_DIRECTORY);
+	tree_empty_at(pull->scratch.fd, LAYOUT_DIRECTORY);
 	AUTO_FD fd = cache_add(pull->cache, &pull->scratch, UNPACKED, key.s, size);
 
 	if (fd < 0)

@@ -153,7 +153,7 @@ static bool add_layer(struct layer_stack *stack, const struct unpack_request *r,
 static bool add_layers(struct layer_stack *stack, const struct unpack_request *r, int step_fd,
 		       const json_t *descriptors)
 {
-	while (next_digest(stack, r->config))
+	while (next_digest(stack, r->config) && stack_size(stack) <= r->cache->quota)
 		if (!add_layer(stack, r, step_fd, json_array_get(descriptors, stack->count)))
 			return false;
 	AUTO_FD fd = open_writable(stack, r, step_fd);
@@ -173,9 +173,12 @@ static bool unpack_stacked(struct layer_stack *stack, const struct unpack_reques
 	const bool ok = add_layers(stack, r, step_fd, descriptors);
 
 	(void)tree_empty(step_fd);
-	if (!ok)
-		stack_release(stack);
-	return ok;
+	if (ok)
+		return true;
+	for (uint32_t i = 0; i < stack->count; i++)
+		tree_empty_at(r->scratch->fd, stack->keys[i].s);
+	stack_release(stack);
+	return false;
 }
 
 bool stack_unpack(struct layer_stack *stack, const struct unpack_request *r, struct bytes manifest)

@@ -27,7 +27,8 @@ struct unpack_request {
 bool stack_use(struct layer_stack *stack, const struct cache *cache, struct cache_key key,
 	       const struct image_config *config);
 /* Use the image's layers, after unpacking those that are not cached. If they cannot be stacked, the
- * stack stays empty, and the image's own entry gets all files. */
+ * stack stays empty, and the image's own entry gets all files. It stops early above the quota, which the
+ * caller must check. */
 bool stack_unpack(struct layer_stack *stack, const struct unpack_request *request,
 		  struct bytes manifest);
 
