@@ -30,7 +30,7 @@ T = TypeVar("T")
 DEFAULT_WORKERS_MAX = 256
 REFUSED_KEYWORDS = {"array", "each_line", "key", "stdin", "directory", "steps", "file", "mp_context",
                     "max_tasks_per_child"}
-REFUSED_WITH_REUSE = {"retries", "checkpoint", "preemptible", "nodes", "tasks_per_node"}
+REFUSED_WITH_REUSE = {"retries", "checkpoint", "preemptible", "nodes", "tasks_per_node", "stdout_file", "overlay"}
 CACHE_NAME = f"__pycache__/{{}}.{sys.implementation.cache_tag}.pyc"
 # Runs the first of its arguments that exists.
 FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '

@@ -62,6 +62,7 @@ def serve(calls: ModuleType) -> None:
         if request == FILLER:
             continue
         for outcome in calls.run_calls(source):
+            os.set_blocking(out, True)  # it shares this flag with the functions' stdout
             flush_streams()
             if source.closed:
                 os._exit(0)  # as in main()
