@@ -31,7 +31,7 @@ FEATURES = {
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
                                          "self-build upload-*", "", "sched/transfer"),
-    "Container images": ("images", "images* supervisor", "containers", ""),
+    "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
     "Accounts and isolation": ("accounts", "*accounts* isolation launcher-*", "accounts isolation", "sched/launcher"),
     "Secure mode": ("security", "access convert flood invites revoke rotate *secur* worker-rights", "", "sched/auth"),

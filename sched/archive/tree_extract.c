@@ -47,11 +47,11 @@ struct tree_extractor {
 
 static bool failed(const struct tree_extractor *e)
 {
-	return report("cannot unpack %s: %s", e->name,
-		      errno == ENOTDIR || errno == ELOOP
-			      ? "a file or symbolic link is in place of a directory, and links are "
-				"not followed"
-			      : strerror(errno));
+	if (errno != ENOTDIR && errno != ELOOP)
+		return report_errno("unpack ", e->name);
+	return report("cannot unpack %s: a file or symbolic link is in place of a directory, and "
+		      "links are not followed",
+		      e->name);
 }
 
 static bool close_file(struct tree_extractor *e)
