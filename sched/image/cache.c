@@ -267,7 +267,7 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit)
 	free(images);
 	if (total > cache->quota)
 		(void)file_replace_at(cache->fd, TRIM_DUE, BYTES(""));
-	else
+	else if (evicted == 0) /* otherwise the total is old */
 		(void)unlinkat(cache->fd, TRIM_DUE, 0);
 	return evicted;
 }

@@ -14,6 +14,7 @@ import io
 import pickle
 import struct
 import sys
+import threading
 import traceback
 from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, partial
@@ -123,8 +124,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
-    kept_classes: Sequence[Any] = ()  # cloudpickle would overwrite their attributes with the pickle's
-    received_classes: WeakSet[type] = WeakSet()  # those that came from a pickle, which may update them
+    received_classes: WeakSet[type] = WeakSet()  # a pickle may update these, but not the process's own
+    classes_lock = threading.RLock()
 
     def find_class(self, module: str, name: str) -> Any:
         if name == witan_definition.__name__:
@@ -132,12 +133,13 @@ class Unpickler(pickle.Unpickler):
         for helper in HELPERS:
             if name == helper.__name__:
                 return helper
-        found, kept = super().find_class(module, name), self.kept_classes
-        received = self.received_classes
+        found, received = super().find_class(module, name), self.received_classes
 
         def make_class(*arguments: Any) -> Any:
-            if (cls := found(*arguments)) not in kept:
-                received.add(cls)
+            with self.classes_lock:
+                known = cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID.get(arguments[-2])
+                if (cls := found(*arguments)) is not known:
+                    received.add(cls)
             return cls
 
         if name.startswith("_make_skeleton_") and module.startswith("cloudpickle."):
@@ -173,12 +175,7 @@ class Definitions:
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        """A class that this process already has stays as it is, even if `data` contains a copy of it."""
-        if b"_class_setstate" not in data:
-            return self.unpickler(data).load() if b"witan_" in data else pickle.loads(data)
-        unpickler = self.unpickler(data)
-        unpickler.kept_classes = [ref() for ref in cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID.valuerefs()]
-        return unpickler.load()
+        return self.unpickler(data).load() if b"witan_" in data or b"_class_setstate" in data else pickle.loads(data)
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:
