@@ -279,6 +279,7 @@ executors: weakref.WeakSet[Executor] = weakref.WeakSet()
 
 
 def after_fork() -> None:
+    calls.Unpickler.classes_lock = threading.RLock()
     for executor in executors:
         executor._after_fork()
 
