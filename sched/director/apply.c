@@ -13,7 +13,7 @@
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
 
-void apply_load_state(struct director *d, struct outbox *outbox)
+void apply_load_state(struct director *d)
 {
 	const struct job_entry *last_ended, *last_active;
 	uint32_t unreadable = 0;
@@ -32,55 +32,54 @@ void apply_load_state(struct director *d, struct outbox *outbox)
 	txn_observe_stamp(d, last_active ? last_active->submitted_us : 0);
 	for (uint32_t i = 0; i < d->workers.count; i++)
 		txn_observe_stamp(d, d->workers.entries[i]->registered_us);
-	if (unreadable && outbox)
-		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable job records: count=%u",
+	if (unreadable && d->outbox)
+		outbox_log(d->outbox, LOG_LEVEL_ERROR, "ignoring unreadable job records: count=%u",
 			   unreadable);
 }
 
 /* EXIT_CONFIG keeps systemd from restarting a program that cannot read the state. */
-static void exit_unsupported(struct director *d, const char *reason, struct outbox *outbox)
+static void exit_unsupported(struct director *d, const char *reason)
 {
-	outbox_log(outbox, LOG_LEVEL_ERROR, "%s", reason);
-	leadership_stop(d, "the state is too new", outbox);
+	outbox_log(d->outbox, LOG_LEVEL_ERROR, "%s", reason);
+	leadership_stop(d, "the state is too new");
 	d->state_unsupported = true;
-	outbox_exit(outbox, EXIT_CONFIG);
+	outbox_exit(d->outbox, EXIT_CONFIG);
 }
 
-static void apply_schema_version(struct director *d, uint32_t version, struct outbox *outbox)
+static void apply_schema_version(struct director *d, uint32_t version)
 {
 	char reason[200];
 
 	if (schema_version_check(version, d->schema_upgrade.version.supported, reason) != OK) {
-		exit_unsupported(d, reason, outbox);
+		exit_unsupported(d, reason);
 		return;
 	}
 	if (version > d->schema_upgrade.version.committed && d->serving)
-		outbox_log(outbox, LOG_LEVEL_INFO, "state schema upgraded: level=%u from=%u",
+		outbox_log(d->outbox, LOG_LEVEL_INFO, "state schema upgraded: level=%u from=%u",
 			   version, d->schema_upgrade.version.committed);
 	schema_upgrade_set_committed(d, version);
 }
 
-static void exit_unknown_key(struct director *d, struct bytes key, struct outbox *outbox)
+static void exit_unknown_key(struct director *d, struct bytes key)
 {
 	char reason[200];
 
 	schema_version_unknown_key_error(key, reason);
-	exit_unsupported(d, reason, outbox);
+	exit_unsupported(d, reason);
 }
 
-void apply_snapshot(struct director *d, struct outbox *outbox)
+void apply_snapshot(struct director *d)
 {
 	struct bytes key;
 
-	leadership_stop(d, "a snapshot replaced the state", outbox);
-	apply_load_state(d, outbox);
-	apply_schema_version(d, schema_version_read(d->map), outbox);
+	leadership_stop(d, "a snapshot replaced the state");
+	apply_load_state(d);
+	apply_schema_version(d, schema_version_read(d->map));
 	if (!d->state_unsupported && state_key_find_unknown(d->map, &key))
-		exit_unknown_key(d, key, outbox);
+		exit_unknown_key(d, key);
 }
 
-static void apply_job(struct director *d, struct bytes name, struct bytes record, bool deleted,
-		      struct outbox *outbox)
+static void apply_job(struct director *d, struct bytes name, struct bytes record, bool deleted)
 {
 	struct job_entry *entry;
 	struct job job;
@@ -95,7 +94,7 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 		return;
 	}
 	if (job_decode(record, &job) != OK || !id_equal(job.id, id)) {
-		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable job record: id=%s",
+		outbox_log(d->outbox, LOG_LEVEL_ERROR, "ignoring unreadable job record: id=%s",
 			   id_text(id).s);
 		return;
 	}
@@ -103,12 +102,12 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 	entry = job_index_update(&d->jobs, &job);
 	if (entry->pending_token)
 		return; /* this director's own batch; NOTIFY_COMMITTED follows */
-	job_watch_notify(d, entry, outbox);
+	job_watch_notify(d, entry);
 	/* On the active director, this is a rolled-back batch that committed after all. Its
 	 * commands were never sent, so reconcile with the workers' inventories. */
 	for (; d->serving && entry; entry = entry->next_step)
 		if (entry->worker && entry->worker->attached)
-			announce_to_worker(d, entry->worker, outbox);
+			announce_to_worker(d, entry->worker);
 }
 
 static void apply_certified_labels(struct director *d, struct bytes name)
@@ -132,7 +131,7 @@ static void log_remote_action(struct bytes value, struct outbox *outbox)
 			   record.owner, record.action, record.text);
 }
 
-void apply_batch(struct director *d, const struct notification *notification, struct outbox *outbox)
+void apply_batch(struct director *d, const struct notification *notification)
 {
 	const struct bytes none = {0};
 	struct batch_reader reader;
@@ -152,7 +151,7 @@ void apply_batch(struct director *d, const struct notification *notification, st
 
 		switch (kind) {
 		case STATE_JOB:
-			apply_job(d, name, value, deleted, outbox);
+			apply_job(d, name, value, deleted);
 			break;
 		case STATE_WORKER:
 			worker_registry_apply(d, name, deleted ? none : value);
@@ -172,8 +171,8 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			limit_records_apply_identity(d, name);
 			break;
 		case STATE_SCHEMA_VERSION:
-			apply_schema_version(
-				d, deleted ? SCHEMA_INITIAL : schema_version_decode(value), outbox);
+			apply_schema_version(d, deleted ? SCHEMA_INITIAL
+							: schema_version_decode(value));
 			break;
 		case STATE_ROLE:
 		case STATE_HELD:
@@ -181,19 +180,19 @@ void apply_batch(struct director *d, const struct notification *notification, st
 			break;
 		case STATE_CALENDAR:
 		case STATE_FIRED:
-			calendar_records_apply(d, kind, name, deleted ? none : value, outbox);
+			calendar_records_apply(d, kind, name, deleted ? none : value);
 			break;
 		case STATE_RESULT_COPY:
 			if (!deleted)
-				result_copies_apply(d, value, outbox);
+				result_copies_apply(d, value);
 			break;
 		case STATE_OTHER:
 			if (!deleted)
-				exit_unknown_key(d, key, outbox);
+				exit_unknown_key(d, key);
 			break;
 		case STATE_AUDIT:
 			if (!deleted && d->serving)
-				log_remote_action(value, outbox);
+				log_remote_action(value, d->outbox);
 			break;
 		case STATE_IDEMPOTENCY:
 		case STATE_SERVICE:

@@ -6,16 +6,14 @@
 #pragma once
 
 #include "core/machine/notification.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
-/* Rebuild the model from the map. Unreadable job records are logged unless `outbox` is NULL. */
-void apply_load_state(struct director *d, struct outbox *outbox);
+/* Rebuild the model from the map. Unreadable job records are logged except in director_open(). */
+void apply_load_state(struct director *d);
 
 /* Handle NOTIFY_RESTORED: a snapshot has replaced the whole map. */
-void apply_snapshot(struct director *d, struct outbox *outbox);
+void apply_snapshot(struct director *d);
 
 /* Handle NOTIFY_APPLIED. */
-void apply_batch(struct director *d, const struct notification *notification,
-		 struct outbox *outbox);
+void apply_batch(struct director *d, const struct notification *notification);

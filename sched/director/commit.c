@@ -24,17 +24,16 @@ static void finish_worker_write(struct director *d, const struct commit_action *
 	worker_admin_check_now(d);
 }
 
-static void run_commit_action(struct director *d, const struct commit_action *action,
-			      struct outbox *outbox)
+static void run_commit_action(struct director *d, const struct commit_action *action)
 {
 	struct job_entry *entry = job_index_find_step(&d->jobs, action->attempt);
 
 	switch (action->kind) {
 	case ON_COMMIT_REPLY_SUBMITTED:
-		admission_committed(d, action, outbox);
+		admission_committed(d, action);
 		break;
 	case ON_COMMIT_REPLY_OK:
-		reply_ok(&action->reply, outbox);
+		reply_ok(&action->reply, d->outbox);
 		break;
 	case ON_COMMIT_START_ATTEMPT:
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt)) {
@@ -42,50 +41,49 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 			entry->undelivered =
 				!entry->acknowledged && entry->worker &&
 				(!entry->worker->accepted || entry->worker->must_reattach);
-			worker_command_start(d, entry, false, outbox);
+			worker_command_start(d, entry, false);
 		}
 		break;
 	case ON_COMMIT_END_ATTEMPT:
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
-			worker_command_cancel(d, entry, outbox);
+			worker_command_cancel(d, entry);
 		break;
 	case ON_COMMIT_SET_TIMEOUT:
 		for (entry = job_index_find(&d->jobs, action->subject); entry;
 		     entry = entry->next_step)
-			worker_command_set_timeout(d, entry, outbox);
+			worker_command_set_timeout(d, entry);
 		break;
 	case ON_COMMIT_ACK_REPORT:
-		reports_committed(d, action, outbox);
+		reports_committed(d, action);
 		break;
 	case ON_COMMIT_ACK_ATTACH:
 		finish_worker_write(d, action, true);
-		attach_registration_committed(d, action, outbox);
+		attach_registration_committed(d, action);
 		break;
 	case ON_COMMIT_WORKER_UPDATED:
 		finish_worker_write(d, action, true);
-		rpc_workers_committed(d, action, outbox);
+		rpc_workers_committed(d, action);
 		break;
 	case ON_COMMIT_GRANT_GRACE:
 		finish_worker_write(d, action, true);
-		leases_grant_restart_grace(d, action, outbox);
+		leases_grant_restart_grace(d, action);
 		break;
 	case ON_COMMIT_EXTEND_LEASE:
 		finish_worker_write(d, action, true);
-		lease_extension_write_done(d, action->subject, true, outbox);
+		lease_extension_write_done(d, action->subject, true);
 		break;
 	case ON_COMMIT_START_DRILL:
-		rpc_drill_committed(d, action, outbox);
+		rpc_drill_committed(d, action);
 		break;
 	case ON_COMMIT_ROLE_RECORDED:
 	case ON_COMMIT_HAND_OVER:
-		failover_committed(d, action, outbox);
+		failover_committed(d, action);
 		break;
 	}
 }
 
 /* Jobs are marked as committed first, because an action may stage their next change. */
-static void complete_batch(struct director *d, struct pending_batch *batch, uint64_t position,
-			   struct outbox *outbox)
+static void complete_batch(struct director *d, struct pending_batch *batch, uint64_t position)
 {
 	/* The store sends NOTIFY_APPLIED before NOTIFY_COMMITTED. */
 	must(position <= d->txn.applied_position);
@@ -104,17 +102,16 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 		job_timers_job_committed(d, entry);
 	}
 	for (uint32_t i = 0; i < batch->action_count; i++)
-		run_commit_action(d, &batch->actions[i], outbox);
+		run_commit_action(d, &batch->actions[i]);
 	for (uint32_t i = 0; i < batch->job_count; i++) {
 		const struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
 
 		if (entry)
-			job_watch_notify(d, entry, outbox);
+			job_watch_notify(d, entry);
 	}
 }
 
-static void abort_commit_action(struct director *d, const struct commit_action *action,
-				struct outbox *outbox)
+static void abort_commit_action(struct director *d, const struct commit_action *action)
 {
 	switch (action->kind) {
 	case ON_COMMIT_WORKER_UPDATED:
@@ -127,7 +124,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_START_DRILL:
 		reply_outcome_unknown(&action->reply,
 				      "cannot confirm that the change was committed; try again",
-				      outbox);
+				      d->outbox);
 		break;
 	case ON_COMMIT_ACK_ATTACH:
 		attach_registration_failed(d, action);
@@ -138,7 +135,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 		break;
 	case ON_COMMIT_EXTEND_LEASE:
 		finish_worker_write(d, action, false);
-		lease_extension_write_done(d, action->subject, false, outbox);
+		lease_extension_write_done(d, action->subject, false);
 		break;
 	case ON_COMMIT_ROLE_RECORDED:
 	case ON_COMMIT_HAND_OVER:
@@ -153,10 +150,10 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 }
 
 /* Tell the batch's clients to retry, and reset its jobs to what the map holds. */
-static void roll_back(struct director *d, struct pending_batch *batch, struct outbox *outbox)
+static void roll_back(struct director *d, struct pending_batch *batch)
 {
 	for (uint32_t i = 0; i < batch->action_count; i++)
-		abort_commit_action(d, &batch->actions[i], outbox);
+		abort_commit_action(d, &batch->actions[i]);
 	for (uint32_t i = 0; i < batch->job_count; i++) {
 		struct job_entry *entry = job_index_find(&d->jobs, batch->jobs[i]);
 
@@ -186,36 +183,35 @@ static void release_batch(struct director *d, struct pending_batch *batch)
 	pending_batch_free(batch);
 }
 
-void commit_handle_result(struct director *d, const struct notification *notification,
-			  struct outbox *outbox)
+void commit_handle_result(struct director *d, const struct notification *notification)
 {
 	struct pending_batch *batch = pending_batches_take(&d->batches, notification->batch.token);
 
 	if (!batch)
 		return;
 	if (notification->batch.err == OK) {
-		complete_batch(d, batch, notification->batch.position, outbox);
+		complete_batch(d, batch, notification->batch.position);
 	} else {
 		next_runs_batch_failed(&d->next_runs, batch->token);
-		roll_back(d, batch, outbox);
+		roll_back(d, batch);
 		txn_back_off(d);
 		result_copies_audit_soon(d);
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "batch was not committed, rolling back: why=\"%s\" jobs=%u",
 			   err_text(notification->batch.err), batch->job_count);
 	}
 	release_batch(d, batch);
-	reports_process_deferred(d, outbox);
-	rpc_job_actions_run_deferred(d, outbox);
-	announce_reattach_flagged(d, outbox);
+	reports_process_deferred(d);
+	rpc_job_actions_run_deferred(d);
+	announce_reattach_flagged(d);
 }
 
-void commit_roll_back_all(struct director *d, struct outbox *outbox)
+void commit_roll_back_all(struct director *d)
 {
 	struct pending_batch *batch;
 
 	while ((batch = pending_batches_pop(&d->batches))) {
-		roll_back(d, batch, outbox);
+		roll_back(d, batch);
 		release_batch(d, batch);
 	}
 }

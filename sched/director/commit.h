@@ -8,14 +8,12 @@
 #pragma once
 
 #include "core/machine/notification.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
 /* Handle NOTIFY_COMMITTED, then resume the work that waited for the batch. Results of batches
  * from an earlier epoch are ignored. */
-void commit_handle_result(struct director *d, const struct notification *notification,
-			  struct outbox *outbox);
+void commit_handle_result(struct director *d, const struct notification *notification);
 
 /* Roll back every pending batch, sent or not. */
-void commit_roll_back_all(struct director *d, struct outbox *outbox);
+void commit_roll_back_all(struct director *d);

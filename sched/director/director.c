@@ -70,7 +70,7 @@ struct director *director_open(const struct director_config *config, const struc
 	leases_init(d);
 	schema_upgrade_init(d);
 	wait_reason_init(d);
-	apply_load_state(d, NULL);
+	apply_load_state(d);
 	return d;
 }
 
@@ -103,31 +103,30 @@ void director_close(struct director *d)
 
 /* --- Events --- */
 
-static void handle_notification(struct director *d, const struct event *event,
-				struct outbox *outbox)
+static void handle_notification(struct director *d, const struct event *event)
 {
 	const struct notification *notification = &event->notification;
 
 	switch (notification->kind) {
 	case NOTIFY_LEADER:
-		leadership_handle_change(d, notification, outbox);
+		leadership_handle_change(d, notification);
 		break;
 	case NOTIFY_COMMITTED:
-		commit_handle_result(d, notification, outbox);
+		commit_handle_result(d, notification);
 		break;
 	case NOTIFY_APPLIED:
-		apply_batch(d, notification, outbox);
+		apply_batch(d, notification);
 		break;
 	case NOTIFY_RESTORED:
-		apply_snapshot(d, outbox);
+		apply_snapshot(d);
 		break;
 	case NOTIFY_FENCED:
-		backup_fence_done(d, notification->batch.token, notification->batch.err, outbox);
-		leases_fence_done(d, notification->batch.token, notification->batch.err, outbox);
-		read_fence_done(d, notification->batch.token, notification->batch.err, outbox);
+		backup_fence_done(d, notification->batch.token, notification->batch.err);
+		leases_fence_done(d, notification->batch.token, notification->batch.err);
+		read_fence_done(d, notification->batch.token, notification->batch.err);
 		break;
 	case NOTIFY_MEMBER:
-		liveness_handle_member(d, event, outbox);
+		liveness_handle_member(d, event);
 		if (notification->member.info->roles & ROLE_SCHEDULER)
 			result_copies_audit_soon(d);
 		break;
@@ -135,13 +134,13 @@ static void handle_notification(struct director *d, const struct event *event,
 		failover_handle_generation(d, notification);
 		break;
 	case NOTIFY_FAULT:
-		leadership_stop(d, "the store failed", outbox);
+		leadership_stop(d, "the store failed");
 		break;
 	case NOTIFY_STANDBYS:
 		standbys_update(d, notification);
 		break;
 	case NOTIFY_STOP:
-		failover_handle_shutdown(d, notification, outbox);
+		failover_handle_shutdown(d, notification);
 		break;
 	case NOTIFY_CANDIDATE:
 	case NOTIFY_JOINED:
@@ -159,53 +158,53 @@ static void handle_notification(struct director *d, const struct event *event,
 	}
 }
 
-static void handle_frame(struct director *d, const struct event *event, struct outbox *outbox)
+static void handle_frame(struct director *d, const struct event *event)
 {
 	if (event->frame.type == FRAME_REQUEST)
-		rpc_dispatch_request(d, event, outbox);
+		rpc_dispatch_request(d, event);
 	else if (!d->serving)
 		return; /* the worker will find the director with the highest epoch */
 	else if (event->frame.type == FRAME_ATTACH)
-		attach_handle_request(d, event, outbox);
+		attach_handle_request(d, event);
 	else if (event->frame.type == FRAME_REPORT)
-		reports_handle(d, &event->frame.peer, event->frame.body, outbox);
+		reports_handle(d, &event->frame.peer, event->frame.body);
 	else if (event->frame.type == FRAME_MOVE_REQUEST)
-		result_moves_handle_request(d, event, outbox);
+		result_moves_handle_request(d, event);
 	else if (event->frame.type == FRAME_LEASE_REQUEST)
-		leases_handle_request(d, event, outbox);
+		leases_handle_request(d, event);
 }
 
-static void handle_link(struct director *d, const struct event *event, struct outbox *outbox)
+static void handle_link(struct director *d, const struct event *event)
 {
 	if (!event->link.up) {
 		job_watch_link_down(d, event->link.peer.link);
 		failover_link_down(d, event->link.peer.link);
 	}
-	liveness_handle_link(d, event, outbox);
+	liveness_handle_link(d, event);
 }
 
 /* An event may be timestamped slightly before the last turn; now_us must not go back. */
-static void update_clock(struct director *d, uint64_t now_us, uint64_t wall_us,
-			 struct outbox *outbox)
+static void begin_call(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
+	d->outbox = outbox;
 	d->now_us = MAX(d->now_us, now_us);
 	d->wall_us = wall_us;
 	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
 	fair_share_advance(&d->jobs.fair_queue.owners.share, d->now_us);
-	wall_clock_update(d, outbox);
+	wall_clock_update(d);
 }
 
 void director_step(struct director *d, const struct event *event, struct outbox *outbox)
 {
-	update_clock(d, event->now_us, event->wall_us, outbox);
+	begin_call(d, event->now_us, event->wall_us, outbox);
 	if (d->state_unsupported)
 		return;
 	if (event->kind == EVENT_NOTIFICATION)
-		handle_notification(d, event, outbox);
+		handle_notification(d, event);
 	else if (event->kind == EVENT_LINK)
-		handle_link(d, event, outbox);
+		handle_link(d, event);
 	else if (event->kind == EVENT_FRAME)
-		handle_frame(d, event, outbox);
+		handle_frame(d, event);
 	else if (event->kind == EVENT_READ)
 		calendar_runner_handle_zone_file(d, event);
 }
@@ -220,9 +219,9 @@ static bool may_schedule(const struct director *d)
 
 /* The order matters: pinned jobs get slots before the general queue, and new jobs are accepted
  * last so that one record can both accept and assign them. */
-static void schedule(struct director *d, struct outbox *outbox)
+static void schedule(struct director *d)
 {
-	retention_turn(d, outbox);
+	retention_turn(d);
 	event_log_turn(d);
 	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
@@ -237,18 +236,18 @@ static void schedule(struct director *d, struct outbox *outbox)
 	dependencies_turn(d);
 	inputs_turn(d);
 	arrays_turn(d);
-	calendar_runner_turn(d, outbox);
+	calendar_runner_turn(d);
 	assign_turn(d);
 	/* Reservations affect pinned jobs, and change without a commit or a further turn. */
 	if (had_reservations || d->assign.planner.has_plan)
 		pinned_jobs_turn(d);
 	admission_accept_remaining(d);
-	txn_flush(d, outbox);
+	txn_flush(d);
 }
 
-static void start_requested_fence(struct director *d, struct outbox *outbox)
+static void start_requested_fence(struct director *d)
 {
-	uint64_t token = read_fence_start(d, outbox);
+	uint64_t token = read_fence_start(d);
 
 	if (token == 0)
 		return;
@@ -259,44 +258,44 @@ static void start_requested_fence(struct director *d, struct outbox *outbox)
 void director_copy_results(struct director *d, uint64_t now_us, uint64_t wall_us,
 			   copy_lookup *lookup, void *context, struct outbox *outbox)
 {
-	update_clock(d, now_us, wall_us, outbox);
-	result_copies_run_tasks(d, lookup, context, outbox);
+	begin_call(d, now_us, wall_us, outbox);
+	result_copies_run_tasks(d, lookup, context);
 }
 
 bool director_prepare_outage(struct director *d, uint64_t now_us, uint64_t wall_us,
 			     struct outbox *outbox)
 {
-	update_clock(d, now_us, wall_us, outbox);
+	begin_call(d, now_us, wall_us, outbox);
 	if (!d->serving)
 		return false;
-	failover_cancel_final_transfer(d, outbox);
-	return lease_extension_announce_outage(d, outbox);
+	failover_cancel_final_transfer(d);
+	return lease_extension_announce_outage(d);
 }
 
 void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)
 {
-	update_clock(d, now_us, wall_us, outbox);
-	backup_turn(d, outbox);
+	begin_call(d, now_us, wall_us, outbox);
+	backup_turn(d);
 	if (!d->serving) {
-		failover_turn(d, outbox);
+		failover_turn(d);
 		return;
 	}
-	liveness_turn(d, outbox);
+	liveness_turn(d);
 	lease_extension_turn(d);
-	worker_admin_turn(d, outbox);
-	job_watch_turn(d, outbox);
+	worker_admin_turn(d);
+	job_watch_turn(d);
 	job_attempts_expire_backoff(d);
-	failing_workers_turn(d, outbox);
+	failing_workers_turn(d);
 	retry_waits_turn(d);
-	announce_turn(d, outbox);
-	key_rotation_turn(d, outbox);
-	failover_turn(d, outbox);
+	announce_turn(d);
+	key_rotation_turn(d);
+	failover_turn(d);
 	if (txn_expire_backoff(d))
-		announce_to_all(d, outbox); /* the rollback may have detached workers */
+		announce_to_all(d); /* the rollback may have detached workers */
 	result_copies_turn(d);
 	if (may_schedule(d))
-		schedule(d, outbox);
-	start_requested_fence(d, outbox);
+		schedule(d);
+	start_requested_fence(d);
 }
 
 /* Whether scheduling work is left over for the next turn. The store and the node's lifecycle take

@@ -6,8 +6,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/attach.h"
 
-static void start_serving(struct director *d, const struct notification *notification,
-			  struct outbox *outbox)
+static void start_serving(struct director *d, const struct notification *notification)
 {
 	must(!d->serving);
 	must(pending_batches_is_empty(&d->batches));
@@ -29,40 +28,39 @@ static void start_serving(struct director *d, const struct notification *notific
 	limit_records_start(d);
 	failing_workers_start(d);
 	fair_queue_unblock_all(&d->jobs.fair_queue);
-	failover_start(d, outbox);
-	calendar_runner_start(d, outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",
+	failover_start(d);
+	calendar_runner_start(d);
+	outbox_log(d->outbox, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",
 		   (unsigned long long)d->fence.epoch.term, d->jobs.active.count,
 		   d->jobs.queued_count);
-	announce_start(d, outbox);
+	announce_start(d);
 }
 
-void leadership_stop(struct director *d, const char *reason, struct outbox *outbox)
+void leadership_stop(struct director *d, const char *reason)
 {
 	if (!d->serving)
 		return;
-	commit_roll_back_all(d, outbox);
+	commit_roll_back_all(d);
 	reports_drop_deferred(d);
-	admission_stop(d, outbox);
-	backup_stop(d, outbox);
-	deferred_actions_stop(d, outbox);
+	admission_stop(d);
+	backup_stop(d);
+	deferred_actions_stop(d);
 	assign_stop(d);
 	failing_workers_stop(d);
-	job_watch_stop(d, outbox);
-	failover_stop(d, outbox);
+	job_watch_stop(d);
+	failover_stop(d);
 	calendar_runner_stop(d);
 	for (uint32_t i = 0; i < d->workers.count; i++)
 		worker_entry_detach(d->workers.entries[i]);
 	d->serving = false;
 	share_records_configure(d);
 	announce_stop(d);
-	read_fence_stop(d, outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
+	read_fence_stop(d);
+	outbox_log(d->outbox, LOG_LEVEL_INFO, "director stopped acting: epoch=%llu why=\"%s\"",
 		   (unsigned long long)d->fence.epoch.term, reason);
 }
 
-void leadership_handle_change(struct director *d, const struct notification *notification,
-			      struct outbox *outbox)
+void leadership_handle_change(struct director *d, const struct notification *notification)
 {
 	bool should_serve = notification->leader.is_self && notification->leader.serving;
 
@@ -72,8 +70,8 @@ void leadership_handle_change(struct director *d, const struct notification *not
 	if (d->serving && should_serve &&
 	    epoch_cmp(d->fence.epoch, notification->leader.epoch) == 0)
 		return;
-	leadership_stop(d, should_serve ? "the epoch changed" : "no longer the leader", outbox);
-	failover_handle_leader(d, notification, outbox);
+	leadership_stop(d, should_serve ? "the epoch changed" : "no longer the leader");
+	failover_handle_leader(d, notification);
 	if (should_serve)
-		start_serving(d, notification, outbox);
+		start_serving(d, notification);
 }

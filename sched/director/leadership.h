@@ -2,15 +2,13 @@
 #pragma once
 
 #include "core/machine/notification.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
 /* Become a standby: roll back pending batches, tell waiting clients to retry, and detach all
  * workers. `reason` is logged. Does nothing on a standby. */
-void leadership_stop(struct director *d, const char *reason, struct outbox *outbox);
+void leadership_stop(struct director *d, const char *reason);
 
 /* Handle NOTIFY_LEADER. A new epoch restarts the director even if this node led the previous
  * one. */
-void leadership_handle_change(struct director *d, const struct notification *notification,
-			      struct outbox *outbox);
+void leadership_handle_change(struct director *d, const struct notification *notification);

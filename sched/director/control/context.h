@@ -60,9 +60,9 @@ struct director {
 	struct director_config config;
 	const struct kv *map; /* the replicated state as applied; owned by the store */
 
-	/* Monotonic and wall-clock time of the current step or turn. Written by director.c. */
-	uint64_t now_us;
-	uint64_t wall_us;
+	/* Of the current step or turn. Written by director.c. */
+	uint64_t now_us, wall_us;
+	struct outbox *outbox; /* NULL during director_open() */
 
 	/* Written by leadership.c. */
 	bool serving;       /* this node is the active director */

@@ -46,37 +46,36 @@ void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 }
 
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
-		  const char *reason, struct outbox *outbox)
+		  const char *reason)
 {
-	reply_refuse_as(d, reply, code, RPC_ERROR_OTHER, reason, outbox);
+	reply_refuse_as(d, reply, code, RPC_ERROR_OTHER, reason);
 }
 
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
-		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox)
+		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	send_response(reply, code, kind, (struct bytes){0}, reason, outbox);
+	send_response(reply, code, kind, (struct bytes){0}, reason, d->outbox);
 }
 
-void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox)
+void reply_job_gone(struct director *d, const struct reply_target *reply)
 {
-	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, ERROR_JOB_GONE, outbox);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, ERROR_JOB_GONE);
 }
 
-void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
-		    struct outbox *outbox)
+void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason)
 {
-	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason);
 }
 
 void reply_listing(struct director *d, const struct reply_target *reply,
-		   struct listing_builder *listing, struct outbox *outbox)
+		   struct listing_builder *listing)
 {
 	buffer_clear(&d->scratch.body);
 	if (listing_encode(listing, &d->scratch.body) == OK)
-		reply_body(reply, buffer_bytes(&d->scratch.body), outbox);
+		reply_body(reply, buffer_bytes(&d->scratch.body), d->outbox);
 	else
 		reply_error(reply, EXIT_ERROR, "the listing is too large; request fewer rows",
-			    outbox);
+			    d->outbox);
 	listing_fini(listing);
 }

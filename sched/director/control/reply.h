@@ -40,20 +40,19 @@ void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 
 /* Like reply_error(), and count the request in the `refused` statistic. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
-		  const char *reason, struct outbox *outbox);
+		  const char *reason);
 
 /* Like reply_refuse(), with a kind that HTTP clients see as the status. */
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
-		     enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
+		     enum rpc_error_kind kind, const char *reason);
 
 /* Refuse as RPC_ERROR_NOT_FOUND, for a job that has been deleted. For anything that this director
  * has never seen, use read_fence_not_found(). */
-void reply_job_gone(struct director *d, const struct reply_target *reply, struct outbox *outbox);
+void reply_job_gone(struct director *d, const struct reply_target *reply);
 
 /* Refuse with EXIT_ERROR, as RPC_ERROR_CONFLICT. */
-void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason,
-		    struct outbox *outbox);
+void reply_conflict(struct director *d, const struct reply_target *reply, const char *reason);
 
 /* Send and free a listing. Sends an error instead if it is too large. */
 void reply_listing(struct director *d, const struct reply_target *reply,
-		   struct listing_builder *listing, struct outbox *outbox);
+		   struct listing_builder *listing);

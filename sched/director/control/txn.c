@@ -282,7 +282,7 @@ bool txn_may_flush(const struct director *d)
 	return !txn_is_blocked(d) && !is_lingering(d);
 }
 
-void txn_flush(struct director *d, struct outbox *outbox)
+void txn_flush(struct director *d)
 {
 	struct pending_batch *batch;
 
@@ -295,7 +295,7 @@ void txn_flush(struct director *d, struct outbox *outbox)
 		buffer_clear(&d->scratch.body);
 		must_ok(batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body));
 		notification.batch.batch = buffer_bytes(&d->scratch.body);
-		outbox_notify(outbox, &notification);
+		outbox_notify(d->outbox, &notification);
 		pending_batches_mark_sent(&d->batches, batch);
 		d->txn.last_sent_us = d->now_us;
 	}

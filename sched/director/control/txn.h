@@ -9,7 +9,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/job/job.h"
@@ -94,7 +93,7 @@ bool txn_is_blocked(const struct director *d);
 bool txn_may_flush(const struct director *d);
 
 /* Propose the unsent batches to the store, as far as the window allows. */
-void txn_flush(struct director *d, struct outbox *outbox);
+void txn_flush(struct director *d);
 
 /* Pause proposals for DIRECTOR_RETRY_MS after a failed commit. */
 void txn_back_off(struct director *d);

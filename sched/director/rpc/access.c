@@ -66,7 +66,7 @@ static struct listing_cell user_cell(struct buffer *scratch, const void *data, u
 }
 
 void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct token_list sessions = list_tokens(d, true);
 	struct listing_builder listing;
@@ -82,7 +82,7 @@ void rpc_handle_user_list(struct director *d, const struct rpc_request *request,
 		listing_add_row(&listing, user_cell, &(struct user_row){d->map, &c, count});
 	}
 	free(sessions.items);
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }
 
 struct token_row {
@@ -113,7 +113,7 @@ static struct listing_cell token_cell(struct buffer *scratch, const void *data, 
 }
 
 void rpc_handle_token_list(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	struct token_list tokens = list_tokens(d, false);
 	struct listing_builder listing;
@@ -123,38 +123,37 @@ void rpc_handle_token_list(struct director *d, const struct rpc_request *request
 		listing_add_row(&listing, token_cell,
 				&(struct token_row){d->map, &tokens.items[i]});
 	free(tokens.items);
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }
 
 void rpc_handle_login_begin(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	struct access_request args;
 	struct user_record user;
 
 	if (access_request_decode(request->arguments, &args) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (user_record_read(d->map, args.name, &user))
-		reply_body(reply, bytes_str(user.password_hash), outbox);
+		reply_body(reply, bytes_str(user.password_hash), d->outbox);
 	else
-		reply_ok(reply, outbox);
+		reply_ok(reply, d->outbox);
 }
 
 /* Returns false, having responded, unless the caller may read the job's output. */
-static bool check_output(struct director *d, struct id id, const struct reply_target *reply,
-			 struct outbox *outbox)
+static bool check_output(struct director *d, struct id id, const struct reply_target *reply)
 {
 	const struct job_entry *entry;
 	struct job job;
 
 	if (reply->caller.role == ACCESS_ADMIN)
 		return true; /* even if the job has left the history */
-	entry = job_lookup(d, id_text(id).s, reply, outbox);
-	return entry && authorize_read_own_job(d, entry, &job, reply, outbox);
+	entry = job_lookup(d, id_text(id).s, reply);
+	return entry && authorize_read_own_job(d, entry, &job, reply);
 }
 
 void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct whoami_response caller = {.principal = reply->caller};
 	struct reply_target identified = *reply;
@@ -164,24 +163,24 @@ void rpc_handle_authorize(struct director *d, const struct rpc_request *request,
 	if (authorize_request_decode(request->arguments, &args) != OK ||
 	    (request->has_token &&
 	     whoami_from_token(d->map, request->token, d->wall_us, &caller) != TOKEN_VALID)) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 		return;
 	}
 	if (!id_is_none(args.login_node) &&
 	    !login_users_identify(d->map, args.login_node, request->account, &caller.principal,
 				  error)) {
-		reply_refuse(d, reply, EXIT_DENIED, error, outbox);
+		reply_refuse(d, reply, EXIT_DENIED, error);
 		return;
 	}
 	identified.caller = caller.principal;
 	/* If the role is too low, the node that asked refuses the request. */
 	if (rpc_method_allows(args.method, caller.principal.role)) {
 		if (rpc_method_info(args.method)->for_worker &&
-		    !check_output(d, args.job, &identified, outbox))
+		    !check_output(d, args.job, &identified))
 			return;
 		if (args.method == RPC_USER_EVENT)
 			txn_audit(d, pending_batches_current(&d->batches), reply, "event",
 				  args.event_name);
 	}
-	reply_body(reply, ENCODE_BODY(d, whoami_response_encode, &caller), outbox);
+	reply_body(reply, ENCODE_BODY(d, whoami_response_encode, &caller), d->outbox);
 }

@@ -22,7 +22,7 @@ static const char *check_linkable(const struct director *d)
 
 /* An empty account unlinks. */
 static void change_link(struct director *d, const char *login, const struct login_user *user,
-			const struct reply_target *reply, struct outbox *outbox)
+			const struct reply_target *reply)
 {
 	char text[RPC_ERROR_MAX];
 	struct link_record link;
@@ -34,7 +34,7 @@ static void change_link(struct director *d, const char *login, const struct logi
 		snprintf(text, sizeof(text),
 			 "%s is linked to the account %s, which keeps its jobs; unlink it first",
 			 login, link.account);
-		reply_conflict(d, reply, text, outbox);
+		reply_conflict(d, reply, text);
 		return;
 	}
 	access_records_begin(d);
@@ -51,7 +51,7 @@ static void change_link(struct director *d, const char *login, const struct logi
 }
 
 void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct login_user user = {0};
 	struct link_request args;
@@ -65,16 +65,16 @@ void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 		invalid = login_user_parse(args.account, &user);
 
 	if (invalid) {
-		reply_refuse(d, reply, EXIT_USAGE, invalid, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, invalid);
 	} else if (check_linkable(d)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, check_linkable(d), outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, check_linkable(d));
 	} else if (login_role(access_records_view(d), args.name) == ACCESS_NONE) {
 		read_fence_not_found(
-			d, reply, outbox,
+			d, reply,
 			"no user or token %s: see `witan user list` and `witan token list`",
 			args.name);
 	} else {
-		change_link(d, args.name, &user, reply, outbox);
+		change_link(d, args.name, &user, reply);
 	}
 }
 
@@ -143,7 +143,7 @@ static void audit_change(struct director *d, const struct login_node_request *ar
 }
 
 static void change_login_node(struct director *d, const struct login_node_request *args,
-			      const struct reply_target *reply, struct outbox *outbox)
+			      const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	AUTO_BUFFER users = BUFFER_INIT(LOGIN_USERS_MAX_LEN);
@@ -153,32 +153,31 @@ static void change_login_node(struct director *d, const struct login_node_reques
 
 	access_records_begin(d);
 	if ((!node && !has_list) || trust_is_revoked(&d->config.credentials->trust, args->node)) {
-		read_fence_not_found(d, reply, outbox,
-				     "the node is unknown or revoked: see `witan keys`");
+		read_fence_not_found(d, reply, "the node is unknown or revoked: see `witan keys`");
 	} else if (node && node->is_scheduler && !has_list) {
-		reply_conflict(d, reply, "a scheduler already acts for all its users", outbox);
+		reply_conflict(d, reply, "a scheduler already acts for all its users");
 	} else if (args->action == LOGIN_NODE_REMOVE && find_missing(args->users, old, text)) {
-		read_fence_not_found(d, reply, outbox, "%s", text);
+		read_fence_not_found(d, reply, "%s", text);
 	} else if (build_list(args, old, &users) != OK ||
 		   login_users_count(buffer_bytes(&users)) > LOGIN_USERS_MAX) {
-		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY, outbox);
-	} else if (login_nodes_put(d, args->node, buffer_bytes(&users), reply, outbox)) {
+		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY);
+	} else if (login_nodes_put(d, args->node, buffer_bytes(&users), reply)) {
 		audit_change(d, args, reply);
 		reply_ok_on_commit(access_records_batch(d), reply);
 	}
 }
 
 void rpc_handle_login_node_change(struct director *d, const struct rpc_request *request,
-				  const struct reply_target *reply, struct outbox *outbox)
+				  const struct reply_target *reply)
 {
 	struct login_node_request args;
 
 	if (login_node_request_decode(request->arguments, &args) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (failover_check_writable(d))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, failover_check_writable(d), outbox);
-	else if (login_nodes_check(d, args.users, reply, outbox))
-		change_login_node(d, &args, reply, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, failover_check_writable(d));
+	else if (login_nodes_check(d, args.users, reply))
+		change_login_node(d, &args, reply);
 }
 
 struct login_node_row {
@@ -204,7 +203,7 @@ static struct listing_cell login_node_cell(struct buffer *scratch, const void *d
 }
 
 void rpc_list_login_nodes(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct listing_builder listing;
 
@@ -221,5 +220,5 @@ void rpc_list_login_nodes(struct director *d, const struct rpc_request *request,
 			listing_add_row(&listing, login_node_cell, &row);
 		buffer_fini(&row.names);
 	}
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }

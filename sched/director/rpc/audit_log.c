@@ -73,17 +73,17 @@ static void add_rows(const struct kv *map, struct listing_page *page)
 }
 
 void rpc_handle_audit(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	struct listing_page page;
 	struct audit_request args;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, audit_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, audit_request_decode, &args))
 		return;
-	if (!rpc_page_begin(d, &page, request, &audit_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &audit_view, reply))
 		return;
 	if (args.limit && args.limit < page.row_limit)
 		page.row_limit = args.limit;
 	add_rows(d->map, &page);
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

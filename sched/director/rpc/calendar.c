@@ -13,11 +13,9 @@
 #include "sched/director/rpc/handlers.h"
 #include "sched/job/state_key.h"
 
-void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			    struct outbox *outbox)
+void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {
-	read_fence_not_found(d, reply, outbox, "no calendar entry %s: see `witan calendar list`",
-			     name);
+	read_fence_not_found(d, reply, "no calendar entry %s: see `witan calendar list`", name);
 }
 
 /* Returns NULL if `caller` may change the entry now, otherwise an error message with its exit code.
@@ -94,7 +92,7 @@ static struct run_history new_history(const struct director *d, int64_t now_s)
 }
 
 void rpc_handle_calendar_put(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	struct fired_record fired = {0};
 	struct calendar_record old;
@@ -106,8 +104,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 
 	if (calendar_put_request_decode(request->arguments, &put) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "cannot decode the calendar entry: it is malformed or too large",
-			     outbox);
+			     "cannot decode the calendar entry: it is malformed or too large");
 		return;
 	}
 	bool exists = calendar_records_read(d, put.name, &old);
@@ -121,8 +118,8 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 		reason = validate_entry(d, put.name, &put.record, &code, text);
 	if (reason) {
 		read_fence_refuse(d, reply, code,
-				  code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
-				  outbox);
+				  code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER,
+				  reason);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -139,7 +136,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 }
 
 void rpc_handle_calendar_change(struct director *d, const struct rpc_request *request,
-				const struct reply_target *reply, struct outbox *outbox)
+				const struct reply_target *reply)
 {
 	struct fired_record fired = {0};
 	struct calendar_record record;
@@ -148,15 +145,15 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	const char *reason;
 	uint8_t code;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, &change))
+	if (!DECODE_OR_REFUSE(d, request, reply, calendar_request_decode, &change))
 		return;
 	if (!calendar_records_read(d, change.name, &record)) {
-		rpc_calendar_not_found(d, change.name, reply, outbox);
+		rpc_calendar_not_found(d, change.name, reply);
 		return;
 	}
 	reason = check_change(d, &record, &reply->caller, &code);
 	if (reason) {
-		reply_refuse(d, reply, code, reason, outbox);
+		reply_refuse(d, reply, code, reason);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);

@@ -149,11 +149,11 @@ static void add_entry_row(struct director *d, const struct principal *caller,
 }
 
 void rpc_list_calendar(struct director *d, const struct rpc_request *request,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &calendar_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &calendar_view, reply))
 		return;
 	for (uint32_t i = 0; i < d->next_runs.count; i++) {
 		const struct next_run *item = &d->next_runs.slots[d->next_runs.by_name[i]];
@@ -161,23 +161,23 @@ void rpc_list_calendar(struct director *d, const struct rpc_request *request,
 		if (listing_page_offer(&page, bytes_str(item->name)))
 			add_entry_row(d, &reply->caller, &page.listing, item, false);
 	}
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }
 
 void rpc_handle_calendar_show(struct director *d, const struct rpc_request *request,
-			      const struct reply_target *reply, struct outbox *outbox)
+			      const struct reply_target *reply)
 {
 	struct calendar_request wanted;
 	struct listing_builder listing;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, calendar_request_decode, &wanted))
+	if (!DECODE_OR_REFUSE(d, request, reply, calendar_request_decode, &wanted))
 		return;
 	const struct next_run *item = next_runs_find(&d->next_runs, bytes_str(wanted.name));
 	if (!item) {
-		rpc_calendar_not_found(d, wanted.name, reply, outbox);
+		rpc_calendar_not_found(d, wanted.name, reply);
 		return;
 	}
 	listing_init_view(&listing, &calendar_view, request, FRAME_MAX / 2);
 	add_entry_row(d, &reply->caller, &listing, item, true);
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }

@@ -11,8 +11,7 @@
 #include "sched/job/idempotency.h"
 
 static void submit_run(struct director *d, struct next_run *item,
-		       const struct service_submit_request *args, const struct reply_target *reply,
-		       struct outbox *outbox)
+		       const struct service_submit_request *args, const struct reply_target *reply)
 {
 	/* The entry's job was authorized when the entry was written, as for a scheduled run. */
 	struct submit_origin origin = {.author_uid = 0, .reply = *reply};
@@ -24,7 +23,7 @@ static void submit_run(struct director *d, struct next_run *item,
 
 	now.next_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 	if (calendar_runner_build_job(d, &now, &file, &origin.reply.caller, reason) != OK) {
-		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason, outbox);
+		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason);
 		return;
 	}
 	if (!id_is_none(blocking_job)) {
@@ -35,7 +34,7 @@ static void submit_run(struct director *d, struct next_run *item,
 	}
 	memcpy(file.submit.key, args->key, sizeof(args->key));
 	origin.digest = idempotency_digest(bytes_str(args->name), reply->caller.uid);
-	rpc_submit_job(d, &file.submit, &origin, outbox);
+	rpc_submit_job(d, &file.submit, &origin);
 	job_file_fini(&file);
 	if (d->pending_submits.count == pending_count)
 		return;
@@ -46,23 +45,23 @@ static void submit_run(struct director *d, struct next_run *item,
 }
 
 void rpc_handle_calendar_run(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	struct service_submit_request args;
 	struct calendar_record record;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_submit_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, service_submit_request_decode, &args))
 		return;
 	struct next_run *item = next_runs_find(&d->next_runs, bytes_str(args.name));
 
 	if (!item || !calendar_records_read(d, args.name, &record)) {
-		rpc_calendar_not_found(d, args.name, reply, outbox);
+		rpc_calendar_not_found(d, args.name, reply);
 		return;
 	}
 	if (authorize_change(&reply->caller, OWNER_OF(d->map, &record))) {
 		reply_refuse(d, reply, EXIT_DENIED,
-			     "only its owner, root or an admin may run a calendar entry", outbox);
+			     "only its owner, root or an admin may run a calendar entry");
 		return;
 	}
-	submit_run(d, item, &args, reply, outbox);
+	submit_run(d, item, &args, reply);
 }

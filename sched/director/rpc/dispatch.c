@@ -84,7 +84,7 @@ static rpc_handler *const handlers[] = {
 
 /* Set the caller, or respond and return false. The node has already checked the role. */
 static bool identify_caller(struct director *d, struct rpc_request *request,
-			    struct reply_target *reply, struct outbox *outbox)
+			    struct reply_target *reply)
 {
 	enum token_status status = TOKEN_VALID;
 	struct token_record token;
@@ -95,11 +95,11 @@ static bool identify_caller(struct director *d, struct rpc_request *request,
 	request->uid = reply->caller.uid;
 	if (status != TOKEN_VALID)
 		reply_refuse_as(d, reply, EXIT_DENIED, RPC_ERROR_UNAUTHENTICATED,
-				token_status_error(status), outbox);
+				token_status_error(status));
 	return status == TOKEN_VALID;
 }
 
-void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox)
+void rpc_dispatch_request(struct director *d, const struct event *event)
 {
 	struct reply_target reply = {.peer = event->frame.peer,
 				     .purpose = event->frame.purpose,
@@ -107,22 +107,21 @@ void rpc_dispatch_request(struct director *d, const struct event *event, struct 
 	struct rpc_request request;
 
 	if (rpc_request_decode(event->frame.body, &request) != OK) {
-		reply_refuse(d, &reply, EXIT_USAGE, "cannot decode the request", outbox);
+		reply_refuse(d, &reply, EXIT_USAGE, "cannot decode the request");
 		return;
 	}
 	if (!d->serving) {
-		reply_refuse(d, &reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		reply_refuse(d, &reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 		return;
 	}
-	if (!identify_caller(d, &request, &reply, outbox))
+	if (!identify_caller(d, &request, &reply))
 		return;
 	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
 		accounts_register_caller(d, &reply.caller);
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
-		handlers[request.method](d, &request, &reply, outbox);
+		handlers[request.method](d, &request, &reply);
 	else
 		reply_refuse(
 			d, &reply, EXIT_USAGE,
-			"the director does not support this request; it may run an older version",
-			outbox);
+			"the director does not support this request; it may run an older version");
 }

@@ -2,9 +2,8 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
 /* Handle a request frame. A standby refuses it with EXIT_NO_DIRECTOR. */
-void rpc_dispatch_request(struct director *d, const struct event *event, struct outbox *outbox);
+void rpc_dispatch_request(struct director *d, const struct event *event);

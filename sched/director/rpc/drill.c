@@ -24,14 +24,14 @@ static const char *check_drill(const struct director *d)
 	return NULL;
 }
 
-static void start_drill(struct director *d, const struct reply_target *reply, struct outbox *outbox)
+static void start_drill(struct director *d, const struct reply_target *reply)
 {
 	const char *reason = check_drill(d);
 	struct pending_batch *batch;
 	char own_name[NAME_MAX_LEN + 1];
 
 	if (reason) {
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -41,46 +41,44 @@ static void start_drill(struct director *d, const struct reply_target *reply, st
 }
 
 /* Report the failover that followed epoch `before`. */
-static void send_result(struct director *d, struct epoch before, const struct reply_target *reply,
-			struct outbox *outbox)
+static void send_result(struct director *d, struct epoch before, const struct reply_target *reply)
 {
 	const struct role_record *role = &d->failover.role;
 	struct role_change change = {.took_ms = role->outage_ms};
 
 	if (epoch_cmp(d->fence.epoch, before) <= 0 || d->failover.role_dirty ||
 	    !d->failover.has_role || !id_equal(role->node, d->config.self)) {
-		reply_error(reply, EXIT_NO_DIRECTOR, "no failover has happened yet", outbox);
+		reply_error(reply, EXIT_NO_DIRECTOR, "no failover has happened yet", d->outbox);
 		return;
 	}
 	if (epoch_cmp(role->epoch, before) <= 0 || role->cause != ROLE_CAUSE_FAILED_OVER) {
-		reply_error(reply, EXIT_ERROR, "the same director was elected again", outbox);
+		reply_error(reply, EXIT_ERROR, "the same director was elected again", d->outbox);
 		return;
 	}
 	memcpy(change.from, role->previous_name, sizeof(change.from));
 	failover_node_name(d, d->config.self, change.to);
-	reply_body(reply, ENCODE_BODY(d, drill_result_response_encode, &change), outbox);
+	reply_body(reply, ENCODE_BODY(d, drill_result_response_encode, &change), d->outbox);
 }
 
 void rpc_handle_drill(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	struct drill_request args;
 
 	if (drill_request_decode(request->arguments, &args) != OK)
-		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, d->outbox);
 	else if (args.start)
-		start_drill(d, reply, outbox);
+		start_drill(d, reply);
 	else
-		send_result(d, args.epoch, reply, outbox);
+		send_result(d, args.epoch, reply);
 }
 
-void rpc_drill_committed(struct director *d, const struct commit_action *action,
-			 struct outbox *outbox)
+void rpc_drill_committed(struct director *d, const struct commit_action *action)
 {
 	struct notification notification = {.kind = NOTIFY_MUTE};
 
 	must(d->serving);
 	reply_body(&action->reply, ENCODE_BODY(d, drill_start_response_encode, &d->fence.epoch),
-		   outbox);
-	outbox_notify(outbox, &notification);
+		   d->outbox);
+	outbox_notify(d->outbox, &notification);
 }

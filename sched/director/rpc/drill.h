@@ -9,5 +9,4 @@
 #include "sched/director/rpc/handlers.h"
 
 /* The drill's audit record has committed: respond and go silent. */
-void rpc_drill_committed(struct director *d, const struct commit_action *action,
-			 struct outbox *outbox);
+void rpc_drill_committed(struct director *d, const struct commit_action *action);

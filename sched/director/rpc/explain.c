@@ -24,7 +24,7 @@
 #define SUMMARY_TEXT_MAX 512u
 
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct outbox *outbox)
+		     const struct reply_target *reply)
 {
 	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1],
 		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
@@ -40,8 +40,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	if (listing_query_strip(request->arguments, &d->scratch.record) != OK ||
 	    submit_request_decode(buffer_bytes(&d->scratch.record), &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "cannot decode the job: it is malformed or larger than 768 KiB",
-			     outbox);
+			     "cannot decode the job: it is malformed or larger than 768 KiB");
 		return;
 	}
 	refusal = job_spec_validate(&submit.spec);
@@ -64,7 +63,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		refusal = ERROR_WORKERS_AWAITED;
 	}
 	if (refusal) {
-		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, refusal, outbox);
+		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, refusal);
 		return;
 	}
 	planner_preview(&d->assign.planner, &d->jobs);
@@ -87,7 +86,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 			 d->jobs.fair_queue.preemptible_running && !submit.spec.preemptible
 				 ? "; preemptible jobs in its way would be stopped"
 				 : "");
-	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
+	rpc_list_candidates(d, request, &requirements, summary, reply);
 	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
 }
 
@@ -204,7 +203,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 }
 
 void rpc_handle_job_explain(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	char prefix[JOB_REF_LEN + 1], summary[SUMMARY_TEXT_MAX];
 	const char *const columns[] = {worker_columns[CANDIDATE_ANSWER].name, NULL};
@@ -214,13 +213,13 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	struct placement_requirements requirements;
 	struct job job;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
+	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	entry = job_lookup(d, prefix, reply, outbox);
+	entry = job_lookup(d, prefix, reply);
 	if (!entry)
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply, outbox);
+		reply_job_gone(d, reply);
 		return;
 	}
 	planner_preview(&d->assign.planner, &d->jobs);
@@ -230,11 +229,11 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
 		requirements = assign_requirements(d, waiting, &job.spec);
-		rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
+		rpc_list_candidates(d, request, &requirements, summary, reply);
 		return;
 	}
 	listing_init(&listing, columns, FRAME_MAX / 2);
 	listing.paged = true;
 	listing_text(&listing, summary);
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }

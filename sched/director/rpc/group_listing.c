@@ -99,12 +99,12 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 }
 
 void rpc_list_groups(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct outbox *outbox)
+		     const struct reply_target *reply)
 {
 	const struct bytes key_of_all = BYTES("\0"); /* sorts before every name */
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &group_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &group_view, reply))
 		return;
 	for (uint32_t i = 0; i < d->workers.group_count; i++) {
 		struct worker_group *group = d->workers.groups[i];
@@ -117,5 +117,5 @@ void rpc_list_groups(struct director *d, const struct rpc_request *request,
 		worker_group_refresh(&d->workers, group);
 		listing_add_row(&page.listing, group_cell, &(struct group_row){d, group});
 	}
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

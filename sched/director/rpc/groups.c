@@ -16,14 +16,14 @@
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
 static void stage_change(struct director *d, const char *name, struct bytes record,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	struct state_key key = state_key_named(STATE_GROUP, name);
 	const char *refusal = failover_check_writable(d);
 	struct pending_batch *batch;
 
 	if (refusal) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, refusal, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, refusal);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -64,7 +64,7 @@ static const char *merge_update(const struct group_record *current, uint32_t fie
 }
 
 void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	const struct worker_group *current;
 	struct group_set_request args;
@@ -72,10 +72,10 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	uint8_t code = EXIT_USAGE;
 	struct group_record record;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, group_set_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, group_set_request_decode, &args))
 		return;
 	if (group_record_decode(args.record, &record) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, "cannot decode the group definition", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, "cannot decode the group definition");
 		return;
 	}
 	current = worker_group_find(&d->workers, args.name);
@@ -100,24 +100,22 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 	if (!error && certified_constraints_exist(record.constraints))
 		error = certified_labels_check_available(d, &code);
 	if (error)
-		reply_refuse(d, reply, code, error, outbox);
+		reply_refuse(d, reply, code, error);
 	else if (!schema_upgrade_reached(d, SCHEMA_GROUPS))
 		reply_refuse(
 			d, reply, EXIT_ERROR,
 			"groups need a newer version on every scheduler: see `witan director -o "
-			"wide`",
-			outbox);
+			"wide`");
 	else if (record.policy == POLICY_PACK_GPUS && !schema_upgrade_reached(d, SCHEMA_PLANNING))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "pack-gpus is available once the cluster's upgrade is complete",
-			     outbox);
+			     "pack-gpus is available once the cluster's upgrade is complete");
 	else
-		stage_change(d, args.name, args.record, reply, outbox);
+		stage_change(d, args.name, args.record, reply);
 }
 
 /* The group must exist. */
 static void list_workers(struct director *d, const struct rpc_request *request, const char *name,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	struct worker_group *group = worker_group_find(&d->workers, name);
 	struct placement_requirements requirements = {.group = group};
@@ -127,21 +125,21 @@ static void list_workers(struct director *d, const struct rpc_request *request, 
 		 group_policy_names[group->record.policy], group->active_jobs);
 	if (group->record.max_active)
 		text_append(summary, sizeof(summary), " of %" PRIu32, group->record.max_active);
-	rpc_list_candidates(d, request, &requirements, summary, reply, outbox);
+	rpc_list_candidates(d, request, &requirements, summary, reply);
 }
 
 void rpc_handle_group(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	struct group_request args;
 
 	if (group_request_decode(request->arguments, &args) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (!group_records_exists(d, args.name))
 		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
-				  "there is no such group: see `witan group list`", outbox);
+				  "there is no such group: see `witan group list`");
 	else if (request->method == RPC_GROUP)
-		list_workers(d, request, args.name, reply, outbox);
+		list_workers(d, request, args.name, reply);
 	else
-		stage_change(d, args.name, (struct bytes){0}, reply, outbox);
+		stage_change(d, args.name, (struct bytes){0}, reply);
 }

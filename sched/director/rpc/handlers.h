@@ -5,7 +5,6 @@
  * time. `request` and `reply` are borrowed for the call. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/pending_batch.h"
@@ -13,12 +12,12 @@
 struct director;
 
 typedef void rpc_handler(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox);
+			 const struct reply_target *reply);
 
 /* Call `decode` with the request's arguments. If that fails, refuse the request and yield false. */
-#define DECODE_OR_REFUSE(d, request, reply, outbox, decode, ...)                                   \
+#define DECODE_OR_REFUSE(d, request, reply, decode, ...)                                           \
 	(decode((request)->arguments, __VA_ARGS__) == OK ||                                        \
-	 (reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox), false))
+	 (reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST), false))
 
 /* --- Jobs --- */
 
@@ -85,8 +84,7 @@ rpc_handler rpc_handle_calendar_show;
 /* RPC_CALENDAR_RUN: submit the entry's job now, as its owner. The schedule does not change. */
 rpc_handler rpc_handle_calendar_run;
 /* Refuse a request for an entry that does not exist. */
-void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			    struct outbox *outbox);
+void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply);
 
 /* --- The cluster --- */
 

@@ -35,14 +35,14 @@ static bool make_room(struct director *d)
 
 /* `action` is NULL for a repeated request, which is not audited again. */
 static void commit(struct director *d, const struct invite_record *invite, const char *action,
-		   const struct reply_target *reply, struct outbox *outbox)
+		   const struct reply_target *reply)
 {
 	char text[2 * AUDIT_TEXT_MAX], uses[16] = "unlimited", users[32] = "";
 
 	if (invite->login_users.len > 0)
 		snprintf(users, sizeof(users), " login_users=%u",
 			 login_users_count(invite->login_users));
-	if (!invites_put(d, invite, reply, outbox))
+	if (!invites_put(d, invite, reply))
 		return;
 	if (invite->uses)
 		snprintf(uses, sizeof(uses), "%u", invite->uses);
@@ -56,7 +56,7 @@ static void commit(struct director *d, const struct invite_record *invite, const
 }
 
 static void create_invite(struct director *d, const struct invite_request *args,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct invite_record existing;
 	struct invite_record invite = {
@@ -70,7 +70,7 @@ static void create_invite(struct director *d, const struct invite_request *args,
 	uint8_t code = EXIT_USAGE;
 	const char *refusal = certified_labels_validate(args->labels);
 
-	if (args->login_users.len > 0 && !login_nodes_check(d, args->login_users, reply, outbox))
+	if (args->login_users.len > 0 && !login_nodes_check(d, args->login_users, reply))
 		return;
 	if (args->login_users.len > 0 && (invite.roles & ROLE_SCHEDULER))
 		refusal = "a scheduler already acts for all its users; login users are for a "
@@ -81,38 +81,36 @@ static void create_invite(struct director *d, const struct invite_request *args,
 	memcpy(invite.creator, principal_text(reply->caller.uid, reply->caller.name).s,
 	       sizeof(invite.creator));
 	if (refusal)
-		reply_refuse(d, reply, code, refusal, outbox);
+		reply_refuse(d, reply, code, refusal);
 	else if (!invite_roles_name(invite.roles))
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "the role must be worker, scheduler, member or any", outbox);
+			     "the role must be worker, scheduler, member or any");
 	else if (invite_record_read(access_records_view(d), invite_id_of(&args->hash), &existing))
-		commit(d, &existing, NULL, reply, outbox);
+		commit(d, &existing, NULL, reply);
 	else if (!make_room(d))
-		reply_conflict(d, reply, "there are too many invites: revoke one first", outbox);
+		reply_conflict(d, reply, "there are too many invites: revoke one first");
 	else
-		commit(d, &invite, "invite create", reply, outbox);
+		commit(d, &invite, "invite create", reply);
 }
 
-static void revoke_invite(struct director *d, struct invite_id id, const struct reply_target *reply,
-			  struct outbox *outbox)
+static void revoke_invite(struct director *d, struct invite_id id, const struct reply_target *reply)
 {
 	struct invite_record invite;
 
 	if (!invite_record_read(access_records_view(d), id, &invite)) {
 		text_sanitize(id.s, false);
-		read_fence_not_found(d, reply, outbox, "no invite %s: see `witan invite list`",
-				     id.s);
+		read_fence_not_found(d, reply, "no invite %s: see `witan invite list`", id.s);
 		return;
 	}
 	const char *action = invite.revoked ? NULL : "invite revoke";
 
 	invite.revoked = true;
 	invite.nodes = invite.login_users = (struct bytes){0};
-	commit(d, &invite, action, reply, outbox);
+	commit(d, &invite, action, reply);
 }
 
 void rpc_handle_invite_change(struct director *d, const struct rpc_request *request,
-			      const struct reply_target *reply, struct outbox *outbox)
+			      const struct reply_target *reply)
 {
 	const char *unavailable = schema_upgrade_reached(d, SCHEMA_SECURE)
 					  ? failover_check_writable(d)
@@ -121,14 +119,14 @@ void rpc_handle_invite_change(struct director *d, const struct rpc_request *requ
 
 	access_records_begin(d);
 	if (invite_request_decode(request->arguments, &args) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (unavailable)
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable);
 	else if (request->method == RPC_INVITE_CREATE)
-		create_invite(d, &args, reply, outbox);
+		create_invite(d, &args, reply);
 	else if (request->method == RPC_INVITE_REVOKE)
-		revoke_invite(d, args.id, reply, outbox);
-	else if (invites_redeem(d, args.hash, args.node, args.roles, reply, outbox))
+		revoke_invite(d, args.id, reply);
+	else if (invites_redeem(d, args.hash, args.node, args.roles, reply))
 		reply_ok_on_commit(access_records_batch(d), reply);
 }
 
@@ -160,7 +158,7 @@ static struct listing_cell invite_cell(struct buffer *scratch, const void *data,
 }
 
 void rpc_handle_invite_list(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	struct listing_builder listing;
 
@@ -171,5 +169,5 @@ void rpc_handle_invite_list(struct director *d, const struct rpc_request *reques
 		if (status == INVITE_USABLE || status == INVITE_USED_UP)
 			listing_add_row(&listing, invite_cell, &c.invite);
 	}
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }

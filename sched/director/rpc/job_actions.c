@@ -64,14 +64,13 @@ static bool may_abandon(const struct director *d, const struct job_entry *entry)
 
 /* Cancel a job that is already cancelling: resend the command for each attempt, or abandon it.
  * Returns true if `job` changed. */
-static bool repeat_cancel(struct director *d, const struct job_entry *entry, struct job *job,
-			  struct outbox *outbox)
+static bool repeat_cancel(struct director *d, const struct job_entry *entry, struct job *job)
 {
 	bool abandoned = false;
 
 	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
 		if (!may_abandon(d, entry)) {
-			worker_command_cancel(d, entry, outbox);
+			worker_command_cancel(d, entry);
 			continue;
 		}
 		abandoned = true;
@@ -89,11 +88,11 @@ static bool repeat_cancel(struct director *d, const struct job_entry *entry, str
 
 /* Only sets a flag. arrays_turn() then cancels the elements, on this director or the next. */
 static void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	must(job_is_array(job));
 	if (job->progress.cancelled) {
-		reply_ok(reply, outbox);
+		reply_ok(reply, d->outbox);
 		return;
 	}
 	job->progress.cancelled = true;
@@ -101,22 +100,22 @@ static void cancel_array(struct director *d, struct job_entry *entry, struct job
 }
 
 static void run_cancel(struct director *d, struct job_entry *entry, struct job *job,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	char reason[JOB_REASON_MAX];
 	const bool already_cancelling = job->state == JOB_CANCELLING;
 
 	if (job->state == JOB_CANCELLED ||
-	    (job->state == JOB_CANCELLING && !repeat_cancel(d, entry, job, outbox))) {
-		reply_ok(reply, outbox);
+	    (job->state == JOB_CANCELLING && !repeat_cancel(d, entry, job))) {
+		reply_ok(reply, d->outbox);
 		return;
 	}
 	if (!already_cancelling && job_action_check(JOB_ACTION_CANCEL, job->state)) {
-		reply_conflict(d, reply, job_action_check(JOB_ACTION_CANCEL, job->state), outbox);
+		reply_conflict(d, reply, job_action_check(JOB_ACTION_CANCEL, job->state));
 		return;
 	}
 	if (job_is_array(job) && !job_state_is_ended(job->state)) {
-		cancel_array(d, entry, job, reply, outbox);
+		cancel_array(d, entry, job, reply);
 		return;
 	}
 	snprintf(reason, sizeof(reason), "cancelled by %s",
@@ -127,23 +126,22 @@ static void run_cancel(struct director *d, struct job_entry *entry, struct job *
 }
 
 static void cancel_unstarted(struct director *d, struct job_entry *entry, uint32_t index,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	char reason[JOB_REASON_MAX];
 	struct job array;
 
-	if (!authorize_read_own_job(d, entry, &array, reply, outbox))
+	if (!authorize_read_own_job(d, entry, &array, reply))
 		return;
 	if (entry->ended) {
-		reply_conflict(d, reply, "the array has already ended", outbox);
+		reply_conflict(d, reply, "the array has already ended");
 	} else if (!schema_upgrade_reached(d, SCHEMA_PLANNING)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 	} else if (!arrays_may_cancel_element(d, elements)) {
 		reply_refuse(d, reply, EXIT_ERROR,
 			     "too many elements are cancelled in advance; stop or cancel the whole "
-			     "array",
-			     outbox);
+			     "array");
 	} else {
 		snprintf(reason, sizeof(reason), "cancelled by %s",
 			 principal_text(reply->caller.uid, reply->caller.name).s);
@@ -310,63 +308,61 @@ static const char *apply_action(struct director *d, struct job *job,
 }
 
 static bool refuse_over_limit(struct director *d, const struct job_entry *entry, struct job *job,
-			      const struct reply_target *reply, struct outbox *outbox)
+			      const struct reply_target *reply)
 {
 	char text[RPC_ERROR_MAX];
 	const uint8_t code = limit_checks_retry(d, entry, job, text);
 
 	if (code != EXIT_OK)
-		reply_refuse(d, reply, code, text, outbox);
+		reply_refuse(d, reply, code, text);
 	return code != EXIT_OK;
 }
 
 static bool refuse_while_awaited(struct director *d, const struct job_entry *entry,
-				 const struct reply_target *reply, struct outbox *outbox)
+				 const struct reply_target *reply)
 {
 	const struct job_entry *step = job_entry_unreachable_step(entry);
 
 	if (!step || !step->worker || !announce_awaits_worker(d, step->worker))
 		return false;
-	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED, outbox);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
 	return true;
 }
 
 static void run_action(struct director *d, struct job_entry *entry, struct job *job,
-		       const struct job_action_request *args, const struct reply_target *reply,
-		       struct outbox *outbox)
+		       const struct job_action_request *args, const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_action(d, entry, job, args->action, text);
 
 	if (reason && !reason[0]) {
-		reply_ok(reply, outbox);
+		reply_ok(reply, d->outbox);
 		return;
 	}
-	if (!reason && args->action == JOB_ACTION_RETRY &&
-	    refuse_over_limit(d, entry, job, reply, outbox))
+	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
 		return;
 	if (!reason)
 		reason = apply_action(d, job, args);
 	if (reason) {
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	commit_action(d, entry, job, job_action_name(args->action), reply);
 }
 
 static void run_requeue(struct director *d, struct job_entry *entry, struct job *job,
-			const struct reply_target *reply, struct outbox *outbox)
+			const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_requeue(d, entry, job, text);
 
 	if (reason && !reason[0]) {
 		run_action(d, entry, job, &(struct job_action_request){.action = JOB_ACTION_RETRY},
-			   reply, outbox);
+			   reply);
 		return;
 	}
 	if (reason) {
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	if (job->state != JOB_ABORTING && is_running_gang(job))
@@ -427,8 +423,7 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 }
 
 static void run_set(struct director *d, struct job_entry *entry, const struct job *job,
-		    const struct job_set_request *args, const struct reply_target *reply,
-		    struct outbox *outbox)
+		    const struct job_set_request *args, const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	const uint64_t old_ms = job->spec.timeout_ms;
@@ -441,7 +436,7 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 	const char *reason = check_set(d, entry, job, &changed.spec, text);
 
 	if (reason) {
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	struct job_spec copy = changed.spec; /* the check may add a default timeout */
@@ -451,7 +446,7 @@ static void run_set(struct director *d, struct job_entry *entry, const struct jo
 	if (!reason && extends)
 		reason = authorize_job_extension(&reply->caller);
 	if (reason) {
-		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
 	planner_preview(&d->assign.planner, &d->jobs); /* jobs may arrive during the commit */
@@ -511,8 +506,7 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 /* --- Requests --- */
 
 static void run_deferred(struct director *d, struct job_entry *entry,
-			 const struct job_action_request *args, const struct reply_target *reply,
-			 struct outbox *outbox)
+			 const struct job_action_request *args, const struct reply_target *reply)
 {
 	/* Requeue and set leave `action` at zero, which is JOB_ACTION_CANCEL. */
 	const bool is_cancel =
@@ -520,100 +514,98 @@ static void run_deferred(struct director *d, struct job_entry *entry,
 	struct job job;
 
 	must(job_entry_is_committed(entry));
-	if (!authorize_read_own_job(d, entry, &job, reply, outbox))
+	if (!authorize_read_own_job(d, entry, &job, reply))
 		return;
-	if (!is_cancel && refuse_while_awaited(d, entry, reply, outbox))
+	if (!is_cancel && refuse_while_awaited(d, entry, reply))
 		return;
 	if (args->requeue)
-		run_requeue(d, entry, &job, reply, outbox);
+		run_requeue(d, entry, &job, reply);
 	else if (args->set.prefix[0])
-		run_set(d, entry, &job, &args->set, reply, outbox);
+		run_set(d, entry, &job, &args->set, reply);
 	else if (is_cancel)
-		run_cancel(d, entry, &job, reply, outbox);
+		run_cancel(d, entry, &job, reply);
 	else
-		run_action(d, entry, &job, args, reply, outbox);
+		run_action(d, entry, &job, args, reply);
 }
 
 /* `entry` is NULL if the lookup has failed and responded. */
 static void run_or_defer(struct director *d, struct job_entry *entry,
-			 const struct job_action_request *args, const struct reply_target *reply,
-			 struct outbox *outbox)
+			 const struct job_action_request *args, const struct reply_target *reply)
 {
 	if (entry && job_entry_is_committed(entry))
-		run_deferred(d, entry, args, reply, outbox);
+		run_deferred(d, entry, args, reply);
 	else if (entry)
-		deferred_actions_add(d, entry, args, reply, outbox);
+		deferred_actions_add(d, entry, args, reply);
 }
 
 /* For the methods whose only argument is the job. */
 static void handle_job_request(struct director *d, const struct rpc_request *request,
 			       const struct job_action_request *args,
-			       const struct reply_target *reply, struct outbox *outbox)
+			       const struct reply_target *reply)
 {
 	char prefix[JOB_REF_LEN + 1];
 	uint32_t unstarted = NO_ELEMENT;
 	struct job_entry *entry;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
+	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	entry = job_lookup_or_array(d, prefix, args->requeue ? NULL : &unstarted, reply, outbox);
+	entry = job_lookup_or_array(d, prefix, args->requeue ? NULL : &unstarted, reply);
 	if (unstarted != NO_ELEMENT)
-		cancel_unstarted(d, entry, unstarted, reply, outbox);
+		cancel_unstarted(d, entry, unstarted, reply);
 	else
-		run_or_defer(d, entry, args, reply, outbox);
+		run_or_defer(d, entry, args, reply);
 }
 
 void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	handle_job_request(d, request, &(struct job_action_request){.action = JOB_ACTION_CANCEL},
-			   reply, outbox);
+			   reply);
 }
 
 void rpc_handle_job_requeue(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	if (schema_upgrade_reached(d, SCHEMA_BATCH_OPTIONS))
-		handle_job_request(d, request, &(struct job_action_request){.requeue = true}, reply,
-				   outbox);
+		handle_job_request(d, request, &(struct job_action_request){.requeue = true},
+				   reply);
 	else
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 }
 
 void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	struct job_action_request args = {0};
 
 	if (job_action_request_decode(request->arguments, &args) != OK ||
 	    args.action == JOB_ACTION_CANCEL) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 		return;
 	}
 	if (!schema_upgrade_reached(d, SCHEMA_STEPS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 		return;
 	}
-	run_or_defer(d, job_lookup(d, args.prefix, reply, outbox), &args, reply, outbox);
+	run_or_defer(d, job_lookup(d, args.prefix, reply), &args, reply);
 }
 
 void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
-			const struct reply_target *reply, struct outbox *outbox)
+			const struct reply_target *reply)
 {
 	struct job_action_request args = {0};
 
 	if (job_set_request_decode(request->arguments, &args.set) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (!args.set.has_priority && args.set.timeout_ms == 0)
-		reply_refuse(d, reply, EXIT_USAGE, "specify a priority or a timeout", outbox);
+		reply_refuse(d, reply, EXIT_USAGE, "specify a priority or a timeout");
 	else if (!schema_upgrade_reached(d, SCHEMA_PLANNING))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 	else
-		run_or_defer(d, job_lookup(d, args.set.prefix, reply, outbox), &args, reply,
-			     outbox);
+		run_or_defer(d, job_lookup(d, args.set.prefix, reply), &args, reply);
 }
 
-void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox)
+void rpc_job_actions_run_deferred(struct director *d)
 {
-	deferred_actions_run(d, run_deferred, outbox);
+	deferred_actions_run(d, run_deferred);
 }

@@ -19,4 +19,4 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 			    const struct job *job, const struct principal *caller);
 
 /* Run the actions that waited for their job's batch. Call after a batch has committed or failed. */
-void rpc_job_actions_run_deferred(struct director *d, struct outbox *outbox);
+void rpc_job_actions_run_deferred(struct director *d);

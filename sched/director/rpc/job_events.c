@@ -65,21 +65,21 @@ static struct job_events_page read_page(const struct director *d, const struct p
 }
 
 void rpc_handle_job_events(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	struct job_events_page page = {0};
 	struct job_event_cursor cursor;
 	struct event_log_head head;
 	AUTO_BUFFER events = BUFFER_INIT((size_t)JOB_EVENTS_PAGE_MAX * JOB_EVENT_SIZE_MAX);
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_event_cursor_decode, &cursor))
+	if (!DECODE_OR_REFUSE(d, request, reply, job_event_cursor_decode, &cursor))
 		return;
 	if (!schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "jobs can be watched once the cluster's upgrade is complete", outbox);
+			     "jobs can be watched once the cluster's upgrade is complete");
 		return;
 	}
 	if (event_log_request(d, &head))
 		page = read_page(d, &reply->caller, &head, cursor, &events);
-	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), outbox);
+	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), d->outbox);
 }

@@ -12,15 +12,14 @@
 
 /* Returns false if the request has been refused. */
 static bool fill_page(struct director *d, struct listing_page *page,
-		      const struct job_list_request *args, const struct reply_target *reply,
-		      struct outbox *outbox)
+		      const struct job_list_request *args, const struct reply_target *reply)
 {
 	const struct job_entry *array = NULL;
 	const char *error;
 
 	if (strlen(page->query.array) > JOB_REF_LEN)
 		error = "the array filter is not a job id";
-	else if (page->query.array[0] && !(array = job_lookup(d, page->query.array, reply, outbox)))
+	else if (page->query.array[0] && !(array = job_lookup(d, page->query.array, reply)))
 		return false;
 	else if (array && !job_index_as_array(&d->jobs, array))
 		error = "cannot list the job's elements: it is not an array";
@@ -28,49 +27,48 @@ static bool fill_page(struct director *d, struct listing_page *page,
 		error = "invalid cursor: it has the wrong length";
 	else
 		return true;
-	reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+	reply_refuse(d, reply, EXIT_USAGE, error);
 	return false;
 }
 
 void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	bool has_arrays = d->jobs.arrays.by_id.count > 0;
 	struct job_list_request args;
 	struct listing_page page;
 
 	if (job_list_request_decode(request->arguments, &args) != OK) {
-		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_error(reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, d->outbox);
 		return;
 	}
 	if (!rpc_page_begin(d, &page, request,
-			    has_arrays ? &job_list_with_arrays_view : &job_list_view, reply,
-			    outbox))
+			    has_arrays ? &job_list_with_arrays_view : &job_list_view, reply))
 		return;
 	if (!page.has_query) {
 		job_listing_fill_overview(d, &page.listing, &args);
-	} else if (!fill_page(d, &page, &args, reply, outbox)) {
+	} else if (!fill_page(d, &page, &args, reply)) {
 		listing_fini(&page.listing);
 		return;
 	}
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }
 
 void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	char prefix[JOB_REF_LEN + 1];
 	struct listing_builder listing;
 	struct job job;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_request_decode, prefix))
+	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	const struct job_entry *entry = job_lookup(d, prefix, reply, outbox);
+	const struct job_entry *entry = job_lookup(d, prefix, reply);
 
 	if (!entry)
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply, outbox);
+		reply_job_gone(d, reply);
 		return;
 	}
 	if (request->method == RPC_JOB_ATTEMPTS) {
@@ -85,18 +83,18 @@ void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
 		listing_init_view(&listing, &job_detail_view, request, FRAME_MAX / 16 * 15);
 		job_rows_add(d, &listing, entry, &job, &reply->caller);
 	}
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }
 
 void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	struct job_wait_request args;
 	struct job_entry *entry;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, job_wait_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, job_wait_request_decode, &args))
 		return;
-	entry = job_lookup(d, args.prefix, reply, outbox);
+	entry = job_lookup(d, args.prefix, reply);
 	if (entry)
-		job_watch_add(d, entry, &args, reply, outbox);
+		job_watch_add(d, entry, &args, reply);
 }

@@ -50,7 +50,7 @@ static void add_elements(struct director *d, struct results_page *page, const st
 }
 
 static void send_page(struct director *d, const struct job *job, uint32_t cursor,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	struct results_page page = {.job = job->id,
 				    .download = job->spec.exec_options.files.download};
@@ -61,24 +61,23 @@ static void send_page(struct director *d, const struct job *job, uint32_t cursor
 		add_elements(d, &page, job, cursor);
 	else if (page.download.len > 0)
 		add_job(d, &page, job);
-	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), outbox);
+	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), d->outbox);
 }
 
 void rpc_handle_job_results(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	struct results_request args;
 	struct job job;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, results_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, results_request_decode, &args))
 		return;
-	struct job_entry *entry = job_lookup(d, args.prefix, reply, outbox);
+	struct job_entry *entry = job_lookup(d, args.prefix, reply);
 
-	if (!entry || !authorize_read_own_job(d, entry, &job, reply, outbox))
+	if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 		return;
 	if (!job_state_is_ended(job.state))
-		reply_conflict(d, reply, "the job has not ended; `witan job wait` waits for it",
-			       outbox);
+		reply_conflict(d, reply, "the job has not ended; `witan job wait` waits for it");
 	else
-		send_page(d, &job, args.cursor, reply, outbox);
+		send_page(d, &job, args.cursor, reply);
 }

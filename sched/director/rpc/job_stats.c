@@ -65,7 +65,7 @@ static struct listing_cell stats_cell(struct buffer *scratch, const void *data, 
 }
 
 void rpc_handle_job_stats(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	const struct job_stats *stats = &d->job_stats;
 	struct listing_builder listing;
@@ -83,5 +83,5 @@ void rpc_handle_job_stats(struct director *d, const struct rpc_request *request,
 		}
 		listing_add_row(&listing, stats_cell, &row);
 	}
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }

@@ -85,20 +85,19 @@ static struct listing_cell keys_cell(struct buffer *scratch, const void *data, u
 	return cell_nil();
 }
 
-static bool manages_keys(struct director *d, const struct reply_target *reply,
-			 struct outbox *outbox)
+static bool manages_keys(struct director *d, const struct reply_target *reply)
 {
 	if (!d->config.credentials)
-		reply_refuse(d, reply, EXIT_ERROR, "this director manages no keys", outbox);
+		reply_refuse(d, reply, EXIT_ERROR, "this director manages no keys");
 	return d->config.credentials != NULL;
 }
 
 void rpc_list_keys(struct director *d, const struct rpc_request *request,
-		   const struct reply_target *reply, struct outbox *outbox)
+		   const struct reply_target *reply)
 {
 	struct listing_builder listing;
 
-	if (!manages_keys(d, reply, outbox))
+	if (!manages_keys(d, reply))
 		return;
 	const struct trust *trust = &d->config.credentials->trust;
 
@@ -114,7 +113,7 @@ void rpc_list_keys(struct director *d, const struct rpc_request *request,
 	for (uint32_t i = 0; i < trust->revoked_count; i++)
 		listing_add_row(&listing, keys_cell,
 				&(struct keys_row){d, trust->revoked[i], KEYS_NODE_REVOKED});
-	reply_listing(d, reply, &listing, outbox);
+	reply_listing(d, reply, &listing);
 }
 
 /* --- Changes --- */
@@ -122,14 +121,13 @@ void rpc_list_keys(struct director *d, const struct rpc_request *request,
 struct change {
 	struct director *d;
 	const struct reply_target *reply;
-	struct outbox *outbox;
 	struct keys_request args;
 	struct trust_bundle bundle; /* a copy of the current one */
 };
 
 static void refuse(const struct change *c, const char *reason)
 {
-	reply_conflict(c->d, c->reply, reason, c->outbox);
+	reply_conflict(c->d, c->reply, reason);
 }
 
 static void commit(struct change *c, const char *action, const char *text)
@@ -164,11 +162,11 @@ static void rotate(struct change *c)
 		reply_error(c->reply, EXIT_NO_DIRECTOR,
 			    "the cluster key is still being replaced after a revocation; see "
 			    "`witan keys`",
-			    c->outbox);
+			    c->d->outbox);
 	} else if (adds_force) {
 		commit_rotation(c, "rotate-keys");
 	} else {
-		reply_ok(c->reply, c->outbox);
+		reply_ok(c->reply, c->d->outbox);
 	}
 }
 
@@ -184,7 +182,7 @@ static void revoke_node(struct change *c)
 	}
 	enum err err = trust_bundle_revoke(&c->bundle, c->args.node);
 	if (err == ERR_EXISTS) {
-		reply_ok(c->reply, c->outbox);
+		reply_ok(c->reply, c->d->outbox);
 	} else if (err) {
 		refuse(c, "cannot revoke the node: the list of revoked nodes is full");
 	} else {
@@ -224,8 +222,7 @@ static bool admit_nodes(struct change *c)
 			continue;
 		const char *obstacle = conversion_obstacle(c, node);
 		if (obstacle && announce_awaits_worker(c->d, node)) {
-			reply_refuse(c->d, c->reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED,
-				     c->outbox);
+			reply_refuse(c->d, c->reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
 			return false;
 		}
 		if (obstacle) {
@@ -245,7 +242,7 @@ static void convert(struct change *c)
 	struct trust_bundle *bundle = &c->bundle;
 
 	if (bundle->mode == TRUST_SECURE) {
-		reply_ok(c->reply, c->outbox);
+		reply_ok(c->reply, c->d->outbox);
 		return;
 	}
 	if (trust_bundle_is_provisional(bundle) && !admit_nodes(c))
@@ -278,24 +275,24 @@ static const char *unavailable_reason(const struct change *c)
 }
 
 void rpc_handle_keys_change(struct director *d, const struct rpc_request *request,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	static void (*const actions[KEYS_ACTION_COUNT])(struct change *) = {
 		[KEYS_ROTATE] = rotate, [KEYS_CONVERT] = convert, [KEYS_REVOKE] = revoke_node};
-	struct change c = {.d = d, .reply = reply, .outbox = outbox};
+	struct change c = {.d = d, .reply = reply};
 
-	if (!manages_keys(d, reply, outbox))
+	if (!manages_keys(d, reply))
 		return;
 	c.bundle = d->config.credentials->bundle;
 	if (keys_request_decode(request->arguments, &c.args) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (failover_check_writable(d))
 		refuse(&c, failover_check_writable(d));
 	else if (unavailable_reason(&c))
 		refuse(&c, unavailable_reason(&c));
 	else if (!key_rotation_may_change(d))
 		reply_error(reply, EXIT_NO_DIRECTOR,
-			    "another change to the keys is being committed; try again", outbox);
+			    "another change to the keys is being committed; try again", d->outbox);
 	else
 		actions[c.args.action](&c);
 }

@@ -62,7 +62,7 @@ static void audit_change(struct director *d, const struct limit_set_request *arg
 }
 
 void rpc_handle_limit_set(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct limit_set_request args;
 	struct owner_limits limits;
@@ -70,20 +70,19 @@ void rpc_handle_limit_set(struct director *d, const struct rpc_request *request,
 	const char *error;
 
 	if (limit_set_request_decode(request->arguments, &args) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	} else if (!parse_owner(d, args.owner, &owner)) {
-		reply_refuse(d, reply, EXIT_USAGE, OWNER_RULE, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, OWNER_RULE);
 	} else if (!schema_upgrade_reached(d, SCHEMA_LIMITS)) {
 		reply_refuse(d, reply, EXIT_ERROR,
 			     "limits need a newer version on every node: see `witan director -o "
-			     "wide`",
-			     outbox);
+			     "wide`");
 	} else if ((error = build_limits(d, &args, owner.key, &limits))) {
-		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, error);
 	} else if ((error = failover_check_writable(d))) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, error, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, error);
 	} else if (!access_records_has_space(d)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL);
 	} else {
 		limit_records_stage(d, owner.key, &limits);
 		audit_change(d, &args, owner.key, reply);
@@ -360,26 +359,26 @@ static void add_row(struct listing_page *page, struct quota_row row, const char 
 }
 
 void rpc_list_limits(struct director *d, const struct rpc_request *request,
-		     const struct reply_target *reply, struct outbox *outbox)
+		     const struct reply_target *reply)
 {
 	struct owner owner = {.key = LIMITS_DEFAULT_OWNER};
 	struct limits_request args;
 	struct listing_page page;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, limits_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, limits_request_decode, &args))
 		return;
 	if (args.for_caller) {
 		owner = owner_of_caller(d->map, &reply->caller);
 	} else if (args.owner[0] && !parse_owner(d, args.owner, &owner)) {
-		reply_refuse(d, reply, EXIT_USAGE, OWNER_RULE, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, OWNER_RULE);
 		return;
 	}
-	if (!rpc_page_begin(d, &page, request, &quota_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &quota_view, reply))
 		return;
 	const struct quota_row row = start_rows(d);
 
 	add_row(&page, row, owner.key);
 	for (uint32_t i = 0; !args.for_caller && !args.owner[0] && i < row.table->count; i++)
 		add_row(&page, row, row.table->entries[i]->key);
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

@@ -62,18 +62,18 @@ static void add_service_row(struct listing_builder *listing, struct bytes name,
 }
 
 void rpc_list_services(struct director *d, const struct rpc_request *request,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	struct bytes key = state_key_prefix(STATE_SERVICE), value, name;
 	struct service_record service;
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &service_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &service_view, reply))
 		return;
 	while (kv_next(d->map, key, &key, &value) == OK &&
 	       state_key_kind(key, &name) == STATE_SERVICE)
 		if (name.len <= NAME_MAX_LEN && listing_page_offer(&page, name) &&
 		    service_record_decode(value, &service) == OK)
 			add_service_row(&page.listing, name, &service);
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

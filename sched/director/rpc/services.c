@@ -20,10 +20,9 @@
 
 #define SERVICE_ERROR_MAX (JOB_FILE_ERROR_MAX + NAME_MAX_LEN + 64u)
 
-static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply,
-			     struct outbox *outbox)
+static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {
-	read_fence_not_found(d, reply, outbox, "no service %s: see `witan service list`", name);
+	read_fence_not_found(d, reply, "no service %s: see `witan service list`", name);
 }
 
 /* The name of a calendar entry that runs the service, or NULL. */
@@ -93,8 +92,7 @@ static const char *check_change(const struct director *d, const char *name,
 }
 
 static void put_service(struct director *d, const struct rpc_request *request,
-			const struct service_request *args, const struct reply_target *reply,
-			struct outbox *outbox)
+			const struct service_request *args, const struct reply_target *reply)
 {
 	struct service_record service = {
 		.uid = request->uid, .updated_us = txn_time(d), .text = args->text};
@@ -106,12 +104,12 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	uint8_t code;
 
 	if (job_file_parse(args->text, &options, &file, reason) != OK) {
-		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, reason);
 		return;
 	}
 	if (!check_calendar_users(d, args->name, args->text, reason)) {
 		job_file_fini(&file);
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	limit_checks_default_timeout(d, owner_of_caller(d->map, &reply->caller), &file.submit.spec);
@@ -122,7 +120,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	}
 	job_file_fini(&file);
 	if (refusal) {
-		reply_refuse(d, reply, code, refusal, outbox);
+		reply_refuse(d, reply, code, refusal);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -134,8 +132,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 	txn_audit(d, batch, reply, "service put", args->name);
 }
 
-static void remove_service(struct director *d, const char *name, const struct reply_target *reply,
-			   struct outbox *outbox)
+static void remove_service(struct director *d, const char *name, const struct reply_target *reply)
 {
 	const char *user = find_calendar_user(d, name);
 	char reason[REASON_TEXT_MAX];
@@ -144,7 +141,7 @@ static void remove_service(struct director *d, const char *name, const struct re
 	if (user) {
 		snprintf(reason, sizeof(reason),
 			 "calendar entry %s uses this service; remove the entry first", user);
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);
@@ -154,7 +151,7 @@ static void remove_service(struct director *d, const char *name, const struct re
 }
 
 void rpc_handle_service_change(struct director *d, const struct rpc_request *request,
-			       const struct reply_target *reply, struct outbox *outbox)
+			       const struct reply_target *reply)
 {
 	struct service_request args;
 	struct service_record old;
@@ -164,33 +161,31 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 	if (service_request_decode(request->arguments, &args) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
 			     "invalid service: the name may contain only letters, digits and . _ "
-			     "-, and the job file is limited to 64 KiB",
-			     outbox);
+			     "-, and the job file is limited to 64 KiB");
 		return;
 	}
 	reason = check_change(d, args.name, &reply->caller, &code);
 	if (reason)
 		reply_refuse_as(d, reply, code,
-				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason,
-				outbox);
+				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason);
 	else if (request->method == RPC_SERVICE_PUT)
-		put_service(d, request, &args, reply, outbox);
+		put_service(d, request, &args, reply);
 	else if (service_records_read(d, args.name, &old))
-		remove_service(d, args.name, reply, outbox);
+		remove_service(d, args.name, reply);
 	else
-		refuse_not_found(d, args.name, reply, outbox);
+		refuse_not_found(d, args.name, reply);
 }
 
 void rpc_handle_service_show(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	struct service_request args;
 	struct service_record service;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, service_request_decode, &args))
 		return;
 	if (!service_records_read(d, args.name, &service)) {
-		refuse_not_found(d, args.name, reply, outbox);
+		refuse_not_found(d, args.name, reply);
 		return;
 	}
 	if (!owner_allows(OWNER_OF(d->map, &service), &reply->caller)) {
@@ -198,7 +193,7 @@ void rpc_handle_service_show(struct director *d, const struct rpc_request *reque
 		redact_job_file(service.text, &d->scratch.record);
 		service.text = buffer_bytes(&d->scratch.record);
 	}
-	reply_body(reply, ENCODE_BODY(d, service_record_encode, &service), outbox);
+	reply_body(reply, ENCODE_BODY(d, service_record_encode, &service), d->outbox);
 }
 
 /* The digest excludes the request's key. Each client generates a different one, yet the key in
@@ -210,7 +205,7 @@ static struct bytes without_key(struct director *d, struct service_submit_reques
 }
 
 void rpc_handle_service_submit(struct director *d, const struct rpc_request *request,
-			       const struct reply_target *reply, struct outbox *outbox)
+			       const struct reply_target *reply)
 {
 	struct submit_origin origin = {.reply = *reply};
 	struct job_file_options options = {0};
@@ -220,14 +215,14 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 	uint64_t created_us;
 	enum err err;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, service_submit_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, service_submit_request_decode, &args))
 		return;
 	options.settings = args.settings;
 	err = service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason);
 	if (err != OK) {
 		read_fence_refuse(d, reply, EXIT_USAGE,
 				  err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
-				  reason, outbox);
+				  reason);
 		return;
 	}
 	/* Key precedence: the user's, then the job file's, then the one that the client
@@ -238,6 +233,6 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 		file.submit.spec.not_before_us = args.not_before_us;
 	origin.request = without_key(d, args);
 	origin.digest = idempotency_digest(origin.request, request->uid);
-	rpc_submit_job(d, &file.submit, &origin, outbox);
+	rpc_submit_job(d, &file.submit, &origin);
 	job_file_fini(&file);
 }

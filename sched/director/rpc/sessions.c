@@ -10,23 +10,21 @@
 
 /* Returns false, having responded, unless the attempt's worker can start a session now. */
 static bool check_worker(struct director *d, const struct job_entry *entry,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	if (!entry->worker || !entry->worker->accepted || entry->preassigned)
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     entry->preassigned
 				     ? "the job is waiting for a slot"
-				     : "the job's worker is not connected to the director",
-			     outbox);
+				     : "the job's worker is not connected to the director");
 	else if (!(entry->worker->capabilities & EXEC_CAP_SESSIONS))
 		reply_conflict(
 			d, reply,
 			"this job cannot be entered, because a release without sessions started "
 			"it; later jobs can, once the worker is upgraded and has been idle or "
-			"drained",
-			outbox);
-	else if (!txn_has_capacity(d) || !outbox_has_space(outbox))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again", outbox);
+			"drained");
+	else if (!txn_has_capacity(d) || !outbox_has_space(d->outbox))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is busy; try again");
 	else
 		return true;
 	return false;
@@ -60,43 +58,41 @@ static void audit(struct director *d, const struct session_open_request *args,
 }
 
 void rpc_handle_session_open(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	struct session_open_request args;
 	struct job job;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, session_open_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, session_open_request_decode, &args))
 		return;
 	struct job_entry *entry = job_index_find_step(&d->jobs, args.attempt);
 
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
-		read_fence_not_found(d, reply, outbox, ERROR_JOB_GONE);
+		read_fence_not_found(d, reply, ERROR_JOB_GONE);
 		return;
 	}
 	const struct owner owner = OWNER_OF(d->map, &job);
 
-	if (reply->caller.is_job && !authorize_read_own_job(d, entry, &job, reply, outbox))
+	if (reply->caller.is_job && !authorize_read_own_job(d, entry, &job, reply))
 		return;
 	/* Unlike other requests, this one is not open to every local user in shared-key mode. */
 	if (authorize_change(&reply->caller, owner) != NULL) {
 		reply_refuse(
 			d, reply, EXIT_DENIED,
-			"the job belongs to another user; only its owner and admins may enter it",
-			outbox);
+			"the job belongs to another user; only its owner and admins may enter it");
 	} else if (job_state_is_assigned(entry->state) && entry->resolves_image) {
-		reply_conflict(d, reply, SESSION_AWAITS_IMAGE, outbox);
+		reply_conflict(d, reply, SESSION_AWAITS_IMAGE);
 	} else if (!job_state_is_assigned(entry->state) ||
 		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
 		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT,
-				  "the job is no longer running", outbox);
-	} else if (!check_worker(d, entry, reply, outbox)) {
+				  "the job is no longer running");
+	} else if (!check_worker(d, entry, reply)) {
 		return;
-	} else if (!worker_command_session(d, entry, &job, &args, outbox)) {
+	} else if (!worker_command_session(d, entry, &job, &args)) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "the command and the job's environment are too large together",
-			     outbox);
+			     "the command and the job's environment are too large together");
 	} else if (owner_is_caller(&owner, &reply->caller) && entry->owner_session_audited) {
-		reply_ok(reply, outbox); /* an owner's many sessions must not displace the log */
+		reply_ok(reply, d->outbox); /* an owner's many sessions must not displace the log */
 	} else {
 		entry->owner_session_audited |= owner_is_caller(&owner, &reply->caller);
 		audit(d, &args, reply);

@@ -17,7 +17,7 @@
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */
 static bool resolve_dependencies(struct director *d, struct job_spec *spec, struct buffer *encoded,
-				 const struct reply_target *reply, struct outbox *outbox)
+				 const struct reply_target *reply)
 {
 	struct dependency_reader reader = dependencies_read(spec->dependencies);
 	struct dependency_list list = {0};
@@ -30,7 +30,7 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 			is_singleton ? dependencies_find_same_name(
 					       d, owner_of_caller(d->map, &reply->caller),
 					       spec->name, UINT32_MAX)
-				     : job_lookup(d, dependency.job, reply, outbox);
+				     : job_lookup(d, dependency.job, reply);
 
 		if (!entry && is_singleton)
 			continue;
@@ -46,13 +46,13 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	spec->dependencies = buffer_bytes(encoded);
 	if (err == OK && job_spec_size(spec) <= JOB_SIZE_MAX)
 		return true;
-	reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_TOO_LARGE, outbox);
+	reply_refuse(d, reply, EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	return false;
 }
 
 /* Returns false after refusing a job whose uploads exceed its owner's limit on stored files. */
 static bool admit_uploads(struct director *d, const struct job_files *files,
-			  const struct submit_origin *origin, struct outbox *outbox)
+			  const struct submit_origin *origin)
 {
 	const struct principal *caller = &origin->reply.caller;
 	const struct job_files uploads = {.upload = files->upload, .input = files->input};
@@ -69,12 +69,12 @@ static bool admit_uploads(struct director *d, const struct job_files *files,
 		d->config.admit_files(d->config.context, caller->uid, limit, &uploads, error);
 
 	if (code != EXIT_OK)
-		reply_refuse(d, &origin->reply, code, error, outbox);
+		reply_refuse(d, &origin->reply, code, error);
 	return code == EXIT_OK;
 }
 
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
-		    const struct submit_origin *origin, struct outbox *outbox)
+		    const struct submit_origin *origin)
 {
 	const struct reply_target *reply = &origin->reply;
 	uint64_t key_expiry_us = 0;
@@ -91,7 +91,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 		reason = text;
 	}
 	if (reason) {
-		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, reason);
 		return;
 	}
 	const bool is_admin_login = !principal_is_local(&reply->caller) &&
@@ -100,17 +100,16 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 
 	reason = is_admin_login ? NULL : authorize_job_spec(&submit->spec, origin->author_uid);
 	if (reason) {
-		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
 	const uint64_t digest =
 		copy.key[0] ? key_scope_apply(d, origin, submit->spec.not_before_us, copy.key) : 0;
 
-	if (submit->key[0] &&
-	    admission_deduplicate(d, &copy, digest, &key_expiry_us, reply, outbox))
+	if (submit->key[0] && admission_deduplicate(d, &copy, digest, &key_expiry_us, reply))
 		return;
 	if (origin->conflict) {
-		reply_conflict(d, reply, origin->conflict, outbox);
+		reply_conflict(d, reply, origin->conflict);
 		return;
 	}
 	const struct owner owner = owner_of_caller(d->map, &reply->caller);
@@ -118,41 +117,39 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	limit_checks_default_timeout(d, owner, &copy.spec);
 	reason = admission_check_job(d, &copy.spec, text, &code);
 	if (reason) {
-		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, reason, outbox);
+		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, reason);
 		return;
 	}
 	reason = limit_checks_admit(d, owner, &copy.spec, text);
 	if (reason) {
-		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
-	if (!admit_uploads(d, &copy.spec.exec_options.files, origin, outbox))
+	if (!admit_uploads(d, &copy.spec.exec_options.files, origin))
 		return;
 	reason = admission_check_capacity(d, text);
 	if (reason)
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason);
 	else if (copy.spec.lines.count > 0 &&
 		 !line_records_are_complete(d, &copy.spec.lines, &reply->caller))
 		reply_refuse(d, reply, EXIT_ERROR,
-			     "the job's lines have expired or were never stored; submit it again",
-			     outbox);
-	else if (submit_inputs_resolve(d, &copy.spec, &inputs, reply, outbox) &&
-		 resolve_dependencies(d, &copy.spec, &dependencies, reply, outbox)) {
+			     "the job's lines have expired or were never stored; submit it again");
+	else if (submit_inputs_resolve(d, &copy.spec, &inputs, reply) &&
+		 resolve_dependencies(d, &copy.spec, &dependencies, reply)) {
 		launch_tickets_audit(d, &copy.spec, reply);
 		admission_add_job(d, &copy, &reply->caller, digest, key_expiry_us, reply);
 	}
 }
 
 void rpc_handle_submit(struct director *d, const struct rpc_request *request,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	struct submit_origin origin = {.author_uid = request->uid, .reply = *reply};
 	struct submit_request submit;
 
 	if (submit_request_decode(request->arguments, &submit) != OK) {
 		reply_refuse(d, reply, EXIT_USAGE,
-			     "cannot decode the job: it is malformed or larger than 768 KiB",
-			     outbox);
+			     "cannot decode the job: it is malformed or larger than 768 KiB");
 		return;
 	}
 	submit.spec.calendar[0] = '\0'; /* watchers rely on it to name the runs of an entry */
@@ -161,11 +158,11 @@ void rpc_handle_submit(struct director *d, const struct rpc_request *request,
 	origin.has_own_uploads = true;
 	origin.request = request->arguments;
 	origin.digest = idempotency_digest(request->arguments, request->uid);
-	rpc_submit_job(d, &submit, &origin, outbox);
+	rpc_submit_job(d, &submit, &origin);
 }
 
 void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	struct lines_part part;
@@ -179,9 +176,9 @@ void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
 	if (!reason && kv_size(d->map) > d->config.state_max / 4 * 3)
 		reason = "the cluster state is too full for a list of lines: try again in 60 s";
 	if (lines_part_decode(request->arguments, &part) != OK)
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (reason)
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, reason);
 	else
 		reply_ok_on_commit(line_records_stage(d, part, &reply->caller), reply);
 }

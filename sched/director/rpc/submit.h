@@ -20,4 +20,4 @@ struct submit_origin {
 /* Validate, authorize, deduplicate and admit a decoded job. The response for a new job follows
  * its commit. */
 void rpc_submit_job(struct director *d, const struct submit_request *submit,
-		    const struct submit_origin *origin, struct outbox *outbox);
+		    const struct submit_origin *origin);

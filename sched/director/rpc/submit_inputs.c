@@ -36,7 +36,7 @@ const char *submit_inputs_check_replicate(const struct job_spec *spec)
 }
 
 bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buffer *text,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	struct job_files *files = &spec->exec_options.files;
 	struct bytes rest = files->inputs.text;
@@ -47,9 +47,9 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 	if (submit_inputs_check_replicate(spec))
 		snprintf(error, sizeof(error), "%s", submit_inputs_check_replicate(spec));
 	for (struct job_input input; !error[0] && job_inputs_next(&rest, &input);) {
-		const struct job_entry *entry = job_lookup(d, input.job, reply, outbox);
+		const struct job_entry *entry = job_lookup(d, input.job, reply);
 
-		if (!entry || !authorize_read_own_job(d, entry, &job, reply, outbox))
+		if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 			return false;
 		const char *problem = check_producer(&job);
 
@@ -68,6 +68,6 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 	}
 	files->inputs = (struct job_inputs){.text = buffer_bytes(text)};
 	if (error[0])
-		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, error);
 	return !error[0];
 }

@@ -59,8 +59,7 @@ static const char *check_target(const struct director *d, const struct worker_en
 }
 
 static void start_switchover(struct director *d, const struct switchover_request *args,
-			     struct id node, const struct reply_target *reply,
-			     struct outbox *outbox)
+			     struct id node, const struct reply_target *reply)
 {
 	char reason[REASON_TEXT_MAX];
 
@@ -69,14 +68,14 @@ static void start_switchover(struct director *d, const struct switchover_request
 			 "the director's own worker is running %u job(s); use --wait, or --force "
 			 "to switch anyway",
 			 failover_local_attempts(d));
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 		return;
 	}
 	failover_switch_over(d, node, args, reply);
 }
 
 void rpc_handle_switchover(struct director *d, const struct rpc_request *request,
-			   const struct reply_target *reply, struct outbox *outbox)
+			   const struct reply_target *reply)
 {
 	const struct standby *ready = standbys_first_ready(d);
 	struct worker_entry *worker = NULL;
@@ -84,16 +83,16 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	const char *reason;
 	struct switchover_request args;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, switchover_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, switchover_request_decode, &args))
 		return;
 	if (d->failover.shutting_down) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the director is shutting down; try again",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the director is shutting down; try again");
 		return;
 	}
 	if (failover_in_progress(d) || d->failover.override_pending) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "a change of director is already in progress; try again", outbox);
+			     "a change of director is already in progress; try again");
 		return;
 	}
 	/* A preference overrides neither a hold, another preferred director nor an operator. */
@@ -101,23 +100,22 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	    (d->failover.holding || d->config.preferred || d->failover.role.by_operator)) {
 		reply_conflict(d, reply,
 			       "preference ignored: the role is held, or the director is preferred "
-			       "or was chosen by an operator",
-			       outbox);
+			       "or was chosen by an operator");
 		return;
 	}
 	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
-		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_OTHER, text, outbox);
+		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_OTHER, text);
 		return;
 	}
 	if (d->failover.holding && (!worker || id_equal(worker->id, d->config.self))) {
-		failover_override_hold(d, reply, outbox);
+		failover_override_hold(d, reply);
 		return;
 	}
 	reason = worker  ? check_target(d, worker, text)
 		 : ready ? NULL
 			 : "cannot switch over: no standby is up to date (uncoupled)";
 	if (reason)
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 	else
-		start_switchover(d, &args, worker ? worker->id : ready->node, reply, outbox);
+		start_switchover(d, &args, worker ? worker->id : ready->node, reply);
 }

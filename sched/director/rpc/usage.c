@@ -189,7 +189,7 @@ static struct listing_cell usage_cell(struct buffer *scratch, const void *data, 
 
 /* Only the columns that the rows are grouped by are printed. */
 static void reply_rows(struct director *d, struct report *report, const struct rpc_request *request,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	struct column columns[USAGE_COLUMN_COUNT];
 	const struct column_view view = {VIEW_OF(columns)};
@@ -212,7 +212,7 @@ static void reply_rows(struct director *d, struct report *report, const struct r
 	page->row_limit = MIN(page->row_limit, JOB_LISTING_ROWS_MAX);
 	while (usage_sums_next(report->sums, &key, &row) && listing_page_offer(page, key))
 		listing_add_row(&page->listing, usage_cell, &row);
-	reply_listing(d, reply, &page->listing, outbox);
+	reply_listing(d, reply, &page->listing);
 }
 
 /* A total that may be wrong is refused. Returns NULL, or an error message. */
@@ -261,7 +261,7 @@ static const char *sum_array(struct report *report, const struct director *d,
 }
 
 void rpc_handle_usage(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	const struct job_entry *array = NULL;
 	char reason[REASON_TEXT_MAX];
@@ -277,12 +277,12 @@ void rpc_handle_usage(struct director *d, const struct rpc_request *request,
 	else if (!schema_upgrade_reached(d, SCHEMA_USAGE))
 		error = "usage is not recorded until all nodes are upgraded";
 	if (error) {
-		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, error);
 		return;
 	}
-	if (!rpc_page_begin(d, &page, request, &usage_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &usage_view, reply))
 		return;
-	if (page.query.array[0] && !(array = job_lookup(d, page.query.array, reply, outbox))) {
+	if (page.query.array[0] && !(array = job_lookup(d, page.query.array, reply))) {
 		listing_fini(&page.listing);
 		return;
 	}
@@ -299,9 +299,9 @@ void rpc_handle_usage(struct director *d, const struct rpc_request *request,
 	error = array ? sum_array(&report, d, array) : sum_period(&report, reason);
 	if (error) {
 		listing_fini(&page.listing);
-		reply_refuse(d, reply, EXIT_USAGE, error, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, error);
 	} else {
-		reply_rows(d, &report, request, reply, outbox);
+		reply_rows(d, &report, request, reply);
 	}
 	kv_close(report.owner_texts);
 	kv_close(report.sums);

@@ -13,7 +13,6 @@
 struct change {
 	struct director *d;
 	const struct reply_target *reply;
-	struct outbox *outbox;
 	struct bytes caller_token;
 	struct access_request args;
 	bool has_user; /* `args.name` is a user, whose record is `user` */
@@ -62,8 +61,8 @@ static uint32_t count_users(const struct director *d)
 
 static void refuse_missing(const struct change *c, const char *noun)
 {
-	read_fence_not_found(c->d, c->reply, c->outbox, "no %s %s: see `witan %s list`", noun,
-			     c->args.name, noun);
+	read_fence_not_found(c->d, c->reply, "no %s %s: see `witan %s list`", noun, c->args.name,
+			     noun);
 }
 
 static void refuse_name_in_use(const struct change *c)
@@ -73,7 +72,7 @@ static void refuse_name_in_use(const struct change *c)
 	snprintf(reason, sizeof(reason),
 		 "a %s named %s already exists; choose another name, or %s it first",
 		 c->has_user ? "user" : "token", c->args.name, c->has_user ? "remove" : "revoke");
-	reply_conflict(c->d, c->reply, reason, c->outbox);
+	reply_conflict(c->d, c->reply, reason);
 }
 
 static void finish(const struct change *c)
@@ -117,8 +116,7 @@ static void add_user(struct change *c)
 	} else if (c->has_user || count_tokens(c).name_in_use) {
 		refuse_name_in_use(c);
 	} else if (count_users(c->d) >= USERS_MAX) {
-		reply_conflict(c->d, c->reply, "there are too many users: remove one first",
-			       c->outbox);
+		reply_conflict(c->d, c->reply, "there are too many users: remove one first");
 	} else {
 		c->user = (struct user_record){.role = c->args.role, .created_us = txn_time(c->d)};
 		store_password(c);
@@ -150,7 +148,7 @@ static void set_password(struct change *c)
 	const char *denial = authorize_password(c);
 
 	if (denial) {
-		reply_refuse(c->d, c->reply, EXIT_DENIED, denial, c->outbox);
+		reply_refuse(c->d, c->reply, EXIT_DENIED, denial);
 	} else if (!c->has_user) {
 		refuse_missing(c, "user");
 	} else {
@@ -192,7 +190,7 @@ static bool answer_retry(const struct change *c)
 	if (!token_record_read(access_records_view(c->d), &c->args.token, &token))
 		return false;
 	if (strcmp(token.name, c->args.name) != 0 || token.role != c->args.role) {
-		reply_conflict(c->d, c->reply, "this token is already in use", c->outbox);
+		reply_conflict(c->d, c->reply, "this token is already in use");
 		return true;
 	}
 	access_records_put_token(c->d, &c->args.token, &token);
@@ -225,8 +223,7 @@ static void create_token(struct change *c)
 	if (c->has_user || census.name_in_use) {
 		refuse_name_in_use(c);
 	} else if (census.named_count >= NAMED_TOKENS_MAX) {
-		reply_conflict(c->d, c->reply, "there are too many tokens: revoke one first",
-			       c->outbox);
+		reply_conflict(c->d, c->reply, "there are too many tokens: revoke one first");
 	} else {
 		access_records_delete_tokens(c->d, c->args.name); /* an expired one */
 		accounts_unlink(c->d, c->args.name);
@@ -252,7 +249,7 @@ static void log_in(struct change *c)
 
 	if (!has_same_password(c)) {
 		reply_refuse_as(c->d, c->reply, EXIT_DENIED, RPC_ERROR_UNAUTHENTICATED,
-				"wrong user name or password", c->outbox);
+				"wrong user name or password");
 		return;
 	}
 	if (answer_retry(c))
@@ -272,7 +269,7 @@ static void log_out(struct change *c)
 		access_records_delete(c->d, state_key_token(hash.b));
 		finish(c);
 	} else {
-		reply_ok(c->reply, c->outbox);
+		reply_ok(c->reply, c->d->outbox);
 	}
 }
 
@@ -329,18 +326,17 @@ static const char *check_writable(const struct director *d)
 }
 
 void rpc_handle_access_change(struct director *d, const struct rpc_request *request,
-			      const struct reply_target *reply, struct outbox *outbox)
+			      const struct reply_target *reply)
 {
-	struct change c = {
-		.d = d, .reply = reply, .outbox = outbox, .caller_token = request->token};
+	struct change c = {.d = d, .reply = reply, .caller_token = request->token};
 	const char *invalid =
 		read_arguments(request->arguments, changes[request->method].takes, &c.args);
 	const char *unavailable = check_writable(d);
 
 	if (invalid) {
-		reply_refuse(d, reply, EXIT_USAGE, invalid, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, invalid);
 	} else if (unavailable) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, unavailable);
 	} else {
 		c.has_user = user_record_read(access_records_view(d), c.args.name, &c.user);
 		access_records_begin(d);

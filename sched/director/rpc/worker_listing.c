@@ -242,11 +242,11 @@ static bool matches_query(const struct director *d, const struct listing_query *
 }
 
 void rpc_list_workers(struct director *d, const struct rpc_request *request,
-		      const struct reply_target *reply, struct outbox *outbox)
+		      const struct reply_target *reply)
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &worker_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &worker_view, reply))
 		return;
 	if (!page.has_query)
 		page.row_limit = JOB_LISTING_ROWS_MAX;
@@ -260,7 +260,7 @@ void rpc_list_workers(struct director *d, const struct rpc_request *request,
 							     .worker = worker,
 							     .reserved = reserved_on(worker)});
 	}
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }
 
 const struct worker_entry *rpc_next_worker(struct director *d,
@@ -277,12 +277,12 @@ const struct worker_entry *rpc_next_worker(struct director *d,
 
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct placement_requirements *requirements, const char *summary,
-			 const struct reply_target *reply, struct outbox *outbox)
+			 const struct reply_target *reply)
 {
 	const struct worker_entry *next = rpc_next_worker(d, requirements);
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &candidate_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &candidate_view, reply))
 		return;
 	/* The first page of a plan has no query, but needs a cursor. */
 	page.listing.paged = true;
@@ -316,5 +316,5 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 	if (page.listing.row_count == 0 && !page.query.cursor[0])
 		listing_add_row(&page.listing, worker_cell,
 				&(struct worker_row){.answer = summary});
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

@@ -12,4 +12,4 @@ const struct worker_entry *rpc_next_worker(struct director *d,
  * Every row repeats `summary`; without workers there is one row with only that. */
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 			 const struct placement_requirements *requirements, const char *summary,
-			 const struct reply_target *reply, struct outbox *outbox);
+			 const struct reply_target *reply);

@@ -30,11 +30,11 @@ static struct listing_cell load_cell(struct buffer *scratch, const void *row, ui
 }
 
 void rpc_list_worker_load(struct director *d, const struct rpc_request *request,
-			  const struct reply_target *reply, struct outbox *outbox)
+			  const struct reply_target *reply)
 {
 	struct listing_page page;
 
-	if (!rpc_page_begin(d, &page, request, &load_view, reply, outbox))
+	if (!rpc_page_begin(d, &page, request, &load_view, reply))
 		return;
 	leases_request_load(d);
 	for (uint32_t i = 0; i < d->workers.count && !listing_page_has_ended(&page); i++) {
@@ -44,5 +44,5 @@ void rpc_list_worker_load(struct director *d, const struct rpc_request *request,
 		    listing_page_offer(&page, bytes_of(&worker->id, sizeof(worker->id))))
 			listing_add_row(&page.listing, load_cell, worker);
 	}
-	reply_listing(d, reply, &page.listing, outbox);
+	reply_listing(d, reply, &page.listing);
 }

@@ -24,8 +24,7 @@ static bool is_removable(const struct worker_entry *worker)
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
  * matches. `with_unlisted` also finds a scheduler that takes no jobs. */
 static struct worker_entry *find_worker(struct director *d, const struct worker_admin_request *args,
-					bool with_unlisted, const struct reply_target *reply,
-					struct outbox *outbox)
+					bool with_unlisted, const struct reply_target *reply)
 {
 	const char *node = args->node;
 	struct worker_entry *worker = NULL;
@@ -60,7 +59,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
 	read_fence_refuse(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND,
-			  reason, outbox);
+			  reason);
 	return NULL;
 }
 
@@ -186,14 +185,14 @@ static bool admin_state_equal(const struct worker_admin_state *a,
 }
 
 static void send_status(struct director *d, const struct worker_entry *worker,
-			const struct reply_target *reply, struct outbox *outbox)
+			const struct reply_target *reply)
 {
 	struct worker_admin_response response = {.job_count = worker->used_slots,
 						 .draining = worker->admin.draining,
 						 .has_reason = worker->admin.reason[0] != '\0'};
 
 	worker_entry_name(worker, response.name);
-	reply_body(reply, ENCODE_BODY(d, worker_admin_response_encode, &response), outbox);
+	reply_body(reply, ENCODE_BODY(d, worker_admin_response_encode, &response), d->outbox);
 }
 
 static void audit_action(struct director *d, const struct worker_entry *worker,
@@ -232,18 +231,17 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 }
 
 /* Have the store drop the node's replica, if it has one, and give its vote to another node. */
-static void release_vote(const struct director *d, struct id node, struct outbox *outbox)
+static void release_vote(const struct director *d, struct id node)
 {
 	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
 					    .vote_release = {.node = node, .leaving = true}};
 
 	if (!id_equal(node, d->config.self))
-		outbox_notify(outbox, &notification);
+		outbox_notify(d->outbox, &notification);
 }
 
 /* Only gossip knows a member-only node. Returns false, without a response, if `name` is not one. */
-static bool remove_member(struct director *d, const char *name, const struct reply_target *reply,
-			  struct outbox *outbox)
+static bool remove_member(struct director *d, const char *name, const struct reply_target *reply)
 {
 	struct worker_entry *worker;
 	const char *error = NULL;
@@ -262,15 +260,15 @@ static bool remove_member(struct director *d, const char *name, const struct rep
 		txn_audit(d, batch, reply, worker_action_name(WORKER_ACTION_REMOVE), name);
 		reply_ok_on_commit(batch, reply);
 	} else if (code == EXIT_ERROR) {
-		reply_conflict(d, reply, error, outbox);
+		reply_conflict(d, reply, error);
 	} else if (denial) {
-		reply_refuse(d, reply, code, denial, outbox);
+		reply_refuse(d, reply, code, denial);
 	}
 	return code != EXIT_USAGE;
 }
 
 void rpc_handle_worker_admin(struct director *d, const struct rpc_request *request,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
 	char text[REASON_TEXT_MAX];
 	const char *reason;
@@ -278,38 +276,37 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	struct worker_entry *worker;
 	struct worker_admin_request args;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, worker_admin_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
 		return;
 	text_sanitize(args.reason, false);
-	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, args.node, reply, outbox))
+	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, args.node, reply))
 		return;
-	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply, outbox);
+	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply);
 	if (!worker)
 		return;
 	reason = authorize_worker_action(reply, args.action, worker->id);
 	if (reason) {
-		reply_refuse(d, reply, EXIT_DENIED, reason, outbox);
+		reply_refuse(d, reply, EXIT_DENIED, reason);
 		return;
 	}
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) && args.action != WORKER_ACTION_QUERY) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "this action needs a newer version on every scheduler: see `witan "
-			     "director -o wide`",
-			     outbox);
+			     "director -o wide`");
 		return;
 	}
 	if (args.action == WORKER_ACTION_REMOVE && announce_awaits_worker(d, worker)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
 		return;
 	}
 	before = worker->admin;
 	reason = apply_action(d, worker, &args, reply->peer.id, text);
 	if (!reason && args.action == WORKER_ACTION_REMOVE)
-		release_vote(d, worker->id, outbox);
+		release_vote(d, worker->id);
 	if (reason)
-		reply_conflict(d, reply, reason, outbox);
+		reply_conflict(d, reply, reason);
 	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
-		send_status(d, worker, reply, outbox);
+		send_status(d, worker, reply);
 	else
 		stage_action(d, worker, &args, reply);
 }
@@ -327,15 +324,15 @@ static bool saved_results_on(const struct job *job, struct id worker)
 }
 
 void rpc_handle_worker_results(struct director *d, const struct rpc_request *request,
-			       const struct reply_target *reply, struct outbox *outbox)
+			       const struct reply_target *reply)
 {
 	struct worker_admin_request args;
 	struct buffer jobs;
 	struct job job;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, outbox, worker_admin_request_decode, &args))
+	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
 		return;
-	const struct worker_entry *worker = find_worker(d, &args, true, reply, outbox);
+	const struct worker_entry *worker = find_worker(d, &args, true, reply);
 
 	if (!worker)
 		return;
@@ -353,19 +350,18 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
 	}
 	results.jobs = buffer_bytes(&jobs);
-	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), outbox);
+	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
 	buffer_fini(&jobs);
 }
 
-void rpc_workers_committed(struct director *d, const struct commit_action *action,
-			   struct outbox *outbox)
+void rpc_workers_committed(struct director *d, const struct commit_action *action)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
 
 	if (action->reply.request_id == 0)
 		return;
 	if (worker)
-		send_status(d, worker, &action->reply, outbox);
+		send_status(d, worker, &action->reply);
 	else
-		reply_ok(&action->reply, outbox); /* it was removed */
+		reply_ok(&action->reply, d->outbox); /* it was removed */
 }

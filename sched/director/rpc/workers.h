@@ -4,5 +4,4 @@
 #include "sched/director/rpc/handlers.h"
 
 /* A worker record has committed: respond to the client that requested the change, if any. */
-void rpc_workers_committed(struct director *d, const struct commit_action *action,
-			   struct outbox *outbox);
+void rpc_workers_committed(struct director *d, const struct commit_action *action);

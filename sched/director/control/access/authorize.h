@@ -57,4 +57,4 @@ const char *authorize_worker_action(const struct reply_target *reply, enum worke
 /* Read a job that the caller wants to act on. Unlike the above, returns false after responding if
  * the job is gone or the caller may not manage it. */
 bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
-			    const struct reply_target *reply, struct outbox *outbox);
+			    const struct reply_target *reply);

@@ -22,7 +22,7 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
 	return NULL;
 }
 
-static void make_room(struct director *d, struct outbox *outbox)
+static void make_room(struct director *d)
 {
 	struct state_key key = {0};
 	struct bytes name, value;
@@ -49,14 +49,14 @@ static void make_room(struct director *d, struct outbox *outbox)
 	}
 	if (count < CERTIFIED_NODES_MAX)
 		return;
-	outbox_log(outbox, LOG_LEVEL_WARN,
+	outbox_log(d->outbox, LOG_LEVEL_WARN,
 		   "too many nodes have certified labels, dropping those of an absent one: id=%s",
 		   id_text(oldest).s);
 	access_records_delete(d, state_key_certified(oldest));
 }
 
 bool certified_labels_grant(struct director *d, struct id node, const char *labels,
-			    const struct reply_target *reply, struct outbox *outbox)
+			    const struct reply_target *reply)
 {
 	struct certified_record record = {0};
 
@@ -67,16 +67,15 @@ bool certified_labels_grant(struct director *d, struct id node, const char *labe
 	if (exists && strcmp(record.labels, labels) != 0) {
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "the node already has other certified labels; use an invite without "
-			     "labels, or enrol the machine as a new node",
-			     outbox);
+			     "labels, or enrol the machine as a new node");
 		return false;
 	}
 	if (!access_records_has_space(d)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL);
 		return false;
 	}
 	if (!exists) {
-		make_room(d, outbox);
+		make_room(d);
 		record.certified_us = txn_time(d);
 		snprintf(record.labels, sizeof(record.labels), "%s", labels);
 	}

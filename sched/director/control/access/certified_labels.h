@@ -12,4 +12,4 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
 /* Call after access_records_begin(). Stage the node's labels, unless there are none. Responds and
  * returns false if the node has other labels, or if the state is full. */
 bool certified_labels_grant(struct director *d, struct id node, const char *labels,
-			    const struct reply_target *reply, struct outbox *outbox);
+			    const struct reply_target *reply);

@@ -26,11 +26,11 @@ static bool stage(struct director *d, const struct invite_record *invite)
 }
 
 bool invites_put(struct director *d, const struct invite_record *invite,
-		 const struct reply_target *reply, struct outbox *outbox)
+		 const struct reply_target *reply)
 {
 	if (stage(d, invite))
 		return true;
-	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL);
 	return false;
 }
 
@@ -71,7 +71,7 @@ static const char *check_use(const struct director *d, const struct invite_recor
 }
 
 static bool put_use(struct director *d, struct invite_record invite, struct id node,
-		    const struct reply_target *reply, struct outbox *outbox)
+		    const struct reply_target *reply)
 {
 	struct id nodes[INVITE_USES_MAX];
 	const size_t room = (invite.uses ? INVITE_USES_MAX : RECENT_NODES_MAX) - 1;
@@ -84,11 +84,11 @@ static bool put_use(struct director *d, struct invite_record invite, struct id n
 	nodes[kept] = node;
 	invite.nodes = bytes_of(nodes, (kept + 1) * sizeof(node));
 	invite.used++;
-	return invites_put(d, &invite, reply, outbox);
+	return invites_put(d, &invite, reply);
 }
 
 bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
-		    const struct reply_target *reply, struct outbox *outbox)
+		    const struct reply_target *reply)
 {
 	const char *refusal = "the cluster has no record of this invite" NEW_INVITE_HINT;
 	struct invite_record invite;
@@ -97,23 +97,23 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 
 	/* The invite that `init` printed is committed with the first trust bundle. */
 	if (kv_get(d->map, state_key_prefix(STATE_TRUST), &bundle) != OK) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster is still starting", outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "the cluster is still starting");
 		return false;
 	}
 	if (invite_record_read(access_records_view(d), invite_id_of(&hash), &invite) &&
 	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
 		refusal = check_use(d, &invite, node, roles, text);
 	if (refusal) {
-		read_fence_refuse(d, reply, EXIT_DENIED, RPC_ERROR_OTHER, refusal, outbox);
+		read_fence_refuse(d, reply, EXIT_DENIED, RPC_ERROR_OTHER, refusal);
 		return false;
 	}
-	if (!certified_labels_grant(d, node, invite.labels, reply, outbox) ||
-	    !login_nodes_grant(d, node, invite.login_users, reply, outbox))
+	if (!certified_labels_grant(d, node, invite.labels, reply) ||
+	    !login_nodes_grant(d, node, invite.login_users, reply))
 		return false;
 	/* A retry writes the record again, because the first write may still fail. */
 	if (invite_record_has_node(&invite, node))
-		return invites_put(d, &invite, reply, outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "enrolling a node: id=%s invite=%s", id_text(node).s,
+		return invites_put(d, &invite, reply);
+	outbox_log(d->outbox, LOG_LEVEL_INFO, "enrolling a node: id=%s invite=%s", id_text(node).s,
 		   invite_id_of(&hash).s);
-	return put_use(d, invite, node, reply, outbox);
+	return put_use(d, invite, node, reply);
 }

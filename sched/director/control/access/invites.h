@@ -14,11 +14,11 @@
 /* Call after access_records_begin(). Stage the record, or respond and return false if the state is
  * full. */
 bool invites_put(struct director *d, const struct invite_record *invite,
-		 const struct reply_target *reply, struct outbox *outbox);
+		 const struct reply_target *reply);
 /* Stage the invite that `witan init --secure` has printed, unless it exists. */
 void invites_create_first(struct director *d, const struct identity *ca);
 /* Use an invite for `node`, or respond with the refusal and return false. On success the use is
  * staged in access_records_batch(), which must commit before the node gets its credentials. A
  * repeated request from the same node is not another use. */
 bool invites_redeem(struct director *d, struct invite_hash hash, struct id node, uint8_t roles,
-		    const struct reply_target *reply, struct outbox *outbox);
+		    const struct reply_target *reply);

@@ -61,18 +61,18 @@ bool key_rotation_is_member(const struct director *d, const struct worker_entry 
 	       !trust_is_revoked(&d->config.credentials->trust, node->id);
 }
 
-static void notify_nodes(struct director *d, struct outbox *outbox)
+static void notify_nodes(struct director *d)
 {
 	const struct rpc_request notice = {.method = RPC_CREDENTIALS_NOTICE};
 
-	for (uint32_t i = 0; i < d->workers.count && outbox_has_space(outbox); i++) {
+	for (uint32_t i = 0; i < d->workers.count && outbox_has_space(d->outbox); i++) {
 		const struct worker_entry *node = d->workers.entries[i];
 		const struct peer to = {.id = node->id, .addr = node->addr};
 
 		if (!key_rotation_is_confirmed(d, node) && key_rotation_is_online(node) &&
 		    key_rotation_is_member(d, node))
-			outbox_send_request(outbox, node->attached ? &node->peer : &to, PURPOSE_RPC,
-					    0, &notice);
+			outbox_send_request(d->outbox, node->attached ? &node->peer : &to,
+					    PURPOSE_RPC, 0, &notice);
 	}
 	d->key_rotation.notify_us = d->now_us + SECOND_US;
 }
@@ -241,7 +241,7 @@ static bool has_new_bundle(const struct director *d)
 	       d->key_rotation.since_us < d->serving_since_us;
 }
 
-void key_rotation_turn(struct director *d, struct outbox *outbox)
+void key_rotation_turn(struct director *d)
 {
 	struct key_rotation_state *state = &d->key_rotation;
 
@@ -261,7 +261,7 @@ void key_rotation_turn(struct director *d, struct outbox *outbox)
 		d->now_us + (bundle->phase == ROTATION_STABLE ? SECOND_US : ROTATING_CHECK_US);
 	standbys_add_entries(d);
 	if (bundle->version > 0 && d->now_us >= state->notify_us)
-		notify_nodes(d, outbox);
+		notify_nodes(d);
 	if (!may_write(d))
 		state->check_us = d->now_us + ROTATING_CHECK_US;
 	else if (!key_rotation_may_change(d))

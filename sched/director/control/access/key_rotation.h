@@ -6,7 +6,6 @@
  * only has to collect the confirmations again. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/worker_table.h"
 
@@ -21,7 +20,7 @@ struct key_rotation_state {
 	uint64_t notify_us;
 };
 
-void key_rotation_turn(struct director *d, struct outbox *outbox);
+void key_rotation_turn(struct director *d);
 uint64_t key_rotation_deadline_us(const struct director *d);
 
 /* Record which bundle the node has saved. */

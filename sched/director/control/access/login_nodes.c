@@ -12,8 +12,7 @@
 #define TOTAL_SIZE_MAX (FRAME_MAX * 3u / 4u)
 #define ROW_OVERHEAD   128u
 
-bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply,
-		       struct outbox *outbox)
+bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply)
 {
 	char reason[RPC_ERROR_MAX];
 	struct bytes entry;
@@ -23,19 +22,17 @@ bool login_nodes_check(struct director *d, struct bytes users, const struct repl
 		snprintf(reason, sizeof(reason), "invalid user `%.*s`: %s",
 			 (int)(entry.len < 80 ? entry.len : 80), (const char *)entry.data, invalid);
 		text_sanitize(reason, false);
-		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, reason);
 	} else if (login_users_count(users) > LOGIN_USERS_MAX) {
-		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY, outbox);
+		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY);
 	} else if (!d->config.credentials || !trust_is_secure(&d->config.credentials->trust)) {
 		reply_conflict(d, reply,
 			       "login nodes need secure mode; with a shared key, every node "
-			       "already acts for all its users",
-			       outbox);
+			       "already acts for all its users");
 	} else if (!schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "some nodes run a version without login nodes; upgrade them, then try "
-			     "again",
-			     outbox);
+			     "again");
 	} else {
 		return true;
 	}
@@ -53,17 +50,16 @@ static bool has_room(const struct director *d, struct id node, size_t len)
 }
 
 bool login_nodes_put(struct director *d, struct id node, struct bytes users,
-		     const struct reply_target *reply, struct outbox *outbox)
+		     const struct reply_target *reply)
 {
 	if (!has_room(d, node, users.len)) {
 		reply_conflict(d, reply,
 			       "the login nodes have too many users in all; revoke those that no "
-			       "longer exist, or shorten their lists",
-			       outbox);
+			       "longer exist, or shorten their lists");
 		return false;
 	}
 	if (!kv_has_space(access_records_view(d), STATE_KEY_MAX + users.len)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL, outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_STATE_FULL);
 		return false;
 	}
 	/* `users` may borrow from the row that is replaced. */
@@ -74,7 +70,7 @@ bool login_nodes_put(struct director *d, struct id node, struct bytes users,
 }
 
 bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
-		       const struct reply_target *reply, struct outbox *outbox)
+		       const struct reply_target *reply)
 {
 	struct bytes existing;
 
@@ -83,5 +79,5 @@ bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
 	/* A retry writes the record again, because the first write may still fail. */
 	if (login_users_read(access_records_view(d), node, &existing))
 		users = existing;
-	return login_nodes_put(d, node, users, reply, outbox);
+	return login_nodes_put(d, node, users, reply);
 }

@@ -2,19 +2,17 @@
  * take a `reply` return false after refusing the request. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "sched/auth/login_users.h"
 #include "sched/director/model/pending_batch.h"
 
 struct director;
 
 /* Check a list that an admin gives, and that the cluster can have login nodes. */
-bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply,
-		       struct outbox *outbox);
+bool login_nodes_check(struct director *d, struct bytes users, const struct reply_target *reply);
 /* These two write to access_records_batch(). */
 bool login_nodes_put(struct director *d, struct id node, struct bytes users,
-		     const struct reply_target *reply, struct outbox *outbox);
+		     const struct reply_target *reply);
 /* Give an enrolling node its invite's users. One that has a list keeps it, even an empty one, so
  * that using the invite again does not undo an admin's change. */
 bool login_nodes_grant(struct director *d, struct id node, struct bytes users,
-		       const struct reply_target *reply, struct outbox *outbox);
+		       const struct reply_target *reply);

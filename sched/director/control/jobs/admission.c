@@ -30,7 +30,7 @@ void admission_start(struct director *d)
 	rng_init(&d->admission.rng, mix ^ (mix >> 32));
 }
 
-void admission_stop(struct director *d, struct outbox *outbox)
+void admission_stop(struct director *d)
 {
 	const struct pending_submit *pending;
 
@@ -38,7 +38,8 @@ void admission_stop(struct director *d, struct outbox *outbox)
 		struct id job = pending->job;
 
 		if (!pending->calendar_name[0])
-			reply_error(&pending->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+			reply_error(&pending->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
+				    d->outbox);
 		admission_drop_pending(d, job);
 		txn_reload_job(d, job);
 	}
@@ -127,18 +128,16 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 	return check_capacity(d, out);
 }
 
-static void send_job_id(struct director *d, struct id job, const struct reply_target *reply,
-			struct outbox *outbox)
+static void send_job_id(struct director *d, struct id job, const struct reply_target *reply)
 {
 	struct submit_response response = {.job = job, .position = d->txn.applied_position};
 
 	wait_reason_warning(d, job, response.warning);
-	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), outbox);
+	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), d->outbox);
 }
 
 bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
-			   uint64_t *key_expiry_us, const struct reply_target *reply,
-			   struct outbox *outbox)
+			   uint64_t *key_expiry_us, const struct reply_target *reply)
 {
 	/* The stamp covers a predecessor whose clock was a little ahead. One that is far ahead came
 	 * from a wrong clock, and would make every new key look expired. */
@@ -158,29 +157,27 @@ bool admission_deduplicate(struct director *d, const struct submit_request *subm
 	if (pending_submits_has_key(&d->pending_submits, submit->key)) {
 		reply_refuse(
 			d, reply, EXIT_NO_DIRECTOR,
-			"a submission with the same idempotency key is being committed; try again",
-			outbox);
+			"a submission with the same idempotency key is being committed; try again");
 	} else if (state_find(d->map, state_key_idempotency(submit->key), &value) &&
 		   idempotency_record_decode(value, &record) == OK &&
 		   (record.expires_us > now_us || d->wall_clock.step.ahead_us > 0)) {
 		if (record.digest != digest) {
 			reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_CONFLICT,
-					"this idempotency key was used for another job", outbox);
+					"this idempotency key was used for another job");
 			return true;
 		}
-		send_job_id(d, record.job, reply, outbox);
+		send_job_id(d, record.job, reply);
 	} else if (timestamped &&
 		   (created_us + keep_us <= now_us || created_us > now_us + keep_us)) {
 		if (!d->admission.skew_logged)
-			outbox_log(outbox, LOG_LEVEL_WARN,
+			outbox_log(d->outbox, LOG_LEVEL_WARN,
 				   "submission refused, client and director clocks may differ: "
 				   "ahead_s=%lld; check them with `witan doctor`",
 				   ((long long)created_us - (long long)now_us) / 1000000);
 		d->admission.skew_logged = true;
 		reply_refuse(d, reply, EXIT_CONFIG,
 			     "cannot tell whether the job was already submitted: its idempotency "
-			     "key is too old, or the clocks of client and director differ",
-			     outbox);
+			     "key is too old, or the clocks of client and director differ");
 	} else {
 		return false;
 	}
@@ -229,7 +226,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
 				const struct principal *owner,
-				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox)
+				const char calendar_name[NAME_MAX_LEN + 1])
 {
 	char text[REASON_TEXT_MAX];
 
@@ -237,7 +234,7 @@ bool admission_add_calendar_job(struct director *d, const struct submit_request 
 	const char *refusal = check_capacity(d, text);
 
 	if (refusal && d->now_us >= d->admission.calendar_warning_us) {
-		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run delayed: name=%s why=\"%s\"",
+		outbox_log(d->outbox, LOG_LEVEL_WARN, "calendar run delayed: name=%s why=\"%s\"",
 			   calendar_name, refusal);
 		d->admission.calendar_warning_us = d->now_us + CALENDAR_WARNING_INTERVAL_US;
 	}
@@ -286,11 +283,10 @@ void admission_accept_remaining(struct director *d)
 	}
 }
 
-void admission_committed(struct director *d, const struct commit_action *action,
-			 struct outbox *outbox)
+void admission_committed(struct director *d, const struct commit_action *action)
 {
 	d->stats.submitted++;
-	send_job_id(d, action->subject, &action->reply, outbox);
+	send_job_id(d, action->subject, &action->reply);
 }
 
 void admission_drop_pending(struct director *d, struct id job)

@@ -12,7 +12,6 @@
 #include <stdint.h>
 
 #include "core/base/rng.h"
-#include "core/machine/outbox.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
@@ -36,7 +35,7 @@ struct admission_state {
 void admission_start(struct director *d);
 
 /* Drop all pending submissions and tell their clients to retry. */
-void admission_stop(struct director *d, struct outbox *outbox);
+void admission_stop(struct director *d);
 
 /* Free the pending submissions. Call before the job index is freed. */
 void admission_fini(struct director *d);
@@ -60,8 +59,7 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
  * existing job or an error. Otherwise the key is new and must be kept until `key_expiry_us`
  * (wall clock). */
 bool admission_deduplicate(struct director *d, const struct submit_request *submit, uint64_t digest,
-			   uint64_t *key_expiry_us, const struct reply_target *reply,
-			   struct outbox *outbox);
+			   uint64_t *key_expiry_us, const struct reply_target *reply);
 
 /* Create the pending submission of a job that has passed all checks. Copies `submit`. */
 void admission_add_job(struct director *d, const struct submit_request *submit,
@@ -72,7 +70,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
  * capacity now. */
 bool admission_add_calendar_job(struct director *d, const struct submit_request *submit,
 				const struct principal *owner,
-				const char calendar_name[NAME_MAX_LEN + 1], struct outbox *outbox);
+				const char calendar_name[NAME_MAX_LEN + 1]);
 
 /* Call when a new job's first record is staged in `batch`. Adds what must commit with it: the
  * idempotency key and the response, or the calendar's `fired` record. */
@@ -83,8 +81,7 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 void admission_accept_remaining(struct director *d);
 
 /* The job is durable: send its id to the client. */
-void admission_committed(struct director *d, const struct commit_action *action,
-			 struct outbox *outbox);
+void admission_committed(struct director *d, const struct commit_action *action);
 
 /* Free the job's pending submission, if any. The index entry stays. */
 void admission_drop_pending(struct director *d, struct id job);

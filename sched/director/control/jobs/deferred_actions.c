@@ -10,12 +10,11 @@
 #include "sched/director/control/reply.h"
 
 void deferred_actions_add(struct director *d, const struct job_entry *entry,
-			  const struct job_action_request *args, const struct reply_target *reply,
-			  struct outbox *outbox)
+			  const struct job_action_request *args, const struct reply_target *reply)
 {
 	if (d->deferred_actions.count == DEFERRED_REQUESTS_MAX) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "too many job actions are pending; try again", outbox);
+			     "too many job actions are pending; try again");
 		return;
 	}
 	GROW(d->deferred_actions.items, d->deferred_actions.capacity, d->deferred_actions.count + 1,
@@ -24,7 +23,7 @@ void deferred_actions_add(struct director *d, const struct job_entry *entry,
 		(struct deferred_action){.job = entry->id, .args = *args, .reply = *reply};
 }
 
-void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox *outbox)
+void deferred_actions_run(struct director *d, job_action_fn *run)
 {
 	uint32_t kept = 0, count = d->deferred_actions.count;
 
@@ -33,9 +32,9 @@ void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox 
 		struct job_entry *entry = job_index_find(&d->jobs, deferred.job);
 
 		if (!entry)
-			reply_job_gone(d, &deferred.reply, outbox);
+			reply_job_gone(d, &deferred.reply);
 		else if (job_entry_is_committed(entry))
-			run(d, entry, &deferred.args, &deferred.reply, outbox);
+			run(d, entry, &deferred.args, &deferred.reply);
 		else
 			d->deferred_actions.items[kept++] = deferred;
 	}
@@ -43,11 +42,11 @@ void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox 
 	d->deferred_actions.count = kept;
 }
 
-void deferred_actions_stop(struct director *d, struct outbox *outbox)
+void deferred_actions_stop(struct director *d)
 {
 	for (uint32_t i = 0; i < d->deferred_actions.count; i++)
 		reply_error(&d->deferred_actions.items[i].reply, EXIT_NO_DIRECTOR,
-			    ERROR_NO_DIRECTOR, outbox);
+			    ERROR_NO_DIRECTOR, d->outbox);
 	d->deferred_actions.count = 0;
 }
 

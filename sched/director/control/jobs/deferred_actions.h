@@ -3,7 +3,6 @@
 
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/api/jobs.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
@@ -24,18 +23,16 @@ struct deferred_actions {
 
 /* Performs an action on a committed job and sees to the response. Must not defer an action. */
 typedef void job_action_fn(struct director *d, struct job_entry *entry,
-			   const struct job_action_request *args, const struct reply_target *reply,
-			   struct outbox *outbox);
+			   const struct job_action_request *args, const struct reply_target *reply);
 
 /* Queue an action, or refuse it with a retryable error if the queue is full. */
 void deferred_actions_add(struct director *d, const struct job_entry *entry,
-			  const struct job_action_request *args, const struct reply_target *reply,
-			  struct outbox *outbox);
+			  const struct job_action_request *args, const struct reply_target *reply);
 
 /* Call `run` for each action whose job is now committed, and refuse those whose job is gone. */
-void deferred_actions_run(struct director *d, job_action_fn *run, struct outbox *outbox);
+void deferred_actions_run(struct director *d, job_action_fn *run);
 
 /* Tell all waiting clients to retry with the next director. */
-void deferred_actions_stop(struct director *d, struct outbox *outbox);
+void deferred_actions_stop(struct director *d);
 
 void deferred_actions_fini(struct director *d);

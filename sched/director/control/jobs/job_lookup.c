@@ -84,8 +84,7 @@ static uint32_t count_matches(const struct director *d, struct id prefix, uint32
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
-				      uint32_t *unstarted, const struct reply_target *reply,
-				      struct outbox *outbox)
+				      uint32_t *unstarted, const struct reply_target *reply)
 {
 	char array[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX] = "";
 	const struct array_state *elements;
@@ -95,7 +94,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	bool may_start = false;
 
 	memcpy(array, name, (size_t)(dot - name));
-	entry = job_lookup(d, array, reply, outbox);
+	entry = job_lookup(d, array, reply);
 	if (!entry)
 		return NULL;
 	elements = job_index_as_array(&d->jobs, entry);
@@ -119,15 +118,14 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				   : "has ended and is no longer in the job history");
 	}
 	if (may_start) /* a successor cannot change the other answers */
-		read_fence_not_found(d, reply, outbox, "%s", reason);
+		read_fence_not_found(d, reply, "%s", reason);
 	else
-		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 	return NULL;
 }
 
 static struct job_entry *find_by_number(struct director *d, const char *name, uint32_t number,
-					uint32_t *unstarted, const struct reply_target *reply,
-					struct outbox *outbox)
+					uint32_t *unstarted, const struct reply_target *reply)
 {
 	const struct array_state *array = NULL;
 	char element[JOB_REF_LEN + 2];
@@ -145,21 +143,21 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 	}
 	if (array) {
 		snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
-		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply, outbox);
+		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
 	}
 	if (!entry)
-		read_fence_not_found(d, reply, outbox, "no job %.36s", name);
+		read_fence_not_found(d, reply, "no job %.36s", name);
 	return entry;
 }
 
 struct job_entry *job_lookup(struct director *d, const char *prefix,
-			     const struct reply_target *reply, struct outbox *outbox)
+			     const struct reply_target *reply)
 {
-	return job_lookup_or_array(d, prefix, NULL, reply, outbox);
+	return job_lookup_or_array(d, prefix, NULL, reply);
 }
 
 struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
-				      const struct reply_target *reply, struct outbox *outbox)
+				      const struct reply_target *reply)
 {
 	const char *dot = strchr(prefix, '.');
 	char reason[REASON_TEXT_MAX];
@@ -169,27 +167,27 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, ui
 
 	/* A listing's filter can be longer than any job reference. */
 	if (strlen(prefix) > JOB_REF_LEN) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE);
 		return NULL;
 	}
 	if (dot)
-		return find_element(d, prefix, dot, unstarted, reply, outbox);
+		return find_element(d, prefix, dot, unstarted, reply);
 	if (job_number_parse(prefix, &number))
-		return find_by_number(d, prefix, number, unstarted, reply, outbox);
+		return find_by_number(d, prefix, number, unstarted, reply);
 	if (!parse_prefix(prefix, &lowest, &digits)) {
-		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE);
 		return NULL;
 	}
 	count = count_matches(d, lowest, digits, &match);
 	if (count > 1) {
 		snprintf(reason, sizeof(reason),
 			 "more than one job id starts with %.36s; use a longer prefix", prefix);
-		reply_refuse(d, reply, EXIT_USAGE, reason, outbox);
+		reply_refuse(d, reply, EXIT_USAGE, reason);
 		return NULL;
 	}
 	if (count == 1)
 		entry = job_index_find(&d->jobs, match);
 	if (!entry)
-		read_fence_not_found(d, reply, outbox, "no job %.36s", prefix);
+		read_fence_not_found(d, reply, "no job %.36s", prefix);
 	return entry;
 }

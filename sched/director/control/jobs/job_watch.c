@@ -59,14 +59,14 @@ static struct bytes encode_step_names(struct director *d, const struct job_spec 
 }
 
 static void send_status(struct director *d, const struct job_entry *entry,
-			const struct reply_target *reply, struct outbox *outbox)
+			const struct reply_target *reply)
 {
 	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
 	char text[REASON_TEXT_MAX];
 	struct job job;
 
 	if (read_visible_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply, outbox);
+		reply_job_gone(d, reply);
 		return;
 	}
 	status.state = job.state;
@@ -103,23 +103,21 @@ static void send_status(struct director *d, const struct job_entry *entry,
 		snprintf(status.reason, sizeof(status.reason), "%.127s",
 			 arrays_progress_text(d, entry, &job, text));
 	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
-	reply_body(reply, ENCODE_BODY(d, job_status_encode, &status), outbox);
+	reply_body(reply, ENCODE_BODY(d, job_status_encode, &status), d->outbox);
 }
 
-static void refuse_at_limit(struct director *d, const struct reply_target *reply,
-			    struct outbox *outbox)
+static void refuse_at_limit(struct director *d, const struct reply_target *reply)
 {
 	char error[128];
 
 	snprintf(error, sizeof(error),
 		 "too many clients are waiting: the limit is %u per job and %u in all; try again",
 		 WAITERS_PER_JOB_MAX, WAITERS_MAX);
-	reply_refuse(d, reply, EXIT_NO_DIRECTOR, error, outbox);
+	reply_refuse(d, reply, EXIT_NO_DIRECTOR, error);
 }
 
 void job_watch_add(struct director *d, const struct job_entry *entry,
-		   const struct job_wait_request *args, const struct reply_target *reply,
-		   struct outbox *outbox)
+		   const struct job_wait_request *args, const struct reply_target *reply)
 {
 	uint64_t wait_ms = args->wait_ms < LONG_POLL_MAX_MS ? args->wait_ms : LONG_POLL_MAX_MS;
 	struct waiter waiter = {.job = entry->id,
@@ -129,14 +127,14 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 	struct job job;
 
 	if (read_visible_job(d, entry, &job) != OK)
-		reply_job_gone(d, reply, outbox);
+		reply_job_gone(d, reply);
 	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
-		send_status(d, entry, reply, outbox);
+		send_status(d, entry, reply);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
-		refuse_at_limit(d, reply, outbox);
+		refuse_at_limit(d, reply);
 }
 
-void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+void job_watch_notify(struct director *d, const struct job_entry *entry)
 {
 	struct waiter *waiter;
 	struct job job;
@@ -151,13 +149,13 @@ void job_watch_notify(struct director *d, const struct job_entry *entry, struct 
 		waiter = waiters_take_changed(&d->job_watch.waiters, entry->id, cursor);
 		if (!waiter)
 			return;
-		send_status(d, entry, &waiter->reply, outbox);
+		send_status(d, entry, &waiter->reply);
 		free(waiter);
 	}
 	waiters_expire_changed(&d->job_watch.waiters, entry->id, cursor, d->now_us);
 }
 
-void job_watch_turn(struct director *d, struct outbox *outbox)
+void job_watch_turn(struct director *d)
 {
 	struct waiter *waiter;
 
@@ -165,9 +163,9 @@ void job_watch_turn(struct director *d, struct outbox *outbox)
 		const struct job_entry *entry = job_index_find(&d->jobs, waiter->job);
 
 		if (entry)
-			send_status(d, entry, &waiter->reply, outbox);
+			send_status(d, entry, &waiter->reply);
 		else
-			reply_job_gone(d, &waiter->reply, outbox);
+			reply_job_gone(d, &waiter->reply);
 		free(waiter);
 	}
 }
@@ -182,12 +180,12 @@ void job_watch_link_down(struct director *d, uint64_t link)
 	waiters_remove_link(&d->job_watch.waiters, link);
 }
 
-void job_watch_stop(struct director *d, struct outbox *outbox)
+void job_watch_stop(struct director *d)
 {
 	struct waiter *waiter;
 
 	while ((waiter = waiters_take_any(&d->job_watch.waiters))) {
-		reply_error(&waiter->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		reply_error(&waiter->reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, d->outbox);
 		free(waiter);
 	}
 }

@@ -6,7 +6,6 @@
 
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/api/jobs.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
@@ -25,14 +24,13 @@ void job_watch_fini(struct director *d);
 /* Send the job's status now if it has changed or the client does not want to wait; otherwise
  * hold the request. */
 void job_watch_add(struct director *d, const struct job_entry *entry,
-		   const struct job_wait_request *args, const struct reply_target *reply,
-		   struct outbox *outbox);
+		   const struct job_wait_request *args, const struct reply_target *reply);
 
 /* Respond to the job's waiters whose cursor is out of date. `entry` may be a parallel step. */
-void job_watch_notify(struct director *d, const struct job_entry *entry, struct outbox *outbox);
+void job_watch_notify(struct director *d, const struct job_entry *entry);
 
 /* Send the current status to waiters that have timed out. */
-void job_watch_turn(struct director *d, struct outbox *outbox);
+void job_watch_turn(struct director *d);
 
 uint64_t job_watch_deadline_us(const struct director *d);
 
@@ -40,4 +38,4 @@ uint64_t job_watch_deadline_us(const struct director *d);
 void job_watch_link_down(struct director *d, uint64_t link);
 
 /* Tell all waiters to retry with the next director. */
-void job_watch_stop(struct director *d, struct outbox *outbox);
+void job_watch_stop(struct director *d);

@@ -145,14 +145,14 @@ static bool replaces_original(const struct director *d, const struct result_copy
 /* The response is ignored. A lost release leaves the results unfetched, and each audit repeats the
  * request to keep them. */
 static void tell_worker(const struct director *d, const struct result_copy *copy,
-			enum results_use use, struct outbox *outbox)
+			enum results_use use)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
 
 	if (worker && copy->blob.size > 0)
 		results_request_chunk(
 			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){copy->attempt, copy->blob.size - 1, use}, outbox);
+			(struct results_chunk){copy->attempt, copy->blob.size - 1, use}, d->outbox);
 }
 
 void result_copies_locate(const struct director *d, const struct job *job,
@@ -175,7 +175,7 @@ static void stage_copy(struct director *d, const struct result_copy *copy)
 		  ENCODE_RECORD(d, result_copy_encode, copy));
 }
 
-void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox)
+void result_copies_apply(struct director *d, struct bytes record)
 {
 	struct result_copy copy;
 	struct job_entry *entry = d->serving && result_copy_decode(record, &copy) == OK
@@ -192,7 +192,7 @@ void result_copies_apply(struct director *d, struct bytes record, struct outbox 
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
 	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))
-		tell_worker(d, &copy, RESULTS_RELEASE, outbox);
+		tell_worker(d, &copy, RESULTS_RELEASE);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -317,7 +317,7 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 }
 
 static void finish_task(struct director *d, const struct copy_task *task,
-			const struct copy_outcome *outcome, struct outbox *outbox)
+			const struct copy_outcome *outcome)
 {
 	struct result_copies_state *state = &d->result_copies;
 	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
@@ -331,7 +331,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
 	if (!copy_state_is_stored(copy.state) && is_input(d, entry))
-		tell_worker(d, &copy, RESULTS_KEEP, outbox);
+		tell_worker(d, &copy, RESULTS_KEEP);
 	if (copy.state == task->copy.state && task->copy.needed)
 		return;
 	if (!result_copy_is_pinned(&task->copy))
@@ -373,8 +373,7 @@ static bool can_start_task(const struct result_copies_state *state)
 	return state->task_count < COPY_TASKS_MAX && state->fresh.count + state->audit.count > 0;
 }
 
-void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context,
-			     struct outbox *outbox)
+void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct result_copies_state *state = &d->result_copies;
 
@@ -397,7 +396,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		if (task.copy.attempt.step & ATTEMPT_CHECKPOINT)
 			checkpoints_finish_task(d, &task, &outcome);
 		else
-			finish_task(d, &task, &outcome, outbox);
+			finish_task(d, &task, &outcome);
 	}
 }
 

@@ -45,12 +45,11 @@ void result_copies_audit_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of the entry's current attempt, which has ended. */
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
-void result_copies_apply(struct director *d, struct bytes record, struct outbox *outbox);
+void result_copies_apply(struct director *d, struct bytes record);
 /* Run the audits and retries that are due. */
 void result_copies_turn(struct director *d);
 /* See director_copy_results(). */
-void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context,
-			     struct outbox *outbox);
+void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);
 uint64_t result_copies_deadline_us(const struct director *d);
 
 /* Set the nodes from which a client should read the archive, which is listed with its worker. */

@@ -140,7 +140,7 @@ static bool keep_key(struct director *d, struct bytes name, struct bytes value)
 
 /* If there are too many keys, let the next scan delete the oldest. Those of the latest period always
  * stay, because their clients may still be retrying. */
-static void finish_key_scan(struct director *d, struct outbox *outbox)
+static void finish_key_scan(struct director *d)
 {
 	struct retention_state *state = &d->retention;
 	uint32_t period = KEY_PERIODS - 1, count = state->keys_by_expiry[period];
@@ -148,7 +148,7 @@ static void finish_key_scan(struct director *d, struct outbox *outbox)
 	while (period > 0 && count + state->keys_by_expiry[period - 1] <= d->config.keys_max)
 		count += state->keys_by_expiry[--period];
 	if (period > 0 && state->key_cutoff_us == 0)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "too many idempotency keys, the oldest expire early: limit=%u kept_s=%u",
 			   d->config.keys_max, (KEY_PERIODS - period) * GENERATED_KEY_TTL_S);
 	state->key_cutoff_us =
@@ -159,7 +159,7 @@ static void finish_key_scan(struct director *d, struct outbox *outbox)
 }
 
 /* Scan the next chunk of idempotency keys. */
-static void sweep_keys(struct director *d, struct outbox *outbox)
+static void sweep_keys(struct director *d)
 {
 	struct state_key *cursor = &d->retention.key_cursor;
 	struct bytes value, name;
@@ -169,7 +169,7 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 	d->retention.key_scan_us = d->now_us + KEY_SCAN_PAUSE_US;
 	for (uint32_t left = SWEEP_PER_TURN; left > 0; left--) {
 		if (!records_next(d->map, STATE_IDEMPOTENCY, cursor, &name, &value)) {
-			finish_key_scan(d, outbox);
+			finish_key_scan(d);
 			return;
 		}
 		if (!keep_key(d, name, value)) {
@@ -184,12 +184,12 @@ static void sweep_keys(struct director *d, struct outbox *outbox)
 	}
 }
 
-void retention_turn(struct director *d, struct outbox *outbox)
+void retention_turn(struct director *d)
 {
 	must(d->serving);
 	if (!d->retention.history_token)
 		sweep_history(d);
-	sweep_keys(d, outbox);
+	sweep_keys(d);
 	line_records_sweep(d);
 }
 

@@ -7,7 +7,6 @@
 #include <stdint.h>
 
 #include "core/base/limits.h"
-#include "core/machine/outbox.h"
 #include "sched/job/state_key.h"
 
 #define KEY_PERIODS (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
@@ -26,7 +25,7 @@ struct retention_state {
 	uint64_t key_cutoff_us; /* users' keys that expire before this go now; 0 if none */
 };
 
-void retention_turn(struct director *d, struct outbox *outbox);
+void retention_turn(struct director *d);
 
 /* Call when a batch has committed or failed. */
 void retention_batch_done(struct director *d, uint64_t token);

@@ -95,7 +95,7 @@ bool backup_begin(struct director *d, bool with_files, const struct reply_target
 	return false;
 }
 
-static void send_chunk(struct director *d, struct backup_session *session, struct outbox *outbox)
+static void send_chunk(struct director *d, struct backup_session *session)
 {
 	struct backup_response response = {.session = session->expected.session};
 	uint8_t file_key[BACKUP_KEY_LEN];
@@ -131,14 +131,14 @@ static void send_chunk(struct director *d, struct backup_session *session, struc
 		backup_derive_file_key(&session->cipher, file_key);
 		response.file_key = bytes_of(file_key, sizeof(file_key));
 	}
-	reply_body(&session->reply, ENCODE_BODY(d, backup_response_encode, &response), outbox);
+	reply_body(&session->reply, ENCODE_BODY(d, backup_response_encode, &response), d->outbox);
 	session->phase = response.is_last ? BACKUP_FREEING : BACKUP_SENDING;
 	session->expected.offset += chunk.len;
 	session->expires_us = d->now_us + IDLE_US;
 }
 
 bool backup_continue(struct director *d, const struct backup_request *request,
-		     const struct reply_target *reply, struct outbox *outbox)
+		     const struct reply_target *reply)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		struct backup_session *session = &d->backup.sessions[i];
@@ -148,7 +148,7 @@ bool backup_continue(struct director *d, const struct backup_request *request,
 		    session->expected.offset != request->offset)
 			continue;
 		session->reply = *reply;
-		send_chunk(d, session, outbox);
+		send_chunk(d, session);
 		return true;
 	}
 	return false;
@@ -169,7 +169,7 @@ void backup_fence_started(struct director *d, uint64_t token)
 			d->backup.sessions[i].fence_token = token;
 }
 
-void backup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+void backup_fence_done(struct director *d, uint64_t token, enum err err)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		struct backup_session *session = &d->backup.sessions[i];
@@ -177,25 +177,25 @@ void backup_fence_done(struct director *d, uint64_t token, enum err err, struct 
 		if (session->phase != BACKUP_FENCING || session->fence_token != token)
 			continue;
 		if (err == OK)
-			send_chunk(d, session, outbox);
+			send_chunk(d, session);
 		else
-			abandon(session, outbox);
+			abandon(session, d->outbox);
 	}
 }
 
-void backup_stop(struct director *d, struct outbox *outbox)
+void backup_stop(struct director *d)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++)
-		abandon(&d->backup.sessions[i], outbox);
+		abandon(&d->backup.sessions[i], d->outbox);
 }
 
-void backup_turn(struct director *d, struct outbox *outbox)
+void backup_turn(struct director *d)
 {
 	for (uint32_t i = 0; i < BACKUPS_MAX; i++) {
 		struct backup_session *session = &d->backup.sessions[i];
 
 		if (session->expires_us <= d->now_us)
-			abandon(session, outbox);
+			abandon(session, d->outbox);
 		if (session->phase == BACKUP_FREEING &&
 		    kv_close_incremental(session->rows, FREE_STEPS_PER_TURN)) {
 			buffer_fini(&session->files);

@@ -5,7 +5,6 @@
  * request encrypts one chunk, and the client sets the pace. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "sched/api/backup.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/state/backup_file.h"
@@ -43,13 +42,13 @@ void backup_fini(struct director *d);
 bool backup_begin(struct director *d, bool with_files, const struct reply_target *reply);
 /* Send the next chunk. Returns false, having sent nothing, if no session expects the request. */
 bool backup_continue(struct director *d, const struct backup_request *request,
-		     const struct reply_target *reply, struct outbox *outbox);
+		     const struct reply_target *reply);
 
 void backup_fence_started(struct director *d, uint64_t token);
-void backup_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
+void backup_fence_done(struct director *d, uint64_t token, enum err err);
 /* End all sessions, because this node no longer directs. */
-void backup_stop(struct director *d, struct outbox *outbox);
+void backup_stop(struct director *d);
 
 /* Expire and free sessions. Also runs on a standby. */
-void backup_turn(struct director *d, struct outbox *outbox);
+void backup_turn(struct director *d);
 uint64_t backup_deadline_us(const struct director *d);

@@ -189,7 +189,7 @@ static void assume_role(struct director *d, enum role_cause cause, struct id fro
 	set_holding(d, false);
 }
 
-void failover_start(struct director *d, struct outbox *outbox)
+void failover_start(struct director *d)
 {
 	struct failover_state *f = &d->failover;
 	bool ours = f->has_role && is_self(d, f->role.node);
@@ -202,7 +202,7 @@ void failover_start(struct director *d, struct outbox *outbox)
 	if (f->shutting_down)
 		return; /* re-elected during shutdown: leave the records alone */
 	if (f->holding) {
-		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept for another node: %s",
+		outbox_log(d->outbox, LOG_LEVEL_WARN, "role is kept for another node: %s",
 			   role_held_text(&f->held, text));
 	} else if (f->has_held && f->has_role && !ours) {
 		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node, f->held.by_operator);
@@ -226,13 +226,13 @@ void failover_start(struct director *d, struct outbox *outbox)
 
 /* Tell a client that the role has moved. */
 static void send_role_change(struct director *d, const struct reply_target *reply, const char *from,
-			     struct id to, uint64_t took_us, struct outbox *outbox)
+			     struct id to, uint64_t took_us)
 {
 	struct role_change change = {.took_ms = took_us / 1000};
 
 	snprintf(change.from, sizeof(change.from), "%s", from);
 	failover_node_name(d, to, change.to);
-	reply_body(reply, ENCODE_BODY(d, switchover_response_encode, &change), outbox);
+	reply_body(reply, ENCODE_BODY(d, switchover_response_encode, &change), d->outbox);
 }
 
 static void notify_stopped(struct outbox *outbox)
@@ -252,53 +252,52 @@ static void clear_handover(struct director *d)
 	d->failover.handover = (struct handover){0};
 }
 
-static void end_handover(struct director *d, struct outbox *outbox)
+static void end_handover(struct director *d)
 {
 	bool for_shutdown = d->failover.handover.for_shutdown;
 
 	must(!d->failover.handover.reply_pending);
 	clear_handover(d);
 	if (for_shutdown)
-		notify_stopped(outbox);
+		notify_stopped(d->outbox);
 }
 
 /* End the handover, with an error for the client if one is waiting. */
-static void fail_handover(struct director *d, uint8_t code, const char *reason,
-			  struct outbox *outbox)
+static void fail_handover(struct director *d, uint8_t code, const char *reason)
 {
 	struct handover *handover = &d->failover.handover;
 
 	if (handover->reply_pending && code == EXIT_NO_DIRECTOR)
-		reply_outcome_unknown(&handover->reply, reason, outbox);
+		reply_outcome_unknown(&handover->reply, reason, d->outbox);
 	else if (handover->reply_pending)
-		reply_error(&handover->reply, code, reason, outbox);
+		reply_error(&handover->reply, code, reason, d->outbox);
 	handover->reply_pending = false;
-	end_handover(d, outbox);
+	end_handover(d);
 }
 
 /* The target has become the leader. */
-static void complete_handover(struct director *d, struct outbox *outbox)
+static void complete_handover(struct director *d)
 {
 	struct handover *handover = &d->failover.handover;
 	uint64_t took_us = d->now_us - handover->started_us;
 	char name[NAME_MAX_LEN + 1];
 
-	outbox_log(outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
+	outbox_log(d->outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
 		   failover_node_name(d, handover->target, name), took_us / 1000);
 	if (handover->reply_pending)
 		send_role_change(d, &handover->reply, failover_node_name(d, d->config.self, name),
-				 handover->target, took_us, outbox);
+				 handover->target, took_us);
 	handover->reply_pending = false;
-	end_handover(d, outbox);
+	end_handover(d);
 }
 
-static void request_transfer(struct director *d, struct outbox *outbox)
+static void request_transfer(struct director *d)
 {
 	struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
 					    .leader = {.node_id = d->failover.handover.target}};
 
 	d->failover.handover.retry_us = d->now_us + TRANSFER_RETRY_US;
-	outbox_notify(outbox, &notification);
+	outbox_notify(d->outbox, &notification);
 }
 
 static void stage_marker(struct director *d)
@@ -347,7 +346,7 @@ static void start_marking(struct director *d, struct id target, uint64_t ttl_us)
 	stage_marker(d);
 }
 
-static void start_transfer(struct director *d, struct outbox *outbox)
+static void start_transfer(struct director *d)
 {
 	struct handover *handover = &d->failover.handover;
 
@@ -355,26 +354,26 @@ static void start_transfer(struct director *d, struct outbox *outbox)
 	handover->deadline_us = d->now_us + HANDOVER_TIMEOUT_US;
 	/* Without a standby there is nothing to transfer; the marker outlasts the shutdown. */
 	if (handover->for_shutdown && !standbys_first_ready(d))
-		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 	else
-		request_transfer(d, outbox);
+		request_transfer(d);
 }
 
 /* The handover timed out. Resume as director; staging the role record deletes the marker. */
-static void abandon_handover(struct director *d, struct outbox *outbox)
+static void abandon_handover(struct director *d)
 {
 	struct failover_state *f = &d->failover;
 	bool ours = f->has_role && is_self(d, f->role.node);
 	char reason[REASON_TEXT_MAX];
 
 	if (!d->serving) {
-		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 		return;
 	}
 	snprintf(reason, sizeof(reason),
 		 "%.64s did not take over as director in time; nothing has changed",
 		 f->handover.marker.name);
-	outbox_log(outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s",
+	outbox_log(d->outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s",
 		   f->handover.marker.name);
 	if (ours)
 		f->next_role = f->role;
@@ -383,7 +382,7 @@ static void abandon_handover(struct director *d, struct outbox *outbox)
 			    f->handover.marker.by_operator);
 	f->next_role.epoch = d->fence.epoch;
 	f->role_dirty = true;
-	fail_handover(d, EXIT_ERROR, reason, outbox);
+	fail_handover(d, EXIT_ERROR, reason);
 }
 
 void failover_switch_over(struct director *d, struct id target,
@@ -402,20 +401,19 @@ void failover_switch_over(struct director *d, struct id target,
 }
 
 /* Let the local worker's jobs finish, using its back-off flag to keep new ones away. */
-static void wait_for_local_jobs(struct director *d, struct outbox *outbox)
+static void wait_for_local_jobs(struct director *d)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
 	if (!standbys_is_ready(standbys_find(d, d->failover.handover.target))) {
 		fail_handover(d, EXIT_ERROR,
-			      "cannot switch over: the standby is no longer up to date", outbox);
+			      "cannot switch over: the standby is no longer up to date");
 	} else if (failover_local_attempts(d) == 0) {
 		start_marking(d, d->failover.handover.target, HANDOVER_MARKER_TTL_US);
 	} else if (d->now_us >= d->failover.handover.deadline_us) {
 		fail_handover(d, EXIT_TIMEOUT,
 			      "timed out waiting for jobs on the director's own worker; use "
-			      "--force to switch anyway",
-			      outbox);
+			      "--force to switch anyway");
 	} else if (worker) {
 		worker->backing_off = true;
 	}
@@ -428,17 +426,16 @@ void failover_link_down(struct director *d, uint64_t link)
 		clear_handover(d);
 }
 
-void failover_committed(struct director *d, const struct commit_action *action,
-			struct outbox *outbox)
+void failover_committed(struct director *d, const struct commit_action *action)
 {
 	struct failover_state *f = &d->failover;
 
 	if (action->kind == ON_COMMIT_HAND_OVER) {
 		if (f->handover.phase == HANDOVER_MARKING)
-			start_transfer(d, outbox);
+			start_transfer(d);
 		return;
 	}
-	outbox_log(outbox, LOG_LEVEL_INFO,
+	outbox_log(d->outbox, LOG_LEVEL_INFO,
 		   "role assumed: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
 		   role_record_cause(&f->role),
 		   f->role.previous_name[0] ? f->role.previous_name : "nobody",
@@ -446,7 +443,7 @@ void failover_committed(struct director *d, const struct commit_action *action,
 	if (!f->override_pending)
 		return;
 	f->override_pending = false;
-	send_role_change(d, &f->override_reply, f->role.previous_name, d->config.self, 0, outbox);
+	send_role_change(d, &f->override_reply, f->role.previous_name, d->config.self, 0);
 }
 
 void failover_rolled_back(struct director *d, const struct commit_action *action)
@@ -457,12 +454,12 @@ void failover_rolled_back(struct director *d, const struct commit_action *action
 		d->failover.role_dirty = true;
 }
 
-void failover_stop(struct director *d, struct outbox *outbox)
+void failover_stop(struct director *d)
 {
 	struct failover_state *f = &d->failover;
 
 	if (f->override_pending)
-		reply_outcome_unknown(&f->override_reply, ERROR_NO_DIRECTOR, outbox);
+		reply_outcome_unknown(&f->override_reply, ERROR_NO_DIRECTOR, d->outbox);
 	f->override_pending = false;
 	f->role_dirty = false;
 	f->holding = false;
@@ -471,11 +468,10 @@ void failover_stop(struct director *d, struct outbox *outbox)
 		return;
 	if (f->handover.phase == HANDOVER_TRANSFERRING && !f->handover.for_shutdown)
 		return; /* failover_handle_leader() reports the outcome */
-	fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+	fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 }
 
-void failover_handle_leader(struct director *d, const struct notification *notification,
-			    struct outbox *outbox)
+void failover_handle_leader(struct director *d, const struct notification *notification)
 {
 	struct failover_state *f = &d->failover;
 	bool is_target = id_equal(notification->leader.node_id, f->handover.target);
@@ -494,18 +490,16 @@ void failover_handle_leader(struct director *d, const struct notification *notif
 	must(!d->serving);
 	if (notification->leader.is_self) {
 		fail_handover(d, EXIT_ERROR,
-			      "switch-over failed: the same director was elected again", outbox);
+			      "switch-over failed: the same director was elected again");
 	} else if (!is_target) {
 		fail_handover(d, EXIT_ERROR,
-			      "a different scheduler became director; see `witan director`",
-			      outbox);
+			      "a different scheduler became director; see `witan director`");
 	} else {
-		complete_handover(d, outbox);
+		complete_handover(d);
 	}
 }
 
-void failover_handle_shutdown(struct director *d, const struct notification *notification,
-			      struct outbox *outbox)
+void failover_handle_shutdown(struct director *d, const struct notification *notification)
 {
 	struct failover_state *f = &d->failover;
 	struct handover *handover = &f->handover;
@@ -513,10 +507,9 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 
 	f->shutting_down = true;
 	if (handover->phase == HANDOVER_WAITING)
-		fail_handover(d, EXIT_NO_DIRECTOR, "the director is shutting down; try again",
-			      outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, "the director is shutting down; try again");
 	if (!d->serving) {
-		notify_stopped(outbox);
+		notify_stopped(d->outbox);
 		return;
 	}
 	if (handover->phase != HANDOVER_NONE) {
@@ -527,23 +520,23 @@ void failover_handle_shutdown(struct director *d, const struct notification *not
 		stage_role(d);
 	*handover = (struct handover){.for_shutdown = true, .started_us = d->now_us};
 	if (f->holding) {
-		start_transfer(d, outbox); /* keep the other node's marker */
+		start_transfer(d); /* keep the other node's marker */
 	} else if (!notification->stop.hand_over) {
 		start_marking(d, d->config.self, d->config.hold_timeout_s * UINT64_C(1000000));
 	} else if (standby) {
 		handover->target = standby->node;
 		start_marking(d, standby->node, HANDOVER_MARKER_TTL_US);
 	} else {
-		end_handover(d, outbox);
+		end_handover(d);
 	}
 }
 
-void failover_cancel_final_transfer(struct director *d, struct outbox *outbox)
+void failover_cancel_final_transfer(struct director *d)
 {
 	const struct handover *handover = &d->failover.handover;
 
 	if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown)
-		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 }
 
 /* --- Holding it for another node --- */
@@ -600,19 +593,17 @@ static const char *hold_end_reason(const struct director *d)
 	return NULL;
 }
 
-static void end_hold(struct director *d, const char *reason, bool by_operator,
-		     struct outbox *outbox)
+static void end_hold(struct director *d, const char *reason, bool by_operator)
 {
 	struct failover_state *f = &d->failover;
 
-	outbox_log(outbox, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"",
+	outbox_log(d->outbox, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"",
 		   f->held.name, reason);
 	assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->has_role ? f->role.node : f->held.node,
 		    by_operator);
 }
 
-void failover_override_hold(struct director *d, const struct reply_target *reply,
-			    struct outbox *outbox)
+void failover_override_hold(struct director *d, const struct reply_target *reply)
 {
 	struct failover_state *f = &d->failover;
 	char text[AUDIT_TEXT_MAX], own_name[NAME_MAX_LEN + 1];
@@ -620,13 +611,13 @@ void failover_override_hold(struct director *d, const struct reply_target *reply
 	must(f->holding);
 	snprintf(text, sizeof(text), "%s -> %s", f->held.name,
 		 failover_node_name(d, d->config.self, own_name));
-	end_hold(d, "an operator switched over", true, outbox);
+	end_hold(d, "an operator switched over", true);
 	txn_audit(d, pending_batches_current(&d->batches), reply, "switch-over", text);
 	f->override_reply = *reply;
 	f->override_pending = true;
 }
 
-static void check_hold(struct director *d, struct outbox *outbox)
+static void check_hold(struct director *d)
 {
 	struct failover_state *f = &d->failover;
 	const char *reason;
@@ -634,44 +625,44 @@ static void check_hold(struct director *d, struct outbox *outbox)
 	must(f->has_held);
 	reason = hold_end_reason(d);
 	if (reason) {
-		end_hold(d, reason, false, outbox);
+		end_hold(d, reason, false);
 	} else if (f->hand_back_us <= d->now_us && held_node_is_back(d)) {
 		struct notification notification = {.kind = NOTIFY_TRANSFER_LEADER,
 						    .leader = {.node_id = f->held.node}};
 
 		f->hand_back_us = d->now_us + TRANSFER_RETRY_US;
-		outbox_log(outbox, LOG_LEVEL_INFO, "role is being handed back: to=%s",
+		outbox_log(d->outbox, LOG_LEVEL_INFO, "role is being handed back: to=%s",
 			   f->held.name);
-		outbox_notify(outbox, &notification);
+		outbox_notify(d->outbox, &notification);
 	}
 }
 
 /* --- Timers --- */
 
-void failover_turn(struct director *d, struct outbox *outbox)
+void failover_turn(struct director *d)
 {
 	struct handover *handover = &d->failover.handover;
 	bool backing_off = d->txn.retry_us > d->now_us; /* a commit has just failed */
 
 	if (handover->phase == HANDOVER_WAITING)
-		wait_for_local_jobs(d, outbox);
+		wait_for_local_jobs(d);
 	if (handover->phase == HANDOVER_MARKING && handover->retry_us && !backing_off) {
 		handover->retry_us = 0;
 		stage_marker(d);
 	}
 	if (handover->phase >= HANDOVER_MARKING && !handover->for_shutdown &&
 	    d->now_us >= handover->deadline_us)
-		abandon_handover(d, outbox);
+		abandon_handover(d);
 	else if (handover->phase == HANDOVER_TRANSFERRING && handover->for_shutdown && d->serving &&
 		 !standbys_first_ready(d))
-		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		fail_handover(d, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 	else if (handover->phase == HANDOVER_TRANSFERRING && d->serving &&
 		 d->now_us >= handover->retry_us)
-		request_transfer(d, outbox);
+		request_transfer(d);
 	if (!d->serving)
 		return;
 	if (d->failover.holding && handover->phase == HANDOVER_NONE)
-		check_hold(d, outbox);
+		check_hold(d);
 	if (d->failover.role_dirty && !backing_off && handover->phase == HANDOVER_NONE)
 		stage_role(d);
 }

@@ -18,7 +18,6 @@
 #include <stdint.h>
 
 #include "core/machine/notification.h"
-#include "core/machine/outbox.h"
 #include "sched/api/role.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/role_codec.h"
@@ -112,7 +111,7 @@ void failover_handle_generation(struct director *d, const struct notification *n
 void failover_set_split_brain(struct director *d, bool split_brain);
 
 /* Take or hold the role when this node starts serving. */
-void failover_start(struct director *d, struct outbox *outbox);
+void failover_start(struct director *d);
 
 /* Hand the role to a ready standby and respond when it leads or the handover fails. Unless
  * `args->force` is set, first wait for the jobs on this node's worker. No handover may be in
@@ -124,33 +123,29 @@ void failover_switch_over(struct director *d, struct id target,
 void failover_link_down(struct director *d, uint64_t link);
 
 /* The role record or the marker has committed. */
-void failover_committed(struct director *d, const struct commit_action *action,
-			struct outbox *outbox);
+void failover_committed(struct director *d, const struct commit_action *action);
 
 /* The role record or the marker failed to commit. It is staged again after the commit back-off. */
 void failover_rolled_back(struct director *d, const struct commit_action *action);
 
 /* This node stops serving. A switch-over that is transferring stays open until the new leader is
  * known. */
-void failover_stop(struct director *d, struct outbox *outbox);
+void failover_stop(struct director *d);
 
 /* Handle NOTIFY_LEADER while not serving: remember the leader and conclude a handover. */
-void failover_handle_leader(struct director *d, const struct notification *notification,
-			    struct outbox *outbox);
+void failover_handle_leader(struct director *d, const struct notification *notification);
 
 /* Handle NOTIFY_STOP: reserve the role for this node's return, or hand it over. Sends
  * NOTIFY_STOPPED when the node may exit. */
-void failover_handle_shutdown(struct director *d, const struct notification *notification,
-			      struct outbox *outbox);
+void failover_handle_shutdown(struct director *d, const struct notification *notification);
 
 /* Give up a shutdown's transfer of leadership, during which nothing is committed. */
-void failover_cancel_final_transfer(struct director *d, struct outbox *outbox);
+void failover_cancel_final_transfer(struct director *d);
 
 /* End a hold at an operator's request and take the role. Responds when the role record commits. */
-void failover_override_hold(struct director *d, const struct reply_target *reply,
-			    struct outbox *outbox);
+void failover_override_hold(struct director *d, const struct reply_target *reply);
 
 /* Advance a handover or hold. Call in every turn, whether serving or not. */
-void failover_turn(struct director *d, struct outbox *outbox);
+void failover_turn(struct director *d);
 
 uint64_t failover_deadline_us(const struct director *d);

@@ -14,7 +14,7 @@ void read_fence_request(struct director *d)
 	d->read_fence.requested = true;
 }
 
-uint64_t read_fence_start(struct director *d, struct outbox *outbox)
+uint64_t read_fence_start(struct director *d)
 {
 	if (!d->read_fence.requested)
 		return 0;
@@ -24,22 +24,21 @@ uint64_t read_fence_start(struct director *d, struct outbox *outbox)
 
 	notification.batch.token = ++d->read_fence.last_token;
 	d->read_fence.requested = false;
-	outbox_notify(outbox, &notification);
+	outbox_notify(d->outbox, &notification);
 	return notification.batch.token;
 }
 
 void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
-		       enum rpc_error_kind kind, const char *reason, struct outbox *outbox)
+		       enum rpc_error_kind kind, const char *reason)
 {
 	struct read_fence_state *fence = &d->read_fence;
 
 	if (code == EXIT_NO_DIRECTOR) { /* the client asks again in any case */
-		reply_refuse_as(d, reply, code, kind, reason, outbox);
+		reply_refuse_as(d, reply, code, kind, reason);
 		return;
 	}
 	if (fence->refusal_count == DEFERRED_REQUESTS_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",
-			     outbox);
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again");
 		return;
 	}
 	const struct deferred_refusal refusal = {.reply = *reply,
@@ -53,8 +52,8 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 	read_fence_request(d);
 }
 
-void read_fence_not_found(struct director *d, const struct reply_target *reply,
-			  struct outbox *outbox, const char *format, ...)
+void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *format,
+			  ...)
 {
 	char reason[REASON_TEXT_MAX];
 	va_list args;
@@ -62,10 +61,10 @@ void read_fence_not_found(struct director *d, const struct reply_target *reply,
 	va_start(args, format);
 	vsnprintf(reason, sizeof(reason), format, args);
 	va_end(args);
-	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason, outbox);
+	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 }
 
-void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+void read_fence_done(struct director *d, uint64_t token, enum err err)
 {
 	struct read_fence_state *fence = &d->read_fence;
 	uint32_t kept = 0;
@@ -79,21 +78,21 @@ void read_fence_done(struct director *d, uint64_t token, enum err err, struct ou
 		}
 		if (err == OK)
 			reply_refuse_as(d, &refusal.reply, refusal.code, refusal.kind,
-					refusal.reason, outbox);
+					refusal.reason);
 		else
-			reply_refuse(d, &refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
-				     outbox);
+			reply_refuse(d, &refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
 		free(refusal.reason);
 	}
 	fence->refusal_count = kept;
 }
 
-void read_fence_stop(struct director *d, struct outbox *outbox)
+void read_fence_stop(struct director *d)
 {
 	struct read_fence_state *fence = &d->read_fence;
 
 	for (uint32_t i = 0; i < fence->refusal_count; i++) {
-		reply_error(&fence->refusals[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, outbox);
+		reply_error(&fence->refusals[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
+			    d->outbox);
 		free(fence->refusals[i].reason);
 	}
 	fence->refusal_count = 0;

@@ -8,7 +8,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/control/reply.h"
 
 struct director;
@@ -33,22 +32,21 @@ void read_fence_request(struct director *d);
 
 /* Start the requested fence and return the token that NOTIFY_FENCED will carry. Returns 0 if
  * none was requested. */
-uint64_t read_fence_start(struct director *d, struct outbox *outbox);
+uint64_t read_fence_start(struct director *d);
 
 /* Like reply_refuse_as(), once a fence has succeeded. For refusals that a deposed director would
  * get wrong, because it does not know what its successor has created. */
 void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
-		       enum rpc_error_kind kind, const char *reason, struct outbox *outbox);
+		       enum rpc_error_kind kind, const char *reason);
 
 /* The same with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
-void read_fence_not_found(struct director *d, const struct reply_target *reply,
-			  struct outbox *outbox, const char *format, ...)
-	__attribute__((format(printf, 4, 5)));
+void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *format,
+			  ...) __attribute__((format(printf, 3, 4)));
 
 /* Send the refusals that waited for this fence, or a retryable error if it failed. */
-void read_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
+void read_fence_done(struct director *d, uint64_t token, enum err err);
 
 /* Tell the clients of all deferred refusals to retry with the next director. */
-void read_fence_stop(struct director *d, struct outbox *outbox);
+void read_fence_stop(struct director *d);
 
 void read_fence_fini(struct director *d);

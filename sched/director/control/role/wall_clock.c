@@ -70,7 +70,7 @@ bool wall_clock_is_rewinding(const struct director *d)
 	return stamps_are_ahead(d) && d->now_us >= d->wall_clock.retry_us;
 }
 
-static void rewind_stamps(struct director *d, struct outbox *outbox)
+static void rewind_stamps(struct director *d)
 {
 	bool ready = true;
 
@@ -80,7 +80,7 @@ static void rewind_stamps(struct director *d, struct outbox *outbox)
 	/* A batch must not hold stamps from both sides of the rewind. */
 	if (!ready || d->batches.unsent_bytes > 0)
 		return;
-	outbox_log(outbox, LOG_LEVEL_WARN,
+	outbox_log(d->outbox, LOG_LEVEL_WARN,
 		   "recorded times are ahead of this clock, continuing from the clock: latest=%s",
 		   text_time(d->txn.stamp_us).s);
 	txn_rewind_stamp(d, d->wall_us);
@@ -116,7 +116,7 @@ uint64_t wall_clock_undone_step_back_us(const struct director *d)
 	return d->wall_clock.returned_us && !is_behind ? from_us : 0;
 }
 
-void wall_clock_update(struct director *d, struct outbox *outbox)
+void wall_clock_update(struct director *d)
 {
 	struct wall_clock_state *state = &d->wall_clock;
 	const struct clock_step previous = state->step, no_reading = {0};
@@ -124,7 +124,7 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 	const int64_t step_us = clock_step_update(&state->step, d->now_us, d->wall_us);
 
 	if (step_us != 0)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "wall clock stepped: by_s=%lld catch_up_and_expiry_suspended_s=%d",
 			   (long long)(step_us / 1000000),
 			   state->step.ahead_us ? CLOCK_STEP_SUSPENSION_S : 0);
@@ -135,7 +135,7 @@ void wall_clock_update(struct director *d, struct outbox *outbox)
 	    (step_us > 0 && undoes_step_back(d, &previous)))
 		state->returned_us = state->step.ahead_us;
 	if (wall_clock_is_rewinding(d))
-		rewind_stamps(d, outbox);
+		rewind_stamps(d);
 }
 
 uint64_t wall_clock_deadline_us(const struct director *d)

@@ -6,7 +6,6 @@
 #include <stdint.h>
 
 #include "core/base/clock_step.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
@@ -31,5 +30,5 @@ uint64_t wall_clock_undone_step_back_us(const struct director *d);
 bool wall_clock_is_rewinding(const struct director *d);
 
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
-void wall_clock_update(struct director *d, struct outbox *outbox);
+void wall_clock_update(struct director *d);
 uint64_t wall_clock_deadline_us(const struct director *d);

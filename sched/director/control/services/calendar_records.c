@@ -58,7 +58,7 @@ static void apply_fired(struct director *d, struct bytes name, const struct fire
 }
 
 void calendar_records_apply(struct director *d, enum state_kind kind, struct bytes name,
-			    struct bytes value, struct outbox *outbox)
+			    struct bytes value)
 {
 	struct calendar_record record;
 	struct fired_record fired;
@@ -69,13 +69,13 @@ void calendar_records_apply(struct director *d, enum state_kind kind, struct byt
 		next_runs_remove(&d->next_runs, name);
 	else if (kind == STATE_CALENDAR && (calendar_record_decode(value, &record) != OK ||
 					    next_runs_set(&d->next_runs, name, &record) != OK))
-		outbox_log(outbox, LOG_LEVEL_ERROR, "ignoring unreadable calendar entry: name=%.*s",
-			   BYTES_ARG(name));
+		outbox_log(d->outbox, LOG_LEVEL_ERROR,
+			   "ignoring unreadable calendar entry: name=%.*s", BYTES_ARG(name));
 	else if (kind == STATE_FIRED && fired_record_decode(value, &fired) == OK)
 		apply_fired(d, name, &fired);
 }
 
-void calendar_records_load(struct director *d, struct outbox *outbox)
+void calendar_records_load(struct director *d)
 {
 	static const enum state_kind kinds[] = {STATE_CALENDAR, STATE_FIRED};
 	struct bytes key, value, name;
@@ -85,6 +85,6 @@ void calendar_records_load(struct director *d, struct outbox *outbox)
 		key = state_key_prefix(kinds[i]);
 		while (kv_next(d->map, key, &key, &value) == OK &&
 		       state_key_kind(key, &name) == kinds[i])
-			calendar_records_apply(d, kinds[i], name, value, outbox);
+			calendar_records_apply(d, kinds[i], name, value);
 	}
 }

@@ -6,7 +6,6 @@
 
 #include <stdbool.h>
 
-#include "core/machine/outbox.h"
 #include "sched/calendar/calendar.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
@@ -36,7 +35,7 @@ void calendar_records_stage_run(struct director *d, const struct pending_submit 
 
 /* Apply a record of either kind. An empty value is a deletion. Does nothing on a standby. */
 void calendar_records_apply(struct director *d, enum state_kind kind, struct bytes name,
-			    struct bytes value, struct outbox *outbox);
+			    struct bytes value);
 
 /* Build the index from the map. This node must be serving. */
-void calendar_records_load(struct director *d, struct outbox *outbox);
+void calendar_records_load(struct director *d);

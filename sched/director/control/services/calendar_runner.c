@@ -18,11 +18,11 @@
 #define ZONE_RELOAD_INTERVAL_S 43200 /* the files change a few times a year */
 #define ZONE_FILE_MAX          (64u << 10)
 
-void calendar_runner_start(struct director *d, struct outbox *outbox)
+void calendar_runner_start(struct director *d)
 {
 	d->calendar_runner.zone_reload_us = 0;
 	d->calendar_runner.rewind_due = true; /* the previous director may have been ahead */
-	calendar_records_load(d, outbox);
+	calendar_records_load(d);
 }
 
 void calendar_runner_stop(struct director *d)
@@ -31,7 +31,7 @@ void calendar_runner_stop(struct director *d)
 }
 
 /* Request the files of new zones, and periodically of all. The token is the zone's index plus 1. */
-static void read_zones(struct director *d, struct outbox *outbox)
+static void read_zones(struct director *d)
 {
 	char path[FILE_NAME_MAX];
 
@@ -47,7 +47,7 @@ static void read_zones(struct director *d, struct outbox *outbox)
 		if (!strcmp(name, "UTC"))
 			continue;
 		snprintf(path, sizeof(path), "/usr/share/zoneinfo/%s", name);
-		outbox_read(outbox, path, 0, ZONE_FILE_MAX, d->calendar_runner.zones_read);
+		outbox_read(d->outbox, path, 0, ZONE_FILE_MAX, d->calendar_runner.zones_read);
 	}
 }
 
@@ -76,7 +76,7 @@ const char *calendar_runner_check_job(const struct director *d, const struct job
 
 /* Record a run without a new job. A repeated reason is logged only once. */
 static void skip_run(struct director *d, struct next_run *item, struct id job, const char *reason,
-		     bool is_failure, struct outbox *outbox)
+		     bool is_failure)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	struct fired_record record = {.time_s = item->next_s, .job = job, .history = item->history},
@@ -85,7 +85,7 @@ static void skip_run(struct director *d, struct next_run *item, struct id job, c
 	snprintf(record.reason, sizeof(record.reason), "%s", reason);
 	if (!calendar_records_read_fired(d, item->name, &previous) ||
 	    strcmp(previous.reason, record.reason) != 0)
-		outbox_log(outbox, LOG_LEVEL_WARN, "calendar run skipped: name=%s why=\"%s\"",
+		outbox_log(d->outbox, LOG_LEVEL_WARN, "calendar run skipped: name=%s why=\"%s\"",
 			   item->name, record.reason);
 	calendar_records_stage_fired(d, batch, item->name, &record);
 	if (is_failure)
@@ -126,7 +126,7 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 }
 
 /* Start or skip a due run. Returns false if it has to wait for capacity. */
-static bool start_run(struct director *d, struct next_run *item, struct outbox *outbox)
+static bool start_run(struct director *d, struct next_run *item)
 {
 	char reason[JOB_FILE_ERROR_MAX];
 	const char *refusal;
@@ -136,11 +136,11 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 	bool started;
 
 	if (!id_is_none(calendar_overlap_blocking_job(d, item))) {
-		skip_run(d, item, item->last_job, "the previous job had not ended", false, outbox);
+		skip_run(d, item, item->last_job, "the previous job had not ended", false);
 		return true;
 	}
 	if (calendar_runner_build_job(d, item, &file, &owner, reason) != OK) {
-		skip_run(d, item, id_none, reason, true, outbox);
+		skip_run(d, item, id_none, reason, true);
 		return true;
 	}
 	limit_checks_default_timeout(d, owner_of_caller(d->map, &owner), &file.submit.spec);
@@ -149,19 +149,19 @@ static bool start_run(struct director *d, struct next_run *item, struct outbox *
 		refusal = limit_checks_admit(d, owner_of_caller(d->map, &owner), &file.submit.spec,
 					     reason);
 	if (refusal) {
-		skip_run(d, item, id_none, refusal, true, outbox);
+		skip_run(d, item, id_none, refusal, true);
 		job_file_fini(&file);
 		return true;
 	}
 	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
-	started = admission_add_calendar_job(d, &file.submit, &owner, item->name, outbox);
+	started = admission_add_calendar_job(d, &file.submit, &owner, item->name);
 	if (started)
 		item->admitted_job = pending_submits_last(&d->pending_submits)->job;
 	job_file_fini(&file);
 	return started;
 }
 
-static void rewind_entries(struct director *d, struct outbox *outbox)
+static void rewind_entries(struct director *d)
 {
 	const int64_t now_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 
@@ -176,7 +176,7 @@ static void rewind_entries(struct director *d, struct outbox *outbox)
 		const bool is_ahead = item->last_s > now_s + CLOCK_STEP_MIN_S;
 
 		if (is_ahead && item->last_s > item->history.since_s)
-			outbox_log(outbox, LOG_LEVEL_WARN,
+			outbox_log(d->outbox, LOG_LEVEL_WARN,
 				   "calendar runs started early and will not be repeated: name=%s "
 				   "after=%s until=%s",
 				   item->name,
@@ -188,7 +188,7 @@ static void rewind_entries(struct director *d, struct outbox *outbox)
 	}
 }
 
-static void watch_clock(struct director *d, struct outbox *outbox)
+static void watch_clock(struct director *d)
 {
 	struct calendar_runner_state *state = &d->calendar_runner;
 
@@ -199,20 +199,20 @@ static void watch_clock(struct director *d, struct outbox *outbox)
 	d->next_runs.went_back_from_s =
 		(int64_t)(wall_clock_undone_step_back_us(d) / CALENDAR_SECOND_US);
 	if (state->rewind_due)
-		rewind_entries(d, outbox);
+		rewind_entries(d);
 }
 
-void calendar_runner_turn(struct director *d, struct outbox *outbox)
+void calendar_runner_turn(struct director *d)
 {
 	struct next_run *item;
 
-	watch_clock(d, outbox);
-	read_zones(d, outbox);
+	watch_clock(d);
+	read_zones(d);
 	for (uint32_t left = CALENDAR_RUNS_PER_TURN; left > 0; left--) {
 		item = next_runs_pop_due(&d->next_runs, d->wall_us);
 		if (!item)
 			return;
-		if (start_run(d, item, outbox))
+		if (start_run(d, item))
 			continue;
 		next_runs_postpone(&d->next_runs, item, d->wall_us + CALENDAR_SECOND_US);
 		return;

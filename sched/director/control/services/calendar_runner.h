@@ -7,7 +7,6 @@
 #include <stdint.h>
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "sched/auth/principal.h"
 #include "sched/calendar/next_runs.h"
 #include "sched/job/job_file.h"
@@ -23,7 +22,7 @@ struct calendar_runner_state {
 };
 
 /* Load the calendar when this node starts serving. */
-void calendar_runner_start(struct director *d, struct outbox *outbox);
+void calendar_runner_start(struct director *d);
 
 void calendar_runner_stop(struct director *d);
 
@@ -40,6 +39,6 @@ MUST_USE enum err calendar_runner_build_job(struct director *d, const struct nex
 const char *calendar_runner_check_job(const struct director *d, const struct job_spec *spec,
 				      char reason[JOB_FILE_ERROR_MAX], uint8_t *code);
 
-void calendar_runner_turn(struct director *d, struct outbox *outbox);
+void calendar_runner_turn(struct director *d);
 
 uint64_t calendar_runner_deadline_us(const struct director *d);

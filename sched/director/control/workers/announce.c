@@ -39,20 +39,20 @@ bool announce_awaits_any_worker(const struct director *d)
 	return false;
 }
 
-void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+void announce_to_worker(struct director *d, struct worker_entry *worker)
 {
 	struct director_announce message = {.fence = d->fence};
 
 	must(d->serving);
 	if (!worker->linked)
 		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
 		     ENCODE_BODY(d, director_announce_encode, &message));
 }
 
 /* Spread over several turns, so that the first workers attach and get jobs while the rest are
  * still being contacted. */
-static void continue_broadcast(struct director *d, struct outbox *outbox)
+static void continue_broadcast(struct director *d)
 {
 	uint32_t left = ANNOUNCEMENTS_PER_TURN;
 
@@ -64,23 +64,23 @@ static void continue_broadcast(struct director *d, struct outbox *outbox)
 			continue;
 		if (left-- == 0)
 			return;
-		announce_to_worker(d, worker, outbox);
+		announce_to_worker(d, worker);
 		d->announce.cursor = worker->id;
 	}
 	d->announce.broadcasting = false;
 }
 
-void announce_to_all(struct director *d, struct outbox *outbox)
+void announce_to_all(struct director *d)
 {
 	d->announce.broadcasting = true;
 	d->announce.cursor = (struct id){0};
-	continue_broadcast(d, outbox);
+	continue_broadcast(d);
 }
 
-void announce_start(struct director *d, struct outbox *outbox)
+void announce_start(struct director *d)
 {
 	d->announce.retry_us = 0;
-	announce_to_all(d, outbox);
+	announce_to_all(d);
 }
 
 void announce_stop(struct director *d)
@@ -95,7 +95,7 @@ void announce_retry_later(struct director *d, struct worker_entry *worker)
 		d->announce.retry_us = d->now_us + ANNOUNCE_RETRY_US;
 }
 
-static void retry_announcements(struct director *d, struct outbox *outbox)
+static void retry_announcements(struct director *d)
 {
 	uint32_t left = ANNOUNCEMENTS_PER_TURN;
 
@@ -108,15 +108,15 @@ static void retry_announcements(struct director *d, struct outbox *outbox)
 			return;
 		worker->needs_announcement = false;
 		if (announce_is_needed(worker))
-			announce_to_worker(d, worker, outbox);
+			announce_to_worker(d, worker);
 	}
 	d->announce.retry_us = 0;
 }
 
-void announce_reattach(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+void announce_reattach(struct director *d, struct worker_entry *worker)
 {
 	worker_entry_detach(worker);
-	announce_to_worker(d, worker, outbox);
+	announce_to_worker(d, worker);
 }
 
 void announce_require_reattach(struct director *d, struct worker_entry *worker)
@@ -125,7 +125,7 @@ void announce_require_reattach(struct director *d, struct worker_entry *worker)
 	d->announce.reattach_pending = true;
 }
 
-void announce_reattach_flagged(struct director *d, struct outbox *outbox)
+void announce_reattach_flagged(struct director *d)
 {
 	if (!d->serving || !d->announce.reattach_pending)
 		return;
@@ -134,16 +134,16 @@ void announce_reattach_flagged(struct director *d, struct outbox *outbox)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		if (worker->must_reattach)
-			announce_reattach(d, worker, outbox);
+			announce_reattach(d, worker);
 	}
 }
 
-void announce_turn(struct director *d, struct outbox *outbox)
+void announce_turn(struct director *d)
 {
 	if (d->announce.broadcasting)
-		continue_broadcast(d, outbox);
+		continue_broadcast(d);
 	if (d->announce.retry_us && d->now_us >= d->announce.retry_us)
-		retry_announcements(d, outbox);
+		retry_announcements(d);
 }
 
 uint64_t announce_deadline_us(const struct director *d)

@@ -7,7 +7,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
 
 struct director;
@@ -30,13 +29,13 @@ bool announce_wait_has_ended(const struct director *d);
 #define ERROR_WORKERS_AWAITED "workers are still connecting to the new director; try again"
 
 /* Send one announcement, dialling the worker if there is no link. */
-void announce_to_worker(struct director *d, struct worker_entry *worker, struct outbox *outbox);
+void announce_to_worker(struct director *d, struct worker_entry *worker);
 
 /* Start a broadcast to all workers that need an announcement. announce_turn() continues it. */
-void announce_to_all(struct director *d, struct outbox *outbox);
+void announce_to_all(struct director *d);
 
 /* Send the first broadcast when this node starts serving. */
-void announce_start(struct director *d, struct outbox *outbox);
+void announce_start(struct director *d);
 
 void announce_stop(struct director *d);
 
@@ -44,16 +43,16 @@ void announce_stop(struct director *d);
 void announce_retry_later(struct director *d, struct worker_entry *worker);
 
 /* Detach the worker and ask it to attach again. */
-void announce_reattach(struct director *d, struct worker_entry *worker, struct outbox *outbox);
+void announce_reattach(struct director *d, struct worker_entry *worker);
 
 /* Flag the worker to attach again after the next batch completes. Until then it gets neither
  * assignments nor a lease, because it may hold attempts that were given up. */
 void announce_require_reattach(struct director *d, struct worker_entry *worker);
 
 /* Make the flagged workers attach again. Call after a batch has committed or failed. */
-void announce_reattach_flagged(struct director *d, struct outbox *outbox);
+void announce_reattach_flagged(struct director *d);
 
-void announce_turn(struct director *d, struct outbox *outbox);
+void announce_turn(struct director *d);
 
 /* Time of the next retry. An unfinished broadcast needs a turn at once instead. */
 uint64_t announce_deadline_us(const struct director *d);

@@ -27,7 +27,7 @@ void attach_reset_sessions(struct director *d)
 
 /* An empty `reason` accepts the worker. */
 static void send_response(struct director *d, const struct peer *peer, uint64_t serial,
-			  const char *reason, struct outbox *outbox)
+			  const char *reason)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
 	struct attach_response response = {.fence = d->fence,
@@ -41,7 +41,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 	if (response.accepted && worker && worker->config_mismatch)
 		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
 			 worker->config_mismatch);
-	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0,
+	outbox_frame(d->outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0,
 		     ENCODE_BODY(d, attach_response_encode, &response));
 }
 
@@ -59,7 +59,7 @@ static const struct held_attempt *find_in_inventory(const struct attach_request 
 /* Check one attempt that is assigned to this worker against its inventory. */
 static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 			      struct job_entry *entry, const struct attach_request *attach,
-			      bool rebooted, struct outbox *outbox)
+			      bool rebooted)
 {
 	const struct held_attempt *item = find_in_inventory(attach, job_entry_attempt(entry));
 	bool same_agent = attach->boot == entry->worker_boot;
@@ -75,11 +75,11 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		entry->acknowledged = true;
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
 		    item->state != HELD_ENDED)
-			worker_command_cancel(d, entry, outbox);
+			worker_command_cancel(d, entry);
 		else if (worker_admin_drain_expired(d, worker) && item->state != HELD_ENDED)
-			worker_command_drain(d, entry, outbox);
+			worker_command_drain(d, entry);
 		else if (item->state != HELD_ENDED)
-			worker_command_set_timeout(d, entry, outbox);
+			worker_command_set_timeout(d, entry);
 	} else if (!attach->complete && (!rebooted || same_agent)) {
 		return; /* absence from an incomplete inventory proves nothing */
 	} else if (from_earlier_boot) {
@@ -88,9 +88,9 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		/* The agent never got the assignment, or took this inventory before the previous
 		 * director's assignment arrived. Repeat the command that fits the job's state,
 		 * with the same attempt number; the worker answers correctly in both cases. */
-		worker_command_start(d, entry, !entry->undelivered, outbox);
-		worker_command_set_timeout(d, entry, outbox);
-		worker_command_cancel(d, entry, outbox);
+		worker_command_start(d, entry, !entry->undelivered);
+		worker_command_set_timeout(d, entry);
+		worker_command_cancel(d, entry);
 	} else if (entry->undelivered) {
 		const struct attempt_report refusal = {.attempt = job_entry_attempt(entry),
 						       .code = REFUSAL_WORKER_FAULT,
@@ -108,7 +108,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 /* Kill attempts that are not assigned to this worker. Ended ones are acknowledged when the
  * worker reports them. */
 static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
-				const struct attach_request *attach, struct outbox *outbox)
+				const struct attach_request *attach)
 {
 	for (uint32_t i = 0; i < attach->held_count; i++) {
 		const struct held_attempt *item = &attach->held[i];
@@ -123,25 +123,24 @@ static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
 			continue;
 		}
 		worker_command_kill(d, worker, item->attempt, true,
-				    "no longer assigned to this worker", outbox);
+				    "no longer assigned to this worker");
 	}
 }
 
 static void reconcile_inventory(struct director *d, struct worker_entry *worker,
-				const struct attach_request *attach, bool rebooted,
-				struct outbox *outbox)
+				const struct attach_request *attach, bool rebooted)
 {
 	(void)worker_admin_resolve_stale(d, worker); /* continue a restore or discard */
 	for (struct job_entry *entry = worker_jobs_first(worker), *next; entry; entry = next) {
 		next = worker_jobs_next(entry);
-		reconcile_attempt(d, worker, entry, attach, rebooted, outbox);
+		reconcile_attempt(d, worker, entry, attach, rebooted);
 	}
-	kill_stray_attempts(d, worker, attach, outbox);
+	kill_stray_attempts(d, worker, attach);
 	if (worker->must_reattach)
 		announce_require_reattach(d, worker);
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		job_watch_notify(d, entry, outbox);
+		job_watch_notify(d, entry);
 }
 
 /* --- Registration --- */
@@ -174,8 +173,7 @@ static void stage_registration(struct director *d, struct worker_entry *worker,
 							.reply.peer = *peer});
 }
 
-void attach_registration_committed(struct director *d, const struct commit_action *action,
-				   struct outbox *outbox)
+void attach_registration_committed(struct director *d, const struct commit_action *action)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
 	char name[NAME_MAX_LEN + 1];
@@ -185,14 +183,14 @@ void attach_registration_committed(struct director *d, const struct commit_actio
 		return; /* it disconnected or left in the meantime */
 	/* A worker that repeats its request before the commit gets here twice. */
 	if (!worker->accepted)
-		outbox_log(outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
+		outbox_log(d->outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
 			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
 	worker->accepted = true;
-	send_response(d, &action->reply.peer, worker->attach_serial, "", outbox);
+	send_response(d, &action->reply.peer, worker->attach_serial, "");
 	/* Its attempts predate a removal or belong to another store. Now that it is registered,
 	 * a second attach reconciles them. */
 	if (worker->attached_with_attempts)
-		announce_reattach(d, worker, outbox);
+		announce_reattach(d, worker);
 }
 
 void attach_registration_failed(struct director *d, const struct commit_action *action)
@@ -205,7 +203,7 @@ void attach_registration_failed(struct director *d, const struct commit_action *
 
 /* A worker whose cluster-wide settings differ keeps its running jobs but gets no new ones. */
 static void compare_settings(struct director *d, struct worker_entry *worker,
-			     const struct attach_request *attach, struct outbox *outbox)
+			     const struct attach_request *attach)
 {
 	char reason[CONFIG_DIFF_MAX], name[NAME_MAX_LEN + 1];
 	bool differs =
@@ -213,7 +211,7 @@ static void compare_settings(struct director *d, struct worker_entry *worker,
 
 	worker_table_set_config_mismatch(&d->workers, worker, reason);
 	if (differs)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "worker is incompatible, it gets no new jobs: id=%s name=%s why=\"%s\"",
 			   id_text(worker->id).s, worker_entry_name(worker, name), reason);
 }
@@ -236,7 +234,7 @@ static const char *check_attach(const struct director *d, const struct worker_en
 	return NULL;
 }
 
-void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
+void attach_handle_request(struct director *d, const struct event *event)
 {
 	const struct peer *peer = &event->frame.peer;
 	char name[NAME_MAX_LEN + 1];
@@ -253,10 +251,10 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 		return; /* a later request overtook this one on another link */
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
 	if (reason) {
-		send_response(d, peer, attach.serial, reason, outbox);
+		send_response(d, peer, attach.serial, reason);
 		/* The worker retries every second, so log each reason once. */
 		if (!worker || worker->attach_error != reason)
-			outbox_log(outbox, LOG_LEVEL_WARN,
+			outbox_log(d->outbox, LOG_LEVEL_WARN,
 				   "worker refused: id=%s name=%s why=\"%s\"",
 				   id_text(attach.node).s,
 				   worker ? worker_entry_name(worker, name) : "-", reason);
@@ -290,7 +288,7 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	worker_entry_attach(worker, &attach, peer, d->now_us);
 	if (worker->absence.since_us || worker->admin.draining)
 		worker_admin_check_now(d);
-	compare_settings(d, worker, &attach, outbox);
+	compare_settings(d, worker, &attach);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
 	memcpy(worker->machine_boot, attach.machine_boot, sizeof(worker->machine_boot));
 	if (!registered || rebooted || resized)
@@ -298,15 +296,15 @@ void attach_handle_request(struct director *d, const struct event *event, struct
 	if (!registered)
 		return;
 	worker->accepted = true;
-	send_response(d, peer, attach.serial, "", outbox);
+	send_response(d, peer, attach.serial, "");
 	if (!unchanged)
-		outbox_log(outbox, LOG_LEVEL_INFO,
+		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "worker connected: id=%s name=%s slots=%u holds=%u",
 			   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots,
 			   attach.held_count);
 	worker_registry_update_role(d, worker);
 	worker->machine_rebooted |= rebooted;
-	reconcile_inventory(d, worker, &attach, worker->machine_rebooted, outbox);
+	reconcile_inventory(d, worker, &attach, worker->machine_rebooted);
 	/* Remember the reboot until an inventory has been fully reconciled. */
 	worker->machine_rebooted &= !worker_entry_is_reconciled(worker);
 }

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "sched/director/model/pending_batch.h"
 
 struct director;
@@ -16,11 +15,10 @@ struct director;
 void attach_reset_sessions(struct director *d);
 
 /* A new worker's record has committed: accept the worker. */
-void attach_registration_committed(struct director *d, const struct commit_action *action,
-				   struct outbox *outbox);
+void attach_registration_committed(struct director *d, const struct commit_action *action);
 
 /* A new worker's record failed to commit. The worker has to attach again. */
 void attach_registration_failed(struct director *d, const struct commit_action *action);
 
 /* Handle a worker's attach request. */
-void attach_handle_request(struct director *d, const struct event *event, struct outbox *outbox);
+void attach_handle_request(struct director *d, const struct event *event);

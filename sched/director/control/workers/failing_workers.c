@@ -462,8 +462,7 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 /* --- Reviews --- */
 
 static void start_pause(struct director *d, struct owner_entry *owner,
-			struct failure_streak *streak, enum reference reference,
-			struct outbox *outbox)
+			struct failure_streak *streak, enum reference reference)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
 	char name[NAME_MAX_LEN + 1];
@@ -474,9 +473,9 @@ static void start_pause(struct director *d, struct owner_entry *owner,
 	const enum log_level level =
 		streak->pause_us > SHORT_PAUSE_MAX_US ? LOG_LEVEL_WARN : LOG_LEVEL_INFO;
 
-	if (worker && outbox_has_space(outbox))
+	if (worker && outbox_has_space(d->outbox))
 		outbox_log(
-			outbox, level,
+			d->outbox, level,
 			"jobs fail quickly on a worker, pausing it for their owner: id=%s name=%s "
 			"owner=%s failures=%u seconds=%lld",
 			id_text(worker->id).s, worker_entry_name(worker, name), owner->key,
@@ -496,7 +495,7 @@ static void shorten_pause(struct director *d, struct owner_entry *owner,
 
 /* Compare the worker with the others. */
 static void judge(struct director *d, struct owner_entry *owner, struct failure_streak *streak,
-		  struct evidence *evidence, struct outbox *outbox)
+		  struct evidence *evidence)
 {
 	const bool has_grown = streak->is_unjudged;
 
@@ -510,7 +509,7 @@ static void judge(struct director *d, struct owner_entry *owner, struct failure_
 	if (reference == REFERENCE_NONE)
 		set_state(d, owner, streak, STREAK_COUNTING, now_us(d) + IDLE_MAX_US);
 	else if (has_grown)
-		start_pause(d, owner, streak, reference, outbox);
+		start_pause(d, owner, streak, reference);
 	else if (reference != REFERENCE_RELATED)
 		shorten_pause(d, owner, streak);
 }
@@ -529,7 +528,7 @@ static bool is_idle(const struct owner_entry *owner, const struct failure_streak
 	       (streak->state == STREAK_AWAITING_TRIAL && owner->queued == 0);
 }
 
-static void review(struct director *d, struct owner_entry *owner, struct outbox *outbox)
+static void review(struct director *d, struct owner_entry *owner)
 {
 	struct failure_streaks *streaks = &owner->streaks;
 	struct evidence evidence = {0};
@@ -544,7 +543,7 @@ static void review(struct director *d, struct owner_entry *owner, struct outbox 
 			expire_state(d, owner, streak);
 	}
 	for (uint32_t i = 0; i < streaks->count; i++)
-		judge(d, owner, &streaks->items[i], &evidence, outbox);
+		judge(d, owner, &streaks->items[i], &evidence);
 	streaks->needs_review = false;
 }
 
@@ -557,7 +556,7 @@ static int64_t first_due_us(const struct failure_streaks *streaks)
 	return due_us;
 }
 
-void failing_workers_turn(struct director *d, struct outbox *outbox)
+void failing_workers_turn(struct director *d)
 {
 	struct owner_table *owners = &d->jobs.fair_queue.owners;
 	int64_t next_us = INT64_MAX;
@@ -570,7 +569,7 @@ void failing_workers_turn(struct director *d, struct outbox *outbox)
 			owner->streaks.needs_review || first_due_us(&owner->streaks) <= now_us(d);
 
 		if (is_due)
-			review(d, owner, outbox);
+			review(d, owner);
 		next_us = MIN(next_us, first_due_us(&owner->streaks));
 		if (is_due)
 			owner_table_remove_if_unused(owners, owner);

@@ -19,7 +19,6 @@
  * Nothing is stored. A new director replays the outcomes in the latest job records. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/job_index.h"
 
 struct director;
@@ -49,5 +48,5 @@ bool failing_workers_describe(const struct director *d, const struct worker_entr
 			      char out[WORKER_ENTRY_REASON_MAX]);
 
 /* Call before jobs are assigned. */
-void failing_workers_turn(struct director *d, struct outbox *outbox);
+void failing_workers_turn(struct director *d);
 uint64_t failing_workers_deadline_us(const struct director *d);

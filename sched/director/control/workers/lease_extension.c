@@ -53,7 +53,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 	return false;
 }
 
-bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
+bool lease_extension_announce_outage(struct director *d)
 {
 	const bool is_new = !lease_extension_outage_is_announced(d);
 	uint32_t waiting = 0, too_old = 0, away = 0;
@@ -77,17 +77,17 @@ bool lease_extension_announce_outage(struct director *d, struct outbox *outbox)
 	}
 	if (is_new && away > 0)
 		outbox_log(
-			outbox, LOG_LEVEL_WARN,
+			d->outbox, LOG_LEVEL_WARN,
 			"jobs on stopped or unreachable nodes get no longer lease for this outage: "
 			"workers=%u",
 			away);
 	if (is_new && too_old > 0)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "jobs under a keeper of an earlier release will survive this outage "
 			   "only for lease_s: workers=%u",
 			   too_old);
 	if (is_new && waiting > 0)
-		outbox_log(outbox, LOG_LEVEL_INFO,
+		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "extending leases for a planned outage: workers=%u for_s=%u", waiting,
 			   d->config.planned_outage_grace_ms / 1000);
 	return waiting == 0;
@@ -100,8 +100,7 @@ static void begin_change(struct director *d, struct worker_entry *worker,
 	worker->extension.serial = ++d->lease_extension.last_serial;
 }
 
-void lease_extension_write_done(struct director *d, struct id worker_id, bool committed,
-				struct outbox *outbox)
+void lease_extension_write_done(struct director *d, struct id worker_id, bool committed)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, worker_id);
 
@@ -113,7 +112,7 @@ void lease_extension_write_done(struct director *d, struct id worker_id, bool co
 	}
 	begin_change(d, worker, EXTENSION_GRANTING);
 	if (worker->attached)
-		announce_reattach(d, worker, outbox);
+		announce_reattach(d, worker);
 }
 
 /* A new director does not know whether its predecessor heard an announcement a moment ago. */

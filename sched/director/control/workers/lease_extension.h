@@ -14,7 +14,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/proto/lease_terms.h"
 
@@ -30,11 +29,10 @@ struct lease_extension_state {
 void lease_extension_start(struct director *d);
 
 /* Announce an outage, or repeat that. Returns true once every reachable keeper has confirmed. */
-bool lease_extension_announce_outage(struct director *d, struct outbox *outbox);
+bool lease_extension_announce_outage(struct director *d);
 /* Nothing is assigned meanwhile, because its extension might come too late. */
 bool lease_extension_outage_is_announced(const struct director *d);
-void lease_extension_write_done(struct director *d, struct id worker_id, bool committed,
-				struct outbox *outbox);
+void lease_extension_write_done(struct director *d, struct id worker_id, bool committed);
 
 /* Add the extension or its end, if either is due, to a grant. */
 void lease_extension_grant(struct director *d, struct worker_entry *worker,

@@ -113,14 +113,13 @@ static struct lease_terms build_terms(struct director *d, struct worker_entry *w
 	return terms;
 }
 
-static void send_grant(struct director *d, struct worker_entry *worker, struct lease_grant *lease,
-		       struct outbox *outbox)
+static void send_grant(struct director *d, struct worker_entry *worker, struct lease_grant *lease)
 {
 	AUTO_BUFFER graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
 		lease->terms = build_terms(d, worker, &graces);
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
 	leases_extend(d, worker);
 }
@@ -146,7 +145,7 @@ static bool stage_restart_grace(struct director *d, struct worker_entry *worker,
 	return true;
 }
 
-void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox)
+void leases_handle_request(struct director *d, const struct event *event)
 {
 	struct lease_request request;
 	struct worker_entry *worker;
@@ -160,7 +159,7 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 		 * that uses a different link also attaches again, so that both sides agree on
 		 * the link. */
 		if (worker)
-			announce_to_worker(d, worker, outbox);
+			announce_to_worker(d, worker);
 		return;
 	}
 	worker->last_contact_us = d->now_us;
@@ -170,7 +169,7 @@ void leases_handle_request(struct director *d, const struct event *event, struct
 	/* The request proves that this boot is alive, so its next inventory can be trusted. */
 	if (worker->inventory_unconfirmed) {
 		worker->confirmed_boot = worker->boot;
-		announce_reattach(d, worker, outbox);
+		announce_reattach(d, worker);
 		return;
 	}
 	lease_extension_confirm(d, worker, request.extension_serial);
@@ -193,7 +192,7 @@ void leases_fence_started(struct director *d, uint64_t token)
 	worker_table_set_lease_fence(&d->workers, token);
 }
 
-void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox)
+void leases_fence_done(struct director *d, uint64_t token, enum err err)
 {
 	bool wants_load =
 		worker_groups_need_load(&d->workers) || d->now_us < d->leases.load_until_us;
@@ -209,12 +208,11 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err, struct 
 		if (err != OK)
 			continue; /* the worker retries */
 		must(worker->attached);
-		send_grant(d, worker, &lease, outbox);
+		send_grant(d, worker, &lease);
 	}
 }
 
-void leases_grant_restart_grace(struct director *d, const struct commit_action *action,
-				struct outbox *outbox)
+void leases_grant_restart_grace(struct director *d, const struct commit_action *action)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
 	struct lease_grant lease = {.fence = d->fence,
@@ -223,7 +221,7 @@ void leases_grant_restart_grace(struct director *d, const struct commit_action *
 
 	if (!worker || !worker->attached)
 		return;
-	send_grant(d, worker, &lease, outbox);
+	send_grant(d, worker, &lease);
 	worker_entry_renew_grace(worker, d->now_us);
 	leases_schedule_check(d, worker_entry_lease_expiry_us(worker, d->config.lease_ms));
 }

@@ -11,7 +11,6 @@
 #include <stdint.h>
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/worker_table.h"
 
@@ -46,17 +45,16 @@ uint64_t leases_attempt_expiry_us(const struct director *d, const struct job_ent
 uint64_t leases_last_expiry_us(const struct director *d, const struct worker_entry *worker);
 
 /* Handle a worker's lease request. It may go unanswered; the worker retries. */
-void leases_handle_request(struct director *d, const struct event *event, struct outbox *outbox);
+void leases_handle_request(struct director *d, const struct event *event);
 
 /* Make the requests received since the previous fence wait for this one. */
 void leases_fence_started(struct director *d, uint64_t token);
 
 /* Grant the leases that waited for this fence, or drop the requests if it failed. */
-void leases_fence_done(struct director *d, uint64_t token, enum err err, struct outbox *outbox);
+void leases_fence_done(struct director *d, uint64_t token, enum err err);
 
 /* Grant the longer lease for an agent restart, now that it has committed. */
-void leases_grant_restart_grace(struct director *d, const struct commit_action *action,
-				struct outbox *outbox);
+void leases_grant_restart_grace(struct director *d, const struct commit_action *action);
 
 /* Make the workers report their load with their lease requests, for a while. */
 void leases_request_load(struct director *d);

@@ -13,7 +13,7 @@
 #define JOB_RECHECK_US  1000000u
 #define STEP_RECHECK_US 10000u
 
-static void expire_lease(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+static void expire_lease(struct director *d, struct worker_entry *worker)
 {
 	char name[NAME_MAX_LEN + 1], reason[JOB_REASON_MAX];
 	uint64_t lost_before = d->stats.lost;
@@ -36,13 +36,12 @@ static void expire_lease(struct director *d, struct worker_entry *worker, struct
 	if (recheck_in_us)
 		leases_schedule_check(d, d->now_us + recheck_in_us);
 	if (d->stats.lost > lost_before)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
 			   "worker was lost, lease expired: id=%s name=%s jobs=%" PRIu64,
 			   id_text(worker->id).s, name, d->stats.lost - lost_before);
 }
 
-static void disconnect(struct director *d, struct worker_entry *worker, const char *reason,
-		       struct outbox *outbox)
+static void disconnect(struct director *d, struct worker_entry *worker, const char *reason)
 {
 	char name[NAME_MAX_LEN + 1];
 
@@ -51,15 +50,15 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 	worker_entry_detach(worker);
 	if (!worker_entry_is_live(worker))
 		worker_admin_check_after_lease(d, worker);
-	outbox_log(outbox, LOG_LEVEL_INFO, "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"",
-		   id_text(worker->id).s, worker_entry_name(worker, name), worker->used_slots,
-		   reason);
+	outbox_log(d->outbox, LOG_LEVEL_INFO,
+		   "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"", id_text(worker->id).s,
+		   worker_entry_name(worker, name), worker->used_slots, reason);
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		job_watch_notify(d, entry, outbox);
+		job_watch_notify(d, entry);
 }
 
-void liveness_turn(struct director *d, struct outbox *outbox)
+void liveness_turn(struct director *d)
 {
 	if (!leases_take_due_check(d))
 		return;
@@ -69,16 +68,16 @@ void liveness_turn(struct director *d, struct outbox *outbox)
 		uint64_t timeout_us = worker_entry_contact_deadline_us(worker, d->config.lease_ms);
 
 		if (worker->attached && d->now_us >= timeout_us) {
-			outbox_close_link(outbox, &worker->peer, PURPOSE_RPC);
+			outbox_close_link(d->outbox, &worker->peer, PURPOSE_RPC);
 			worker->linked = false;
-			disconnect(d, worker, "it stopped renewing its lease", outbox);
+			disconnect(d, worker, "it stopped renewing its lease");
 		}
 		if (worker->attached)
 			leases_schedule_check(d, timeout_us);
 		preassign_expire(d, worker);
 		worker_registry_update_role(d, worker);
 		if (worker->used_slots > 0 && d->now_us >= expiry_us)
-			expire_lease(d, worker, outbox);
+			expire_lease(d, worker);
 		else if (worker->used_slots > 0)
 			leases_schedule_check(d, expiry_us);
 	}
@@ -88,7 +87,7 @@ void liveness_turn(struct director *d, struct outbox *outbox)
  * its node fails. The first repeat is immediate. Later ones are delayed, because a failed dial
  * also ends up here. */
 static void handle_link_down(struct director *d, struct worker_entry *worker,
-			     const struct event *event, struct outbox *outbox)
+			     const struct event *event)
 {
 	bool is_current_link = worker->linked && worker->peer.link == event->link.peer.link;
 
@@ -98,18 +97,17 @@ static void handle_link_down(struct director *d, struct worker_entry *worker,
 	}
 	if (is_current_link && worker->attached) {
 		disconnect(d, worker,
-			   event->link.broken ? "its connection broke" : "its connection ended",
-			   outbox);
+			   event->link.broken ? "its connection broke" : "its connection ended");
 	} else if (!d->serving || !announce_is_needed(worker)) {
 		return;
 	} else if (is_current_link) {
-		announce_to_worker(d, worker, outbox);
+		announce_to_worker(d, worker);
 	} else {
 		announce_retry_later(d, worker);
 	}
 }
 
-void liveness_handle_link(struct director *d, const struct event *event, struct outbox *outbox)
+void liveness_handle_link(struct director *d, const struct event *event)
 {
 	const struct peer *peer = &event->link.peer;
 	struct worker_entry *worker = worker_table_find(&d->workers, peer->id);
@@ -117,16 +115,16 @@ void liveness_handle_link(struct director *d, const struct event *event, struct 
 	if (!worker || event->link.purpose != PURPOSE_RPC)
 		return;
 	if (!event->link.up) {
-		handle_link_down(d, worker, event, outbox);
+		handle_link_down(d, worker, event);
 	} else if (!worker->attached && (worker->is_worker || worker->registered)) {
 		worker->peer = *peer;
 		worker->linked = true;
 		if (d->serving)
-			announce_to_worker(d, worker, outbox);
+			announce_to_worker(d, worker);
 	}
 }
 
-void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox)
+void liveness_handle_member(struct director *d, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
 	struct worker_entry *worker;
@@ -143,7 +141,7 @@ void liveness_handle_member(struct director *d, const struct event *event, struc
 	if (d->serving && event->notification.member.state == MEMBER_DEAD &&
 	    worker->member_state != MEMBER_DEAD && worker->used_slots > 0 &&
 	    worker->last_contact_us < d->serving_since_us)
-		outbox_log(outbox, LOG_LEVEL_INFO,
+		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "worker disconnected: id=%s name=%s jobs=%u why=\"its node failed\"",
 			   id_text(worker->id).s, info->name, worker->used_slots);
 	if (worker_entry_update_member(worker, event->notification.member.state, info))
@@ -154,5 +152,5 @@ void liveness_handle_member(struct director *d, const struct event *event, struc
 		worker_admin_check_now(d);
 	if (d->serving && (worker->is_worker || worker->registered) &&
 	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker->attached)
-		announce_to_worker(d, worker, outbox);
+		announce_to_worker(d, worker);
 }

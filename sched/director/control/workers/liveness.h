@@ -5,17 +5,16 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 
 struct director;
 
 /* Disconnect silent workers, and expire pre-assignments and leases. Runs on the timer of
  * leases.h. */
-void liveness_turn(struct director *d, struct outbox *outbox);
+void liveness_turn(struct director *d);
 
 /* Handle EVENT_LINK. Standbys track links too, so that they can announce at once after a
  * failover. */
-void liveness_handle_link(struct director *d, const struct event *event, struct outbox *outbox);
+void liveness_handle_link(struct director *d, const struct event *event);
 
 /* Handle NOTIFY_MEMBER: update the worker table from gossip. */
-void liveness_handle_member(struct director *d, const struct event *event, struct outbox *outbox);
+void liveness_handle_member(struct director *d, const struct event *event);

@@ -14,26 +14,24 @@
 #include "sched/proto/end_reason.h"
 
 static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
-			bool release_workdir, struct outbox *outbox)
+			bool release_workdir)
 {
 	struct report_ack ack = {.fence = d->fence,
 				 .attempt = attempt,
 				 .release_workdir = release_workdir,
 				 .keep_checkpoint = checkpoints_is_unstored(d, attempt)};
 
-	outbox_frame(outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
+	outbox_frame(d->outbox, peer, PURPOSE_RPC, FRAME_REPORT_ACK, 0,
 		     ENCODE_BODY(d, report_ack_encode, &ack));
 }
 
-void reports_committed(struct director *d, const struct commit_action *action,
-		       struct outbox *outbox)
+void reports_committed(struct director *d, const struct commit_action *action)
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, action->attempt.job);
 
 	acknowledge(d, &action->reply.peer, action->attempt,
 		    entry && entry->has_workdir &&
-			    (entry->state == JOB_DONE || entry->state == JOB_CANCELLED),
-		    outbox);
+			    (entry->state == JOB_DONE || entry->state == JOB_CANCELLED));
 }
 
 static void record_result(struct director *d, struct job_entry *entry,
@@ -95,23 +93,21 @@ static void record_start(struct job_entry *entry, const struct attempt_report *r
 }
 
 /* Send pre-assigned jobs into the slots that are now free. */
-static void start_preassigned(struct director *d, struct worker_entry *worker,
-			      struct outbox *outbox)
+static void start_preassigned(struct director *d, struct worker_entry *worker)
 {
 	struct job_entry *entry;
 
 	while ((entry = preassign_next(d, worker))) {
-		worker_command_start(d, entry, false, outbox);
+		worker_command_start(d, entry, false);
 		if (entry->preassigned)
-			return;                     /* it could not be sent */
-		job_watch_notify(d, entry, outbox); /* it appeared queued until now */
+			return;             /* it could not be sent */
+		job_watch_notify(d, entry); /* it appeared queued until now */
 	}
 }
 
 /* Handle a report about the entry's current attempt, from the worker it is assigned to. */
 static void handle_current_attempt(struct director *d, struct job_entry *entry,
-				   const struct attempt_report *report, const struct peer *peer,
-				   struct outbox *outbox)
+				   const struct attempt_report *report, const struct peer *peer)
 {
 	struct worker_entry *worker = entry->worker;
 
@@ -133,7 +129,7 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 		job_attempts_handle_refusal(d, entry, report, peer);
 	if (report->kind == REPORT_ENDED) {
 		preassign_record_duration(worker, report->ended_wall_us - report->started_wall_us);
-		start_preassigned(d, worker, outbox);
+		start_preassigned(d, worker);
 	}
 }
 
@@ -152,8 +148,7 @@ static void defer_report(struct director *d, const struct peer *peer, struct byt
 	buffer_must_append(&deferred->body, body); /* it arrived in a frame */
 }
 
-void reports_handle(struct director *d, const struct peer *peer, struct bytes body,
-		    struct outbox *outbox)
+void reports_handle(struct director *d, const struct peer *peer, struct bytes body)
 {
 	struct attempt_report report;
 	struct job_entry *entry;
@@ -169,7 +164,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 									report.node, &known);
 
 		if (known)
-			acknowledge(d, peer, report.attempt, release_workdir, outbox);
+			acknowledge(d, peer, report.attempt, release_workdir);
 		return;
 	}
 	entry = job_index_find_step(&d->jobs, report.attempt);
@@ -188,17 +183,17 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		worker->backoff_ms = 0;
 	if (is_current) {
 		accounting_set_report(d, &report);
-		handle_current_attempt(d, entry, &report, peer, outbox);
+		handle_current_attempt(d, entry, &report, peer);
 		accounting_set_report(d, NULL);
 		return;
 	}
 	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)
 		return;
 	/* The result is already recorded, or the attempt was given up. */
-	acknowledge(d, peer, report.attempt, false, outbox);
+	acknowledge(d, peer, report.attempt, false);
 }
 
-void reports_process_deferred(struct director *d, struct outbox *outbox)
+void reports_process_deferred(struct director *d)
 {
 	const uint32_t count = d->reports.deferred_count;
 
@@ -206,7 +201,7 @@ void reports_process_deferred(struct director *d, struct outbox *outbox)
 	for (uint32_t i = 0; i < count; i++) {
 		struct deferred_report deferred = d->reports.deferred[i];
 
-		reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body), outbox);
+		reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body));
 		buffer_fini(&deferred.body);
 	}
 }

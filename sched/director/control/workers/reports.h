@@ -7,7 +7,6 @@
 #include <stdint.h>
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "sched/director/model/pending_batch.h"
 
 struct director;
@@ -24,15 +23,13 @@ struct reports_state {
 
 /* A result has committed: acknowledge it, and release the workdir if the job is finished with
  * it. */
-void reports_committed(struct director *d, const struct commit_action *action,
-		       struct outbox *outbox);
+void reports_committed(struct director *d, const struct commit_action *action);
 
 /* Handle the body of a report frame from `peer`. */
-void reports_handle(struct director *d, const struct peer *peer, struct bytes body,
-		    struct outbox *outbox);
+void reports_handle(struct director *d, const struct peer *peer, struct bytes body);
 
 /* Retry each deferred report once; it may be deferred again. Call after a batch has committed or
  * failed. */
-void reports_process_deferred(struct director *d, struct outbox *outbox);
+void reports_process_deferred(struct director *d);
 
 void reports_drop_deferred(struct director *d);

@@ -5,19 +5,17 @@
 #include "sched/job/result_sources.h"
 #include "sched/proto/result_moves.h"
 
-static void send_states(struct director *d, const struct peer *to, struct result_moves *moves,
-			struct outbox *outbox)
+static void send_states(struct director *d, const struct peer *to, struct result_moves *moves)
 {
 	moves->fence = d->fence;
-	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
+	outbox_frame(d->outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
 		     ENCODE_BODY(d, result_moves_encode, moves));
 }
 
-void result_moves_remind(struct director *d, const struct worker_entry *worker,
-			 struct outbox *outbox)
+void result_moves_remind(struct director *d, const struct worker_entry *worker)
 {
 	if (worker->accepted && worker->schema_version >= SCHEMA_CHECKPOINTS)
-		send_states(d, &worker->peer, &(struct result_moves){0}, outbox);
+		send_states(d, &worker->peer, &(struct result_moves){0});
 }
 
 static bool is_source(const struct job *job, struct attempt attempt, struct id worker)
@@ -74,8 +72,7 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 	return MOVE_PENDING;
 }
 
-void result_moves_handle_request(struct director *d, const struct event *event,
-				 struct outbox *outbox)
+void result_moves_handle_request(struct director *d, const struct event *event)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
 	struct result_moves moves;
@@ -86,5 +83,5 @@ void result_moves_handle_request(struct director *d, const struct event *event,
 		return;
 	for (uint32_t i = 0; i < moves.count; i++)
 		moves.items[i].state = advance(d, &moves.items[i], worker->id);
-	send_states(d, &event->frame.peer, &moves, outbox);
+	send_states(d, &event->frame.peer, &moves);
 }

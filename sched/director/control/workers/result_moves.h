@@ -2,13 +2,10 @@
  * does the rest. */
 #pragma once
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
 
 struct director;
 
 /* Call every MOVE_REMINDER_US for a draining worker. */
-void result_moves_remind(struct director *d, const struct worker_entry *worker,
-			 struct outbox *outbox);
-void result_moves_handle_request(struct director *d, const struct event *event,
-				 struct outbox *outbox);
+void result_moves_remind(struct director *d, const struct worker_entry *worker);
+void result_moves_handle_request(struct director *d, const struct event *event);

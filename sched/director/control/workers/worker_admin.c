@@ -40,8 +40,7 @@ void worker_admin_check_after_lease(struct director *d, const struct worker_entr
 	schedule_check(d, expiry_us > d->now_us ? expiry_us - d->now_us : 0);
 }
 
-static void end_drained_attempts(struct director *d, const struct worker_entry *worker,
-				 struct outbox *outbox)
+static void end_drained_attempts(struct director *d, const struct worker_entry *worker)
 {
 	/* A worker refuses to kill an attempt that it has forgotten, which would requeue the job. */
 	if (!worker_entry_is_reconciled(worker))
@@ -49,7 +48,7 @@ static void end_drained_attempts(struct director *d, const struct worker_entry *
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
 		if (job_entry_is_committed(entry))
-			worker_command_drain(d, entry, outbox);
+			worker_command_drain(d, entry);
 		else
 			schedule_check(d, UNCOMMITTED_RECHECK_US);
 }
@@ -66,7 +65,7 @@ static void expire_restart_grace(struct director *d, struct worker_entry *worker
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
-void worker_admin_turn(struct director *d, struct outbox *outbox)
+void worker_admin_turn(struct director *d)
 {
 	if (d->now_us < d->worker_admin.check_us)
 		return;
@@ -75,17 +74,17 @@ void worker_admin_turn(struct director *d, struct outbox *outbox)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		if (worker_admin_drain_expired(d, worker))
-			end_drained_attempts(d, worker, outbox);
+			end_drained_attempts(d, worker);
 		else if (worker->admin.draining && worker->admin.drain_deadline_us)
 			schedule_check(d, worker->admin.drain_deadline_us - d->wall_us);
 		if (worker->admin.draining && worker->attached) {
-			result_moves_remind(d, worker, outbox);
+			result_moves_remind(d, worker);
 			schedule_check(d, MOVE_REMINDER_US);
 		}
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);
-		const uint64_t delay_us = worker_expiry_check(d, worker, outbox);
+		const uint64_t delay_us = worker_expiry_check(d, worker);
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);
 	}

@@ -9,7 +9,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
 
 struct director;
@@ -28,7 +27,7 @@ void worker_admin_check_after_lease(struct director *d, const struct worker_entr
 /* Whether the worker is draining and its deadline has passed. */
 bool worker_admin_drain_expired(const struct director *d, const struct worker_entry *worker);
 
-void worker_admin_turn(struct director *d, struct outbox *outbox);
+void worker_admin_turn(struct director *d);
 
 uint64_t worker_admin_deadline_us(const struct director *d);
 

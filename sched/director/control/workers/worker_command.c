@@ -145,8 +145,7 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 	assignment->options.image.outer_words = LAUNCH_SHELL_WORDS;
 }
 
-void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run,
-			  struct outbox *outbox)
+void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run)
 {
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
@@ -165,7 +164,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 		return;
 	entry->unsent = entry->undelivered = false;
 	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
-	if (large && !outbox_has_space(outbox)) {
+	if (large && !outbox_has_space(d->outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
 		return;
 	}
@@ -190,15 +189,14 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 		return;
 	}
 	launch_tickets_attach(d, worker, &job, &assignment, ticket);
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
 		     ENCODE_BODY(d, assignment_encode, &assignment));
 	leases_extend(d, worker);
 	d->stats.assigned++;
 }
 
 bool worker_command_session(struct director *d, const struct job_entry *entry,
-			    const struct job *job, const struct session_open_request *request,
-			    struct outbox *outbox)
+			    const struct job *job, const struct session_open_request *request)
 {
 	struct assignment assignment;
 	uint8_t ticket[LAUNCH_TICKET_MAX];
@@ -216,13 +214,12 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	    JOB_SIZE_MAX)
 		return false;
 	launch_tickets_attach(d, entry->worker, job, &assignment, ticket);
-	outbox_frame(outbox, &entry->worker->peer, PURPOSE_RPC, FRAME_SESSION, 0,
+	outbox_frame(d->outbox, &entry->worker->peer, PURPOSE_RPC, FRAME_SESSION, 0,
 		     ENCODE_BODY(d, assignment_encode, &assignment));
 	return true;
 }
 
-void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
-				struct outbox *outbox)
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry)
 {
 	const struct worker_entry *worker = entry->worker;
 	struct job job;
@@ -235,7 +232,7 @@ void worker_command_set_timeout(struct director *d, const struct job_entry *entr
 		return;
 	const struct timeout_change change = {d->fence, job_attempt(&job), job.spec.timeout_ms};
 
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
 		     ENCODE_BODY(d, timeout_change_encode, &change));
 }
 
@@ -249,8 +246,7 @@ bool worker_command_has_warning(const struct job_spec *spec)
 }
 
 void worker_command_kill(struct director *d, const struct worker_entry *worker,
-			 struct attempt attempt, bool force, const char *reason,
-			 struct outbox *outbox)
+			 struct attempt attempt, bool force, const char *reason)
 {
 	struct kill_request request = {.fence = d->fence, .attempt = attempt, .force = force};
 	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
@@ -260,20 +256,20 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 	if (entry && entry->attempt == attempt.number)
 		entry->unsent = false;
 	snprintf(request.reason, sizeof(request.reason), "%s", reason);
-	outbox_frame(outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
 		     ENCODE_BODY(d, kill_request_encode, &request));
 }
 
-void worker_command_cancel(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+void worker_command_cancel(struct director *d, const struct job_entry *entry)
 {
 	if (entry->worker && (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING))
 		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
-				    entry->state == JOB_ABORTING ? "aborted" : "cancelled", outbox);
+				    entry->state == JOB_ABORTING ? "aborted" : "cancelled");
 }
 
-void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox)
+void worker_command_drain(struct director *d, const struct job_entry *entry)
 {
 	if (entry->worker && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
-				    end_reason_wire_text(END_REASON_DRAINED), outbox);
+				    end_reason_wire_text(END_REASON_DRAINED));
 }

@@ -6,7 +6,6 @@
 
 #include <stdbool.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/proto/session_protocol.h"
@@ -15,29 +14,24 @@ struct director;
 
 /* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
  * capability that the job needs, stage a refusal instead, or a loss if the attempt `may_have_run`. */
-void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run,
-			  struct outbox *outbox);
+void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run);
 
 /* Have the worker start a session in the entry's attempt. Returns false if that is too large. */
 bool worker_command_session(struct director *d, const struct job_entry *entry,
-			    const struct job *job, const struct session_open_request *request,
-			    struct outbox *outbox);
+			    const struct job *job, const struct session_open_request *request);
 
 /* Send the job's committed timeout, if it applies to the entry's attempt. */
-void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
-				struct outbox *outbox);
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry);
 /* Whether an attempt has a timer of its own for a warning, which a new timeout would not move. */
 bool worker_command_has_warning(const struct job_spec *spec);
 
 /* End an attempt. With `force` the worker sends SIGKILL at once. */
 void worker_command_kill(struct director *d, const struct worker_entry *worker,
-			 struct attempt attempt, bool force, const char *reason,
-			 struct outbox *outbox);
+			 struct attempt attempt, bool force, const char *reason);
 
 /* End the entry's attempt if it is cancelling or aborting. */
-void worker_command_cancel(struct director *d, const struct job_entry *entry,
-			   struct outbox *outbox);
+void worker_command_cancel(struct director *d, const struct job_entry *entry);
 
 /* End the entry's attempt because the drain deadline has passed. The worker echoes the reason in
  * its report, and on_lost then applies. */
-void worker_command_drain(struct director *d, const struct job_entry *entry, struct outbox *outbox);
+void worker_command_drain(struct director *d, const struct job_entry *entry);

@@ -20,7 +20,7 @@ static uint64_t mark_present(struct director *d, struct worker_entry *worker)
 	return UINT64_MAX;
 }
 
-static uint64_t mark_absent(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+static uint64_t mark_absent(struct director *d, struct worker_entry *worker)
 {
 	const bool left = worker_entry_has_left(worker);
 	char name[NAME_MAX_LEN + 1];
@@ -29,13 +29,13 @@ static uint64_t mark_absent(struct director *d, struct worker_entry *worker, str
 		return RECHECK_US;
 	worker->absence = (struct worker_absence){.since_us = d->wall_us, .left = left};
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
-	outbox_log(outbox, LOG_LEVEL_INFO, "worker is absent: id=%s name=%s why=\"%s\"",
+	outbox_log(d->outbox, LOG_LEVEL_INFO, "worker is absent: id=%s name=%s why=\"%s\"",
 		   id_text(worker->id).s, worker_entry_name(worker, name),
 		   left ? "shut down" : "unreachable");
 	return UINT64_MAX;
 }
 
-static uint64_t expire(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+static uint64_t expire(struct director *d, struct worker_entry *worker)
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
 
@@ -49,12 +49,13 @@ static uint64_t expire(struct director *d, struct worker_entry *worker, struct o
 	snprintf(text, sizeof(text), "%s %s", worker_entry_name(worker, name),
 		 id_text(worker->id).s);
 	txn_audit(d, batch, &(struct reply_target){0}, "expire", text);
-	outbox_log(outbox, LOG_LEVEL_INFO, "removing expired worker: id=%s name=%s absent_since=%s",
-		   id_text(worker->id).s, name, text_time(worker->absence.since_us).s);
+	outbox_log(d->outbox, LOG_LEVEL_INFO,
+		   "removing expired worker: id=%s name=%s absent_since=%s", id_text(worker->id).s,
+		   name, text_time(worker->absence.since_us).s);
 	return UINT64_MAX;
 }
 
-uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker, struct outbox *outbox)
+uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 {
 	const uint64_t since_us = worker->absence.since_us;
 
@@ -70,7 +71,7 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker, st
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE))
 		return RECHECK_US;
 	if (since_us == 0)
-		return mark_absent(d, worker, outbox);
+		return mark_absent(d, worker);
 	if (d->config.worker_expiry_s == 0 || worker->admin.disabled)
 		return UINT64_MAX;
 
@@ -78,6 +79,6 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker, st
 	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
 
 	if (now_us >= due_us)
-		return expire(d, worker, outbox);
+		return expire(d, worker);
 	return d->wall_clock.step.ahead_us ? MIN(due_us - now_us, RECHECK_US) : due_us - now_us;
 }

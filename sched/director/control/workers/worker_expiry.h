@@ -10,12 +10,10 @@
 
 #include <stdint.h>
 
-#include "core/machine/outbox.h"
 #include "sched/director/model/worker_table.h"
 
 struct director;
 
 /* Stage the change that is due for this worker, if any. Returns the time until its next check, or
  * UINT64_MAX if none is needed before its connection, gossip state or record changes. */
-uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker,
-			     struct outbox *outbox);
+uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker);
