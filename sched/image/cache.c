@@ -267,8 +267,8 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit)
 	free(images);
 	if (total > cache->quota)
 		(void)file_replace_at(cache->fd, TRIM_DUE, BYTES(""));
-	else if (evicted == 0) /* otherwise the total is old */
-		(void)unlinkat(cache->fd, TRIM_DUE, 0);
+	else if (unlinkat(cache->fd, TRIM_DUE, 0) == 0) /* it may be newer than the total */
+		evicted += cache_trim(cache, cache->quota);
 	return evicted;
 }
 

@@ -27,6 +27,7 @@ import cloudpickle
 # An outcome is the sizes of a pickle and a traceback, then both. With a traceback, the pickle is an exception.
 OUTCOME_HEADER = struct.Struct("<QQ")
 Outcome = tuple[bytes, bytes]
+classes_lock = threading.RLock()
 # These are immutable and refer to no other object, so they need no Pickler of their own.
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
@@ -124,8 +125,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
 
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
-    received_classes: WeakSet[type] = WeakSet()  # a pickle may update these, but not the process's own
-    classes_lock = threading.RLock()
+    received_classes: WeakSet[type] = WeakSet()  # unlike the process's own, these are never protected
+    protects_classes = False
 
     def find_class(self, module: str, name: str) -> Any:
         if name == witan_definition.__name__:
@@ -136,9 +137,9 @@ class Unpickler(pickle.Unpickler):
         found, received = super().find_class(module, name), self.received_classes
 
         def make_class(*arguments: Any) -> Any:
-            with self.classes_lock:
+            with classes_lock:
                 known = cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID.get(arguments[-2])
-                if (cls := found(*arguments)) is not known:
+                if (cls := found(*arguments)) is not known or not self.protects_classes:
                     received.add(cls)
             return cls
 
@@ -169,13 +170,14 @@ class Definitions:
             raise self.failure
         return self.values[number]
 
-    def unpickler(self, data: bytes) -> Unpickler:
+    def unpickler(self, data: bytes, protects_classes: bool = False) -> Unpickler:
         unpickler = Unpickler(io.BytesIO(data))
-        unpickler.find_definition = self.find_value
+        unpickler.find_definition, unpickler.protects_classes = self.find_value, protects_classes
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        return self.unpickler(data).load() if b"witan_" in data or b"_class_setstate" in data else pickle.loads(data)
+        is_plain = b"witan_" not in data and b"_class_setstate" not in data
+        return pickle.loads(data) if is_plain else self.unpickler(data, protects_classes=True).load()
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:

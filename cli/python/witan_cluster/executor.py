@@ -279,10 +279,11 @@ executors: weakref.WeakSet[Executor] = weakref.WeakSet()
 
 
 def after_fork() -> None:
-    calls.Unpickler.classes_lock = threading.RLock()
+    calls.classes_lock.release()
     for executor in executors:
         executor._after_fork()
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=after_fork)
+    os.register_at_fork(before=calls.classes_lock.acquire, after_in_parent=calls.classes_lock.release,
+                        after_in_child=after_fork)
