@@ -10,7 +10,7 @@
 #include "core/base/suggest.h"
 
 /* Candidates for a "did you mean" suggestion; more than any command has. */
-#define SUGGESTIONS_MAX 64u
+#define SUGGESTIONS_MAX 128u
 
 const struct command_option connection_options[] = {
 	{.name = "--socket",
@@ -50,18 +50,18 @@ struct parser {
 /* --- matching --- */
 
 /* Returns the index of the terminating NULL if `value` is not a choice. */
-static uint32_t find_choice(const struct command_option *option, const char *value)
+static uint32_t find_choice(const struct command_option *option, struct bytes value)
 {
 	uint32_t i = 0;
 
-	while (option->choices[i] && strcmp(option->choices[i], value) != 0)
+	while (option->choices[i] && !bytes_equal(bytes_str(option->choices[i]), value))
 		i++;
 	return i;
 }
 
 static bool is_choice(const struct command_option *option, const char *value)
 {
-	return option->choices && option->choices[find_choice(option, value)];
+	return option->choices && option->choices[find_choice(option, bytes_str(value))];
 }
 
 static bool matches_spelling(const struct command_option *option, const char *spelling,
@@ -275,7 +275,8 @@ static int add_option(struct parser *p, const struct command_option *option, con
 	struct command_line *line = p->line;
 
 	if (value && !option->value)
-		return fail(EXIT_USAGE, "%s does not take a value", option->name);
+		return fail(EXIT_USAGE, "%s does not take a value%s", option->name,
+			    strcmp(option->name, "--label") == 0 ? "; " LABEL_HINT : "");
 	if (!value && option->value && *i + 1 == p->word_count)
 		return fail(EXIT_USAGE, "%s needs a value: %s %s", option->name, option->name,
 			    option->value);
@@ -407,7 +408,7 @@ static int check_choices(const struct command_line *line)
 		const bool is_overridden =
 			!option->max_count && use != option_find(line, option->name);
 
-		if (option->choices && !is_overridden && !is_choice(option, use->value))
+		if (option->choices && !is_overridden && option_choice_bits(use) == 0)
 			return fail(EXIT_USAGE, "%s takes %s, not `%s`", option->name,
 				    command_choices(option).s, use->value);
 	}
@@ -536,9 +537,24 @@ uint32_t option_values(const struct command_line *line, const char *name, const 
 	return count;
 }
 
+uint32_t option_choice_bits(const struct option_use *use)
+{
+	const uint8_t separator = use->option->max_count ? ',' : '\0';
+	uint32_t bits = 0;
+
+	for (struct bytes rest = bytes_str(use->value); rest.len > 0;) {
+		const uint32_t i = find_choice(use->option, bytes_split(rest, separator, &rest));
+
+		if (!use->option->choices[i])
+			return 0;
+		bits |= 1u << i;
+	}
+	return bits;
+}
+
 uint32_t option_choice(const struct command_line *line, const char *name)
 {
 	const struct option_use *use = option_find(line, name);
 
-	return use ? find_choice(use->option, use->value) : 0;
+	return use ? find_choice(use->option, bytes_str(use->value)) : 0;
 }

@@ -27,6 +27,7 @@ struct command_line {
 	bool wants_help; /* if set, the rest is incomplete and unchecked */
 };
 
+#define LABEL_HINT "to choose workers by label, use --on"
 #define NO_WAIT_OPTION                                                                             \
 	{                                                                                          \
 		.name = "--no-wait",                                                               \
@@ -69,6 +70,8 @@ void option_copy(const struct command_line *line, const char *name, char *out, s
 uint32_t option_values(const struct command_line *line, const char *name, const char **out);
 /* The index of the last value in the option's choices; 0 if the option is absent. */
 uint32_t option_choice(const struct command_line *line, const char *name);
+/* A bit for each choice in the value, or 0 if one is invalid. A repeatable option takes `a,b`. */
+uint32_t option_choice_bits(const struct option_use *use);
 
 /* Whether `word` is this option. *value is set to the value within `word`, or to NULL. */
 bool option_matches(const struct command_option *option, const char *word, const char **value);

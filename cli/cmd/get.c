@@ -28,6 +28,6 @@ static const struct command subcommands[] = {
 const struct command get_command = {
 	.name = "get",
 	.summary = "List runners, jobs or members",
-	.examples = {"witan get runners"},
+	.hidden = true,
 	.subcommands = subcommands,
 };

@@ -61,6 +61,7 @@ const struct command_option limit_options[] = {
 
 const struct command_option history_filter_options[] = {
 	{.name = "--user",
+	 .alias = "--owner",
 	 .value = "USER",
 	 .help = "Select those of this user, token or uid",
 	 .max_len = NAME_MAX_LEN},

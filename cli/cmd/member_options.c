@@ -13,33 +13,31 @@ const struct command_option member_filter_options[] = {
 	 .max_count = ARGV_MAX},
 	{.name = "--state",
 	 .value = "STATE",
-	 .help = "Select members in this state",
+	 .help = "Select members in these states, separated by commas",
 	 .choices = member_filter_states,
 	 .max_count = CHOICES_MAX},
 	{.name = "--role",
 	 .value = "ROLE",
-	 .help = "Select members with this role",
+	 .help = "Select members with these roles, separated by commas",
 	 .choices = member_filter_roles,
 	 .max_count = CHOICES_MAX},
 	{0},
 };
 
-static uint8_t read_bits(const struct command_line *line, const char *option,
-			 const char *const *names)
+static uint8_t read_bits(const struct command_line *line, const char *option)
 {
-	const char *values[CHOICES_MAX];
-	const uint32_t count = option_values(line, option, values);
 	uint8_t bits = 0;
 
-	for (uint32_t i = 0; i < count; i++)
-		bits |= member_filter_bit(names, bytes_str(values[i]));
+	for (uint32_t i = 0; i < line->option_count; i++)
+		if (strcmp(line->options[i].option->name, option) == 0)
+			bits |= (uint8_t)option_choice_bits(&line->options[i]);
 	return bits;
 }
 
 int member_options_parse(const struct command_line *line, struct member_filter *out)
 {
-	out->states = read_bits(line, "--state", member_filter_states);
-	out->roles = read_bits(line, "--role", member_filter_roles);
+	out->states = read_bits(line, "--state");
+	out->roles = read_bits(line, "--role");
 	out->selector_count = option_values(line, "--on", out->selectors);
 	for (uint32_t i = 0; i < out->selector_count; i++) {
 		if (is_certified_constraint(bytes_str(out->selectors[i])))

@@ -145,7 +145,8 @@ const struct command run_command = {
 		"or --stdin. No shell is involved: use "
 		"`sh -c` for pipes and variables.\n"
 		"With a job file or a service, only --set, --at, --key and --no-wait apply, "
-		"and with a job file also --after, --after-ok, --upload, --download and --stdin.",
+		"and with a job file also --after, --after-ok, --input, --upload, --download and "
+		"--stdin.",
 	.arguments =
 		{{.name = "JOB", .help = JOB_SOURCE_HELP, .kind = VALUE_FILE, .optional = true}},
 	.options = {job_spec_options, submit_options, terminal_job_options, run_options},

@@ -251,6 +251,7 @@ static const struct command_option job_filter_options[] = {
 	 .help = "With --jobs: select among " EVENT_NAMES ", separated by commas",
 	 .max_count = EVENT_OPTIONS_MAX},
 	{.name = "--user",
+	 .alias = "--owner",
 	 .value = "USER",
 	 .help = "With --jobs: select the jobs of this user, token or uid",
 	 .max_len = NAME_MAX_LEN},

@@ -143,14 +143,48 @@ static void print_option(const struct command_option *option, FILE *out)
 			   out);
 }
 
+/* The headings of the commands that describe a job. The last gets every option that is left. */
+static const struct {
+	const char *title, *options;
+} job_sections[] = {
+	{"Common options",
+	 "--name --cpu --memory --gpus --timeout --env --upload --download --image --pty"},
+	{"Input and output", "--stdin --input --secret --directory --overlay --reread --replicate "
+			     "--stdout-file --stderr-file --max-output"},
+	{"Where it runs",
+	 "--on --group --affinity --resource --reserve-cpu --exclusive --processes"},
+	{"When it starts", "--at --after --after-ok --priority --preemptible"},
+	{"Many tasks",
+	 "--array --each-line --max-parallel --max-failures --nodes --tasks-per-node --label"},
+	{"Failures", "--retries --backoff --on-lost --checkpoint --warn-before --warn-signal"},
+	{"With --image", "--entrypoint --mount --workdir --image-user --pull"},
+	{"Job files", "--file --set --check"},
+	{"Other options", NULL},
+};
+
+static size_t job_section_of(const struct command_option *option)
+{
+	size_t i;
+
+	for (i = 0; job_sections[i].options; i++)
+		for (struct bytes rest = bytes_str(job_sections[i].options); rest.len > 0;)
+			if (bytes_equal(bytes_split(rest, ' ', &rest), bytes_str(option->name)))
+				return i;
+	return i;
+}
+
 static void print_options(const struct command *root, const struct command *command, FILE *out)
 {
+	const bool is_job = command->takes_job_command && command->arguments[0].kind == VALUE_FILE;
+	const size_t count = is_job ? sizeof(job_sections) / sizeof(*job_sections) : 1;
 	const struct command_option *option;
 
-	if (has_visible_options(command))
-		fputs("\nOptions:\n", out);
-	for (size_t i = 0; (option = command_option_at(command, i)); i++)
-		print_option(option, out);
+	for (size_t section = 0; section < count && has_visible_options(command); section++) {
+		fprintf(out, "\n%s:\n", is_job ? job_sections[section].title : "Options");
+		for (size_t i = 0; (option = command_option_at(command, i)); i++)
+			if (!is_job || job_section_of(option) == section)
+				print_option(option, out);
+	}
 	if (root->settings == SETTINGS_CLIENT) {
 		fputs("\nConnection options:\n", out);
 		for (option = connection_options; option->name; option++)
@@ -201,7 +235,13 @@ void help_print_command(const struct command *root, const struct command *comman
 void help_print_overview(const struct command_topic *topics, FILE *out)
 {
 	fputs("Usage: witan COMMAND [ARGUMENTS]\n\n"
-	      "witan is a peer-to-peer cluster runtime and job scheduler.\n",
+	      "witan is a peer-to-peer cluster runtime and job scheduler.\n\n"
+	      "Try it on this machine, without root:\n"
+	      "  witan dev                 Start a test cluster. Paste the `export` line that\n"
+	      "                            it prints into a second terminal, and there:\n"
+	      "  witan run -- hostname     Run a job and see its output\n"
+	      "  witan members             List the nodes\n"
+	      "For a real cluster, start with `witan help init`.\n",
 	      out);
 	for (const struct command_topic *topic = topics; topic->title; topic++) {
 		fprintf(out, "\n%s:\n", topic->title);

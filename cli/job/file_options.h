@@ -28,7 +28,7 @@
 	}
 #define INPUT_OPTION                                                                               \
 	{                                                                                          \
-		.name = "--input", .value = "ID[:PATH]",                                           \
+		.name = "--input", .alias = "--results-of", .value = "ID[:PATH]",                  \
 		.help = "Start after that job or array has succeeded, with its result files in "   \
 			"inputs/1, "                                                               \
 			"or inputs/1/INDEX; the next --input goes to inputs/2",                    \

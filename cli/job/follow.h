@@ -31,7 +31,7 @@ struct follow_options {
 
 #define LABEL_OPTION                                                                               \
 	{                                                                                          \
-		.name = "--label",                                                                 \
+		.name = "--label", .alias = "--tag-output",                                        \
 		.help = "Start each line of a multi-node job with its task's rank"                 \
 	}
 

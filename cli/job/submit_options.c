@@ -175,6 +175,7 @@ static const struct command_option own_options[] = {
 	 .max_count = UNLIMITED,
 	 .set = add_mail_type},
 	{.name = "--gpus",
+	 .alias = "--gpu",
 	 .value = "N",
 	 .help = "Reserve N GPUs; the job finds them in $CUDA_VISIBLE_DEVICES",
 	 .set = set_gpus},
@@ -211,7 +212,9 @@ const struct command_option submit_options[] = {
 	 .value = "NAME=VALUE",
 	 .help = "Set a parameter of the job file or service",
 	 .max_count = SOURCE_PARAMETERS_MAX},
+	{.name = "--start-at", .value = "TIME", .set = set_start_time, .hidden = true},
 	{.name = "--at",
+	 .alias = "--not-before",
 	 .value = "TIME",
 	 .help = "Earliest start time: +10m, 14:30 or 2026-12-24T18:00 in local time, or "
 		 "2026-12-24T17:00:00Z",
@@ -265,6 +268,7 @@ __attribute__((constructor)) static void build_job_spec_options(void)
 		*option++ = own ? *own
 				: (struct command_option){
 					  .name = flag->s,
+					  .alias = a->alias,
 					  .value = a->value,
 					  .help = a->help,
 					  .choices = a->choices,
@@ -318,6 +322,10 @@ static int read_source(const struct command_line *line, struct job_source *sourc
 	const char *argument = line->arguments[0];
 
 	source->parameter_count = option_values(line, "--set", source->parameters);
+	if (argument && option_is_pair(argument) && line->job_argv &&
+	    option_is_set(line, "--label"))
+		return fail(EXIT_USAGE, "--label only tags the output; " LABEL_HINT " %s",
+			    argument);
 	/* Without `--`, the options of a job's command would be taken for witan's. */
 	if (argument && !source_from_argument(source, argument))
 		return fail(EXIT_USAGE, "put -- before the job's command: witan %s -- %s",

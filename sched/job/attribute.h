@@ -57,6 +57,7 @@ struct job_attribute {
 	/* Set these only for a name that was released differently, or to "" if that input does not
 	 * have the attribute. Read them with job_attribute_flag() and its siblings. */
 	const char *flag, *key, *api;
+	const char *alias;      /* a second flag, with its dashes */
 	const char *api_object; /* the field of the request that contains this one, if any */
 	const char *value;      /* the flag's placeholder */
 	const char *help;

@@ -117,7 +117,8 @@ const char *job_image_validate(const struct job_image *image)
 		return "image_user and pull require an image";
 	if (!image->reference[0])
 		return image->entrypoint[0] || image->workdir[0] || image->mounts.len > 1
-			       ? "entrypoint, workdir and mount require an image"
+			       ? "entrypoint, workdir and mount require an image; without one, "
+				 "`directory` sets the working directory"
 			       : NULL;
 	if (image->workdir[0] && image->workdir[0] != '/')
 		return "the workdir is not an absolute path";
