@@ -149,17 +149,14 @@ enum err metrics_print(const struct metrics *m, struct buffer *out)
 	return err;
 }
 
-enum err metrics_print_calendar_entry(const char *name, bool has_failed, bool is_first,
-				      struct buffer *out)
+enum err metrics_print_labelled(const struct labelled_gauge *gauge, const char *name,
+				uint64_t value, bool is_first, struct buffer *out)
 {
-	static const struct metric_def def = {
-		.name = "calendar_failed",
-		.kind = GAUGE,
-		.help = "1 from a run of a calendar entry that failed or could not be submitted, "
-			"until one succeeds"};
+	const struct metric_def def = {.name = gauge->name, .kind = GAUGE, .help = gauge->help};
 	const enum err err = is_first ? print_header(out, &def) : OK;
 
 	if (err != OK)
 		return err;
-	return print_line(out, "witan_%s{entry=\"%s\"} %d\n", def.name, name, has_failed);
+	return print_line(out, "witan_%s{%s=\"%s\"} %.15g\n", def.name, gauge->label, name,
+			  (double)value / gauge->divisor);
 }

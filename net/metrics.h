@@ -158,6 +158,13 @@ void metrics_set_total(struct metrics *m, enum metric metric, uint64_t total);
 void metrics_observe(struct metrics *m, enum metric metric, uint64_t duration_us);
 /* Append all metrics to `out` in the Prometheus text format. Returns ERR_FULL if `out` is full. */
 MUST_USE enum err metrics_print(const struct metrics *m, struct buffer *out);
-/* Append the gauge of one calendar entry, whose name needs no escapes. The first gets the header. */
-MUST_USE enum err metrics_print_calendar_entry(const char *name, bool has_failed, bool is_first,
-					       struct buffer *out);
+
+struct labelled_gauge {
+	const char *name, *label;
+	double divisor;
+	const char *help;
+};
+
+/* Append one series, whose `name` needs no escapes. The first gets the header. */
+MUST_USE enum err metrics_print_labelled(const struct labelled_gauge *gauge, const char *name,
+					 uint64_t value, bool is_first, struct buffer *out);

@@ -263,6 +263,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
 	  "Time after which the director removes an absent worker without jobs; 0: never")      \
+	X(jobs, NUMBER, idle_leave_s, "0", 0, 31536000, RELOAD,                                    \
+	  "Time without jobs after which a dedicated worker leaves the cluster; 0: never")         \
 	X(jobs, NUMBER, history_jobs, "10000", 100, 1000000, PLAIN,                                \
 	  "Done and cancelled jobs that the director keeps, and as many array elements")           \
 	X(jobs, NUMBER, history_failed_jobs, "10000", 100, 1000000, PLAIN,                         \

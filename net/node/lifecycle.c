@@ -638,6 +638,13 @@ static void record_role_state(struct node *n)
 void lifecycle_turn(struct node *n, struct outbox *outbox)
 {
 	reload_detect_keeper_limits(n, outbox);
+	if (n->worker && n->lifecycle.state == LIFECYCLE_RUNNING && worker_has_idled(n->worker)) {
+		outbox_log(outbox, LOG_LEVEL_INFO, "idle for longer than idle_leave_s");
+		n->lifecycle.stopped_by_command = true;
+		lifecycle_shutdown(
+			n, &(struct shutdown_options){.leave = true, .deadline_us = UINT64_MAX},
+			outbox);
+	}
 	if (!n->director)
 		return;
 	if (n->external)

@@ -90,6 +90,7 @@ void reload_apply(struct node *n, struct outbox *outbox)
 		const struct health_check_config check = node_health_check(n->config);
 
 		worker_set_health_check(n->worker, &check);
+		worker_set_idle_leave(n->worker, n->director ? 0 : n->config->idle_leave_s);
 		update_capacity(n, outbox);
 		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
 	}

@@ -5,6 +5,7 @@
 #include "net/node/health.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
+#include "sched/director/model/worker_group.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
 
@@ -85,13 +86,31 @@ static void collect_workers(const struct node *n, struct metrics *metrics)
 	metrics_set(metrics, METRIC_CLUSTER_SLOTS, counts.slots);
 }
 
-static enum err print_calendar(const struct director *director, struct buffer *out)
+static const struct labelled_gauge calendar_gauge = {
+	"calendar_failed", "entry", 1,
+	"1 from a run of a calendar entry that failed or could not be submitted, until one "
+	"succeeds"};
+/* By enum demand_kind. */
+static const struct labelled_gauge demand_gauges[DEMAND_COUNT] = {
+	{"waiting_slots", "group", 1,
+	 "Slots that queued jobs would take now, given enough workers"},
+	{"waiting_cpus", "group", 100, "CPU cores that those jobs would reserve"},
+	{"waiting_memory_bytes", "group", 1, "Memory that those jobs would reserve"},
+	{"waiting_gpus", "group", 1, "GPUs that those jobs would reserve"}};
+
+static enum err print_labelled(struct director *director, struct buffer *out)
 {
+	const struct worker_table *table = director_demand(director);
 	struct director_calendar_entry entry = {0};
 	enum err err = OK;
 
+	for (enum demand_kind kind = 0; kind < DEMAND_COUNT; kind++)
+		for (uint32_t i = 0; err == OK && i < table->group_count; i++)
+			err = metrics_print_labelled(&demand_gauges[kind], table->groups[i]->name,
+						     table->groups[i]->demand[kind], i == 0, out);
 	for (uint32_t i = 0; err == OK && director_next_calendar_entry(director, &entry); i++)
-		err = metrics_print_calendar_entry(entry.name, entry.has_failed, i == 0, out);
+		err = metrics_print_labelled(&calendar_gauge, entry.name, entry.has_failed, i == 0,
+					     out);
 	return err;
 }
 
@@ -119,5 +138,5 @@ enum err node_stats_print(struct node *n, struct buffer *out)
 	}
 	const enum err err = metrics_print(metrics, out);
 
-	return err == OK && n->director ? print_calendar(n->director, out) : err;
+	return err == OK && n->director ? print_labelled(n->director, out) : err;
 }

@@ -114,7 +114,14 @@ extern const struct column_view worker_view, candidate_view;
 	X(GROUP_MAX_ACTIVE, NUMBER, "MOST", IN_TABLE, API("max_active", "The limit on those")) \
 	X(GROUP_LAST_SELECTED, TEXT, "LAST TURN", IN_WIDE, NO_API) \
 	X(GROUP_PACKS_GPUS, BOOL, "PACKS GPUS", IN_WIDE, \
-	  API("packs_gpus", "It keeps GPUs free: with pack-gpus, and in `all` until a policy is set"))
+	  API("packs_gpus", "It keeps GPUs free: with pack-gpus, and in `all` until a policy is set")) \
+	X(GROUP_WAITING_SLOTS, NUMBER, "WAITING SLOTS", IN_WIDE, \
+	  API("waiting_slots", "What its queued jobs would take now, given enough workers")) \
+	X(GROUP_WAITING_CPU, NUMBER, "WAITING CPU PERCENT", IN_JSON, \
+	  API("waiting_cpu_percent", "The same for CPU, at 100 per core")) \
+	X(GROUP_WAITING_MEMORY, NUMBER, "WAITING MEMORY BYTES", IN_JSON, \
+	  API("waiting_memory_bytes", "The same for memory")) \
+	X(GROUP_WAITING_GPUS, NUMBER, "WAITING GPUS", IN_JSON, API("waiting_gpus", "The same for GPUs"))
 enum group_column { GROUP_COLUMNS(COLUMN_ENUM) };
 extern const struct column group_columns[];
 extern const struct column_view group_view;

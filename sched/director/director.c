@@ -19,6 +19,7 @@
 #include "sched/director/control/workers/liveness.h"
 #include "sched/director/control/workers/result_moves.h"
 #include "sched/director/leadership.h"
+#include "sched/director/model/demand.h"
 #include "sched/director/rpc/dispatch.h"
 #include "sched/job/state_key.h"
 
@@ -366,6 +367,12 @@ struct director_worker_counts director_count_workers(const struct director *d)
 			counts.slots += worker->slots;
 	}
 	return counts;
+}
+
+const struct worker_table *director_demand(struct director *d)
+{
+	demand_update(&d->jobs);
+	return &d->workers;
 }
 
 bool director_next_calendar_entry(const struct director *d, struct director_calendar_entry *entry)

@@ -156,6 +156,9 @@ struct director_worker_counts {
 /* All zero on a standby, which has no worker sessions. Visits every worker. */
 struct director_worker_counts director_count_workers(const struct director *d);
 
+/* Update each group's `demand`, and return the table of the groups. Also works on a standby. */
+const struct worker_table *director_demand(struct director *d);
+
 struct director_calendar_entry {
 	char name[NAME_MAX_LEN + 1];
 	bool has_failed; /* its latest result is a failure */

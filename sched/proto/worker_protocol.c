@@ -168,7 +168,8 @@ CODEC(lease_grant,
       FIELD_U64(sent_us),
       FIELD_U32(lease_ms),
       FIELDS_OPTIONAL(FIELD_BOOL(wants_load)),
-      FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)));
+      FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)),
+      FIELDS_IF_SET(FIELD_BOOL(is_needed)));
 
 CODEC(kill_request,
       FIELDS_FENCE(fence),

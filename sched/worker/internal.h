@@ -83,6 +83,10 @@ struct worker {
 	struct spool spool;
 	struct output_server output_server;
 	struct worker_moves moves;
+	struct {
+		uint64_t leave_after_us; /* 0: never */
+		uint64_t since_us, warned_us, expired_us;
+	} idle;
 	struct session_refusals session_refusals;
 	struct workdir_table workdirs;
 	struct disk_space space;
@@ -172,6 +176,9 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Empty the private workdir of an attempt that is no longer running. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
+
+/* --- idle.c --- */
+void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox);
 
 /* --- workdirs.c --- */
 /* Find the shared workdirs that earlier agents left in the spool. */

@@ -15,7 +15,7 @@
 #define LINGER_US       UINT64_C(500000)
 #define LOGGED_JOBS_MAX 1000u
 
-static void keep_moving(struct worker *w, uint64_t until_us)
+void moves_continue(struct worker *w, uint64_t until_us)
 {
 	/* A failure from an earlier drain may have passed. */
 	if (w->now_us >= w->moves.until_us || until_us == UINT64_MAX) {
@@ -31,7 +31,7 @@ static void keep_moving(struct worker *w, uint64_t until_us)
 void worker_move_results(struct worker *w, uint64_t now_us)
 {
 	w->now_us = now_us;
-	keep_moving(w, UINT64_MAX);
+	moves_continue(w, UINT64_MAX);
 }
 
 /* Add the pending moves, or otherwise those that have failed. */
@@ -68,6 +68,7 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 	struct result_moves moves = {.fence = w->spool.highest_fence,
 				     .is_leaving = w->moves.until_us == UINT64_MAX};
 
+	moves.is_leaving |= w->idle.leave_after_us > 0;
 	add_to_request(w, true, &moves);
 	const bool is_busy = moves.count > 0 || spool_held_count(&w->spool) > 0;
 
@@ -101,7 +102,7 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 	    !session_is_current(&w->session, &event->frame.peer, moves.fence))
 		return;
 	if (moves.count == 0) {
-		keep_moving(w, w->now_us + 2 * MOVE_REMINDER_US);
+		moves_continue(w, w->now_us + 2 * MOVE_REMINDER_US);
 		return;
 	}
 	w->moves.answered_us = w->now_us;

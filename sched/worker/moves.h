@@ -13,6 +13,7 @@ struct worker_moves {
 
 struct worker;
 
+void moves_continue(struct worker *w, uint64_t until_us);
 void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox);
 void moves_turn(struct worker *w, struct outbox *outbox);
 uint64_t moves_deadline_us(const struct worker *w);

@@ -323,6 +323,7 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		break;
 	case SESSION_ATTACHED:
 		w->moves.is_supported = response.moves_results;
+		w->idle.since_us = w->now_us;
 		adopt_unstarted(w);
 		attempts_inventory_accepted(w);
 		if (response.registered && !w->registered) {
@@ -390,6 +391,7 @@ static void handle_lease_grant(struct worker *w, const struct event *event, stru
 
 	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms)
 		keeper_client_send_lease(w, outbox);
+	idle_handle_grant(w, &grant, outbox);
 	if (grant.wants_load)
 		sample_load(w, outbox);
 	else
@@ -576,6 +578,8 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 		 !disk_space_handle_read(w, event, outbox) &&
 		 !output_server_handle_read(&w->output_server, event, outbox))
 		attempt_handle_read(w, event, outbox);
+	if (w->idle.leave_after_us == 0 || holds_attempts(w) || w->output_server.readers.count > 0)
+		w->idle.since_us = w->now_us;
 	keeper_client_turn(w, outbox);
 	worker_turn(w, outbox);
 	attempts_turn(w, outbox);

@@ -106,6 +106,9 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
 			 struct outbox *outbox);
 void worker_set_health_check(struct worker *w, const struct health_check_config *config);
+void worker_set_idle_leave(struct worker *w, uint32_t seconds);
+/* Whether it has been idle for that long, and can leave without losing a result. */
+bool worker_has_idled(const struct worker *w);
 
 struct input_status {
 	bool ready;

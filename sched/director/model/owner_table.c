@@ -196,6 +196,37 @@ static enum owner_bound find_named_bound(const struct owner_table *table,
 	return BOUND_NONE;
 }
 
+/* The i-th bound that applies to such a job, or BOUND_NONE. */
+static enum owner_bound bound_at(const struct owner_table *table, const struct owner_entry *owner,
+				 const struct job_size *size, uint32_t i)
+{
+	return i < BOUND_NAMED
+		       ? i
+		       : find_named_bound(table, owner, size->named->items[i - BOUND_NAMED].name);
+}
+
+uint64_t owner_take(const struct owner_table *table, const struct owner_entry *owner,
+		    const struct job_size *size, uint64_t count, uint64_t taken[BOUND_COUNT])
+{
+	uint64_t needed[BOUND_COUNT] = {0};
+
+	for (uint32_t i = 0; i < BOUND_NAMED + (size->named ? size->named->count : 0); i++) {
+		const enum owner_bound bound = bound_at(table, owner, size, i);
+
+		if (bound == BOUND_NONE)
+			continue;
+		struct limit_excess excess = describe_bound(table, owner, &owner->running, bound);
+
+		needed[bound] = amount_needed(&excess, size);
+		if (needed[bound] > 0)
+			count = min_u64(count,
+					(remaining(&excess, NULL) - taken[bound]) / needed[bound]);
+	}
+	for (uint32_t bound = 0; bound < BOUND_COUNT; bound++)
+		taken[bound] += count * needed[bound];
+	return count;
+}
+
 struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
@@ -210,10 +241,7 @@ struct limit_excess owner_find_excess(const struct owner_table *table,
 	const uint32_t count = BOUND_NAMED + (size->named ? size->named->count : 0);
 
 	for (uint32_t i = counts_tasks ? BOUND_RUNNING : BOUND_CPU; i < count; i++) {
-		const struct resource *item =
-			i < BOUND_NAMED ? NULL : &size->named->items[i - BOUND_NAMED];
-		const enum owner_bound bound =
-			item ? find_named_bound(table, owner, item->name) : i;
+		const enum owner_bound bound = bound_at(table, owner, size, i);
 
 		if (bound == BOUND_NONE)
 			continue;

@@ -81,6 +81,10 @@ uint64_t owner_weight(const struct owner_table *table, const struct owner_entry 
  * leave room for, or NULL. */
 uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
 			 enum owner_bound bound, const struct job_size *kept);
+/* How many of `count` such jobs the limits allow beside the running ones and `taken`, which then
+ * includes them. */
+uint64_t owner_take(const struct owner_table *table, const struct owner_entry *owner,
+		    const struct job_size *size, uint64_t count, uint64_t taken[BOUND_COUNT]);
 /* The first limit that such a job would exceed beside `running`, or BOUND_NONE. With NULL, only
  * the job's size is compared. */
 struct limit_excess owner_find_excess(const struct owner_table *table,

@@ -20,6 +20,8 @@ struct group_member {
 	uint32_t priority;
 };
 
+enum demand_kind { DEMAND_SLOTS, DEMAND_CPU_PERCENT, DEMAND_MEMORY, DEMAND_GPUS, DEMAND_COUNT };
+
 struct worker_group {
 	char name[NAME_MAX_LEN + 1];
 	bool has_record; /* optional for `all` */
@@ -31,7 +33,8 @@ struct worker_group {
 	uint32_t active_jobs;         /* jobs using a slot; for `all`, those of every group */
 	uint32_t blocked_flows;       /* in the fair queue, blocked by max_active */
 	struct limit_hold hold;
-	uint32_t ref_count; /* job classes in the fair queue */
+	uint32_t ref_count;            /* job classes in the fair queue */
+	uint64_t demand[DEMAND_COUNT]; /* as of the last demand_update() */
 
 	/* Cached by worker_group_refresh; valid for `table_version`. */
 	struct group_member *members; /* in rotation order: as listed, or by id */

@@ -5,6 +5,7 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/model/demand.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 
@@ -89,6 +90,11 @@ static struct listing_cell group_cell(struct buffer *scratch, const void *data, 
 		return cell_optional_number(group->record.max_active);
 	case GROUP_LAST_SELECTED:
 		return cell_text(scratch, failover_node_name(row->d, group->last_selected, name));
+	case GROUP_WAITING_SLOTS:
+	case GROUP_WAITING_CPU:
+	case GROUP_WAITING_MEMORY:
+	case GROUP_WAITING_GPUS:
+		return cell_number(group->demand[column - GROUP_WAITING_SLOTS]);
 	case GROUP_PACKS_GPUS:
 		if (!schema_upgrade_reached(row->d,
 					    SCHEMA_PLANNING)) /* it could not be written back */
@@ -106,6 +112,7 @@ void rpc_list_groups(struct director *d, const struct rpc_request *request,
 
 	if (!rpc_page_begin(d, &page, request, &group_view, reply))
 		return;
+	demand_update(&d->jobs);
 	for (uint32_t i = 0; i < d->workers.group_count; i++) {
 		struct worker_group *group = d->workers.groups[i];
 

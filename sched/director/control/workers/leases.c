@@ -117,8 +117,11 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 {
 	AUTO_BUFFER graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
-	if (worker->capabilities & EXEC_CAP_LEASE_TERMS)
+	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
 		lease->terms = build_terms(d, worker, &graces);
+		lease->is_needed = worker->used_slots > 0 || worker->allocations.hold.flow ||
+				   worker->admin.disabled || !failover_may_assign(d);
+	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
 	leases_extend(d, worker);
