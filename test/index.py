@@ -41,7 +41,7 @@ FEATURES = {
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
     "Installation and settings": ("installation", "dev hosts reload", "image package quick_start source",
                                   "core/config"),
-    "Upgrades": ("maintenance", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
+    "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
 
 
