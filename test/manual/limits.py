@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""limits.py BUILD_DIR: check the manual's tables of limits, and its names of states, against the source."""
+import re
+import subprocess
+import sys
+from collections import defaultdict
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+GUIDE = TOP / "conf/guide"
+PRODUCT = ["core", "gossip", "discovery", "sched", "net", "cli"]
+UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "minute": 60, "hour": 3600, "day": 86400}
+
+# For each table row, by its first cell: one expression for each number in its second cell, in bytes or seconds.
+# A name is a constant of the source, or the default of a setting. A bare number has no name in the source.
+LIMITS = {
+    ("limits.md", "Sizes"): {
+        "Workers": "WORKERS_MAX",
+        "Members of a view, including dead and departed ones": "MEMBERS_MAX",
+        "Replicas (schedulers and witnesses)": "STORE_REPLICAS_MAX",
+        "Voters": "1, 3, 5",
+        "Slots per worker": "SLOTS_MAX",
+        "Seeds": "SEEDS_MAX",
+        "Node, group and zone names": "NAME_MAX_LEN",
+        "All labels of a node": "LABELS_MAX_LEN, CONFIG_HOST_MAX",
+        "Certified labels": "CERTIFIED_LABELS_MAX_LEN, CERTIFIED_NODES_MAX",
+        "Replicated state": "STATE_MAX",
+        "Jobs": "JOBS_MAX",
+        "Output requests on one worker": "OUTPUT_READERS_MAX",
+        "Clients that wait for or follow jobs": "WAITERS_MAX, WAITERS_PER_JOB_MAX",
+        "Requests that one node forwards at a time": "FORWARDS_MAX",
+        "Sessions on one worker": "SESSIONS_MAX",
+        "Connections of one `job forward`": "CHANNELS_MAX / 2",
+        "Groups": "WORKER_GROUPS_MAX, GROUP_MEMBERS_MAX",
+        "Services": "SERVICES_MAX",
+        "Calendar entries": "CALENDAR_MAX",
+        "Event or query: name, payload and `--on` together": "USER_EVENT_SIZE_MAX",
+        "Query response": "QUERY_RESPONSE_SIZE_MAX",
+        "Events and queries": "USER_EVENTS_PER_SENDER_MAX / 2, USER_EVENTS_MAX / 2, USER_EVENT_TTL_MS / 1000, 75",
+    },
+    ("limits.md", "Jobs"): {
+        "One job: arguments, environment and dependencies together": "JOB_SIZE_MAX, 41",
+        "Steps, or tasks of a multi-node job": "STEPS_MAX",
+        "Parameters": "PARAMETERS_MAX",
+        "Dependencies": "DEPENDENCIES_MAX",
+        "Secrets": "SECRETS_MAX, JOB_TEXT_MAX",
+        "Arguments": "JOB_ARGUMENTS_MAX, JOB_TEXT_MAX",
+        "Environment variables": "ARGV_MAX",
+        "One argument, variable, service or calendar entry": "JOB_TEXT_MAX",
+        "Named resources": "JOB_RESOURCES_MAX, WORKER_RESOURCES_MAX, RESOURCE_DEVICES_MAX",
+        "Array index": "ARRAY_INDEX_MAX",
+        "Entries of an index list": "ARRAY_RUNS_MAX",
+        "`--each-line`": "LINES_SIZE_MAX, LINE_LENGTH_MAX",
+        "Running elements of an array whose job exceeds 64 KiB":
+            "ACTIVE_SPEC_BYTES_MAX, ACTIVE_SPEC_BYTES_MAX / JOB_SIZE_MAX + 1",
+        "Elements of an array that are cancelled before their start": "EARLY_CANCELS_MAX",
+    },
+    ("limits.md", "Retention"): {
+        "Attempts of a job": "ATTEMPT_HISTORY_MAX",
+        "Ended jobs": "history_keep_s",
+        "Done or cancelled jobs": "history_jobs",
+        "Failed or aborted jobs": "history_failed_jobs",
+        "Successful elements with `--keep` or `--download`": "JOBS_MAX",
+        "Idempotency keys": "USER_KEY_TTL_S, IDEMPOTENCY_KEYS_MAX, GENERATED_KEY_TTL_S",
+        "The end of each output stream": "OUTPUT_TAIL_MAX",
+        "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX",
+        "Unfetched result files, on each worker":
+            "TOTAL_PERCENT, UNFETCHED_MAX, OWNER_PERCENT, UNFETCHED_PER_OWNER_MAX",
+        "Audit log": "AUDIT_MAX",
+        "`witan events`": "EVENT_HISTORY_MAX",
+        "`dead` and `left` members": "SWIM_DEAD_RETENTION_MS / 1000, LEFT_RETENTION_US / SECOND_US",
+    },
+    ("access.md", "Limits"): {
+        "Users": "USERS_MAX",
+        "Tokens": "NAMED_TOKENS_MAX",
+        "Sessions": "SESSIONS_PER_USER_MAX",
+        "Name": "NAME_MAX_LEN",
+        "Account name": "NAME_MAX_LEN",
+        "Earlier uploads and idempotency keys": "FORMER_LOGINS_MAX",
+        "Password": "PASSWORD_MIN_LEN, PASSWORD_MAX_LEN",
+    },
+}
+
+# For each table of states: the source files that name them, with the pattern of a name.
+STATES = {
+    ("jobs.md", "Job states"): {"sched/job/job_state.c": r'\[JOB_(?!NONE)\w+\] = \{"(.*?)"'},
+    ("status.md", "Worker states"): {"sched/api/workers.c": r'\[WORKER_STATUS_\w+\] = "(.*?)"',
+                                     "sched/api/worker_columns.h": r'WORKER_TEXT_DRAINED +"(.*?)"'},
+    ("status.md", "Director states"): {"sched/api/role.c": r'\[ROLE_(?!CAUSE_)\w+\] = "(.*?)"'},
+}
+
+
+def read_definitions(witan):
+    """The texts that define each name. Several files may each have a constant of the same name."""
+    definitions = defaultdict(set)
+    for folder in PRODUCT:
+        for source in (TOP / folder).rglob("*.[ch]"):
+            for name, text in re.findall(r"(?m)^#define (\w+) +(.*)", source.read_text()):
+                definitions[name].add(text.partition("/*")[0].strip())
+    defaults = subprocess.check_output([witan, "config", "default"], text=True)
+    for name, text in re.findall(r"(?m)^#(\w+) = (\d+)$", defaults):
+        definitions[name].add(text)
+    return definitions
+
+
+def evaluate(expression, definitions):
+    """The value of an integer expression in C."""
+    def expand(match):
+        texts = definitions[match[0]]
+        if len(texts) != 1:
+            sys.exit(f"the source has {len(texts)} definitions of {match[0]}, but this check needs exactly one")
+        return str(evaluate(*texts, definitions))
+
+    untyped = re.sub(r"UINT64_C|(?<=\d)u\b", "", expression)
+    arithmetic = re.sub(r"\b[A-Za-z]\w*", expand, untyped)
+    return eval(arithmetic.replace("/", "//"))
+
+
+def read_table(page, heading):
+    """The second cell of each row under the heading, by its first cell. Links are reduced to their text."""
+    section = re.search(rf"(?ms)^#+ {heading}$(.*?)(?=^#|\Z)", (GUIDE / page).read_text())
+    if not section:
+        sys.exit(f"{page} has no section {heading}")
+    text = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", section[1])
+    _header, *rows = re.findall(r"(?m)^\| (.*?) \| (.*?) \|", text)
+    return dict(rows)
+
+
+def numbers(cell):
+    found = re.findall(r"(\d+(?:,\d{3})*)(?: (KiB|MiB|minute|hour|day))?", cell)
+    return [int(digits.replace(",", "")) * UNITS[unit] for digits, unit in found]
+
+
+def limit_problems(definitions):
+    for (page, heading), expressions in LIMITS.items():
+        table = read_table(page, heading)
+        yield from (f"{page}: the row '{title}' is missing" for title in expressions if title not in table)
+        for title, cell in table.items():
+            if title in expressions:
+                real = [evaluate(expression, definitions) for expression in expressions[title].split(", ")]
+                if numbers(cell) != real:
+                    yield f"{page}: '{title}' says {numbers(cell)}, but {expressions[title]} is {real}"
+            elif numbers(cell):
+                yield f"{page}: '{title}' is not checked; add it to LIMITS in test/manual/limits.py"
+
+
+def state_problems():
+    for (page, heading), sources in STATES.items():
+        named = set(re.findall(r"`(.*?)`", " ".join(read_table(page, heading))))
+        real = {name for path, pattern in sources.items() for name in re.findall(pattern, (TOP / path).read_text())}
+        yield from (f"{page}: {heading}: `{name}` is missing" for name in sorted(real - named))
+        yield from (f"{page}: {heading}: `{name}` does not exist" for name in sorted(named - real))
+
+
+def main(build_dir):
+    problems = [*limit_problems(read_definitions(Path(build_dir) / "witan")), *state_problems()]
+    for problem in problems:
+        print(problem)
+    print(f"checked {sum(map(len, LIMITS.values()))} limits and {len(STATES)} tables of states")
+    return bool(problems)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
