@@ -21,6 +21,7 @@ FEATURES = {
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
                                     "reattach rerun spool", "outages self_test", "sched/worker"),
+    "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
                              "logs-requeued refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),

@@ -113,7 +113,7 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 		standard_input_warn_if_unread(ctx->line);
 	const char *input = option_value(ctx->line, "--input");
 
-	if (code == EXIT_USAGE && input && access(input, F_OK) == 0)
+	if (code != EXIT_OK && input && access(input, F_OK) == 0)
 		fail(code, "--input names a job; to send the file %s, use --upload or --stdin",
 		     input);
 	submission_fini(&submission);

@@ -183,7 +183,7 @@ static const struct command subcommands[] = {
 	{
 		.name = "backup",
 		.summary = "Save the cluster state to a file",
-		.description = "Runs on any node of a cluster that has a director. The file is "
+		.description = "Needs a director, and in secure mode an admin. The file is "
 			       "encrypted and has every change acknowledged before the command "
 			       "began. Keep a copy of the keyring too, or in secure mode of a "
 			       "scheduler's credentials file: a restore needs it.",

@@ -42,7 +42,7 @@ static void print_limit(const struct job_attribute *a, FILE *out)
 	else if (a->type == ATTRIBUTE_NUMBER && !a->choices && a->max < UINT32_MAX)
 		fprintf(out, "%" PRIu64 " ", a->max);
 	if (a->stored_max)
-		fprintf(out, "%u if stored ",
+		fprintf(out, "%u in a service or calendar entry ",
 			a->stored_max / (a->unit == UNIT_CPU_PERCENT ? 100 : 1));
 	fputs("| ", out);
 }

@@ -32,7 +32,7 @@ def check_sections():
 def check_second_names():
     job = witan("submit --download out -- touch out").strip()
     witan(f"run --results-of {job} -- test -e inputs/1/out")
-    assert witan("run --nodes 1 --tag-output -- echo a") == "0: a\n"
+    assert sorted(witan("run --nodes 2 --tag-output -- echo a").splitlines()) == ["0: a", "1: a"]
     for flag in "--not-before", "--start-at":
         job = witan(f"submit --name later {flag} +1h --cpus 1.5 --gpu 3 --image i --image-workdir /wd -- true").strip()
         shown = witan(f"job show {job}")
@@ -46,9 +46,9 @@ def check_second_names():
 def check_hints():
     for form in "--label disk=ssd", "--label=disk=ssd":
         assert "use --on" in witan(f"run {form} -- true", 64)
-    for name in "abcdef0", "data.csv":
+    for name, code in ("abcdef0", 125), ("data.csv", 64):
         Path(name).touch()
-        assert "use --upload" in witan(f"run --input {name} -- true", 64)
+        assert "use --upload" in witan(f"run --input {name} -- true", code)
     assert "`directory`" in witan("run --workdir /tmp -- true", 64)
     assert "`--label`" in witan("run --lable -- true", 64)
 
