@@ -5,8 +5,8 @@
 #include "core/machine/respond.h"
 #include "sched/director/control/context.h"
 
-static void send_response(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
-			  struct bytes body, const char *reason, struct outbox *outbox)
+void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
+		struct bytes body, const char *reason, struct outbox *outbox)
 {
 	struct rpc_response response = {
 		.code = code, .body = body, .error = bytes_str(reason), .kind = kind};
@@ -29,20 +29,20 @@ void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *
 
 void reply_body(const struct reply_target *reply, struct bytes body, struct outbox *outbox)
 {
-	send_response(reply, EXIT_OK, RPC_ERROR_OTHER, body, "", outbox);
+	reply_send(reply, EXIT_OK, RPC_ERROR_OTHER, body, "", outbox);
 }
 
 void reply_error(const struct reply_target *reply, uint8_t code, const char *reason,
 		 struct outbox *outbox)
 {
-	send_response(reply, code, RPC_ERROR_OTHER, (struct bytes){0}, reason, outbox);
+	reply_send(reply, code, RPC_ERROR_OTHER, (struct bytes){0}, reason, outbox);
 }
 
 void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 			   struct outbox *outbox)
 {
-	send_response(reply, EXIT_NO_DIRECTOR, RPC_ERROR_OUTCOME_UNKNOWN, (struct bytes){0}, reason,
-		      outbox);
+	reply_send(reply, EXIT_NO_DIRECTOR, RPC_ERROR_OUTCOME_UNKNOWN, (struct bytes){0}, reason,
+		   outbox);
 }
 
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
@@ -55,7 +55,10 @@ void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8
 		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	send_response(reply, code, kind, (struct bytes){0}, reason, d->outbox);
+	if (d->serving && code != EXIT_NO_DIRECTOR && kind != RPC_ERROR_UNAUTHENTICATED)
+		read_fence_refuse(d, reply, code, kind, reason);
+	else
+		reply_send(reply, code, kind, (struct bytes){0}, reason, d->outbox);
 }
 
 void reply_job_gone(struct director *d, const struct reply_target *reply)

@@ -38,7 +38,11 @@ void reply_error(const struct reply_target *reply, uint8_t code, const char *rea
 void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 			   struct outbox *outbox);
 
-/* Like reply_error(), and count the request in the `refused` statistic. */
+void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
+		struct bytes body, const char *reason, struct outbox *outbox);
+
+/* Like reply_error(), and count the request as `refused`. A final refusal waits for a fence, because
+ * a deposed director does not know what its successor has done. Only bad credentials cost no fence. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason);
 
@@ -46,8 +50,7 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason);
 
-/* Refuse as RPC_ERROR_NOT_FOUND, for a job that has been deleted. For anything that this director
- * has never seen, use read_fence_not_found(). */
+/* Refuse as RPC_ERROR_NOT_FOUND, for a job that has been deleted. */
 void reply_job_gone(struct director *d, const struct reply_target *reply);
 
 /* Refuse with EXIT_ERROR, as RPC_ERROR_CONFLICT. */

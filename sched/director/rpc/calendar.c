@@ -117,9 +117,8 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	if (!reason)
 		reason = validate_entry(d, put.name, &put.record, &code, text);
 	if (reason) {
-		read_fence_refuse(d, reply, code,
-				  code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER,
-				  reason);
+		reply_refuse_as(d, reply, code,
+				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason);
 		return;
 	}
 	batch = pending_batches_current(&d->batches);

@@ -23,7 +23,7 @@ static void submit_run(struct director *d, struct next_run *item,
 
 	now.next_s = (int64_t)(d->wall_us / CALENDAR_SECOND_US);
 	if (calendar_runner_build_job(d, &now, &file, &origin.reply.caller, reason) != OK) {
-		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason);
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT, reason);
 		return;
 	}
 	if (!id_is_none(blocking_job)) {

@@ -63,7 +63,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		refusal = ERROR_WORKERS_AWAITED;
 	}
 	if (refusal) {
-		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, refusal);
+		reply_refuse(d, reply, code, refusal);
 		return;
 	}
 	planner_preview(&d->assign.planner, &d->jobs);

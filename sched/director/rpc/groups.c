@@ -136,8 +136,8 @@ void rpc_handle_group(struct director *d, const struct rpc_request *request,
 	if (group_request_decode(request->arguments, &args) != OK)
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (!group_records_exists(d, args.name))
-		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
-				  "there is no such group: see `witan group list`");
+		reply_refuse_as(d, reply, EXIT_USAGE, RPC_ERROR_NOT_FOUND,
+				"there is no such group: see `witan group list`");
 	else if (request->method == RPC_GROUP)
 		list_workers(d, request, args.name, reply);
 	else

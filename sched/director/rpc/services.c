@@ -220,9 +220,9 @@ void rpc_handle_service_submit(struct director *d, const struct rpc_request *req
 	options.settings = args.settings;
 	err = service_records_build_job(d, args.name, &options, &file, &origin.author_uid, reason);
 	if (err != OK) {
-		read_fence_refuse(d, reply, EXIT_USAGE,
-				  err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
-				  reason);
+		reply_refuse_as(d, reply, EXIT_USAGE,
+				err == ERR_NOT_FOUND ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
+				reason);
 		return;
 	}
 	/* Key precedence: the user's, then the job file's, then the one that the client

@@ -84,8 +84,8 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 		reply_conflict(d, reply, SESSION_AWAITS_IMAGE);
 	} else if (!job_state_is_assigned(entry->state) ||
 		   !attempt_equal(job_entry_attempt(entry), args.attempt)) {
-		read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT,
-				  "the job is no longer running");
+		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_CONFLICT,
+				"the job is no longer running");
 	} else if (!check_worker(d, entry, reply)) {
 		return;
 	} else if (!worker_command_session(d, entry, &job, &args)) {

@@ -117,7 +117,7 @@ void rpc_submit_job(struct director *d, const struct submit_request *submit,
 	limit_checks_default_timeout(d, owner, &copy.spec);
 	reason = admission_check_job(d, &copy.spec, text, &code);
 	if (reason) {
-		read_fence_refuse(d, reply, code, RPC_ERROR_OTHER, reason);
+		reply_refuse(d, reply, code, reason);
 		return;
 	}
 	reason = limit_checks_admit(d, owner, &copy.spec, text);

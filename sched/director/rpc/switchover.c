@@ -104,7 +104,7 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 		return;
 	}
 	if (args.to[0] && !find_node(d, args.to, &worker, text)) {
-		read_fence_refuse(d, reply, EXIT_USAGE, RPC_ERROR_OTHER, text);
+		reply_refuse(d, reply, EXIT_USAGE, text);
 		return;
 	}
 	if (d->failover.holding && (!worker || id_equal(worker->id, d->config.self))) {

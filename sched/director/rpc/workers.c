@@ -58,8 +58,8 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	else
 		snprintf(reason, sizeof(reason),
 			 "more than one worker is called %.64s: give its id", node);
-	read_fence_refuse(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND,
-			  reason);
+	reply_refuse_as(d, reply, EXIT_USAGE, count ? RPC_ERROR_OTHER : RPC_ERROR_NOT_FOUND,
+			reason);
 	return NULL;
 }
 

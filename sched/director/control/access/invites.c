@@ -104,7 +104,7 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 	    sodium_memcmp(invite.hash.b, hash.b, sizeof(hash.b)) == 0)
 		refusal = check_use(d, &invite, node, roles, text);
 	if (refusal) {
-		read_fence_refuse(d, reply, EXIT_DENIED, RPC_ERROR_OTHER, refusal);
+		reply_refuse(d, reply, EXIT_DENIED, refusal);
 		return false;
 	}
 	if (!certified_labels_grant(d, node, invite.labels, reply) ||

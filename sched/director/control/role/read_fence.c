@@ -33,12 +33,9 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 {
 	struct read_fence_state *fence = &d->read_fence;
 
-	if (code == EXIT_NO_DIRECTOR) { /* the client asks again in any case */
-		reply_refuse_as(d, reply, code, kind, reason);
-		return;
-	}
 	if (fence->refusal_count == DEFERRED_REQUESTS_MAX) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again");
+		reply_error(reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",
+			    d->outbox);
 		return;
 	}
 	const struct deferred_refusal refusal = {.reply = *reply,
@@ -61,7 +58,7 @@ void read_fence_not_found(struct director *d, const struct reply_target *reply, 
 	va_start(args, format);
 	vsnprintf(reason, sizeof(reason), format, args);
 	va_end(args);
-	read_fence_refuse(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 }
 
 void read_fence_done(struct director *d, uint64_t token, enum err err)
@@ -77,10 +74,10 @@ void read_fence_done(struct director *d, uint64_t token, enum err err)
 			continue;
 		}
 		if (err == OK)
-			reply_refuse_as(d, &refusal.reply, refusal.code, refusal.kind,
-					refusal.reason);
+			reply_send(&refusal.reply, refusal.code, refusal.kind, (struct bytes){0},
+				   refusal.reason, d->outbox);
 		else
-			reply_refuse(d, &refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
+			reply_error(&refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, d->outbox);
 		free(refusal.reason);
 	}
 	fence->refusal_count = kept;

@@ -1,7 +1,7 @@
 /* Leadership checks for responses that write nothing.
  *
  * A fence asks the store to confirm that this node still leads, like Raft's ReadIndex. Lease
- * grants and "not found" responses wait for a fence that started after their request arrived.
+ * grants and refusals wait for a fence that started after their request arrived.
  * All requests of one turn share a fence. */
 #pragma once
 
@@ -34,12 +34,11 @@ void read_fence_request(struct director *d);
  * none was requested. */
 uint64_t read_fence_start(struct director *d);
 
-/* Like reply_refuse_as(), once a fence has succeeded. For refusals that a deposed director would
- * get wrong, because it does not know what its successor has created. */
+/* For reply_refuse_as(): send the refusal once a fence has succeeded. */
 void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		       enum rpc_error_kind kind, const char *reason);
 
-/* The same with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
+/* Refuse with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
 void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *format,
 			  ...) __attribute__((format(printf, 3, 4)));
 

@@ -1,6 +1,7 @@
-/* Only a director that still leads may say that something does not exist. */
+/* Only a director that still leads may refuse a request for good. */
 #include "sched/api/calendar.h"
 #include "sched/api/groups.h"
+#include "sched/api/limits.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
 #include "sched/proto/session_protocol.h"
@@ -99,11 +100,34 @@ static void deposed_director_has_the_clients_ask_again(void **state)
 		assert_int_equal(answer_of(w, requests[i])->code, EXIT_NO_DIRECTOR);
 }
 
+/* Its successor may have accepted the same submission. */
+static void deposed_director_does_not_apply_a_limit(void **state)
+{
+	struct world *w = empty_world(state);
+	struct limit_set_request set = {.owner = LIMITS_DEFAULT_OWNER,
+					.change = owner_limits_empty()};
+	const struct submit_request job = {.spec.command = BYTES("\x91\xa4true"), .key = "k"};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	uint64_t requests[2];
+
+	set.change.values[LIMIT_QUEUED] = 0;
+	(void)ask(w, RPC_LIMIT_SET, 0, limit_set_request_encode(&set, &body), &body);
+	for (size_t i = 0; i < 2; i++) {
+		buffer_init(&body, FRAME_MAX);
+		requests[i] = ask(w, RPC_SUBMIT, 1000, submit_request_encode(&job, &body), &body);
+		w->fences_rest = true;
+	}
+	world_lead(w, 1 - w->leader);
+	assert_int_equal(answer_of(w, requests[0])->code, EXIT_DENIED);
+	assert_int_equal(answer_of(w, requests[1])->code, EXIT_NO_DIRECTOR);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(leader_names_what_is_missing),
 		trace_test(deposed_director_has_the_clients_ask_again),
+		trace_test(deposed_director_does_not_apply_a_limit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
