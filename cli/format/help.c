@@ -153,7 +153,7 @@ static const struct {
 			     "--stdout-file --stderr-file --max-output"},
 	{"Where it runs",
 	 "--on --group --affinity --resource --reserve-cpu --exclusive --processes"},
-	{"When it starts", "--at --after --after-ok --priority --preemptible"},
+	{"When it starts", "--at --start-at --after --after-ok --priority --preemptible"},
 	{"Many tasks",
 	 "--array --each-line --max-parallel --max-failures --nodes --tasks-per-node --label"},
 	{"Failures", "--retries --backoff --on-lost --checkpoint --warn-before --warn-signal"},
@@ -237,8 +237,8 @@ void help_print_overview(const struct command_topic *topics, FILE *out)
 	fputs("Usage: witan COMMAND [ARGUMENTS]\n\n"
 	      "witan is a peer-to-peer cluster runtime and job scheduler.\n\n"
 	      "Try it on this machine, without root:\n"
-	      "  witan dev                 Start a test cluster. Paste the `export` line that\n"
-	      "                            it prints into a second terminal, and there:\n"
+	      "  witan dev                 Start a test cluster. Paste its `export WITAN_SOCKET`\n"
+	      "                            line into a second terminal, and there:\n"
 	      "  witan run -- hostname     Run a job and see its output\n"
 	      "  witan members             List the nodes\n"
 	      "For a real cluster, start with `witan help init`.\n",

@@ -371,6 +371,8 @@ static bool should_retry_output(struct follower *f, const struct rpc_response *r
 {
 	if (!client_is_retryable(response->code))
 		return false;
+	if (f->status.worker_is_removed && id_equal(f->worker, f->status.worker))
+		return false;
 	if (f->unreachable_since_ms == 0) {
 		f->unreachable_since_ms = monotonic_ms();
 		report_output_delay(response);

@@ -212,7 +212,7 @@ const struct command_option submit_options[] = {
 	 .value = "NAME=VALUE",
 	 .help = "Set a parameter of the job file or service",
 	 .max_count = SOURCE_PARAMETERS_MAX},
-	{.name = "--start-at", .value = "TIME", .set = set_start_time, .hidden = true},
+	{.name = "--start-at", .value = "TIME", .set = set_start_time, .help = "The same as --at"},
 	{.name = "--at",
 	 .alias = "--not-before",
 	 .value = "TIME",

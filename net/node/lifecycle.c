@@ -383,8 +383,9 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 
 	n->lifecycle.state = LIFECYCLE_STOPPING_WORKER;
 	n->lifecycle.wake_us = n->now_us;
-	n->lifecycle.phase_deadline_us =
-		options->drain && running > 0 ? UINT64_MAX : n->now_us + RESTART_GRANT_TIMEOUT_US;
+	n->lifecycle.phase_deadline_us = options->leave || (options->drain && running > 0)
+						 ? UINT64_MAX
+						 : n->now_us + RESTART_GRANT_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	n->lifecycle.move_deadline_us = options->leave ? options->deadline_us : 0;
 	if (options->leave)

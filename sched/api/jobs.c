@@ -120,7 +120,8 @@ CODEC(job_status,
       FIELDS_OPTIONAL(FIELD_CUSTOM(parallel_steps, parallel_steps)),
       FIELDS_OPTIONAL(FIELD_BOOL(is_array)),
       FIELDS_IF_SET(FIELD_BOOL(archived_unsuccessful)),
-      FIELDS_IF_SET(FIELD_BOOL(is_gang)));
+      FIELDS_IF_SET(FIELD_BOOL(is_gang)),
+      FIELDS_IF_SET(FIELD_BOOL(worker_is_removed)));
 
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1])

@@ -110,7 +110,8 @@ struct job_status {
 	bool is_array; /* the output belongs to its elements */
 	/* It is `done`, but had not succeeded. Encoded only if true. */
 	bool archived_unsuccessful;
-	bool is_gang; /* its steps are tasks. Encoded only if true. */
+	bool is_gang;           /* its steps are tasks. Encoded only if true. */
+	bool worker_is_removed; /* so waiting for it is pointless; likewise */
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */

@@ -402,7 +402,8 @@ static enum err unknown_key_error(struct job_file_parser *parser, struct bytes n
 			return job_file_error(parser, "`%s` does not belong under %s", text,
 					      section);
 	}
-	const char *suggestion = suggest_closest(text, names);
+	const bool means_cpu = parser->section == SECTION_JOB && strcmp(text, "cpus") == 0;
+	const char *suggestion = means_cpu ? "cpu" : suggest_closest(text, names); /* not `gpus` */
 
 	if (suggestion)
 		return job_file_error(parser, "unknown key `%s` under %s: did you mean `%s`?", text,

@@ -169,7 +169,7 @@ CODEC(lease_grant,
       FIELD_U32(lease_ms),
       FIELDS_OPTIONAL(FIELD_BOOL(wants_load)),
       FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)),
-      FIELDS_IF_SET(FIELD_BOOL(is_needed)));
+      FIELDS_IF_SET(FIELD_BOOL(may_leave)));
 
 CODEC(kill_request,
       FIELDS_FENCE(fence),

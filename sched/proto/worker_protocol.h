@@ -179,7 +179,7 @@ struct lease_grant {
 	uint32_t lease_ms;
 	bool wants_load; /* include the load in the next request */
 	struct lease_terms terms;
-	bool is_needed; /* the worker must not leave because it is idle */
+	bool may_leave; /* if it has been idle for long enough */
 };
 
 struct kill_request {

@@ -1,5 +1,5 @@
-/* Decides when a worker with idle_leave_s leaves. It does so only at a lease grant, which shows that
- * there is a director, and whether that has plans for the worker. */
+/* Decides when a worker with idle_leave_s leaves. That takes two lease grants that allow it. After the
+ * first, the worker withdraws its slots. The second then proves that no assignment is on its way. */
 #include "sched/proto/result_moves.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
@@ -9,30 +9,42 @@ void worker_set_idle_leave(struct worker *w, uint32_t seconds)
 	w->idle.leave_after_us = seconds * SECOND_US;
 }
 
-void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox)
+/* Starts to move the results. Returns true once the worker has no files that a job needs. */
+static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
 	struct unfetched_cursor held = {0};
+	const bool has_results = unfetched_next(&w->spool, &held);
+	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
 
-	if (w->idle.leave_after_us == 0)
-		return;
-	if (grant->is_needed || w->workdirs.count > 0)
-		w->idle.since_us = w->now_us;
-	if (grant->sent_us < w->idle.since_us + w->idle.leave_after_us)
-		return;
-	if (!unfetched_next(&w->spool, &held)) {
-		w->idle.expired_us = w->now_us;
-		return;
-	}
-	if (held.results->move_state != MOVE_PENDING && w->idle.warned_us < w->idle.since_us) {
+	if ((is_stuck || w->workdirs.count > 0) && w->idle.warned_us < w->idle.since_us) {
 		w->idle.warned_us = w->now_us;
 		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "idle, but staying until its results are fetched");
-		worker_log_unmoved_results(w, outbox);
+			   "idle, but keeping a job's files: job=%s why=\"%s\"",
+			   id_text(is_stuck ? held.attempt.job : w->workdirs.items[0].job).s,
+			   is_stuck ? move_state_reason(held.results->move_state)
+				    : "it can continue here");
 	}
-	moves_continue(w, w->now_us + grant->lease_ms * UINT64_C(1000));
+	if (has_results)
+		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
+	return !has_results && w->workdirs.count == 0;
+}
+
+void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox)
+{
+	const bool is_due = w->idle.leave_after_us > 0 &&
+			    grant->sent_us >= w->idle.since_us + w->idle.leave_after_us;
+	const bool may_leave =
+		is_due && release_files(w, grant->lease_ms, outbox) && grant->may_leave;
+
+	if (may_leave != (w->idle.withdrawn_us > 0)) {
+		w->idle.withdrawn_us = may_leave ? w->now_us : 0;
+		worker_advertise_slots(w, w->now_us, outbox);
+	} else if (may_leave && grant->sent_us > w->idle.withdrawn_us) {
+		w->accepting = false;
+	}
 }
 
 bool worker_has_idled(const struct worker *w)
 {
-	return w->idle.expired_us > w->idle.since_us;
+	return w->idle.withdrawn_us > 0 && !w->accepting;
 }

@@ -85,7 +85,7 @@ struct worker {
 	struct worker_moves moves;
 	struct {
 		uint64_t leave_after_us; /* 0: never */
-		uint64_t since_us, warned_us, expired_us;
+		uint64_t since_us, warned_us, withdrawn_us;
 	} idle;
 	struct session_refusals session_refusals;
 	struct workdir_table workdirs;
@@ -147,6 +147,7 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
+void worker_advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox);
 
 /* --- attempt.c --- */
 /* Refuse an accepted attempt that has not started, without counting it against the job. */

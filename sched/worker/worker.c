@@ -149,7 +149,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
-	if (w->accepting && !w->slots_withdrawn && !w->restarting) {
+	if (w->accepting && !w->slots_withdrawn && !w->restarting && w->idle.withdrawn_us == 0) {
 		request->self_test = advertised_test(w);
 		request->slots = request->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 	}
@@ -323,7 +323,8 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		break;
 	case SESSION_ATTACHED:
 		w->moves.is_supported = response.moves_results;
-		w->idle.since_us = w->now_us;
+		if (w->idle.withdrawn_us == 0)
+			w->idle.since_us = w->now_us;
 		adopt_unstarted(w);
 		attempts_inventory_accepted(w);
 		if (response.registered && !w->registered) {
@@ -422,7 +423,7 @@ bool worker_back_off(struct worker *w, bool back_off)
 }
 
 /* The slot count is part of ATTACH, so attach again. */
-static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
+void worker_advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
 	/* An ATTACH in flight has the old count, and must be repeated. */
@@ -438,7 +439,7 @@ void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, str
 	if (w->accepting == accepting)
 		return;
 	w->accepting = accepting;
-	advertise_slots(w, now_us, outbox);
+	worker_advertise_slots(w, now_us, outbox);
 }
 
 void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct outbox *outbox)
@@ -446,7 +447,7 @@ void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct ou
 	if (w->slots_withdrawn == !offer)
 		return;
 	w->slots_withdrawn = !offer;
-	advertise_slots(w, now_us, outbox);
+	worker_advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
@@ -455,7 +456,7 @@ void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resourc
 	if (resources_equal(&w->capacity, capacity))
 		return;
 	w->capacity = *capacity;
-	advertise_slots(w, now_us, outbox);
+	worker_advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox)
@@ -466,7 +467,7 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 		return;
 	w->slots = slots;
 	if (w->accepting)
-		advertise_slots(w, now_us, outbox);
+		worker_advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_health_check(struct worker *w, const struct health_check_config *config)
@@ -486,7 +487,7 @@ static void health_turn(struct worker *w, struct outbox *outbox)
 	if (!health_has_changed(w))
 		return;
 	snprintf(w->advertised_problem, sizeof(w->advertised_problem), "%s", health_problem(w));
-	advertise_slots(w, w->now_us, outbox);
+	worker_advertise_slots(w, w->now_us, outbox);
 }
 
 /* --- Event dispatch --- */

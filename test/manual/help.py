@@ -49,6 +49,8 @@ def check_hints():
     for name, code in ("abcdef0", 125), ("data.csv", 64):
         Path(name).touch()
         assert "use --upload" in witan(f"run --input {name} -- true", code)
+    Path("a.job").write_text("[job]\nrun = true\ncpus = 1\n")
+    assert "mean `cpu`" in witan("submit a.job", 64)
     assert "`directory`" in witan("run --workdir /tmp -- true", 64)
     assert "`--label`" in witan("run --lable -- true", 64)
 

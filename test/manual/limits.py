@@ -12,7 +12,7 @@ PRODUCT = ["core", "gossip", "discovery", "sched", "net", "cli"]
 UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "minute": 60, "hour": 3600, "day": 86400}
 
 # For each table row, by its first cell: one expression for each number in its second cell, in bytes or seconds.
-# A name is a constant of the source, or the default of a setting. A bare number has no name in the source.
+# A name is a constant of the source, or the default of a setting. A bare number is not compared with the source.
 LIMITS = {
     ("limits.md", "Sizes"): {
         "Workers": "WORKERS_MAX",
@@ -25,7 +25,7 @@ LIMITS = {
         "All labels of a node": "LABELS_MAX_LEN, CONFIG_HOST_MAX",
         "Certified labels": "CERTIFIED_LABELS_MAX_LEN, CERTIFIED_NODES_MAX",
         "Replicated state": "STATE_MAX",
-        "Jobs": "JOBS_MAX",
+        "Active jobs": "JOBS_MAX",
         "Output requests on one worker": "OUTPUT_READERS_MAX",
         "Clients that wait for or follow jobs": "WAITERS_MAX, WAITERS_PER_JOB_MAX",
         "Requests that one node forwards at a time": "FORWARDS_MAX",

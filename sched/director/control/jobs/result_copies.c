@@ -373,6 +373,19 @@ static bool can_start_task(const struct result_copies_state *state)
 	return state->task_count < COPY_TASKS_MAX && state->fresh.count + state->audit.count > 0;
 }
 
+/* An idle worker stays while an input is copied, and after a failure until the next audit is done. */
+static void keep_source(const struct director *d, struct worker_entry *worker, struct id job,
+			enum copy_state state)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+	const bool awaits_audit = state != COPY_PENDING && d->result_copies.audit_us != UINT64_MAX;
+	const uint64_t from_us = awaits_audit ? d->result_copies.audit_us : d->now_us;
+
+	if (entry && is_input(d, entry))
+		worker->source_until_us =
+			max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
+}
+
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct result_copies_state *state = &d->result_copies;
@@ -382,14 +395,15 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
-		const struct worker_entry *worker =
-			worker_table_find(&d->workers, task.copy.worker);
+		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
 
 		task.worker_removed = !worker || !worker->registered;
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
 
+		if (worker && !copy_state_is_stored(outcome.state))
+			keep_source(d, worker, task.copy.attempt.job, outcome.state);
 		if (outcome.state == COPY_PENDING)
 			continue;
 		state->tasks[i] = state->tasks[--state->task_count];

@@ -119,8 +119,9 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
 		lease->terms = build_terms(d, worker, &graces);
-		lease->is_needed = worker->used_slots > 0 || worker->allocations.hold.flow ||
-				   worker->admin.disabled || !failover_may_assign(d);
+		lease->may_leave = worker->used_slots == 0 && !worker->allocations.hold.flow &&
+				   !worker->admin.disabled && !worker->admin.draining &&
+				   d->now_us >= worker->source_until_us && failover_may_assign(d);
 	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
