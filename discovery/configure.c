@@ -47,13 +47,12 @@ static void in_cluster_api_url(const char *(*get_env)(const char *name),
 {
 	const char *host = env_or_empty(get_env, "KUBERNETES_SERVICE_HOST");
 	const char *port = env_or_empty(get_env, "KUBERNETES_SERVICE_PORT");
-	int len;
 
 	out[0] = '\0';
 	if (!host[0])
 		return;
-	len = snprintf(out, CONFIG_PATH_MAX + 1,
-		       strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
+	int len = snprintf(out, CONFIG_PATH_MAX + 1,
+			   strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
 	if (len > (int)CONFIG_PATH_MAX)
 		out[0] = '\0';
 }

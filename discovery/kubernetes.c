@@ -168,10 +168,9 @@ static void read_namespace_file(struct kubernetes *k, struct poller *poller)
 	const char *token_file = k->config->kubernetes_token_file;
 	int dir_len = (int)(strrchr(token_file, '/') - token_file);
 	char path[CONFIG_PATH_MAX + 32];
-	struct fetch_request request;
 
 	(void)snprintf(path, sizeof(path), "%.*s/namespace", dir_len, token_file);
-	request = fetch_request_make("READ", path, FILE_TIMEOUT_MS);
+	struct fetch_request request = fetch_request_make("READ", path, FILE_TIMEOUT_MS);
 	request.file = path;
 	request.no_proxy = true;
 	fetch_request_add_path(&request, "line");
@@ -374,7 +373,6 @@ static void handle_error(struct kubernetes *k, struct poller *poller, const stru
 static void finish_list(struct kubernetes *k, struct poller *poller, struct bytes resource_version)
 {
 	const char *url;
-	struct fetch_request request;
 
 	for (enum service i = 0; i < SERVICE_COUNT && !k->seen[SERVICE_COUNT]; i++)
 		if (k->services[i][0] && !k->seen[i])
@@ -389,7 +387,7 @@ static void finish_list(struct kubernetes *k, struct poller *poller, struct byte
 		poller_finish(poller);
 		return;
 	}
-	request = make_request(k, url);
+	struct fetch_request request = make_request(k, url);
 	request.first_line_only = true;
 	fetch_request_add_path(&request, "type");
 	poller_finish_and_watch(poller, &request);
@@ -398,7 +396,6 @@ static void finish_list(struct kubernetes *k, struct poller *poller, struct byte
 static void handle_response(void *context, struct poller *poller, struct fetch_response *response)
 {
 	struct kubernetes *k = context;
-	struct list_page page;
 
 	if (!k->namespace_name[0]) {
 		handle_namespace_file(k, poller, response);
@@ -408,7 +405,7 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 		poller_fail_response(poller, sources[k->source].resource, response);
 		return;
 	}
-	page = parse_page(k, poller, response);
+	struct list_page page = parse_page(k, poller, response);
 	if (page.status == 200 && page.continue_token.len == 0)
 		finish_list(k, poller, page.resource_version);
 	else if (page.status == 200 || page.status == 410)

@@ -177,12 +177,11 @@ static void expedite_beacon(struct multicast *m, uint64_t now_us)
 void multicast_handle_beacon(struct multicast *m, const struct event *event, struct outbox *outbox)
 {
 	struct beacon beacon;
-	enum err err;
 
 	must(event->kind == EVENT_BEACON);
 	if (id_equal(event->beacon.sender, m->config->id))
 		return; /* our own beacon, looped back */
-	err = beacon_decode(event->beacon.body, &beacon);
+	enum err err = beacon_decode(event->beacon.body, &beacon);
 	m->decode_err = err;
 	if (err != OK)
 		return;

@@ -399,14 +399,13 @@ void poller_wake(struct poller *poller, const struct event *event, struct outbox
 void poller_handle_fetched(struct poller *poller, const struct event *event, struct outbox *outbox)
 {
 	struct fetch_response response;
-	enum err err;
 
 	must(event->kind == EVENT_FETCHED);
 	if (event->fetched.token != poller->token ||
 	    (poller->state == POLLER_WAITING && poller->watch_token == 0))
 		return; /* another poller's request, or an abandoned one */
 	begin_step(poller, event, outbox);
-	err = fetch_response_decode(event->fetched.body, &response);
+	enum err err = fetch_response_decode(event->fetched.body, &response);
 	if (poller->state == POLLER_WAITING)
 		handle_watch_response(poller,
 				      err == OK ? &response : &(struct fetch_response){.err = err});

@@ -84,10 +84,9 @@ __attribute__((format(printf, 2, 3))) static enum err print_line(struct buffer *
 {
 	char text[256];
 	va_list args;
-	int len;
 
 	va_start(args, format);
-	len = vsnprintf(text, sizeof(text), format, args);
+	int len = vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	must(len > 0 && (size_t)len < sizeof(text));
 	return buffer_append(out, bytes_of(text, (size_t)len));

@@ -15,10 +15,9 @@ int fail(int code, const char *format, ...)
 {
 	va_list args;
 	char *text;
-	int len;
 
 	va_start(args, format);
-	len = vasprintf(&text, format, args);
+	int len = vasprintf(&text, format, args);
 	va_end(args);
 	must(len >= 0);
 	text_sanitize(text, true); /* the message may quote untrusted text */

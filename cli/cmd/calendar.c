@@ -53,7 +53,6 @@ static int load_zone(const char *name, struct calendar_record *entry)
 {
 	char path[sizeof(ZONEINFO_DIR) + NAME_MAX_LEN + 2];
 	AUTO_BUFFER file = BUFFER_INIT(1u << 16);
-	enum err err;
 
 	if (!name || !strcmp(name, "UTC")) {
 		memcpy(entry->zone_name, "UTC", sizeof("UTC"));
@@ -63,7 +62,7 @@ static int load_zone(const char *name, struct calendar_record *entry)
 	if (!calendar_zone_name_is_valid(name))
 		return fail_unknown_zone(name);
 	snprintf(path, sizeof(path), ZONEINFO_DIR "/%s", name);
-	err = file_read(path, &file);
+	enum err err = file_read(path, &file);
 	if (err == OK)
 		err = timezone_parse(buffer_bytes(&file), (int64_t)time(NULL), &entry->zone);
 	if (err != OK)

@@ -134,8 +134,6 @@ static int check_existing_keyring(struct join *join)
 static int fail_unreachable(const struct join *join, const char *host, struct addr addr,
 			    enum connect_result result)
 {
-	struct connect_hint hint;
-
 	must(result != CONNECT_OK);
 	if (result == CONNECT_UNKNOWN_HOST)
 		return fail(EXIT_UNAVAILABLE, "%s: no such host", host);
@@ -145,7 +143,7 @@ static int fail_unreachable(const struct join *join, const char *host, struct ad
 			"%s does not know the invite's key: it is not a member of cluster \"%s\", "
 			"or the key has changed; get a new invite",
 			addr_text(addr).s, join->invite.ring.cluster);
-	hint = hint_for_connect_error(result, addr);
+	struct connect_hint hint = hint_for_connect_error(result, addr);
 	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
 }
 
@@ -154,10 +152,9 @@ static int read_contact_status(struct join *join, struct remote *remote)
 {
 	char text[ADDR_TEXT_LEN];
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	int code;
+	int code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
+			       &body);
 
-	code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-			   &body);
 	if (code != EXIT_OK) {
 		fail(code, "cannot get the status of %s: %s", addr_text(remote->addr).s,
 		     remote->error);
@@ -250,7 +247,6 @@ static int find_secure_contact(struct join *join)
 static int find_contact(struct join *join)
 {
 	struct addr addrs[ADDRESSES_MAX], own_addr;
-	int code;
 
 	if (join->invite.is_secure)
 		return find_secure_contact(join);
@@ -261,7 +257,7 @@ static int find_contact(struct join *join)
 						ADDRESSES_MAX);
 		return try_addresses(join, join->invite.address, addrs, count);
 	}
-	code = address_select_or_report(join->config, &own_addr);
+	int code = address_select_or_report(join->config, &own_addr);
 	if (code != EXIT_OK)
 		return code;
 	fprintf(stderr, "listening for the cluster…\n");
@@ -483,15 +479,14 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");
 	struct buffer status = BUFFER_INIT(FRAME_MAX);
 	struct remote remote;
-	int code;
 
 	enum connect_result result =
 		remote_open(&remote, local->ring, local->addr, join->contact, CONNECT_TIMEOUT_MS);
 	if (result != CONNECT_OK)
 		return fail_unreachable(join, "", join->contact, result);
 	printf("checked both ways: %u tcp ok", join->contact.port);
-	code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-			   &status);
+	int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
+			       &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
 	buffer_fini(&status);
 	if (code != EXIT_OK)

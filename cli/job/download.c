@@ -231,7 +231,6 @@ static void locate_again(struct downloader *d, struct result_source *source)
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
 	struct result_source *source = &reader->source;
-	int code;
 
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
 		locate_again(d, source);
@@ -240,7 +239,7 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 		return EXIT_OK;
 	}
 	d->failing_since_ms = 0;
-	code = read_archive(d, reader);
+	int code = read_archive(d, reader);
 	const bool gives_up = d->c->fd >= 0 && results_reader_gives_up(reader);
 
 	while (!gives_up && should_retry(d, code)) {

@@ -188,9 +188,8 @@ int source_encode_submit(const struct job_source *source, char key[JOB_KEY_MAX +
 	AUTO_BUFFER text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
 	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
-	int code;
+	int code = parse_file(source, false, &text, &parameters, &file);
 
-	code = parse_file(source, false, &text, &parameters, &file);
 	if (code == EXIT_OK) {
 		if (key[0])
 			memcpy(file.submit.key, key, strlen(key) + 1);
@@ -237,9 +236,8 @@ int source_check(const struct job_source *source)
 	AUTO_BUFFER text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
 	AUTO_BUFFER parameters = BUFFER_INIT(JOB_TEXT_MAX);
 	struct job_file file;
-	int code;
+	int code = parse_file(source, true, &text, &parameters, &file);
 
-	code = parse_file(source, true, &text, &parameters, &file);
 	if (code == EXIT_OK) {
 		code = env_list_check(&file.submit.spec);
 		if (code == EXIT_OK)

@@ -281,7 +281,6 @@ static bool is_trusted_credentials_url(const char *url)
 						    "fd00:ec2::23"};
 	char host[ADDR_TEXT_LEN] = "";
 	struct addr addr, allowed;
-	size_t len;
 
 	if (strncmp(url, "https://", 8) == 0)
 		return true;
@@ -291,7 +290,7 @@ static bool is_trusted_credentials_url(const char *url)
 	if (memchr(url, '@', strcspn(url, "/?#")))
 		return false;
 	url += *url == '[';
-	len = strcspn(url, url[-1] == '[' ? "]/?#" : ":/?#");
+	size_t len = strcspn(url, url[-1] == '[' ? "]/?#" : ":/?#");
 	if (len >= sizeof(host))
 		return false;
 	memcpy(host, url, len);

@@ -27,7 +27,6 @@ static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i
 	const char *flag = argv[*i], *equals = strchr(flag, '=');
 	size_t len = equals ? (size_t)(equals - flag) : strlen(flag);
 	char name[NAME_SIZE], location[NAME_SIZE + 2];
-	const struct setting *setting;
 	struct config_source source = {.origin = ORIGIN_FLAG, .location = location};
 
 	if (len >= sizeof(name))
@@ -36,7 +35,7 @@ static enum err parse_flag(struct config *c, int argc, char *const *argv, int *i
 	config_normalize_name(location + 2, name, sizeof(name));
 	if (!equals && find_negated_flag(name))
 		return config_apply(c, find_negated_flag(name), "no", &source, error);
-	setting = config_find(name);
+	const struct setting *setting = config_find(name);
 	if (!setting)
 		return ERR_NOT_FOUND;
 	if (equals)
@@ -96,16 +95,14 @@ enum err config_parse_env(struct config *c, const char *const *environ,
 		const char *equals = strchr(*environ, '=');
 		char variable[NAME_SIZE], name[NAME_SIZE];
 		struct config_source source = {.origin = ORIGIN_ENVIRONMENT, .location = variable};
-		const struct setting *setting;
-		size_t len;
 
 		if (!equals || strncmp(*environ, "WITAN_", 6) != 0)
 			continue;
-		len = (size_t)(equals - *environ);
+		size_t len = (size_t)(equals - *environ);
 		if (!bytes_to_string(bytes_of(*environ, len), variable, sizeof(variable)))
 			continue;
 		config_normalize_name(variable + 6, name, sizeof(name));
-		setting = config_find(name);
+		const struct setting *setting = config_find(name);
 		if (setting)
 			err = config_apply(c, setting, equals + 1, &source, error);
 		else

@@ -22,12 +22,10 @@ static const char *copy_string(struct bytes text, char *out, size_t size)
 
 static enum err check_section(const char *name, const char *location, char *error)
 {
-	const char *suggestion;
-
 	for (size_t i = 0; sections[i]; i++)
 		if (strcasecmp(sections[i], name) == 0)
 			return OK;
-	suggestion = suggest_closest(name, sections);
+	const char *suggestion = suggest_closest(name, sections);
 	if (suggestion)
 		return config_error(error, location, "unknown section [%s]: did you mean [%s]?",
 				    name, suggestion);

@@ -308,7 +308,6 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 	struct config_field f = {.setting = setting, .location = source->location, .error = error};
 	char *field = (char *)c + setting->offset;
 	bool repeated = source->origin == c->origin[id] && source->origin != ORIGIN_DEFAULT;
-	enum err err;
 
 	must(id < SETTING_COUNT);
 	for (const char *p = value; *p; p++)
@@ -321,7 +320,7 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 		return error_duplicate(c, setting, source, error);
 	if (repeated)
 		memcpy(f.data, field, setting->size);
-	err = parse_unquoted(&f, value);
+	enum err err = parse_unquoted(&f, value);
 	if (err == OK && source->origin != ORIGIN_DEFAULT &&
 	    (setting->type == TYPE_TEXT || setting->type == TYPE_LIST))
 		err = check_round_trip(&f);

@@ -50,7 +50,6 @@ static void walk(struct extractor *extractor, json_t *value)
 void extract_json(struct extractor *extractor, struct bytes document)
 {
 	json_error_t error;
-	json_t *root;
 
 	/* Some servers send a byte order mark. */
 	bytes_strip_prefix(&document, BYTES("\xef\xbb\xbf"));
@@ -59,8 +58,8 @@ void extract_json(struct extractor *extractor, struct bytes document)
 			     FETCH_JSON_MAX >> 20);
 		return;
 	}
-	root = json_loadb((const char *)document.data, document.len,
-			  JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+	json_t *root = json_loadb((const char *)document.data, document.len,
+				  JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
 	if (root == NULL) {
 		extract_fail(extractor, ERR_MALFORMED,
 			     "the response is not valid JSON: line %d, column %d", error.line,

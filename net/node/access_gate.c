@@ -170,7 +170,6 @@ static bool admit_token(const struct gate *g)
 {
 	const bool is_director = g->n->lifecycle.is_director;
 	struct whoami_response caller;
-	enum token_status status;
 
 	if (is_job_token(g->request->token) && !rpc_method_allows_job(g->request->method))
 		return refuse(g, EXIT_DENIED,
@@ -178,8 +177,8 @@ static bool admit_token(const struct gate *g)
 	if (g->event->frame.purpose != PURPOSE_LOCAL && !is_director &&
 	    rpc_method_route(g->request->method) == ROUTE_DIRECTOR)
 		return true; /* this node only relays it */
-	status = whoami_from_token(store_map(g->n->store), g->request->token, g->n->wall_us,
-				   &caller);
+	enum token_status status = whoami_from_token(store_map(g->n->store), g->request->token,
+						     g->n->wall_us, &caller);
 	if ((status == TOKEN_UNKNOWN || status >= TOKEN_JOB_KEY_UNKNOWN) && !is_director)
 		return ask_director(g);
 	if (status != TOKEN_VALID)

@@ -40,9 +40,8 @@ static enum err read_boot_number(const struct node_options *options, uint64_t *b
 				 char error[200])
 {
 	AUTO_BUFFER text = BUFFER_INIT(64);
-	enum err err;
+	enum err err = options->disk->read(options->disk->self, "node/boot", &text);
 
-	err = options->disk->read(options->disk->self, "node/boot", &text);
 	*boot = 0;
 	*len = text.len;
 	if (err == OK) {

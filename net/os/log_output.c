@@ -78,11 +78,9 @@ void log_output_close(struct log_output *output)
 
 enum err log_output_reopen(struct log_output *output)
 {
-	int fd;
-
 	if (!output->path)
 		return OK;
-	fd = open_log_file(output->path);
+	int fd = open_log_file(output->path);
 	if (fd < 0)
 		return ERR_IO;
 	(void)close(output->fd);
@@ -148,11 +146,10 @@ static enum err format_json(const char *timestamp, const char *level, const char
 	char prefix[96];
 	const char *field;
 	size_t len;
-	enum err err;
 
 	(void)snprintf(prefix, sizeof(prefix),
 		       "{\"time\":\"%s\",\"level\":\"%s\",\"message\":", timestamp, level);
-	err = buffer_append(out, bytes_str(prefix));
+	enum err err = buffer_append(out, bytes_str(prefix));
 	if (err == OK)
 		err = json_append_string(out, bytes_str(text));
 	while (err == OK && (field = field_next(&fields, &len))) {
@@ -176,7 +173,6 @@ enum err log_output_format(bool json, enum log_level level, uint64_t wall_us, co
 	time_t seconds = (time_t)(wall_us / 1000000);
 	char date_time[32], timestamp[48], prefix[64];
 	struct tm tm;
-	enum err err;
 
 	(void)gmtime_r(&seconds, &tm);
 	(void)strftime(date_time, sizeof(date_time), "%Y-%m-%dT%H:%M:%S", &tm);
@@ -185,7 +181,7 @@ enum err log_output_format(bool json, enum log_level level, uint64_t wall_us, co
 	if (json)
 		return format_json(timestamp, log_level_name(level), fields, text, out);
 	(void)snprintf(prefix, sizeof(prefix), "%s %-5s ", timestamp, log_level_name(level));
-	err = buffer_append(out, bytes_str(prefix));
+	enum err err = buffer_append(out, bytes_str(prefix));
 	if (err == OK)
 		err = buffer_append(out, bytes_str(text));
 	return err == OK ? buffer_append(out, BYTES("\n")) : err;

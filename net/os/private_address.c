@@ -190,7 +190,6 @@ enum err private_address_select(const struct private_address_input *input, struc
 				char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	const struct interface *first = NULL;
-	uint32_t n;
 
 	must(input->interfaces || input->interface_count == 0);
 	must(input->ranges || input->range_count == 0);
@@ -198,7 +197,7 @@ enum err private_address_select(const struct private_address_input *input, struc
 	text[0] = '\0';
 	if (input->range_count > 0)
 		return select_by_ranges(input, out, text);
-	n = count_matches(input, FILTER_PRIVATE_DEFAULT_ROUTE, &first);
+	uint32_t n = count_matches(input, FILTER_PRIVATE_DEFAULT_ROUTE, &first);
 	if (n == 1)
 		return use_address(first, out);
 	if (n > 1)

@@ -66,14 +66,13 @@ static bool reserve_space(int fd, uint32_t size)
 int wal_prealloc_create(int dir_fd, const char *leaf, uint32_t size)
 {
 	int fd = claim_spare(dir_fd, leaf, size);
-	bool spare_in_progress;
 
 	if (fd >= 0)
 		return fd;
 	fd = openat(dir_fd, leaf, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -1;
-	spare_in_progress = faccessat(dir_fd, SPARE_TEMP_NAME, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+	bool spare_in_progress = faccessat(dir_fd, SPARE_TEMP_NAME, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 	if ((!spare_in_progress && zero_fill(fd, size)) || reserve_space(fd, size))
 		return fd;
 	close(fd);

@@ -282,11 +282,10 @@ static void bind_source_addr(struct stream *stream, struct addr to)
 void stream_dial(struct streams *s, uint64_t conn, struct addr to)
 {
 	union sockaddr_any sa;
-	struct stream *stream;
 
 	must(conn > s->last_conn);
 	must(to.family != ADDR_NONE);
-	stream = stream_new(s, false);
+	struct stream *stream = stream_new(s, false);
 	stream->state = STREAM_DIALLING;
 	stream_register(stream, conn);
 	sockaddr_from_addr(to, &sa);

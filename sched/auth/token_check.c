@@ -54,14 +54,13 @@ enum token_status token_verify(const struct kv *map, struct bytes token, uint64_
 			       struct principal *principal, struct token_record *record)
 {
 	struct job_token job_token;
-	struct token_hash hash;
 	struct user_record user;
 
 	if (job_token_parse(token, &job_token))
 		return verify_job_token(map, &job_token, wall_us, principal, record);
 	if (!token_is_well_formed(token))
 		return TOKEN_MALFORMED;
-	hash = token_hash_of(token);
+	struct token_hash hash = token_hash_of(token);
 	if (!token_record_read(map, &hash, record))
 		return TOKEN_UNKNOWN;
 	if (token_record_is_expired(record, wall_us))

@@ -150,11 +150,10 @@ enum err next_runs_set(struct next_runs *runs, struct bytes name,
 	struct next_run *run = next_runs_find(runs, name);
 	char error[CRON_ERROR_MAX];
 	struct cron cron;
-	uint32_t zone_index;
 
 	if (cron_parse(record->cron, &cron, error) != OK)
 		return ERR_USAGE;
-	zone_index = find_or_add_zone(runs, record->zone_name, &record->zone);
+	uint32_t zone_index = find_or_add_zone(runs, record->zone_name, &record->zone);
 	if (!run && zone_index < TIMEZONES_MAX)
 		run = add_entry(runs, name);
 	if (!run || zone_index == TIMEZONES_MAX)

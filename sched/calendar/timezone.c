@@ -264,8 +264,6 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 {
 	struct time_zone zone = {0};
 	struct data_block block;
-	struct bytes rule;
-	enum err err;
 
 	if (!parse_data_block(file, 4, &block))
 		return ERR_MALFORMED;
@@ -276,12 +274,12 @@ enum err timezone_parse(struct bytes file, int64_t now_s, struct time_zone *out)
 		return ERR_MALFORMED;
 	file = bytes_of(file.data + block.size, file.len - block.size);
 	zone.initial_offset = (int32_t)read_be32(block.types);
-	err = read_transitions(&block, now_s - HISTORY_SECONDS, &zone);
+	enum err err = read_transitions(&block, now_s - HISTORY_SECONDS, &zone);
 	if (err != OK)
 		return err;
 	if (!accept_char(&file, '\n'))
 		return ERR_MALFORMED;
-	rule = bytes_split(file, '\n', &file);
+	struct bytes rule = bytes_split(file, '\n', &file);
 	if (rule.len == 0) /* no rule: keep the last offset */
 		zone.rule.std_offset = zone.rule.dst_offset =
 			zone.transition_count ? zone.transitions[zone.transition_count - 1].offset
@@ -354,12 +352,11 @@ static bool is_valid_day(const struct tz_day *rule_day)
 void timezone_decode(struct unpack *u, struct time_zone *out)
 {
 	struct time_zone zone = {0};
-	uint32_t n;
 
 	if (unpack_array(u, 6) != 6)
 		unpack_fail(u, ERR_VERSION);
 	zone.initial_offset = decode_bounded(u, OFFSET_MAX);
-	n = unpack_array(u, 0);
+	uint32_t n = unpack_array(u, 0);
 	if (n % 2 != 0 || n / 2 > TIMEZONE_TRANSITIONS_MAX)
 		unpack_fail(u, ERR_MALFORMED);
 	for (uint32_t i = 0; i < n / 2 && unpack_err(u) == OK; i++) {

@@ -81,12 +81,11 @@ void apply_snapshot(struct director *d)
 
 static void apply_job(struct director *d, struct bytes name, struct bytes record, bool deleted)
 {
-	struct job_entry *entry;
 	struct job job;
 	struct id id;
 
 	memcpy(id.b, name.data, sizeof(id.b));
-	entry = job_index_find(&d->jobs, id);
+	struct job_entry *entry = job_index_find(&d->jobs, id);
 	admission_drop_pending(d, id);
 	if (deleted) {
 		if (entry)

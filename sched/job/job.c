@@ -479,7 +479,6 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 {
 	uint32_t next = job_next_step(job, from_step);
 	char label[STEP_LABEL_MAX];
-	bool pause;
 
 	if (next == job_spec_step_count(&job->spec)) {
 		end_successfully(job, reason, stamp_us);
@@ -489,7 +488,7 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 	job->failed_tries = 0;
 	job->rejections = 0;
 	job_step_label(job, next, label);
-	pause = job_spec_step(&job->spec, next).pause_before;
+	bool pause = job_spec_step(&job->spec, next).pause_before;
 	if (job->state == JOB_ABORTING) {
 		end_job(job, JOB_ABORTED, "", stamp_us);
 		snprintf(job->reason, sizeof(job->reason), "aborted before step %s", label);
@@ -731,11 +730,10 @@ const char *job_skip_check(enum step_state state, bool running)
 const char *job_skip(struct job *job, uint32_t step, uint64_t stamp_us, struct buffer *scratch)
 {
 	struct step_result result = step_results_at(job->step_results, step);
-	const char *reason;
 
 	must(step < job_spec_step_count(&job->spec));
-	reason = job_skip_check(result.state,
-				step == job->step && job_state_is_assigned(job->state));
+	const char *reason = job_skip_check(result.state,
+					    step == job->step && job_state_is_assigned(job->state));
 	if (reason)
 		return reason[0] ? reason : NULL;
 	result.state = STEP_SKIPPED;

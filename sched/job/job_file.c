@@ -17,11 +17,9 @@
 
 static struct step_draft *add_draft(struct job_file_parser *parser)
 {
-	struct step_draft *draft;
-
 	parser->drafts =
 		grow_resize(parser->drafts, parser->draft_count + 1, sizeof(*parser->drafts));
-	draft = &parser->drafts[parser->draft_count++];
+	struct step_draft *draft = &parser->drafts[parser->draft_count++];
 	*draft = (struct step_draft){0};
 	buffer_init(&draft->run, JOB_SIZE_MAX);
 	buffer_init(&draft->command, JOB_SIZE_MAX);
@@ -33,7 +31,6 @@ static struct step_draft *add_draft(struct job_file_parser *parser)
 static enum err begin_step(struct job_file_parser *parser, struct bytes name)
 {
 	char text[NAME_MAX_LEN + 1] = "";
-	struct step_draft *draft;
 
 	if (name.len == 0 || name.len > NAME_MAX_LEN)
 		return job_file_error(parser,
@@ -45,7 +42,7 @@ static enum err begin_step(struct job_file_parser *parser, struct bytes name)
 			return job_file_error(parser, "duplicate step %s", text);
 	if (parser->draft_count > STEPS_MAX)
 		return job_file_error(parser, "more than %u steps", STEPS_MAX);
-	draft = add_draft(parser);
+	struct step_draft *draft = add_draft(parser);
 	memcpy(draft->step.name, text, sizeof(text));
 	return OK;
 }
@@ -65,7 +62,6 @@ static enum err parse_section_header(struct job_file_parser *parser, struct byte
 	static const char *const choices[] = {"job", "parameter", "step", NULL};
 	struct bytes keyword = bytes_split(parser->ini.name, ' ', name);
 	char text[32] = "";
-	const char *suggestion;
 
 	*name = bytes_trim(*name, " ");
 	(void)bytes_to_string(keyword, text, sizeof(text));
@@ -74,7 +70,7 @@ static enum err parse_section_header(struct job_file_parser *parser, struct byte
 			*section = (enum section_kind)(SECTION_JOB + i);
 			return OK;
 		}
-	suggestion = suggest_closest(text, choices);
+	const char *suggestion = suggest_closest(text, choices);
 	if (suggestion)
 		return job_file_error(parser, "unknown section [%s]: did you mean [%s]?", text,
 				      suggestion);
@@ -176,7 +172,6 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 {
 	struct job_file_parser parser = {
 		.options = options, .out = out, .error = error, .ini.line = 1};
-	enum err err;
 
 	*out = (struct job_file){0};
 	buffer_init(&out->steps, JOB_SIZE_MAX);
@@ -193,7 +188,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&parser.constraints, JOB_TEXT_MAX);
 	buffer_init(&parser.mounts, IMAGE_MOUNTS_SIZE);
 	add_draft(&parser)->step.backoff_ms = STEP_BACKOFF_MS;
-	err = read_parameters(&parser, text);
+	enum err err = read_parameters(&parser, text);
 	if (err == OK)
 		err = read_job_and_steps(&parser, text);
 	if (err == OK)

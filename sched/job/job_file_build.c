@@ -73,15 +73,13 @@ static enum err build_mounts(struct job_file_parser *parser)
 
 static enum err build_step(struct job_file_parser *parser, struct step_draft *draft)
 {
-	enum err err;
-
 	if (!draft->run_line && draft != parser->drafts)
 		return job_file_error(parser, "step %s has no `run`", draft->step.name);
 	for (const struct job_attribute *a = job_attributes; a->name; a++)
 		if (a->scope == OF_EACH_STEP && !draft->has_attribute[a - job_attributes])
 			job_attribute_set(a, &draft->step,
 					  job_attribute_get(a, &parser->drafts[0].step));
-	err = build_command(parser, draft);
+	enum err err = build_command(parser, draft);
 	if (err == OK)
 		err = encode_constraints(parser, &draft->constraints, &draft->encoded_constraints);
 	draft->step.command = buffer_bytes(&draft->command);
@@ -175,7 +173,6 @@ enum err job_file_build(struct job_file_parser *parser)
 {
 	struct job_spec *spec = &parser->out->submit.spec;
 	AUTO_BUFFER packed = BUFFER_INIT(JOB_SIZE_MAX);
-	const char *problem;
 	enum err err = build_command_or_steps(parser);
 
 	parser->error_line = 0;
@@ -192,7 +189,7 @@ enum err job_file_build(struct job_file_parser *parser)
 		return err;
 	spec->dependencies = buffer_bytes(&parser->out->dependencies);
 	spec->constraints = buffer_bytes(&parser->out->constraints);
-	problem = validate(parser->out);
+	const char *problem = validate(parser->out);
 	if (parser->out->uploads.len > 0 && spec->exec_options.files.upload.size == 0 &&
 	    !parser->options->allow_secrets && !parser->options->stores_uploads)
 		problem = "upload: the files are not stored; use the witan command, or add "

@@ -77,8 +77,6 @@ static void remove_env(struct job_file_parser *parser, const char *entry)
 
 enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 {
-	char *copy;
-
 	if (value[0] == '=' || !strchr(value, '='))
 		return job_file_error(parser, "env: expected NAME=value, not `%.64s`", value);
 	if (strlen(value) > JOB_TEXT_MAX)
@@ -86,7 +84,7 @@ enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 	remove_env(parser, value);
 	if (parser->env_count == ARGV_MAX)
 		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
-	copy = must_strdup(value);
+	char *copy = must_strdup(value);
 	parser->env = grow_resize(parser->env, parser->env_count + 1, sizeof(*parser->env));
 	parser->env[parser->env_count++] = copy;
 	return OK;

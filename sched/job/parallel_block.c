@@ -234,13 +234,12 @@ const char *parallel_skip_step(struct job *job, uint32_t step, uint64_t stamp_us
 	struct step_result result = step_results_at(job->step_results, step);
 	struct parallel_step steps[STEPS_MAX];
 	uint32_t n = parallel_steps_list(job, steps), index = 0, succeeded = 0;
-	const char *reason;
 
 	must(job->parallel_steps.len > 0);
 	while (index < n && steps[index].step != step)
 		index++;
-	reason = job_skip_check(result.state,
-				index < n && job_state_is_assigned(steps[index].state));
+	const char *reason = job_skip_check(result.state,
+					    index < n && job_state_is_assigned(steps[index].state));
 	if (reason)
 		return reason[0] ? reason : NULL;
 	result.state = STEP_SKIPPED;

@@ -76,11 +76,10 @@ bool parallel_steps_find(struct bytes encoded, uint32_t step, struct parallel_st
 {
 	struct parallel_step member = {.step = step + 1};
 	struct unpack u;
-	uint32_t n;
 
 	if (encoded.len == 0)
 		return false;
-	n = unpack_begin(&u, encoded, 2);
+	uint32_t n = unpack_begin(&u, encoded, 2);
 	(void)unpack_bool(&u);
 	for (uint32_t i = 1; i < n && member.step != step; i++)
 		member = decode_step(&u);

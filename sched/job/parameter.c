@@ -54,8 +54,6 @@ static struct parameter *find_parameter(const struct parameters *params, struct 
 struct parameter *parameter_add(struct parameters *params, struct bytes name,
 				char error[PARAMETER_ERROR_MAX])
 {
-	struct parameter *param;
-
 	if (!is_valid_name(name)) {
 		(void)usage_error(error,
 				  "a parameter name must be at most %u lower-case letters, digits "
@@ -72,7 +70,7 @@ struct parameter *parameter_add(struct parameters *params, struct bytes name,
 		return NULL;
 	}
 	params->items = grow_resize(params->items, params->count + 1, sizeof(*params->items));
-	param = &params->items[params->count++];
+	struct parameter *param = &params->items[params->count++];
 	*param = (struct parameter){0};
 	memcpy(param->name, name.data, name.len);
 	return param;
@@ -128,14 +126,13 @@ static enum err unknown_parameter_error(const struct parameters *params, struct 
 {
 	const char *names[PARAMETERS_MAX + 1];
 	char text[PARAMETER_NAME_MAX + 1] = "";
-	const char *suggestion;
 
 	if (name.len < sizeof(text) && name.len > 0)
 		memcpy(text, name.data, name.len);
 	for (uint32_t i = 0; i < params->count; i++)
 		names[i] = params->items[i].name;
 	names[params->count] = NULL;
-	suggestion = suggest_closest(text, names);
+	const char *suggestion = suggest_closest(text, names);
 	if (suggestion)
 		return usage_error(error, "unknown parameter `%.*s`: did you mean `%s`?",
 				   TRUNCATED(name), suggestion);
@@ -225,7 +222,6 @@ static enum err resolve_reference(const struct parameters *params, struct bytes 
 				  struct bytes *value, size_t *len, char error[PARAMETER_ERROR_MAX])
 {
 	const uint8_t *close = text.len ? memchr(text.data, '}', text.len) : NULL;
-	const struct parameter *param;
 	struct bytes name;
 
 	if (text.len < 2 || text.data[1] != '{')
@@ -235,7 +231,7 @@ static enum err resolve_reference(const struct parameters *params, struct bytes 
 	if (!close)
 		return usage_error(error, "`${` has no closing `}`");
 	name = bytes_of(text.data + 2, (size_t)(close - text.data) - 2);
-	param = find_parameter(params, name);
+	const struct parameter *param = find_parameter(params, name);
 	if (!param)
 		return unknown_parameter_error(params, name, error);
 	*value = param->value;

@@ -99,7 +99,6 @@ enum err job_steps_encode(const struct job_step *steps, uint32_t count, struct b
 static struct job_step decode_step(struct unpack *u)
 {
 	struct job_step step = {0};
-	uint32_t flags;
 
 	if (unpack_array(u, STEP_FIELDS) != STEP_FIELDS)
 		unpack_fail(u, ERR_VERSION); /* an unknown field could change the meaning */
@@ -108,7 +107,7 @@ static struct job_step decode_step(struct unpack *u)
 	step.timeout_ms = unpack_u64(u);
 	step.retries = unpack_u32(u);
 	step.backoff_ms = unpack_u32(u);
-	flags = unpack_u32(u);
+	uint32_t flags = unpack_u32(u);
 	if (flags & ~(uint32_t)KNOWN_FLAGS)
 		unpack_fail(u, ERR_VERSION);
 	step.pause_before = flags & FLAG_PAUSE_BEFORE;
@@ -488,7 +487,6 @@ void job_spec_encode(struct pack *p, const struct job_spec *spec)
 void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *spec)
 {
 	bool extended = field_count > BASE_FIELDS;
-	uint32_t on_lost;
 
 	*spec = (struct job_spec){0};
 	spec->command = unpack_strings(u, extended ? 0 : 1, JOB_ARGUMENTS_MAX);
@@ -497,7 +495,7 @@ void job_spec_decode(struct unpack *u, uint32_t field_count, struct job_spec *sp
 	unpack_str(u, spec->user, sizeof(spec->user));
 	unpack_str(u, spec->directory, sizeof(spec->directory));
 	spec->timeout_ms = unpack_u64(u);
-	on_lost = unpack_u32(u);
+	uint32_t on_lost = unpack_u32(u);
 	spec->priority = unpack_u32(u);
 	spec->kill_after_ms = unpack_u32(u);
 	spec->max_output = unpack_u64(u);

@@ -17,11 +17,10 @@ enum err submit_request_decode(struct bytes body, struct submit_request *out)
 {
 	struct unpack u;
 	struct submit_request request = {0};
-	uint32_t n;
 
 	if (body.len > JOB_SIZE_MAX)
 		return ERR_TOO_BIG;
-	n = unpack_begin(&u, body, 2);
+	uint32_t n = unpack_begin(&u, body, 2);
 	unpack_str(&u, request.key, sizeof(request.key));
 	job_spec_decode(&u, n ? n - 1 : 0, &request.spec);
 	if (unpack_end(&u, 0) != OK)

@@ -66,13 +66,12 @@ enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffe
 enum err batch_reader_init(struct bytes encoded, struct batch_reader *r)
 {
 	struct unpack u;
-	uint32_t elements;
 
 	if (encoded.len > BATCH_MAX)
 		return ERR_TOO_BIG;
 	unpack_begin(&u, encoded, 2);
 	r->timestamp_us = unpack_u64(&u);
-	elements = unpack_array(&u, 0);
+	uint32_t elements = unpack_array(&u, 0);
 	if (elements % 2 != 0)
 		unpack_fail(&u, ERR_MALFORMED);
 	r->count = elements / 2;

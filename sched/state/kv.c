@@ -150,11 +150,9 @@ static struct tree_node *insert(struct tree_node *n, struct kv_page *page)
 /* Replace the page whose first key is `key`, which must exist. */
 static struct tree_node *replace_page(struct tree_node *n, struct bytes key, struct kv_page *page)
 {
-	int order;
-
 	must(n != NULL);
 	n = make_exclusive(n);
-	order = bytes_cmp(key, kv_page_first_key(n->page));
+	int order = bytes_cmp(key, kv_page_first_key(n->page));
 	if (order < 0) {
 		n->left = replace_page(n->left, key, page);
 	} else if (order > 0) {
@@ -169,8 +167,6 @@ static struct tree_node *replace_page(struct tree_node *n, struct bytes key, str
 /* Remove the leftmost node. The caller gets a reference to its page in `*min`. */
 static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 {
-	struct tree_node *rest;
-
 	n = make_exclusive(n);
 	if (n->left != NULL) {
 		n->left = remove_min(n->left, min);
@@ -178,7 +174,7 @@ static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 	}
 	*min = n->page;
 	(*min)->refs++;
-	rest = node_ref(n->right);
+	struct tree_node *rest = node_ref(n->right);
 	node_unref(n);
 	return rest;
 }
@@ -186,11 +182,9 @@ static struct tree_node *remove_min(struct tree_node *n, struct kv_page **min)
 /* Remove the node whose first key is `key`, which must exist. */
 static struct tree_node *remove_node(struct tree_node *n, struct bytes key)
 {
-	int order;
-
 	must(n != NULL);
 	n = make_exclusive(n);
-	order = bytes_cmp(key, kv_page_first_key(n->page));
+	int order = bytes_cmp(key, kv_page_first_key(n->page));
 	if (order < 0) {
 		n->left = remove_node(n->left, key);
 	} else if (order > 0) {
@@ -360,7 +354,6 @@ static void put_at(struct kv *kv, const struct position *pos, struct bytes key, 
 {
 	uint32_t old_len = pos->found ? pos->row.len : 0;
 	struct kv_page *page = pos->node == NULL ? NULL : pos->node->page;
-	struct kv_page *rest;
 
 	if (needs_new_page(pos, key.len + value.len)) {
 		kv->root = insert(kv->root, kv_page_create(key, value));
@@ -374,7 +367,7 @@ static void put_at(struct kv *kv, const struct position *pos, struct bytes key, 
 		return;
 	}
 	page = kv_page_copy_with(page, pos->row.offset, old_len, key, value);
-	rest = kv_page_split(&page);
+	struct kv_page *rest = kv_page_split(&page);
 	set_page_at(kv, pos, page);
 	if (rest != NULL)
 		kv->root = insert(kv->root, rest);

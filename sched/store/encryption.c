@@ -50,11 +50,10 @@ enum err encryption_open(const uint8_t key[32], const struct encryption_context 
 {
 	uint8_t aad[AAD_LEN];
 	unsigned long long len;
-	uint8_t *dest;
 
 	if (sealed.len < ENCRYPTION_OVERHEAD)
 		return ERR_TRUNCATED;
-	dest = buffer_reserve(out, sealed.len - ENCRYPTION_OVERHEAD + 1);
+	uint8_t *dest = buffer_reserve(out, sealed.len - ENCRYPTION_OVERHEAD + 1);
 	if (dest == NULL)
 		return ERR_FULL;
 	encode_aad(context, aad);

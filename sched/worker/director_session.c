@@ -89,20 +89,18 @@ void session_handle_member(struct director_session *s, const struct notification
 			   uint64_t now_us)
 {
 	const struct node_info *info = notification->member.info;
-	struct session_peer *scheduler;
-	bool was_alive;
 
 	if (notification->kind != NOTIFY_MEMBER || notification->member.view != VIEW_ALL ||
 	    !(info->roles & ROLE_SCHEDULER))
 		return;
 	bool alive = notification->member.state == MEMBER_ALIVE ||
 		     notification->member.state == MEMBER_SUSPECT;
-	scheduler = find_peer(s, info->id);
+	struct session_peer *scheduler = find_peer(s, info->id);
 	if (scheduler == NULL && alive)
 		scheduler = add_peer(s, info->id, false);
 	if (scheduler == NULL)
 		return;
-	was_alive = scheduler->alive;
+	bool was_alive = scheduler->alive;
 	scheduler->alive = alive || id_equal(info->id, s->self);
 	scheduler->addr = info->addr;
 	memcpy(scheduler->name, info->name, sizeof(scheduler->name));
@@ -140,14 +138,12 @@ static bool may_follow(const struct director_session *s, struct fence fence, boo
 bool session_handle_announce(struct director_session *s, const struct peer *from,
 			     struct fence fence, bool holds_attempts, struct peer *out)
 {
-	struct session_peer *scheduler;
-
 	if (!may_follow(s, fence, holds_attempts))
 		return false;
 	if (s->attached && id_equal(s->director.id, from->id) &&
 	    epoch_cmp(fence.epoch, s->highest_fence.epoch) == 0)
 		clear_attached(s); /* the director has dropped our session */
-	scheduler = find_peer(s, from->id);
+	struct session_peer *scheduler = find_peer(s, from->id);
 	if (scheduler == NULL)
 		scheduler = add_peer(s, from->id, true);
 	if (scheduler == NULL)

@@ -39,10 +39,9 @@ void host_load_update_memory(struct host_load *load, struct bytes text)
 {
 	char lines[HOST_LOAD_TEXT_MAX + 1];
 	uint64_t total, available;
-	const char *match;
 
 	bytes_to_string(text, lines, sizeof(lines));
-	match = strstr(lines, "MemAvailable:");
+	const char *match = strstr(lines, "MemAvailable:");
 	if (!match || sscanf(match, "MemAvailable: %" SCNu64, &available) != 1 ||
 	    sscanf(lines, "MemTotal: %" SCNu64, &total) != 1 || total == 0 || available > total)
 		return;

@@ -68,13 +68,12 @@ enum err txn_read_job(const struct director *d, const struct job_entry *entry, s
 
 	const struct pending_submit *pending =
 		entry->parent ? entry->parent->pending_submit : entry->pending_submit;
-	enum err err;
 
 	if (pending)
 		value = buffer_bytes(&pending->record);
 	else if (!state_find(d->map, state_key_job(entry->id), &value))
 		return ERR_NOT_FOUND;
-	err = job_decode(value, out);
+	enum err err = job_decode(value, out);
 	if (err == OK && entry->parent && !parallel_select_step(out, entry->step))
 		err = ERR_NOT_FOUND;
 	return err;

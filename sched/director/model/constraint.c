@@ -11,12 +11,10 @@ void constraint_reader_init(struct constraint_reader *reader, struct bytes const
 
 bool constraint_reader_next(struct constraint_reader *reader, struct selector *out)
 {
-	struct bytes text;
-
 	if (reader->remaining == 0)
 		return false;
 	reader->remaining--;
-	text = unpack_text(&reader->u, JOB_TEXT_MAX);
+	struct bytes text = unpack_text(&reader->u, JOB_TEXT_MAX);
 	if (!certified_constraint_parse(text, out))
 		*out = selector_parse(text);
 	return unpack_err(&reader->u) == OK;

@@ -319,13 +319,11 @@ static void update_array(struct job_index *index, struct array_state *array, con
 
 static void link_to_array(struct job_index *index, struct job_entry *entry, const struct job *job)
 {
-	struct array_state *array;
-
 	if (!job_is_array(job) && !job_is_element(job))
 		return;
 	entry->array_slot = array_index_find_or_add(&index->arrays,
 						    job_is_array(job) ? job->id : job->array_id);
-	array = index->arrays.slots[entry->array_slot];
+	struct array_state *array = index->arrays.slots[entry->array_slot];
 	if (!job_is_array(job))
 		return;
 	array->entry = entry;
@@ -771,14 +769,13 @@ static uint32_t load_entries(struct job_index *index, const struct kv *map)
 
 	while (kv_next(map, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_JOB) {
 		struct job job;
-		struct job_entry *entry;
 
 		if (job_decode(value, &job) != OK ||
 		    memcmp(job.id.b, name.data, sizeof(job.id.b)) != 0) {
 			unreadable++;
 			continue;
 		}
-		entry = job_table_add(index, job.id);
+		struct job_entry *entry = job_table_add(index, job.id);
 		copy_from_record(index, entry, &job);
 		update_step_entries(index, entry, &job);
 		update_dependencies(index, &job);
@@ -788,7 +785,6 @@ static uint32_t load_entries(struct job_index *index, const struct kv *map)
 
 void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unreadable)
 {
-	struct job_entry **sorted;
 	size_t n = 0;
 
 	for (uint32_t i = 0; i < index->workers->count; i++) {
@@ -804,7 +800,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 		index->workers->groups[i]->active_jobs = 0;
 	job_index_fini(index);
 	*unreadable = load_entries(index, map);
-	sorted = must_calloc(index->count + 1, sizeof(struct job_entry *));
+	struct job_entry **sorted = must_calloc(index->count + 1, sizeof(struct job_entry *));
 	for (size_t i = 0; i < index->capacity; i++)
 		if (index->table[i])
 			sorted[n++] = index->table[i];

@@ -72,8 +72,6 @@ struct job_entry *job_index_find_step(const struct job_index *index, struct atte
 
 struct job_entry *job_table_allocate(struct job_index *index)
 {
-	struct job_entry *entry;
-
 	if (TAILQ_EMPTY(&index->free_entries)) {
 		struct job_slab *slab = must_calloc(1, sizeof(*slab));
 
@@ -81,7 +79,7 @@ struct job_entry *job_table_allocate(struct job_index *index)
 		for (uint32_t i = 0; i < SLAB_ENTRIES; i++)
 			TAILQ_INSERT_HEAD(&index->free_entries, &slab->entries[i], link);
 	}
-	entry = TAILQ_FIRST(&index->free_entries);
+	struct job_entry *entry = TAILQ_FIRST(&index->free_entries);
 	TAILQ_REMOVE(&index->free_entries, entry, link);
 	memset(entry, 0, sizeof(*entry));
 	return entry;

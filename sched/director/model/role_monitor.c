@@ -366,16 +366,14 @@ void role_monitor_turn(struct role_monitor *monitor, const struct role_observati
 		       struct outbox *outbox)
 {
 	struct role_observation observed = *observation;
-	uint64_t leaderless_us;
-	enum role_state to;
 
 	if (observed.now_us < monitor->now_us)
 		observed.now_us = monitor->now_us;
 	monitor->now_us = observed.now_us;
 	must(observed.now_us >= monitor->director_seen_us);
-	leaderless_us = observed.now_us - monitor->director_seen_us;
+	uint64_t leaderless_us = observed.now_us - monitor->director_seen_us;
 	apply_observation(monitor, &observed);
-	to = target_state(monitor, &observed);
+	enum role_state to = target_state(monitor, &observed);
 	while (monitor->state != to)
 		transition(monitor, role_next_state(monitor->state, to), leaderless_us, &observed,
 			   outbox);

@@ -48,12 +48,11 @@ void timer_heap_add(struct timer_heap *heap, struct timer_node *node, uint64_t d
 void timer_heap_remove(struct timer_heap *heap, struct timer_node *node)
 {
 	uint32_t index = node->index;
-	struct timer_node *last;
 
 	if (index == 0)
 		return;
 	must(heap->nodes[index] == node);
-	last = heap->nodes[heap->count--];
+	struct timer_node *last = heap->nodes[heap->count--];
 	if (last != node)
 		sift(heap, last, index);
 	*node = (struct timer_node){0};

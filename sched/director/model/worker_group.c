@@ -189,12 +189,11 @@ static void add_member(struct worker_group *group, struct worker_entry *worker, 
 void worker_group_refresh(const struct worker_table *table, struct worker_group *group)
 {
 	struct listed_member listed[GROUP_MEMBERS_MAX];
-	uint32_t listed_count;
 	struct selector failed;
 
 	if (group->table_version == table->version)
 		return;
-	listed_count = read_members(group->record.members, listed);
+	uint32_t listed_count = read_members(group->record.members, listed);
 	free(group->members);
 	/* A worker is added once, even if the record lists it repeatedly. */
 	group->members = must_calloc(table->count + 1, sizeof(*group->members));

@@ -316,14 +316,12 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 			   group->record.policy != POLICY_LEAST_LOADED;
 	const struct group_member *best = NULL;
 	uint64_t best_score = 0;
-	uint32_t start;
 
 	worker_group_refresh(table, group);
-	start = round_robin_start(group);
+	uint32_t start = round_robin_start(group);
 	for (uint32_t i = 0; i < group->member_count; i++) {
 		const struct group_member *member =
 			&group->members[(start + i) % group->member_count];
-		uint64_t score;
 
 		if (best && member->priority < best->priority)
 			continue;
@@ -333,7 +331,7 @@ static struct worker_entry *select_worker(const struct worker_table *table,
 		    fit_check(table, member->worker, &req->need, req->flow) != FIT_OK ||
 		    placement_check_attributes(table, member->worker, req) != PLACEMENT_OK)
 			continue; /* the tests of placement_check, cheapest first */
-		score = score_worker(req, member->worker);
+		uint64_t score = score_worker(req, member->worker);
 		if (best && member->priority == best->priority && score <= best_score)
 			continue;
 		best = member;

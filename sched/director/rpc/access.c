@@ -143,12 +143,11 @@ void rpc_handle_login_begin(struct director *d, const struct rpc_request *reques
 /* Returns false, having responded, unless the caller may read the job's output. */
 static bool check_output(struct director *d, struct id id, const struct reply_target *reply)
 {
-	const struct job_entry *entry;
 	struct job job;
 
 	if (reply->caller.role == ACCESS_ADMIN)
 		return true; /* even if the job has left the history */
-	entry = job_lookup(d, id_text(id).s, reply);
+	const struct job_entry *entry = job_lookup(d, id_text(id).s, reply);
 	return entry && authorize_read_own_job(d, entry, &job, reply);
 }
 

@@ -50,19 +50,17 @@ static const char *validate_entry(const struct director *d, const char *name,
 	struct job_file file;
 	struct cron cron;
 	uint32_t owner = record->uid;
-	const char *refusal;
-	enum err err;
 
 	*code = EXIT_USAGE;
 	if (cron_parse(record->cron, &cron, reason) != OK)
 		return reason;
-	err = record->service[0] ? service_records_build_job(d, record->service, &options, &file,
-							     &owner, reason)
-				 : job_file_parse(record->text, &options, &file, reason);
+	enum err err = record->service[0] ? service_records_build_job(d, record->service, &options,
+								      &file, &owner, reason)
+					  : job_file_parse(record->text, &options, &file, reason);
 	if (err != OK)
 		return reason;
 	limit_checks_default_timeout(d, OWNER_OF(d->map, record), &file.submit.spec);
-	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, code);
+	const char *refusal = calendar_runner_check_job(d, &file.submit.spec, reason, code);
 	if (!refusal) {
 		refusal = authorize_job_spec(&file.submit.spec, owner);
 		*code = EXIT_DENIED;
@@ -98,8 +96,6 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	struct calendar_record old;
 	struct calendar_put_request put;
 	char text[JOB_FILE_ERROR_MAX];
-	struct pending_batch *batch;
-	const char *reason;
 	uint8_t code;
 
 	if (calendar_put_request_decode(request->arguments, &put) != OK) {
@@ -113,7 +109,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 	memcpy(put.record.account, reply->caller.account, sizeof(put.record.account));
 	put.record.updated_us = txn_time(d);
 	put.record.paused = exists && old.paused;
-	reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);
+	const char *reason = check_change(d, exists ? &old : NULL, &reply->caller, &code);
 	if (!reason)
 		reason = validate_entry(d, put.name, &put.record, &code, text);
 	if (reason) {
@@ -121,7 +117,7 @@ void rpc_handle_calendar_put(struct director *d, const struct rpc_request *reque
 				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	calendar_records_stage(d, batch, put.name, &put.record);
 	if (!calendar_records_read_fired(d, put.name, &fired) || !exists ||
@@ -140,8 +136,6 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 	struct fired_record fired = {0};
 	struct calendar_record record;
 	struct calendar_request change;
-	struct pending_batch *batch;
-	const char *reason;
 	uint8_t code;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, calendar_request_decode, &change))
@@ -150,12 +144,12 @@ void rpc_handle_calendar_change(struct director *d, const struct rpc_request *re
 		rpc_calendar_not_found(d, change.name, reply);
 		return;
 	}
-	reason = check_change(d, &record, &reply->caller, &code);
+	const char *reason = check_change(d, &record, &reply->caller, &code);
 	if (reason) {
 		reply_refuse(d, reply, code, reason);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	if (request->method == RPC_CALENDAR_REMOVE) {
 		stage_delete(d, batch, state_key_named(STATE_CALENDAR, change.name));

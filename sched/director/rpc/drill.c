@@ -27,14 +27,13 @@ static const char *check_drill(const struct director *d)
 static void start_drill(struct director *d, const struct reply_target *reply)
 {
 	const char *reason = check_drill(d);
-	struct pending_batch *batch;
 	char own_name[NAME_MAX_LEN + 1];
 
 	if (reason) {
 		reply_conflict(d, reply, reason);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	txn_audit(d, batch, reply, "drill", failover_node_name(d, d->config.self, own_name));
 	pending_batch_on_commit(
 		batch, &(struct commit_action){.kind = ON_COMMIT_START_DRILL, .reply = *reply});

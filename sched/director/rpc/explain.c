@@ -29,10 +29,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1],
 		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
 	struct job_entry entry = {0};
-	const char *refusal;
-	const struct worker_entry *worker;
 	struct submit_request submit;
-	struct placement_requirements requirements;
 	uint8_t code = EXIT_USAGE;
 	struct job job;
 
@@ -43,7 +40,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 			     "cannot decode the job: it is malformed or larger than 768 KiB");
 		return;
 	}
-	refusal = job_spec_validate(&submit.spec);
+	const char *refusal = job_spec_validate(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (!refusal && job_spec_has_certified_constraint(&submit.spec))
 		refusal = certified_labels_check_available(d, &code);
@@ -72,8 +69,8 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
-	requirements = assign_requirements(d, &entry, &submit.spec);
-	worker = rpc_next_worker(d, &requirements);
+	struct placement_requirements requirements = assign_requirements(d, &entry, &submit.spec);
+	const struct worker_entry *worker = rpc_next_worker(d, &requirements);
 	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &submit.spec, reason))
 		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
 	else if (worker)
@@ -207,15 +204,13 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 {
 	char prefix[JOB_REF_LEN + 1], summary[SUMMARY_TEXT_MAX];
 	const char *const columns[] = {worker_columns[CANDIDATE_ANSWER].name, NULL};
-	const struct job_entry *waiting;
-	struct job_entry *entry;
 	struct listing_builder listing;
 	struct placement_requirements requirements;
 	struct job job;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	entry = job_lookup(d, prefix, reply);
+	struct job_entry *entry = job_lookup(d, prefix, reply);
 	if (!entry)
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
@@ -226,7 +221,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
-	waiting = job_entry_queued_step(entry);
+	const struct job_entry *waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
 		requirements = assign_requirements(d, waiting, &job.spec);
 		rpc_list_candidates(d, request, &requirements, summary, reply);

@@ -20,13 +20,12 @@ static void stage_change(struct director *d, const char *name, struct bytes reco
 {
 	struct state_key key = state_key_named(STATE_GROUP, name);
 	const char *refusal = failover_check_writable(d);
-	struct pending_batch *batch;
 
 	if (refusal) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, refusal);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	if (record.len) {
 		stage_put(d, batch, key, record);
 	} else {
@@ -66,7 +65,6 @@ static const char *merge_update(const struct group_record *current, uint32_t fie
 void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
-	const struct worker_group *current;
 	struct group_set_request args;
 	const char *error = NULL;
 	uint8_t code = EXIT_USAGE;
@@ -78,7 +76,7 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, "cannot decode the group definition");
 		return;
 	}
-	current = worker_group_find(&d->workers, args.name);
+	const struct worker_group *current = worker_group_find(&d->workers, args.name);
 	const struct group_record *base = current && current->has_record ? &current->record : NULL;
 	/* A limit on the whole cluster leaves its placement as it is. */
 	static const struct group_record implicit_all = {.policy = POLICY_PACK_GPUS};

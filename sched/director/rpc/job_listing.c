@@ -197,7 +197,6 @@ void job_listing_fill_overview(struct director *d, struct listing_builder *listi
 	uint32_t left = args->limit && args->limit < JOB_LISTING_ROWS_MAX ? args->limit
 									  : JOB_LISTING_ROWS_MAX;
 	uint32_t ended = 0;
-	bool truncated;
 
 	if (args->failed_only) {
 		add_failed_rows(d, listing, left);
@@ -205,7 +204,7 @@ void job_listing_fill_overview(struct director *d, struct listing_builder *listi
 	}
 	if (args->all && left == JOB_LISTING_ROWS_MAX)
 		ended = d->jobs.ended.count < left / 4 ? d->jobs.ended.count : left / 4;
-	truncated = left == JOB_LISTING_ROWS_MAX && d->jobs.active.count > left - ended;
+	bool truncated = left == JOB_LISTING_ROWS_MAX && d->jobs.active.count > left - ended;
 	left -= ended;
 	if (truncated)
 		left = add_running_rows(d, listing, left);

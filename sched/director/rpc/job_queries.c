@@ -90,11 +90,10 @@ void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply)
 {
 	struct job_wait_request args;
-	struct job_entry *entry;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_wait_request_decode, &args))
 		return;
-	entry = job_lookup(d, args.prefix, reply);
+	struct job_entry *entry = job_lookup(d, args.prefix, reply);
 	if (entry)
 		job_watch_add(d, entry, &args, reply);
 }

@@ -122,13 +122,11 @@ struct listing_cell job_rows_worker(struct buffer *scratch, const struct directo
 enum job_state job_rows_state(const struct director *d, const struct job_entry *entry,
 			      const struct job *job)
 {
-	struct array_counts counts;
-
 	if (!job_is_array(job))
 		return entry->preassigned ? JOB_QUEUED : job->state;
 	if (!job_state_is_ended(job->state) && job->progress.cancelled)
 		return JOB_CANCELLING;
-	counts = arrays_count_elements(d, entry, job);
+	struct array_counts counts = arrays_count_elements(d, entry, job);
 	counts.total -= array_state_count_cancelled_early(job_index_as_array(&d->jobs, entry));
 	return job->state == JOB_QUEUED && counts.waiting < counts.total ? JOB_EXECUTING
 									 : job->state;

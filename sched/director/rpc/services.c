@@ -98,8 +98,6 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		.uid = request->uid, .updated_us = txn_time(d), .text = args->text};
 	struct job_file_options options = {.path = args->name, .validate_only = true};
 	char reason[SERVICE_ERROR_MAX];
-	struct pending_batch *batch;
-	const char *refusal;
 	struct job_file file;
 	uint8_t code;
 
@@ -113,7 +111,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	limit_checks_default_timeout(d, owner_of_caller(d->map, &reply->caller), &file.submit.spec);
-	refusal = admission_check_spec(d, &file.submit.spec, &code);
+	const char *refusal = admission_check_spec(d, &file.submit.spec, &code);
 	if (!refusal) {
 		refusal = authorize_job_spec(&file.submit.spec, request->uid);
 		code = EXIT_DENIED;
@@ -123,7 +121,7 @@ static void put_service(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, code, refusal);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	memcpy(service.owner, reply->caller.name, sizeof(service.owner));
 	memcpy(service.account, reply->caller.account, sizeof(service.account));
@@ -136,7 +134,6 @@ static void remove_service(struct director *d, const char *name, const struct re
 {
 	const char *user = find_calendar_user(d, name);
 	char reason[REASON_TEXT_MAX];
-	struct pending_batch *batch;
 
 	if (user) {
 		snprintf(reason, sizeof(reason),
@@ -144,7 +141,7 @@ static void remove_service(struct director *d, const char *name, const struct re
 		reply_conflict(d, reply, reason);
 		return;
 	}
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	stage_delete(d, batch, state_key_named(STATE_SERVICE, name));
 	txn_audit(d, batch, reply, "service remove", name);
@@ -155,7 +152,6 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 {
 	struct service_request args;
 	struct service_record old;
-	const char *reason;
 	uint8_t code;
 
 	if (service_request_decode(request->arguments, &args) != OK) {
@@ -164,7 +160,7 @@ void rpc_handle_service_change(struct director *d, const struct rpc_request *req
 			     "-, and the job file is limited to 64 KiB");
 		return;
 	}
-	reason = check_change(d, args.name, &reply->caller, &code);
+	const char *reason = check_change(d, args.name, &reply->caller, &code);
 	if (reason)
 		reply_refuse_as(d, reply, code,
 				code == EXIT_ERROR ? RPC_ERROR_CONFLICT : RPC_ERROR_OTHER, reason);

@@ -22,7 +22,6 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	struct dependency_reader reader = dependencies_read(spec->dependencies);
 	struct dependency_list list = {0};
 	struct job_dependency dependency;
-	enum err err;
 
 	while (dependencies_next(&reader, &dependency)) {
 		const bool is_singleton = dependency.condition == DEPENDENCY_SINGLETON;
@@ -41,7 +40,7 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 		id_format(entry->id, dependency.job);
 		dependency_list_append(&list, &dependency);
 	}
-	err = dependencies_encode(list.items, list.count, encoded);
+	enum err err = dependencies_encode(list.items, list.count, encoded);
 	dependency_list_fini(&list);
 	spec->dependencies = buffer_bytes(encoded);
 	if (err == OK && job_spec_size(spec) <= JOB_SIZE_MAX)

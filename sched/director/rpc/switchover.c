@@ -80,7 +80,6 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 	const struct standby *ready = standbys_first_ready(d);
 	struct worker_entry *worker = NULL;
 	char text[REASON_TEXT_MAX];
-	const char *reason;
 	struct switchover_request args;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, switchover_request_decode, &args))
@@ -111,9 +110,9 @@ void rpc_handle_switchover(struct director *d, const struct rpc_request *request
 		failover_override_hold(d, reply);
 		return;
 	}
-	reason = worker  ? check_target(d, worker, text)
-		 : ready ? NULL
-			 : "cannot switch over: no standby is up to date (uncoupled)";
+	const char *reason = worker  ? check_target(d, worker, text)
+			     : ready ? NULL
+				     : "cannot switch over: no standby is up to date (uncoupled)";
 	if (reason)
 		reply_conflict(d, reply, reason);
 	else

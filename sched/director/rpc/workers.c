@@ -272,7 +272,6 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 {
 	char text[REASON_TEXT_MAX];
 	const char *reason;
-	struct worker_admin_state before;
 	struct worker_entry *worker;
 	struct worker_admin_request args;
 
@@ -299,7 +298,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_WORKERS_AWAITED);
 		return;
 	}
-	before = worker->admin;
+	struct worker_admin_state before = worker->admin;
 	reason = apply_action(d, worker, &args, reply->peer.id, text);
 	if (!reason && args.action == WORKER_ACTION_REMOVE)
 		release_vote(d, worker->id);

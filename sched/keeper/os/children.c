@@ -296,12 +296,11 @@ static void add_running_child(struct children *c, struct child *child,
 bool children_next_spawned(struct children *c, struct event *out)
 {
 	const struct launch_result *result = &c->launched;
-	struct child *child;
 	void *context;
 
 	if (!spawn_pool_take_result(c->spawn_pool, out->now_us, &c->launched, &context))
 		return false;
-	child = context;
+	struct child *child = context;
 	out->kind = EVENT_SPAWNED;
 	out->spawned.token = child->token;
 	out->spawned.pid = result->pid;

@@ -58,15 +58,13 @@ static void answer(enum notification_kind kind, uint64_t token, uint64_t positio
 static enum err validate_commit(struct embedded_store *s, const struct notification *notification,
 				size_t *growth)
 {
-	enum err err;
-
 	if (!wal_exists(&s->wal))
 		return ERR_NO_DIRECTOR;
 	if (epoch_cmp(notification->batch.epoch, embedded_epoch(s)) != 0)
 		return ERR_FENCED;
 	if (!embedded_is_serving(s) || !id_is_none(s->raft.transfer_to))
 		return ERR_NO_DIRECTOR;
-	err = batch_validate(notification->batch.batch, growth);
+	enum err err = batch_validate(notification->batch.batch, growth);
 	if (err != OK)
 		return err;
 	if (!kv_has_space(s->kv, s->pending_growth + *growth) || !raft_has_capacity(&s->raft))
@@ -77,7 +75,6 @@ static enum err validate_commit(struct embedded_store *s, const struct notificat
 void commits_propose(struct embedded_store *s, const struct notification *notification,
 		     struct outbox *outbox)
 {
-	struct encryption_context context;
 	struct commit_request request = {.token = notification->batch.token};
 	enum err err = validate_commit(s, notification, &request.growth);
 
@@ -88,8 +85,8 @@ void commits_propose(struct embedded_store *s, const struct notification *notifi
 		       err, outbox);
 		return;
 	}
-	context = (struct encryption_context){s->wal.store, embedded_epoch(s),
-					      log_last_index(&s->raft.log) + 1, 0};
+	struct encryption_context context = {s->wal.store, embedded_epoch(s),
+					     log_last_index(&s->raft.log) + 1, 0};
 	buffer_clear(&s->scratch);
 	must_ok(encryption_seal(s->cfg.keyring->store_key, &context, notification->batch.batch,
 				&s->scratch));
@@ -138,15 +135,13 @@ static void fail_pending(struct embedded_store *s, struct outbox *outbox)
 
 void commits_resolve_pending(struct embedded_store *s, struct outbox *outbox)
 {
-	uint64_t confirmed_round;
-
 	if (!raft_is_leader(&s->raft) ||
 	    (s->leadership.last.leader.is_self &&
 	     epoch_cmp(s->leadership.last.leader.epoch, embedded_epoch(s)) != 0)) {
 		fail_pending(s, outbox);
 		return;
 	}
-	confirmed_round = raft_confirmed_round(&s->raft);
+	uint64_t confirmed_round = raft_confirmed_round(&s->raft);
 	while (s->fences.count > 0 && queue_front(&s->fences)->wait_for <= confirmed_round) {
 		answer(NOTIFY_FENCED, queue_front(&s->fences)->token, 0, embedded_epoch(s), OK,
 		       outbox);
@@ -190,11 +185,10 @@ static enum err apply_entry(struct embedded_store *s, const struct raft_entry *e
 			    struct outbox *outbox)
 {
 	struct bytes batch;
-	enum err err;
 
 	if (entry->kind != ENTRY_BATCH || !embedded_is_scheduler(s))
 		return OK;
-	err = decrypt_batch(s, entry, &batch);
+	enum err err = decrypt_batch(s, entry, &batch);
 	if (err == OK)
 		err = batch_apply(batch, s->kv);
 	if (err != OK)
@@ -215,7 +209,6 @@ static void wait_for_key(struct embedded_store *s, struct outbox *outbox)
 void commits_apply(struct embedded_store *s, struct outbox *outbox)
 {
 	size_t bytes = 0;
-	uint32_t max_entries;
 
 	if (s->restored_pending && s->boot_synced) {
 		struct notification notification = {.kind = NOTIFY_RESTORED};
@@ -228,9 +221,9 @@ void commits_apply(struct embedded_store *s, struct outbox *outbox)
 		return;
 	/* Apply in small slices, so that the turn's writes and messages are not delayed. Use larger
 	 * ones to catch up, as after a restart. */
-	max_entries = s->raft.commit_index - s->applied > APPLY_CATCH_UP_PER_TURN
-			      ? APPLY_CATCH_UP_PER_TURN
-			      : APPLY_PER_TURN;
+	uint32_t max_entries = s->raft.commit_index - s->applied > APPLY_CATCH_UP_PER_TURN
+				       ? APPLY_CATCH_UP_PER_TURN
+				       : APPLY_PER_TURN;
 	for (uint32_t i = 0; i < max_entries && bytes < APPLY_BYTES_PER_TURN &&
 			     s->applied < s->raft.commit_index && outbox_has_space(outbox);
 	     i++) {

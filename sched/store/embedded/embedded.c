@@ -434,11 +434,10 @@ static void op_turn(struct store *store, uint64_t now_us, uint64_t wall_us, stru
 static uint64_t op_deadline_us(const struct store *store)
 {
 	const struct embedded_store *s = (const struct embedded_store *)store;
-	uint64_t deadline_us;
 
 	if (s->fault != OK || quarantine_in_progress(s))
 		return UINT64_MAX;
-	deadline_us = min_u64(join_deadline_us(s), compaction_deadline_us(s));
+	uint64_t deadline_us = min_u64(join_deadline_us(s), compaction_deadline_us(s));
 	deadline_us = min_u64(deadline_us, min_u64(generation_sync_deadline_us(s),
 						   quorum_recovery_deadline_us(s)));
 	deadline_us = min_u64(deadline_us, leave_deadline_us(s));

@@ -143,13 +143,12 @@ static void invite_nodes(struct embedded_store *s, struct outbox *outbox)
 		membership_plan_pick_witness(&set, candidates, count, membership_policy(s));
 
 	for (uint32_t i = 0; i < count; i++) {
-		const struct raft_progress *follower;
 		struct known_node *known = known_nodes_find(&s->known_nodes, candidates[i].node);
 		uint32_t slot = voters_find_node(&s->raft.voters, candidates[i].node);
 
 		if (known == NULL || candidates[i].self || !candidates[i].alive)
 			continue;
-		follower =
+		const struct raft_progress *follower =
 			slot == VOTERS_NONE
 				? NULL
 				: raft_find_progress(&s->raft, s->raft.voters.members[slot].voter);

@@ -295,11 +295,10 @@ static void handle_leave_response(struct embedded_store *s, const struct raft_me
 				  struct outbox *outbox)
 {
 	const struct vote_release *own = leave_find(s, s->cfg.self);
-	struct vote_release finished;
 
 	if (own == NULL || !own->announced || msg->term < raft_term(&s->raft))
 		return;
-	finished = *own;
+	struct vote_release finished = *own;
 	s->leave.releases[own - s->leave.releases] = s->leave.releases[s->leave.count - 1];
 	s->leave.count--;
 	notify_result(s, &finished, msg->leave.result, outbox);

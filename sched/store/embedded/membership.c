@@ -42,7 +42,6 @@ static bool is_caught_up(const struct embedded_store *s, struct id voter)
 /* A new leader counts silence from its election, so gossip may know of an earlier start. */
 static bool is_absent(const struct embedded_store *s, struct id node)
 {
-	const struct known_node *known;
 	uint64_t since_us = UINT64_MAX;
 
 	for (uint32_t i = 0; i < s->raft.follower_count; i++) {
@@ -57,7 +56,7 @@ static bool is_absent(const struct embedded_store *s, struct id node)
 	}
 	if (since_us == UINT64_MAX)
 		return false;
-	known = known_nodes_find_const(&s->known_nodes, node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, node);
 	if (known != NULL && known->down_since_us != 0 && known->down_since_us < since_us)
 		since_us = known->down_since_us;
 	return since_us + ABSENT_AFTER_US <= s->now_us;
@@ -285,16 +284,14 @@ static bool next_change(struct embedded_store *s, struct membership_plan *plan)
 {
 	struct membership_candidate candidates[STORE_MEMBERS_MAX];
 	struct membership_policy policy = membership_policy(s);
-	uint32_t count;
-	bool found;
 
 	if (clone_record_boots(s, &plan->next)) {
 		plan->changes_voters = false;
 		plan->reason = NULL;
 		return true;
 	}
-	count = membership_candidates(s, candidates);
-	found = membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
+	uint32_t count = membership_candidates(s, candidates);
+	bool found = membership_plan_next(&s->raft.voters, candidates, count, policy, plan);
 	if (s->membership.third_wait_started_us == 0 && policy.wait_for_third &&
 	    !(found && plan->changes_voters)) {
 		struct membership_plan without_waiting;
@@ -358,7 +355,6 @@ bool membership_is_due(const struct embedded_store *s)
 
 void membership_turn(struct embedded_store *s, struct outbox *outbox)
 {
-	struct voters before;
 	struct membership_plan plan;
 
 	track_voter_changes(s);
@@ -376,7 +372,7 @@ void membership_turn(struct embedded_store *s, struct outbox *outbox)
 		return;
 	}
 	s->membership.fence_round = 0;
-	before = s->raft.voters;
+	struct voters before = s->raft.voters;
 	record_names(s, &plan.next);
 	if (raft_change_membership(&s->raft, &plan.next) && plan.reason != NULL)
 		log_change(s, &before,

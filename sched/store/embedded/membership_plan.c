@@ -201,12 +201,11 @@ static const char *improve_by_swap(const struct planner *p, struct selection *se
 
 	for (uint32_t out = 0; out < p->current->count; out++) {
 		struct selection trial = *selection;
-		uint32_t in;
 
 		if (!selection->votes[out] || is_self(p, out))
 			continue;
 		set_vote(&trial, out, false);
-		in = best_to_add(p, &trial, false);
+		uint32_t in = best_to_add(p, &trial, false);
 		if (in == VOTERS_NONE || in == out)
 			continue;
 		set_vote(&trial, in, true);
@@ -561,14 +560,12 @@ uint32_t membership_plan_pick_witness(const struct voters *current,
 	    (expected >= policy.target_voters && schedulers < 3))
 		return VOTERS_NONE;
 	for (uint32_t i = 0; i < count; i++) {
-		uint32_t candidate_score;
-
 		if (!may_witness(&planner, &candidates[i]))
 			continue;
 		/* Stay with a witness that is already a learner. */
 		if (voters_find_node(current, candidates[i].node) != VOTERS_NONE)
 			return i;
-		candidate_score = zone_score(&planner, &candidates[i]);
+		uint32_t candidate_score = zone_score(&planner, &candidates[i]);
 		if (candidate_score > best_score) {
 			best_score = candidate_score;
 			best = i;

@@ -41,10 +41,9 @@ __attribute__((format(printf, 2, 3))) static void append(struct reply_text *text
 							 const char *format, ...)
 {
 	va_list args;
-	int n;
 
 	va_start(args, format);
-	n = vsnprintf(text->s + text->len, sizeof(text->s) - text->len, format, args);
+	int n = vsnprintf(text->s + text->len, sizeof(text->s) - text->len, format, args);
 	va_end(args);
 	if (n > 0)
 		text->len = text->len + (size_t)n < sizeof(text->s) ? text->len + (size_t)n
@@ -449,10 +448,8 @@ static void describe_retirement(const struct embedded_store *s, struct reply_tex
 
 static struct generation next_generation(struct embedded_store *s)
 {
-	const struct generation *other;
-	struct generation gen;
+	struct generation gen = generation_child(&s->wal.generation, id_random(&s->rng));
 
-	gen = generation_child(&s->wal.generation, id_random(&s->rng));
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		struct raft_member member = s->raft.voters.members[i];
 		bool self = id_equal(member.voter, s->wal.voter);
@@ -470,7 +467,7 @@ static struct generation next_generation(struct embedded_store *s)
 	gen.wall_us = s->wall_us;
 	if (!s->recovery.is_retire)
 		return gen;
-	other = find_retire_target(s);
+	const struct generation *other = find_retire_target(s);
 	generation_add_retired(&gen, other->id);
 	if (!id_equal(other->store, gen.store) && !id_equal(other->store, other->id))
 		/* Also retire the store id, to reach its workers and its first-generation
@@ -551,14 +548,13 @@ void quorum_recovery_handle_probe_response(struct embedded_store *s, const struc
 					   const struct raft_message *msg)
 {
 	struct quorum_recovery *recovery = &s->recovery;
-	struct probe_result *response;
 
 	if (recovery->phase != RECOVERY_PROBING ||
 	    msg->probe_response.token != recovery->probe_token ||
 	    find_response(s, from->id) != NULL ||
 	    recovery->response_count == 2 * STORE_REPLICAS_MAX)
 		return;
-	response = &recovery->responses[recovery->response_count++];
+	struct probe_result *response = &recovery->responses[recovery->response_count++];
 	*response = (struct probe_result){.node = from->id,
 					  .voter = msg->from,
 					  .last_index = msg->probe_response.last_index,

@@ -62,11 +62,10 @@ static void encode_record(struct snapshot_writer *w, struct buffer *out, uint8_t
 			  struct bytes body)
 {
 	uint8_t header[RECORD_PREFIX_LEN];
-	uint32_t crc;
 
 	put_u32(header, (uint32_t)(1 + body.len));
 	header[8] = type;
-	crc = crc32c(0, bytes_of(header, 4));
+	uint32_t crc = crc32c(0, bytes_of(header, 4));
 	crc = crc32c(crc, bytes_of(header + 8, 1));
 	put_u32(header + 4, crc32c(crc, body));
 	buffer_must_append(out, bytes_of(header, sizeof(header)));
@@ -122,7 +121,6 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 	AUTO_BUFFER sealed = BUFFER_INIT(RECORD_MAX);
 	AUTO_BUFFER out = BUFFER_INIT(2 * RECORD_MAX);
 	struct encryption_context context;
-	bool more;
 
 	must(w->frozen != NULL);
 	must(!w->complete);
@@ -131,7 +129,7 @@ void snapshot_write_chunk(struct snapshot_writer *w, const uint8_t key[32], uint
 		outbox_remove(outbox, name.s, 0);
 		encode_header(w, &out);
 	}
-	more = encode_rows(w, &plain);
+	bool more = encode_rows(w, &plain);
 	if (plain.len > 0) {
 		context = chunk_context(&w->header, ++w->chunk_count);
 		must_ok(encryption_seal(key, &context, buffer_bytes(&plain), &sealed));
@@ -172,8 +170,6 @@ void snapshot_reader_fini(struct snapshot_reader *r)
 
 static enum err decode_header(struct snapshot_reader *r, struct bytes body)
 {
-	enum err err;
-
 	if (r->has_header || body.len < HEADER_LEN)
 		return ERR_MALFORMED;
 	if (get_u32(body.data) != VERSION)
@@ -183,8 +179,8 @@ static enum err decode_header(struct snapshot_reader *r, struct bytes body)
 	r->header.index = get_u64(body.data + 28);
 	r->header.epoch.term = get_u64(body.data + 36);
 	r->header.voters_index = get_u64(body.data + 44);
-	err = voters_decode(bytes_of(body.data + HEADER_LEN, body.len - HEADER_LEN),
-			    &r->header.voters);
+	enum err err = voters_decode(bytes_of(body.data + HEADER_LEN, body.len - HEADER_LEN),
+				     &r->header.voters);
 	if (err == OK && r->header.index == 0)
 		err = ERR_MALFORMED;
 	r->has_header = err == OK;
@@ -195,7 +191,6 @@ static enum err decode_rows(struct kv *kv, struct bytes plain)
 {
 	while (plain.len > 0) {
 		size_t key_len, value_len;
-		enum err err;
 
 		if (plain.len < ROW_PREFIX_LEN)
 			return ERR_TRUNCATED;
@@ -204,8 +199,8 @@ static enum err decode_rows(struct kv *kv, struct bytes plain)
 		if (key_len == 0 || key_len > plain.len - ROW_PREFIX_LEN ||
 		    value_len > plain.len - ROW_PREFIX_LEN - key_len)
 			return ERR_TRUNCATED;
-		err = kv_put(kv, bytes_of(plain.data + ROW_PREFIX_LEN, key_len),
-			     bytes_of(plain.data + ROW_PREFIX_LEN + key_len, value_len));
+		enum err err = kv_put(kv, bytes_of(plain.data + ROW_PREFIX_LEN, key_len),
+				      bytes_of(plain.data + ROW_PREFIX_LEN + key_len, value_len));
 		if (err != OK)
 			return err;
 		plain.data += ROW_PREFIX_LEN + key_len + value_len;
@@ -218,11 +213,10 @@ static enum err decode_chunk(struct snapshot_reader *r, struct bytes sealed)
 {
 	struct encryption_context context = chunk_context(&r->header, ++r->chunk_count);
 	AUTO_BUFFER plain = BUFFER_INIT(RECORD_MAX);
-	enum err err;
 
 	if (r->keyring == NULL)
 		return OK;
-	err = encryption_open_any(r->keyring, &context, sealed, &plain, &r->stale_key);
+	enum err err = encryption_open_any(r->keyring, &context, sealed, &plain, &r->stale_key);
 	if (err == OK)
 		err = decode_rows(r->kv, buffer_bytes(&plain));
 	return err;
@@ -259,14 +253,13 @@ static enum err decode_records(struct snapshot_reader *r, struct bytes input, si
 	while (input.len - *used >= RECORD_PREFIX_LEN) {
 		const uint8_t *record = input.data + *used;
 		size_t len = get_u32(record);
-		uint32_t crc;
 		enum err err;
 
 		if (len == 0 || len > RECORD_MAX)
 			return ERR_CORRUPT;
 		if (input.len - *used - 8 < len)
 			return OK;
-		crc = crc32c(0, bytes_of(record, 4));
+		uint32_t crc = crc32c(0, bytes_of(record, 4));
 		if (crc32c(crc, bytes_of(record + 8, len)) != get_u32(record + 4))
 			return ERR_CORRUPT;
 		err = decode_record(r, record[8], bytes_of(record + RECORD_PREFIX_LEN, len - 1));

@@ -99,8 +99,6 @@ void snapshot_transfer_handle_read(struct embedded_store *s, const struct event 
 {
 	struct raft_message msg = {.kind = RAFT_INSTALL_SNAPSHOT};
 	struct snapshot_send *transfer = NULL;
-	const struct raft_progress *follower;
-	struct peer to;
 
 	for (uint32_t i = 0; i < STORE_REPLICAS_MAX; i++)
 		if (s->outgoing[i].read_token == event->read.token)
@@ -108,7 +106,7 @@ void snapshot_transfer_handle_read(struct embedded_store *s, const struct event 
 	if (transfer == NULL || event->read.token == 0)
 		return;
 	transfer->read_token = 0;
-	follower = raft_find_progress(&s->raft, transfer->voter);
+	const struct raft_progress *follower = raft_find_progress(&s->raft, transfer->voter);
 	if (!raft_is_leader(&s->raft) || follower == NULL ||
 	    transfer->index != s->compaction.snapshot.index || event->read.err != OK ||
 	    event->read.body.len > SNAPSHOT_CHUNK_MAX)
@@ -118,7 +116,7 @@ void snapshot_transfer_handle_read(struct embedded_store *s, const struct event 
 	msg.snapshot.offset = transfer->offset;
 	msg.snapshot.chunk = event->read.body;
 	msg.snapshot.done = transfer->offset + event->read.body.len >= s->compaction.snapshot_size;
-	to = raft_peer(&s->raft, follower->node);
+	struct peer to = raft_peer(&s->raft, follower->node);
 	raft_send(&s->raft, &to, follower->voter, &msg, outbox);
 }
 
@@ -126,7 +124,6 @@ static void handle_install_snapshot_response(struct embedded_store *s,
 					     const struct raft_message *msg, struct outbox *outbox)
 {
 	struct raft_progress *follower = raft_find_progress(&s->raft, msg->from);
-	struct snapshot_send *transfer;
 
 	if (msg->term > raft_term(&s->raft)) {
 		raft_step_down(&s->raft, msg->term, "saw a higher term");
@@ -135,7 +132,7 @@ static void handle_install_snapshot_response(struct embedded_store *s,
 	if (msg->term < raft_term(&s->raft) || !raft_is_leader(&s->raft) || follower == NULL)
 		return;
 	follower->last_contact_us = s->now_us;
-	transfer = find_or_add_send(s, msg->from);
+	struct snapshot_send *transfer = find_or_add_send(s, msg->from);
 	if (msg->snapshot_response.done && msg->snapshot_response.index <= s->raft.commit_index) {
 		if (follower->match_index < msg->snapshot_response.index) {
 			follower->match_index = msg->snapshot_response.index;

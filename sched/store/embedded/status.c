@@ -19,7 +19,6 @@ static bool has_responded(const struct embedded_store *s, const struct raft_prog
 static bool is_up(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft_progress *follower = raft_find_progress_const(&s->raft, member->voter);
-	const struct known_node *known;
 
 	if (id_equal(member->voter, s->wal.voter))
 		return !s->disk_full && !raft_disk_is_stalled(&s->raft);
@@ -27,7 +26,7 @@ static bool is_up(const struct embedded_store *s, const struct raft_member *memb
 		return has_responded(s, follower) && raft_is_healthy(&s->raft, member->voter);
 	if (follower != NULL && follower->timing.unhealthy)
 		return false;
-	known = known_nodes_find_const(&s->known_nodes, member->node);
+	const struct known_node *known = known_nodes_find_const(&s->known_nodes, member->node);
 	return known != NULL && known_node_is_alive(known);
 }
 

@@ -171,23 +171,20 @@ enum err generation_decode(struct bytes packed, struct generation *out)
 {
 	struct generation gen = {0};
 	struct unpack u;
-	struct bytes voters;
-	uint32_t fields;
-	enum err err;
+	uint32_t fields = unpack_begin(&u, packed, FIELDS);
 
-	fields = unpack_begin(&u, packed, FIELDS);
 	gen.number = unpack_u64(&u);
 	gen.id = unpack_id(&u);
 	gen.store = unpack_id(&u);
 	decode_ancestors(&u, &gen);
-	voters = unpack_bin(&u, VOTERS_PACKED_MAX);
+	struct bytes voters = unpack_bin(&u, VOTERS_PACKED_MAX);
 	gen.base_index = unpack_u64(&u);
 	gen.base_term = unpack_u64(&u);
 	gen.node = unpack_id(&u);
 	gen.uid = unpack_u32(&u);
 	gen.wall_us = unpack_u64(&u);
 	gen.retired = unpack_id(&u);
-	err = unpack_end(&u, fields - FIELDS);
+	enum err err = unpack_end(&u, fields - FIELDS);
 	if (err != OK)
 		return err;
 	if ((voters.len > 0 && voters_decode(voters, &gen.voters) != OK) || !is_valid(&gen))

@@ -110,11 +110,9 @@ void known_nodes_update(struct known_nodes *table, enum view view, enum member_s
 
 	must(view < VIEW_COUNT);
 	if (known == NULL) {
-		uint32_t slot;
-
 		if (gone || !reserve_slot(table, (info->roles & ROLE_SCHEDULER) != 0))
 			return;
-		slot = lower_bound(table, info->id);
+		uint32_t slot = lower_bound(table, info->id);
 		INSERT_AT(table->nodes, table->count, slot, (struct known_node){.node = info->id});
 		known = &table->nodes[slot];
 	}

@@ -137,15 +137,13 @@ static void grow(struct raft_log *log)
 
 void log_append(struct raft_log *log, const struct raft_entry *entry, uint32_t file)
 {
-	struct log_slot *slot;
-
 	must(entry->index == log_last_index(log) + 1);
 	must(entry->term >= log_last_term(log));
 	must(entry->body.len <= UINT32_MAX);
 	if (log->count == log->capacity)
 		grow(log);
 	log->count++;
-	slot = slot_at(log, entry->index);
+	struct log_slot *slot = slot_at(log, entry->index);
 	*slot = (struct log_slot){.term = entry->term,
 				  .len = (uint32_t)entry->body.len,
 				  .file = file,

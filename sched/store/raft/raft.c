@@ -185,13 +185,11 @@ bool raft_accept_leader(struct raft *r, const struct peer *from, const struct ra
  * connection together with gossip suspicion overrides that; neither does alone. */
 bool raft_leader_is_alive(const struct raft *r)
 {
-	const struct known_node *known;
-
 	if (raft_is_leader(r))
 		return true;
 	if (id_is_none(r->leader) || r->leader_contact_us + raft_election_min_us(r) <= r->now_us)
 		return false;
-	known = known_nodes_find_const(r->known_nodes, r->leader_node);
+	const struct known_node *known = known_nodes_find_const(r->known_nodes, r->leader_node);
 	return !(r->leader_link_reset && known != NULL && known_node_is_suspected(known));
 }
 

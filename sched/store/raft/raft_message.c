@@ -33,10 +33,9 @@ static struct raft_entry decode_entry(struct unpack *u)
 {
 	struct raft_entry entry = {0};
 	uint32_t n = unpack_array(u, 3);
-	uint8_t kind;
 
 	entry.term = unpack_u64(u);
-	kind = unpack_u8(u);
+	uint8_t kind = unpack_u8(u);
 	entry.body = unpack_bin(u, FRAME_MAX);
 	if (unpack_err(u) != OK)
 		return entry;
@@ -49,11 +48,10 @@ static struct raft_entry decode_entry(struct unpack *u)
 
 struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index)
 {
-	struct raft_entry entry;
 	struct unpack u;
 
 	unpack_init(&u, *entries);
-	entry = decode_entry(&u);
+	struct raft_entry entry = decode_entry(&u);
 	must(unpack_err(&u) == OK);
 	entry.index = index;
 	*entries = u.remaining;

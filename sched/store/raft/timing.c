@@ -58,12 +58,11 @@ uint64_t raft_election_max_us(const struct raft *r)
 void raft_timing_sample_lag(struct raft *r)
 {
 	struct raft_timing *t = &r->timing;
-	uint64_t delay_us;
 
 	if (t->due_us == 0 || r->now_us <= t->due_us)
 		return;
 	/* Doubled, because starvation varies much more than a disk or a network does. */
-	delay_us = MIN(2 * (r->now_us - t->due_us), LAG_DELAY_MAX_US);
+	uint64_t delay_us = MIN(2 * (r->now_us - t->due_us), LAG_DELAY_MAX_US);
 	if (delay_us >= lag_delay_us(r)) {
 		t->lag_delay_us = delay_us;
 		t->lag_expires_us = r->now_us + SAMPLE_TTL_US;

@@ -182,10 +182,9 @@ enum err voters_decode(struct bytes packed, struct voters *out)
 {
 	struct voters set = {0};
 	struct unpack u;
-	uint32_t count;
 
 	unpack_init(&u, packed);
-	count = unpack_array_in(&u, 1, STORE_REPLICAS_MAX);
+	uint32_t count = unpack_array_in(&u, 1, STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
 		struct raft_member member = {0};
 

@@ -210,10 +210,9 @@ static void finish_records(struct buffer *group, size_t from, uint64_t group_off
 	for (size_t offset = from; offset < group->len;) {
 		uint8_t *record = group->data + offset;
 		size_t len = get_u32(record);
-		uint32_t crc;
 
 		put_u32(record + 9, (uint32_t)group_offset);
-		crc = crc32c(0, bytes_of(record, 4));
+		uint32_t crc = crc32c(0, bytes_of(record, 4));
 		put_u32(record + 4, crc32c(crc, bytes_of(record + 8, len)));
 		offset += 8 + len;
 		must(offset <= group->len);
@@ -322,7 +321,6 @@ enum err wal_record_decode(struct bytes file, size_t offset, struct wal_record *
 {
 	const uint8_t *record = file.data + offset;
 	size_t len;
-	uint32_t crc;
 
 	if (offset > file.len || file.len - offset < WAL_RECORD_HEADER_LEN)
 		return ERR_TRUNCATED;
@@ -332,7 +330,7 @@ enum err wal_record_decode(struct bytes file, size_t offset, struct wal_record *
 	if (len < 5 || len > file.len - offset - 8 || !is_known_type(record[8]) ||
 	    get_u32(record + 9) > offset)
 		return ERR_CORRUPT;
-	crc = crc32c(0, bytes_of(record, 4));
+	uint32_t crc = crc32c(0, bytes_of(record, 4));
 	if (crc32c(crc, bytes_of(record + 8, len)) != get_u32(record + 4))
 		return ERR_CORRUPT;
 	out->type = (enum wal_type)record[8];
@@ -346,14 +344,13 @@ enum err wal_decode_entry(struct bytes *records, struct raft_entry *out)
 {
 	const uint8_t *record = records->data;
 	size_t len;
-	uint32_t crc;
 
 	if (records->len < WAL_RECORD_HEADER_LEN)
 		return ERR_TRUNCATED;
 	len = get_u32(record);
 	if (len < 5 + ENTRY_HEADER_LEN || len > records->len - 8 || record[8] != WAL_ENTRY)
 		return ERR_CORRUPT;
-	crc = crc32c(0, bytes_of(record, 4));
+	uint32_t crc = crc32c(0, bytes_of(record, 4));
 	if (crc32c(crc, bytes_of(record + 8, len)) != get_u32(record + 4))
 		return ERR_CORRUPT;
 	record += WAL_RECORD_HEADER_LEN;
@@ -746,11 +743,10 @@ enum err wal_load(struct wal *w, const struct disk_reader *disk, struct raft_log
 	struct wal_reader r = {
 		.wal = w, .log = log, .base = base, .base_term = base_term, .error = error};
 	struct wal_files *files = must_calloc(1, sizeof(*files));
-	enum err err;
 
 	log_reset(log, base, base_term);
 	w->mark = wal_mark_read(disk);
-	err = disk->list(disk->self, "store", collect_file, files);
+	enum err err = disk->list(disk->self, "store", collect_file, files);
 	if (err == ERR_NOT_FOUND)
 		err = OK;
 	if (err != OK)

@@ -203,7 +203,6 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 			  .uid = owner->uid,
 			  .submitted_us = txn_stamp(d),
 			  .spec = submit->spec};
-	struct job_entry *entry;
 
 	memcpy(job.owner, owner->name, sizeof(job.owner));
 	memcpy(job.account, owner->account, sizeof(job.account));
@@ -220,7 +219,7 @@ void admission_add_job(struct director *d, const struct submit_request *submit,
 	buffer_init(&pending->record, JOB_RECORD_MAX);
 	must_ok(job_encode(&job, &pending->record));
 	pending_submits_add(&d->pending_submits, pending);
-	entry = job_index_update(&d->jobs, &job);
+	struct job_entry *entry = job_index_update(&d->jobs, &job);
 	entry->pending_submit = pending;
 }
 

@@ -278,7 +278,6 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 					    enum element_outcome kind, uint32_t max, bool is_purge)
 {
 	struct job_entry *pruned[PRUNE_BATCH_MAX];
-	struct pending_batch *batch;
 	uint32_t count = 0;
 	struct job array, job;
 
@@ -298,7 +297,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
 	const uint64_t holder_token = d->txn.holder_token;
 
-	batch = txn_stage_job(d, elements->entry, &array);
+	struct pending_batch *batch = txn_stage_job(d, elements->entry, &array);
 	d->txn.holder_token = holder_token; /* the array stays in the queue */
 	elements->prune_token = batch->token;
 	job_index_requeue_array(&d->jobs, elements, elements->served_us);

@@ -40,12 +40,11 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 						   const struct job_dependency *dependency,
 						   char reason[JOB_REASON_MAX])
 {
-	struct job_entry *entry;
 	struct job job;
 	struct id id;
 
 	must_ok(id_parse(dependency->job, &id));
-	entry = job_index_find(&d->jobs, id);
+	struct job_entry *entry = job_index_find(&d->jobs, id);
 	if (entry && !job_entry_is_committed(entry))
 		return PREREQUISITE_PENDING;
 	if (entry &&

@@ -39,7 +39,6 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 {
 	struct resource_set named;
 	const struct job_size size = job_size_of(&job->spec, &named);
-	struct pending_batch *batch;
 
 	skip_forgotten_attempts(d, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
@@ -48,7 +47,7 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 		snprintf(job->reason, sizeof(job->reason),
 			 "runs alone on a worker that is too small: %.80s",
 			 fit_too_small_reason(worker, &size).s);
-	batch = txn_stage_job(d, entry, job);
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
 	preassign_mark_if_full(d, entry);
 	failing_workers_assigned(d, entry);
 	if (job_entry_root(entry)->pending_submit)
@@ -120,7 +119,6 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 {
 	const bool was_lost = report->code == CODE_LOST || accounting_was_forgotten(entry, report);
 	char reason[JOB_REASON_MAX];
-	struct pending_batch *batch;
 	struct job job;
 
 	if (txn_read_job(d, entry, &job) != OK)
@@ -152,7 +150,7 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 			      &d->scratch.step_results);
 	else
 		job_requeue(&job, reason);
-	batch = txn_stage_job(d, entry, &job);
+	struct pending_batch *batch = txn_stage_job(d, entry, &job);
 	job_attempts_ack_on_commit(batch, report->attempt, peer);
 }
 

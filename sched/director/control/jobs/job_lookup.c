@@ -87,17 +87,15 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				      uint32_t *unstarted, const struct reply_target *reply)
 {
 	char array[JOB_REF_LEN + 1] = "", reason[REASON_TEXT_MAX] = "";
-	const struct array_state *elements;
-	struct job_entry *entry;
 	struct job job;
 	uint32_t index;
 	bool may_start = false;
 
 	memcpy(array, name, (size_t)(dot - name));
-	entry = job_lookup(d, array, reply);
+	struct job_entry *entry = job_lookup(d, array, reply);
 	if (!entry)
 		return NULL;
-	elements = job_index_as_array(&d->jobs, entry);
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	if (!elements) {
 		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
 	} else if (text_to_u32(dot + 1, &index) != OK ||

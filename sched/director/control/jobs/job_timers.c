@@ -17,12 +17,11 @@ void job_timers_start(struct director *d)
 
 static void release_scheduled(struct director *d, struct job_entry *entry)
 {
-	struct pending_batch *batch;
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
 	job_mark_due(&job);
-	batch = txn_stage_job(d, entry, &job);
+	struct pending_batch *batch = txn_stage_job(d, entry, &job);
 	if (job_entry_root(entry)->pending_submit)
 		admission_accept(d, job_entry_root(entry)->pending_submit, batch);
 }
@@ -74,10 +73,9 @@ void job_timers_turn(struct director *d)
 uint64_t job_timers_deadline_us(const struct director *d)
 {
 	const struct timer_node *timer = timer_heap_first(&d->jobs.timers);
-	uint64_t delay_us;
 
 	if (!timer)
 		return UINT64_MAX;
-	delay_us = timer->due_us > d->wall_us ? timer->due_us - d->wall_us : 0;
+	uint64_t delay_us = timer->due_us > d->wall_us ? timer->due_us - d->wall_us : 0;
 	return d->now_us + (delay_us < CLOCK_POLL_US ? delay_us : CLOCK_POLL_US);
 }

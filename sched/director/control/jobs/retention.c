@@ -30,8 +30,6 @@ static struct job_entry *entry_of(struct history_node *node)
  * with it. */
 static void evict(struct director *d, struct job_entry *entry)
 {
-	struct pending_batch *batch;
-
 	if (!job_entry_is_committed(entry))
 		return;
 	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id) ||
@@ -41,7 +39,7 @@ static void evict(struct director *d, struct job_entry *entry)
 	}
 	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
 		return;
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	stage_delete(d, batch, state_key_job(entry->id));
 	pending_batch_add_job(batch, entry->id);
 	job_index_set_pending(&d->jobs, entry, batch->token);

@@ -19,7 +19,6 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 {
 	struct worker_entry *worker = entry->worker;
 	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);
-	struct pending_batch *batch;
 
 	if (continues && !may_continue(d, worker)) {
 		job_requeue(job, "its next step waits for the worker");
@@ -30,7 +29,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	/* Timers follow the wall clock; txn_stamp() can be ahead of it. */
 	if (job->state == JOB_SCHEDULED)
 		job->due_us = d->wall_us + job_retry_backoff_us(job);
-	batch = txn_stage_job(d, entry, job);
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
 	if (continues)
 		pending_batch_on_commit(batch,
 					&(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,

@@ -125,7 +125,6 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	const struct job_entry *entry;
 	struct job_dependency first, next;
 	struct id id;
-	size_t len;
 
 	out[0] = '\0';
 	if (reader.left == 0)
@@ -137,8 +136,8 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 			first = next;
 	}
 	entry = id_parse(first.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
-	len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
-			       entry ? job_state_name(entry->state) : "gone");
+	size_t len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
+				      entry ? job_state_name(entry->state) : "gone");
 	if (count > 1)
 		snprintf(out + len, REASON_TEXT_MAX - len, " %s %u more",
 			 first.is_alternative ? "or any of" : "and", count - 1);
@@ -149,7 +148,6 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 				    char reason[REASON_TEXT_MAX])
 {
 	char name[NAME_MAX_LEN + 1];
-	uint64_t expiry_us;
 
 	entry = job_entry_unreachable_step(entry);
 	if (!entry)
@@ -160,7 +158,7 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 		return reason;
 	}
 	worker_entry_name(entry->worker, name);
-	expiry_us = leases_attempt_expiry_us(d, entry);
+	uint64_t expiry_us = leases_attempt_expiry_us(d, entry);
 	if (job_entry_is_stale(entry))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "worker %.64s was removed and came back with this job; run `witan node "

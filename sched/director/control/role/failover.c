@@ -620,10 +620,9 @@ void failover_override_hold(struct director *d, const struct reply_target *reply
 static void check_hold(struct director *d)
 {
 	struct failover_state *f = &d->failover;
-	const char *reason;
 
 	must(f->has_held);
-	reason = hold_end_reason(d);
+	const char *reason = hold_end_reason(d);
 	if (reason) {
 		end_hold(d, reason, false);
 	} else if (f->hand_back_us <= d->now_us && held_node_is_back(d)) {

@@ -32,7 +32,6 @@ void schema_upgrade_set_announced(struct director *d, uint32_t version)
 void schema_upgrade_turn(struct director *d)
 {
 	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade.version);
-	struct pending_batch *batch;
 
 	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
 	while (!schema_upgrade_reached(d, target) &&
@@ -41,7 +40,7 @@ void schema_upgrade_turn(struct director *d)
 		target--;
 	if (schema_upgrade_reached(d, target))
 		return;
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	pending_batch_put(&d->batches, batch, schema_version_key(),
 			  ENCODE_RECORD(d, schema_version_encode, target));
 	d->schema_upgrade.version.upgrade_token = batch->token;

@@ -24,11 +24,10 @@ void standbys_add_entries(struct director *d)
 {
 	for (uint32_t i = 0; i < d->standbys.count; i++) {
 		struct id id = d->standbys.items[i].node;
-		struct worker_entry *entry;
 
 		if (worker_table_find(&d->workers, id))
 			continue;
-		entry = worker_table_add(&d->workers, id);
+		struct worker_entry *entry = worker_table_add(&d->workers, id);
 		if (entry)
 			entry->is_scheduler = true;
 	}

@@ -102,7 +102,6 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 	struct calendar_record record;
 	struct job_spec *spec = &out->submit.spec;
 	uint32_t author_uid;
-	enum err err;
 
 	if (!calendar_records_read(d, item->name, &record)) {
 		snprintf(reason, JOB_FILE_ERROR_MAX, "cannot read the calendar entry");
@@ -112,9 +111,9 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 	options.settings = record.settings;
 	snprintf(scheduled_var, sizeof(scheduled_var), "WITAN_SCHEDULED=%s",
 		 text_time((uint64_t)item->next_s * CALENDAR_SECOND_US).s);
-	err = record.service[0] ? service_records_build_job(d, record.service, &options, out,
-							    &author_uid, reason)
-				: job_file_parse(record.text, &options, out, reason);
+	enum err err = record.service[0] ? service_records_build_job(d, record.service, &options,
+								     out, &author_uid, reason)
+					 : job_file_parse(record.text, &options, out, reason);
 	if (err != OK)
 		return err;
 	spec->kill_after_ms = MIN(spec->kill_after_ms, d->config.lease_ms / 2);
@@ -129,11 +128,9 @@ enum err calendar_runner_build_job(struct director *d, const struct next_run *it
 static bool start_run(struct director *d, struct next_run *item)
 {
 	char reason[JOB_FILE_ERROR_MAX];
-	const char *refusal;
 	struct job_file file;
 	struct principal owner;
 	uint8_t code;
-	bool started;
 
 	if (!id_is_none(calendar_overlap_blocking_job(d, item))) {
 		skip_run(d, item, item->last_job, "the previous job had not ended", false);
@@ -144,7 +141,7 @@ static bool start_run(struct director *d, struct next_run *item)
 		return true;
 	}
 	limit_checks_default_timeout(d, owner_of_caller(d->map, &owner), &file.submit.spec);
-	refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
+	const char *refusal = calendar_runner_check_job(d, &file.submit.spec, reason, &code);
 	if (!refusal)
 		refusal = limit_checks_admit(d, owner_of_caller(d->map, &owner), &file.submit.spec,
 					     reason);
@@ -154,7 +151,7 @@ static bool start_run(struct director *d, struct next_run *item)
 		return true;
 	}
 	file.submit.key[0] = '\0'; /* the `fired` record already prevents duplicates */
-	started = admission_add_calendar_job(d, &file.submit, &owner, item->name);
+	bool started = admission_add_calendar_job(d, &file.submit, &owner, item->name);
 	if (started)
 		item->admitted_job = pending_submits_last(&d->pending_submits)->job;
 	job_file_fini(&file);

@@ -240,13 +240,12 @@ void attach_handle_request(struct director *d, const struct event *event)
 	char name[NAME_MAX_LEN + 1];
 	bool rebooted, registered, unchanged, resized;
 	struct attach_request attach;
-	struct worker_entry *worker;
 	const char *reason;
 
 	if (attach_request_decode(event->frame.body, &attach) != OK ||
 	    !id_equal(attach.node, peer->id))
 		return;
-	worker = worker_table_add(&d->workers, attach.node);
+	struct worker_entry *worker = worker_table_add(&d->workers, attach.node);
 	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* a later request overtook this one on another link */
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";

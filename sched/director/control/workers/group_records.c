@@ -23,14 +23,13 @@ void group_records_apply(struct director *d, enum state_kind kind, struct bytes 
 			 struct bytes value)
 {
 	char text[NAME_MAX_LEN + 1];
-	struct worker_group *group;
 
 	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(name));
 	if (kind == STATE_GROUP) {
 		worker_group_set(&d->workers, text, value);
 		return;
 	}
-	group = worker_group_find(&d->workers, text);
+	struct worker_group *group = worker_group_find(&d->workers, text);
 	/* The active director's own cursor is at least as recent as the one in the batch. */
 	if (group && !d->serving && value.len == sizeof(group->last_selected.b))
 		memcpy(group->last_selected.b, value.data, value.len);

@@ -133,12 +133,10 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
  * lease should be granted instead. */
 static bool stage_restart_grace(struct director *d, struct worker_entry *worker, uint64_t sent_us)
 {
-	struct pending_batch *batch;
-
 	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) ||
 	    d->config.restart_grace_ms <= d->config.lease_ms)
 		return false;
-	batch = pending_batches_current(&d->batches);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
 	worker->restarting = true;
 	worker->admin.restart_grace_ms = d->config.restart_grace_ms;
 	worker_registry_stage(d, worker, batch);
@@ -152,12 +150,11 @@ static bool stage_restart_grace(struct director *d, struct worker_entry *worker,
 void leases_handle_request(struct director *d, const struct event *event)
 {
 	struct lease_request request;
-	struct worker_entry *worker;
 
 	if (lease_request_decode(event->frame.body, &request) != OK ||
 	    !id_equal(request.node, event->frame.peer.id))
 		return;
-	worker = worker_table_find(&d->workers, request.node);
+	struct worker_entry *worker = worker_table_find(&d->workers, request.node);
 	if (!worker || !worker->attached || worker->peer.link != event->frame.peer.link) {
 		/* Only an attached worker is known to hold no attempt that was given up. One
 		 * that uses a different link also attaches again, so that both sides agree on

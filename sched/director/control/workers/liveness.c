@@ -128,7 +128,6 @@ void liveness_handle_member(struct director *d, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
 	struct worker_entry *worker;
-	bool was_alive;
 
 	if (event->notification.member.view != VIEW_ALL)
 		return;
@@ -136,7 +135,7 @@ void liveness_handle_member(struct director *d, const struct event *event)
 	worker = worker_table_add(&d->workers, info->id);
 	if (!worker)
 		return;
-	was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;
+	bool was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;
 	/* It never attached in this epoch, so disconnect() has not logged it. */
 	if (d->serving && event->notification.member.state == MEMBER_DEAD &&
 	    worker->member_state != MEMBER_DEAD && worker->used_slots > 0 &&

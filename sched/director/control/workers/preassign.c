@@ -77,11 +77,9 @@ static struct job_entry *oldest_preassigned(const struct worker_entry *worker)
 
 struct job_entry *preassign_next(const struct director *d, const struct worker_entry *worker)
 {
-	struct job_entry *entry;
-
 	if (worker->preassigned == 0 || !worker_entry_is_schedulable(&d->workers, worker))
 		return NULL;
-	entry = oldest_preassigned(worker);
+	struct job_entry *entry = oldest_preassigned(worker);
 	return entry && has_slot(worker, entry) ? entry : NULL;
 }
 

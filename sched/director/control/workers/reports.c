@@ -151,12 +151,10 @@ static void defer_report(struct director *d, const struct peer *peer, struct byt
 void reports_handle(struct director *d, const struct peer *peer, struct bytes body)
 {
 	struct attempt_report report;
-	struct job_entry *entry;
-	struct worker_entry *worker;
 
 	if (attempt_report_decode(body, &report) != OK || !id_equal(report.node, peer->id))
 		return;
-	worker = worker_table_find(&d->workers, report.node);
+	struct worker_entry *worker = worker_table_find(&d->workers, report.node);
 	if (worker)
 		worker->last_contact_us = d->now_us;
 	if (report.kind == REPORT_IDLE_WORKDIR) {
@@ -167,7 +165,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 			acknowledge(d, peer, report.attempt, release_workdir);
 		return;
 	}
-	entry = job_index_find_step(&d->jobs, report.attempt);
+	struct job_entry *entry = job_index_find_step(&d->jobs, report.attempt);
 	const bool is_current = entry && entry->worker && entry->worker == worker &&
 				attempt_equal(job_entry_attempt(entry), report.attempt);
 

@@ -152,7 +152,6 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 	uint8_t ticket[LAUNCH_TICKET_MAX];
 	struct output_path paths[2];
 	struct job job;
-	const char *reason;
 
 	if (!worker || !worker->accepted || worker->must_reattach ||
 	    (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING) ||
@@ -171,7 +170,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 	build_assignment(d, worker, &job, &assignment);
 	if (!entry->resolves_image)
 		add_supervision(d, worker, &job, paths, &assignment);
-	reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
+	const char *reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
 		reason = "the worker's version does not support this job; upgrade it, and drain it "

@@ -72,11 +72,10 @@ static void unregister(struct director *d, struct worker_entry *worker)
 void worker_registry_apply(struct director *d, struct bytes name, struct bytes value)
 {
 	struct worker_record record;
-	struct worker_entry *worker;
 	struct id id;
 
 	memcpy(id.b, name.data, sizeof(id.b));
-	worker = worker_table_find(&d->workers, id);
+	struct worker_entry *worker = worker_table_find(&d->workers, id);
 	if (value.len == 0) {
 		if (worker)
 			unregister(d, worker);
