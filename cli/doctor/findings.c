@@ -16,8 +16,6 @@
 #define STATE_WIDTH        24
 #define FINDINGS_BYTES_MAX (256u << 20)
 
-enum verdict { VERDICT_OK, VERDICT_FAILED, VERDICT_SKIPPED };
-
 void findings_init(struct findings *f, enum output_format output_format)
 {
 	static const char *const names[] = {"check", "ok", "state", "fix", NULL};
@@ -43,14 +41,18 @@ static void print_line(const struct findings *f, const char *check, enum verdict
 }
 
 /* The state is `ok`, `ok: …`, `not checked: …`, or with an empty prefix the text alone. */
-static void add_finding(struct findings *f, const char *check, enum verdict verdict,
-			const char *fix, const char *prefix, const char *format, va_list args)
+void finding_add(struct findings *f, const char *check, enum verdict verdict, const char *fix,
+		 const char *prefix, const char *format, ...)
 {
 	char state[FINDING_MAX], clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
 	const size_t len = (size_t)snprintf(state, sizeof(state), "%s%s", prefix,
 					    prefix[0] && format[0] ? ": " : "");
+	va_list args;
 
+	must(prefix[0] || format[0]);
+	va_start(args, format);
 	vsnprintf(state + len, sizeof(state) - len, format, args);
+	va_end(args);
 	text_sanitize(state, false);
 	snprintf(clean_check, sizeof(clean_check), "%s", check);
 	snprintf(clean_fix, sizeof(clean_fix), "%s", fix);
@@ -66,43 +68,6 @@ static void add_finding(struct findings *f, const char *check, enum verdict verd
 		listing_bool(&f->listing, verdict == VERDICT_OK);
 	listing_text(&f->listing, state);
 	listing_text(&f->listing, clean_fix);
-}
-
-void finding_ok(struct findings *f, const char *check, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	add_finding(f, check, VERDICT_OK, "", "ok", format, args);
-	va_end(args);
-}
-
-void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
-{
-	va_list args;
-
-	must(format[0]);
-	va_start(args, format);
-	add_finding(f, check, VERDICT_FAILED, fix, "", format, args);
-	va_end(args);
-}
-
-void finding_skipped(struct findings *f, const char *check, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	add_finding(f, check, VERDICT_SKIPPED, "", "not checked", format, args);
-	va_end(args);
-}
-
-void finding_warning(struct findings *f, const char *check, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	add_finding(f, check, VERDICT_SKIPPED, "", "warning", format, args);
-	va_end(args);
 }
 
 int findings_finish(struct findings *f)

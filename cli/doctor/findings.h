@@ -19,19 +19,20 @@ struct findings {
 	struct listing_builder listing;
 };
 
+enum verdict { VERDICT_OK, VERDICT_FAILED, VERDICT_SKIPPED };
+
 void findings_init(struct findings *f, enum output_format output_format);
-/* Report a passed check. `format` gives details and may be "". */
-void finding_ok(struct findings *f, const char *check, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-/* Report a failed check. `fix` may be "". */
-void finding_failed(struct findings *f, const char *check, const char *fix, const char *format, ...)
-	__attribute__((format(printf, 4, 5)));
-/* Report why a check could not run. This does not count as a failure. */
-void finding_skipped(struct findings *f, const char *check, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-/* Report a problem that does not count as a failure. Its `ok` is nil. */
-void finding_warning(struct findings *f, const char *check, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+void finding_add(struct findings *f, const char *check, enum verdict verdict, const char *fix,
+		 const char *prefix, const char *format, ...) __attribute__((format(printf, 6, 7)));
+/* These end with a format for the details, which may be "" for a passed check. So may `fix`. */
+#define finding_ok(f, check, ...) finding_add(f, check, VERDICT_OK, "", "ok", __VA_ARGS__)
+#define finding_failed(f, check, fix, ...)                                                         \
+	finding_add(f, check, VERDICT_FAILED, fix, "", __VA_ARGS__)
+/* A check that could not run, and a problem that is no failure. Their `ok` is nil. */
+#define finding_skipped(f, check, ...)                                                             \
+	finding_add(f, check, VERDICT_SKIPPED, "", "not checked", __VA_ARGS__)
+#define finding_warning(f, check, ...)                                                             \
+	finding_add(f, check, VERDICT_SKIPPED, "", "warning", __VA_ARGS__)
 /* Print any remaining output and free `f`. Returns EXIT_ERROR if a check failed, else EXIT_OK. */
 int findings_finish(struct findings *f);
 
