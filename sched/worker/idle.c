@@ -31,6 +31,8 @@ static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *ou
 
 void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox)
 {
+	if (!w->accepting) /* it is leaving or stopping already */
+		return;
 	const bool is_due = w->idle.leave_after_us > 0 &&
 			    grant->sent_us >= w->idle.since_us + w->idle.leave_after_us;
 	const bool may_leave =

@@ -42,7 +42,8 @@ void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_k
 		struct bytes body, const char *reason, struct outbox *outbox);
 
 /* Like reply_error(), and count the request as `refused`. A final refusal waits for a fence, because
- * a deposed director does not know what its successor has done. Only bad credentials cost no fence. */
+ * a deposed director does not know what its successor has done. Unknown credentials are refused at
+ * once, even if the successor has issued them, so that strangers cannot cause fences. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason);
 

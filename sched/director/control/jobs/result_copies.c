@@ -386,6 +386,12 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 			max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
 }
 
+bool result_copies_may_need(const struct director *d, const struct worker_entry *worker)
+{
+	return d->now_us < worker->source_until_us ||
+	       d->result_copies.fresh.count + d->result_copies.audit.count > 0;
+}
+
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct result_copies_state *state = &d->result_copies;

@@ -121,7 +121,7 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 		lease->terms = build_terms(d, worker, &graces);
 		lease->may_leave = worker->used_slots == 0 && !worker->allocations.hold.flow &&
 				   !worker->admin.disabled && !worker->admin.draining &&
-				   d->now_us >= worker->source_until_us && failover_may_assign(d);
+				   !result_copies_may_need(d, worker) && failover_may_assign(d);
 	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
