@@ -78,7 +78,7 @@ class Runners(unittest.TestCase):
         parts = set(re.findall(r"(?m)^\t+part (\S+)", (TESTS / "check").read_text()))
         rows = [line.split() for line in (TESTS / "shards").read_text().splitlines() if not line.startswith("#")]
         self.assertEqual({word for row in rows for word in row[2:] if "=" not in word},
-                         parts - {"tsan-build", "arm64-build", "swim-build", "deb-build"})
+                         parts - {"swim-build", "deb-build"})
 
     def test_failed_shard_fails_the_run_and_the_others_still_run(self):
         (self.root / "test/shards").write_text("vm 2 VM=12 vm\n")
