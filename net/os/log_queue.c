@@ -103,10 +103,14 @@ static int start_thread(struct log_queue *queue)
 struct log_queue *log_queue_open(const char *target, bool json, char error[200])
 {
 	struct log_queue *queue = must_malloc(sizeof(*queue));
+	pthread_condattr_t attributes;
 
 	*queue = (struct log_queue){.target = must_strdup(target),
-				    .lock = PTHREAD_MUTEX_INITIALIZER,
-				    .changed = PTHREAD_COND_INITIALIZER};
+				    .lock = PTHREAD_MUTEX_INITIALIZER};
+	pthread_condattr_init(&attributes);
+	pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+	pthread_cond_init(&queue->changed, &attributes);
+	pthread_condattr_destroy(&attributes);
 	STAILQ_INIT(&queue->entries);
 	if (log_output_open(&queue->output, queue->target, json, error) != OK) {
 		free(queue->target);
@@ -133,7 +137,7 @@ bool log_queue_flush(struct log_queue *queue, uint32_t stall_ms)
 		int64_t ns = until.tv_nsec + (int64_t)stall_ms * 1000000;
 		until.tv_sec += (time_t)(ns / 1000000000);
 		until.tv_nsec = (long)(ns % 1000000000);
-		rc = pthread_cond_clockwait(&queue->changed, &queue->lock, CLOCK_MONOTONIC, &until);
+		rc = pthread_cond_timedwait(&queue->changed, &queue->lock, &until);
 	}
 	pthread_mutex_unlock(&queue->lock);
 	return rc == 0;
