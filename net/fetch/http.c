@@ -11,11 +11,11 @@
 #include "core/base/addr.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "net/https_client/system_ca.h"
 
 #define CONNECT_DIRECT_MS 2000u
 #define CONNECT_MS        5000u
 #define REDIRECTS_MAX     3u
-#define SYSTEM_CA_FILE    "/etc/ssl/certs/ca-certificates.crt"
 
 struct origin {
 	char *scheme, *host, *port;
@@ -222,7 +222,7 @@ static const char *ca_file(const struct fetch_task *task)
 {
 	if (task->request.ca_file[0] != '\0')
 		return task->request.ca_file;
-	return curl_version_info(CURLVERSION_NOW)->cainfo ? NULL : SYSTEM_CA_FILE;
+	return curl_version_info(CURLVERSION_NOW)->cainfo ? NULL : system_ca_file();
 }
 
 static void set_security_options(struct fetch_task *task)

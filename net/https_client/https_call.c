@@ -4,8 +4,10 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "core/base/must.h"
+#include "net/https_client/system_ca.h"
 
 /* Below the idle timeouts of witan-http and of load balancers, so that a request does not race
  * with the closing of its connection. */
@@ -60,6 +62,7 @@ static bool is_loopback(const char *address)
 void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *endpoint,
 		     const char *path, size_t body_max)
 {
+	const curl_version_info_data *libcurl = curl_version_info(CURLVERSION_NOW);
 	char url[REMOTE_ADDRESS_SIZE + 32];
 	CURL *easy = curl_easy_init();
 
@@ -75,6 +78,8 @@ void https_call_open(struct https_call *t, CURLM *multi, const struct endpoint *
 		curl_easy_setopt(easy, CURLOPT_CAINFO, endpoint->ca_file);
 		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL); /* trust only that file */
 		curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, endpoint->pinned ? 0L : 2L);
+	} else if (!libcurl->cainfo && !libcurl->capath && access(system_ca_file(), F_OK) == 0) {
+		curl_easy_setopt(easy, CURLOPT_CAINFO, system_ca_file());
 	}
 	if (is_loopback(endpoint->address))
 		curl_easy_setopt(easy, CURLOPT_PROXY, "");

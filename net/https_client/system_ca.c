@@ -1,0 +1,18 @@
+/* The places where distributions keep their CA bundle. */
+#include "net/https_client/system_ca.h"
+
+#include <unistd.h>
+
+const char *system_ca_file(void)
+{
+	static const char *const paths[] = {
+		"/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL, Fedora */
+		"/etc/ssl/ca-bundle.pem",                            /* SUSE */
+	};
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+		if (access(paths[i], F_OK) == 0)
+			return paths[i];
+	return paths[0];
+}
