@@ -13,7 +13,7 @@ DESTDIR ?=
 Q       := $(if $(filter 1,$(V)),,@)
 
 # A new compiler's warning must not stop a user's build. Every other goal is a developer's.
-WERROR  ?= $(if $(filter-out all clean demo deb install,$(MAKECMDGOALS)),1,0)
+WERROR  ?= $(if $(filter-out all clean demo deb dist install,$(MAKECMDGOALS)),1,0)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
         -Wundef -Wvla -Wswitch-enum $(if $(filter 1,$(WERROR)),-Werror)
 VERSION := 0.4.0
@@ -241,7 +241,7 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 
 # --- main targets ---
 
-.PHONY: demo check check-ci check-all vm deb sim proof mutations lab
+.PHONY: demo check check-ci check-all vm deb dist sim proof mutations lab
 demo: writable
 	@DEPS=$(DEPS) test/need build
 	@$(MAKE) --no-print-directory MODE=release -j$$(nproc)
@@ -256,7 +256,7 @@ check-ci: writable
 	@test/check ci $(CHECK)
 
 check-all: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm deb cross portals
+	@DEPS=$(DEPS) test/need build check lint lab vm deb dist cross portals
 	@$(if $(CHECK),test/check all $(CHECK),test/shard $(SHARD))
 
 vm: writable
@@ -270,6 +270,10 @@ deb: writable
 	$(Q)cp -R Makefile README.md LICENSE $(FOLDERS) conf test debian build/deb/witan
 	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
 	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
+
+dist: writable
+	@DEPS=$(DEPS) test/need build deb dist
+	$(Q)env -u MAKEFLAGS -u MAKELEVEL conf/dist/make-dist $(VERSION)
 
 SEED  ?= 1
 SEEDS ?= 20
@@ -449,6 +453,7 @@ help:
 	@echo 'make fuzz T=60    fuzz every decoder for T seconds each'
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
 	@echo 'make deb          build the Debian packages, build/witan_*.deb and build/witan-slurm_*.deb'
+	@echo 'make dist         build an archive and RPMs for glibc 2.28 and later, in build/; needs micromamba'
 	@echo 'make install      PREFIX=/usr/local DESTDIR=; make uninstall'
 
 # --- install ---
