@@ -1,0 +1,29 @@
+#!/bin/sh
+# Usage: state.sh ROLE [PACKAGE]
+# Prints a word for each thing that is true of this machine, and changes nothing.
+role=$1
+package=$2
+
+# Any trace of a cluster counts, since it must prevent the creation of another.
+for candidate in scheduler worker member; do
+	if [ -e "/var/lib/witan/$candidate/credentials" ]; then
+		echo has-cluster
+		[ "$candidate" = "$role" ] || [ -e "/var/lib/witan/$role/credentials" ] || echo other-role
+	fi
+done
+if [ -e /etc/witan/keyring ] || grep -qs '^ *data_dir *=' /etc/witan/witan.conf; then
+	echo has-cluster
+	[ -e "/var/lib/witan/$role/credentials" ] || echo unsupported
+fi
+
+# `init` and `join` save the credentials first and enable the unit last. Both can be repeated.
+if [ -e "/var/lib/witan/$role/credentials" ]; then
+	[ -e "/var/lib/witan/$role/founder" ] && echo founder
+	systemctl --quiet is-enabled "$role" 2>/dev/null && echo joined
+fi
+
+command -v witan >/dev/null || exit 0
+sha256sum --status --check "$package.installed" 2>/dev/null && echo installed
+systemctl --quiet is-active "$role" && echo running
+witan status --ready >/dev/null 2>&1 && echo ready
+exit 0
