@@ -26,7 +26,7 @@ def accelerators():
 
 class Machine(Shell):
     def __init__(self, release, rootfs, label, index, link):
-        self.name = "abc"[index]
+        self.name = "abcd"[index]
         self.index = index
         self.address = f"10.0.0.{index + 1}"
         self.release = release
@@ -111,10 +111,13 @@ class Machine(Shell):
 
 
 @contextlib.contextmanager
-def machines(release, rootfs, label, count):
+def machines(release, rootfs, label, count, connect_rootfs=False):
+    """With `connect_rootfs`, commands in the chroot inherit a link to the machines."""
     with contextlib.ExitStack() as stack:
+        ends = stack.enter_context(links(count + 1 if connect_rootfs else count))
+        rootfs.inherited_fds = [end.fileno() for end in ends[count:]]
         started = []
-        for index, link in enumerate(stack.enter_context(links(count))):
+        for index, link in enumerate(ends[:count]):
             started.append(Machine(release, rootfs, label, index, link))
             stack.callback(started[-1].close)
             started[-1].power_on()

@@ -16,6 +16,7 @@ class Rootfs(Shell):
         self.path = path
         self.log = log
         self.offline = False
+        self.inherited_fds = []
 
     def remove(self):
         host("rm", "-rf", "--one-file-system", self.path)
@@ -37,7 +38,8 @@ class Rootfs(Shell):
             [*network, "unshare", "--pid", "--kill-child", "--mount", f"--mount-proc={self.path}/proc",
              "chroot", self.path, *shell],
             env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            text=True, errors="replace", timeout=COMMAND_TIMEOUT_S, start_new_session=True)
+            text=True, errors="replace", timeout=COMMAND_TIMEOUT_S, start_new_session=True,
+            pass_fds=self.inherited_fds)
         return done.returncode, done.stdout
 
     def forget_package_lists(self):
