@@ -32,6 +32,7 @@ datasource_list: [NoCloud]
 network: {config: disabled}
 apt: {preserve_sources_list: true}
 locale: false
+resize_rootfs: false
 ssh_deletekeys: false
 ssh_genkeytypes: [ed25519]
 """
