@@ -40,8 +40,8 @@ FEATURES = {
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "dev hosts reload", "dist image package quick_start source",
-                                  "core/config"),
+    "Installation and settings": ("installation", "dev hosts reload",
+                                  "dist fleet image package quick_start source", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
 
