@@ -29,10 +29,10 @@ static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *ou
 	return !has_results && w->workdirs.count == 0;
 }
 
-void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox)
+bool idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox)
 {
 	if (!w->accepting) /* it is leaving or stopping already */
-		return;
+		return false;
 	const bool is_due = w->idle.leave_after_us > 0 &&
 			    grant->sent_us >= w->idle.since_us + w->idle.leave_after_us;
 	const bool may_leave =
@@ -40,10 +40,11 @@ void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct
 
 	if (may_leave != (w->idle.withdrawn_us > 0)) {
 		w->idle.withdrawn_us = may_leave ? w->now_us : 0;
-		worker_advertise_slots(w, w->now_us, outbox);
-	} else if (may_leave && grant->sent_us > w->idle.withdrawn_us) {
-		w->accepting = false;
+		return true;
 	}
+	if (may_leave && grant->sent_us > w->idle.withdrawn_us)
+		w->accepting = false;
+	return false;
 }
 
 bool worker_has_idled(const struct worker *w)

@@ -147,7 +147,6 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
-void worker_advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox);
 
 /* --- attempt.c --- */
 /* Refuse an accepted attempt that has not started, without counting it against the job. */
@@ -179,7 +178,8 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
 
 /* --- idle.c --- */
-void idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox);
+/* Returns true if the number of slots to advertise has changed. */
+bool idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct outbox *outbox);
 
 /* --- workdirs.c --- */
 /* Find the shared workdirs that earlier agents left in the spool. */

@@ -378,6 +378,18 @@ static bool handle_load_sample(struct worker *w, const struct event *event)
 	return true;
 }
 
+/* The slot count is part of ATTACH, so attach again. */
+static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
+{
+	w->now_us = now_us;
+	/* An ATTACH in flight has the old count, and must be repeated. */
+	session_inventory_changed(&w->session);
+	if (w->session.attached && keeper_client_is_ready(w)) {
+		struct peer to = w->session.director;
+		send_attach(w, &to, outbox);
+	}
+}
+
 static void handle_lease_grant(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	struct lease_grant grant;
@@ -392,7 +404,8 @@ static void handle_lease_grant(struct worker *w, const struct event *event, stru
 
 	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms)
 		keeper_client_send_lease(w, outbox);
-	idle_handle_grant(w, &grant, outbox);
+	if (idle_handle_grant(w, &grant, outbox))
+		advertise_slots(w, w->now_us, outbox);
 	if (grant.wants_load)
 		sample_load(w, outbox);
 	else
@@ -422,24 +435,12 @@ bool worker_back_off(struct worker *w, bool back_off)
 	return w->backing_off;
 }
 
-/* The slot count is part of ATTACH, so attach again. */
-void worker_advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
-{
-	w->now_us = now_us;
-	/* An ATTACH in flight has the old count, and must be repeated. */
-	session_inventory_changed(&w->session);
-	if (w->session.attached && keeper_client_is_ready(w)) {
-		struct peer to = w->session.director;
-		send_attach(w, &to, outbox);
-	}
-}
-
 void worker_set_accepting(struct worker *w, uint64_t now_us, bool accepting, struct outbox *outbox)
 {
 	if (w->accepting == accepting)
 		return;
 	w->accepting = accepting;
-	worker_advertise_slots(w, now_us, outbox);
+	advertise_slots(w, now_us, outbox);
 }
 
 void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct outbox *outbox)
@@ -447,7 +448,7 @@ void worker_offer_slots(struct worker *w, uint64_t now_us, bool offer, struct ou
 	if (w->slots_withdrawn == !offer)
 		return;
 	w->slots_withdrawn = !offer;
-	worker_advertise_slots(w, now_us, outbox);
+	advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resources *capacity,
@@ -456,7 +457,7 @@ void worker_set_capacity(struct worker *w, uint64_t now_us, const struct resourc
 	if (resources_equal(&w->capacity, capacity))
 		return;
 	w->capacity = *capacity;
-	worker_advertise_slots(w, now_us, outbox);
+	advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox)
@@ -467,7 +468,7 @@ void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct 
 		return;
 	w->slots = slots;
 	if (w->accepting)
-		worker_advertise_slots(w, now_us, outbox);
+		advertise_slots(w, now_us, outbox);
 }
 
 void worker_set_health_check(struct worker *w, const struct health_check_config *config)
@@ -487,7 +488,7 @@ static void health_turn(struct worker *w, struct outbox *outbox)
 	if (!health_has_changed(w))
 		return;
 	snprintf(w->advertised_problem, sizeof(w->advertised_problem), "%s", health_problem(w));
-	worker_advertise_slots(w, w->now_us, outbox);
+	advertise_slots(w, w->now_us, outbox);
 }
 
 /* --- Event dispatch --- */

@@ -1,12 +1,15 @@
 /* Responses to client requests. */
 #include "sched/director/control/reply.h"
 
+#include <stdarg.h>
+#include <stdio.h>
+
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "sched/director/control/context.h"
 
-void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
-		struct bytes body, const char *reason, struct outbox *outbox)
+static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
+		       struct bytes body, const char *reason, struct outbox *outbox)
 {
 	struct rpc_response response = {
 		.code = code, .body = body, .error = bytes_str(reason), .kind = kind};
@@ -55,10 +58,24 @@ void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8
 		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	if (d->serving && code != EXIT_NO_DIRECTOR && kind != RPC_ERROR_UNAUTHENTICATED)
-		read_fence_refuse(d, reply, code, kind, reason);
-	else
+	if (!d->serving || code == EXIT_NO_DIRECTOR || kind == RPC_ERROR_UNAUTHENTICATED)
 		reply_send(reply, code, kind, (struct bytes){0}, reason, d->outbox);
+	else if (d->read_fence.refusal_count == DEFERRED_REQUESTS_MAX)
+		reply_error(reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",
+			    d->outbox);
+	else
+		read_fence_refuse(d, reply, code, kind, reason);
+}
+
+void reply_not_found(struct director *d, const struct reply_target *reply, const char *format, ...)
+{
+	char reason[REASON_TEXT_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(reason, sizeof(reason), format, args);
+	va_end(args);
+	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 }
 
 void reply_job_gone(struct director *d, const struct reply_target *reply)

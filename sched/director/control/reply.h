@@ -38,9 +38,6 @@ void reply_error(const struct reply_target *reply, uint8_t code, const char *rea
 void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 			   struct outbox *outbox);
 
-void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
-		struct bytes body, const char *reason, struct outbox *outbox);
-
 /* Like reply_error(), and count the request as `refused`. A final refusal waits for a fence, because
  * a deposed director does not know what its successor has done. Unknown credentials are refused at
  * once, even if the successor has issued them, so that strangers cannot cause fences. */
@@ -50,6 +47,10 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 /* Like reply_refuse(), with a kind that HTTP clients see as the status. */
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason);
+
+/* Refuse with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
+void reply_not_found(struct director *d, const struct reply_target *reply, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 
 /* Refuse as RPC_ERROR_NOT_FOUND, for a job that has been deleted. */
 void reply_job_gone(struct director *d, const struct reply_target *reply);

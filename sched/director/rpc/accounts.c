@@ -69,10 +69,9 @@ void rpc_handle_user_link(struct director *d, const struct rpc_request *request,
 	} else if (check_linkable(d)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, check_linkable(d));
 	} else if (login_role(access_records_view(d), args.name) == ACCESS_NONE) {
-		read_fence_not_found(
-			d, reply,
-			"no user or token %s: see `witan user list` and `witan token list`",
-			args.name);
+		reply_not_found(d, reply,
+				"no user or token %s: see `witan user list` and `witan token list`",
+				args.name);
 	} else {
 		change_link(d, args.name, &user, reply);
 	}
@@ -153,11 +152,11 @@ static void change_login_node(struct director *d, const struct login_node_reques
 
 	access_records_begin(d);
 	if ((!node && !has_list) || trust_is_revoked(&d->config.credentials->trust, args->node)) {
-		read_fence_not_found(d, reply, "the node is unknown or revoked: see `witan keys`");
+		reply_not_found(d, reply, "the node is unknown or revoked: see `witan keys`");
 	} else if (node && node->is_scheduler && !has_list) {
 		reply_conflict(d, reply, "a scheduler already acts for all its users");
 	} else if (args->action == LOGIN_NODE_REMOVE && find_missing(args->users, old, text)) {
-		read_fence_not_found(d, reply, "%s", text);
+		reply_not_found(d, reply, "%s", text);
 	} else if (build_list(args, old, &users) != OK ||
 		   login_users_count(buffer_bytes(&users)) > LOGIN_USERS_MAX) {
 		reply_conflict(d, reply, LOGIN_USERS_TOO_MANY);

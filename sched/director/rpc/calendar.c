@@ -15,7 +15,7 @@
 
 void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {
-	read_fence_not_found(d, reply, "no calendar entry %s: see `witan calendar list`", name);
+	reply_not_found(d, reply, "no calendar entry %s: see `witan calendar list`", name);
 }
 
 /* Returns NULL if `caller` may change the entry now, otherwise an error message with its exit code.

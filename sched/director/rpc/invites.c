@@ -99,7 +99,7 @@ static void revoke_invite(struct director *d, struct invite_id id, const struct 
 
 	if (!invite_record_read(access_records_view(d), id, &invite)) {
 		text_sanitize(id.s, false);
-		read_fence_not_found(d, reply, "no invite %s: see `witan invite list`", id.s);
+		reply_not_found(d, reply, "no invite %s: see `witan invite list`", id.s);
 		return;
 	}
 	const char *action = invite.revoked ? NULL : "invite revoke";

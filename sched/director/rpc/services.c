@@ -22,7 +22,7 @@
 
 static void refuse_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {
-	read_fence_not_found(d, reply, "no service %s: see `witan service list`", name);
+	reply_not_found(d, reply, "no service %s: see `witan service list`", name);
 }
 
 /* The name of a calendar entry that runs the service, or NULL. */

@@ -61,8 +61,7 @@ static uint32_t count_users(const struct director *d)
 
 static void refuse_missing(const struct change *c, const char *noun)
 {
-	read_fence_not_found(c->d, c->reply, "no %s %s: see `witan %s list`", noun, c->args.name,
-			     noun);
+	reply_not_found(c->d, c->reply, "no %s %s: see `witan %s list`", noun, c->args.name, noun);
 }
 
 static void refuse_name_in_use(const struct change *c)

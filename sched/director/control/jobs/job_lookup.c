@@ -116,7 +116,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 				   : "has ended and is no longer in the job history");
 	}
 	if (may_start) /* a successor cannot change the other answers */
-		read_fence_not_found(d, reply, "%s", reason);
+		reply_not_found(d, reply, "%s", reason);
 	else
 		reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
 	return NULL;
@@ -144,7 +144,7 @@ static struct job_entry *find_by_number(struct director *d, const char *name, ui
 		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
 	}
 	if (!entry)
-		read_fence_not_found(d, reply, "no job %.36s", name);
+		reply_not_found(d, reply, "no job %.36s", name);
 	return entry;
 }
 
@@ -186,6 +186,6 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, ui
 	if (count == 1)
 		entry = job_index_find(&d->jobs, match);
 	if (!entry)
-		read_fence_not_found(d, reply, "no job %.36s", prefix);
+		reply_not_found(d, reply, "no job %.36s", prefix);
 	return entry;
 }

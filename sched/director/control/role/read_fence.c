@@ -1,12 +1,11 @@
 /* Leadership checks for responses that write nothing. */
 #include "sched/director/control/role/read_fence.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "sched/director/control/context.h"
 
 void read_fence_request(struct director *d)
@@ -32,12 +31,6 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 		       enum rpc_error_kind kind, const char *reason)
 {
 	struct read_fence_state *fence = &d->read_fence;
-
-	if (fence->refusal_count == DEFERRED_REQUESTS_MAX) {
-		reply_error(reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",
-			    d->outbox);
-		return;
-	}
 	const struct deferred_refusal refusal = {.reply = *reply,
 						 .code = code,
 						 .kind = kind,
@@ -49,16 +42,18 @@ void read_fence_refuse(struct director *d, const struct reply_target *reply, uin
 	read_fence_request(d);
 }
 
-void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *format,
-			  ...)
+/* Sends and frees a refusal. Unless leadership is confirmed, the client is told to retry. */
+static void finish_refusal(struct director *d, const struct deferred_refusal *refusal,
+			   bool is_confirmed)
 {
-	char reason[REASON_TEXT_MAX];
-	va_list args;
+	const struct reply_target *to = &refusal->reply;
+	const struct rpc_response response = {
+		.code = is_confirmed ? refusal->code : EXIT_NO_DIRECTOR,
+		.kind = is_confirmed ? refusal->kind : RPC_ERROR_OTHER,
+		.error = bytes_str(is_confirmed ? refusal->reason : ERROR_NO_DIRECTOR)};
 
-	va_start(args, format);
-	vsnprintf(reason, sizeof(reason), format, args);
-	va_end(args);
-	reply_refuse_as(d, reply, EXIT_ERROR, RPC_ERROR_NOT_FOUND, reason);
+	outbox_respond(d->outbox, &to->peer, to->purpose, to->request_id, response);
+	free(refusal->reason);
 }
 
 void read_fence_done(struct director *d, uint64_t token, enum err err)
@@ -66,20 +61,11 @@ void read_fence_done(struct director *d, uint64_t token, enum err err)
 	struct read_fence_state *fence = &d->read_fence;
 	uint32_t kept = 0;
 
-	for (uint32_t i = 0; i < fence->refusal_count; i++) {
-		const struct deferred_refusal refusal = fence->refusals[i];
-
-		if (refusal.fence_token != token) {
-			fence->refusals[kept++] = refusal;
-			continue;
-		}
-		if (err == OK)
-			reply_send(&refusal.reply, refusal.code, refusal.kind, (struct bytes){0},
-				   refusal.reason, d->outbox);
+	for (uint32_t i = 0; i < fence->refusal_count; i++)
+		if (fence->refusals[i].fence_token == token)
+			finish_refusal(d, &fence->refusals[i], err == OK);
 		else
-			reply_error(&refusal.reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR, d->outbox);
-		free(refusal.reason);
-	}
+			fence->refusals[kept++] = fence->refusals[i];
 	fence->refusal_count = kept;
 }
 
@@ -87,11 +73,8 @@ void read_fence_stop(struct director *d)
 {
 	struct read_fence_state *fence = &d->read_fence;
 
-	for (uint32_t i = 0; i < fence->refusal_count; i++) {
-		reply_error(&fence->refusals[i].reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR,
-			    d->outbox);
-		free(fence->refusals[i].reason);
-	}
+	for (uint32_t i = 0; i < fence->refusal_count; i++)
+		finish_refusal(d, &fence->refusals[i], false);
 	fence->refusal_count = 0;
 	fence->requested = false;
 }

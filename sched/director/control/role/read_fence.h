@@ -38,10 +38,6 @@ uint64_t read_fence_start(struct director *d);
 void read_fence_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		       enum rpc_error_kind kind, const char *reason);
 
-/* Refuse with EXIT_ERROR, RPC_ERROR_NOT_FOUND and a formatted reason. */
-void read_fence_not_found(struct director *d, const struct reply_target *reply, const char *format,
-			  ...) __attribute__((format(printf, 3, 4)));
-
 /* Send the refusals that waited for this fence, or a retryable error if it failed. */
 void read_fence_done(struct director *d, uint64_t token, enum err err);
 
