@@ -178,7 +178,7 @@ static void stage_copy(struct director *d, const struct result_copy *copy)
 void result_copies_apply(struct director *d, struct bytes record)
 {
 	struct result_copy copy;
-	struct job_entry *entry = d->serving && result_copy_decode(record, &copy) == OK
+	struct job_entry *entry = result_copy_decode(record, &copy) == OK
 					  ? job_index_find(&d->jobs, copy.attempt.job)
 					  : NULL;
 
@@ -189,6 +189,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 	dependency_index_job_ended(&d->jobs.inputs, entry->id);
 	if (array)
 		dependency_index_job_ended(&d->jobs.inputs, array->job);
+	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
+		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
 	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))

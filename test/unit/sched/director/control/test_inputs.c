@@ -137,6 +137,26 @@ static void a_dependent_waits_until_its_failed_input_expires(void **state)
 	assert_int_equal(task_count, 0);
 }
 
+static void a_copy_committed_between_two_terms_releases_the_dependent(void **state)
+{
+	struct world *w = *state;
+	const struct id input = submit_producer(w, 0), dependent = submit_dependent(w, input);
+	const struct notification no_leader = {.kind = NOTIFY_LEADER, .leader.epoch = {1, w->term}};
+
+	end_job(w, 0, input, 0);
+	world_pass(w, SECOND);
+	w->store = STORE_SLOW;
+	settle(w);
+	world_tell(w, 1, &no_leader);
+	for (size_t i = 0; i < w->slow_count; i++)
+		world_commit(w, &w->slow[i], STORE_UNSURE);
+	assert_int_equal(count_rows(w, STATE_RESULT_COPY), 1);
+	w->store = STORE_GOOD;
+	world_lead(w, 1);
+	settle(w);
+	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
+}
+
 static void a_new_director_checks_every_copy(void **state)
 {
 	struct world *w = *state;
@@ -182,6 +202,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		world_test(an_input_outlasts_the_history_until_its_dependent_ends),
 		world_test(a_dependent_waits_until_its_failed_input_expires),
+		world_test(a_copy_committed_between_two_terms_releases_the_dependent),
 		world_test(a_new_director_checks_every_copy),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
