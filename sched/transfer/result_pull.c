@@ -176,13 +176,13 @@ static void fail_damaged(struct transfer *t, struct result_pull *pull, struct ou
 	struct attempt attempt = pull->task.copy.attempt;
 
 	attempt.step &= ~ATTEMPT_CHECKPOINT;
-	if (pull->task.copy.state != COPY_DAMAGED) /* each audit tries again */
+	fail_pull(t, pull, COPY_DAMAGED, outbox);
+	if (pull->task.copy.state != pull->outcome.state) /* each audit tries again */
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "a worker's file is damaged, and is not copied: worker=%s file=%s",
 			   id_text(pull->task.copy.worker).s,
 			   spool_path(attempt, is_checkpoint(pull) ? CHECKPOINT_FILE : RESULTS_FILE)
 				   .s);
-	fail_pull(t, pull, COPY_DAMAGED, outbox);
 }
 
 static void finish_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)

@@ -3,6 +3,7 @@
 
 #include "core/base/grow.h"
 #include "core/machine/respond.h"
+#include "sched/job/state_key.h"
 #include "sched/transfer/internal.h"
 
 #define REPLACED_WAIT_US (86400 * SECOND_US)
@@ -15,10 +16,22 @@ static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id
 	return NULL;
 }
 
+/* Whether it has left, was removed or has expired. A worker cannot tell. */
+static bool is_unregistered(const struct transfer *t, struct id id)
+{
+	const struct state_key key = state_key_worker(id);
+	struct bytes record;
+
+	return t->config.map && kv_get(t->config.map, state_key_bytes(&key), &record) != OK;
+}
+
 /* Whether it is down, and may return with its blobs. */
 static bool is_awaited(const struct transfer *t, const struct scheduler_peer *other)
 {
-	return !other->live && t->now_us < other->awaited_until_us;
+	if (other->live || t->now_us >= other->awaited_until_us)
+		return false;
+	return t->now_us < other->down_since_us + REPLACED_WAIT_US ||
+	       !is_unregistered(t, other->peer.id);
 }
 
 /* Gossip does not say whether a new scheduler replaces one that is down, so that gets time to return. */
@@ -64,6 +77,11 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	if (!known)
 		return;
 	known->peer = (struct peer){.id = info->id, .addr = info->addr};
+	if (known->live && !live)
+		known->down_since_us = t->now_us;
+	if (known->live && notification->member.state == MEMBER_LEFT &&
+	    is_unregistered(t, info->id))
+		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
 	if (live)
 		known->awaited_until_us = UINT64_MAX;

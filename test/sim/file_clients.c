@@ -311,12 +311,24 @@ static bool waits_in_vain(struct sim *s, const struct kv *map, const struct job 
 	return has_failed_input(s, inputs->text) || has_input_on_lost_node(s, map, inputs->text);
 }
 
+/* A scheduler that is gone for good may have the files, until an operator removes it. */
+static void remove_lost_schedulers(struct sim *s, struct host *director, const struct job *job)
+{
+	if (job->state != JOB_PENDING ||
+	    !job_inputs_are_pending(&job->spec.exec_options.files.inputs) || !job->reason[0])
+		return;
+	for (const struct host *h = s->host; h < s->host + s->hosts; h++)
+		if ((h->config.role & ROLE_SCHEDULER) && h->away_until_us == UINT64_MAX)
+			duty_ask(s, director, "remove", id_text(h->identity.id).s, 0);
+}
+
 static void resolve_wait(struct sim *s, struct host *director, const struct job *job)
 {
 	struct job_action_request resume = {.action = JOB_ACTION_RESUME};
 	struct buffer arguments;
 
 	buffer_init(&arguments, FRAME_MAX);
+	remove_lost_schedulers(s, director, job);
 	if (waits_in_vain(s, store_map(director->node->store), job)) {
 		enum err err = job_request_encode(id_text(job->id).s, &arguments);
 		must(err == OK);

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "sched/job/state_key.h"
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
@@ -69,6 +70,29 @@ static void removed_scheduler_is_not_awaited(void **state)
 	free(t.schedulers);
 }
 
+static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+	const struct state_key first = state_key_worker((struct id){{1}});
+	struct kv *map = kv_open(1u << 20);
+
+	(void)state;
+	t.config.map = map;
+	assert_true(schedulers_any_awaited(&t));
+	t.now_us += ONE_DAY_US;
+	report(&t, 2, MEMBER_LEFT);
+	assert_false(schedulers_any_awaited(&t));
+
+	/* A scheduler that has only stopped keeps its record. */
+	assert_int_equal(kv_put(map, state_key_bytes(&first), BYTES("record")), OK);
+	report(&t, 1, MEMBER_ALIVE);
+	report(&t, 1, MEMBER_LEFT);
+	t.now_us += 7 * ONE_DAY_US;
+	assert_true(schedulers_any_awaited(&t));
+	kv_close(map);
+	free(t.schedulers);
+}
+
 static void rounds_alternate_between_the_live_schedulers_of_a_full_table(void **state)
 {
 	struct transfer t = with_first_of_two_down();
@@ -97,6 +121,7 @@ int main(void)
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
+		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day_unless_it_left),
 		cmocka_unit_test(rounds_alternate_between_the_live_schedulers_of_a_full_table),
 	};
 
