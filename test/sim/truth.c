@@ -163,7 +163,9 @@ void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct e
 	for (size_t i = 0; job.spec.on_lost == ON_LOST_FAIL && i < t->births; i++)
 		if (id_equal(t->birth[i].attempt.job, a->job) && !t->birth[i].recorded &&
 		    (t->birth[i].attempt.step == a->step ||
-		     !runs_beside(&all, &t->birth[i].attempt)))
+		     (!runs_beside(&all, &t->birth[i].attempt) &&
+		      step_results_at(all.step_results, t->birth[i].attempt.step).state !=
+			      STEP_SKIPPED)))
 			sim_break(s, "2: on_lost=fail begins at most once",
 				  "host %u began attempt %u of job %s, host %u had begun %u",
 				  h->index, a->number, id_text(a->job).s, t->birth[i].host,
