@@ -110,12 +110,26 @@ static void update_held_size(struct job_entry *entry, bool is_first)
 	allocation->held.named = &allocation->held_named;
 }
 
-/* The task that counted for the worker has ended before the others there. */
-static void pass_on_worker(struct job_index *index, struct job_entry *sibling)
+static void recount_held_size(struct job_index *index, struct job_entry *entry, bool is_first)
 {
-	fair_queue_remove_running(&index->fair_queue, sibling->flow, job_entry_held_size(sibling));
-	update_held_size(sibling, true);
-	fair_queue_add_running(&index->fair_queue, sibling->flow, job_entry_held_size(sibling));
+	fair_queue_remove_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
+	update_held_size(entry, is_first);
+	fair_queue_add_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
+}
+
+void job_index_resize_worker(struct job_index *index, struct worker_entry *worker,
+			     const struct resources *capacity)
+{
+	if (resources_equal(&worker->capacity, capacity))
+		return;
+	worker_table_set_capacity(index->workers, worker, capacity);
+	for (struct job_entry *entry = worker_jobs_first(worker), *older; entry; entry = older) {
+		older = worker_jobs_next(entry);
+		if (entry->allocation)
+			recount_held_size(index, entry,
+					  !older || !entry->parent ||
+						  older->parent != entry->parent);
+	}
 }
 
 static struct job_entry *find_sibling(const struct worker_entry *worker,
@@ -142,8 +156,9 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 	worker->preassigned -= entry->preassigned;
 	entry->preassigned = entry->unsent = false;
 	if (entry->allocation) {
+		/* The task that counted for the worker may end before the others there. */
 		if (entry->allocation->held.is_per_node && find_sibling(worker, entry))
-			pass_on_worker(index, find_sibling(worker, entry));
+			recount_held_size(index, find_sibling(worker, entry), true);
 		LIST_REMOVE(entry->allocation, link);
 		worker_entry_refresh_room(worker);
 	}

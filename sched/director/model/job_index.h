@@ -155,6 +155,9 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 			    uint32_t *element);
 /* Call on becoming director: no worker has confirmed an attempt to it yet. */
 void job_index_clear_acknowledged(struct job_index *index);
+/* Set its capacity, and count that for the jobs which hold the whole worker. */
+void job_index_resize_worker(struct job_index *index, struct worker_entry *worker,
+			     const struct resources *capacity);
 struct job_entry *job_entry_from_timer(struct timer_node *timer);
 struct attempt job_entry_attempt(const struct job_entry *entry);
 /* What limits and usage count for an assigned entry. */

@@ -383,8 +383,6 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
 			       const struct resources *capacity)
 {
-	if (resources_equal(&worker->capacity, capacity))
-		return;
 	worker->capacity = *capacity;
 	worker_entry_refresh_room(worker);
 	table->version++;

@@ -81,7 +81,7 @@ struct worker_entry {
 	uint32_t extension_ms;
 	bool is_working_scheduler;
 	bool role_is_held;         /* this director holds its role for it */
-	struct resources capacity; /* see worker_table_set_capacity */
+	struct resources capacity; /* see job_index_resize_worker */
 	char *certified_labels;    /* `k=v,k=v`, or NULL; independent of `registered` */
 	/* Uncommitted changes to its record. It gets no new jobs until they commit. */
 	uint32_t pending_writes;

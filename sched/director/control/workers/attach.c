@@ -279,7 +279,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (attach.schema_version < SCHEMA_PLANNING)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
-	worker_table_set_capacity(&d->workers, worker, &attach.capacity);
+	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)
 		d->workers.version++;
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))

@@ -101,7 +101,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->extension_ms = record.extension_ms;
 	worker->is_working_scheduler = record.is_working_scheduler;
 	if (!d->serving || !worker->attached)
-		worker_table_set_capacity(&d->workers, worker, &record.capacity);
+		job_index_resize_worker(&d->jobs, worker, &record.capacity);
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
 }
 

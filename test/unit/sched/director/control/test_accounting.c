@@ -112,6 +112,21 @@ static void lost_attempt_counts_until_it_is_given_up(void **state)
 	assert_true(id_equal(history[1].worker, w->worker[1].id));
 }
 
+static void whole_worker_is_charged_at_its_latest_size(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->worker[0].can_hold = EXEC_CAPS_BASIC;
+	w->worker[0].capacity = (struct resources){.cpu_percent = 100, .memory = 1u << 30};
+	connect_worker(w, "w1");
+	submit_job(w, (struct wanted){.memory = UINT64_C(4) << 30});
+	advance(w, 60 * SECOND);
+	w->worker[0].capacity.cpu_percent = 400;
+	connect_worker(w, "w1");
+	report_end(w, 1, w->wall_us - SECOND, w->wall_us);
+	assert_int_equal(totals(w).cpu_reserved_percent_ms, 400 * 1000);
+}
+
 static void attempts_that_never_start_do_not_count(void **state)
 {
 	struct world *w = world_with_running_job(state, "w1", restartable);
@@ -301,6 +316,7 @@ int main(void)
 		trace_test(wrong_worker_clock_keeps_duration_and_day),
 		trace_test(result_counts_once_whatever_the_store_does),
 		trace_test(lost_attempt_counts_until_it_is_given_up),
+		trace_test(whole_worker_is_charged_at_its_latest_size),
 		trace_test(attempts_that_never_start_do_not_count),
 		trace_test(attempt_that_a_restarted_worker_has_forgotten_counts),
 		trace_test(history_keeps_the_latest_attempts),
