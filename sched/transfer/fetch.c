@@ -15,34 +15,33 @@ struct blob_fetch {
 	uint64_t wanted_us;
 };
 
-static void send_reads(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+static void send_reads(struct transfer *t, struct blob_fetch *f)
 {
 	while (f->next.offset < f->next.id.size &&
 	       f->in_flight < (f->accepted ? FETCH_WINDOW : 1) &&
 	       f->writer->unwritten < FETCH_WINDOW) {
 		f->request_ids[f->in_flight++] = ++t->last_serial;
-		peer_round_send(&f->round, RPC_BLOB_READ, t->last_serial, &f->next, outbox);
+		peer_round_send(&f->round, RPC_BLOB_READ, t->last_serial, &f->next, t->outbox);
 		f->next.offset += chunk_len(&f->next.id, f->next.offset);
 		f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	}
 }
 
-static void try_next_peer(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+static void try_next_peer(struct transfer *t, struct blob_fetch *f)
 {
 	f->in_flight = 0;
 	f->accepted = false;
 	f->next.offset = f->writer->id.size;
 	if (peer_round_next(t, &f->round)) {
-		send_reads(t, f, outbox);
+		send_reads(t, f);
 		return;
 	}
-	blob_writer_close(f->writer, outbox);
+	blob_writer_close(f->writer, t->outbox);
 	f->writer = NULL;
 	t->turn_again = true; /* another fetch may start */
 }
 
-static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id *id, struct id job,
-					struct outbox *outbox)
+static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id *id, struct id job)
 {
 	uint32_t active = 0;
 
@@ -60,27 +59,26 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 				 .round = peer_round_begin(t, BLOB_MISSING),
 				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
 	f->writer->id.parts_size = id->parts_size;
-	try_next_peer(t, f, outbox);
+	try_next_peer(t, f);
 	return f;
 }
 
-enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
-				      struct outbox *outbox)
+enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
 
 	if (blob) {
 		blob->used_us = t->now_us;
 		if (blob->is_suspect)
-			return verify_start(t, id, outbox);
+			return verify_start(t, id);
 		if (t->now_us < blob->checked_until_us)
 			return BLOB_READY;
-		blob_reads_check(t, id, outbox);
+		blob_reads_check(t, id);
 		return BLOB_PENDING;
 	}
 	if (id->size > t->table.quota)
 		return BLOB_TOO_LARGE;
-	struct blob_fetch *f = find_or_start(t, id, job, outbox);
+	struct blob_fetch *f = find_or_start(t, id, job);
 
 	if (!f)
 		return BLOB_PENDING;
@@ -105,21 +103,19 @@ void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id)
 	}
 }
 
-static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes data,
-		       struct outbox *outbox)
+static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes data)
 {
 	REMOVE_AT(f->request_ids, f->in_flight, 0);
 	f->accepted = true;
 	f->round.left = t->scheduler_count; /* progress earns every scheduler another try */
 	f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
-	blob_writer_reserve(f->writer, f->next.id.size, outbox);
-	blob_writer_append(f->writer, data, outbox);
+	blob_writer_reserve(f->writer, f->next.id.size, t->outbox);
+	blob_writer_append(f->writer, data, t->outbox);
 	if (f->writer->id.size == f->next.id.size)
-		blob_writer_finish(f->writer, &f->next.id, outbox);
+		blob_writer_finish(f->writer, &f->next.id, t->outbox);
 }
 
-static void handle_response(struct transfer *t, struct blob_fetch *f, const struct event *event,
-			    struct outbox *outbox)
+static void handle_response(struct transfer *t, struct blob_fetch *f, const struct event *event)
 {
 	struct rpc_response response;
 	uint32_t i = 0;
@@ -131,50 +127,50 @@ static void handle_response(struct transfer *t, struct blob_fetch *f, const stru
 		return;
 	if (i == 0 && response.code == EXIT_OK &&
 	    response.body.len == chunk_len(&f->next.id, f->writer->id.size)) {
-		take_chunk(t, f, response.body, outbox);
+		take_chunk(t, f, response.body);
 		return;
 	}
 	if (response.code == EXIT_NO_DIRECTOR) /* it has the blob, but is busy */
 		f->round.failure = BLOB_PENDING;
 	if (response.code != blob_state_error(BLOB_MISSING).code)
 		f->may_exist = true;
-	try_next_peer(t, f, outbox);
+	try_next_peer(t, f);
 }
 
-void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void blob_fetches_step(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = 0; i < t->fetch_count; i++) {
 		struct blob_fetch *f = &t->fetches[i];
 
-		blob_writer_step(f->writer, event, outbox);
+		blob_writer_step(f->writer, event, t->outbox);
 		peer_round_check_loss(&f->round, event);
 		if (event->kind == EVENT_FRAME && f->writer)
-			handle_response(t, f, event, outbox);
+			handle_response(t, f, event);
 	}
 }
 
-static void fail_locally(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+static void fail_locally(struct transfer *t, struct blob_fetch *f)
 {
 	if (f->writer->state == BLOB_DAMAGED) {
 		const struct blob_request report = {
 			.id = f->next.id, .job = f->next.job, .was_damaged = true};
 
 		outbox_log(
-			outbox, LOG_LEVEL_WARN,
+			t->outbox, LOG_LEVEL_WARN,
 			"fetched upload does not match its hash; that scheduler checks its copy: "
 			"id=%s file=%s",
 			id_text(f->round.peer.id).s, blob_id_path(&f->next.id).s);
-		peer_round_send(&f->round, RPC_BLOB_READ, ++t->last_serial, &report, outbox);
+		peer_round_send(&f->round, RPC_BLOB_READ, ++t->last_serial, &report, t->outbox);
 	}
 	if (f->writer->state == BLOB_DISK_FAILED)
 		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
 	f->round.failure = f->writer->state;
 	f->round.left = 0;
-	try_next_peer(t, f, outbox);
+	try_next_peer(t, f);
 }
 
 /* Returns false once the fetch can be forgotten. */
-static bool advance(struct transfer *t, struct blob_fetch *f, struct outbox *outbox)
+static bool advance(struct transfer *t, struct blob_fetch *f)
 {
 	if (!f->writer)
 		return t->now_us < f->round.deadline_us;
@@ -182,22 +178,22 @@ static bool advance(struct transfer *t, struct blob_fetch *f, struct outbox *out
 	    (f->writer->phase == WRITER_OPEN && t->now_us > f->wanted_us + ABANDON_US))
 		return false;
 	if (f->writer->state != BLOB_PENDING) {
-		fail_locally(t, f, outbox);
+		fail_locally(t, f);
 	} else if (f->in_flight > 0 && t->now_us >= f->round.deadline_us) {
 		f->round.failure = BLOB_UNREACHABLE;
-		try_next_peer(t, f, outbox);
+		try_next_peer(t, f);
 	} else {
-		send_reads(t, f, outbox);
+		send_reads(t, f);
 	}
 	return true;
 }
 
-void blob_fetches_turn(struct transfer *t, struct outbox *outbox)
+void blob_fetches_turn(struct transfer *t)
 {
 	for (uint32_t i = t->fetch_count; i-- > 0;) {
-		if (advance(t, &t->fetches[i], outbox))
+		if (advance(t, &t->fetches[i]))
 			continue;
-		blob_writer_close(t->fetches[i].writer, outbox);
+		blob_writer_close(t->fetches[i].writer, t->outbox);
 		t->fetches[i] = t->fetches[--t->fetch_count];
 		t->turn_again = true;
 	}

@@ -86,9 +86,9 @@ static void try_next_peer(struct transfer *t, struct input_bundle *b, struct byt
 }
 
 static void fail_bundle(struct transfer *t, struct input_bundle *b, const char *error,
-			bool permanent, struct outbox *outbox)
+			bool permanent)
 {
-	discard_content(b, outbox);
+	discard_content(b, t->outbox);
 	b->round.left = 0;
 	b->round.failure = BLOB_UNREACHABLE;
 	b->permanent = permanent;
@@ -96,27 +96,26 @@ static void fail_bundle(struct transfer *t, struct input_bundle *b, const char *
 }
 
 /* The next try avoids the spool, and begins with another scheduler. */
-static void fail_damaged(struct transfer *t, struct input_bundle *b, const char *error,
-			 struct outbox *outbox)
+static void fail_damaged(struct transfer *t, struct input_bundle *b, const char *error)
 {
-	outbox_log(outbox, LOG_LEVEL_WARN, "input rejected: job=%s from=%s why=\"%s\"",
+	outbox_log(t->outbox, LOG_LEVEL_WARN, "input rejected: job=%s from=%s why=\"%s\"",
 		   id_text(b->job).s, id_text(b->round.peer.id).s, error);
 	b->damaged_tries++;
-	fail_bundle(t, b, error, b->damaged_tries > t->scheduler_count + 2, outbox);
+	fail_bundle(t, b, error, b->damaged_tries > t->scheduler_count + 2);
 }
 
 /* --- Reading --- */
 
 static void send_request(struct transfer *t, struct input_bundle *b, enum rpc_method method,
-			 const struct input_request *args, struct outbox *outbox)
+			 const struct input_request *args)
 {
-	outbox_request(outbox, &b->round.peer, PURPOSE_BULK, ++t->last_serial, method,
-		       OUTBOX_ENCODE(outbox, input_request_encode, args));
+	outbox_request(t->outbox, &b->round.peer, PURPOSE_BULK, ++t->last_serial, method,
+		       OUTBOX_ENCODE(t->outbox, input_request_encode, args));
 	b->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 }
 
 static void send_read(struct transfer *t, struct input_bundle *b, const struct input_entry *entry,
-		      uint64_t offset, bool was_damaged, struct outbox *outbox)
+		      uint64_t offset, bool was_damaged)
 {
 	uint8_t encoded[INPUT_ENTRY_SIZE];
 	const struct input_request args = {.job = b->job,
@@ -125,17 +124,17 @@ static void send_read(struct transfer *t, struct input_bundle *b, const struct i
 					   .was_damaged = was_damaged};
 
 	input_entry_encode(entry, encoded);
-	send_request(t, b, RPC_INPUT_READ, &args, outbox);
+	send_request(t, b, RPC_INPUT_READ, &args);
 }
 
-static void request_chunk(struct transfer *t, struct input_bundle *b, struct bundle_chunk *chunk,
-			  struct outbox *outbox)
+static void request_chunk(struct transfer *t, struct input_bundle *b, struct bundle_chunk *chunk)
 {
 	if (chunk->is_local)
-		outbox_read(outbox, spool_path(chunk->entry.attempt, RESULTS_FILE).s, chunk->offset,
-			    chunk_len(&chunk->entry.archive, chunk->offset), ++t->last_serial);
+		outbox_read(t->outbox, spool_path(chunk->entry.attempt, RESULTS_FILE).s,
+			    chunk->offset, chunk_len(&chunk->entry.archive, chunk->offset),
+			    ++t->last_serial);
 	else
-		send_read(t, b, &chunk->entry, chunk->offset, false, outbox);
+		send_read(t, b, &chunk->entry, chunk->offset, false);
 	chunk->token = t->last_serial;
 }
 
@@ -158,18 +157,17 @@ static void plan_chunk(const struct transfer *t, struct input_bundle *b)
 	}
 }
 
-static void send_requests(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
+static void send_requests(struct transfer *t, struct input_bundle *b)
 {
 	while (b->count < BUNDLE_WINDOW && b->writer->unwritten < BUNDLE_WINDOW &&
 	       b->page_offset < b->page.len)
 		plan_chunk(t, b);
 	for (uint32_t i = 0; i < b->count; i++)
 		if (chunk_at(b, i)->token == 0 && chunk_at(b, i)->data.len == 0)
-			request_chunk(t, b, chunk_at(b, i), outbox);
+			request_chunk(t, b, chunk_at(b, i));
 	if (b->page_offset == b->page.len && b->planned < b->id.size && b->page_token == 0) {
 		send_request(t, b, RPC_INPUT_LIST,
-			     &(struct input_request){.job = b->job, .cursor = b->next_page},
-			     outbox);
+			     &(struct input_request){.job = b->job, .cursor = b->next_page});
 		b->page_token = t->last_serial;
 	}
 }
@@ -196,40 +194,39 @@ static bool write_chunk(struct input_bundle *b, const struct bundle_chunk *chunk
 	return memcmp(hash, chunk->entry.archive.hash, sizeof(hash)) == 0;
 }
 
-static void finish_bundle(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
+static void finish_bundle(struct transfer *t, struct input_bundle *b)
 {
 	uint8_t hash[BLOB_HASH_SIZE];
 
 	crypto_generichash_final(&b->list_hash, hash, sizeof(hash));
 	if (b->writer->id.size != b->id.size || memcmp(hash, b->id.hash, sizeof(hash)) != 0) {
-		fail_damaged(t, b, "the list of its inputs does not match its hash", outbox);
+		fail_damaged(t, b, "the list of its inputs does not match its hash");
 		return;
 	}
-	blob_writer_finish(b->writer, NULL, outbox);
+	blob_writer_finish(b->writer, NULL, t->outbox);
 	b->writer->id = b->id; /* the file is renamed only after it has been synced */
 }
 
-static void write_chunks(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
+static void write_chunks(struct transfer *t, struct input_bundle *b)
 {
 	char error[sizeof(b->error)];
 
 	while (b->count > 0 && chunk_at(b, 0)->data.len > 0) {
 		struct bundle_chunk *chunk = chunk_at(b, 0);
 
-		if (!write_chunk(b, chunk, outbox)) {
+		if (!write_chunk(b, chunk, t->outbox)) {
 			snprintf(error, sizeof(error), "the result files of job %.8s are damaged",
 				 id_text(chunk->entry.attempt.job).s);
 			if (!chunk->is_local) /* report it; the response is ignored */
-				send_read(t, b, &chunk->entry, chunk->entry.archive.size - 1, true,
-					  outbox);
-			fail_damaged(t, b, error, outbox);
+				send_read(t, b, &chunk->entry, chunk->entry.archive.size - 1, true);
+			fail_damaged(t, b, error);
 			return;
 		}
 		buffer_fini(&chunk->data);
 		b->first++;
 		b->count--;
 		if (b->writer->id.size >= b->id.size)
-			finish_bundle(t, b, outbox);
+			finish_bundle(t, b);
 	}
 }
 
@@ -298,10 +295,10 @@ static void handle_event(struct transfer *t, struct input_bundle *b, const struc
 	}
 }
 
-void input_bundles_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void input_bundles_step(struct transfer *t, const struct event *event)
 {
 	for (struct input_bundle *b = t->input_bundles; b; b = b->next) {
-		blob_writer_step(b->writer, event, outbox);
+		blob_writer_step(b->writer, event, t->outbox);
 		peer_round_check_loss(&b->round, event);
 		handle_event(t, b, event);
 	}
@@ -318,7 +315,7 @@ static bool awaits_peer(const struct input_bundle *b)
 	return b->page_token != 0;
 }
 
-static void advance(struct transfer *t, struct input_bundle *b, struct outbox *outbox)
+static void advance(struct transfer *t, struct input_bundle *b)
 {
 	if (b->round.failed && t->now_us >= b->round.deadline_us)
 		begin_round(t, b);
@@ -329,19 +326,19 @@ static void advance(struct transfer *t, struct input_bundle *b, struct outbox *o
 	if (!b->writer) {
 		crypto_generichash_init(&b->list_hash, NULL, 0, BLOB_HASH_SIZE);
 		b->writer = blob_writer_open(&t->table, ++t->last_serial, b->id.uid);
-		blob_writer_reserve(b->writer, b->id.size, outbox);
+		blob_writer_reserve(b->writer, b->id.size, t->outbox);
 	}
 	if (b->writer->state == BLOB_PENDING)
-		write_chunks(t, b, outbox);
+		write_chunks(t, b);
 	if (!b->writer)
 		return;
 	b->lacks_room = blob_state_is_storage_failure(b->writer->state);
 	if (b->writer->state == BLOB_DISK_FAILED)
-		fail_bundle(t, b, "the worker's disk is full or failing", false, outbox);
+		fail_bundle(t, b, "the worker's disk is full or failing", false);
 	else if (b->writer->state != BLOB_PENDING)
-		fail_bundle(t, b, "files_max on the worker is used up", false, outbox);
+		fail_bundle(t, b, "files_max on the worker is used up", false);
 	else if (b->writer->phase == WRITER_OPEN)
-		send_requests(t, b, outbox);
+		send_requests(t, b);
 }
 
 static void remove_bundle(struct input_bundle **link, struct outbox *outbox)
@@ -354,16 +351,16 @@ static void remove_bundle(struct input_bundle **link, struct outbox *outbox)
 	free(b);
 }
 
-void input_bundles_turn(struct transfer *t, struct outbox *outbox)
+void input_bundles_turn(struct transfer *t)
 {
 	for (struct input_bundle **link = &t->input_bundles; *link;) {
 		struct input_bundle *b = *link;
 
 		if (blob_table_find(&t->table, &b->id) || t->now_us > b->wanted_us + ABANDON_US) {
-			remove_bundle(link, outbox);
+			remove_bundle(link, t->outbox);
 			t->turn_again = true;
 		} else {
-			advance(t, b, outbox);
+			advance(t, b);
 			link = &b->next;
 		}
 	}
@@ -414,7 +411,7 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 {
 	const struct blob *stored = blob_table_find(&t->table, bundle);
 
-	t->now_us = now_us;
+	begin_call(t, now_us, outbox);
 	/* A bundle's name is not the hash of its content, so it is built again instead of verified. */
 	if (stored && stored->is_suspect) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -423,7 +420,7 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 		blob_table_remove(&t->table, bundle, outbox);
 	}
 	if (blob_table_find(&t->table, bundle))
-		return (struct bundle_status){.ready = blob_fetches_want(t, bundle, job, outbox) ==
+		return (struct bundle_status){.ready = blob_fetches_want(t, bundle, job) ==
 						       BLOB_READY};
 	if (bundle->size > t->table.quota)
 		return (struct bundle_status){

@@ -44,7 +44,8 @@ struct transfer {
 	struct transfer_config config;
 	struct blob_table table;
 	uint64_t now_us;
-	uint64_t last_serial; /* numbers disk effects, requests and uploads */
+	struct outbox *outbox; /* borrowed for the current call */
+	uint64_t last_serial;  /* numbers disk effects, requests and uploads */
 	uint64_t next_collect_us;
 	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
 	uint64_t disk_failed_until_us;
@@ -83,6 +84,12 @@ struct transfer {
 		uint64_t until_us;
 	} readers[READERS_MAX];
 };
+
+static inline void begin_call(struct transfer *t, uint64_t now_us, struct outbox *outbox)
+{
+	t->now_us = now_us;
+	t->outbox = outbox;
+}
 
 /* The length of the chunk at `offset`. */
 static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
@@ -129,75 +136,70 @@ struct upload_options {
 	bool forwarded;      /* the content will cross the network */
 	bool is_last_resort; /* no other scheduler takes it */
 };
-void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options,
-		   struct outbox *outbox);
+void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options);
 void uploads_write(struct transfer *t, const struct caller *caller,
-		   const struct rpc_request *request, struct outbox *outbox);
-void uploads_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void uploads_turn(struct transfer *t, struct outbox *outbox);
+		   const struct rpc_request *request);
+void uploads_step(struct transfer *t, const struct event *event);
+void uploads_turn(struct transfer *t);
 uint64_t uploads_deadline_us(const struct transfer *t);
 void uploads_fini(struct transfer *t);
 
 /* --- redirect.c: where an upload goes --- */
 void redirects_begin_upload(struct transfer *t, const struct caller *caller,
-			    const struct rpc_request *request, struct outbox *outbox);
-void redirects_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void redirects_turn(struct transfer *t, struct outbox *outbox);
+			    const struct rpc_request *request);
+void redirects_step(struct transfer *t, const struct event *event);
+void redirects_turn(struct transfer *t);
 uint64_t redirects_deadline_us(const struct transfer *t);
 
 /* --- read.c: reading stored blobs --- */
 void blob_reads_serve(struct transfer *t, const struct event *frame,
-		      const struct blob_request *args, struct outbox *outbox);
+		      const struct blob_request *args);
 /* For a caller that may read the blob, which is here. */
 void blob_reads_start(struct transfer *t, const struct caller *caller,
-		      const struct blob_request *args, struct outbox *outbox);
+		      const struct blob_request *args);
 /* Renew `checked_until_us`, or forget the blob if its file is gone. */
-void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
-void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox);
+void blob_reads_check(struct transfer *t, const struct blob_id *id);
+void blob_reads_complete(struct transfer *t, const struct event *event);
 
 /* --- fetch.c: content from schedulers --- */
 /* blob_fetches_want(), without the parts of a root. */
-enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job,
-				      struct outbox *outbox);
+enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job);
 /* Forget that no scheduler had the blob, because one may have received it since. */
 void blob_fetches_forget_missing(struct transfer *t, const struct blob_id *id);
-void blob_fetches_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void blob_fetches_turn(struct transfer *t, struct outbox *outbox);
+void blob_fetches_step(struct transfer *t, const struct event *event);
+void blob_fetches_turn(struct transfer *t);
 uint64_t blob_fetches_deadline_us(const struct transfer *t);
 void blob_fetches_fini(struct transfer *t);
 
 /* --- verify.c: hashing stored blobs again --- */
 /* Call until the blob is no longer suspect, or gone. Returns BLOB_PENDING or a failure. */
-enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
+enum blob_state verify_start(struct transfer *t, const struct blob_id *id);
 /* The same for a blob that could not be read, if it is still here. */
-void verify_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox);
-void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox);
-void verify_turn(struct transfer *t, struct outbox *outbox);
+void verify_suspect(struct transfer *t, const struct blob_id *id);
+void verify_complete_read(struct transfer *t, const struct event *event);
+void verify_turn(struct transfer *t);
 uint64_t verify_deadline_us(const struct transfer *t);
 void verify_fini(struct transfer *t);
 
 /* --- parts.c: roots and their parts --- */
 /* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
-enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
-				  struct outbox *outbox);
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job);
 /* Like blob_table_find(), but a root counts only with all its parts. */
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id);
 /* Visit a blob and any parts of it, as far as they are here. */
 void parts_for_each(struct transfer *t, const struct blob_id *id,
 		    void (*visit)(struct blob *blob, void *context), void *context);
 /* The scan's visit to the parts of a root that is here. Returns false while it has to wait. */
-bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need,
-		 struct outbox *outbox);
+bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need);
 /* Whether the replicated state may refer to roots. */
 bool parts_are_allowed(const struct transfer *t);
 void parts_answer_query(struct transfer *t, const struct caller *caller,
-			const struct rpc_request *request, struct outbox *outbox);
+			const struct rpc_request *request);
 
 /* --- owner_quota.c: an owner's limit --- */
 /* For a request whose `files` are stored. Returns true if it has responded. */
 bool owner_quota_refuse(struct transfer *t, const struct caller *caller,
-			const struct rpc_request *request, const struct job_files *files,
-			struct outbox *outbox);
+			const struct rpc_request *request, const struct job_files *files);
 
 /* --- replicate.c: the second copy --- */
 /* Like blob_fetches_want(), but ready only once invariant 2 holds. */
@@ -205,13 +207,12 @@ struct replica_state {
 	enum blob_state state;
 	struct id node; /* where a storage failure happened */
 };
-struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
-				   struct outbox *outbox);
+struct replica_state replicas_want(struct transfer *t, const struct blob_id *id);
 /* Answer when the blob is here, and with `replicated` also elsewhere. */
 void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
-		   bool replicated, struct outbox *outbox);
-void replicas_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void replicas_turn(struct transfer *t, struct outbox *outbox);
+		   bool replicated);
+void replicas_step(struct transfer *t, const struct event *event);
+void replicas_turn(struct transfer *t);
 uint64_t replicas_deadline_us(const struct transfer *t);
 
 /* --- references.c: which requests and records refer to blobs --- */
@@ -223,7 +224,7 @@ bool references_of_assignment(const struct kv *map, struct id worker, struct id 
 /* --- scan.c: marks the blobs in use, and fetches the missing ones --- */
 /* Count a blob as needed until the next scan, for its owner's limit. */
 void scan_mark_admitted(struct blob *blob, void *transfer);
-void scan_turn(struct transfer *t, struct outbox *outbox);
+void scan_turn(struct transfer *t);
 uint64_t scan_deadline_us(const struct transfer *t);
 
 /* --- result_call.c: requests for chunks --- */
@@ -238,21 +239,21 @@ bool result_call_matches(const struct event *event, const struct peer *peer, uin
 enum copy_state result_call_content(const struct rpc_response *response, struct bytes *out);
 
 /* --- result_pull.c: from a worker to the director --- */
-void result_pulls_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void result_pulls_turn(struct transfer *t, struct outbox *outbox);
+void result_pulls_step(struct transfer *t, const struct event *event);
+void result_pulls_turn(struct transfer *t);
 uint64_t result_pulls_deadline_us(const struct transfer *t);
 void result_pulls_fini(struct transfer *t);
 
 /* --- result_read.c: from a scheduler to clients and workers --- */
 /* RPC_INPUT_LIST and RPC_INPUT_READ. */
 void result_reads_serve_input(struct transfer *t, const struct event *event,
-			      const struct rpc_request *request, struct outbox *outbox);
-void result_reads_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void result_reads_turn(struct transfer *t, struct outbox *outbox);
+			      const struct rpc_request *request);
+void result_reads_step(struct transfer *t, const struct event *event);
+void result_reads_turn(struct transfer *t);
 uint64_t result_reads_deadline_us(const struct transfer *t);
 
 /* --- input_bundle.c: the inputs of a job, on its worker --- */
-void input_bundles_step(struct transfer *t, const struct event *event, struct outbox *outbox);
-void input_bundles_turn(struct transfer *t, struct outbox *outbox);
+void input_bundles_step(struct transfer *t, const struct event *event);
+void input_bundles_turn(struct transfer *t);
 uint64_t input_bundles_deadline_us(const struct transfer *t);
 void input_bundles_fini(struct transfer *t);

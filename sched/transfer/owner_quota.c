@@ -89,8 +89,7 @@ uint8_t owner_quota_admit(struct transfer *t, uint32_t uid, uint64_t limit,
 }
 
 bool owner_quota_refuse(struct transfer *t, const struct caller *caller,
-			const struct rpc_request *request, const struct job_files *files,
-			struct outbox *outbox)
+			const struct rpc_request *request, const struct job_files *files)
 {
 	const struct job_files uploaded = {.upload = files->upload, .input = files->input};
 	char error[RPC_ERROR_MAX];
@@ -104,6 +103,6 @@ bool owner_quota_refuse(struct transfer *t, const struct caller *caller,
 	const uint8_t code = owner_quota_admit(t, request->uid, limit, &uploaded, t->now_us, error);
 
 	if (code != EXIT_OK)
-		caller_refuse(caller, code, error, outbox);
+		caller_refuse(caller, code, error, t->outbox);
 	return code != EXIT_OK;
 }

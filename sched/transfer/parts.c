@@ -4,8 +4,7 @@
 
 /* A failure is reported only once the files that are here have been checked, so that the client
  * learns of all missing parts at once. */
-static enum blob_state want_members(struct transfer *t, const struct part_list *list, struct id job,
-				    struct outbox *outbox)
+static enum blob_state want_members(struct transfer *t, const struct part_list *list, struct id job)
 {
 	enum blob_state worst = BLOB_READY;
 	uint32_t checks = 0, fetches = 0;
@@ -24,7 +23,7 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 		}
 		if (blob ? checks == PART_CHECKS_MAX : fetches == PART_FETCHES_MAX)
 			continue;
-		const enum blob_state state = blob_fetches_want_one(t, &id, job, outbox);
+		const enum blob_state state = blob_fetches_want_one(t, &id, job);
 
 		checks += blob && state == BLOB_PENDING;
 		fetches += !blob;
@@ -54,8 +53,7 @@ static bool fits_disk(const struct transfer *t, const struct blob_id *root,
 	       blob_table_fits_disk(&t->table, missing_bytes(t, list));
 }
 
-static enum blob_state want_root(struct transfer *t, const struct blob_id *root, struct id job,
-				 struct outbox *outbox)
+static enum blob_state want_root(struct transfer *t, const struct blob_id *root, struct id job)
 {
 	struct blob *blob = blob_table_find(&t->table, root);
 	struct part_list *list = part_list_find(t, root);
@@ -65,7 +63,7 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 	if (!list) {
 		if (blob)
 			blob->is_suspect = true; /* verifying loads it */
-		return blob_fetches_want_one(t, root, job, outbox);
+		return blob_fetches_want_one(t, root, job);
 	}
 	if (list->parts.count == 0)
 		return BLOB_INVALID;
@@ -80,7 +78,7 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 	}
 	list->wanted_us = t->now_us;
 	list->state_version = t->version;
-	list->state = want_members(t, list, job, outbox);
+	list->state = want_members(t, list, job);
 	if (blob && list->state == BLOB_READY && !list->pass_ended)
 		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
 	/* After a failure the client sends the parts again, which needs new checks. */
@@ -90,11 +88,9 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 	return list->state;
 }
 
-enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job,
-				  struct outbox *outbox)
+enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job)
 {
-	return id->parts_size > 0 ? want_root(t, id, job, outbox)
-				  : blob_fetches_want_one(t, id, job, outbox);
+	return id->parts_size > 0 ? want_root(t, id, job) : blob_fetches_want_one(t, id, job);
 }
 
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id)
@@ -126,13 +122,12 @@ void parts_for_each(struct transfer *t, const struct blob_id *id,
 	}
 }
 
-bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need,
-		 struct outbox *outbox)
+bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need need)
 {
 	struct part_list *list = part_list_find(t, root);
 	enum blob_state state = BLOB_READY;
 
-	if (!list && verify_start(t, root, outbox) == BLOB_PENDING)
+	if (!list && verify_start(t, root) == BLOB_PENDING)
 		return false;
 	if (!list) { /* an unreadable root must not stop the scan */
 		t->scan.stale = true;
@@ -147,7 +142,7 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 		if (blob)
 			blob_mark_needed(blob, need);
 		else if (need == NEED_ACTIVE && state == BLOB_READY)
-			state = blob_fetches_want_one(t, &id, id_none, outbox);
+			state = blob_fetches_want_one(t, &id, id_none);
 	}
 	if (state == BLOB_PENDING)
 		return false;
@@ -164,7 +159,7 @@ bool parts_are_allowed(const struct transfer *t)
 }
 
 void parts_answer_query(struct transfer *t, const struct caller *caller,
-			const struct rpc_request *request, struct outbox *outbox)
+			const struct rpc_request *request)
 {
 	uint8_t stored[BLOB_PARTS_MAX];
 	struct upload_query query;
@@ -172,12 +167,12 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 
 	if (upload_query_decode(request->arguments, &query) != OK ||
 	    blob_parts_decode(query.parts, &parts) != OK) {
-		caller_refuse(caller, EXIT_USAGE, "cannot decode the list of parts", outbox);
+		caller_refuse(caller, EXIT_USAGE, "cannot decode the list of parts", t->outbox);
 		return;
 	}
 	if (!parts_are_allowed(t) ||
 	    (t->config.workers_take_parts && !t->config.workers_take_parts(t->config.context))) {
-		caller_refuse(caller, EXIT_USAGE, "some nodes take only archives", outbox);
+		caller_refuse(caller, EXIT_USAGE, "some nodes take only archives", t->outbox);
 		return;
 	}
 	for (uint32_t i = 0; i < parts.count; i++) {
@@ -189,5 +184,5 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 			blob->used_us = t->now_us;
 	}
 	caller_respond(caller, (struct rpc_response){.body = bytes_of(stored, parts.count)},
-		       outbox);
+		       t->outbox);
 }

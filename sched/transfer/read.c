@@ -10,14 +10,13 @@ struct blob_read {
 	struct caller caller; /* unless it is a check */
 };
 
-static void start_read(struct transfer *t, struct blob_read read, uint64_t offset,
-		       struct outbox *outbox)
+static void start_read(struct transfer *t, struct blob_read read, uint64_t offset)
 {
 	read.token = ++t->last_serial;
 	read.len = chunk_len(&read.id, offset);
 	GROW(t->reads, t->read_capacity, t->read_count + 1, 8);
 	t->reads[t->read_count++] = read;
-	outbox_read(outbox, blob_id_path(&read.id).s, offset, read.len, read.token);
+	outbox_read(t->outbox, blob_id_path(&read.id).s, offset, read.len, read.token);
 }
 
 /* A worker takes a place with its first chunk, and keeps it until its last. One that has begun is
@@ -44,13 +43,12 @@ static bool admit_reader(struct transfer *t, struct id worker, const struct blob
 
 /* BLOB_READY if `root` lists `id`, BLOB_INVALID if it does not, or why that is unknown. */
 static enum blob_state parts_contain(struct transfer *t, const struct blob_id *root,
-				     const struct blob_id *id, struct outbox *outbox)
+				     const struct blob_id *id)
 {
 	const struct part_list *list = part_list_find(t, root);
 
 	if (!list)
-		return blob_table_find(&t->table, root) ? verify_start(t, root, outbox)
-							: BLOB_MISSING;
+		return blob_table_find(&t->table, root) ? verify_start(t, root) : BLOB_MISSING;
 	const struct blob_id found = part_list_member(
 		list, blob_parts_find(&list->parts, bytes_of(id->hash, sizeof(id->hash))));
 
@@ -59,7 +57,7 @@ static enum blob_state parts_contain(struct transfer *t, const struct blob_id *r
 
 /* As for parts_contain(). */
 static enum blob_state worker_may_read(struct transfer *t, const struct caller *caller,
-				       const struct blob_request *args, struct outbox *outbox)
+				       const struct blob_request *args)
 {
 	struct job_files files;
 
@@ -72,60 +70,56 @@ static enum blob_state worker_may_read(struct transfer *t, const struct caller *
 		return BLOB_READY;
 	if (files.upload.parts_size == 0)
 		return BLOB_INVALID;
-	return parts_contain(t, &files.upload, &args->id, outbox);
+	return parts_contain(t, &files.upload, &args->id);
 }
 
 void blob_reads_serve(struct transfer *t, const struct event *frame,
-		      const struct blob_request *args, struct outbox *outbox)
+		      const struct blob_request *args)
 {
 	const struct caller caller = caller_of(frame);
 	const bool is_worker = !schedulers_sent(t, frame);
 	const uint32_t reads_max = args->offset == 0 ? READS_MAX / 4 : READS_MAX;
-	const enum blob_state allowed =
-		is_worker ? worker_may_read(t, &caller, args, outbox) : BLOB_READY;
+	const enum blob_state allowed = is_worker ? worker_may_read(t, &caller, args) : BLOB_READY;
 	struct blob *blob = blob_table_find(&t->table, &args->id);
 
 	if (blob && allowed == BLOB_READY && args->was_damaged)
 		blob->is_suspect = true;
 	if (allowed == BLOB_INVALID)
-		caller_refuse(&caller, EXIT_DENIED, "no job on that node needs the file", outbox);
+		caller_refuse(&caller, EXIT_DENIED, "no job on that node needs the file",
+			      t->outbox);
 	else if (allowed != BLOB_READY)
-		caller_respond(&caller, blob_state_error(allowed), outbox);
+		caller_respond(&caller, blob_state_error(allowed), t->outbox);
 	else if (!blob)
-		caller_respond(&caller, blob_state_error(BLOB_MISSING), outbox);
+		caller_respond(&caller, blob_state_error(BLOB_MISSING), t->outbox);
 	else if (blob->is_suspect)
-		caller_respond(&caller, blob_state_error(verify_start(t, &args->id, outbox)),
-			       outbox);
+		caller_respond(&caller, blob_state_error(verify_start(t, &args->id)), t->outbox);
 	else if (t->read_count >= reads_max ||
 		 (is_worker && !admit_reader(t, caller.peer.id, args)))
 		caller_refuse(&caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",
-			      outbox);
+			      t->outbox);
 	else
-		blob_reads_start(t, &caller, args, outbox);
+		blob_reads_start(t, &caller, args);
 }
 
 void blob_reads_start(struct transfer *t, const struct caller *caller,
-		      const struct blob_request *args, struct outbox *outbox)
+		      const struct blob_request *args)
 {
 	if (t->read_count < READS_MAX)
-		start_read(t, (struct blob_read){.id = args->id, .caller = *caller}, args->offset,
-			   outbox);
+		start_read(t, (struct blob_read){.id = args->id, .caller = *caller}, args->offset);
 	else
-		caller_respond(caller, blob_state_error(BLOB_PENDING), outbox);
+		caller_respond(caller, blob_state_error(BLOB_PENDING), t->outbox);
 }
 
-void blob_reads_check(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+void blob_reads_check(struct transfer *t, const struct blob_id *id)
 {
 	for (uint32_t i = 0; i < t->read_count; i++)
 		if (t->reads[i].is_check && blob_id_equal(&t->reads[i].id, id))
 			return;
 	if (t->read_count < READS_MAX)
-		start_read(t, (struct blob_read){.id = *id, .is_check = true}, id->size - 1,
-			   outbox);
+		start_read(t, (struct blob_read){.id = *id, .is_check = true}, id->size - 1);
 }
 
-static void finish_read(struct transfer *t, const struct blob_read *read, const struct event *event,
-			struct outbox *outbox)
+static void finish_read(struct transfer *t, const struct blob_read *read, const struct event *event)
 {
 	const enum err err = event->read.err;
 	const bool complete = err == OK && event->read.body.len == read->len;
@@ -133,12 +127,13 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 
 	/* Other errors, such as a lack of descriptors, are no reason to delete a copy. */
 	if (blob && !complete && (err == OK || err == ERR_NOT_FOUND)) {
-		outbox_log(outbox, LOG_LEVEL_WARN, "stored upload is missing or truncated: file=%s",
+		outbox_log(t->outbox, LOG_LEVEL_WARN,
+			   "stored upload is missing or truncated: file=%s",
 			   blob_id_path(&read->id).s);
-		blob_table_remove(&t->table, &read->id, outbox);
+		blob_table_remove(&t->table, &read->id, t->outbox);
 		t->scan.stale = true;
 	} else if (blob && err == ERR_CORRUPT) {
-		verify_suspect(t, &read->id, outbox);
+		verify_suspect(t, &read->id);
 	} else if (blob && read->is_check) {
 		blob->checked_until_us = t->now_us + BLOB_CHECK_US;
 	}
@@ -146,19 +141,19 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 		return;
 	if (complete)
 		caller_respond(&read->caller, (struct rpc_response){.body = event->read.body},
-			       outbox);
+			       t->outbox);
 	else if (blob_table_find(&t->table, &read->id))
-		caller_respond(&read->caller, blob_state_error(BLOB_DISK_FAILED), outbox);
+		caller_respond(&read->caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
 	else
-		caller_respond(&read->caller, blob_state_error(BLOB_MISSING), outbox);
+		caller_respond(&read->caller, blob_state_error(BLOB_MISSING), t->outbox);
 }
 
-void blob_reads_complete(struct transfer *t, const struct event *event, struct outbox *outbox)
+void blob_reads_complete(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = 0; i < t->read_count; i++) {
 		if (t->reads[i].token != event->read.token)
 			continue;
-		finish_read(t, &t->reads[i], event, outbox);
+		finish_read(t, &t->reads[i], event);
 		t->reads[i] = t->reads[--t->read_count];
 		return;
 	}

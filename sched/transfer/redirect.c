@@ -11,34 +11,33 @@ struct redirect {
 };
 
 /* If no scheduler accepts, the director tries its own disk, which may have room again. */
-static void try_next_peer(struct transfer *t, struct redirect *r, struct outbox *outbox)
+static void try_next_peer(struct transfer *t, struct redirect *r)
 {
 	const struct blob_request args = {.id = {.uid = r->uid, .size = 1}};
 
 	if (peer_round_next(t, &r->round)) {
 		r->request_id = ++t->last_serial;
 		r->round.deadline_us = t->now_us + REDIRECT_TIMEOUT_US;
-		peer_round_send(&r->round, RPC_BLOB_RECEIVE, r->request_id, &args, outbox);
+		peer_round_send(&r->round, RPC_BLOB_RECEIVE, r->request_id, &args, t->outbox);
 		return;
 	}
 	uploads_begin(t, &r->caller,
 		      (struct upload_options){
-			      .uid = r->uid, .forwarded = r->forwarded, .is_last_resort = true},
-		      outbox);
+			      .uid = r->uid, .forwarded = r->forwarded, .is_last_resort = true});
 	*r = t->redirects[--t->redirect_count];
 }
 
 void redirects_begin_upload(struct transfer *t, const struct caller *caller,
-			    const struct rpc_request *request, struct outbox *outbox)
+			    const struct rpc_request *request)
 {
 	const bool forwarded = request->hops > 0;
 
 	if (!schedulers_store_instead(t)) {
 		uploads_begin(t, caller,
-			      (struct upload_options){.uid = request->uid, .forwarded = forwarded},
-			      outbox);
+			      (struct upload_options){.uid = request->uid, .forwarded = forwarded});
 	} else if (t->redirect_count == UPLOADS_MAX) {
-		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
+		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress",
+			      t->outbox);
 	} else {
 		GROW(t->redirects, t->redirect_capacity, t->redirect_count + 1, 2);
 		t->redirects[t->redirect_count++] =
@@ -46,11 +45,11 @@ void redirects_begin_upload(struct transfer *t, const struct caller *caller,
 					  .round = peer_round_begin(t, BLOB_UNREACHABLE),
 					  .uid = request->uid,
 					  .forwarded = forwarded};
-		try_next_peer(t, &t->redirects[t->redirect_count - 1], outbox);
+		try_next_peer(t, &t->redirects[t->redirect_count - 1]);
 	}
 }
 
-void redirects_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void redirects_step(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = t->redirect_count; i-- > 0;) {
 		struct redirect *r = &t->redirects[i];
@@ -63,19 +62,19 @@ void redirects_step(struct transfer *t, const struct event *event, struct outbox
 		/* A scheduler that is only busy has room, so the client waits for it. */
 		if (rpc_response_decode(event->frame.body, &response) == OK &&
 		    (response.code == EXIT_OK || response.code == EXIT_NO_DIRECTOR)) {
-			caller_respond(&r->caller, response, outbox);
+			caller_respond(&r->caller, response, t->outbox);
 			*r = t->redirects[--t->redirect_count];
 		} else {
-			try_next_peer(t, r, outbox);
+			try_next_peer(t, r);
 		}
 	}
 }
 
-void redirects_turn(struct transfer *t, struct outbox *outbox)
+void redirects_turn(struct transfer *t)
 {
 	for (uint32_t i = t->redirect_count; i-- > 0;)
 		if (t->now_us >= t->redirects[i].round.deadline_us)
-			try_next_peer(t, &t->redirects[i], outbox);
+			try_next_peer(t, &t->redirects[i]);
 }
 
 uint64_t redirects_deadline_us(const struct transfer *t)

@@ -18,17 +18,17 @@ struct blob_poll {
 	uint64_t deadline_us;
 };
 
-static void send_copy(struct transfer *t, struct copy_request *copy, struct outbox *outbox)
+static void send_copy(struct transfer *t, struct copy_request *copy)
 {
 	copy->request_id = ++t->last_serial;
 	copy->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
-	peer_round_send(&copy->round, RPC_BLOB_COPY, copy->request_id, &copy->args, outbox);
+	peer_round_send(&copy->round, RPC_BLOB_COPY, copy->request_id, &copy->args, t->outbox);
 }
 
-static void try_next_peer(struct transfer *t, struct copy_request *copy, struct outbox *outbox)
+static void try_next_peer(struct transfer *t, struct copy_request *copy)
 {
 	if (peer_round_next(t, &copy->round))
-		send_copy(t, copy, outbox);
+		send_copy(t, copy);
 }
 
 static struct copy_request *find_copy(const struct transfer *t, const struct blob_id *id)
@@ -44,7 +44,7 @@ static bool has_ended(const struct copy_request *copy)
 	return copy->round.failed || copy->holders == 2;
 }
 
-static void start_copy(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+static void start_copy(struct transfer *t, const struct blob_id *id)
 {
 	if (t->copy_count == TASKS_MAX)
 		return;
@@ -55,13 +55,12 @@ static void start_copy(struct transfer *t, const struct blob_id *id, struct outb
 				      .round = peer_round_begin(t, BLOB_UNREACHABLE)};
 	/* Ask the same scheduler again next time, and the one that has the owner's other parts. */
 	copy->round.next = id->parts_size > 0 ? id->uid : id->hash[0];
-	try_next_peer(t, copy, outbox);
+	try_next_peer(t, copy);
 }
 
-struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
-				   struct outbox *outbox)
+struct replica_state replicas_want(struct transfer *t, const struct blob_id *id)
 {
-	const enum blob_state here = blob_fetches_want(t, id, id_none, outbox);
+	const enum blob_state here = blob_fetches_want(t, id, id_none);
 	const struct blob *blob = parts_find_whole(t, id);
 	const struct copy_request *copy = find_copy(t, id);
 	const bool needs_two_others = !blob && schedulers_store_instead(t) &&
@@ -72,7 +71,7 @@ struct replica_state replicas_want(struct transfer *t, const struct blob_id *id,
 	if (!needs_two_others && (here != BLOB_READY || !schedulers_any_live(t)))
 		return (struct replica_state){here, t->config.self};
 	if (!copy)
-		start_copy(t, id, outbox);
+		start_copy(t, id);
 	else if (copy->round.failed && here != BLOB_PENDING)
 		return (struct replica_state){copy->round.failure, copy->failed_node};
 	return (struct replica_state){.state = BLOB_PENDING};
@@ -91,8 +90,7 @@ static enum blob_state decode_answer(struct bytes frame)
 	return status.state;
 }
 
-static void handle_answer(struct transfer *t, struct copy_request *copy, enum blob_state state,
-			  struct outbox *outbox)
+static void handle_answer(struct transfer *t, struct copy_request *copy, enum blob_state state)
 {
 	struct blob *blob = parts_find_whole(t, &copy->args.id);
 
@@ -105,17 +103,17 @@ static void handle_answer(struct transfer *t, struct copy_request *copy, enum bl
 		if (has_ended(copy))
 			copy->round.deadline_us = t->now_us + CONFIRMED_US;
 		else
-			try_next_peer(t, copy, outbox);
+			try_next_peer(t, copy);
 	} else if (state == BLOB_PENDING) {
-		send_copy(t, copy, outbox);
+		send_copy(t, copy);
 	} else {
 		copy->round.failure = state;
 		copy->failed_node = copy->round.peer.id;
-		try_next_peer(t, copy, outbox);
+		try_next_peer(t, copy);
 	}
 }
 
-void replicas_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void replicas_step(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = t->copy_count; i-- > 0;) {
 		struct copy_request *copy = &t->copies[i];
@@ -124,18 +122,19 @@ void replicas_step(struct transfer *t, const struct event *event, struct outbox 
 		if (event->kind == EVENT_FRAME && !has_ended(copy) &&
 		    event->frame.request_id == copy->request_id &&
 		    id_equal(event->frame.peer.id, copy->round.peer.id))
-			handle_answer(t, copy, decode_answer(event->frame.body), outbox);
+			handle_answer(t, copy, decode_answer(event->frame.body));
 	}
 }
 
 void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
-		   bool replicated, struct outbox *outbox)
+		   bool replicated)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
 	struct copy_request *copy = find_copy(t, id);
 
 	if (t->poll_count == POLLS_MAX) {
-		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
+		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress",
+			      t->outbox);
 		return;
 	}
 	t->version++;
@@ -159,12 +158,12 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 		(struct blob_poll){*caller, *id, replicated, t->now_us + POLL_US};
 }
 
-static bool answer_poll(struct transfer *t, const struct blob_poll *poll, struct outbox *outbox)
+static bool answer_poll(struct transfer *t, const struct blob_poll *poll)
 {
 	const struct replica_state replica =
-		poll->replicated ? replicas_want(t, &poll->id, outbox)
-				 : (struct replica_state){.state = blob_fetches_want(
-								  t, &poll->id, id_none, outbox)};
+		poll->replicated
+			? replicas_want(t, &poll->id)
+			: (struct replica_state){.state = blob_fetches_want(t, &poll->id, id_none)};
 	const struct blob_status status = {.state = replica.state,
 					   .id = poll->id,
 					   .degraded = t->scheduler_count > 0 &&
@@ -174,13 +173,13 @@ static bool answer_poll(struct transfer *t, const struct blob_poll *poll, struct
 		return false;
 	if (poll->replicated && blob_state_is_storage_failure(status.state))
 		caller_send_failure(&poll->caller, status.state, schedulers_name(t, replica.node),
-				    outbox);
+				    t->outbox);
 	else
-		caller_send_status(&poll->caller, &status, outbox);
+		caller_send_status(&poll->caller, &status, t->outbox);
 	return true;
 }
 
-void replicas_turn(struct transfer *t, struct outbox *outbox)
+void replicas_turn(struct transfer *t)
 {
 	for (uint32_t i = t->copy_count; i-- > 0;) {
 		if (t->now_us < t->copies[i].round.deadline_us)
@@ -189,10 +188,10 @@ void replicas_turn(struct transfer *t, struct outbox *outbox)
 		if (has_ended(&t->copies[i]))
 			t->copies[i] = t->copies[--t->copy_count];
 		else
-			try_next_peer(t, &t->copies[i], outbox);
+			try_next_peer(t, &t->copies[i]);
 	}
 	for (uint32_t i = t->poll_count; i-- > 0;)
-		if (answer_poll(t, &t->polls[i], outbox))
+		if (answer_poll(t, &t->polls[i]))
 			t->polls[i] = t->polls[--t->poll_count];
 }
 

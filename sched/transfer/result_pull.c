@@ -54,10 +54,9 @@ static void close_writer(struct result_pull *pull, struct outbox *outbox)
 	pull->writer = NULL;
 }
 
-static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_state state,
-		     struct outbox *outbox)
+static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_state state)
 {
-	close_writer(pull, outbox);
+	close_writer(pull, t->outbox);
 	pull->in_flight = 0;
 	pull->phase = PULL_ENDED;
 	pull->outcome.state = state;
@@ -74,14 +73,13 @@ static bool schedulers_may_have_copy(const struct transfer *t, const struct resu
 }
 
 /* The worker cannot supply the archive. Losing it cancels dependents, so that has to be certain. */
-static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_state state,
-		      struct outbox *outbox)
+static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_state state)
 {
 	if (schedulers_may_have_copy(t, pull))
 		state = COPY_UNREACHABLE;
 	else if (state == COPY_UNREACHABLE && pull->task.worker_removed)
 		state = COPY_LOST;
-	end_pull(t, pull, state, outbox);
+	end_pull(t, pull, state);
 }
 
 static bool has_room(const struct transfer *t, const struct result_pull *pull, uint64_t size)
@@ -104,24 +102,24 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
-static void send_reads(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void send_reads(struct transfer *t, struct result_pull *pull)
 {
 	while (pull->phase == PULL_READING &&
 	       (pull->size == 0 ? pull->in_flight == 0 : pull->requested < pull->file_size) &&
 	       pull->in_flight + (pull->writer ? pull->writer->unwritten : 0) < FETCH_WINDOW) {
 		pull->request_ids[pull->in_flight++] = ++t->last_serial;
 		result_call_worker(&pull->worker.peer, pull->task.copy.attempt, pull->requested,
-				   t->last_serial, outbox);
+				   t->last_serial, t->outbox);
 		pull->requested += FILE_CHUNK_MAX;
 		pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	}
 }
 
-static void begin_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void begin_reading(struct transfer *t, struct result_pull *pull)
 {
 	const uint64_t known_size = pull->outcome.blob.size;
 
-	close_writer(pull, outbox);
+	close_writer(pull, t->outbox);
 	if (known_size > 0 && !has_room(t, pull, known_size))
 		pull->unstored = COPY_NO_QUOTA;
 	pull->phase = PULL_READING;
@@ -132,14 +130,13 @@ static void begin_reading(struct transfer *t, struct result_pull *pull, struct o
 	pull->in_flight = 0;
 	crypto_generichash_init(&pull->hash, NULL, 0, BLOB_HASH_SIZE);
 	if (t->config.locate(t->config.context, pull->task.copy.worker, &pull->worker.peer))
-		send_reads(t, pull, outbox);
+		send_reads(t, pull);
 	else
-		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+		fail_pull(t, pull, COPY_UNREACHABLE);
 }
 
 /* The first chunk tells the size. Returns COPY_PENDING if the header is valid. */
-static enum copy_state take_header(struct transfer *t, struct result_pull *pull, struct bytes data,
-				   struct outbox *outbox)
+static enum copy_state take_header(struct transfer *t, struct result_pull *pull, struct bytes data)
 {
 	const uint64_t archive_end = results_archive_end(data);
 	const uint64_t known_size = pull->outcome.blob.size;
@@ -161,7 +158,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 		pull->unstored = COPY_NO_QUOTA;
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
-		blob_writer_reserve(pull->writer, pull->size, outbox);
+		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
 	return COPY_PENDING;
 }
@@ -171,41 +168,41 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
-static void fail_damaged(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void fail_damaged(struct transfer *t, struct result_pull *pull)
 {
 	struct attempt attempt = pull->task.copy.attempt;
 
 	attempt.step &= ~ATTEMPT_CHECKPOINT;
-	fail_pull(t, pull, COPY_DAMAGED, outbox);
+	fail_pull(t, pull, COPY_DAMAGED);
 	if (pull->task.copy.state != pull->outcome.state) /* each audit tries again */
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(t->outbox, LOG_LEVEL_WARN,
 			   "a worker's file is damaged, and is not copied: worker=%s file=%s",
 			   id_text(pull->task.copy.worker).s,
 			   spool_path(attempt, is_checkpoint(pull) ? CHECKPOINT_FILE : RESULTS_FILE)
 				   .s);
 }
 
-static void finish_reading(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void finish_reading(struct transfer *t, struct result_pull *pull)
 {
 	struct blob_id *known = &pull->outcome.blob,
 		       id = {.size = pull->size, .uid = pull->task.uid};
 
 	if (!pull->is_probe && !results_checker_finish(&pull->checker)) {
-		fail_damaged(t, pull, outbox);
+		fail_damaged(t, pull);
 		return;
 	}
 	if (pull->writer) {
 		pull->phase = PULL_STORING;
-		blob_writer_finish(pull->writer, known->size > 0 ? known : NULL, outbox);
+		blob_writer_finish(pull->writer, known->size > 0 ? known : NULL, t->outbox);
 		return;
 	}
 	crypto_generichash_final(&pull->hash, id.hash, BLOB_HASH_SIZE);
 	if (known->size == 0)
 		*known = id;
 	if (pull->is_probe || blob_id_equal(known, &id))
-		end_pull(t, pull, pull->unstored, outbox);
+		end_pull(t, pull, pull->unstored);
 	else
-		fail_damaged(t, pull, outbox);
+		fail_damaged(t, pull);
 }
 
 /* A chunk that is not full is the last. */
@@ -230,7 +227,7 @@ static void store_chunk(struct result_pull *pull, struct bytes data, struct outb
 }
 
 static void take_chunk(struct transfer *t, struct result_pull *pull,
-		       const struct rpc_response *response, struct outbox *outbox)
+		       const struct rpc_response *response)
 {
 	struct bytes data = {0};
 	enum copy_state failure = result_call_content(response, &data);
@@ -240,37 +237,37 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 	    pull->received > 0 && pull->received >= pull->checker.archive_end)
 		failure = COPY_PENDING;
 	if (failure == COPY_PENDING && pull->size == 0)
-		failure = take_header(t, pull, data, outbox);
+		failure = take_header(t, pull, data);
 	if (failure == COPY_DAMAGED) {
-		fail_damaged(t, pull, outbox);
+		fail_damaged(t, pull);
 		return;
 	}
 	if (failure != COPY_PENDING) {
-		fail_pull(t, pull, failure, outbox);
+		fail_pull(t, pull, failure);
 		return;
 	}
 	REMOVE_AT(pull->request_ids, pull->in_flight, 0);
 	pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
-	store_chunk(pull, data, outbox);
+	store_chunk(pull, data, t->outbox);
 	if (pull->received == pull->file_size) {
 		pull->in_flight = 0;
-		finish_reading(t, pull, outbox);
+		finish_reading(t, pull);
 	}
 }
 
-void result_pulls_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void result_pulls_step(struct transfer *t, const struct event *event)
 {
 	struct rpc_response response;
 
 	for (struct result_pull *pull = t->result_pulls; pull; pull = pull->next) {
-		blob_writer_step(pull->writer, event, outbox);
+		blob_writer_step(pull->writer, event, t->outbox);
 		peer_round_check_loss(&pull->worker, event);
 		for (uint32_t i = 0; i < pull->in_flight; i++) {
 			if (!result_call_matches(event, &pull->worker.peer, pull->request_ids[i],
 						 &response))
 				continue;
 			if (i == 0) {
-				take_chunk(t, pull, &response, outbox);
+				take_chunk(t, pull, &response);
 			} else { /* it overtook an earlier one, so both are read again */
 				pull->in_flight = 0;
 				pull->requested = pull->received;
@@ -280,9 +277,9 @@ void result_pulls_step(struct transfer *t, const struct event *event, struct out
 	}
 }
 
-static void confirm(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void confirm(struct transfer *t, struct result_pull *pull)
 {
-	const struct replica_state replica = replicas_want(t, &pull->outcome.blob, outbox);
+	const struct replica_state replica = replicas_want(t, &pull->outcome.blob);
 	struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
 	const enum copy_state recorded = pull->task.copy.state;
 
@@ -295,53 +292,53 @@ static void confirm(struct transfer *t, struct result_pull *pull, struct outbox 
 		if (blob && blob->need != NEED_ACTIVE)
 			scan_mark_admitted(blob, t);
 		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
-		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE, outbox);
+		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE);
 	} else if (blob_state_is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
 		   pull->task.copy.needed) {
 		/* Others may have it, but this node cannot tell how many. */
-		end_pull(t, pull, COPY_SINGLE, outbox);
+		end_pull(t, pull, COPY_SINGLE);
 	} else if (pull->was_read) {
-		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+		fail_pull(t, pull, COPY_UNREACHABLE);
 	} else {
 		pull->may_be_elsewhere =
 			replica.state != BLOB_MISSING && replica.state != BLOB_DAMAGED;
-		begin_reading(t, pull, outbox);
+		begin_reading(t, pull);
 	}
 }
 
-static void advance(struct transfer *t, struct result_pull *pull, struct outbox *outbox)
+static void advance(struct transfer *t, struct result_pull *pull)
 {
 	const enum blob_state written = pull->writer ? pull->writer->state : BLOB_PENDING;
 	const bool lacks_room = written == BLOB_QUOTA_FULL || written == BLOB_DISK_FAILED;
 
 	if (written == BLOB_READY) {
 		pull->outcome.blob = pull->writer->id;
-		close_writer(pull, outbox);
+		close_writer(pull, t->outbox);
 		pull->phase = PULL_CONFIRMING;
 	} else if (written == BLOB_DAMAGED) {
-		fail_damaged(t, pull, outbox);
+		fail_damaged(t, pull);
 	} else if (lacks_room && is_checkpoint(pull) &&
 		   t->now_us < pull->started_us + ROOM_WAIT_US) {
-		close_writer(pull, outbox);
+		close_writer(pull, t->outbox);
 		pull->phase = PULL_WAITING;
 		pull->in_flight = 0;
 		pull->worker.deadline_us =
 			t->now_us + (written == BLOB_DISK_FAILED ? DISK_RETRY_US : RETRY_US);
 	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->worker.deadline_us) {
-		begin_reading(t, pull, outbox);
+		begin_reading(t, pull);
 	} else if (written != BLOB_PENDING) {
 		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
-		begin_reading(t, pull, outbox);
+		begin_reading(t, pull);
 	} else if (pull->in_flight > 0 && t->now_us >= pull->worker.deadline_us) {
-		fail_pull(t, pull, COPY_UNREACHABLE, outbox);
+		fail_pull(t, pull, COPY_UNREACHABLE);
 	}
 	if (pull->phase == PULL_CONFIRMING)
-		confirm(t, pull, outbox);
-	send_reads(t, pull, outbox);
+		confirm(t, pull);
+	send_reads(t, pull);
 }
 
 static struct result_pull *start_pull(struct transfer *t, struct result_pull **link,
-				      const struct copy_task *task, struct outbox *outbox)
+				      const struct copy_task *task)
 {
 	struct result_pull *pull = aligned_alloc(_Alignof(struct result_pull), sizeof(*pull));
 	struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
@@ -358,7 +355,7 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 		result_copy_is_pinned(&task->copy) || task->copy.state == COPY_LOST || blob != NULL;
 
 	if (task->copy.blob.size == 0 || !may_be_stored || !has_room(t, pull, task->copy.blob.size))
-		begin_reading(t, pull, outbox);
+		begin_reading(t, pull);
 	return pull;
 }
 
@@ -377,14 +374,14 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 {
 	struct result_pull **link = &t->result_pulls;
 
-	t->now_us = now_us;
+	begin_call(t, now_us, outbox);
 	while (*link && !attempt_equal((*link)->task.copy.attempt, task->copy.attempt))
 		link = &(*link)->next;
-	struct result_pull *pull = *link ? *link : start_pull(t, link, task, outbox);
+	struct result_pull *pull = *link ? *link : start_pull(t, link, task);
 
 	pull->task = *task;
 	pull->is_wanted = true;
-	advance(t, pull, outbox);
+	advance(t, pull);
 	const struct copy_outcome outcome = pull->outcome;
 
 	if (pull->phase == PULL_ENDED)
@@ -393,14 +390,14 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 }
 
 /* The director asks before every turn, so a pull that it skipped is no longer wanted. */
-void result_pulls_turn(struct transfer *t, struct outbox *outbox)
+void result_pulls_turn(struct transfer *t)
 {
 	for (struct result_pull **link = &t->result_pulls; *link;) {
 		if ((*link)->is_wanted) {
 			(*link)->is_wanted = false;
 			link = &(*link)->next;
 		} else {
-			remove_pull(link, outbox);
+			remove_pull(link, t->outbox);
 		}
 	}
 }

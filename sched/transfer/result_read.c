@@ -37,8 +37,7 @@ struct result_read {
 	uint64_t token;
 };
 
-static void fail_read(struct transfer *t, struct result_read *read, enum copy_state state,
-		      struct outbox *outbox)
+static void fail_read(struct transfer *t, struct result_read *read, enum copy_state state)
 {
 	char error[RPC_ERROR_MAX];
 
@@ -55,7 +54,7 @@ static void fail_read(struct transfer *t, struct result_read *read, enum copy_st
 		(struct rpc_response){.code = is_final ? EXIT_ERROR : EXIT_UNAVAILABLE,
 				      .kind = is_final ? RPC_ERROR_NOT_FOUND : RPC_ERROR_OTHER,
 				      .error = bytes_str(error)},
-		outbox);
+		t->outbox);
 	*read = t->result_reads[--t->result_read_count];
 }
 
@@ -79,18 +78,18 @@ static bool may_wait(const struct transfer *t, const struct result_read *read)
 	return t->now_us < read->started_us + VERIFY_WAIT_US;
 }
 
-static void try_next_source(struct transfer *t, struct result_read *read, struct outbox *outbox)
+static void try_next_source(struct transfer *t, struct result_read *read)
 {
 	read->token = ++t->last_serial;
 	if (read->source == SOURCE_WORKER) {
-		fail_read(t, read, COPY_UNREACHABLE, outbox);
+		fail_read(t, read, COPY_UNREACHABLE);
 	} else if (peer_round_next(t, &read->round)) {
 		read->source = SOURCE_SCHEDULER;
 		peer_round_send(&read->round, RPC_BLOB_READ, read->token,
 				&(struct blob_request){.id = read->copy.blob,
 						       .offset = read->offset,
 						       .was_damaged = read->was_damaged},
-				outbox);
+				t->outbox);
 	} else if (read->is_peer_busy && may_wait(t, read)) {
 		read->source = SOURCE_NONE;
 		read->was_damaged = false;
@@ -101,13 +100,13 @@ static void try_next_source(struct transfer *t, struct result_read *read, struct
 		read->round.failed = false;
 		read->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 		result_call_worker(&read->round.peer, read->copy.attempt, read->offset, read->token,
-				   outbox);
+				   t->outbox);
 	} else {
-		fail_read(t, read, COPY_UNREACHABLE, outbox);
+		fail_read(t, read, COPY_UNREACHABLE);
 	}
 }
 
-static void choose_source(struct transfer *t, struct result_read *read, struct outbox *outbox)
+static void choose_source(struct transfer *t, struct result_read *read)
 {
 	struct blob *blob = blob_table_find(&t->table, &read->copy.blob);
 
@@ -117,20 +116,20 @@ static void choose_source(struct transfer *t, struct result_read *read, struct o
 	if (read->copy.state == COPY_NO_QUOTA || read->copy.state == COPY_DISK_FAILED)
 		read->round.left = 0;
 	const bool is_hashing =
-		blob && blob->is_suspect && verify_start(t, &blob->id, outbox) == BLOB_PENDING;
+		blob && blob->is_suspect && verify_start(t, &blob->id) == BLOB_PENDING;
 
 	read->awaits_own = is_hashing && may_wait(t, read);
 	if (read->awaits_own) {
 		read->round.deadline_us = t->now_us + RETRY_US;
 	} else if (is_hashing && is_unchecked(read)) {
-		fail_read(t, read, COPY_UNREACHABLE, outbox);
+		fail_read(t, read, COPY_UNREACHABLE);
 	} else if (!blob || blob->is_suspect) {
-		try_next_source(t, read, outbox);
+		try_next_source(t, read);
 	} else {
 		blob->used_us = t->now_us;
 		read->source = SOURCE_DISK;
 		read->token = ++t->last_serial;
-		outbox_read(outbox, blob_id_path(&blob->id).s, read->offset,
+		outbox_read(t->outbox, blob_id_path(&blob->id).s, read->offset,
 			    chunk_len(&blob->id, read->offset), read->token);
 	}
 }
@@ -150,17 +149,17 @@ static void respond(const struct result_read *read, struct bytes data, struct ou
 	caller_respond(&read->caller, (struct rpc_response){.body = data}, outbox);
 }
 
-static void start_read(struct transfer *t, struct result_read wanted, struct outbox *outbox)
+static void start_read(struct transfer *t, struct result_read wanted)
 {
 	struct blob *blob = blob_table_find(&t->table, &wanted.copy.blob);
 
 	if (wanted.offset >= wanted.copy.blob.size) { /* as after a damaged header */
-		respond(&wanted, (struct bytes){0}, outbox);
+		respond(&wanted, (struct bytes){0}, t->outbox);
 		return;
 	}
 	if (t->result_read_count == RESULT_READS_MAX) {
 		caller_refuse(&wanted.caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",
-			      outbox);
+			      t->outbox);
 		return;
 	}
 	GROW(t->result_reads, t->result_read_capacity, t->result_read_count + 1, 8);
@@ -172,18 +171,16 @@ static void start_read(struct transfer *t, struct result_read wanted, struct out
 		read->was_damaged = true;
 	if (blob && read->was_damaged)
 		blob->is_suspect = true;
-	choose_source(t, read, outbox);
+	choose_source(t, read);
 }
 
-static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data,
-		       struct outbox *outbox)
+static void send_chunk(struct transfer *t, struct result_read *read, struct bytes data)
 {
-	respond(read, data, outbox);
+	respond(read, data, t->outbox);
 	*read = t->result_reads[--t->result_read_count];
 }
 
-static void handle_event(struct transfer *t, struct result_read *read, const struct event *event,
-			 struct outbox *outbox)
+static void handle_event(struct transfer *t, struct result_read *read, const struct event *event)
 {
 	const uint32_t len = chunk_len(&read->copy.blob, read->offset);
 	enum copy_state failure = COPY_PENDING;
@@ -198,9 +195,9 @@ static void handle_event(struct transfer *t, struct result_read *read, const str
 		if (event->read.err == OK)
 			data = event->read.body;
 		if (event->read.err == ERR_CORRUPT)
-			verify_suspect(t, &read->copy.blob, outbox);
+			verify_suspect(t, &read->copy.blob);
 		else if (data.len < len)
-			blob_reads_check(t, &read->copy.blob, outbox);
+			blob_reads_check(t, &read->copy.blob);
 	} else if (!result_call_matches(event, &read->round.peer, read->token, &response)) {
 		peer_round_check_loss(&read->round, event);
 		return;
@@ -212,17 +209,17 @@ static void handle_event(struct transfer *t, struct result_read *read, const str
 		read->is_peer_busy = true;
 	}
 	if (data.len >= len)
-		send_chunk(t, read, bytes_of(data.data, len), outbox);
+		send_chunk(t, read, bytes_of(data.data, len));
 	else if (read->source == SOURCE_WORKER)
-		fail_read(t, read, failure == COPY_PENDING ? COPY_DAMAGED : failure, outbox);
+		fail_read(t, read, failure == COPY_PENDING ? COPY_DAMAGED : failure);
 	else
-		try_next_source(t, read, outbox);
+		try_next_source(t, read);
 }
 
-void result_reads_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void result_reads_step(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = t->result_read_count; i-- > 0;)
-		handle_event(t, &t->result_reads[i], event, outbox);
+		handle_event(t, &t->result_reads[i], event);
 }
 
 static bool is_own_copy_hashed(const struct transfer *t, const struct result_read *read)
@@ -232,16 +229,16 @@ static bool is_own_copy_hashed(const struct transfer *t, const struct result_rea
 	return read->awaits_own && (!blob || !blob->is_suspect);
 }
 
-void result_reads_turn(struct transfer *t, struct outbox *outbox)
+void result_reads_turn(struct transfer *t)
 {
 	for (uint32_t i = t->result_read_count; i-- > 0;) {
 		struct result_read *read = &t->result_reads[i];
 		const bool is_due = t->now_us >= read->round.deadline_us;
 
 		if (read->source == SOURCE_NONE && (is_due || is_own_copy_hashed(t, read)))
-			choose_source(t, read, outbox);
+			choose_source(t, read);
 		else if (read->source > SOURCE_DISK && is_due)
-			try_next_source(t, read, outbox);
+			try_next_source(t, read);
 	}
 }
 
@@ -272,15 +269,15 @@ bool transfer_take_download(struct transfer *t, const struct event *event,
 	if (read.copy.blob.size == 0 ||
 	    (id_equal(read.copy.worker, t->config.self) && !copy_state_is_stored(read.copy.state)))
 		return false;
-	t->now_us = event->now_us;
+	begin_call(t, event->now_us, outbox);
 	read.offset = args.offset[STREAM_OUT];
 	read.was_damaged = args.was_damaged;
-	start_read(t, read, outbox);
+	start_read(t, read);
 	return true;
 }
 
 static void send_page(const struct transfer *t, const struct caller *caller, struct bytes text,
-		      struct input_cursor from, struct outbox *outbox)
+		      struct input_cursor from)
 {
 	struct input_list list = input_list_open(t->config.map, text, from);
 	struct input_group group;
@@ -295,13 +292,13 @@ static void send_page(const struct transfer *t, const struct caller *caller, str
 			buffer_must_append(&entries, bytes_of(entry, sizeof(entry)));
 		}
 	const struct input_page page = {buffer_bytes(&entries), list.cursor};
-	const struct bytes body = OUTBOX_ENCODE(outbox, input_page_encode, &page);
+	const struct bytes body = OUTBOX_ENCODE(t->outbox, input_page_encode, &page);
 
-	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
+	caller_respond(caller, (struct rpc_response){.body = body}, t->outbox);
 }
 
 void result_reads_serve_input(struct transfer *t, const struct event *event,
-			      const struct rpc_request *request, struct outbox *outbox)
+			      const struct rpc_request *request)
 {
 	struct result_read read = {.caller = caller_of(event)};
 	struct input_request args;
@@ -309,7 +306,8 @@ void result_reads_serve_input(struct transfer *t, const struct event *event,
 	struct job_files files;
 
 	if (input_request_decode(request->arguments, &args) != OK) {
-		caller_refuse(&read.caller, EXIT_USAGE, "cannot decode the file request", outbox);
+		caller_refuse(&read.caller, EXIT_USAGE, "cannot decode the file request",
+			      t->outbox);
 		return;
 	}
 	const bool is_assigned =
@@ -319,13 +317,13 @@ void result_reads_serve_input(struct transfer *t, const struct event *event,
 	read.offset = args.offset;
 	read.was_damaged = args.was_damaged;
 	if (is_assigned && request->method == RPC_INPUT_LIST)
-		send_page(t, &read.caller, files.inputs.text, args.cursor, outbox);
+		send_page(t, &read.caller, files.inputs.text, args.cursor);
 	else if (is_assigned && args.entry.len == INPUT_ENTRY_SIZE &&
 		 input_entry_decode(args.entry.data, &entry) == OK &&
 		 input_list_covers(files.inputs.text, &entry) &&
 		 result_copy_find(t->config.map, entry.attempt, &read.copy))
-		start_read(t, read, outbox);
+		start_read(t, read);
 	else
 		caller_refuse(&read.caller, EXIT_DENIED, "no job on that node needs the file",
-			      outbox);
+			      t->outbox);
 }

@@ -4,8 +4,7 @@
 #include "sched/transfer/internal.h"
 
 /* Returns false while the blob is being fetched. */
-static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_need need,
-		       struct outbox *outbox)
+static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_need need)
 {
 	if (id->size == 0)
 		return true;
@@ -13,10 +12,10 @@ static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_n
 
 	if (blob) {
 		blob_mark_needed(blob, need);
-		return id->parts_size == 0 || need == NEED_NONE || parts_visit(t, id, need, outbox);
+		return id->parts_size == 0 || need == NEED_NONE || parts_visit(t, id, need);
 	}
 	if (need == NEED_ACTIVE) {
-		if (blob_fetches_want(t, id, id_none, outbox) == BLOB_PENDING)
+		if (blob_fetches_want(t, id, id_none) == BLOB_PENDING)
 			return false;
 		t->scan.stale = true; /* try again in the next scan */
 	}
@@ -43,7 +42,7 @@ static void finish_scan(struct transfer *t)
 }
 
 /* Returns false if the scan has ended or has to wait. */
-static bool visit_next(struct transfer *t, struct outbox *outbox)
+static bool visit_next(struct transfer *t)
 {
 	struct bytes key, record;
 	struct job_files files;
@@ -54,9 +53,9 @@ static bool visit_next(struct transfer *t, struct outbox *outbox)
 	}
 	const enum blob_need need = references_in_record(key, record, &files);
 
-	t->scan.waiting = !visit_blob(t, &files.upload, need, outbox) ||
-			  !visit_blob(t, &files.input, need, outbox) ||
-			  !visit_blob(t, &files.checkpoint.blob, need, outbox);
+	t->scan.waiting = !visit_blob(t, &files.upload, need) ||
+			  !visit_blob(t, &files.input, need) ||
+			  !visit_blob(t, &files.checkpoint.blob, need);
 	if (t->scan.waiting)
 		return false;
 	buffer_clear(&t->scan.cursor);
@@ -74,7 +73,7 @@ void scan_mark_admitted(struct blob *blob, void *transfer)
 	t->scan.stale = true;
 }
 
-void scan_turn(struct transfer *t, struct outbox *outbox)
+void scan_turn(struct transfer *t)
 {
 	struct scan *scan = &t->scan;
 
@@ -83,7 +82,7 @@ void scan_turn(struct transfer *t, struct outbox *outbox)
 		scan->stale = false;
 		scan->started_us = t->now_us;
 	}
-	for (uint32_t i = 0; scan->running && i < SCAN_BATCH && visit_next(t, outbox); i++)
+	for (uint32_t i = 0; scan->running && i < SCAN_BATCH && visit_next(t); i++)
 		continue;
 	if (!scan->running && !scan->stale)
 		scan->complete_us = t->now_us;

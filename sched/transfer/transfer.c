@@ -31,6 +31,7 @@ void transfer_close(struct transfer *t)
 {
 	if (!t)
 		return;
+	t->outbox = NULL; /* nothing is sent or written any more */
 	uploads_fini(t);
 	result_pulls_fini(t);
 	input_bundles_fini(t);
@@ -50,7 +51,7 @@ void transfer_close(struct transfer *t)
 
 void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
 {
-	t->now_us = event->now_us;
+	begin_call(t, event->now_us, outbox);
 	t->version++;
 	if (event->kind == EVENT_NOTIFICATION) {
 		const enum notification_kind kind = event->notification.kind;
@@ -69,18 +70,18 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 						     : t->now_us;
 		}
 	} else if (event->kind == EVENT_READ) {
-		blob_reads_complete(t, event, outbox);
-		verify_complete_read(t, event, outbox);
+		blob_reads_complete(t, event);
+		verify_complete_read(t, event);
 	} else if (event->kind == EVENT_FRAME && id_equal(event->frame.peer.id, t->config.self)) {
 		t->turn_again = true; /* this node may respond right after the turn that asked */
 	}
-	uploads_step(t, event, outbox);
-	redirects_step(t, event, outbox);
-	blob_fetches_step(t, event, outbox);
-	replicas_step(t, event, outbox);
-	result_pulls_step(t, event, outbox);
-	result_reads_step(t, event, outbox);
-	input_bundles_step(t, event, outbox);
+	uploads_step(t, event);
+	redirects_step(t, event);
+	blob_fetches_step(t, event);
+	replicas_step(t, event);
+	result_pulls_step(t, event);
+	result_reads_step(t, event);
+	input_bundles_step(t, event);
 }
 
 /* A scheduler that has just started, or is cut off, may not know of every job. It relies on a scan
@@ -96,17 +97,17 @@ static void release_unused(struct transfer *t)
 
 void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 {
-	t->now_us = now_us;
+	begin_call(t, now_us, outbox);
 	t->turn_again = false;
-	verify_turn(t, outbox);
-	uploads_turn(t, outbox);
-	redirects_turn(t, outbox);
-	replicas_turn(t, outbox);
-	result_pulls_turn(t, outbox);
-	result_reads_turn(t, outbox);
-	input_bundles_turn(t, outbox);
-	scan_turn(t, outbox);
-	blob_fetches_turn(t, outbox);
+	verify_turn(t);
+	uploads_turn(t);
+	redirects_turn(t);
+	replicas_turn(t);
+	result_pulls_turn(t);
+	result_reads_turn(t);
+	input_bundles_turn(t);
+	scan_turn(t);
+	blob_fetches_turn(t);
 	release_unused(t);
 	t->version++;
 	if (now_us >= t->next_collect_us) {
@@ -142,14 +143,14 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 {
 	enum blob_state state = BLOB_READY;
 
-	t->now_us = now_us;
+	begin_call(t, now_us, outbox);
 	t->lost_blob = (struct blob_id){0};
 	if (files->upload.size > 0)
-		state = blob_fetches_want(t, &files->upload, job, outbox);
+		state = blob_fetches_want(t, &files->upload, job);
 	if (files->input.size > 0)
-		state = worse(state, blob_fetches_want(t, &files->input, job, outbox));
+		state = worse(state, blob_fetches_want(t, &files->input, job));
 	if (files->checkpoint.blob.size > 0)
-		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job, outbox));
+		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job));
 	return state;
 }
 
@@ -183,7 +184,7 @@ void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 }
 
 static bool refuse_unless_stored(struct transfer *t, const struct caller *caller,
-				 const struct rpc_request *request, struct outbox *outbox)
+				 const struct rpc_request *request)
 {
 	const struct job_files files = references_in_request(request);
 	const struct blob_id *const ids[] = {&files.upload, &files.input};
@@ -196,68 +197,68 @@ static bool refuse_unless_stored(struct transfer *t, const struct caller *caller
 		    !(t->config.map &&
 		      account_has_former_uid(t->config.map, request->account, ids[i]->uid))) {
 			caller_refuse(caller, EXIT_DENIED, "the upload belongs to another user",
-				      outbox);
+				      t->outbox);
 			return true;
 		}
 		if (ids[i]->parts_size > 0 && !parts_are_allowed(t)) {
-			caller_send_failure(caller, BLOB_UNSUPPORTED, NULL, outbox);
+			caller_send_failure(caller, BLOB_UNSUPPORTED, NULL, t->outbox);
 			return true;
 		}
-		const struct replica_state replica = replicas_want(t, ids[i], outbox);
+		const struct replica_state replica = replicas_want(t, ids[i]);
 
 		if (worse(worst.state, replica.state) == replica.state)
 			worst = replica;
 	}
 	if (worst.state != BLOB_READY)
-		caller_send_failure(caller, worst.state, schedulers_name(t, worst.node), outbox);
-	return worst.state != BLOB_READY || owner_quota_refuse(t, caller, request, &files, outbox);
+		caller_send_failure(caller, worst.state, schedulers_name(t, worst.node), t->outbox);
+	return worst.state != BLOB_READY || owner_quota_refuse(t, caller, request, &files);
 }
 
 /* A blob that this node lacks is fetched first. The client repeats its request meanwhile. */
 static void serve_backup(struct transfer *t, const struct caller *caller,
-			 const struct blob_request *args, struct outbox *outbox)
+			 const struct blob_request *args)
 {
 	struct blob *blob = blob_table_find(&t->table, &args->id);
 
 	if (blob && args->was_damaged)
 		blob->is_suspect = true;
-	const enum blob_state state =
-		blob && !blob->is_suspect ? BLOB_READY
-					  : blob_fetches_want_one(t, &args->id, id_none, outbox);
+	const enum blob_state state = blob && !blob->is_suspect
+					      ? BLOB_READY
+					      : blob_fetches_want_one(t, &args->id, id_none);
 
 	if (state == BLOB_READY)
-		blob_reads_start(t, caller, args, outbox);
+		blob_reads_start(t, caller, args);
 	else
-		caller_respond(caller, blob_state_error(state), outbox);
+		caller_respond(caller, blob_state_error(state), t->outbox);
 }
 
 static void handle_blob_request(struct transfer *t, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	const struct caller caller = caller_of(event);
 	struct blob_request args;
 
 	if (!t->config.map) {
-		caller_refuse(&caller, EXIT_DENIED, "only schedulers serve files", outbox);
+		caller_refuse(&caller, EXIT_DENIED, "only schedulers serve files", t->outbox);
 	} else if (blob_request_decode(request->arguments, &args) != OK) {
-		caller_refuse(&caller, EXIT_USAGE, "cannot decode the file request", outbox);
+		caller_refuse(&caller, EXIT_USAGE, "cannot decode the file request", t->outbox);
 	} else if (request->method == RPC_BLOB_READ) {
-		blob_reads_serve(t, event, &args, outbox);
+		blob_reads_serve(t, event, &args);
 	} else if (request->method == RPC_BACKUP_READ) {
-		serve_backup(t, &caller, &args, outbox);
+		serve_backup(t, &caller, &args);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
-		replicas_poll(t, &caller, &args.id, true, outbox);
+		replicas_poll(t, &caller, &args.id, true);
 	} else if (!schedulers_sent(t, event)) {
-		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy", outbox);
+		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy",
+			      t->outbox);
 	} else if (request->method == RPC_BLOB_COPY) {
-		replicas_poll(t, &caller, &args.id, false, outbox);
+		replicas_poll(t, &caller, &args.id, false);
 	} else if (t->now_us < t->disk_failed_until_us) {
-		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), outbox);
+		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
 	} else {
 		uploads_begin(t, &caller,
-			      (struct upload_options){.uid = args.id.uid, .forwarded = true},
-			      outbox);
+			      (struct upload_options){.uid = args.id.uid, .forwarded = true});
 	}
 }
 
@@ -266,29 +267,29 @@ bool transfer_take_request(struct transfer *t, const struct event *event,
 {
 	const struct caller caller = caller_of(event);
 
-	t->now_us = event->now_us;
+	begin_call(t, event->now_us, outbox);
 	switch (request->method) {
 	case RPC_UPLOAD_BEGIN:
-		redirects_begin_upload(t, &caller, request, outbox);
+		redirects_begin_upload(t, &caller, request);
 		return true;
 	case RPC_UPLOAD_WRITE:
-		uploads_write(t, &caller, request, outbox);
+		uploads_write(t, &caller, request);
 		return true;
 	case RPC_UPLOAD_QUERY:
-		parts_answer_query(t, &caller, request, outbox);
+		parts_answer_query(t, &caller, request);
 		return true;
 	case RPC_UPLOAD_CONFIRM:
 	case RPC_BLOB_READ:
 	case RPC_BACKUP_READ:
 	case RPC_BLOB_COPY:
 	case RPC_BLOB_RECEIVE:
-		handle_blob_request(t, event, request, outbox);
+		handle_blob_request(t, event, request);
 		return true;
 	case RPC_INPUT_LIST:
 	case RPC_INPUT_READ:
-		result_reads_serve_input(t, event, request, outbox);
+		result_reads_serve_input(t, event, request);
 		return true;
 	default:
-		return refuse_unless_stored(t, &caller, request, outbox);
+		return refuse_unless_stored(t, &caller, request);
 	}
 }

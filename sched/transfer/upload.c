@@ -30,8 +30,7 @@ static struct rpc_response expired(void)
 				     .error = BYTES("the upload has ended or expired")};
 }
 
-void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options,
-		   struct outbox *outbox)
+void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options)
 {
 	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
 					       t->table.quota};
@@ -40,7 +39,8 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 	for (uint32_t i = 0; i < t->upload_count; i++)
 		own += t->uploads[i].writer->id.uid == options.uid;
 	if (t->upload_count == UPLOADS_MAX || own == UPLOADS_PER_USER_MAX) {
-		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress", outbox);
+		caller_refuse(caller, EXIT_NO_DIRECTOR, "too many uploads are in progress",
+			      t->outbox);
 		return;
 	}
 	GROW(t->uploads, t->upload_capacity, t->upload_count + 1, 2);
@@ -48,21 +48,20 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 		(struct upload){.writer = blob_writer_open(&t->table, session.serial, options.uid),
 				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
-	const struct bytes body = OUTBOX_ENCODE(outbox, upload_session_encode, &session);
+	const struct bytes body = OUTBOX_ENCODE(t->outbox, upload_session_encode, &session);
 
-	caller_respond(caller, (struct rpc_response){.body = body}, outbox);
+	caller_respond(caller, (struct rpc_response){.body = body}, t->outbox);
 }
 
-/* Unanswered writes get `error`, unless `outbox` is NULL. */
-static void end_upload(struct transfer *t, struct upload *upload, struct rpc_response error,
-		       struct outbox *outbox)
+/* Unanswered writes get `error`, unless the core is being closed. */
+static void end_upload(struct transfer *t, struct upload *upload, struct rpc_response error)
 {
 	for (uint32_t i = 0; i < upload->count; i++) {
-		if (outbox)
-			caller_respond(&upload->writes[i].caller, error, outbox);
+		if (t->outbox)
+			caller_respond(&upload->writes[i].caller, error, t->outbox);
 		buffer_fini(&upload->writes[i].data);
 	}
-	blob_writer_close(upload->writer, outbox);
+	blob_writer_close(upload->writer, t->outbox);
 	*upload = t->uploads[--t->upload_count];
 }
 
@@ -113,36 +112,38 @@ static struct upload *find_upload(struct transfer *t, uint64_t serial, uint32_t 
 }
 
 void uploads_write(struct transfer *t, const struct caller *caller,
-		   const struct rpc_request *request, struct outbox *outbox)
+		   const struct rpc_request *request)
 {
 	struct upload_write args;
 
 	if (upload_write_decode(request->arguments, &args) != OK) {
-		caller_refuse(caller, EXIT_USAGE, "cannot decode the part of the upload", outbox);
+		caller_refuse(caller, EXIT_USAGE, "cannot decode the part of the upload",
+			      t->outbox);
 		return;
 	}
 	struct upload *upload = find_upload(t, args.serial, request->uid);
 
 	if (!upload || upload->writer->phase != WRITER_OPEN) {
-		caller_respond(caller, expired(), outbox);
+		caller_respond(caller, expired(), t->outbox);
 	} else if (args.last && args.offset == 0 && args.data.len == 0) {
-		end_upload(t, upload, expired(), outbox);
-		caller_send_status(caller, &(struct blob_status){.state = BLOB_MISSING}, outbox);
+		end_upload(t, upload, expired());
+		caller_send_status(caller, &(struct blob_status){.state = BLOB_MISSING}, t->outbox);
 	} else if (args.offset < upload->writer->id.size) {
-		caller_refuse(caller, EXIT_USAGE, "that offset has been written already", outbox);
+		caller_refuse(caller, EXIT_USAGE, "that offset has been written already",
+			      t->outbox);
 	} else if (upload->count == UPLOAD_WINDOW) {
 		caller_refuse(caller, EXIT_USAGE, "too many parts of the upload are unanswered",
-			      outbox);
+			      t->outbox);
 	} else {
 		upload->deadline_us = t->now_us + UPLOAD_IDLE_US;
-		accept_write(upload, caller, &args, outbox);
+		accept_write(upload, caller, &args, t->outbox);
 	}
 }
 
-void uploads_step(struct transfer *t, const struct event *event, struct outbox *outbox)
+void uploads_step(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = 0; i < t->upload_count; i++)
-		blob_writer_step(t->uploads[i].writer, event, outbox);
+		blob_writer_step(t->uploads[i].writer, event, t->outbox);
 }
 
 static void answer_written(struct upload *upload, struct outbox *outbox)
@@ -163,7 +164,7 @@ static void answer_written(struct upload *upload, struct outbox *outbox)
 	}
 }
 
-static void fail_upload(struct transfer *t, struct upload *upload, struct outbox *outbox)
+static void fail_upload(struct transfer *t, struct upload *upload)
 {
 	const enum blob_state state = upload->writer->state;
 	char error[RPC_ERROR_MAX];
@@ -181,25 +182,24 @@ static void fail_upload(struct transfer *t, struct upload *upload, struct outbox
 	end_upload(t, upload,
 		   (struct rpc_response){.code = can_move ? EXIT_NO_DIRECTOR
 							  : blob_state_error(state).code,
-					 .error = bytes_str(error)},
-		   outbox);
+					 .error = bytes_str(error)});
 }
 
-void uploads_turn(struct transfer *t, struct outbox *outbox)
+void uploads_turn(struct transfer *t)
 {
 	for (uint32_t i = t->upload_count; i-- > 0;) {
 		struct upload *upload = &t->uploads[i];
 		const struct blob_writer *w = upload->writer;
 
 		if (w->state != BLOB_PENDING && w->state != BLOB_READY) {
-			fail_upload(t, upload, outbox);
+			fail_upload(t, upload);
 			continue;
 		}
-		answer_written(upload, outbox);
+		answer_written(upload, t->outbox);
 		if (w->phase != WRITER_OPEN)
 			upload->deadline_us = UINT64_MAX;
 		if (w->state == BLOB_READY || t->now_us >= upload->deadline_us)
-			end_upload(t, upload, expired(), outbox);
+			end_upload(t, upload, expired());
 	}
 }
 
@@ -215,6 +215,6 @@ uint64_t uploads_deadline_us(const struct transfer *t)
 void uploads_fini(struct transfer *t)
 {
 	while (t->upload_count > 0)
-		end_upload(t, t->uploads, expired(), NULL);
+		end_upload(t, t->uploads, expired());
 	free(t->uploads);
 }

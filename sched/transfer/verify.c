@@ -15,14 +15,14 @@ struct verification {
 	uint64_t retry_us; /* not 0 after a read has failed */
 };
 
-static void read_next(struct transfer *t, struct verification *v, struct outbox *outbox)
+static void read_next(struct transfer *t, struct verification *v)
 {
 	v->token = ++t->last_serial;
-	outbox_read(outbox, blob_id_path(&v->id).s, v->offset, chunk_len(&v->id, v->offset),
+	outbox_read(t->outbox, blob_id_path(&v->id).s, v->offset, chunk_len(&v->id, v->offset),
 		    v->token);
 }
 
-enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+enum blob_state verify_start(struct transfer *t, const struct blob_id *id)
 {
 	struct verification **unused = NULL;
 
@@ -42,18 +42,18 @@ enum blob_state verify_start(struct transfer *t, const struct blob_id *id, struc
 	*v = (struct verification){.id = *id};
 	crypto_generichash_init(&v->hash, NULL, 0, BLOB_HASH_SIZE);
 	*unused = v;
-	read_next(t, v, outbox);
+	read_next(t, v);
 	return BLOB_PENDING;
 }
 
-void verify_suspect(struct transfer *t, const struct blob_id *id, struct outbox *outbox)
+void verify_suspect(struct transfer *t, const struct blob_id *id)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
 
 	if (!blob)
 		return;
 	blob->is_suspect = true;
-	(void)verify_start(t, id, outbox);
+	(void)verify_start(t, id);
 }
 
 static bool matches(struct verification *v)
@@ -73,8 +73,7 @@ static bool is_conclusive(const struct transfer *t, const struct verification *v
 }
 
 /* Returns false once the verification has ended. */
-static bool take_chunk(struct transfer *t, struct verification *v, const struct event *event,
-		       struct outbox *outbox)
+static bool take_chunk(struct transfer *t, struct verification *v, const struct event *event)
 {
 	const struct bytes data = event->read.body;
 	const bool is_whole = event->read.err == OK && data.len == chunk_len(&v->id, v->offset);
@@ -92,7 +91,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 		v->offset += data.len;
 	}
 	if (is_whole && v->offset < v->id.size) {
-		read_next(t, v, outbox);
+		read_next(t, v);
 		return true;
 	}
 	if (matches(v)) {
@@ -101,9 +100,9 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 			part_list_load(t, &v->id, data);
 		return false;
 	}
-	outbox_log(outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
+	outbox_log(t->outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
 		   blob_id_path(&v->id).s);
-	blob_table_remove(&t->table, &v->id, outbox);
+	blob_table_remove(&t->table, &v->id, t->outbox);
 	t->scan.stale = true;
 	return false;
 }
@@ -115,11 +114,11 @@ static void end_verification(struct transfer *t, uint32_t index)
 	t->turn_again = true;
 }
 
-void verify_complete_read(struct transfer *t, const struct event *event, struct outbox *outbox)
+void verify_complete_read(struct transfer *t, const struct event *event)
 {
 	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
 		if (t->verifications[i] && t->verifications[i]->token == event->read.token &&
-		    !take_chunk(t, t->verifications[i], event, outbox))
+		    !take_chunk(t, t->verifications[i], event))
 			end_verification(t, i);
 }
 
@@ -128,7 +127,7 @@ static uint64_t retry_time_us(const struct verification *v)
 	return v && v->retry_us ? v->retry_us : UINT64_MAX;
 }
 
-void verify_turn(struct transfer *t, struct outbox *outbox)
+void verify_turn(struct transfer *t)
 {
 	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++) {
 		struct verification *v = t->verifications[i];
@@ -140,7 +139,7 @@ void verify_turn(struct transfer *t, struct outbox *outbox)
 			continue;
 		}
 		v->retry_us = 0;
-		read_next(t, v, outbox);
+		read_next(t, v);
 	}
 }
 
