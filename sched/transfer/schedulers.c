@@ -19,10 +19,9 @@ static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id
 /* Whether it has left, was removed or has expired. A worker cannot tell. */
 static bool is_unregistered(const struct transfer *t, struct id id)
 {
-	const struct state_key key = state_key_worker(id);
 	struct bytes record;
 
-	return t->config.map && kv_get(t->config.map, state_key_bytes(&key), &record) != OK;
+	return t->config.map && !state_find(t->config.map, state_key_worker(id), &record);
 }
 
 /* Whether it is down, and may return with its blobs. */
