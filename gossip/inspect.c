@@ -31,11 +31,6 @@ bool swim_is_incomplete(const struct swim *s)
 	return s->pending.count > 0 || (s->members.live.count == 0 && s->saved.peer_count > 0);
 }
 
-uint64_t swim_printed_version(const struct swim *s)
-{
-	return s->log.printed_version;
-}
-
 struct addr swim_member_addr(const struct swim *s, const struct member *member)
 {
 	return view_addr(s->view, member->info->addr);

@@ -134,8 +134,6 @@ uint64_t swim_revision(const struct swim *s);
 /* True while more members are expected: none of the saved peers has answered, or a sync or the
  * verification of its members is in progress. */
 bool swim_is_incomplete(const struct swim *s);
-/* The highest version that this boot has logged or an earlier one may have. Never decreases. */
-uint64_t swim_printed_version(const struct swim *s);
 /* Count live members, including this node, that have all of `roles` and none of
  * `excluded_roles`. */
 uint32_t swim_count(const struct swim *s, uint8_t roles, uint8_t excluded_roles);

@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "gossip/internal.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/job/codec.h"
@@ -27,7 +28,7 @@ static void check_order(struct sim *s, struct host *h)
 	for (enum view v = 0; v < VIEW_COUNT; v++) {
 		if (!n->views[v])
 			continue;
-		uint64_t ver = swim_printed_version(n->views[v]);
+		uint64_t ver = n->views[v]->log.printed_version;
 		if (ver < h->ver[v])
 			sim_break(s, "5: ver never goes back", "host %u, view %s: %llu after %llu",
 				  h->index, view_name(v), (unsigned long long)ver,
