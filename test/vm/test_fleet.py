@@ -14,6 +14,7 @@ from support import TOP, USER, expect
 INVITE = r"wi[0-9]-[A-Za-z0-9_-]{20}"
 PREVIOUS = "~/previous/witan_*.deb"
 CURRENT = "~/witan_*.deb"
+WITH_SLURM = "-e witan_slurm_package=/srv/slurm.deb"
 SETTINGS = {"discovery": "static", "seeds": ["10.0.0.1", "10.0.0.2"], "in_process_worker": True,
             "labels": ["rack=top left", "disk=ssd"], "memory": "512M"}
 INVENTORY = """
@@ -60,6 +61,7 @@ def setup(release):
     root = release.rootfs("fleet")
     root.copy_from(release.upgradable)
     prepare(root)
+    shutil.copy(*release.package.parent.glob("witan-slurm_*.deb"), root.path / "srv/slurm.deb")
     shutil.copytree(TOP / "conf/examples/ansible", root.path / "srv/ansible")
     (root.path / "srv/ansible/hosts").write_text(INVENTORY)
     root.offline = True
@@ -107,7 +109,7 @@ def has_no_cluster(node):
 
 
 def erase(node):
-    node.root("dpkg --purge witan && userdel witan && rm -f /var/cache/witan-package*")
+    node.root("dpkg --purge witan-slurm witan && userdel witan && rm -f /var/cache/witan-package*")
 
 
 def test_no_cluster_is_created_while_a_host_is_unreachable(a, b, c, d):
@@ -148,7 +150,8 @@ def test_upgrade_stops_while_a_voter_is_down(a, b, c, d):
 
 def test_upgrade_keeps_every_job(a, b, c, d):
     jobs = [RunningJob(node, on(node), client=a) for node in (a, b, c, d)]
-    play(a.rootfs, CURRENT)
+    play(a.rootfs, CURRENT, WITH_SLURM)
+    d.run("sbatch --version")
     version = a.run(f"dpkg-deb -f {CURRENT} Version")
     for running in jobs:
         assert running.machine.rows("status")[0]["version"].startswith(version)
@@ -157,11 +160,17 @@ def test_upgrade_keeps_every_job(a, b, c, d):
 
 def test_setting_is_previewed_and_then_reloaded(a, b, c, d):
     before = agent_pids(d)
-    assert changed_hosts(play(a.rootfs, CURRENT, "--limit d --check", zone="east")) == ["d"]
+    assert changed_hosts(play(a.rootfs, CURRENT, f"--limit d --check {WITH_SLURM}", zone="east")) == ["d"]
     d.root("grep '^zone = east' /etc/witan/witan.conf", code=1)
-    play(a.rootfs, CURRENT, "--limit d", zone="east")
+    play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", zone="east")
     a.until("witan members -o jsonl", '"zone":"east"')
     assert agent_pids(d) == before
+
+
+def test_incompatible_worker_fails_the_run(a, b, c, d):
+    output = play(a.rootfs, CURRENT, f"--limit d {WITH_SLURM}", fails=True, lease_s=77)
+    expect(output, r"(?s)^TASK \[Check that no worker.*^fatal: \[d\].*lease_s")
+    d.root("sed -i /^lease_s/d /etc/witan/witan.conf && systemctl restart worker")
 
 
 def test_reinstalled_first_scheduler_joins_the_old_cluster(a, b, c, d):

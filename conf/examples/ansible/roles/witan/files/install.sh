@@ -1,27 +1,30 @@
 #!/bin/sh
-# Usage: install.sh PACKAGE
+# Usage: install.sh PACKAGE [SLURM_PACKAGE]
 # Each kind of package restarts a running agent, and leaves its jobs alone.
 set -eu
 package=$1
+
+apt_install() {
+	apt-get install -qy --reinstall --no-remove -o DPkg::Lock::Timeout=300 "$@"
+}
 
 rm -f "$package.installed"
 case $package in
 *.deb)
 	export DEBIAN_FRONTEND=noninteractive
-	set -- -qy --reinstall --no-remove -o DPkg::Lock::Timeout=300 "$package"
-	if ! apt-get install "$@"; then
+	if ! apt_install "$@"; then
 		# An earlier run was interrupted, or the machine has no current package lists.
 		dpkg --configure --pending
 		apt-get update -q
-		apt-get install "$@"
+		apt_install "$@"
 	fi
 	;;
 *.rpm)
 	if rpm -q witan; then
 		# Unlike dnf, this refuses an older version and accepts a rebuild of the same one.
-		rpm --upgrade --replacepkgs --replacefiles "$package"
+		rpm --upgrade --replacepkgs --replacefiles "$@"
 	else
-		dnf install -y "$package"
+		dnf install -y "$@"
 	fi
 	;;
 *.gz)
@@ -33,4 +36,4 @@ case $package in
 	;;
 esac
 # Last, so that the next run repeats an interrupted installation.
-sha256sum "$package" >"$package.installed"
+sha256sum "$@" >"$package.installed"

@@ -1,8 +1,10 @@
 #!/bin/sh
-# Usage: state.sh ROLE [PACKAGE]
+# Usage: state.sh ROLE [PACKAGE...]
 # Prints a word for each thing that is true of this machine, and changes nothing.
 role=$1
-package=$2
+shift
+
+printf '5.9\n%s\n' "$(uname -r)" | sort --version-sort --check=quiet || echo old-kernel
 
 # Any trace of a cluster counts, since it must prevent the creation of another.
 for candidate in scheduler worker member; do
@@ -23,7 +25,7 @@ if [ -e "/var/lib/witan/$role/credentials" ]; then
 fi
 
 command -v witan >/dev/null || exit 0
-sha256sum --status --check "$package.installed" 2>/dev/null && echo installed
+[ -s "$1.installed" ] && [ "$(sha256sum "$@")" = "$(cat "$1.installed")" ] && echo installed
 systemctl --quiet is-active "$role" && echo running
 witan status --ready >/dev/null 2>&1 && echo ready
 exit 0

@@ -1,17 +1,23 @@
 ---
-- name: Copy the package
+- name: Copy the packages
   ansible.builtin.copy:
-    src: "{{ witan_package }}"
-    dest: "{{ witan_package_copy }}"
+    src: "{{ item.0 }}"
+    dest: "{{ item.1 }}"
     mode: "0644"
+  loop: "{{ witan_packages | zip(witan_package_copies) | list }}"
   diff: false
   register: witan_copy
 
 - name: Read the node's state
-  ansible.builtin.script: state.sh {{ witan_role }} {{ witan_package_copy }}
+  ansible.builtin.script: state.sh {{ witan_role }} {{ witan_package_copies | join(' ') }}
   register: witan_probe
   changed_when: false
   check_mode: false
+
+- name: Refuse an old kernel
+  ansible.builtin.fail:
+    msg: A node needs Linux 5.9 or later.
+  when: "'old-kernel' in witan_state"
 
 - name: Refuse a node that was set up differently
   ansible.builtin.fail:
@@ -27,7 +33,7 @@
       ansible.builtin.import_tasks: voters.yml
 
     - name: Install the package
-      ansible.builtin.script: install.sh {{ witan_package_copy }}
+      ansible.builtin.script: install.sh {{ witan_package_copies | join(' ') }}
       changed_when: true
 
 - name: Create or join the cluster
