@@ -31,7 +31,7 @@
 /* The job exists by then, so its number is worth a longer wait. */
 #define NUMBER_TIMEOUT_MS 60000
 #define TOKEN_VARIABLE    "WITAN_TOKEN"
-#define USUAL_PATH        "/usr/local/bin:/usr/bin:/bin"
+#define USUAL_PATH        "/usr/local/bin:/usr/bin:/bin:/usr/local/lib/witan/slurm"
 
 enum { COMMAND, ENVIRONMENT, SECRETS, DEPENDENCIES, INDEXES, REQUEST, BUFFER_COUNT };
 

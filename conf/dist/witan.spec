@@ -61,6 +61,12 @@ for name in $(ls usr/lib/witan/slurm); do
 done
 rm -r usr/lib/witan/slurm
 
+%pre
+if [ -e /usr/local/share/witan/manifest ]; then
+    echo "witan is installed from the archive; drain this node, and run: sudo /usr/local/share/witan/install --uninstall" >&2
+    exit 1
+fi
+
 # `witan init` and `witan join` edit witan.conf, so the package does not own it.
 %post
 if [ -e /usr/local/bin/witan ]; then
@@ -80,7 +86,7 @@ if [ -d /run/systemd/system ]; then
 fi
 
 %files
-%config(noreplace) /etc/needrestart/conf.d/witan.conf
+%config(noreplace) /etc/needrestart/conf.d/witan-keeper.conf
 /usr/bin/witan*
 %exclude /usr/bin/witan-slurm
 /usr/lib/witan
