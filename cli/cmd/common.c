@@ -1,6 +1,8 @@
 /* Options and helpers that several commands share. */
 #include "cli/cmd/common.h"
 
+#include <unistd.h>
+
 #include "cli/client/arguments.h"
 #include "cli/cmd/listing.h"
 #include "cli/job/standard_input.h"
