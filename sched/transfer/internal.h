@@ -15,7 +15,7 @@ struct caller {
 
 struct scheduler_peer {
 	struct peer peer;
-	bool live;
+	bool live, has_worker;
 	uint64_t down_since_us;
 	uint64_t awaited_until_us; /* UINT64_MAX unless it was replaced or removed */
 	char name[NAME_MAX_LEN + 1];

@@ -16,12 +16,13 @@ static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id
 	return NULL;
 }
 
-/* Whether it has left, was removed or has expired. A worker cannot tell. */
-static bool is_unregistered(const struct transfer *t, struct id id)
+/* Whether it has left, was removed or has expired. Only the record of its worker shows that. */
+static bool is_unregistered(const struct transfer *t, const struct scheduler_peer *other)
 {
 	struct bytes record;
 
-	return t->config.map && !state_find(t->config.map, state_key_worker(id), &record);
+	return t->config.map && other->has_worker &&
+	       !state_find(t->config.map, state_key_worker(other->peer.id), &record);
 }
 
 /* Whether it is down, and may return with its blobs. */
@@ -29,8 +30,7 @@ static bool is_awaited(const struct transfer *t, const struct scheduler_peer *ot
 {
 	if (other->live || t->now_us >= other->awaited_until_us)
 		return false;
-	return t->now_us < other->down_since_us + REPLACED_WAIT_US ||
-	       !is_unregistered(t, other->peer.id);
+	return t->now_us < other->down_since_us + REPLACED_WAIT_US || !is_unregistered(t, other);
 }
 
 /* Gossip does not say whether a new scheduler replaces one that is down, so that gets time to return. */
@@ -78,10 +78,10 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	known->peer = (struct peer){.id = info->id, .addr = info->addr};
 	if (known->live && !live)
 		known->down_since_us = t->now_us;
-	if (known->live && notification->member.state == MEMBER_LEFT &&
-	    is_unregistered(t, info->id))
+	if (known->live && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
 		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
+	known->has_worker = info->roles & ROLE_WORKER;
 	if (live)
 		known->awaited_until_us = UINT64_MAX;
 	memcpy(known->name, info->name, sizeof(known->name));

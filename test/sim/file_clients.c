@@ -11,6 +11,7 @@
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
 #include "sched/job/input_list.h"
+#include "sched/job/state_key.h"
 #include "sched/proto/blob_parts.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/mix.h"
@@ -311,14 +312,21 @@ static bool waits_in_vain(struct sim *s, const struct kv *map, const struct job 
 	return has_failed_input(s, inputs->text) || has_input_on_lost_node(s, map, inputs->text);
 }
 
-/* A scheduler that is gone for good may have the files, until an operator removes it. */
+/* A scheduler that is gone for good may have the files. The operator removes it if it is still listed. */
 static void remove_lost_schedulers(struct sim *s, struct host *director, const struct job *job)
 {
-	if (job->state != JOB_PENDING ||
-	    !job_inputs_are_pending(&job->spec.exec_options.files.inputs) || !job->reason[0])
-		return;
-	for (const struct host *h = s->host; h < s->host + s->hosts; h++)
-		if ((h->config.role & ROLE_SCHEDULER) && h->away_until_us == UINT64_MAX)
+	const struct kv *map = store_map(director->node->store);
+	struct input_list list = input_list_open(map, job->spec.exec_options.files.inputs.text,
+						 (struct input_cursor){0});
+	struct input_group group;
+	struct bytes record;
+	bool is_unreachable = false;
+
+	while (job->state == JOB_PENDING && input_list_next(&list, &group))
+		is_unreachable |= group.state == COPY_UNREACHABLE;
+	for (const struct host *h = s->host; is_unreachable && h < s->host + s->hosts; h++)
+		if ((h->config.role & ROLE_SCHEDULER) && h->away_until_us == UINT64_MAX &&
+		    state_find(map, state_key_worker(h->identity.id), &record))
 			duty_ask(s, director, "remove", id_text(h->identity.id).s, 0);
 }
 

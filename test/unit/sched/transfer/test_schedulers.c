@@ -11,11 +11,13 @@
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
+#define DEDICATED  3u /* has no worker, and so never a record */
 
 static void report(struct transfer *t, uint32_t node, enum member_state state)
 {
 	const struct node_info info = {.id = {{(uint8_t)node, (uint8_t)(node >> 8)}},
-				       .roles = ROLE_SCHEDULER};
+				       .roles = ROLE_SCHEDULER |
+						(node == DEDICATED ? 0 : ROLE_WORKER)};
 
 	schedulers_handle_member(t, &(struct notification){.member = {VIEW_ALL, state, &info}});
 }
@@ -82,6 +84,12 @@ static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **st
 	t.now_us += ONE_DAY_US;
 	report(&t, 2, MEMBER_LEFT);
 	assert_false(schedulers_any_awaited(&t));
+
+	report(&t, DEDICATED, MEMBER_ALIVE);
+	report(&t, DEDICATED, MEMBER_LEFT);
+	t.now_us += 7 * ONE_DAY_US;
+	assert_true(schedulers_any_awaited(&t));
+	report(&t, DEDICATED, MEMBER_ALIVE);
 
 	/* A scheduler that has only stopped keeps its record. */
 	assert_int_equal(kv_put(map, state_key_bytes(&first), BYTES("record")), OK);

@@ -101,7 +101,7 @@ static void failed_copy_can_start_again_once_it_is_forgotten(void **state)
 
 	(void)state;
 	schedulers_handle_member(t, &joined);
-	assert_int_equal(replicas_want(t, &stored, outbox).state, BLOB_PENDING);
+	assert_int_equal(replicas_want(t, &stored).state, BLOB_PENDING);
 	turn_after(PEER_TIMEOUT_US);
 	assert_int_equal(t->copy_count, 1);
 	turn_after(RETRY_US);
