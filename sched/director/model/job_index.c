@@ -122,10 +122,12 @@ void job_index_resize_worker(struct job_index *index, struct worker_entry *worke
 {
 	if (resources_equal(&worker->capacity, capacity))
 		return;
+	const bool was_unknown = !resources_any(&worker->capacity);
+
 	worker_table_set_capacity(index->workers, worker, capacity);
 	for (struct job_entry *entry = worker_jobs_first(worker), *older; entry; entry = older) {
 		older = worker_jobs_next(entry);
-		if (entry->allocation)
+		if (entry->allocation && (entry->allocation->runs_alone || was_unknown))
 			recount_held_size(index, entry,
 					  !older || !entry->parent ||
 						  older->parent != entry->parent);
@@ -537,16 +539,17 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 	bool ended = job_state_is_ended(job->state);
 
 	dependency_index_set(&index->dependencies, job->id, ended ? none : job->spec.dependencies);
-	if (ended)
-		dependency_index_job_ended(&index->dependencies, job->id);
-	if (ended)
-		dependency_index_mark_dependents(&index->dependencies, job->id,
-						 job_succeeded(job) ? DEPENDENCY_FAILED
-								    : DEPENDENCY_SUCCEEDED);
 	if (job->spec.exec_options.files.inputs.text.len > 0 && !job_is_element(job))
 		dependency_index_set_inputs(&index->inputs, job);
-	if (ended)
-		dependency_index_job_ended(&index->inputs, job->id);
+	if (ended || job_state_is_assigned(job->state))
+		dependency_index_mark_dependents(&index->dependencies, job->id, DEPENDENCY_STARTED);
+	if (!ended)
+		return;
+	dependency_index_job_ended(&index->dependencies, job->id);
+	dependency_index_mark_dependents(&index->dependencies, job->id,
+					 job_succeeded(job) ? DEPENDENCY_FAILED
+							    : DEPENDENCY_SUCCEEDED);
+	dependency_index_job_ended(&index->inputs, job->id);
 }
 
 /* True if applying `job` moves the entry to another job_list. */

@@ -127,6 +127,22 @@ static void whole_worker_is_charged_at_its_latest_size(void **state)
 	assert_int_equal(totals(w).cpu_reserved_percent_ms, 400 * 1000);
 }
 
+static void shrinking_a_worker_does_not_charge_a_job_for_all_of_it(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->worker[0].can_hold = EXEC_CAPS_BASIC;
+	w->worker[0].capacity = (struct resources){.cpu_percent = 400, .memory = 1u << 30};
+	connect_worker(w, "w1");
+	submit_job(w, (struct wanted){.memory = 1u << 29});
+	advance(w, 60 * SECOND);
+	w->worker[0].capacity.memory = 1u << 28;
+	connect_worker(w, "w1");
+	report_end(w, 1, w->wall_us - SECOND, w->wall_us);
+	assert_int_equal(totals(w).run_ms, 1000);
+	assert_int_equal(totals(w).cpu_reserved_percent_ms, 0);
+}
+
 static void attempts_that_never_start_do_not_count(void **state)
 {
 	struct world *w = world_with_running_job(state, "w1", restartable);
@@ -317,6 +333,7 @@ int main(void)
 		trace_test(result_counts_once_whatever_the_store_does),
 		trace_test(lost_attempt_counts_until_it_is_given_up),
 		trace_test(whole_worker_is_charged_at_its_latest_size),
+		trace_test(shrinking_a_worker_does_not_charge_a_job_for_all_of_it),
 		trace_test(attempts_that_never_start_do_not_count),
 		trace_test(attempt_that_a_restarted_worker_has_forgotten_counts),
 		trace_test(history_keeps_the_latest_attempts),

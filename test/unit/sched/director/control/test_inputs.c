@@ -1,4 +1,5 @@
 /* Inputs and the copies of their results: retention, failover and the schema gate. */
+#include "sched/director/control/context.h"
 #include "sched/job/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -157,6 +158,43 @@ static void a_copy_committed_between_two_terms_releases_the_dependent(void **sta
 	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
 }
 
+static void a_start_whose_commit_was_in_doubt_releases_the_dependent(void **state)
+{
+	struct world *w = *state;
+	struct job_dependency after = {.condition = DEPENDENCY_STARTED};
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_RECORD_MAX);
+	const struct id blocker = submit_producer(w, 0);
+
+	submit_producer(w, 0); /* takes the other slot */
+	const struct id awaited = submit_producer(w, 0);
+
+	id_format(awaited, after.job);
+	assert_int_equal(dependencies_encode(&after, 1, &encoded), OK);
+	const struct id dependent =
+		submit_spec(w, (struct job_spec){.dependencies = buffer_bytes(&encoded)});
+
+	w->store = STORE_UNSURE;
+	end_job(w, 0, blocker, 0);
+	settle(w);
+	w->store = STORE_GOOD;
+	settle(w);
+	assert_int_equal(look(w, awaited).state, JOB_EXECUTING);
+	assert_int_equal(look(w, dependent).state, JOB_QUEUED);
+}
+
+static void an_idle_worker_stays_while_copies_wait_for_their_turn(void **state)
+{
+	struct world *w = *state;
+	const struct director *d = w->director[1];
+	const struct id input = submit_producer(w, 0);
+
+	submit_dependent(w, input);
+	end_job(w, 0, input, 0);
+	assert_true(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
+	settle(w);
+	assert_false(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
+}
+
 static void a_new_director_checks_every_copy(void **state)
 {
 	struct world *w = *state;
@@ -203,6 +241,8 @@ int main(void)
 		world_test(an_input_outlasts_the_history_until_its_dependent_ends),
 		world_test(a_dependent_waits_until_its_failed_input_expires),
 		world_test(a_copy_committed_between_two_terms_releases_the_dependent),
+		world_test(a_start_whose_commit_was_in_doubt_releases_the_dependent),
+		world_test(an_idle_worker_stays_while_copies_wait_for_their_turn),
 		world_test(a_new_director_checks_every_copy),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
