@@ -41,7 +41,7 @@ FEATURES = {
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
     "Installation and settings": ("installation", "dev hosts reload",
-                                  "dist fleet image package quick_start source", "core/config"),
+                                  "dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
 
