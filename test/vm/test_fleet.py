@@ -142,8 +142,9 @@ def test_second_run_changes_nothing(a, b, c, d):
 def test_upgrade_stops_while_a_voter_is_down(a, b, c, d):
     before = agent_pids(a, b, d)
     c.root("systemctl stop scheduler")
-    a.until("witan director -o json", "voter-down")
-    expect(play(a.rootfs, CURRENT, "-e witan_retries=1", fails=True), r"(?s)^fatal: \[a\].*voter-down")
+    condition = r'condition[\\":]+(voter-down|held)'  # the second if c has become the director
+    a.until("witan director -o json", condition)
+    expect(play(a.rootfs, CURRENT, "-e witan_retries=1", fails=True), rf"(?s)^fatal: \[a\].*{condition}")
     assert agent_pids(a, b, d) == before
     c.root("systemctl start scheduler")
 
