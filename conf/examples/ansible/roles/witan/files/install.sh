@@ -8,6 +8,9 @@ apt_install() {
 	apt-get install -qy --reinstall --no-remove -o DPkg::Lock::Timeout=300 "$@"
 }
 
+exec 9>/run/witan-role.lock
+chmod 600 /run/witan-role.lock
+flock 9 # against another run of the playbook
 rm -f "$package.installed"
 case $package in
 *.deb)
@@ -29,10 +32,10 @@ case $package in
 	;;
 *.gz)
 	rm -rf "$package.d"
+	trap 'rm -rf "$package.d"' EXIT # also if it has filled the disk
 	mkdir "$package.d"
 	tar -xzf "$package" -C "$package.d" --no-same-owner --strip-components=1
 	"$package.d/install"
-	rm -r "$package.d"
 	;;
 esac
 # Last, so that the next run repeats an interrupted installation.
