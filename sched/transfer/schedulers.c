@@ -70,15 +70,16 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	if (notification->member.view != VIEW_ALL || id_equal(info->id, t->config.self))
 		return;
 	struct scheduler_peer *known = find_scheduler(t, info->id);
+	const bool went_down = known && known->live && !live;
 
 	if (!known && live)
 		known = add_scheduler(t);
 	if (!known)
 		return;
 	known->peer = (struct peer){.id = info->id, .addr = info->addr};
-	if (known->live && !live)
+	if (went_down)
 		known->down_since_us = t->now_us;
-	if (known->live && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
+	if (went_down && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
 		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
 	known->has_worker = info->roles & ROLE_WORKER;
