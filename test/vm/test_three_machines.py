@@ -22,5 +22,5 @@ def test_one_invite_makes_three_schedulers(a, b, c):
 
 def test_job_runs_after_the_first_machine_is_lost(a, b, c):
     a.cut_power()
-    c.until("witan workers", r"\ba\b.*disconnected")
+    c.until("witan director -o json", "voter-down")
     expect(c.run("sudo witan run -- hostname"), "^[bc]$")

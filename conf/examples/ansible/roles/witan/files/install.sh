@@ -11,6 +11,8 @@ apt_install() {
 exec 9>/run/witan-role.lock
 chmod 600 /run/witan-role.lock
 flock 9 # against another run of the playbook
+sums=$(sha256sum "$@") # now, because that run may replace the files
+trap 'exit 1' HUP INT TERM
 rm -f "$package.installed"
 case $package in
 *.deb)
@@ -39,4 +41,4 @@ case $package in
 	;;
 esac
 # Last, so that the next run repeats an interrupted installation.
-sha256sum "$@" >"$package.installed"
+echo "$sums" >"$package.installed"
