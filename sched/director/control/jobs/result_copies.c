@@ -178,9 +178,8 @@ static void stage_copy(struct director *d, const struct result_copy *copy)
 void result_copies_apply(struct director *d, struct bytes record)
 {
 	struct result_copy copy;
-	struct job_entry *entry = result_copy_decode(record, &copy) == OK
-					  ? job_index_find(&d->jobs, copy.attempt.job)
-					  : NULL;
+	const bool is_valid = result_copy_decode(record, &copy) == OK;
+	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
 	if (!entry)
 		return;
