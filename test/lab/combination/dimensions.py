@@ -91,7 +91,7 @@ def read_spellings():
     table = text.split("BEGIN GENERATED")[1].split("END GENERATED")[0]
     spellings = {}
     for row in re.findall(r"(?m)^\|.*", table)[2:]:
-        spelling = Spelling(*(cell.strip(" `").split(" ")[0] for cell in row.split("|")[1:4]))
+        spelling = Spelling(*(cell.strip(" `").split(", ")[-1].split(" ")[0] for cell in row.split("|")[1:4]))
         name = spelling.key or spelling.field or spelling.flag
         spellings[f"step_{name}" if name in spellings else name] = spelling
     different = spellings.keys() ^ ATTRIBUTES.keys()
