@@ -141,6 +141,26 @@ static bool has_left(const struct sim *s)
 	return false;
 }
 
+/* A job with on_lost=hold that was assigned to a host just after it died waits for the operator. */
+void change_confirm_loss(struct sim *s)
+{
+	struct host *director = s->change == DIES ? check_director(s) : NULL;
+	struct bytes key = {0}, value, name;
+	struct job job;
+
+	while (director && kv_next(store_map(director->node->store), key, &key, &value) == OK) {
+		if (state_key_kind(key, &name) != STATE_JOB || job_decode(value, &job) != OK ||
+		    job.spec.on_lost != ON_LOST_HOLD || !job_state_is_assigned(job.state))
+			continue;
+		for (const struct host *h = s->host; h < s->host + s->hosts; h++)
+			if (h->away_until_us == UINT64_MAX &&
+			    id_equal(job.worker, h->identity.id)) {
+				duty_ask(s, director, "powered-off", id_text(job.worker).s, 0);
+				return;
+			}
+	}
+}
+
 void change_happens(struct sim *s)
 {
 	uint32_t from = (uint32_t)rng_below(&s->change_rng, s->hosts);

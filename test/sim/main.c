@@ -71,6 +71,7 @@ static bool settle(struct sim *s, char why[200])
 		if (check_settled(s, why))
 			return true;
 		owners_relax(s);
+		change_confirm_loss(s);
 		chaos_raise(s); /* who slept over the word to stop ends only now */
 	}
 	return false;

@@ -518,6 +518,7 @@ void check_lease(struct sim *s, struct host *h);
 /* Before anything starts, as it may be that one does not. */
 void change_begin(struct sim *s, uint64_t until_us);
 void change_happens(struct sim *s);
+void change_confirm_loss(struct sim *s);
 
 /* --- duty.c --- */
 void duty_begin(struct sim *s);
