@@ -30,12 +30,16 @@ static struct peer scheduler_peer(const struct node *n, struct id id)
 void director_relay_handle_link(struct node *n, const struct event *event)
 {
 	const struct peer peer = {.id = event->link.peer.id};
+	struct peer session;
+	const bool is_lost_director = n->director
+					      ? id_equal(peer.id, n->lifecycle.lost_leader)
+					      : n->worker && worker_director(n->worker, &session) &&
+							session.link == event->link.peer.link;
 
 	/* Each side may have dialled. Do not wait for the second link to time out as well. */
-	if (n->director && event->link.purpose == PURPOSE_RPC && !event->link.up &&
-	    !event->link.broken && id_equal(peer.id, n->lifecycle.lost_leader) &&
-	    id_is_none(n->director_relay.logged_relay) && !links_relayed(n->links).director.link &&
-	    links_is_connected(n->links, peer.id))
+	if (is_lost_director && event->link.purpose == PURPOSE_RPC && !event->link.up &&
+	    !event->link.broken && id_is_none(n->director_relay.logged_relay) &&
+	    !links_relayed(n->links).director.link && links_is_connected(n->links, peer.id))
 		outbox_close_link(n->effects, &peer, PURPOSE_RPC);
 	if (event->link.purpose == PURPOSE_RPC &&
 	    id_equal(event->link.peer.id, n->lifecycle.leader))

@@ -191,8 +191,8 @@ void worker_turn(struct worker *w, struct outbox *outbox)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "director does not answer: querying the schedulers id=%s",
 			   id_text(to.id).s);
-		if (!id_equal(to.id, w->self))
-			outbox_close_link(outbox, &to, PURPOSE_RPC);
+		if (!id_equal(to.id, w->self)) /* every link: each side may have dialled */
+			outbox_close_link(outbox, &(struct peer){.id = to.id}, PURPOSE_RPC);
 	}
 	while (may_query_schedulers(w) &&
 	       session_next_attach_target(&w->session, w->now_us, &to, &reuse_link)) {

@@ -7,6 +7,7 @@
 #include "net/node/health.h"
 #include "net/node/internal.h"
 #include "net/transport/link_internal.h"
+#include "sched/worker/worker.h"
 #include "test/sim/database.h"
 #include "test/sim/secure.h"
 
@@ -187,6 +188,27 @@ static void single_cut(struct run *r, uint32_t from, uint32_t to, bool both_ways
 	repair(r);
 }
 
+/* Only the link that carries lease requests times out by itself. */
+static void cut_with_two_links(struct run *r, uint32_t delay_s)
+{
+	struct host *leader = host(r, director(r)), *worker = host(r, WORKER);
+	const struct peer peer = {.id = worker->identity.id, .addr = worker->addr};
+	struct peer session;
+
+	snprintf(r->fault, sizeof(r->fault), "a cut after both sides have dialled");
+	links_dial_direct(leader->node->links, host_now_us(r->s, leader), &peer, r->s->outbox);
+	host_turn(r->s, leader);
+	advance(r, delay_s);
+	cut_both_ways(r, WORKER, leader->index);
+	for (uint32_t i = 0; i < 4 * DETECT_S && worker_director(worker->node->worker, &session);
+	     i++)
+		(void)sim_run(r->s, r->s->now_us + TICK_US);
+	advance(r, 2);
+	expect(r, WORKER, condition(worker) == CONDITION_RELAYED,
+	       "the first round of the search finds the relay");
+	repair(r);
+}
+
 static void relay_loses_power(struct run *r)
 {
 	snprintf(r->fault, sizeof(r->fault), "the relay loses power");
@@ -310,6 +332,8 @@ static void run_faults(struct run *r)
 				single_cut(r, from, to, true);
 		}
 	}
+	for (uint32_t delay_s = 1; delay_s <= LEASE_S / 5; delay_s++)
+		cut_with_two_links(r, delay_s);
 	relay_loses_power(r);
 	role_moves_while_relayed(r);
 	worker_restarts_behind_cut(r);
