@@ -141,24 +141,34 @@ static bool has_left(const struct sim *s)
 	return false;
 }
 
+/* Whether the host has jobs, and all of them have on_lost=hold. Others must end with their lease. */
+static bool has_only_held_jobs(const struct host *director, struct id node)
+{
+	struct bytes key = {0}, value, name;
+	struct job job;
+	bool found = false;
+
+	while (kv_next(store_map(director->node->store), key, &key, &value) == OK) {
+		if (state_key_kind(key, &name) != STATE_JOB || job_decode(value, &job) != OK ||
+		    !job_state_is_assigned(job.state) ||
+		    !(id_equal(job.worker, node) || holds_a_step(&job, node)))
+			continue;
+		if (job.spec.on_lost == ON_LOST_HOLD)
+			found = true;
+		else if (job.parallel_steps.len == 0) /* a step keeps its worker after its end */
+			return false;
+	}
+	return found;
+}
+
 /* A job with on_lost=hold that was assigned to a host just after it died waits for the operator. */
 void change_confirm_loss(struct sim *s)
 {
 	struct host *director = s->change == DIES ? check_director(s) : NULL;
-	struct bytes key = {0}, value, name;
-	struct job job;
 
-	while (director && kv_next(store_map(director->node->store), key, &key, &value) == OK) {
-		if (state_key_kind(key, &name) != STATE_JOB || job_decode(value, &job) != OK ||
-		    job.spec.on_lost != ON_LOST_HOLD || !job_state_is_assigned(job.state))
-			continue;
-		for (const struct host *h = s->host; h < s->host + s->hosts; h++)
-			if (h->away_until_us == UINT64_MAX &&
-			    id_equal(job.worker, h->identity.id)) {
-				duty_ask(s, director, "powered-off", id_text(job.worker).s, 0);
-				return;
-			}
-	}
+	for (const struct host *h = s->host; director && h < s->host + s->hosts; h++)
+		if (h->away_until_us == UINT64_MAX && has_only_held_jobs(director, h->identity.id))
+			duty_ask(s, director, "powered-off", id_text(h->identity.id).s, 0);
 }
 
 void change_happens(struct sim *s)
