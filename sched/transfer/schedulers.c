@@ -4,6 +4,7 @@
 #include "core/base/grow.h"
 #include "core/machine/respond.h"
 #include "sched/job/state_key.h"
+#include "sched/state/batch.h"
 #include "sched/transfer/internal.h"
 
 #define REPLACED_WAIT_US (86400 * SECOND_US)
@@ -94,6 +95,27 @@ void schedulers_handle_removal(struct transfer *t, struct id id)
 
 	if (known)
 		known->awaited_until_us = 0;
+}
+
+/* A scheduler without a worker has no record to expire, so only `node remove` deletes its key. */
+void schedulers_handle_batch(struct transfer *t, struct bytes batch)
+{
+	struct batch_reader reader;
+	struct bytes key, value, name;
+	struct id id;
+	bool deleted;
+
+	if (!schedulers_any_awaited(t) || batch_reader_init(batch, &reader) != OK)
+		return;
+	while (batch_reader_next(&reader, &key, &value, &deleted) == OK) {
+		if (!deleted || state_key_kind(key, &name) != STATE_WORKER)
+			continue;
+		memcpy(id.b, name.data, sizeof(id.b));
+		struct scheduler_peer *known = find_scheduler(t, id);
+
+		if (known && !known->live && !known->has_worker)
+			known->awaited_until_us = 0;
+	}
 }
 
 bool schedulers_sent(const struct transfer *t, const struct event *frame)

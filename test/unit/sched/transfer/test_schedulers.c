@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "sched/job/state_key.h"
+#include "sched/state/batch.h"
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
@@ -72,6 +73,40 @@ static void removed_scheduler_is_not_awaited(void **state)
 	free(t.schedulers);
 }
 
+static void apply_deletion(struct transfer *t, uint8_t node)
+{
+	const struct state_key key = state_key_worker((struct id){{node}});
+	struct event applied = {.kind = EVENT_NOTIFICATION, .notification.kind = NOTIFY_APPLIED};
+	struct buffer encoded;
+	struct batch batch;
+
+	batch_init(&batch);
+	buffer_init(&encoded, 1024);
+	assert_int_equal(batch_delete(&batch, state_key_bytes(&key)), OK);
+	assert_int_equal(batch_encode(&batch, 1, &encoded), OK);
+	applied.notification.batch.batch = buffer_bytes(&encoded);
+	transfer_step(t, &applied, NULL);
+	buffer_fini(&encoded);
+	batch_fini(&batch);
+}
+
+static void standby_learns_that_a_dedicated_scheduler_was_removed(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+
+	(void)state;
+	report(&t, DEDICATED, MEMBER_ALIVE);
+	apply_deletion(&t, DEDICATED); /* an old entry of the log */
+	apply_deletion(&t, 1);         /* it may only have expired */
+	assert_true(schedulers_any_awaited(&t));
+	report(&t, 1, MEMBER_ALIVE);
+	report(&t, DEDICATED, MEMBER_DEAD);
+	assert_true(schedulers_any_awaited(&t));
+	apply_deletion(&t, DEDICATED);
+	assert_false(schedulers_any_awaited(&t));
+	free(t.schedulers);
+}
+
 static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **state)
 {
 	struct transfer t = with_first_of_two_down();
@@ -129,6 +164,7 @@ int main(void)
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
+		cmocka_unit_test(standby_learns_that_a_dedicated_scheduler_was_removed),
 		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day_unless_it_left),
 		cmocka_unit_test(rounds_alternate_between_the_live_schedulers_of_a_full_table),
 	};
