@@ -68,7 +68,7 @@ void rpc_handle_session_open(struct director *d, const struct rpc_request *reque
 	struct job_entry *entry = job_index_find_step(&d->jobs, args.attempt);
 
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
-		reply_not_found(d, reply, ERROR_JOB_GONE);
+		reply_job_gone(d, reply);
 		return;
 	}
 	const struct owner owner = OWNER_OF(d->map, &job);

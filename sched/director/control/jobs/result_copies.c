@@ -175,6 +175,15 @@ static void stage_copy(struct director *d, const struct result_copy *copy)
 		  ENCODE_RECORD(d, result_copy_encode, copy));
 }
 
+static void mark_dependents(struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	dependency_index_job_ended(&d->jobs.inputs, entry->id);
+	if (array)
+		dependency_index_job_ended(&d->jobs.inputs, array->job);
+}
+
 void result_copies_apply(struct director *d, struct bytes record)
 {
 	struct result_copy copy;
@@ -183,11 +192,7 @@ void result_copies_apply(struct director *d, struct bytes record)
 
 	if (!entry)
 		return;
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	dependency_index_job_ended(&d->jobs.inputs, entry->id);
-	if (array)
-		dependency_index_job_ended(&d->jobs.inputs, array->job);
+	mark_dependents(d, entry);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
 	if (!copy.needed)
@@ -333,6 +338,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	}
 	if (!copy_state_is_stored(copy.state) && is_input(d, entry))
 		tell_worker(d, &copy, RESULTS_KEEP);
+	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
+		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 	if (copy.state == task->copy.state && task->copy.needed)
 		return;
 	if (!result_copy_is_pinned(&task->copy))

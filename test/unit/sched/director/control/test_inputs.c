@@ -14,6 +14,7 @@ static struct copy_outcome copy_at_once(void *context, const struct copy_task *t
 	(void)context;
 	task_count++;
 	return (struct copy_outcome){.state = next_outcome,
+				     .may_improve = next_outcome == COPY_UNREACHABLE,
 				     .blob = {.size = 2000, .uid = task->uid}};
 }
 
@@ -138,6 +139,21 @@ static void a_dependent_waits_until_its_failed_input_expires(void **state)
 	assert_int_equal(task_count, 0);
 }
 
+static void a_dependent_stops_naming_a_worker_that_has_returned(void **state)
+{
+	struct world *w = *state;
+	const struct id input = submit_producer(w, 0), dependent = submit_dependent(w, input);
+
+	next_outcome = COPY_UNREACHABLE;
+	end_job(w, 0, input, 0);
+	world_cut(w, 0);
+	settle(w);
+	assert_non_null(strstr(look(w, dependent).reason, "waits for worker"));
+	world_connect(w, 0);
+	settle(w);
+	assert_non_null(strstr(look(w, dependent).reason, "no node that has the files"));
+}
+
 static void a_copy_committed_between_two_terms_releases_the_dependent(void **state)
 {
 	struct world *w = *state;
@@ -240,6 +256,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		world_test(an_input_outlasts_the_history_until_its_dependent_ends),
 		world_test(a_dependent_waits_until_its_failed_input_expires),
+		world_test(a_dependent_stops_naming_a_worker_that_has_returned),
 		world_test(a_copy_committed_between_two_terms_releases_the_dependent),
 		world_test(a_start_whose_commit_was_in_doubt_releases_the_dependent),
 		world_test(an_idle_worker_stays_while_copies_wait_for_their_turn),
