@@ -27,12 +27,11 @@ struct gate {
 	struct node *n;
 	const struct event *event;
 	struct rpc_request *request;
-	struct outbox *outbox;
 };
 
 static bool refuse(const struct gate *g, uint8_t code, const char *error)
 {
-	router_respond_error(g->event, code, error, g->outbox);
+	router_respond_error(g->event, code, error, g->n->effects);
 	return false;
 }
 
@@ -42,7 +41,7 @@ static bool refuse_token(const struct gate *g, enum token_status status)
 					      .kind = RPC_ERROR_UNAUTHENTICATED,
 					      .error = bytes_str(token_status_error(status))};
 
-	router_respond_with(g->event, &response, g->outbox);
+	router_respond_with(g->event, &response, g->n->effects);
 	return false;
 }
 
@@ -62,8 +61,9 @@ static bool refuse_role(const struct gate *g, const struct principal *caller)
 
 static bool answer_whoami(const struct gate *g, const struct whoami_response *caller)
 {
-	router_respond(g->event, EXIT_OK, OUTBOX_ENCODE(g->outbox, whoami_response_encode, caller),
-		       NULL, g->outbox);
+	router_respond(g->event, EXIT_OK,
+		       OUTBOX_ENCODE(g->n->effects, whoami_response_encode, caller), NULL,
+		       g->n->effects);
 	return false;
 }
 
@@ -145,7 +145,7 @@ static bool ask_director(const struct gate *g)
 	}
 	must_ok(authorize_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
-	routing_hold_request(g->n, g->event, &question, g->outbox);
+	routing_hold_request(g->n, g->event, &question);
 	return false;
 }
 
@@ -194,7 +194,7 @@ static bool admit_released(const struct gate *g, const struct rpc_response *appr
 	if (approval->code == EXIT_USAGE)
 		return refuse_token(g, TOKEN_UNKNOWN);
 	if (approval->code != EXIT_OK) {
-		router_respond_with(g->event, approval, g->outbox);
+		router_respond_with(g->event, approval, g->n->effects);
 		return false;
 	}
 	if (whoami_response_decode(approval->body, &caller) != OK)
@@ -299,9 +299,9 @@ static bool admit_local_role(const struct gate *g)
 }
 
 bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
-		       const struct rpc_response *approval, struct outbox *outbox)
+		       const struct rpc_response *approval)
 {
-	const struct gate g = {.n = n, .event = event, .request = request, .outbox = outbox};
+	const struct gate g = {.n = n, .event = event, .request = request};
 	const bool is_local = event->frame.purpose == PURPOSE_LOCAL;
 
 	if (event->frame.worker_only)

@@ -19,6 +19,6 @@
 /* Returns true if the updated `request` should be routed. Otherwise it has been answered or is
  * held. `approval` is NULL for a new request, and the director's answer for a released one. */
 bool access_gate_admit(struct node *n, const struct event *event, struct rpc_request *request,
-		       const struct rpc_response *approval, struct outbox *outbox);
+		       const struct rpc_response *approval);
 /* The caller of an admitted request. A scheduler gives an account its uid in the cluster. */
 struct principal access_gate_caller(const struct node *n, const struct rpc_request *request);

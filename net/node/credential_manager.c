@@ -73,7 +73,7 @@ bool credential_manager_owns_response(const struct node *n, const struct event *
 }
 
 static void send_request(const struct node *n, const struct peer *to, enum link_purpose purpose,
-			 struct bytes offered_bundle, struct outbox *outbox)
+			 struct bytes offered_bundle)
 {
 	struct credentials_request args = {.roles = n->info.roles,
 					   .certificate = n->trust->certificate,
@@ -82,12 +82,12 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 	struct rpc_request request = {.method = RPC_CREDENTIALS};
 
 	memcpy(args.key, n->identity->public_key, sizeof(args.key));
-	request.arguments = OUTBOX_ENCODE(outbox, credentials_request_encode, &args);
-	outbox_send_request(outbox, to, purpose, request_id(n), &request);
+	request.arguments = OUTBOX_ENCODE(n->effects, credentials_request_encode, &args);
+	outbox_send_request(n->effects, to, purpose, request_id(n), &request);
 }
 
 /* Send our bundle to a scheduler whose response shows that it is behind. */
-static void offer_bundle(struct node *n, const struct event *response, struct outbox *outbox)
+static void offer_bundle(struct node *n, const struct event *response)
 {
 	AUTO_BUFFER encoded = BUFFER_INIT(TRUST_BUNDLE_MAX);
 	struct pack p;
@@ -96,16 +96,13 @@ static void offer_bundle(struct node *n, const struct event *response, struct ou
 	pack_init(&p, &encoded);
 	trust_bundle_pack(&p, &n->credentials->bundle);
 	must_ok(pack_end(&p));
-	send_request(n, &response->frame.peer, response->frame.purpose, buffer_bytes(&encoded),
-		     outbox);
+	send_request(n, &response->frame.peer, response->frame.purpose, buffer_bytes(&encoded));
 }
 
-void credential_manager_handle_notice(struct node *n, const struct event *event,
-				      struct outbox *outbox)
+void credential_manager_handle_notice(struct node *n, const struct event *event)
 {
 	if (!event->frame.worker_only && event->frame.purpose != PURPOSE_ENROL)
-		send_request(n, &event->frame.peer, event->frame.purpose, (struct bytes){0},
-			     outbox);
+		send_request(n, &event->frame.peer, event->frame.purpose, (struct bytes){0});
 }
 
 /* An external store names the leader even to a scheduler that cannot talk to it. */
@@ -123,15 +120,15 @@ static bool has_director(const struct node *n)
 	return leader && member_is_live(leader);
 }
 
-static bool poll_address(const struct node *n, struct addr addr, struct outbox *outbox)
+static bool poll_address(const struct node *n, struct addr addr)
 {
 	if (addr_is_none(addr) || addr_equal(addr, n->info.addr))
 		return false;
-	send_request(n, &(struct peer){.addr = addr}, PURPOSE_ENROL, (struct bytes){0}, outbox);
+	send_request(n, &(struct peer){.addr = addr}, PURPOSE_ENROL, (struct bytes){0});
 	return true;
 }
 
-static void poll_next_address(struct node *n, struct outbox *outbox)
+static void poll_next_address(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 	const struct credentials *own = n->credentials;
@@ -140,15 +137,13 @@ static void poll_next_address(struct node *n, struct outbox *outbox)
 	for (uint32_t tried = 0; tried < count; tried++) {
 		const uint32_t i = m->next_address++ % count;
 
-		if (poll_address(n,
-				 i < own->contact_count ? own->contacts[i]
-							: m->candidates[i - own->contact_count],
-				 outbox))
+		if (poll_address(n, i < own->contact_count ? own->contacts[i]
+							   : m->candidates[i - own->contact_count]))
 			break;
 	}
-	poll_address(n, m->referral, outbox);
-	poll_address(n, n->enrolment.last_reply, outbox);
-	poll_address(n, m->caller, outbox);
+	poll_address(n, m->referral);
+	poll_address(n, n->enrolment.last_reply);
+	poll_address(n, m->caller);
 	m->referral = m->caller = n->enrolment.last_reply = (struct addr){0};
 	/* Ordinary beacons are under the cluster key. One of the nodes that are cut off together
 	 * asks for all of them, on average. */
@@ -180,7 +175,7 @@ static void clear_if_member(void *context, const struct member *member)
 
 /* Poll a discovered address at which gossip has found no member. A scheduler there grants its newer
  * keys. A worker polls back, and then offers its bundle. */
-static void poll_next_nonmember(struct node *n, struct outbox *outbox)
+static void poll_next_nonmember(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 
@@ -188,29 +183,29 @@ static void poll_next_nonmember(struct node *n, struct outbox *outbox)
 		struct addr addr = m->candidates[m->next_address++ % m->candidate_count];
 
 		swim_for_each(n->views[VIEW_ALL], clear_if_member, &addr);
-		if (poll_address(n, addr, outbox))
+		if (poll_address(n, addr))
 			return;
 	}
 }
 
 /* The first check without a director sends nothing, so an ordinary failover causes no polls. */
-static void poll_if_cut_off(struct node *n, struct outbox *outbox)
+static void poll_if_cut_off(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 
 	if (may_be_outdated(n)) {
-		poll_next_nonmember(n, outbox);
+		poll_next_nonmember(n);
 		m->polls++;
 	} else if (has_director(n)) {
 		m->polls = 0;
 	} else if (m->polls++ > 0) {
-		poll_next_address(n, outbox);
+		poll_next_address(n);
 	}
 	m->poll_us = n->now_us + (m->polls <= FAST_POLLS ? SECOND_US : SLOW_POLL_US);
 }
 
 /* Gossip links are used because they close when idle. */
-static void send_notices(struct node *n, struct outbox *outbox)
+static void send_notices(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 	struct swim *view = n->views[VIEW_ALL];
@@ -222,20 +217,20 @@ static void send_notices(struct node *n, struct outbox *outbox)
 				.id = m->last_notified,
 				.addr = swim_node_info(view, m->last_notified)->addr};
 
-			outbox_send_request(outbox, &to, PURPOSE_GOSSIP, 0, &notice);
+			outbox_send_request(n->effects, &to, PURPOSE_GOSSIP, 0, &notice);
 		}
 	m->notice_us = n->now_us + NOTICE_INTERVAL_US;
 }
 
 /* --- The file --- */
 
-static void save(struct node *n, struct outbox *outbox)
+static void save(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 	struct buffer file = BUFFER_INIT(CREDENTIALS_MAX);
 
 	must_ok(credentials_encode(n->credentials, &file));
-	outbox_put(outbox, CREDENTIALS_FILE, buffer_bytes(&file), SAVE_TOKEN);
+	outbox_put(n->effects, CREDENTIALS_FILE, buffer_bytes(&file), SAVE_TOKEN);
 	credentials_buffer_fini(&file);
 	m->saving = true;
 	m->saving_digest = trust_bundle_digest(&n->credentials->bundle);
@@ -252,13 +247,13 @@ static void withhold_store_keys(struct node *n)
 	live->other_store_key_count = saved->other_store_key_count;
 }
 
-static void handle_saved(struct node *n, enum err err, struct outbox *outbox)
+static void handle_saved(struct node *n, enum err err)
 {
 	struct credential_manager *m = &n->credential_manager;
 	const struct peer director = routing_director_peer(n);
 
 	if (err && !m->save_failed)
-		outbox_log(outbox, LOG_LEVEL_ERROR,
+		outbox_log(n->effects, LOG_LEVEL_ERROR,
 			   "cannot save the credentials, retrying: why=\"%s\"", err_text(err));
 	m->saving = false;
 	m->save_failed = err != OK;
@@ -271,25 +266,25 @@ static void handle_saved(struct node *n, enum err err, struct outbox *outbox)
 		m->saved_keys = *n->keyring;
 		m->saved_digest = m->saving_digest;
 		if (!id_is_none(director.id))
-			send_request(n, &director, PURPOSE_RPC, (struct bytes){0}, outbox);
+			send_request(n, &director, PURPOSE_RPC, (struct bytes){0});
 	}
 }
 
 /* --- Adopting a bundle --- */
 
 /* EXIT_CONFIG keeps systemd from restarting it. The keeper ends its jobs with their lease. */
-static void exit_revoked(struct node *n, struct outbox *outbox)
+static void exit_revoked(struct node *n)
 {
 	if (n->credential_manager.revoked)
 		return;
 	n->credential_manager.revoked = true;
-	outbox_log(outbox, LOG_LEVEL_ERROR,
+	outbox_log(n->effects, LOG_LEVEL_ERROR,
 		   "this node has been revoked; to use the machine again, delete the node's data "
 		   "directory and run `witan join` with a new invite");
-	outbox_exit(outbox, EXIT_CONFIG);
+	outbox_exit(n->effects, EXIT_CONFIG);
 }
 
-static void credentials_changed(struct node *n, uint32_t revoked_before, struct outbox *outbox)
+static void credentials_changed(struct node *n, uint32_t revoked_before)
 {
 	static const char *const phases[] = {[ROTATION_STABLE] = "stable",
 					     [ROTATION_INSTALL] = "install",
@@ -297,7 +292,7 @@ static void credentials_changed(struct node *n, uint32_t revoked_before, struct 
 	struct credential_manager *m = &n->credential_manager;
 	const struct trust_bundle *bundle = &n->credentials->bundle;
 
-	outbox_log(outbox, LOG_LEVEL_INFO,
+	outbox_log(n->effects, LOG_LEVEL_INFO,
 		   "credentials updated: version=%" PRIu64
 		   " mode=%s generation=%u phase=%s revoked=%u",
 		   bundle->version, trust_is_secure(n->trust) ? "secure" : "converting",
@@ -307,7 +302,7 @@ static void credentials_changed(struct node *n, uint32_t revoked_before, struct 
 		withhold_store_keys(n);
 	n->trust_changed = true;
 	if (trust_is_revoked(n->trust, n->identity->id)) {
-		exit_revoked(n, outbox);
+		exit_revoked(n);
 	} else if (bundle->revoked_count > revoked_before && is_scheduler(n) &&
 		   !n->lifecycle.is_director) {
 		m->last_notified = n->identity->id;
@@ -316,7 +311,7 @@ static void credentials_changed(struct node *n, uint32_t revoked_before, struct 
 	}
 }
 
-void credential_manager_merge(struct node *n, struct bytes encoded, struct outbox *outbox)
+void credential_manager_merge(struct node *n, struct bytes encoded)
 {
 	struct credentials *own = n->credentials;
 	const uint32_t revoked_before = own->bundle.revoked_count;
@@ -331,11 +326,11 @@ void credential_manager_merge(struct node *n, struct bytes encoded, struct outbo
 	trust_bundle_merge(&own->bundle, &other, &ca);
 	identity_wipe(&ca);
 	credentials_derive(own);
-	credentials_changed(n, revoked_before, outbox);
+	credentials_changed(n, revoked_before);
 }
 
 /* If this node's director has committed a new CA, become its first holder. */
-static void adopt_own_ca(struct node *n, struct bytes record, struct outbox *outbox)
+static void adopt_own_ca(struct node *n, struct bytes record)
 {
 	const uint8_t *secret = n->credential_manager.new_ca_secret;
 	struct credentials *own = n->credentials;
@@ -354,10 +349,10 @@ static void adopt_own_ca(struct node *n, struct bytes record, struct outbox *out
 	       sizeof(own->trust.certificate.key));
 	own->trust.certificate.roles = ROLE_SCHEDULER;
 	credentials_derive(own);
-	credentials_changed(n, 0, outbox);
+	credentials_changed(n, 0);
 }
 
-static void read_record(struct node *n, struct outbox *outbox)
+static void read_record(struct node *n)
 {
 	struct credential_manager *m = &n->credential_manager;
 	struct bytes record;
@@ -368,12 +363,12 @@ static void read_record(struct node *n, struct outbox *outbox)
 		return;
 	m->record_digest = trust_bundle_peek_digest(record);
 	if (trust_has_ca(n->trust))
-		credential_manager_merge(n, record, outbox);
+		credential_manager_merge(n, record);
 	else
-		adopt_own_ca(n, record, outbox);
+		adopt_own_ca(n, record);
 }
 
-static void adopt_grant(struct node *n, struct credentials *granted, struct outbox *outbox)
+static void adopt_grant(struct node *n, struct credentials *granted)
 {
 	struct credentials *own = n->credentials;
 	const uint32_t revoked_before = own->bundle.revoked_count;
@@ -382,10 +377,10 @@ static void adopt_grant(struct node *n, struct credentials *granted, struct outb
 	     i < own->contact_count && granted->contact_count < CREDENTIALS_CONTACTS_MAX; i++)
 		remember(granted->contacts, &granted->contact_count, own->contacts[i]);
 	credentials_copy(own, granted);
-	credentials_changed(n, revoked_before, outbox);
+	credentials_changed(n, revoked_before);
 	/* The record may have been skipped for want of this CA's secret. */
 	n->credential_manager.record_digest = 0;
-	read_record(n, outbox);
+	read_record(n);
 }
 
 /* A node that was cut off may have backed off from joining. */
@@ -397,8 +392,7 @@ static void rejoin(struct addr scheduler, struct outbox *outbox)
 }
 
 /* Returns true if the scheduler is behind this node. */
-static bool handle_grant(struct node *n, const struct event *event, struct bytes grant,
-			 struct outbox *outbox)
+static bool handle_grant(struct node *n, const struct event *event, struct bytes grant)
 {
 	const struct trust_bundle *own = &n->credentials->bundle;
 	const bool accepts_any_ca = trust_bundle_is_provisional(own) &&
@@ -413,15 +407,15 @@ static bool handle_grant(struct node *n, const struct event *event, struct bytes
 	const bool covers = trust_bundle_covers(&granted.bundle, own);
 	if (covers && granted.bundle.version > own->version &&
 	    trust_grants_roles(&granted.trust.certificate, n->info.roles)) {
-		adopt_grant(n, &granted, outbox);
+		adopt_grant(n, &granted);
 		if (event->frame.purpose == PURPOSE_ENROL)
-			rejoin(event->frame.peer.addr, outbox);
+			rejoin(event->frame.peer.addr, n->effects);
 	}
 	credentials_wipe(&granted);
 	return !covers;
 }
 
-static void handle_response(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_response(struct node *n, const struct event *event)
 {
 	struct rpc_response response;
 	bool is_behind = false;
@@ -435,20 +429,19 @@ static void handle_response(struct node *n, const struct event *event, struct ou
 		n->credential_manager.referral = unpack_addr(&u);
 	} else if (!event->frame.worker_only) {
 		if (response.code == EXIT_OK && response.body.len > 0)
-			is_behind = handle_grant(n, event, response.body, outbox);
+			is_behind = handle_grant(n, event, response.body);
 		else if (response.kind == RPC_ERROR_UNAUTHENTICATED && trust_is_secure(n->trust))
-			exit_revoked(n, outbox);
+			exit_revoked(n);
 	}
 	if (is_behind && n->now_us >= n->credential_manager.offer_us)
-		offer_bundle(n, event, outbox);
+		offer_bundle(n, event);
 	else if (event->frame.purpose == PURPOSE_ENROL)
-		outbox_close_link(outbox, &event->frame.peer, PURPOSE_ENROL);
+		outbox_close_link(n->effects, &event->frame.peer, PURPOSE_ENROL);
 }
 
 /* --- Events --- */
 
-static void handle_notification(struct node *n, const struct notification *notification,
-				struct outbox *outbox)
+static void handle_notification(struct node *n, const struct notification *notification)
 {
 	struct credential_manager *m = &n->credential_manager;
 	struct credentials *own = n->credentials;
@@ -458,31 +451,31 @@ static void handle_notification(struct node *n, const struct notification *notif
 	if (notification->kind == NOTIFY_CANDIDATE)
 		remember(m->candidates, &m->candidate_count, notification->candidate.addr);
 	else if (notification->kind != NOTIFY_MEMBER)
-		read_record(n, outbox);
+		read_record(n);
 	else if (notification->member.state == MEMBER_ALIVE &&
 		 (notification->member.info->roles & ROLE_SCHEDULER) &&
 		 remember(own->contacts, &own->contact_count, notification->member.info->addr))
 		m->save_us = n->now_us;
 }
 
-void credential_manager_step(struct node *n, const struct event *event, struct outbox *outbox)
+void credential_manager_step(struct node *n, const struct event *event)
 {
 	const struct credential_manager *m = &n->credential_manager;
 
 	if (event->kind == EVENT_NOTIFICATION)
-		handle_notification(n, &event->notification, outbox);
+		handle_notification(n, &event->notification);
 	else if (event->kind == EVENT_DISK)
-		handle_saved(n, event->disk.err, outbox);
+		handle_saved(n, event->disk.err);
 	else if (event->kind == EVENT_FRAME)
-		handle_response(n, event, outbox);
+		handle_response(n, event);
 	if (credential_manager_deadline_us(n) > n->now_us)
 		return;
 	if (!m->saving && n->now_us >= m->save_us)
-		save(n, outbox);
+		save(n);
 	if (n->now_us >= m->poll_us)
-		poll_if_cut_off(n, outbox);
+		poll_if_cut_off(n);
 	if (m->notices_left > 0 && n->now_us >= m->notice_us)
-		send_notices(n, outbox);
+		send_notices(n);
 }
 
 uint64_t credential_manager_deadline_us(const struct node *n)

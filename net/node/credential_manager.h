@@ -13,7 +13,6 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "core/proto/credentials.h"
 
 struct node;
@@ -51,13 +50,12 @@ void credential_manager_init(struct node *n, const uint8_t random[32]);
 void credential_manager_fini(struct node *n);
 /* Handles EVENT_WAKE, EVENT_DISK, the responses to its requests, and notifications of members,
  * candidates and changes to the store. */
-void credential_manager_step(struct node *n, const struct event *event, struct outbox *outbox);
+void credential_manager_step(struct node *n, const struct event *event);
 uint64_t credential_manager_deadline_us(const struct node *n);
 bool credential_manager_owns_response(const struct node *n, const struct event *event);
 
-void credential_manager_handle_notice(struct node *n, const struct event *event,
-				      struct outbox *outbox);
+void credential_manager_handle_notice(struct node *n, const struct event *event);
 /* A worker without a director includes `scheduler` in its next poll. */
 void credential_manager_note_caller(struct node *n, struct addr scheduler);
 /* On a scheduler, merge an encoded bundle into its own. One from another CA is ignored. */
-void credential_manager_merge(struct node *n, struct bytes encoded, struct outbox *outbox);
+void credential_manager_merge(struct node *n, struct bytes encoded);

@@ -30,21 +30,21 @@ static uint8_t conversion_roles(const struct node *n, const struct event *event,
 }
 
 static void send_grant(const struct node *n, const struct event *event, const uint8_t key[32],
-		       uint8_t roles, struct outbox *outbox)
+		       uint8_t roles)
 {
 	struct buffer grant = BUFFER_INIT(CREDENTIALS_MAX);
 
 	must_ok(credentials_grant_encode(n->credentials, key, roles, &grant));
-	router_respond(event, EXIT_OK, buffer_bytes(&grant), NULL, outbox);
+	router_respond(event, EXIT_OK, buffer_bytes(&grant), NULL, n->effects);
 	credentials_buffer_fini(&grant);
 }
 
 static void serve_member(struct node *n, const struct event *event,
-			 const struct credentials_request *args, struct outbox *outbox)
+			 const struct credentials_request *args)
 {
 	if (args->saved_digest == trust_bundle_digest(&n->credentials->bundle)) {
 		director_confirm_bundle(n->director, event->frame.peer.id, args->saved_digest);
-		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, n->effects);
 		return;
 	}
 	const enum trust_verdict verdict =
@@ -54,12 +54,12 @@ static void serve_member(struct node *n, const struct event *event,
 				      : conversion_roles(n, event, args->roles);
 
 	if (roles)
-		send_grant(n, event, args->key, roles, outbox);
+		send_grant(n, event, args->key, roles);
 	else
 		router_respond_error(event, EXIT_DENIED,
 				     "the node has no certificate from this cluster; it needs an "
 				     "invite",
-				     outbox);
+				     n->effects);
 }
 
 static uint8_t wanted_role(const struct credentials_request *request)
@@ -70,7 +70,7 @@ static uint8_t wanted_role(const struct credentials_request *request)
 }
 
 static void ask_director(struct node *n, const struct event *event,
-			 const struct credentials_request *request, struct outbox *outbox)
+			 const struct credentials_request *request)
 {
 	const struct invite_request args = {.hash = invite_hash_of(request->invite.data),
 					    .roles = wanted_role(request),
@@ -80,30 +80,29 @@ static void ask_director(struct node *n, const struct event *event,
 
 	must_ok(invite_request_encode(&args, &body));
 	question.arguments = buffer_bytes(&body);
-	routing_hold_request(n, event, &question, outbox);
+	routing_hold_request(n, event, &question);
 }
 
 /* `approval` is the director's answer, or NULL at first. */
 static void serve_invited(struct node *n, const struct event *event,
 			  const struct credentials_request *request,
-			  const struct rpc_response *approval, struct outbox *outbox)
+			  const struct rpc_response *approval)
 {
 	if (request->invite.len != INVITE_SECRET_LEN)
-		router_respond_error(event, EXIT_USAGE, "the invite is malformed", outbox);
+		router_respond_error(event, EXIT_USAGE, "the invite is malformed", n->effects);
 	else if (!trust_is_secure(n->trust) || !credentials_has_ca_secret(n->credentials))
 		router_respond_error(event, EXIT_NO_DIRECTOR,
-				     "the conversion to secure mode has not finished", outbox);
+				     "the conversion to secure mode has not finished", n->effects);
 	else if (!approval)
-		ask_director(n, event, request, outbox);
+		ask_director(n, event, request);
 	else if (approval->code != EXIT_OK)
-		router_respond_with(event, approval, outbox);
+		router_respond_with(event, approval, n->effects);
 	else
-		send_grant(n, event, request->key, wanted_role(request), outbox);
+		send_grant(n, event, request->key, wanted_role(request));
 }
 
 /* Discovery may find only workers, so the refusal carries the director's address. */
-static void refer_to_director(const struct node *n, const struct event *event,
-			      struct outbox *outbox)
+static void refer_to_director(const struct node *n, const struct event *event)
 {
 	AUTO_BUFFER body = BUFFER_INIT(ADDR_TEXT_LEN);
 	struct pack p;
@@ -112,7 +111,7 @@ static void refer_to_director(const struct node *n, const struct event *event,
 	pack_addr(&p, routing_director_peer(n).addr);
 	must_ok(pack_end(&p));
 	router_respond(event, EXIT_UNAVAILABLE, buffer_bytes(&body),
-		       "that node is not a scheduler of a secure cluster", outbox);
+		       "that node is not a scheduler of a secure cluster", n->effects);
 }
 
 /* A restored scheduler's certificate is as old as the saved credentials, so it may have expired. */
@@ -126,7 +125,7 @@ static bool is_certified_scheduler(const struct node *n, const struct credential
 }
 
 static void serve(struct node *n, const struct event *event, struct bytes arguments,
-		  const struct rpc_response *approval, struct outbox *outbox)
+		  const struct rpc_response *approval)
 {
 	const struct rpc_response revoked = {
 		.code = EXIT_DENIED,
@@ -137,42 +136,43 @@ static void serve(struct node *n, const struct event *event, struct bytes argume
 
 	if (credentials_request_decode(arguments, &args) != OK ||
 	    !id_equal(id_from_key(args.key), event->frame.peer.id)) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 		return;
 	}
 	if (args.bundle.len > 0)
-		credential_manager_merge(n, args.bundle, outbox);
+		credential_manager_merge(n, args.bundle);
 	if (!n->director && is_certified_scheduler(n, &args))
 		credential_manager_note_caller(n, event->frame.peer.addr);
 	if (!n->director || !credentials_has_ca_secret(n->credentials))
-		refer_to_director(n, event, outbox);
+		refer_to_director(n, event);
 	else if (trust_is_revoked(n->trust, event->frame.peer.id))
-		router_respond_with(event, &revoked, outbox);
+		router_respond_with(event, &revoked, n->effects);
 	else if (args.invite.len > 0)
-		serve_invited(n, event, &args, approval, outbox);
+		serve_invited(n, event, &args, approval);
 	else
-		serve_member(n, event, &args, outbox);
+		serve_member(n, event, &args);
 }
 
 bool credential_server_handle(struct node *n, const struct event *event,
 			      const struct rpc_request *request,
-			      const struct rpc_response *approval, struct outbox *outbox)
+			      const struct rpc_response *approval)
 {
 	if (request->has_token ||
 	    (request->method != RPC_CREDENTIALS && request->method != RPC_CREDENTIALS_NOTICE))
 		return false;
 	if (event->frame.purpose == PURPOSE_LOCAL || request->hops > 0)
 		router_respond_error(event, EXIT_USAGE,
-				     "this request is accepted only from other nodes", outbox);
+				     "this request is accepted only from other nodes", n->effects);
 	else if (request->method == RPC_CREDENTIALS_NOTICE)
-		credential_manager_handle_notice(n, event, outbox);
+		credential_manager_handle_notice(n, event);
 	else
-		serve(n, event, request->arguments, approval, outbox);
+		serve(n, event, request->arguments, approval);
 	return true;
 }
 
 bool credential_server_guard_quorum(const struct node *n, const struct event *event,
-				    const struct rpc_request *request, struct outbox *outbox)
+				    const struct rpc_request *request)
 {
 	const struct rpc_response refusal = {
 		.code = EXIT_ERROR,
@@ -187,6 +187,6 @@ bool credential_server_guard_quorum(const struct node *n, const struct event *ev
 	    args.force || id_equal(args.node, n->identity->id) ||
 	    !embedded_quorum_depends_on(n->embedded, args.node))
 		return false;
-	router_respond_with(event, &refusal, outbox);
+	router_respond_with(event, &refusal, n->effects);
 	return true;
 }

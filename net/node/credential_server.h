@@ -11,8 +11,8 @@
  * Returns false for any other request. For `approval`, see access_gate_admit(). */
 bool credential_server_handle(struct node *n, const struct event *event,
 			      const struct rpc_request *request,
-			      const struct rpc_response *approval, struct outbox *outbox);
+			      const struct rpc_response *approval);
 /* Refuse a request to the director, and return true, if it revokes a node that the store's quorum
  * depends on. */
 bool credential_server_guard_quorum(const struct node *n, const struct event *event,
-				    const struct rpc_request *request, struct outbox *outbox);
+				    const struct rpc_request *request);

@@ -74,7 +74,7 @@ bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes p
 	return true;
 }
 
-void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox)
+void enrolment_handle_info(struct node *n, const struct event *event)
 {
 	struct swim *view = n->views[VIEW_ALL];
 	struct enrol_info info = {.scheduler_count = swim_count(view, ROLE_SCHEDULER, 0)};
@@ -91,11 +91,11 @@ void enrolment_handle_info(struct node *n, const struct event *event, struct out
 			break;
 		info.addrs[info.addr_count++] = member->addr;
 	}
-	router_respond(event, EXIT_OK, OUTBOX_ENCODE(outbox, enrol_info_encode, &info), NULL,
-		       outbox);
+	router_respond(event, EXIT_OK, OUTBOX_ENCODE(n->effects, enrol_info_encode, &info), NULL,
+		       n->effects);
 }
 
-void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox)
+void enrolment_handle_template(struct node *n, const struct event *event)
 {
 	const struct rpc_response refusal = {
 		.code = EXIT_ERROR,
@@ -107,7 +107,7 @@ void enrolment_handle_template(struct node *n, const struct event *event, struct
 	struct invite invite;
 
 	if (!n->director || !trust_is_secure(n->trust)) {
-		router_respond_with(event, &refusal, outbox);
+		router_respond_with(event, &refusal, n->effects);
 		return;
 	}
 	invite_init_secure(&invite, n->credentials->keyring.cluster, n->trust->ca_key, ROLE_WORKER);
@@ -123,5 +123,5 @@ void enrolment_handle_template(struct node *n, const struct event *event, struct
 			invite_add_address(&invite, member->addr);
 	}
 	must_ok(invite_format(&invite, text));
-	router_respond(event, EXIT_OK, bytes_str(text), NULL, outbox);
+	router_respond(event, EXIT_OK, bytes_str(text), NULL, n->effects);
 }

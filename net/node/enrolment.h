@@ -9,7 +9,6 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 #include "net/transport/seal.h"
 
@@ -36,6 +35,6 @@ void enrolment_send_beacon(struct enrolment *e, struct node *n, bool alone);
  * the enrolment key. */
 bool enrolment_handle_beacon(struct enrolment *e, struct node *n, struct bytes packet);
 
-void enrolment_handle_info(struct node *n, const struct event *event, struct outbox *outbox);
+void enrolment_handle_info(struct node *n, const struct event *event);
 /* RPC_INVITE_TEMPLATE */
-void enrolment_handle_template(struct node *n, const struct event *event, struct outbox *outbox);
+void enrolment_handle_template(struct node *n, const struct event *event);

@@ -133,7 +133,7 @@ static void format_status_line(const struct node *n, char *out, size_t size)
 			 director ? director->name : "changing");
 }
 
-void node_health_turn(struct node *n, struct outbox *outbox)
+void node_health_turn(struct node *n)
 {
 	char line[sizeof(n->status_line)];
 
@@ -144,7 +144,7 @@ void node_health_turn(struct node *n, struct outbox *outbox)
 	if (strcmp(line, n->status_line) == 0)
 		return;
 	memcpy(n->status_line, line, strlen(line) + 1);
-	outbox_ready(outbox, line);
+	outbox_ready(n->effects, line);
 }
 
 uint64_t node_health_deadline_us(const struct node *n)

@@ -15,6 +15,6 @@ struct node_health {
 
 struct node_health node_health(const struct node *n);
 /* Report the status line if it has changed. */
-void node_health_turn(struct node *n, struct outbox *outbox);
+void node_health_turn(struct node *n);
 /* Wakes a scheduler that hears nothing, so that it notices the silence. */
 uint64_t node_health_deadline_us(const struct node *n);

@@ -51,7 +51,7 @@
 
 enum { TOKEN_BOOT = 1, TOKEN_RESTART };
 
-static void save_boot_number(struct node *n, uint64_t boot, uint64_t token, struct outbox *outbox)
+static void save_boot_number(struct node *n, uint64_t boot, uint64_t token)
 {
 	char text[32];
 	int len = snprintf(text, sizeof(text), "%llu\n", (unsigned long long)boot);
@@ -59,16 +59,16 @@ static void save_boot_number(struct node *n, uint64_t boot, uint64_t token, stru
 	must(len > 0);
 	n->lifecycle.can_overwrite_boot = (size_t)len == n->lifecycle.boot_file_len;
 	if (n->lifecycle.overwrite_boot) {
-		outbox_append(outbox, "node/boot", 0, bytes_of(text, (size_t)len), 0);
-		outbox_sync(outbox, "node/boot", token);
+		outbox_append(n->effects, "node/boot", 0, bytes_of(text, (size_t)len), 0);
+		outbox_sync(n->effects, "node/boot", token);
 	} else {
-		outbox_put(outbox, "node/boot", bytes_of(text, (size_t)len), token);
+		outbox_put(n->effects, "node/boot", bytes_of(text, (size_t)len), token);
 	}
 }
 
-static void enter_booting(struct node *n, struct outbox *outbox)
+static void enter_booting(struct node *n)
 {
-	save_boot_number(n, n->info.boot, TOKEN_BOOT, outbox);
+	save_boot_number(n, n->info.boot, TOKEN_BOOT);
 	n->lifecycle.state = LIFECYCLE_BOOTING;
 	n->lifecycle.wake_us = UINT64_MAX;
 }
@@ -76,29 +76,29 @@ static void enter_booting(struct node *n, struct outbox *outbox)
 /* Peers know a higher boot number for this node, so they discard its messages as stale. All their
  * state about us is keyed by boot number, so the only remedy is to save theirs and restart above
  * it. */
-static void handle_stale_boot(struct node *n, uint64_t boot, struct outbox *outbox)
+static void handle_stale_boot(struct node *n, uint64_t boot)
 {
 	if (n->lifecycle.state != LIFECYCLE_RUNNING || n->now_us < n->lifecycle.restart_allowed_us)
 		return;
 	n->lifecycle.restart_allowed_us = UINT64_MAX;
-	outbox_log(outbox, LOG_LEVEL_WARN,
+	outbox_log(n->effects, LOG_LEVEL_WARN,
 		   "stale boot number (data directory restored or cloned); restarting with a "
 		   "higher one: boot=%llu theirs=%llu",
 		   (unsigned long long)n->info.boot, (unsigned long long)boot);
-	save_boot_number(n, boot + SKIPPED_BOOTS, TOKEN_RESTART, outbox);
+	save_boot_number(n, boot + SKIPPED_BOOTS, TOKEN_RESTART);
 }
 
-static void finish_self_restart(struct node *n, enum err err, struct outbox *outbox)
+static void finish_self_restart(struct node *n, enum err err)
 {
 	if (err != OK) {
-		outbox_log(outbox, LOG_LEVEL_ERROR,
+		outbox_log(n->effects, LOG_LEVEL_ERROR,
 			   "cannot write the boot number to node/boot in the data directory: %s",
 			   err_text(err));
 		n->lifecycle.restart_allowed_us = n->now_us + SELF_RESTART_INTERVAL_US;
 		return;
 	}
 	n->lifecycle.state = LIFECYCLE_STOPPED;
-	outbox_exit(outbox, EXIT_RESTART);
+	outbox_exit(n->effects, EXIT_RESTART);
 }
 
 static const char *role_name(uint8_t roles)
@@ -108,7 +108,7 @@ static const char *role_name(uint8_t roles)
 	return node_role_name(roles);
 }
 
-static void enter_running(struct node *n, const struct event *event, struct outbox *outbox)
+static void enter_running(struct node *n, const struct event *event)
 {
 	const struct addr addr = n->info.addr;
 	const uint16_t port_step = VIEW_PORT_STEP;
@@ -118,30 +118,29 @@ static void enter_running(struct node *n, const struct event *event, struct outb
 	n->lifecycle.restart_allowed_us =
 		n->lifecycle.self_restarted ? event->now_us + SELF_RESTART_INTERVAL_US : 0;
 	n->lifecycle.leaderless_since_us = event->now_us;
-	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_STARTED, log_subject_of(&n->info),
+	outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_STARTED, log_subject_of(&n->info),
 			 "started: version=%s role=%s name=%s id=%s", n->info.version,
 			 n->views[VIEW_SCHEDULERS] ? "scheduler" : role_name(n->info.roles),
 			 n->info.name, id_text(n->identity->id).s);
-	outbox_log(outbox, LOG_LEVEL_INFO, "listening: rpc=%s tcp", addr_text(addr).s);
+	outbox_log(n->effects, LOG_LEVEL_INFO, "listening: rpc=%s tcp", addr_text(addr).s);
 	if (n->views[VIEW_SCHEDULERS])
-		outbox_log(outbox, LOG_LEVEL_INFO, "listening: schedulers=%s udp,tcp",
+		outbox_log(n->effects, LOG_LEVEL_INFO, "listening: schedulers=%s udp,tcp",
 			   addr_text(addr_with_port(addr, (uint16_t)(addr.port + port_step))).s);
-	outbox_log(outbox, LOG_LEVEL_INFO, "listening: all=%s udp,tcp",
+	outbox_log(n->effects, LOG_LEVEL_INFO, "listening: all=%s udp,tcp",
 		   addr_text(addr_with_port(addr, (uint16_t)(addr.port + 2 * port_step))).s);
-	outbox_ready(outbox, "listening; looking for the cluster");
+	outbox_ready(n->effects, "listening; looking for the cluster");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	node_notify_self_member(n);
 	event_history_add(&n->history, event, "started", &n->info, "version=%s", n->info.version);
-	reload_apply(n, outbox); /* the config may have changed during BOOTING */
+	reload_apply(n); /* the config may have changed during BOOTING */
 	if (n->lifecycle.stop_requested)
-		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX},
-				   outbox);
+		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX});
 }
 
-static void handle_disk_result(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_disk_result(struct node *n, const struct event *event)
 {
 	if (n->lifecycle.state == LIFECYCLE_RUNNING && event->disk.token == TOKEN_RESTART)
-		finish_self_restart(n, event->disk.err, outbox);
+		finish_self_restart(n, event->disk.err);
 	if (n->lifecycle.state != LIFECYCLE_BOOTING || event->disk.token != TOKEN_BOOT)
 		return;
 	/* Start even on a full disk: running jobs need their agent, and the agent can free space by
@@ -149,32 +148,32 @@ static void handle_disk_result(struct node *n, const struct event *event, struct
 	if (event->disk.err == ERR_NO_SPACE && n->lifecycle.can_overwrite_boot &&
 	    !n->lifecycle.overwrite_boot) {
 		n->lifecycle.overwrite_boot = true;
-		enter_booting(n, outbox);
+		enter_booting(n);
 		return;
 	}
 	if (event->disk.err) {
-		outbox_log(outbox, LOG_LEVEL_ERROR,
+		outbox_log(n->effects, LOG_LEVEL_ERROR,
 			   "cannot write the boot number to node/boot in the data directory: %s",
 			   err_text(event->disk.err));
 		n->lifecycle.state = LIFECYCLE_STOPPED;
-		outbox_exit(outbox, EXIT_ERROR);
+		outbox_exit(n->effects, EXIT_ERROR);
 		return;
 	}
-	enter_running(n, event, outbox);
+	enter_running(n, event);
 }
 
 /* Called when we join another node, and also when another node joins us. */
-static void mark_joined(struct node *n, struct outbox *outbox)
+static void mark_joined(struct node *n)
 {
 	if (n->lifecycle.joined)
 		return;
 	n->lifecycle.joined = true;
-	outbox_log(outbox, LOG_LEVEL_INFO, "joined %s: members=%u", n->keyring->cluster,
+	outbox_log(n->effects, LOG_LEVEL_INFO, "joined %s: members=%u", n->keyring->cluster,
 		   (unsigned)swim_size(n->views[VIEW_ALL]));
 }
 
 /* Logs only this node's own leadership. The worker logs the director that it attaches to. */
-static void handle_leader_change(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_leader_change(struct node *n, const struct event *event)
 {
 	struct lifecycle *lifecycle = &n->lifecycle;
 	bool was_director = lifecycle->is_director;
@@ -192,18 +191,18 @@ static void handle_leader_change(struct node *n, const struct event *event, stru
 	if (!was_director)
 		lifecycle->director_since_us = n->now_us;
 	if (lifecycle->is_director && !was_director)
-		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
+		outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
 				 log_subject_of(&n->info), "director is %s: epoch=%llu self=yes",
 				 n->info.name, (unsigned long long)lifecycle->epoch.term);
 	else if (was_director && !lifecycle->is_director)
-		outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_STEPPED_DOWN,
+		outbox_log_event(n->effects, LOG_LEVEL_WARN, LOG_EVENT_STEPPED_DOWN,
 				 log_subject_of(&n->info), "no longer the director: epoch=%llu",
 				 (unsigned long long)lifecycle->epoch.term);
 }
 
 /* With `in_process_worker = auto`, a scheduler accepts jobs only while there is no dedicated
  * worker. */
-static void update_in_process_worker(struct node *n, struct outbox *outbox)
+static void update_in_process_worker(struct node *n)
 {
 	/* Counting scans all members, so skip it unless the result is needed. */
 	if (!n->worker || !n->views[VIEW_SCHEDULERS] || n->lifecycle.state > LIFECYCLE_RUNNING ||
@@ -214,12 +213,12 @@ static void update_in_process_worker(struct node *n, struct outbox *outbox)
 	n->lifecycle.dedicated_workers = dedicated_workers;
 	if (!previous == !dedicated_workers)
 		return;
-	outbox_log(outbox, LOG_LEVEL_INFO,
+	outbox_log(n->effects, LOG_LEVEL_INFO,
 		   dedicated_workers
 			   ? "in-process worker takes no new jobs: a dedicated worker has joined"
 			   : "in-process worker takes jobs again: no dedicated worker is left");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	worker_offer_slots(n->worker, n->now_us, dedicated_workers == 0, outbox);
+	worker_offer_slots(n->worker, n->now_us, dedicated_workers == 0, n->effects);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 
@@ -233,27 +232,27 @@ static void find_old_scheduler(void *context, const struct member *member)
 }
 
 /* The node stays, because leaving would take a working server out of its load balancers. */
-static void check_scheduler_versions(struct node *n, struct outbox *outbox)
+static void check_scheduler_versions(struct node *n)
 {
 	const bool has_warned = n->lifecycle.sees_old_scheduler;
 
 	n->lifecycle.sees_old_scheduler = false;
 	swim_for_each(n->views[VIEW_ALL], find_old_scheduler, n);
 	if (n->lifecycle.sees_old_scheduler && !has_warned)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "a scheduler older than 0.3 takes this member-only node for a worker, "
 			   "and may stop running jobs itself; upgrade it");
 }
 
-static void handle_member_change(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_member_change(struct node *n, const struct event *event)
 {
 	event_history_member_changed(&n->history, event);
-	update_in_process_worker(n, outbox);
+	update_in_process_worker(n);
 	if (node_is_member_only(n) && (event->notification.member.info->roles & ROLE_SCHEDULER))
-		check_scheduler_versions(n, outbox);
+		check_scheduler_versions(n);
 	if (event->notification.member.state == MEMBER_ALIVE &&
 	    !id_equal(event->notification.member.info->id, n->identity->id))
-		mark_joined(n, outbox);
+		mark_joined(n);
 }
 
 /* Send a request of the node's own to the director. The response is ignored. */
@@ -267,82 +266,82 @@ static void send_request(const struct peer *director, uint8_t method, struct byt
 
 /* --- shutdown --- */
 
-static void enter_leaving(struct node *n, struct outbox *outbox)
+static void enter_leaving(struct node *n)
 {
 	n->lifecycle.state = LIFECYCLE_LEAVING;
 	n->lifecycle.phase_deadline_us = n->now_us + LEAVE_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	swim_prepare_leave(n->views[VIEW_ALL], !n->lifecycle.stopped_by_command);
-	swim_leave(n->views[VIEW_ALL], n->now_us, outbox);
+	swim_leave(n->views[VIEW_ALL], n->now_us, n->effects);
 	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
 	if (n->views[VIEW_SCHEDULERS]) {
-		swim_leave(n->views[VIEW_SCHEDULERS], n->now_us, outbox);
+		swim_leave(n->views[VIEW_SCHEDULERS], n->now_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_SWIM_SCHEDULERS);
 	}
 }
 
 /* The store decides what becomes of the vote. A node that only stops normally keeps it. */
-static void enter_releasing_vote(struct node *n, struct outbox *outbox)
+static void enter_releasing_vote(struct node *n)
 {
 	struct notification notification = {.kind = NOTIFY_RELEASE_VOTE,
 					    .vote_release.leaving = n->lifecycle.shutdown.leave};
 
 	n->lifecycle.state = LIFECYCLE_RELEASING_VOTE;
 	n->lifecycle.phase_deadline_us = n->now_us + RELEASE_VOTE_TIMEOUT_US;
-	outbox_notify(outbox, &notification);
+	outbox_notify(n->effects, &notification);
 }
 
-static void leave_extending_leases(struct node *n, struct outbox *outbox)
+static void leave_extending_leases(struct node *n)
 {
 	if (n->external)
-		enter_releasing_vote(n, outbox);
+		enter_releasing_vote(n);
 	else
-		enter_leaving(n, outbox);
+		enter_leaving(n);
 }
 
-static void enter_extending_leases(struct node *n, struct outbox *outbox)
+static void enter_extending_leases(struct node *n)
 {
 	n->lifecycle.state = LIFECYCLE_EXTENDING_LEASES;
 	n->lifecycle.phase_deadline_us = n->now_us + EXTENSION_TIMEOUT_US;
 	if (!planned_stop_is_needed(n))
-		leave_extending_leases(n, outbox);
+		leave_extending_leases(n);
 }
 
-static void poll_extension(struct node *n, struct outbox *outbox)
+static void poll_extension(struct node *n)
 {
 	if (n->now_us >= n->lifecycle.phase_deadline_us) {
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "timed out waiting for the director to extend the leases; if this stop "
 			   "loses the quorum, some running jobs survive only as after a crash");
-		leave_extending_leases(n, outbox);
+		leave_extending_leases(n);
 	} else if (n->now_us >= n->lifecycle.next_stop_request_us) {
 		n->lifecycle.next_stop_request_us = n->now_us + STOP_REQUEST_INTERVAL_US;
-		if (!planned_stop_send_request(n, outbox))
-			leave_extending_leases(n, outbox);
+		if (!planned_stop_send_request(n))
+			leave_extending_leases(n);
 	}
 }
 
 /* Releasing the vote can save the embedded store's quorum, but ends an external store's term. So
  * the leases are extended after that in the first case, and before it in the second. */
-static void leave_handing_over(struct node *n, struct outbox *outbox)
+static void leave_handing_over(struct node *n)
 {
 	if (n->external)
-		enter_extending_leases(n, outbox);
+		enter_extending_leases(n);
 	else
-		enter_releasing_vote(n, outbox);
+		enter_releasing_vote(n);
 }
 
-static void leave_releasing_vote(struct node *n, struct outbox *outbox)
+static void leave_releasing_vote(struct node *n)
 {
 	if (n->external)
-		enter_leaving(n, outbox);
+		enter_leaving(n);
 	else
-		enter_extending_leases(n, outbox);
+		enter_extending_leases(n);
 }
 
 /* Ask the director to remove this leaving worker. Best effort: if the request is lost, an operator
  * has to remove it. */
-static void deregister_worker(struct node *n, struct outbox *outbox)
+static void deregister_worker(struct node *n)
 {
 	struct worker_admin_request request = {.action = WORKER_ACTION_LEAVE};
 	struct peer director;
@@ -352,10 +351,10 @@ static void deregister_worker(struct node *n, struct outbox *outbox)
 	worker_leave(n->worker);
 	snprintf(request.node, sizeof(request.node), "%s", id_text(n->identity->id).s);
 	send_request(&director, RPC_WORKER_ADMIN,
-		     OUTBOX_ENCODE(outbox, worker_admin_request_encode, &request), outbox);
+		     OUTBOX_ENCODE(n->effects, worker_admin_request_encode, &request), n->effects);
 }
 
-static void enter_handing_over(struct node *n, struct outbox *outbox)
+static void enter_handing_over(struct node *n)
 {
 	struct notification notification = {.kind = NOTIFY_STOP};
 
@@ -363,20 +362,20 @@ static void enter_handing_over(struct node *n, struct outbox *outbox)
 	n->lifecycle.phase_deadline_us = n->now_us + HANDOVER_TIMEOUT_US;
 	n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
 	if (n->lifecycle.shutdown.leave && n->worker) {
-		worker_log_unmoved_results(n->worker, outbox);
-		deregister_worker(n, outbox);
+		worker_log_unmoved_results(n->worker, n->effects);
+		deregister_worker(n);
 	}
 	notification.stop.hand_over = n->lifecycle.shutdown.hand_over ||
 				      n->lifecycle.shutdown.leave || config_hands_over(n->config);
 	if (n->director)
-		outbox_notify(outbox, &notification);
+		outbox_notify(n->effects, &notification);
 	else
-		leave_handing_over(n, outbox);
+		leave_handing_over(n);
 }
 
 /* The worker stops first, so that there is still a director to receive its reports. It gets no new
  * jobs from here on. */
-static void enter_stopping_worker(struct node *n, struct outbox *outbox)
+static void enter_stopping_worker(struct node *n)
 {
 	const struct shutdown_options *options = &n->lifecycle.shutdown;
 	uint32_t running = worker_running_count(n->worker);
@@ -391,12 +390,12 @@ static void enter_stopping_worker(struct node *n, struct outbox *outbox)
 	if (options->leave)
 		worker_move_results(n->worker, n->now_us);
 	if (options->drain)
-		worker_set_accepting(n->worker, n->now_us, false, outbox);
+		worker_set_accepting(n->worker, n->now_us, false, n->effects);
 	else
-		worker_prepare_restart(n->worker, n->now_us, outbox);
+		worker_prepare_restart(n->worker, n->now_us, n->effects);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	if (options->drain && running > 0)
-		outbox_log(outbox, LOG_LEVEL_INFO,
+		outbox_log(n->effects, LOG_LEVEL_INFO,
 			   "draining: will stop after the last job: running=%u", running);
 }
 
@@ -411,7 +410,7 @@ static bool is_saving_files(const struct node *n)
 
 /* At the drain deadline, stop the remaining jobs and allow time for them to exit. Results that
  * cannot be reported in time stay in the spool for the next start. */
-static void poll_worker_shutdown(struct node *n, struct outbox *outbox)
+static void poll_worker_shutdown(struct node *n)
 {
 	struct shutdown_options *options = &n->lifecycle.shutdown;
 	bool worker_done =
@@ -426,18 +425,17 @@ static void poll_worker_shutdown(struct node *n, struct outbox *outbox)
 						 n->config->kill_after_s * UINT64_C(1000000) +
 						 FINAL_REPORT_TIMEOUT_US;
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-		worker_stop_jobs(n->worker, n->now_us, outbox);
+		worker_stop_jobs(n->worker, n->now_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	} else if (worker_done || n->now_us >= n->lifecycle.phase_deadline_us) {
 		if (!is_saving_files(n))
-			enter_handing_over(n, outbox);
+			enter_handing_over(n);
 	} else if (!has_jobs && n->lifecycle.phase_deadline_us == UINT64_MAX) {
 		n->lifecycle.phase_deadline_us = n->now_us + FINAL_REPORT_TIMEOUT_US;
 	}
 }
 
-void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
-			struct outbox *outbox)
+void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 {
 	struct peer director;
 
@@ -445,7 +443,7 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
 	    n->lifecycle.state != LIFECYCLE_STOPPING_WORKER)
 		return;
 	n->lifecycle.shutdown = *options;
-	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_STOPPING, log_subject_of(&n->info),
+	outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_STOPPING, log_subject_of(&n->info),
 			 "%s: role=%s", options->leave ? "leaving" : "stopping",
 			 role_name(n->info.roles));
 	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
@@ -453,9 +451,9 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);
 	if (n->worker &&
 	    (worker_running_count(n->worker) > 0 || worker_director(n->worker, &director)))
-		enter_stopping_worker(n, outbox);
+		enter_stopping_worker(n);
 	else
-		enter_handing_over(n, outbox);
+		enter_handing_over(n);
 }
 
 static bool has_left_all_views(const struct node *n)
@@ -464,43 +462,43 @@ static bool has_left_all_views(const struct node *n)
 	       (!n->views[VIEW_SCHEDULERS] || swim_has_left(n->views[VIEW_SCHEDULERS]));
 }
 
-static void enter_stopped(struct node *n, struct outbox *outbox)
+static void enter_stopped(struct node *n)
 {
 	n->lifecycle.state = LIFECYCLE_STOPPED;
 	n->lifecycle.wake_us = UINT64_MAX;
-	outbox_log(outbox, LOG_LEVEL_INFO, "stopped: after_s=%llu",
+	outbox_log(n->effects, LOG_LEVEL_INFO, "stopped: after_s=%llu",
 		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
-	outbox_exit(outbox, EXIT_OK);
+	outbox_exit(n->effects, EXIT_OK);
 }
 
 /* Move to the next shutdown state if the current one has finished or timed out. */
-static void advance_shutdown(struct node *n, struct outbox *outbox)
+static void advance_shutdown(struct node *n)
 {
 	bool timed_out = n->now_us >= n->lifecycle.phase_deadline_us;
 
 	if (n->lifecycle.state == LIFECYCLE_STOPPING_WORKER) {
-		poll_worker_shutdown(n, outbox);
+		poll_worker_shutdown(n);
 		return;
 	}
 	if (n->lifecycle.state == LIFECYCLE_HANDING_OVER && timed_out) {
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "timed out holding or transferring the director role; a new director "
 			   "will be elected");
-		leave_handing_over(n, outbox);
+		leave_handing_over(n);
 	} else if (n->lifecycle.state == LIFECYCLE_RELEASING_VOTE && timed_out) {
-		leave_releasing_vote(n, outbox);
+		leave_releasing_vote(n);
 	} else if (n->lifecycle.state == LIFECYCLE_EXTENDING_LEASES) {
-		poll_extension(n, outbox);
+		poll_extension(n);
 	} else if (n->lifecycle.state == LIFECYCLE_LEAVING &&
 		   (timed_out || has_left_all_views(n))) {
-		enter_stopped(n, outbox);
+		enter_stopped(n);
 		return;
 	}
 	if (n->lifecycle.state >= LIFECYCLE_HANDING_OVER && n->lifecycle.state <= LIFECYCLE_LEAVING)
 		n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
 }
 
-static void handle_vote_released(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_vote_released(struct node *n, const struct event *event)
 {
 	bool is_self = id_is_none(event->notification.vote_release.node) ||
 		       id_equal(event->notification.vote_release.node, n->identity->id);
@@ -508,91 +506,90 @@ static void handle_vote_released(struct node *n, const struct event *event, stru
 	if (n->lifecycle.state != LIFECYCLE_RELEASING_VOTE || !is_self)
 		return;
 	if (event->notification.vote_release.result == VOTE_RELEASE_DONE)
-		outbox_log(outbox, LOG_LEVEL_INFO,
+		outbox_log(n->effects, LOG_LEVEL_INFO,
 			   "vote given up: this node no longer counts towards the quorum");
 	else if (event->notification.vote_release.result == VOTE_RELEASE_FAILED &&
 		 n->lifecycle.shutdown.leave)
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "leaving while still a voter: timed out transferring the vote; keep the "
 			   "data directory until `witan director` shows that the other nodes have "
 			   "a quorum");
-	leave_releasing_vote(n, outbox);
+	leave_releasing_vote(n);
 }
 
 /* Mute the store long enough for its peers to notice and to hold more than one election. */
-static void mute_store(struct node *n, struct outbox *outbox)
+static void mute_store(struct node *n)
 {
 	uint64_t election_max_us = store_status(n->store).election_timeout_us;
 
 	n->lifecycle.store_muted_until_us = n->now_us + DRILL_ELECTIONS * election_max_us;
 	if (n->external)
 		external_abstain(n->external, n->lifecycle.store_muted_until_us);
-	outbox_log(outbox, LOG_LEVEL_WARN,
+	outbox_log(n->effects, LOG_LEVEL_WARN,
 		   "drill: dropping store traffic to force a failover: for_ms=%llu",
 		   (unsigned long long)(DRILL_ELECTIONS * election_max_us / 1000));
 }
 
-static void handle_signal(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_signal(struct node *n, const struct event *event)
 {
 	switch (event->signal) {
 	case SIGNAL_STOP:
-		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX},
-				   outbox);
+		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX});
 		break;
 	case SIGNAL_RELOAD:
-		reload_apply(n, outbox);
+		reload_apply(n);
 		break;
 	case SIGNAL_RESTART:
 		/* No peer is reachable, so there is nothing to hand over. Jobs keep running. */
 		if (n->lifecycle.state == LIFECYCLE_RUNNING) {
 			n->lifecycle.state = LIFECYCLE_STOPPED;
-			outbox_exit(outbox, EXIT_RESTART);
+			outbox_exit(n->effects, EXIT_RESTART);
 		}
 		break;
 	case SIGNAL_LOG_MEMBERS:
-		swim_log_members(n->views[VIEW_ALL], n->now_us, outbox);
+		swim_log_members(n->views[VIEW_ALL], n->now_us, n->effects);
 		if (n->views[VIEW_SCHEDULERS])
-			swim_log_members(n->views[VIEW_SCHEDULERS], n->now_us, outbox);
+			swim_log_members(n->views[VIEW_SCHEDULERS], n->now_us, n->effects);
 		break;
 	}
 }
 
-void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox)
+void lifecycle_step(struct node *n, const struct event *event)
 {
 	if (n->lifecycle.state < LIFECYCLE_RUNNING && event->kind == EVENT_SIGNAL)
 		n->lifecycle.stop_requested = event->signal == SIGNAL_STOP;
 	if (n->lifecycle.state == LIFECYCLE_NEW) {
-		enter_booting(n, outbox);
+		enter_booting(n);
 		return;
 	}
 	if (event->kind == EVENT_DISK) {
-		handle_disk_result(n, event, outbox);
+		handle_disk_result(n, event);
 	} else if (event->kind == EVENT_SIGNAL) {
-		handle_signal(n, event, outbox);
+		handle_signal(n, event);
 	} else if (event->kind == EVENT_FRAME) { /* FRAME_STOP_READY */
 		if (n->lifecycle.state == LIFECYCLE_EXTENDING_LEASES)
-			leave_extending_leases(n, outbox);
+			leave_extending_leases(n);
 	} else if (event->kind == EVENT_NOTIFICATION) {
 		if (event->notification.kind == NOTIFY_JOINED &&
 		    event->notification.candidate.view == VIEW_ALL)
-			mark_joined(n, outbox);
+			mark_joined(n);
 		else if (event->notification.kind == NOTIFY_LEADER)
-			handle_leader_change(n, event, outbox);
+			handle_leader_change(n, event);
 		else if (event->notification.kind == NOTIFY_MEMBER &&
 			 event->notification.member.view == VIEW_ALL)
-			handle_member_change(n, event, outbox);
+			handle_member_change(n, event);
 		else if (event->notification.kind == NOTIFY_STOPPED &&
 			 n->lifecycle.state == LIFECYCLE_HANDING_OVER)
-			leave_handing_over(n, outbox);
+			leave_handing_over(n);
 		else if (event->notification.kind == NOTIFY_VOTE_RELEASED)
-			handle_vote_released(n, event, outbox);
+			handle_vote_released(n, event);
 		else if (event->notification.kind == NOTIFY_MUTE)
-			mute_store(n, outbox);
+			mute_store(n);
 		else if (event->notification.kind == NOTIFY_STALE_BOOT)
-			handle_stale_boot(n, event->notification.stale_boot.boot, outbox);
+			handle_stale_boot(n, event->notification.stale_boot.boot);
 	}
-	reload_turn(n, outbox);
-	advance_shutdown(n, outbox);
+	reload_turn(n);
+	advance_shutdown(n);
 }
 
 /* --- director role --- */
@@ -608,7 +605,7 @@ static bool wants_director_role(const struct node *n)
 
 /* Ask the director to switch over to this preferred scheduler. It refuses while an operator's
  * choice is in force. */
-static void request_director_role(struct node *n, struct outbox *outbox)
+static void request_director_role(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct switchover_request request = {.wait = true, .preferred = true};
@@ -618,8 +615,8 @@ static void request_director_role(struct node *n, struct outbox *outbox)
 	struct peer to = {.id = info->id, .addr = info->addr};
 	snprintf(request.to, sizeof(request.to), "%s", id_text(n->identity->id).s);
 	send_request(&to, RPC_SWITCH_OVER,
-		     OUTBOX_ENCODE(outbox, switchover_request_encode, &request), outbox);
-	outbox_log(outbox, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
+		     OUTBOX_ENCODE(n->effects, switchover_request_encode, &request), n->effects);
+	outbox_log(n->effects, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
 		   info->name);
 }
 
@@ -636,15 +633,14 @@ static void record_role_state(struct node *n)
 	n->lifecycle.recorded_role_state = state;
 }
 
-void lifecycle_turn(struct node *n, struct outbox *outbox)
+void lifecycle_turn(struct node *n)
 {
-	reload_detect_keeper_limits(n, outbox);
+	reload_detect_keeper_limits(n);
 	if (n->worker && n->lifecycle.state == LIFECYCLE_RUNNING && worker_has_idled(n->worker)) {
-		outbox_log(outbox, LOG_LEVEL_INFO, "idle for longer than idle_leave_s");
+		outbox_log(n->effects, LOG_LEVEL_INFO, "idle for longer than idle_leave_s");
 		n->lifecycle.stopped_by_command = true;
 		lifecycle_shutdown(
-			n, &(struct shutdown_options){.leave = true, .deadline_us = UINT64_MAX},
-			outbox);
+			n, &(struct shutdown_options){.leave = true, .deadline_us = UINT64_MAX});
 	}
 	if (!n->director)
 		return;
@@ -669,7 +665,7 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 		.reason = status.reason,
 		.missing = status.state == STORE_NO_QUORUM ? &store.missing : NULL,
 	};
-	role_monitor_turn(&n->lifecycle.role, &observed, outbox);
+	role_monitor_turn(&n->lifecycle.role, &observed, n->effects);
 	record_role_state(n);
 	if (!wants_director_role(n)) {
 		n->lifecycle.next_role_request_us = UINT64_MAX;
@@ -678,7 +674,7 @@ void lifecycle_turn(struct node *n, struct outbox *outbox)
 		n->lifecycle.next_role_request_us = n->now_us + ROLE_REQUEST_INTERVAL_US;
 	} else if (n->lifecycle.next_role_request_us <= n->now_us) {
 		n->lifecycle.next_role_request_us = n->now_us + ROLE_REQUEST_INTERVAL_US;
-		request_director_role(n, outbox);
+		request_director_role(n);
 	}
 }
 

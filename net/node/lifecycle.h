@@ -4,12 +4,11 @@
 #include "net/node/internal.h"
 
 /* Handle a signal, a notification, a wake-up or the completed write of the boot number. */
-void lifecycle_step(struct node *n, const struct event *event, struct outbox *outbox);
+void lifecycle_step(struct node *n, const struct event *event);
 /* Begin a graceful shutdown. A second call while the worker is stopping replaces the options; later
  * calls are ignored. */
-void lifecycle_shutdown(struct node *n, const struct shutdown_options *options,
-			struct outbox *outbox);
+void lifecycle_shutdown(struct node *n, const struct shutdown_options *options);
 /* Update the role monitor, and request the role if this scheduler is preferred. Call after the
  * store's turn. */
-void lifecycle_turn(struct node *n, struct outbox *outbox);
+void lifecycle_turn(struct node *n);
 uint64_t lifecycle_deadline_us(const struct node *n);

@@ -104,8 +104,7 @@ static struct listing_cell label_cell(struct buffer *scratch, const void *data, 
 	return cell_nil();
 }
 
-static void respond_with_labels(const struct node *n, const struct event *caller,
-				struct outbox *outbox)
+static void respond_with_labels(const struct node *n, const struct event *caller)
 {
 	struct listing_builder listing;
 	struct bytes item;
@@ -117,8 +116,8 @@ static void respond_with_labels(const struct node *n, const struct event *caller
 	for (const char *cursor = n->labels.overrides; config_next_item(&cursor, &item);)
 		if (label_find(n->config->labels, item).len == 0)
 			listing_add_row(&listing, label_cell, &(struct label_row){BYTES(""), item});
-	router_respond(caller, EXIT_OK, OUTBOX_ENCODE(outbox, listing_encode, &listing), NULL,
-		       outbox);
+	router_respond(caller, EXIT_OK, OUTBOX_ENCODE(n->effects, listing_encode, &listing), NULL,
+		       n->effects);
 	listing_fini(&listing);
 }
 
@@ -153,7 +152,7 @@ static const char *size_problem(struct node *n, const char *overrides)
 }
 
 /* Start the write, or else respond. */
-static void start_change(struct node *n, const struct label_change *change, struct outbox *outbox)
+static void start_change(struct node *n, const struct label_change *change)
 {
 	char overrides[LABEL_OVERRIDES_MAX_LEN + 2];
 
@@ -163,66 +162,66 @@ static void start_change(struct node *n, const struct label_change *change, stru
 			? size_problem(n, overrides)
 			: "too many labels are set or unset; use `witan label reset` on some first";
 	if (problem) {
-		router_respond_error(&change->caller, EXIT_ERROR, problem, outbox);
+		router_respond_error(&change->caller, EXIT_ERROR, problem, n->effects);
 	} else if (strcmp(overrides, n->labels.overrides) == 0) {
-		(void)reload_update_node_info(n, outbox); /* a reload may still be waiting */
-		respond_with_labels(n, &change->caller, outbox);
+		(void)reload_update_node_info(n); /* a reload may still be waiting */
+		respond_with_labels(n, &change->caller);
 	} else {
 		const size_t len = strlen(overrides);
 
 		n->labels.writing = must_strdup(overrides);
 		overrides[len] = '\n';
-		outbox_put(outbox, OVERRIDES_FILE, bytes_of(overrides, len + 1), TOKEN_WRITE);
+		outbox_put(n->effects, OVERRIDES_FILE, bytes_of(overrides, len + 1), TOKEN_WRITE);
 	}
 }
 
-static void start_next_change(struct node *n, struct outbox *outbox)
+static void start_next_change(struct node *n)
 {
 	while (!n->labels.writing && !STAILQ_EMPTY(&n->labels.changes)) {
-		start_change(n, STAILQ_FIRST(&n->labels.changes), outbox);
+		start_change(n, STAILQ_FIRST(&n->labels.changes));
 		if (!n->labels.writing)
 			remove_first_change(&n->labels);
 	}
 	node_dispatch_effects(n, COMPONENT_LABELS);
 }
 
-static void commit_change(struct node *n, const struct label_change *change, struct outbox *outbox)
+static void commit_change(struct node *n, const struct label_change *change)
 {
 	static const char *const action_names[LABEL_ACTION_COUNT] = {"set", "unset", "reset"};
 
 	free(n->labels.overrides);
 	n->labels.overrides = n->labels.writing;
-	outbox_log(outbox, LOG_LEVEL_INFO, "labels changed: uid=%u action=%s labels=\"%s\"",
+	outbox_log(n->effects, LOG_LEVEL_INFO, "labels changed: uid=%u action=%s labels=\"%s\"",
 		   change->caller.frame.uid, action_names[change->request.action],
 		   change->request.items);
-	if (reload_update_node_info(n, outbox) == OK)
-		respond_with_labels(n, &change->caller, outbox);
+	if (reload_update_node_info(n) == OK)
+		respond_with_labels(n, &change->caller);
 	else
 		router_respond_error(&change->caller, EXIT_ERROR,
 				     "the change is saved but not in effect, because a reload has "
 				     "made the labels too long; unset some",
-				     outbox);
+				     n->effects);
 }
 
-void live_labels_handle_write(struct node *n, const struct event *event, struct outbox *outbox)
+void live_labels_handle_write(struct node *n, const struct event *event)
 {
 	const struct label_change *change = STAILQ_FIRST(&n->labels.changes);
 	char error[RPC_ERROR_MAX];
 
 	must(n->labels.writing && event->disk.token == TOKEN_WRITE);
 	if (event->disk.err == OK) {
-		commit_change(n, change, outbox);
+		commit_change(n, change);
 	} else {
 		snprintf(error, sizeof(error),
 			 "cannot write " OVERRIDES_FILE " in the data directory of %s: %s; the "
 			 "labels are unchanged",
 			 n->info.name, err_text(event->disk.err));
-		router_respond_error(&change->caller, EXIT_ERROR, error, outbox);
+		router_respond_error(&change->caller, EXIT_ERROR, error, n->effects);
 		free(n->labels.writing);
 	}
 	n->labels.writing = NULL;
 	remove_first_change(&n->labels);
-	start_next_change(n, outbox);
+	start_next_change(n);
 }
 
 static const char *request_problem(const struct label_request *request)
@@ -234,8 +233,7 @@ static const char *request_problem(const struct label_request *request)
 	return problem;
 }
 
-static void queue_change(struct node *n, const struct event *event, struct bytes arguments,
-			 struct outbox *outbox)
+static void queue_change(struct node *n, const struct event *event, struct bytes arguments)
 {
 	struct label_change *change = must_malloc(sizeof(*change));
 
@@ -243,7 +241,7 @@ static void queue_change(struct node *n, const struct event *event, struct bytes
 				      ? request_problem(&change->request)
 				      : "the request could not be read";
 	if (problem) {
-		router_respond_error(event, EXIT_USAGE, problem, outbox);
+		router_respond_error(event, EXIT_USAGE, problem, n->effects);
 		free(change);
 		return;
 	}
@@ -251,24 +249,25 @@ static void queue_change(struct node *n, const struct event *event, struct bytes
 	change->caller.frame.body = BYTES("");
 	STAILQ_INSERT_TAIL(&n->labels.changes, change, link);
 	n->labels.change_count++;
-	start_next_change(n, outbox);
+	start_next_change(n);
 }
 
 void live_labels_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	if (request->method == RPC_LABELS)
-		respond_with_labels(n, event, outbox);
+		respond_with_labels(n, event);
 	else if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, n->effects);
 	else if (request->uid != 0 && request->uid != n->uid)
 		router_respond_error(
 			event, EXIT_DENIED,
-			"only root or the node's own user may change its labels; use sudo", outbox);
+			"only root or the node's own user may change its labels; use sudo",
+			n->effects);
 	else if (n->labels.change_count == CHANGES_MAX)
 		router_respond_error(event, EXIT_NO_DIRECTOR,
 				     "too many label changes are waiting for the disk; try again",
-				     outbox);
+				     n->effects);
 	else
-		queue_change(n, event, request->arguments, outbox);
+		queue_change(n, event, request->arguments);
 }

@@ -8,7 +8,6 @@
 
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 
 struct node;
@@ -25,6 +24,6 @@ MUST_USE enum err live_labels_init(struct node *n, const struct disk_reader *dis
 void live_labels_fini(struct live_labels *labels);
 /* Handle RPC_LABELS or RPC_LABELS_CHANGE. */
 void live_labels_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox);
+				const struct rpc_request *request);
 /* Handle the EVENT_DISK of a change. */
-void live_labels_handle_write(struct node *n, const struct event *event, struct outbox *outbox);
+void live_labels_handle_write(struct node *n, const struct event *event);

@@ -34,58 +34,58 @@ static void respond_with_listing(const struct event *event, struct listing_build
 }
 
 static void handle_status(struct node *n, const struct event *event,
-			  const struct rpc_request *request, struct outbox *outbox)
+			  const struct rpc_request *request)
 {
 	struct listing_builder listing;
 
 	listing_init_view(&listing, &status_view, request, FRAME_MAX);
 	node_listing_add_status(n, &listing);
-	respond_with_listing(event, &listing, outbox);
+	respond_with_listing(event, &listing, n->effects);
 }
 
 static void handle_members(struct node *n, const struct event *event,
-			   const struct rpc_request *request, struct outbox *outbox)
+			   const struct rpc_request *request)
 {
 	struct members_request args;
 	struct listing_page page;
 
 	if (members_request_decode(request->arguments, &args) != OK) {
 		router_respond_error(event, EXIT_USAGE,
-				     "unknown view; the views are: schedulers, all", outbox);
+				     "unknown view; the views are: schedulers, all", n->effects);
 		return;
 	}
 	if (!n->views[args.view]) {
 		router_respond_error(event, EXIT_USAGE,
 				     "this node cannot list the schedulers view; run this command "
 				     "on a scheduler",
-				     outbox);
+				     n->effects);
 		return;
 	}
 	const char *error = listing_page_init(&page, request, &member_view);
 	if (error) {
-		router_respond_error(event, EXIT_USAGE, error, outbox);
+		router_respond_error(event, EXIT_USAGE, error, n->effects);
 		return;
 	}
 	swim_list_members(n->views[args.view], n->now_us, &page);
-	respond_with_listing(event, &page.listing, outbox);
+	respond_with_listing(event, &page.listing, n->effects);
 }
 
 static void handle_udp_check(struct node *n, const struct event *event,
-			     const struct rpc_request *request, struct outbox *outbox)
+			     const struct rpc_request *request)
 {
 	struct udp_check_request args;
 
 	if (udp_check_request_decode(request->arguments, &args) == OK &&
 	    args.view == VIEW_SCHEDULERS && !n->views[VIEW_SCHEDULERS])
 		router_respond_error(event, EXIT_USAGE,
-				     "this node has no scheduler gossip port to check", outbox);
+				     "this node has no scheduler gossip port to check", n->effects);
 	else
-		udp_checks_start(&n->udp_checks, event, request, outbox);
+		udp_checks_start(&n->udp_checks, event, request, n->effects);
 }
 
 /* List the store's members, together with the state of the director role. */
 static void handle_director_status(struct node *n, const struct event *event,
-				   const struct rpc_request *request, struct outbox *outbox)
+				   const struct rpc_request *request)
 {
 	const struct role_monitor *role = &n->lifecycle.role;
 	struct store_role_columns columns = {.state = role_state_name(role->state), .held = ""};
@@ -106,13 +106,13 @@ static void handle_director_status(struct node *n, const struct event *event,
 	store_describe(n->store, n->now_us, &store);
 	listing_init_view(&listing, &director_view, request, FRAME_MAX);
 	store_listing_add_rows(&store, &columns, &listing);
-	respond_with_listing(event, &listing, outbox);
+	respond_with_listing(event, &listing, n->effects);
 }
 
 /* Summarize the local store, for an operator who must choose between two stores or generations
  * after a split brain. */
 static void handle_store_status(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	struct store_description store;
 	struct listing_builder listing;
@@ -120,104 +120,104 @@ static void handle_store_status(struct node *n, const struct event *event,
 	store_describe(n->store, n->now_us, &store);
 	if (n->external && external_problem(n->external)) {
 		router_respond_error(event, EXIT_NO_DIRECTOR, external_problem(n->external),
-				     outbox);
+				     n->effects);
 		return;
 	}
 	if (!n->director || id_is_none(store.id)) {
 		router_respond_error(event, EXIT_NO_DIRECTOR,
 				     n->director ? "this scheduler has no store yet"
 						 : "store status is available only on schedulers",
-				     outbox);
+				     n->effects);
 		return;
 	}
 	listing_init_view(&listing, &replica_view, request, FRAME_MAX);
 	node_listing_add_replica(n, &store, &listing);
-	respond_with_listing(event, &listing, outbox);
+	respond_with_listing(event, &listing, n->effects);
 }
 
-static void handle_coordinate(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_coordinate(struct node *n, const struct event *event)
 {
-	const struct bytes body = OUTBOX_ENCODE(outbox, coordinate_response_encode,
+	const struct bytes body = OUTBOX_ENCODE(n->effects, coordinate_response_encode,
 						swim_coordinate(n->views[VIEW_ALL]));
 
-	router_respond(event, EXIT_OK, body, NULL, outbox);
+	router_respond(event, EXIT_OK, body, NULL, n->effects);
 }
 
-static void handle_https_status(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_https_status(struct node *n, const struct event *event)
 {
 	static const struct https_status disabled = {.state = HTTPS_DISABLED};
 	const struct bytes body =
-		OUTBOX_ENCODE(outbox, https_status_encode, n->https ? n->https : &disabled);
+		OUTBOX_ENCODE(n->effects, https_status_encode, n->https ? n->https : &disabled);
 
-	router_respond(event, EXIT_OK, body, NULL, outbox);
+	router_respond(event, EXIT_OK, body, NULL, n->effects);
 }
 
-static void handle_discovery(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_discovery(struct node *n, const struct event *event)
 {
 	struct listing_builder listing;
 
 	discovery_list_status(n->discovery, n->now_us, &listing);
-	respond_with_listing(event, &listing, outbox);
+	respond_with_listing(event, &listing, n->effects);
 }
 
 static void handle_events(struct node *n, const struct event *event,
-			  const struct rpc_request *request, struct outbox *outbox)
+			  const struct rpc_request *request)
 {
 	struct events_request args;
 	struct listing_builder listing;
 
 	if (events_request_decode(request->arguments, &args) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 		return;
 	}
 	listing_init_view(&listing, &history_view, request, FRAME_MAX);
 	event_history_list(&n->history, &n->info, args.after, &listing);
-	respond_with_listing(event, &listing, outbox);
+	respond_with_listing(event, &listing, n->effects);
 }
 
-static void handle_metrics(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_metrics(struct node *n, const struct event *event)
 {
 	AUTO_BUFFER text = BUFFER_INIT(FRAME_MAX);
 
 	if (node_stats_print(n, &text) == OK)
-		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, outbox);
+		router_respond(event, EXIT_OK, buffer_bytes(&text), NULL, n->effects);
 	else
 		router_respond_error(event, EXIT_ERROR,
-				     "the metrics are too large for one response", outbox);
+				     "the metrics are too large for one response", n->effects);
 }
 
-static void handle_members_log(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_members_log(struct node *n, const struct event *event)
 {
 	struct event signal_event = node_make_event(n, EVENT_SIGNAL);
 
-	router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+	router_respond(event, EXIT_OK, (struct bytes){0}, NULL, n->effects);
 	node_dispatch_effects(n, COMPONENT_RPC);
 	signal_event.signal = SIGNAL_LOG_MEMBERS;
-	lifecycle_step(n, &signal_event, outbox);
+	lifecycle_step(n, &signal_event);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 
 /* Confirm-loss and retire are accepted only from the local socket. */
-static void handle_recovery(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_recovery(struct node *n, const struct event *event)
 {
 	if (event->frame.purpose != PURPOSE_LOCAL) {
-		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, n->effects);
 		return;
 	}
-	store_step(n->store, event, outbox);
+	store_step(n->store, event, n->effects);
 	node_dispatch_effects(n, COMPONENT_STORE);
 }
 
 /* Respond with the number of jobs that the shutdown waits for. */
-static void respond_with_job_count(struct node *n, const struct event *event, bool drain,
-				   struct outbox *outbox)
+static void respond_with_job_count(struct node *n, const struct event *event, bool drain)
 {
 	const struct stop_response response = {
 		.running_jobs = drain && n->worker ? worker_running_count(n->worker) : 0,
 	};
 
-	router_respond(event, EXIT_OK, OUTBOX_ENCODE(outbox, stop_response_encode, &response), NULL,
-		       outbox);
+	router_respond(event, EXIT_OK, OUTBOX_ENCODE(n->effects, stop_response_encode, &response),
+		       NULL, n->effects);
 	node_dispatch_effects(n, COMPONENT_RPC);
 }
 
@@ -231,14 +231,15 @@ static bool is_last_replica(const struct node *n)
 
 /* Acknowledge the request, then begin the shutdown. */
 static void handle_shutdown(struct node *n, const struct event *event,
-			    const struct rpc_request *request, struct outbox *outbox)
+			    const struct rpc_request *request)
 {
 	struct shutdown_options options = {.leave = request->method == RPC_LEAVE,
 					   .deadline_us = UINT64_MAX};
 	struct stop_request args;
 
 	if (stop_request_decode(request->arguments, &args) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 		return;
 	}
 	if (options.leave && n->director && is_last_replica(n)) {
@@ -246,7 +247,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 			event, EXIT_ERROR,
 			"cannot leave: no other reachable scheduler holds the cluster's state; "
 			"start another scheduler first, or stop this one with `witan node stop`",
-			outbox);
+			n->effects);
 		return;
 	}
 	/* A scheduler should restart quickly, so it leaves its jobs running unless the request has
@@ -257,113 +258,114 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		args.deadline_ms = DRAIN_MAX_MS;
 	if (args.has_deadline)
 		options.deadline_us = n->now_us + args.deadline_ms * 1000;
-	respond_with_job_count(n, event, options.drain, outbox);
+	respond_with_job_count(n, event, options.drain);
 	n->lifecycle.stopped_by_command = true;
-	lifecycle_shutdown(n, &options, outbox);
+	lifecycle_shutdown(n, &options);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 
 static void handle_results(struct node *n, const struct event *event,
-			   const struct rpc_request *request, struct outbox *outbox)
+			   const struct rpc_request *request)
 {
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
 	bool release;
 
 	if (!n->worker) {
-		router_respond_error(event, EXIT_UNAVAILABLE, "no jobs run on that node", outbox);
+		router_respond_error(event, EXIT_UNAVAILABLE, "no jobs run on that node",
+				     n->effects);
 		return;
 	}
 	if (held_results_request_decode(request->arguments, &release) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 		return;
 	}
 	if (release) {
 		node_dispatch_effects(n, COMPONENT_RPC);
-		worker_release_results(n->worker, outbox);
+		worker_release_results(n->worker, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	}
 	worker_encode_results(n->worker, &body);
-	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, outbox);
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
 }
 
-void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
-		      struct outbox *outbox)
+void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request)
 {
 	switch (request->method) {
 	case RPC_STATUS:
-		handle_status(n, event, request, outbox);
+		handle_status(n, event, request);
 		break;
 	case RPC_MEMBERS:
-		handle_members(n, event, request, outbox);
+		handle_members(n, event, request);
 		break;
 	case RPC_MEMBERS_WAIT:
-		member_wait_handle_request(n, event, request, outbox);
+		member_wait_handle_request(n, event, request);
 		break;
 	case RPC_MEMBERS_LOG:
-		handle_members_log(n, event, outbox);
+		handle_members_log(n, event);
 		break;
 	case RPC_METRICS:
-		handle_metrics(n, event, outbox);
+		handle_metrics(n, event);
 		break;
 	case RPC_STOP:
 	case RPC_LEAVE:
 	case RPC_ABORT:
 		/* Only a client of the local socket may stop the node. */
 		if (event->frame.purpose != PURPOSE_LOCAL)
-			router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+			router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, n->effects);
 		else if (request->method == RPC_ABORT)
-			outbox_exit(outbox, EXIT_ABORTED);
+			outbox_exit(n->effects, EXIT_ABORTED);
 		else
-			handle_shutdown(n, event, request, outbox);
+			handle_shutdown(n, event, request);
 		break;
 	case RPC_HTTPS_STATUS:
-		handle_https_status(n, event, outbox);
+		handle_https_status(n, event);
 		break;
 	case RPC_ENROL_INFO:
-		enrolment_handle_info(n, event, outbox);
+		enrolment_handle_info(n, event);
 		break;
 	case RPC_INVITE_TEMPLATE:
-		enrolment_handle_template(n, event, outbox);
+		enrolment_handle_template(n, event);
 		break;
 	case RPC_DISCOVERY:
-		handle_discovery(n, event, outbox);
+		handle_discovery(n, event);
 		break;
 	case RPC_UDP_CHECK:
-		handle_udp_check(n, event, request, outbox);
+		handle_udp_check(n, event, request);
 		break;
 	case RPC_EVENTS:
-		handle_events(n, event, request, outbox);
+		handle_events(n, event, request);
 		break;
 	case RPC_USER_EVENT:
-		user_events_handle_request(n, event, request, outbox);
+		user_events_handle_request(n, event, request);
 		break;
 	case RPC_EVENT_TAKE:
 	case RPC_EVENT_DONE:
-		user_events_handle_watcher(n, event, request, outbox);
+		user_events_handle_watcher(n, event, request);
 		break;
 	case RPC_LABELS:
 	case RPC_LABELS_CHANGE:
-		live_labels_handle_request(n, event, request, outbox);
+		live_labels_handle_request(n, event, request);
 		break;
 	case RPC_CONFIRM_LOSS:
 	case RPC_RETIRE:
-		handle_recovery(n, event, outbox);
+		handle_recovery(n, event);
 		break;
 	case RPC_DIRECTOR_STATUS:
-		handle_director_status(n, event, request, outbox);
+		handle_director_status(n, event, request);
 		break;
 	case RPC_STORE_STATUS:
-		handle_store_status(n, event, request, outbox);
+		handle_store_status(n, event, request);
 		break;
 	case RPC_NODE_RESULTS:
-		handle_results(n, event, request, outbox);
+		handle_results(n, event, request);
 		break;
 	case RPC_COORDINATE:
-		handle_coordinate(n, event, outbox);
+		handle_coordinate(n, event);
 		break;
 	default:
 		router_respond_error(event, EXIT_USAGE, "this node does not serve that request",
-				     outbox);
+				     n->effects);
 		break;
 	}
 }

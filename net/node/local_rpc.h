@@ -4,5 +4,4 @@
 #include "net/node/internal.h"
 
 /* Handle a request that was routed to ROUTER_LOCAL. Some methods respond later. */
-void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request,
-		      struct outbox *outbox);
+void local_rpc_handle(struct node *n, const struct event *event, const struct rpc_request *request);

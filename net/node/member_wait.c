@@ -58,18 +58,18 @@ static void remove_waiter(struct member_waiters *waiters, struct member_waiter *
 	*waiter = waiters->items[--waiters->count];
 }
 
-static void complete_waiter(struct node *n, struct member_waiter *waiter, struct outbox *outbox)
+static void complete_waiter(struct node *n, struct member_waiter *waiter)
 {
 	const struct membership_status status = current_status(n);
-	const struct bytes body = OUTBOX_ENCODE(outbox, membership_status_encode, &status);
+	const struct bytes body = OUTBOX_ENCODE(n->effects, membership_status_encode, &status);
 
-	outbox_respond(outbox, &waiter->client, PURPOSE_LOCAL, waiter->request_id,
+	outbox_respond(n->effects, &waiter->client, PURPOSE_LOCAL, waiter->request_id,
 		       (struct rpc_response){.body = body});
 	remove_waiter(&n->member_waiters, waiter);
 }
 
 void member_wait_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	struct member_waiters *waiters = &n->member_waiters;
 	struct member_waiter waiter = {.client = event->frame.peer,
@@ -77,16 +77,17 @@ void member_wait_handle_request(struct node *n, const struct event *event,
 	struct member_waiter *earlier = find_waiter(waiters, waiter.client.link);
 
 	if (earlier)
-		complete_waiter(n, earlier, outbox);
+		complete_waiter(n, earlier);
 	if (event->frame.purpose != PURPOSE_LOCAL) {
 		router_respond_error(event, EXIT_DENIED,
-				     "members can be watched only on the local socket", outbox);
+				     "members can be watched only on the local socket", n->effects);
 	} else if (membership_status_decode(request->arguments, &waiter.known) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 	} else if (waiters->count == MEMBER_WAITERS_MAX) {
 		router_respond_error(event, EXIT_UNAVAILABLE,
 				     "too many clients are watching the members of this node",
-				     outbox);
+				     n->effects);
 	} else {
 		GROW(waiters->items, waiters->capacity, waiters->count + 1, 2);
 		waiters->items[waiters->count++] = waiter;
@@ -101,7 +102,7 @@ void member_wait_handle_link(struct node *n, const struct event *event)
 		remove_waiter(&n->member_waiters, waiter);
 }
 
-void member_wait_turn(struct node *n, struct outbox *outbox)
+void member_wait_turn(struct node *n)
 {
 	struct member_waiters *waiters = &n->member_waiters;
 
@@ -115,6 +116,6 @@ void member_wait_turn(struct node *n, struct outbox *outbox)
 			user_events_find_watcher(&n->user_events, waiter->client.link);
 
 		if (is_outdated(&waiter->known, &now) || (events && events->count > 0))
-			complete_waiter(n, waiter, outbox);
+			complete_waiter(n, waiter);
 	}
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 
 struct node;
@@ -17,8 +16,8 @@ struct member_waiters {
 
 void member_waiters_fini(struct member_waiters *waiters);
 void member_wait_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox);
+				const struct rpc_request *request);
 /* Handle an EVENT_LINK of a local client. */
 void member_wait_handle_link(struct node *n, const struct event *event);
 /* Respond to the clients whose status is out of date, or that have a user event to take. */
-void member_wait_turn(struct node *n, struct outbox *outbox);
+void member_wait_turn(struct node *n);

@@ -54,19 +54,19 @@ static void step_component(struct node *n, enum component component, const struc
 			udp_checks_turn(&n->udp_checks, event->now_us, n->effects);
 		break;
 	case COMPONENT_USER_EVENTS:
-		user_events_step(n, event, n->effects);
+		user_events_step(n, event);
 		break;
 	case COMPONENT_CREDENTIALS:
-		credential_manager_step(n, event, n->effects);
+		credential_manager_step(n, event);
 		break;
 	case COMPONENT_TRANSFER:
 		transfer_step(n->transfer, event, n->effects);
 		break;
 	case COMPONENT_LABELS:
-		live_labels_handle_write(n, event, n->effects);
+		live_labels_handle_write(n, event);
 		break;
 	case COMPONENT_LIFECYCLE:
-		lifecycle_step(n, event, n->effects);
+		lifecycle_step(n, event);
 		break;
 	case COMPONENT_COUNT:
 		never("invalid component");
@@ -86,12 +86,11 @@ static void route_request(struct node *n, const struct event *event,
 	if (router_decode_request(event, &request) != OK)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
-	else if (!credential_server_handle(n, event, &request, approval, n->effects) &&
-		 access_gate_admit(n, event, &request, approval, n->effects) &&
+	else if (!credential_server_handle(n, event, &request, approval) &&
+		 access_gate_admit(n, event, &request, approval) &&
 		 !node_files_take_download(n, event, &request))
-		target = routing_route_request(n, event, &request, n->effects);
-	if (target == ROUTER_DIRECTOR &&
-	    credential_server_guard_quorum(n, event, &request, n->effects))
+		target = routing_route_request(n, event, &request);
+	if (target == ROUTER_DIRECTOR && credential_server_guard_quorum(n, event, &request))
 		target = ROUTER_HANDLED;
 	node_dispatch_effects(n, COMPONENT_RPC);
 	/* Uploads belong to a uid, and a user's may differ between machines. */
@@ -102,12 +101,12 @@ static void route_request(struct node *n, const struct event *event,
 		target = ROUTER_HANDLED;
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
 	if (target == ROUTER_WORKER && request.method == RPC_SESSION_IO) {
-		session_relay_handle_request(n, event, &request, n->effects);
+		session_relay_handle_request(n, event, &request);
 		target = ROUTER_HANDLED;
 	}
 	if (target == ROUTER_LOCAL) {
 		verified.frame.uid = request.uid; /* the token's holder, not witan-http's user */
-		local_rpc_handle(n, &verified, &request, n->effects);
+		local_rpc_handle(n, &verified, &request);
 	}
 	node_dispatch_effects(n, COMPONENT_RPC);
 	if (target != ROUTER_DIRECTOR && target != ROUTER_WORKER)
@@ -428,7 +427,7 @@ static void route_event(struct node *n, const struct event *event)
 	case EVENT_DIALED:
 	case EVENT_INPUT:
 	case EVENT_CLOSED:
-		if (session_relay_handle_stream(n, event, n->effects))
+		if (session_relay_handle_stream(n, event))
 			node_dispatch_effects(n, COMPONENT_RPC);
 		else
 			links_step(n->links, event, n->outbox);
@@ -494,7 +493,7 @@ static void drain_queues(struct node *n)
 						     next_event < n->event_count ||
 						     next_effect < n->link_effect_count;) {
 		if (n->trust_changed) {
-			reload_trust(n, n->effects);
+			reload_trust(n);
 			continue;
 		}
 		if (next_event < n->event_count) {
@@ -569,13 +568,13 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		store_turn(n->store, now_us, wall_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_STORE);
 		drain_queues(n);
-		lifecycle_turn(n, n->effects);
+		lifecycle_turn(n);
 		director_relay_turn(n, apply_backoff(n));
-		node_health_turn(n, n->effects);
+		node_health_turn(n);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
 		routing_turn(n);
-		member_wait_turn(n, n->effects);
+		member_wait_turn(n);
 		node_dispatch_effects(n, COMPONENT_RPC);
 		drain_queues(n);
 	}

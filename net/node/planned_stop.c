@@ -32,7 +32,7 @@ bool planned_stop_is_needed(const struct node *n)
 	return !store.quorum.lost && find_voter(&store, n->identity->id);
 }
 
-bool planned_stop_send_request(struct node *n, struct outbox *outbox)
+bool planned_stop_send_request(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
 	struct id others[STORE_REPLICAS_MAX];
@@ -45,7 +45,7 @@ bool planned_stop_send_request(struct node *n, struct outbox *outbox)
 	for (uint32_t i = 0; i < STORE_REPLICAS_MAX; i++)
 		if (n->now_us < n->planned_stop.stopping[i].until_us)
 			others[count++] = n->planned_stop.stopping[i].node;
-	outbox_frame(outbox, &(struct peer){.id = info->id, .addr = info->addr}, PURPOSE_RPC,
+	outbox_frame(n->effects, &(struct peer){.id = info->id, .addr = info->addr}, PURPOSE_RPC,
 		     FRAME_STOP_REQUEST, 0, bytes_of(others, count * sizeof(*others)));
 	return true;
 }

@@ -16,7 +16,6 @@
 
 #include "core/base/limits.h"
 #include "core/machine/event.h"
-#include "core/machine/outbox.h"
 
 struct node;
 
@@ -31,6 +30,6 @@ struct planned_stop {
 /* Whether this node's stop could cost running jobs their director. */
 bool planned_stop_is_needed(const struct node *n);
 /* Does nothing while no director is known. Returns false if the director is too old to answer. */
-bool planned_stop_send_request(struct node *n, struct outbox *outbox);
+bool planned_stop_send_request(struct node *n);
 /* Emits to n->effects. */
 void planned_stop_handle_request(struct node *n, const struct event *event);

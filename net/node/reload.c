@@ -43,7 +43,7 @@ static bool info_matches_config(const struct node *n)
 	       strcmp(n->info.labels, labels) == 0;
 }
 
-static void warn_of_overridden_labels(const struct node *n, struct outbox *outbox)
+static void warn_of_overridden_labels(const struct node *n)
 {
 	struct bytes item;
 
@@ -51,36 +51,36 @@ static void warn_of_overridden_labels(const struct node *n, struct outbox *outbo
 		const struct bytes override = label_find(n->labels.overrides, item);
 
 		if (override.len > 0 && !bytes_equal(override, item))
-			outbox_log(outbox, LOG_LEVEL_WARN,
+			outbox_log(n->effects, LOG_LEVEL_WARN,
 				   "a configured label is overridden until `witan label reset`: "
 				   "label=\"%.*s\"",
 				   BYTES_ARG(item));
 	}
 }
 
-static void update_capacity(struct node *n, struct outbox *outbox)
+static void update_capacity(struct node *n)
 {
 	const struct resources capacity = node_capacity(n->config, n->machine_size);
 
-	worker_set_capacity(n->worker, n->now_us, &capacity, outbox);
+	worker_set_capacity(n->worker, n->now_us, &capacity, n->effects);
 }
 
-void reload_detect_keeper_limits(struct node *n, struct outbox *outbox)
+void reload_detect_keeper_limits(struct node *n)
 {
 	if (n->has_keeper_capacity || !n->worker || n->config->keeper_socket[0] == '\0' ||
 	    !worker_health(n->worker).has_keeper)
 		return;
 	n->has_keeper_capacity = true;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	update_capacity(n, outbox);
+	update_capacity(n);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 }
 
-void reload_apply(struct node *n, struct outbox *outbox)
+void reload_apply(struct node *n)
 {
 	struct discovery_config lists = discovery_reloadable_config(n->config);
 
-	warn_of_overridden_labels(n, outbox);
+	warn_of_overridden_labels(n);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	for (enum view view = 0; view < VIEW_COUNT; view++)
 		if (n->views[view])
@@ -91,8 +91,8 @@ void reload_apply(struct node *n, struct outbox *outbox)
 
 		worker_set_health_check(n->worker, &check);
 		worker_set_idle_leave(n->worker, n->director ? 0 : n->config->idle_leave_s);
-		update_capacity(n, outbox);
-		worker_set_slots(n->worker, n->now_us, node_slots(n), outbox);
+		update_capacity(n);
+		worker_set_slots(n->worker, n->now_us, node_slots(n), n->effects);
 	}
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	if (info_matches_config(n))
@@ -119,48 +119,48 @@ static enum err update_node_info(struct node *n)
 	return err;
 }
 
-static void publish_node_info(struct node *n, struct outbox *outbox)
+static void publish_node_info(struct node *n)
 {
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		if (n->views[view])
-			swim_update_node_info(n->views[view], &n->info, n->now_us, outbox);
+			swim_update_node_info(n->views[view], &n->info, n->now_us, n->effects);
 		node_dispatch_effects(n, swim_component(view));
 	}
 	node_notify_self_member(n);
 }
 
-enum err reload_update_node_info(struct node *n, struct outbox *outbox)
+enum err reload_update_node_info(struct node *n)
 {
 	n->lifecycle.next_info_update_us = UINT64_MAX;
 	if (info_matches_config(n) || n->lifecycle.state >= LIFECYCLE_LEAVING)
 		return OK;
 	enum err err = update_node_info(n);
 	if (err != OK) {
-		outbox_log(outbox, LOG_LEVEL_ERROR,
+		outbox_log(n->effects, LOG_LEVEL_ERROR,
 			   "cannot update zone and labels, keeping the previous values: %s",
 			   err == ERR_TOO_BIG ? "with those from `witan label`, they exceed 4 KiB"
 					      : err_text(err));
 		return err;
 	}
-	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(&n->info),
+	outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(&n->info),
 			 "node info updated: zone=\"%s\" labels=\"%s\"", n->info.zone,
 			 n->info.labels);
 	const struct event event = node_make_event(n, EVENT_WAKE);
 	event_history_add_update(&n->history, &event, &n->info);
-	publish_node_info(n, outbox);
+	publish_node_info(n);
 	return OK;
 }
 
-void reload_turn(struct node *n, struct outbox *outbox)
+void reload_turn(struct node *n)
 {
 	if (n->now_us < n->lifecycle.next_info_update_us || n->lifecycle.state != LIFECYCLE_RUNNING)
 		return;
 	n->lifecycle.info_signed_us = n->now_us;
-	(void)reload_update_node_info(n, outbox);
+	(void)reload_update_node_info(n);
 }
 
-static void publish_certificate(struct node *n, struct outbox *outbox)
+static void publish_certificate(struct node *n)
 {
 	struct node_info info = n->info;
 
@@ -168,26 +168,26 @@ static void publish_certificate(struct node *n, struct outbox *outbox)
 	info.certificate = n->trust->certificate;
 	if (node_info_sign(&info, n->identity->secret_key, bytes_str(n->keyring->cluster)) == OK) {
 		n->info = info;
-		publish_node_info(n, outbox);
+		publish_node_info(n);
 		return;
 	}
-	outbox_log(outbox, LOG_LEVEL_ERROR,
+	outbox_log(n->effects, LOG_LEVEL_ERROR,
 		   "cannot gossip the certificate; shorten the labels and restart this node");
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 }
 
-void reload_trust(struct node *n, struct outbox *outbox)
+void reload_trust(struct node *n)
 {
 	n->trust_changed = false;
 	enrolment_update(&n->enrolment, n);
 	links_trust_changed(n->links, n->now_us, n->wall_us, n->outbox);
 	for (enum view view = 0; view < VIEW_COUNT; view++) {
 		if (n->views[view])
-			swim_trust_changed(n->views[view], n->now_us, outbox);
+			swim_trust_changed(n->views[view], n->now_us, n->effects);
 		node_dispatch_effects(n, swim_component(view));
 	}
 	/* Gossip ignores expiry, so a renewal needs no new node info. */
 	if (n->lifecycle.state < LIFECYCLE_LEAVING &&
 	    !certificate_verify(&n->info.certificate, n->trust->ca_key))
-		publish_certificate(n, outbox);
+		publish_certificate(n);
 }

@@ -235,16 +235,16 @@ static struct router_view current_view(struct node *n, const struct event *event
 }
 
 void routing_hold_request(struct node *n, const struct event *event,
-			  const struct rpc_request *question, struct outbox *outbox)
+			  const struct rpc_request *question)
 {
 	const struct router_view view = current_view(n, event, question);
 
-	router_hold(n->router, event, question, &view, outbox);
+	router_hold(n->router, event, question, &view, n->effects);
 }
 
 /* Answer `witan node remove` for a standby whose stop has cost this node its quorum. */
 static bool answer_pending_removal(struct node *n, const struct event *event,
-				   const struct rpc_request *request, struct outbox *outbox)
+				   const struct rpc_request *request)
 {
 	const struct worker_admin_response response = {.removal_is_pending = true};
 	struct worker_admin_request args;
@@ -253,20 +253,20 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
 	    worker_admin_request_decode(request->arguments, &args) != OK ||
 	    args.action != WORKER_ACTION_REMOVE ||
-	    !embedded_remove_stopped(n->embedded, args.node, outbox))
+	    !embedded_remove_stopped(n->embedded, args.node, n->effects))
 		return false;
 	router_respond(event, EXIT_OK,
-		       OUTBOX_ENCODE(outbox, worker_admin_response_encode, &response), NULL,
-		       outbox);
+		       OUTBOX_ENCODE(n->effects, worker_admin_response_encode, &response), NULL,
+		       n->effects);
 	return true;
 }
 
 enum router_target routing_route_request(struct node *n, const struct event *event,
-					 const struct rpc_request *request, struct outbox *outbox)
+					 const struct rpc_request *request)
 {
-	if (answer_pending_removal(n, event, request, outbox))
+	if (answer_pending_removal(n, event, request))
 		return ROUTER_HANDLED;
 	const struct router_view view = current_view(n, event, request);
 
-	return router_route(n->router, event, request, &view, outbox);
+	return router_route(n->router, event, request, &view, n->effects);
 }

@@ -13,9 +13,9 @@ struct epoch routing_epoch(const struct node *n);
 
 /* Route a request by this node's current knowledge of the cluster; see router_route(). */
 enum router_target routing_route_request(struct node *n, const struct event *event,
-					 const struct rpc_request *request, struct outbox *outbox);
+					 const struct rpc_request *request);
 /* Likewise for router_hold(). */
 void routing_hold_request(struct node *n, const struct event *event,
-			  const struct rpc_request *question, struct outbox *outbox);
+			  const struct rpc_request *question);
 /* Detect a change of director at the end of a turn, and inform the router. */
 void routing_turn(struct node *n);

@@ -77,7 +77,7 @@ static struct relayed_session *find_or_dial(struct session_relay *relay, struct 
 }
 
 void session_relay_handle_request(struct node *n, const struct event *event,
-				  const struct rpc_request *request, struct outbox *outbox)
+				  const struct rpc_request *request)
 {
 	struct session_request args;
 	uint8_t header[FRAME_HEADER_LEN];
@@ -85,11 +85,12 @@ void session_relay_handle_request(struct node *n, const struct event *event,
 
 	if (request->arguments.len > MESSAGE_MAX ||
 	    session_request_decode(request->arguments, &args) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 		return;
 	}
 	struct relayed_session *session =
-		find_or_dial(&n->session_relay, args.job, session_id_of(args.key), outbox);
+		find_or_dial(&n->session_relay, args.job, session_id_of(args.key), n->effects);
 
 	while (session && index < CALLS_MAX && session->calls[index].in_use)
 		index++;
@@ -97,14 +98,14 @@ void session_relay_handle_request(struct node *n, const struct event *event,
 		router_respond_error(event, EXIT_NO_DIRECTOR,
 				     session ? "the session's process on the worker does not answer"
 					     : "the worker is at its limit of 4096 sessions",
-				     outbox);
+				     n->effects);
 		return;
 	}
 	session->calls[index] = (struct relayed_call){true, event->frame.peer, event->frame.purpose,
 						      event->frame.request_id};
 	frame_encode_header(&(struct frame){FRAME_REQUEST, index, request->arguments}, header);
-	outbox_output(outbox, session->conn, bytes_of(header, sizeof(header)));
-	outbox_output(outbox, session->conn, request->arguments);
+	outbox_output(n->effects, session->conn, bytes_of(header, sizeof(header)));
+	outbox_output(n->effects, session->conn, request->arguments);
 }
 
 static void fail_call(struct relayed_call *call, uint8_t code, enum rpc_error_kind kind,
@@ -119,7 +120,7 @@ static void fail_call(struct relayed_call *call, uint8_t code, enum rpc_error_ki
 
 /* Returns false if the helper breaks the protocol. */
 static bool relay_responses(const struct node *n, struct relayed_session *session,
-			    struct bytes input, struct outbox *outbox)
+			    struct bytes input)
 {
 	struct rpc_response response;
 	struct frame frame;
@@ -134,33 +135,32 @@ static bool relay_responses(const struct node *n, struct relayed_session *sessio
 		if (frame.body.len > SMALL_RESPONSE_MAX &&
 		    worker_link_is_congested(n->worker, call->peer.link))
 			fail_call(call, EXIT_NO_DIRECTOR, RPC_ERROR_OTHER,
-				  "the connection from the worker is congested", outbox);
+				  "the connection from the worker is congested", n->effects);
 		else
-			outbox_frame(outbox, &call->peer, call->purpose, FRAME_RESPONSE,
+			outbox_frame(n->effects, &call->peer, call->purpose, FRAME_RESPONSE,
 				     call->request_id, frame.body);
 		call->in_use = false;
 	}
 	return err == ERR_TRUNCATED;
 }
 
-static void fail_session(struct node *n, struct relayed_session *session, bool is_absent,
-			 struct outbox *outbox)
+static void fail_session(struct node *n, struct relayed_session *session, bool is_absent)
 {
 	const char *refusal = worker_session_refusal(n->worker, session->id);
 
 	for (struct relayed_call *call = session->calls; call < session->calls + CALLS_MAX; call++)
 		if (!is_absent)
 			fail_call(call, EXIT_NO_DIRECTOR, RPC_ERROR_OTHER,
-				  "the worker lost its connection to the session", outbox);
+				  "the worker lost its connection to the session", n->effects);
 		else
 			fail_call(call, EXIT_ERROR,
 				  refusal ? RPC_ERROR_CONFLICT : RPC_ERROR_NOT_FOUND,
 				  refusal ? refusal : "the session has not started on the worker",
-				  outbox);
+				  n->effects);
 	remove_session(&n->session_relay, session);
 }
 
-bool session_relay_handle_stream(struct node *n, const struct event *event, struct outbox *outbox)
+bool session_relay_handle_stream(struct node *n, const struct event *event)
 {
 	struct relayed_session *session = LIST_FIRST(&n->session_relay.sessions);
 
@@ -169,11 +169,10 @@ bool session_relay_handle_stream(struct node *n, const struct event *event, stru
 	while (session && session->conn != event->stream.conn)
 		session = LIST_NEXT(session, link);
 	if (!session ||
-	    (event->kind == EVENT_INPUT && relay_responses(n, session, event->stream.body, outbox)))
+	    (event->kind == EVENT_INPUT && relay_responses(n, session, event->stream.body)))
 		return true;
 	if (event->kind == EVENT_INPUT)
-		outbox_hangup(outbox, session->conn);
-	fail_session(n, session, event->kind == EVENT_DIALED && event->stream.err == ERR_NOT_FOUND,
-		     outbox);
+		outbox_hangup(n->effects, session->conn);
+	fail_session(n, session, event->kind == EVENT_DIALED && event->stream.err == ERR_NOT_FOUND);
 	return true;
 }

@@ -7,9 +7,9 @@
 
 #include <sys/queue.h>
 
-#include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 
+struct event;
 struct node;
 
 struct session_relay {
@@ -20,6 +20,6 @@ struct session_relay {
 
 void session_relay_fini(struct session_relay *relay);
 void session_relay_handle_request(struct node *n, const struct event *event,
-				  const struct rpc_request *request, struct outbox *outbox);
+				  const struct rpc_request *request);
 /* Returns false unless this EVENT_DIALED, EVENT_INPUT or EVENT_CLOSED is a helper's. */
-bool session_relay_handle_stream(struct node *n, const struct event *event, struct outbox *outbox);
+bool session_relay_handle_stream(struct node *n, const struct event *event);

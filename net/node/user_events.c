@@ -35,7 +35,7 @@ uint64_t user_events_deadline_us(const struct user_events *state)
 /* --- built-in queries --- */
 
 static void respond(struct node *n, const struct user_event *query, uint8_t code, const char *text,
-		    bool truncated, struct outbox *outbox)
+		    bool truncated)
 {
 	const struct query_response response = {.origin = query->origin,
 						.boot = query->boot,
@@ -45,21 +45,21 @@ static void respond(struct node *n, const struct user_event *query, uint8_t code
 						.payload = bytes_str(text)};
 
 	node_dispatch_effects(n, COMPONENT_USER_EVENTS);
-	swim_respond(n->views[VIEW_ALL], &response, query->wait_ms, n->now_us, outbox);
+	swim_respond(n->views[VIEW_ALL], &response, query->wait_ms, n->now_us, n->effects);
 	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
 }
 
-static void respond_version(struct node *n, const struct user_event *query, struct outbox *outbox)
+static void respond_version(struct node *n, const struct user_event *query)
 {
 	char text[96];
 
 	snprintf(text, sizeof(text), "version=%s up_s=%llu", n->info.version,
 		 (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
-	respond(n, query, 0, text, false, outbox);
+	respond(n, query, 0, text, false);
 }
 
 /* Nodes that respond differently disagree about the state of the cluster. */
-static void respond_view(struct node *n, const struct user_event *query, struct outbox *outbox)
+static void respond_view(struct node *n, const struct user_event *query)
 {
 	const struct epoch epoch = routing_epoch(n);
 	const struct node_info *director =
@@ -70,24 +70,23 @@ static void respond_view(struct node *n, const struct user_event *query, struct 
 		 (unsigned)swim_size(n->views[VIEW_ALL]),
 		 (unsigned long long)swim_version(n->views[VIEW_ALL]),
 		 director ? director->name : "none", (unsigned long long)epoch.term);
-	respond(n, query, 0, text, false, outbox);
+	respond(n, query, 0, text, false);
 }
 
-static void start_load_query(struct node *n, const struct user_event *query, struct outbox *outbox)
+static void start_load_query(struct node *n, const struct user_event *query)
 {
 	struct user_events *state = &n->user_events;
 
 	if (state->load_query_count == LOAD_QUERIES_MAX) {
-		respond(n, query, EXIT_ERROR, "too many concurrent load queries; try again", false,
-			outbox);
+		respond(n, query, EXIT_ERROR, "too many concurrent load queries; try again", false);
 		return;
 	}
 	if (state->load_query_count == 0)
-		outbox_read(outbox, "/proc/loadavg", 0, 64, 1);
+		outbox_read(n->effects, "/proc/loadavg", 0, 64, 1);
 	state->load_queries[state->load_query_count++] = *query;
 }
 
-static void finish_load_queries(struct node *n, const struct event *event, struct outbox *outbox)
+static void finish_load_queries(struct node *n, const struct event *event)
 {
 	struct user_events *state = &n->user_events;
 	char loadavg[64 + 1], text[160];
@@ -101,15 +100,14 @@ static void finish_load_queries(struct node *n, const struct event *event, struc
 		 n->worker ? worker_running_count(n->worker) : 0);
 	for (uint32_t i = 0; i < state->load_query_count; i++)
 		respond(n, &state->load_queries[i], parsed ? 0 : EXIT_ERROR,
-			parsed ? text : "cannot read /proc/loadavg", false, outbox);
+			parsed ? text : "cannot read /proc/loadavg", false);
 	state->load_query_count = 0;
 }
 
 /* --- receiving --- */
 
 /* Record the event in the log and the event history, with its payload sanitized to one line. */
-static void log_user_event(struct node *n, const struct event *event, struct event_handler_run run,
-			   struct outbox *outbox)
+static void log_user_event(struct node *n, const struct event *event, struct event_handler_run run)
 {
 	const struct user_event *user_event = &event->notification.user_event;
 	char line[1024], fields[1024];
@@ -122,13 +120,13 @@ static void log_user_event(struct node *n, const struct event *event, struct eve
 		 "WITAN_TIME=%llu\nWITAN_TEXT=%s\n",
 		 run.name, run.origin_name, id_text(user_event->origin).s, user_event->uid,
 		 (unsigned long long)user_event->lamport_time, run.payload);
-	outbox_log_entry(outbox, LOG_LEVEL_INFO, fields, line);
+	outbox_log_entry(n->effects, LOG_LEVEL_INFO, fields, line);
 	event_history_add(&n->history, event, "event",
 			  swim_node_info(n->views[VIEW_ALL], user_event->origin), "%s%s%s",
 			  run.name, run.payload[0] ? " " : "", run.payload);
 }
 
-static void run_handlers(struct node *n, const struct event_handler_run *run, struct outbox *outbox)
+static void run_handlers(struct node *n, const struct event_handler_run *run)
 {
 	struct event_handlers *handlers = n->user_events.handlers;
 	const char *error = "unknown query, and no event_handler is set; the built-in queries are "
@@ -143,14 +141,15 @@ static void run_handlers(struct node *n, const struct event_handler_run *run, st
 			continue;
 		}
 		error = "event_handler: the queue is full";
-		outbox_log(outbox, LOG_LEVEL_WARN, "%s not run, its queue is full: name=%s from=%s",
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "%s not run, its queue is full: name=%s from=%s",
 			   i == 0 ? "event_handler" : "watcher", run->name, run->origin_name);
 	}
 	if (!is_queued && user_event_is_query(&run->user_event))
-		respond(n, &run->user_event, EXIT_RUN_FAILED, error, false, outbox);
+		respond(n, &run->user_event, EXIT_RUN_FAILED, error, false);
 }
 
-static void release_held_events(struct node *n, struct outbox *outbox)
+static void release_held_events(struct node *n)
 {
 	struct user_events *state = &n->user_events;
 
@@ -158,15 +157,16 @@ static void release_held_events(struct node *n, struct outbox *outbox)
 		const struct event_handler_run *run = &state->held.runs[0];
 
 		if (run->user_event.lamport_time < state->released_time)
-			outbox_log(outbox, LOG_LEVEL_WARN, "event is out of order: name=%s from=%s",
-				   run->name, run->origin_name);
+			outbox_log(n->effects, LOG_LEVEL_WARN,
+				   "event is out of order: name=%s from=%s", run->name,
+				   run->origin_name);
 		state->released_time = max_u64(state->released_time, run->user_event.lamport_time);
-		run_handlers(n, run, outbox);
+		run_handlers(n, run);
 		event_handlers_drop(&state->held, 0);
 	}
 }
 
-static void handle_user_event(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_user_event(struct node *n, const struct event *event)
 {
 	const struct user_event *user_event = &event->notification.user_event;
 	const struct node_info *origin = swim_node_info(n->views[VIEW_ALL], user_event->origin);
@@ -185,25 +185,24 @@ static void handle_user_event(struct node *n, const struct event *event, struct 
 		user_event, origin ? origin->name : id_text(user_event->origin).s, n->now_us);
 
 	if (!user_event_is_query(user_event)) {
-		log_user_event(n, event, run, outbox);
+		log_user_event(n, event, run);
 		if (event_handlers_enqueue(&state->held, &run))
 			return;
 	}
 	if (bytes_equal(query, BYTES("ping")))
-		respond(n, user_event, 0, "", false, outbox);
+		respond(n, user_event, 0, "", false);
 	else if (bytes_equal(query, BYTES("version")))
-		respond_version(n, user_event, outbox);
+		respond_version(n, user_event);
 	else if (bytes_equal(query, BYTES("load")))
-		start_load_query(n, user_event, outbox);
+		start_load_query(n, user_event);
 	else if (bytes_equal(query, BYTES("view")))
-		respond_view(n, user_event, outbox);
+		respond_view(n, user_event);
 	else
-		run_handlers(n, &run, outbox);
+		run_handlers(n, &run);
 }
 
 /* As in Serf, the first handler that succeeds with output responds. Failing that, the last does. */
-static void finish_query(struct node *n, const struct event_handler_result *result,
-			 struct outbox *outbox)
+static void finish_query(struct node *n, const struct event_handler_result *result)
 {
 	const struct user_event *query = &result->run.user_event;
 
@@ -221,20 +220,20 @@ static void finish_query(struct node *n, const struct event_handler_result *resu
 		}
 	}
 	if (!result->run.is_answered)
-		respond(n, query, result->code, result->text, result->truncated, outbox);
+		respond(n, query, result->code, result->text, result->truncated);
 }
 
-static void handle_handler_exit(struct node *n, const struct event *event, struct outbox *outbox)
+static void handle_handler_exit(struct node *n, const struct event *event)
 {
 	struct event_handler_result result;
 
 	if (!event_handlers_take_result(n->user_events.handlers, event, &result))
 		return;
 	if (user_event_is_query(&result.run.user_event)) {
-		finish_query(n, &result, outbox);
+		finish_query(n, &result);
 	} else if (result.code != 0) {
 		text_sanitize(result.text, false);
-		outbox_log(outbox, LOG_LEVEL_WARN,
+		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "event_handler failed: name=%s from=%s code=%u why=\"%s\"",
 			   result.run.name, result.run.origin_name, result.code, result.text);
 	}
@@ -279,7 +278,7 @@ static struct bytes take_event(struct event_handlers *queue, uint64_t now_us, st
 }
 
 void user_events_handle_watcher(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	struct event_handlers *queue =
 		user_events_find_watcher(&n->user_events, event->frame.peer.link);
@@ -288,65 +287,67 @@ void user_events_handle_watcher(struct node *n, const struct event *event,
 	if (!queue)
 		queue = user_events_find_watcher(&n->user_events, 0);
 	if (event->frame.purpose != PURPOSE_LOCAL) {
-		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, n->effects);
 	} else if (request->uid != 0 && request->uid != n->uid) {
 		/* A watcher responds in the name of the node. */
 		router_respond_error(event, EXIT_DENIED,
 				     "--serf-events needs root or the node's own user; use sudo",
-				     outbox);
+				     n->effects);
 	} else if (!queue) {
 		router_respond_error(event, EXIT_ERROR,
 				     "too many watchers use --serf-events on this node; stop one",
-				     outbox);
+				     n->effects);
 	} else if (request->method == RPC_EVENT_TAKE) {
 		queue->link = event->frame.peer.link;
-		router_respond(event, EXIT_OK, take_event(queue, n->now_us, outbox), NULL, outbox);
+		router_respond(event, EXIT_OK, take_event(queue, n->now_us, n->effects), NULL,
+			       n->effects);
 	} else if (queue->running == 0 ||
 		   event_outcome_decode(request->arguments, &outcome) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read", outbox);
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
 	} else {
 		struct event_handler_result result = {.run = queue->runs[0], .code = outcome.code};
 
 		bytes_to_string(outcome.output, result.text, sizeof(result.text));
 		result.truncated = strlen(result.text) < outcome.output.len;
-		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, n->effects);
 		event_handlers_drop(queue, 0);
 		if (user_event_is_query(&result.run.user_event))
-			finish_query(n, &result, outbox);
+			finish_query(n, &result);
 	}
 }
 
-static void handle_client_closed(struct node *n, uint64_t link, struct outbox *outbox)
+static void handle_client_closed(struct node *n, uint64_t link)
 {
 	struct event_handlers *queue = user_events_find_watcher(&n->user_events, link);
 
 	queries_client_closed(&n->user_events.queries, link);
 	if (queue && queue->count > 0)
-		outbox_log(outbox, LOG_LEVEL_WARN, "watcher ended with unhandled events: count=%u",
-			   queue->count);
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "watcher ended with unhandled events: count=%u", queue->count);
 	if (queue)
 		event_handlers_fini(queue);
 }
 
-void user_events_step(struct node *n, const struct event *event, struct outbox *outbox)
+void user_events_step(struct node *n, const struct event *event)
 {
 	if (event->kind == EVENT_NOTIFICATION && event->notification.kind == NOTIFY_USER_EVENT)
-		handle_user_event(n, event, outbox);
+		handle_user_event(n, event);
 	else if (event->kind == EVENT_NOTIFICATION &&
 		 event->notification.kind == NOTIFY_QUERY_RESPONSE)
 		queries_handle_response(&n->user_events.queries,
-					&event->notification.query_response, n->now_us, outbox);
+					&event->notification.query_response, n->now_us, n->effects);
 	else if (event->kind == EVENT_FETCHED)
-		handle_handler_exit(n, event, outbox);
+		handle_handler_exit(n, event);
 	else if (event->kind == EVENT_READ)
-		finish_load_queries(n, event, outbox);
+		finish_load_queries(n, event);
 	else if (event->kind == EVENT_LINK && !event->link.up)
-		handle_client_closed(n, event->link.peer.link, outbox);
+		handle_client_closed(n, event->link.peer.link);
 	else if (event->kind == EVENT_WAKE)
-		queries_turn(&n->user_events.queries, n->now_us, outbox);
-	release_held_events(n, outbox);
+		queries_turn(&n->user_events.queries, n->now_us, n->effects);
+	release_held_events(n);
 	event_handlers_turn(n->user_events.handlers, n->config->event_handler, n->info.name,
-			    n->now_us, outbox);
+			    n->now_us, n->effects);
 }
 
 /* --- sending --- */
@@ -369,33 +370,32 @@ static void add_target_if_matching(void *context, const struct member *member)
 }
 
 /* Returns false, having responded, if the event cannot be sent. */
-static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event,
-		      struct outbox *outbox)
+static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event)
 {
 	if (member_removal_is_event(user_event)) {
 		router_respond_error(event, EXIT_DENIED,
-				     "only `witan node remove` sends that event", outbox);
+				     "only `witan node remove` sends that event", n->effects);
 		return false;
 	}
-	enum err err = swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, outbox);
+	enum err err = swim_send_user_event(n->views[VIEW_ALL], user_event, n->now_us, n->effects);
 
 	if (err == ERR_TOO_BIG)
 		router_respond_error(
 			event, EXIT_USAGE,
 			"the signed event does not fit a datagram; shorten it or raise packet_max",
-			outbox);
+			n->effects);
 	else if (err)
 		router_respond_error(
 			event, EXIT_NO_DIRECTOR,
 			"too many events and queries are in progress; try again in a few seconds",
-			outbox);
+			n->effects);
 	return err == OK;
 }
 
 /* Evaluate the selector against the live members to learn which responses to expect, then broadcast
  * the query. */
 static void broadcast_query(struct node *n, const struct event *event,
-			    struct user_event *user_event, struct outbox *outbox)
+			    struct user_event *user_event)
 {
 	struct queries *queries = &n->user_events.queries;
 	struct query *query = queries_add(queries, event);
@@ -410,18 +410,18 @@ static void broadcast_query(struct node *n, const struct event *event,
 	} else if (query->target_count == 0) {
 		code = EXIT_UNAVAILABLE;
 		error = "no node matches: `witan members -o wide` shows their labels";
-	} else if (broadcast(n, event, user_event, outbox)) {
+	} else if (broadcast(n, event, user_event)) {
 		query_start(query, user_event, n->now_us);
 		return;
 	}
 	if (query)
 		queries_remove(queries, query);
 	if (error)
-		router_respond_error(event, code, error, outbox);
+		router_respond_error(event, code, error, n->effects);
 }
 
 void user_events_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox)
+				const struct rpc_request *request)
 {
 	struct user_event_request args = {0};
 	enum err err = user_event_request_decode(request->arguments, &args);
@@ -436,11 +436,11 @@ void user_events_handle_request(struct node *n, const struct event *event,
 		err ? "the request could not be read" : user_event_validate(&user_event);
 
 	if (event->frame.purpose != PURPOSE_LOCAL)
-		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, outbox);
+		router_respond_error(event, EXIT_DENIED, LOCAL_ONLY_ERROR, n->effects);
 	else if (error)
-		router_respond_error(event, EXIT_USAGE, error, outbox);
+		router_respond_error(event, EXIT_USAGE, error, n->effects);
 	else if (user_event_is_query(&user_event))
-		broadcast_query(n, event, &user_event, outbox);
-	else if (broadcast(n, event, &user_event, outbox))
-		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, outbox);
+		broadcast_query(n, event, &user_event);
+	else if (broadcast(n, event, &user_event))
+		router_respond(event, EXIT_OK, (struct bytes){0}, NULL, n->effects);
 }

@@ -30,13 +30,13 @@ void user_events_fini(struct user_events *state); /* A zeroed struct is a valid 
 struct node;
 
 /* Handle a gossiped event or query response, an I/O completion, a client disconnect or a timer. */
-void user_events_step(struct node *n, const struct event *event, struct outbox *outbox);
+void user_events_step(struct node *n, const struct event *event);
 /* Handle an RPC_USER_EVENT. */
 void user_events_handle_request(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox);
+				const struct rpc_request *request);
 /* Handle an RPC_EVENT_TAKE or RPC_EVENT_DONE. */
 void user_events_handle_watcher(struct node *n, const struct event *event,
-				const struct rpc_request *request, struct outbox *outbox);
+				const struct rpc_request *request);
 /* The queue of the watcher on this link, or NULL. Link 0 finds an unused queue. */
 struct event_handlers *user_events_find_watcher(struct user_events *state, uint64_t link);
 uint64_t user_events_deadline_us(const struct user_events *state);
