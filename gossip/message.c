@@ -208,10 +208,9 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 
 enum err message_validate(struct bytes body)
 {
-	struct unpack u;
 	struct swim_message skipped;
+	struct unpack u = UNPACK_INIT(body);
 
-	unpack_init(&u, body);
 	while (unpack_err(&u) == OK && u.remaining.len > 0)
 		decode_message(&u, &skipped);
 	return unpack_err(&u);

@@ -29,6 +29,7 @@ struct unpack {
 };
 
 void unpack_init(struct unpack *u, struct bytes input);
+#define UNPACK_INIT(input) ((struct unpack){.remaining = (input)})
 enum err unpack_err(const struct unpack *u);
 /* Record an error that the caller detected. An earlier error is kept. */
 void unpack_fail(struct unpack *u, enum err err);

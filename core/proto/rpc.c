@@ -11,9 +11,8 @@
 /* True if `encoded` is exactly one msgpack array. */
 static bool is_array(struct bytes encoded)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(encoded);
 
-	unpack_init(&u, encoded);
 	unpack_skip(&u, unpack_array(&u, 0));
 	return unpack_done(&u);
 }
@@ -66,9 +65,8 @@ enum err rpc_request_encode_with_token(const struct rpc_request *request, struct
 /* Any other value counts as no account, as it does for older versions. */
 static void read_account(struct bytes field, char out[NAME_MAX_LEN + 1])
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(field);
 
-	unpack_init(&u, field);
 	unpack_str(&u, out, NAME_MAX_LEN + 1);
 	if (!unpack_done(&u))
 		out[0] = '\0';

@@ -423,9 +423,8 @@ static void handle_response(struct node *n, const struct event *event)
 	if (rpc_response_decode(event->frame.body, &response) != OK)
 		return;
 	if (response.code == EXIT_UNAVAILABLE) {
-		struct unpack u;
+		struct unpack u = UNPACK_INIT(response.body);
 
-		unpack_init(&u, response.body);
 		n->credential_manager.referral = unpack_addr(&u);
 	} else if (!event->frame.worker_only) {
 		if (response.code == EXIT_OK && response.body.len > 0)

@@ -45,9 +45,8 @@ CODEC(job_events_page,
 
 enum err job_event_take(struct bytes *events, struct job_event *out)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(*events);
 
-	unpack_init(&u, *events);
 	const struct bytes first = unpack_raw(&u, JOB_EVENT_SIZE_MAX);
 
 	if (unpack_err(&u) != OK)

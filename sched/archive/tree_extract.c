@@ -89,9 +89,8 @@ static void decode_entry(struct tree_extractor *e, uint32_t index)
 {
 	const struct bytes manifest = e->tree->manifest;
 	const uint32_t position = e->states[index].position;
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(bytes_of(manifest.data + position, manifest.len - position));
 
-	unpack_init(&u, bytes_of(manifest.data + position, manifest.len - position));
 	(void)!manifest_entry_decode(&u, &e->entry);
 	e->index = index;
 }
@@ -230,9 +229,8 @@ static bool create_link(const struct tree_extractor *e)
 /* Creates the directories and the files without data, and lists the data of the others. */
 static bool plan_entries(struct tree_extractor *e, struct pack_ranges *ranges)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(e->tree->manifest);
 
-	unpack_init(&u, e->tree->manifest);
 	for (uint32_t i = 0; i < e->tree->entry_count; i++) {
 		struct entry_state *state = &e->states[i];
 		const size_t first = ranges->count;

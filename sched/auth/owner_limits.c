@@ -232,9 +232,8 @@ enum err owner_limits_encode(const struct owner_limits *limits, struct buffer *o
 
 enum err owner_limits_decode(struct bytes record, struct owner_limits *out)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(record);
 
-	unpack_init(&u, record);
 	owner_limits_unpack(&u, out);
 	return unpack_end(&u, 0);
 }

@@ -366,9 +366,8 @@ void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
 /* The director puts it first in the environment. */
 struct bytes job_spec_line(const struct job_spec *spec)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(spec->env);
 
-	unpack_init(&u, spec->env);
 	(void)unpack_array(&u, 1);
 	struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
 	return bytes_strip_prefix(&first, BYTES(LINE_VARIABLE)) ? first : (struct bytes){0};
@@ -595,9 +594,8 @@ static const char *check_preemptible(const struct job_spec *spec)
 
 static bool has_program(struct bytes command)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(command);
 
-	unpack_init(&u, command);
 	(void)unpack_array(&u, 1);
 	return unpack_text(&u, JOB_TEXT_MAX).len > 0;
 }

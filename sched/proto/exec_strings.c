@@ -19,9 +19,8 @@ struct words {
 
 static const char **decode_items(struct bytes packed, uint32_t count, uint32_t spare)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(packed);
 
-	unpack_init(&u, packed);
 	const char **list = must_malloc((count + spare + 1) * sizeof(*list) + packed.len + count);
 	char *text = (char *)(list + count + spare + 1);
 	for (uint32_t i = 0; i < count; i++) {
@@ -38,9 +37,8 @@ static const char **decode_items(struct bytes packed, uint32_t count, uint32_t s
 
 const char **exec_strings_decode(struct bytes packed, uint32_t spare)
 {
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(packed);
 
-	unpack_init(&u, packed);
 	const uint32_t count = unpack_array(&u, 0);
 
 	must(unpack_err(&u) == OK);

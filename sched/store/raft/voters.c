@@ -181,9 +181,8 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 enum err voters_decode(struct bytes packed, struct voters *out)
 {
 	struct voters set = {0};
-	struct unpack u;
+	struct unpack u = UNPACK_INIT(packed);
 
-	unpack_init(&u, packed);
 	uint32_t count = unpack_array_in(&u, 1, STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {
 		struct raft_member member = {0};
