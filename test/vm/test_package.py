@@ -33,6 +33,17 @@ def test_lintian_finds_nothing(release):
 
 
 @full_only
+def test_package_is_refused_until_the_archive_is_uninstalled(release):
+    machine = release.rootfs("mixed")
+    machine.copy_from(release.stock)
+    machine.root("install -D /dev/null /usr/local/share/witan/manifest")
+    expect(machine.run("sudo dpkg --unpack witan_*.deb", code=1), "installed from the archive.*--uninstall")
+    machine.root("test ! -e /usr/bin/witan && rm /usr/local/share/witan/manifest")
+    machine.run("sudo dpkg --unpack witan_*.deb && witan version")
+    machine.remove()
+
+
+@full_only
 def test_fresh_machine_is_told_what_to_install_and_runs_the_demo(release):
     fresh = release.rootfs("fresh")
     release.clone_into(fresh)
