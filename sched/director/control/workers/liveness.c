@@ -48,6 +48,8 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 	if (!worker->attached)
 		return;
 	worker_entry_detach(worker);
+	if (d->serving && worker->used_slots > 0) /* a firewall may keep it from dialling */
+		announce_retry_later(d, worker);
 	if (!worker_entry_is_live(worker))
 		worker_admin_check_after_lease(d, worker);
 	outbox_log(d->outbox, LOG_LEVEL_INFO,
