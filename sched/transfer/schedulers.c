@@ -17,13 +17,15 @@ static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id
 	return NULL;
 }
 
+static bool has_record(const struct transfer *t, struct id id)
+{
+	return t->config.map && state_find(t->config.map, state_key_worker(id), &(struct bytes){0});
+}
+
 /* Whether it has left, was removed or has expired. Only the record of its worker shows that. */
 static bool is_unregistered(const struct transfer *t, const struct scheduler_peer *other)
 {
-	struct bytes record;
-
-	return t->config.map && other->has_worker &&
-	       !state_find(t->config.map, state_key_worker(other->peer.id), &record);
+	return t->config.map && other->has_worker && !has_record(t, other->peer.id);
 }
 
 /* Whether it is down, and may return with its blobs. */
@@ -83,7 +85,7 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	if (went_down && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
 		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
-	known->has_worker = info->roles & ROLE_WORKER;
+	known->has_worker = (info->roles & ROLE_WORKER) || has_record(t, info->id);
 	if (live)
 		known->awaited_until_us = UINT64_MAX;
 	memcpy(known->name, info->name, sizeof(known->name));

@@ -107,6 +107,22 @@ static void standby_learns_that_a_dedicated_scheduler_was_removed(void **state)
 	free(t.schedulers);
 }
 
+static void expiry_of_a_former_worker_is_not_a_removal(void **state)
+{
+	const struct state_key key = state_key_worker((struct id){{DEDICATED}});
+	struct kv *map = kv_open(1u << 20);
+	struct transfer t = {.config.map = map};
+
+	(void)state;
+	assert_int_equal(kv_put(map, state_key_bytes(&key), BYTES("record")), OK);
+	report(&t, DEDICATED, MEMBER_ALIVE);
+	report(&t, DEDICATED, MEMBER_DEAD);
+	apply_deletion(&t, DEDICATED);
+	assert_true(schedulers_any_awaited(&t));
+	kv_close(map);
+	free(t.schedulers);
+}
+
 static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **state)
 {
 	struct transfer t = with_first_of_two_down();
@@ -165,6 +181,7 @@ int main(void)
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
 		cmocka_unit_test(standby_learns_that_a_dedicated_scheduler_was_removed),
+		cmocka_unit_test(expiry_of_a_former_worker_is_not_a_removal),
 		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day_unless_it_left),
 		cmocka_unit_test(rounds_alternate_between_the_live_schedulers_of_a_full_table),
 	};
