@@ -141,6 +141,17 @@ static bool has_left(const struct sim *s)
 	return false;
 }
 
+static bool runs_on(const struct job *job, struct id node)
+{
+	struct parallel_step steps[STEPS_MAX];
+	const uint32_t count = job->parallel_steps.len ? parallel_steps_list(job, steps) : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (job_state_is_assigned(steps[i].state) && id_equal(steps[i].worker, node))
+			return true;
+	return count == 0 && job_state_is_assigned(job->state) && id_equal(job->worker, node);
+}
+
 /* Whether the host has jobs, and all of them have on_lost=hold. Others must end with their lease. */
 static bool has_only_held_jobs(const struct host *director, struct id node)
 {
@@ -150,13 +161,11 @@ static bool has_only_held_jobs(const struct host *director, struct id node)
 
 	while (kv_next(store_map(director->node->store), key, &key, &value) == OK) {
 		if (state_key_kind(key, &name) != STATE_JOB || job_decode(value, &job) != OK ||
-		    !job_state_is_assigned(job.state) ||
-		    !(id_equal(job.worker, node) || holds_a_step(&job, node)))
+		    !runs_on(&job, node))
 			continue;
-		if (job.spec.on_lost == ON_LOST_HOLD)
-			found = true;
-		else if (job.parallel_steps.len == 0) /* a step keeps its worker after its end */
+		if (job.spec.on_lost != ON_LOST_HOLD)
 			return false;
+		found = true;
 	}
 	return found;
 }

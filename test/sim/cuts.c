@@ -189,9 +189,9 @@ static void single_cut(struct run *r, uint32_t from, uint32_t to, bool both_ways
 }
 
 /* Only the link that carries lease requests times out by itself. */
-static void cut_with_two_links(struct run *r, uint32_t delay_s)
+static void cut_with_two_links(struct run *r, uint32_t index, uint32_t delay_s)
 {
-	struct host *leader = host(r, director(r)), *worker = host(r, WORKER);
+	struct host *leader = host(r, director(r)), *worker = host(r, index);
 	const struct peer peer = {.id = worker->identity.id, .addr = worker->addr};
 	struct peer session;
 
@@ -199,14 +199,30 @@ static void cut_with_two_links(struct run *r, uint32_t delay_s)
 	links_dial_direct(leader->node->links, host_now_us(r->s, leader), &peer, r->s->outbox);
 	host_turn(r->s, leader);
 	advance(r, delay_s);
-	cut_both_ways(r, WORKER, leader->index);
+	cut_both_ways(r, index, leader->index);
 	for (uint32_t i = 0; i < 4 * DETECT_S && worker_director(worker->node->worker, &session);
 	     i++)
 		(void)sim_run(r->s, r->s->now_us + TICK_US);
 	advance(r, 2);
-	expect(r, WORKER, condition(worker) == CONDITION_RELAYED,
+	expect(r, index, condition(worker) == CONDITION_RELAYED,
 	       "the first round of the search finds the relay");
 	repair(r);
+}
+
+static void cuts_with_two_links(struct run *r, uint32_t lease_s)
+{
+	for (uint32_t i = 1; i <= HOSTS; i++) {
+		host_kill(r->s, host(r, i));
+		host(r, i)->config.lease_s = lease_s;
+	}
+	repair(r);
+	for (uint32_t delay_s = 1; delay_s <= lease_s / 5 && !r->s->broken; delay_s++) {
+		const uint32_t standby = next_scheduler(director(r));
+
+		cut_with_two_links(r, WORKER, delay_s);
+		if (host(r, standby)->node->worker)
+			cut_with_two_links(r, standby, delay_s);
+	}
 }
 
 static void relay_loses_power(struct run *r)
@@ -332,8 +348,6 @@ static void run_faults(struct run *r)
 				single_cut(r, from, to, true);
 		}
 	}
-	for (uint32_t delay_s = 1; delay_s <= LEASE_S / 5; delay_s++)
-		cut_with_two_links(r, delay_s);
 	relay_loses_power(r);
 	role_moves_while_relayed(r);
 	worker_restarts_behind_cut(r);
@@ -342,6 +356,8 @@ static void run_faults(struct run *r)
 		relayed_standby_is_isolated(r);
 	for (enum udp_fault fault = 0; fault < UDP_FAULT_COUNT; fault++)
 		udp_is_blocked(r, fault);
+	cuts_with_two_links(r, LEASE_S);     /* TCP times out first */
+	cuts_with_two_links(r, LEASE_S / 2); /* the session does */
 }
 
 bool cuts_run(uint64_t seed, const char *store, bool loud)
