@@ -209,7 +209,7 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 enum err message_validate(struct bytes body)
 {
 	struct swim_message skipped;
-	struct unpack u = UNPACK_INIT(body);
+	struct unpack u = unpack_of(body);
 
 	while (unpack_err(&u) == OK && u.remaining.len > 0)
 		decode_message(&u, &skipped);
@@ -422,12 +422,11 @@ enum err message_leave_signed_bytes(const struct member_leave *leave, struct byt
 				    struct buffer *out)
 {
 	uint8_t tail[ID_LEN + 16];
-	enum err err;
 
 	memcpy(tail, leave->id.b, ID_LEN);
 	put_u64(tail + ID_LEN, leave->boot);
 	put_u64(tail + ID_LEN + 8, leave->incarnation);
-	err = buffer_append(out, BYTES("witan-leave-1"));
+	enum err err = buffer_append(out, BYTES("witan-leave-1"));
 	if (err == OK)
 		err = buffer_append(out, cluster);
 	if (err == OK)

@@ -93,14 +93,13 @@ static void apply_to_self(struct swim *s, const struct member_update *update)
 /* Handle an update whose node info is not in the table: use the cache, or request it. */
 static void admit_or_request_info(struct swim *s, const struct member_update *update)
 {
-	struct cached_node_info *cached;
-
 	if (update->state != MEMBER_ALIVE && update->state != MEMBER_SUSPECT) {
 		/* It died or left before it could be admitted. */
 		pending_members_remove(&s->pending, update->id);
 		return;
 	}
-	cached = node_info_cache_acquire(s->info_cache, update->id, update->info_digest);
+	struct cached_node_info *cached =
+		node_info_cache_acquire(s->info_cache, update->id, update->info_digest);
 	if (cached != NULL && cached->boot == update->boot) {
 		pending_members_remove(&s->pending, update->id);
 		transition_admit(s, update, cached, s->reply.sender.initial_sync);

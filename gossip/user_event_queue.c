@@ -71,13 +71,11 @@ static bool has_capacity(const struct user_event_queue *queue, struct id origin,
 /* If the array is full, reuse the oldest entry. has_capacity() guarantees that it has expired. */
 static struct user_event_entry *alloc_entry(struct user_event_queue *queue)
 {
-	struct user_event_entry *oldest;
-
 	if (queue->count < USER_EVENTS_MAX) {
 		GROW(queue->entries, queue->capacity, queue->count + 1, 4);
 		return &queue->entries[queue->count++];
 	}
-	oldest = queue->entries;
+	struct user_event_entry *oldest = queue->entries;
 	for (uint32_t i = 1; i < queue->count; i++)
 		if (queue->entries[i].created_us < oldest->created_us)
 			oldest = &queue->entries[i];

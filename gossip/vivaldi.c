@@ -181,7 +181,7 @@ enum err coordinate_response_encode(const struct vivaldi_coordinate *coordinate,
 
 enum err coordinate_response_decode(struct bytes body, struct vivaldi_coordinate *out)
 {
-	struct unpack u = UNPACK_INIT(body);
+	struct unpack u = unpack_of(body);
 
 	vivaldi_coordinate_decode(&u, out);
 	return unpack_err(&u);

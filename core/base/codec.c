@@ -326,7 +326,7 @@ void codec_unpack(struct unpack *u, const struct codec_field *table, void *out)
 static enum err decode(const struct codec_field *table, struct bytes body, void *out,
 		       bool is_zeroed)
 {
-	struct unpack u = UNPACK_INIT(body);
+	struct unpack u = unpack_of(body);
 
 	if (unpack_record(&u, table, out, is_zeroed)->kind == CODEC_END && u.remaining.len > 0)
 		unpack_fail(&u, ERR_MALFORMED);

@@ -28,8 +28,8 @@ struct unpack {
 	enum err err;
 };
 
-void unpack_init(struct unpack *u, struct bytes input);
-#define UNPACK_INIT(input) ((struct unpack){.remaining = (input)})
+struct unpack unpack_of(struct bytes input);
+#define unpack_init(u, input) ((void)(*(u) = unpack_of(input)))
 enum err unpack_err(const struct unpack *u);
 /* Record an error that the caller detected. An earlier error is kept. */
 void unpack_fail(struct unpack *u, enum err err);

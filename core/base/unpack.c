@@ -27,11 +27,11 @@ enum {
 #define ADDR_V4_LEN 6u
 #define ADDR_V6_LEN 18u
 
-void unpack_init(struct unpack *u, struct bytes input)
+struct unpack unpack_of(struct bytes input)
 {
 	must(input.data != NULL || input.len == 0);
 
-	*u = (struct unpack){.remaining = input};
+	return (struct unpack){.remaining = input};
 }
 
 enum err unpack_err(const struct unpack *u)

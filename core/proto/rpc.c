@@ -11,7 +11,7 @@
 /* True if `encoded` is exactly one msgpack array. */
 static bool is_array(struct bytes encoded)
 {
-	struct unpack u = UNPACK_INIT(encoded);
+	struct unpack u = unpack_of(encoded);
 
 	unpack_skip(&u, unpack_array(&u, 0));
 	return unpack_done(&u);
@@ -65,7 +65,7 @@ enum err rpc_request_encode_with_token(const struct rpc_request *request, struct
 /* Any other value counts as no account, as it does for older versions. */
 static void read_account(struct bytes field, char out[NAME_MAX_LEN + 1])
 {
-	struct unpack u = UNPACK_INIT(field);
+	struct unpack u = unpack_of(field);
 
 	unpack_str(&u, out, NAME_MAX_LEN + 1);
 	if (!unpack_done(&u))

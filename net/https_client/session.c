@@ -81,7 +81,7 @@ static void forward_responses(struct session *s, struct call *call)
 
 	while (body->len > 0) {
 		struct rpc_response response;
-		struct unpack u = UNPACK_INIT(buffer_bytes(body));
+		struct unpack u = unpack_of(buffer_bytes(body));
 
 		const struct bytes encoded = unpack_raw(&u, FRAME_MAX);
 		if (unpack_err(&u) != OK || rpc_response_decode(encoded, &response) != OK)

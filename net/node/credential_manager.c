@@ -423,7 +423,7 @@ static void handle_response(struct node *n, const struct event *event)
 	if (rpc_response_decode(event->frame.body, &response) != OK)
 		return;
 	if (response.code == EXIT_UNAVAILABLE) {
-		struct unpack u = UNPACK_INIT(response.body);
+		struct unpack u = unpack_of(response.body);
 
 		n->credential_manager.referral = unpack_addr(&u);
 	} else if (!event->frame.worker_only) {

@@ -45,7 +45,7 @@ CODEC(job_events_page,
 
 enum err job_event_take(struct bytes *events, struct job_event *out)
 {
-	struct unpack u = UNPACK_INIT(*events);
+	struct unpack u = unpack_of(*events);
 
 	const struct bytes first = unpack_raw(&u, JOB_EVENT_SIZE_MAX);
 

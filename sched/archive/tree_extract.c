@@ -89,7 +89,7 @@ static void decode_entry(struct tree_extractor *e, uint32_t index)
 {
 	const struct bytes manifest = e->tree->manifest;
 	const uint32_t position = e->states[index].position;
-	struct unpack u = UNPACK_INIT(bytes_of(manifest.data + position, manifest.len - position));
+	struct unpack u = unpack_of(bytes_of(manifest.data + position, manifest.len - position));
 
 	(void)!manifest_entry_decode(&u, &e->entry);
 	e->index = index;
@@ -229,7 +229,7 @@ static bool create_link(const struct tree_extractor *e)
 /* Creates the directories and the files without data, and lists the data of the others. */
 static bool plan_entries(struct tree_extractor *e, struct pack_ranges *ranges)
 {
-	struct unpack u = UNPACK_INIT(e->tree->manifest);
+	struct unpack u = unpack_of(e->tree->manifest);
 
 	for (uint32_t i = 0; i < e->tree->entry_count; i++) {
 		struct entry_state *state = &e->states[i];

@@ -232,7 +232,7 @@ enum err owner_limits_encode(const struct owner_limits *limits, struct buffer *o
 
 enum err owner_limits_decode(struct bytes record, struct owner_limits *out)
 {
-	struct unpack u = UNPACK_INIT(record);
+	struct unpack u = unpack_of(record);
 
 	owner_limits_unpack(&u, out);
 	return unpack_end(&u, 0);

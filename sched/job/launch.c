@@ -112,7 +112,7 @@ const char *launch_check_spec(const struct job_spec *spec)
 		return "an output file's name may contain only %j (id), %n (number), %i (index) "
 		       "and %%";
 	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
-		struct unpack u = UNPACK_INIT(job_spec_step(spec, i).command);
+		struct unpack u = unpack_of(job_spec_step(spec, i).command);
 
 		if (unpack_array(&u, 0) + LAUNCH_SHELL_WORDS > JOB_ARGUMENTS_MAX)
 			return "a job with output files or `warn_before` has at most 65,530 "

@@ -366,7 +366,7 @@ void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
 /* The director puts it first in the environment. */
 struct bytes job_spec_line(const struct job_spec *spec)
 {
-	struct unpack u = UNPACK_INIT(spec->env);
+	struct unpack u = unpack_of(spec->env);
 
 	(void)unpack_array(&u, 1);
 	struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
@@ -594,7 +594,7 @@ static const char *check_preemptible(const struct job_spec *spec)
 
 static bool has_program(struct bytes command)
 {
-	struct unpack u = UNPACK_INIT(command);
+	struct unpack u = unpack_of(command);
 
 	(void)unpack_array(&u, 1);
 	return unpack_text(&u, JOB_TEXT_MAX).len > 0;

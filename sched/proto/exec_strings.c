@@ -19,7 +19,7 @@ struct words {
 
 static const char **decode_items(struct bytes packed, uint32_t count, uint32_t spare)
 {
-	struct unpack u = UNPACK_INIT(packed);
+	struct unpack u = unpack_of(packed);
 
 	const char **list = must_malloc((count + spare + 1) * sizeof(*list) + packed.len + count);
 	char *text = (char *)(list + count + spare + 1);
@@ -37,7 +37,7 @@ static const char **decode_items(struct bytes packed, uint32_t count, uint32_t s
 
 const char **exec_strings_decode(struct bytes packed, uint32_t spare)
 {
-	struct unpack u = UNPACK_INIT(packed);
+	struct unpack u = unpack_of(packed);
 
 	const uint32_t count = unpack_array(&u, 0);
 

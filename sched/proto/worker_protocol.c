@@ -68,7 +68,7 @@ static void unpack_options(struct unpack *u, struct assignment *out)
 
 static bool is_string_array(struct bytes packed, uint32_t min_count, uint32_t max_count)
 {
-	struct unpack u = UNPACK_INIT(packed);
+	struct unpack u = unpack_of(packed);
 
 	(void)unpack_strings(&u, min_count, max_count);
 	return unpack_done(&u);

@@ -48,7 +48,7 @@ static struct raft_entry decode_entry(struct unpack *u)
 
 struct raft_entry raft_message_next_entry(struct bytes *entries, uint64_t index)
 {
-	struct unpack u = UNPACK_INIT(*entries);
+	struct unpack u = unpack_of(*entries);
 
 	struct raft_entry entry = decode_entry(&u);
 	must(unpack_err(&u) == OK);

@@ -181,7 +181,7 @@ enum err voters_encode(const struct voters *set, struct buffer *out)
 enum err voters_decode(struct bytes packed, struct voters *out)
 {
 	struct voters set = {0};
-	struct unpack u = UNPACK_INIT(packed);
+	struct unpack u = unpack_of(packed);
 
 	uint32_t count = unpack_array_in(&u, 1, STORE_REPLICAS_MAX);
 	for (uint32_t i = 0; i < count && unpack_err(&u) == OK; i++) {

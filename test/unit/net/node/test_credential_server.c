@@ -33,14 +33,15 @@ static uint8_t ask(const uint8_t claimed_key[32], struct certificate certificate
 	memcpy(args.key, claimed_key, sizeof(args.key));
 	assert_int_equal(credentials_request_encode(&args, &f.arguments), OK);
 	request.arguments = buffer_bytes(&f.arguments);
-	assert_true(credential_server_handle(f.node, &event, &request, NULL, f.outbox));
-	assert_int_equal(outbox_count(f.outbox), 1);
-	assert_int_equal(rpc_response_decode(outbox_at(f.outbox, 0)->frame.body, &response), OK);
+	assert_true(credential_server_handle(f.node, &event, &request, NULL));
+	assert_int_equal(outbox_count(f.node->effects), 1);
+	assert_int_equal(rpc_response_decode(outbox_at(f.node->effects, 0)->frame.body, &response),
+			 OK);
 	credentials_wipe(&granted);
 	if (response.code == EXIT_OK)
 		assert_int_equal(
 			credentials_grant_decode(response.body, NULL, claimed_key, &granted), OK);
-	outbox_clear(f.outbox);
+	outbox_clear(f.node->effects);
 	buffer_clear(&f.arguments);
 	return granted.trust.certificate.roles;
 }

@@ -15,28 +15,28 @@ static void report_boot(uint64_t boot)
 		.notification = {.kind = NOTIFY_STALE_BOOT, .stale_boot.boot = boot},
 	};
 
-	outbox_clear(f.outbox);
-	lifecycle_step(f.node, &event, f.outbox);
+	outbox_clear(f.node->effects);
+	lifecycle_step(f.node, &event);
 }
 
 static size_t find_effect(enum effect_kind kind)
 {
 	size_t i = 0;
 
-	while (i < outbox_count(f.outbox) && outbox_at(f.outbox, i)->kind != kind)
+	while (i < outbox_count(f.node->effects) && outbox_at(f.node->effects, i)->kind != kind)
 		i++;
 	return i;
 }
 
 static bool has_effect(enum effect_kind kind)
 {
-	return find_effect(kind) < outbox_count(f.outbox);
+	return find_effect(kind) < outbox_count(f.node->effects);
 }
 
 static const struct effect *expect_effect(enum effect_kind kind)
 {
 	assert_true(has_effect(kind));
-	return outbox_at(f.outbox, find_effect(kind));
+	return outbox_at(f.node->effects, find_effect(kind));
 }
 
 static uint64_t saved_boot(void)
@@ -58,8 +58,8 @@ static void finish_write(enum err err)
 		.disk = {.token = expect_effect(EFFECT_PUT)->disk.token, .err = err},
 	};
 
-	outbox_clear(f.outbox);
-	lifecycle_step(f.node, &event, f.outbox);
+	outbox_clear(f.node->effects);
+	lifecycle_step(f.node, &event);
 }
 
 /* The first peer to report may have missed starts that another peer remembers. */
