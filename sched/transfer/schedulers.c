@@ -80,12 +80,12 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	if (!known)
 		return;
 	known->peer = (struct peer){.id = info->id, .addr = info->addr};
+	known->has_worker = (info->roles & ROLE_WORKER) || has_record(t, info->id);
 	if (went_down)
 		known->down_since_us = t->now_us;
 	if (went_down && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
 		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
-	known->has_worker = (info->roles & ROLE_WORKER) || has_record(t, info->id);
 	if (live)
 		known->awaited_until_us = UINT64_MAX;
 	memcpy(known->name, info->name, sizeof(known->name));

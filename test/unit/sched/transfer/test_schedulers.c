@@ -12,7 +12,7 @@
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
-#define DEDICATED  3u /* has no worker, and so never a record */
+#define DEDICATED  3u /* has no worker */
 
 static void report(struct transfer *t, uint32_t node, enum member_state state)
 {
@@ -117,8 +117,11 @@ static void expiry_of_a_former_worker_is_not_a_removal(void **state)
 	assert_int_equal(kv_put(map, state_key_bytes(&key), BYTES("record")), OK);
 	report(&t, DEDICATED, MEMBER_ALIVE);
 	report(&t, DEDICATED, MEMBER_DEAD);
+	kv_delete(map, state_key_bytes(&key));
 	apply_deletion(&t, DEDICATED);
 	assert_true(schedulers_any_awaited(&t));
+	t.now_us += ONE_DAY_US;
+	assert_false(schedulers_any_awaited(&t));
 	kv_close(map);
 	free(t.schedulers);
 }
