@@ -218,11 +218,10 @@ enum err message_validate(struct bytes body)
 
 bool message_next(struct bytes *body, struct swim_message *out)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(*body);
 
 	if (body->len == 0)
 		return false;
-	unpack_init(&u, *body);
 	decode_message(&u, out);
 	must(unpack_err(&u) == OK); /* checked by message_validate */
 	*body = u.remaining;

@@ -34,10 +34,9 @@ static void decode_peers(struct unpack *u, struct saved_view *saved)
 
 enum err saved_view_decode(struct bytes file, struct saved_view *out)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(file);
 
 	*out = (struct saved_view){0};
-	unpack_init(&u, file);
 	if (file.len == 0 || file.data[0] != FORMAT)
 		return file.len == 0 ? ERR_TRUNCATED : ERR_VERSION;
 	u.remaining = bytes_of(file.data + 1, file.len - 1);

@@ -149,7 +149,6 @@ static int64_t deliver_serf_and_user(struct watch *w)
 	struct client *c = w->feed.client;
 	struct bytes body = {0};
 	struct user_event event;
-	struct unpack u;
 	const int code =
 		client_call(c, RPC_EVENT_TAKE, id_none, RPC_NO_ARGUMENTS, AGENT_TIMEOUT_MS, &body);
 
@@ -162,7 +161,7 @@ static int64_t deliver_serf_and_user(struct watch *w)
 
 	if (code != EXIT_OK || body.len == 0 || w->code != EXIT_OK || wakeup_stop_requested)
 		return due_ms;
-	unpack_init(&u, body);
+	struct unpack u = unpack_of(body);
 	user_event_decode(&u, &event);
 	if (unpack_err(&u) == OK)
 		run_for_user_event(w, &event);

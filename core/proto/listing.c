@@ -272,11 +272,10 @@ static struct listing_cell decode_data_cell(struct unpack *u)
 
 bool listing_list_next(struct listing_cell *list, struct listing_cell *item)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(list->text);
 
 	if (list->kind != CELL_LIST || list->number == 0)
 		return false;
-	unpack_init(&u, list->text);
 	*item = decode_cell(&u);
 	list->text = u.remaining;
 	list->number--;

@@ -81,12 +81,11 @@ enum err listing_query_decode(struct bytes arguments, struct listing_query *out)
 enum err listing_query_strip(struct bytes arguments, struct buffer *out)
 {
 	const size_t query_len = find_query(arguments).len;
-	struct unpack u;
+	struct unpack u = unpack_of(arguments);
 	struct pack p;
 
 	if (query_len == 0)
 		return buffer_append(out, arguments);
-	unpack_init(&u, arguments);
 	pack_begin(&p, out, unpack_array(&u, 1) - 1);
 	if (u.remaining.len > query_len)
 		pack_raw(&p, bytes_of(u.remaining.data, u.remaining.len - query_len));

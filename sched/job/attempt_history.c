@@ -48,11 +48,10 @@ struct bytes attempt_history_decode(struct unpack *u)
 
 uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTEMPT_HISTORY_MAX])
 {
-	struct unpack u;
+	struct unpack u = unpack_of(history);
 
 	if (history.len == 0)
 		return 0;
-	unpack_init(&u, history);
 	return unpack_attempts(&u, out);
 }
 

@@ -142,7 +142,7 @@ struct bytes launch_through_shell(const struct supervision *supervision, struct 
 {
 	const uint64_t delay_ms = supervision->warn_after_ms;
 	char script[192], timer[112] = "";
-	struct unpack u;
+	struct unpack u = unpack_of(command);
 	struct pack p;
 
 	/* The timer is an orphan, so that the command has no child that it does not know of. */
@@ -162,7 +162,6 @@ struct bytes launch_through_shell(const struct supervision *supervision, struct 
 
 	buffer_clear(scratch);
 	pack_init(&p, scratch);
-	unpack_init(&u, command);
 	pack_array(&p, LAUNCH_SHELL_WORDS + unpack_array(&u, 1));
 	for (uint32_t i = 0; i < LAUNCH_SHELL_WORDS; i++)
 		pack_text(&p, arguments[i]);

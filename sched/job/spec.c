@@ -146,12 +146,11 @@ uint32_t job_spec_step_count(const struct job_spec *spec)
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
 {
 	struct job_step step = {.command = spec->command};
-	struct unpack u;
+	struct unpack u = unpack_of(spec->steps);
 
 	must(i < job_spec_step_count(spec));
 	if (spec->steps.len == 0)
 		return step;
-	unpack_init(&u, spec->steps);
 	(void)unpack_array(&u, 1);
 	unpack_skip(&u, job_spec_is_gang(spec) ? 0 : i);
 	step = decode_step(&u);
@@ -161,12 +160,11 @@ struct job_step job_spec_step(const struct job_spec *spec, uint32_t i)
 
 uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(spec->steps);
 	uint32_t count, end = i + 1;
 
 	if (spec->steps.len == 0 || job_spec_is_gang(spec))
 		return job_spec_task_count(spec);
-	unpack_init(&u, spec->steps);
 	count = unpack_array(&u, 1);
 	must(i < count);
 	unpack_skip(&u, end);
@@ -537,11 +535,10 @@ static bool all_name_value_pairs(struct bytes strings, bool allow_certified)
 
 static bool has_long_string(struct bytes strings)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(strings);
 
 	if (strings.len <= JOB_TEXT_MAX)
 		return false;
-	unpack_init(&u, strings);
 	return unpack_strings(&u, 0, UINT32_MAX).len == 0;
 }
 

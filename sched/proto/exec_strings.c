@@ -123,12 +123,11 @@ const char **exec_command_decode(struct bytes command, const struct exec_options
 {
 	struct words words = {0};
 	AUTO_BUFFER wrapped = BUFFER_INIT(2 * (size_t)KEEPER_FRAME_MAX);
-	struct unpack u;
+	struct unpack u = unpack_of(command);
 
 	if (!exec_command_is_wrapped(options))
 		return exec_strings_decode(command, 0);
 	pack_init(&words.pack, &wrapped);
-	unpack_init(&u, command);
 	uint32_t left = unpack_array(&u, 1);
 
 	for (; left > 1 && words.count < options->image.outer_words; left--)

@@ -27,12 +27,11 @@ static void pack_options(struct pack *p, const struct keeper_message *message)
 static void unpack_options(struct unpack *u, struct keeper_message *out)
 {
 	struct bytes command = {0};
-	struct unpack inner;
 
 	exec_options_decode(u, &out->spawn.options, &command);
 	if (unpack_err(u) != OK || command.len == 0)
 		return;
-	unpack_init(&inner, command);
+	struct unpack inner = unpack_of(command);
 	if (out->spawn.argv.len != 1)
 		unpack_fail(u, ERR_MALFORMED);
 	out->spawn.argv = unpack_strings(&inner, 1, JOB_ARGUMENTS_MAX);

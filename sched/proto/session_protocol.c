@@ -23,11 +23,10 @@ void session_spec_decode(struct unpack *u, struct session_spec *out)
 
 static enum err check_open_request(const struct session_open_request *request)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(request->command);
 
 	if (request->spec.kind == SESSION_FORWARD)
 		return request->spec.port != 0 && request->command.len == 0 ? OK : ERR_MALFORMED;
-	unpack_init(&u, request->command);
 	(void)unpack_strings(&u, 1, JOB_ARGUMENTS_MAX);
 	return session_joins_attempt(&request->spec) && unpack_done(&u) ? OK : ERR_MALFORMED;
 }

@@ -204,7 +204,6 @@ static enum err read_file_record(struct backup_reader *r, struct bytes record)
 static enum err read_record(struct backup_reader *r)
 {
 	uint8_t key[KEY_LEN];
-	struct unpack u;
 
 	if (r->pending.len < LENGTH_LEN + OVERHEAD)
 		return ERR_CORRUPT;
@@ -222,7 +221,7 @@ static enum err read_record(struct backup_reader *r)
 	memcpy(r->cipher.nonce, nonce, BACKUP_NONCE_LEN);
 	if (r->has_origin && r->rows_left == 0)
 		return read_file_record(r, bytes_of(body, len - OVERHEAD));
-	unpack_init(&u, bytes_of(body, len - OVERHEAD));
+	struct unpack u = unpack_of(bytes_of(body, len - OVERHEAD));
 	const enum err err = r->has_origin ? read_rows(r, &u) : read_origin(r, &u);
 
 	if (err == OK && r->rows_left == 0 && r->origin.has_files) {

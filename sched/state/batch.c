@@ -82,11 +82,10 @@ enum err batch_reader_init(struct bytes encoded, struct batch_reader *r)
 enum err batch_reader_next(struct batch_reader *r, struct bytes *key, struct bytes *value,
 			   bool *is_delete)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(r->remaining);
 
 	if (r->count == 0)
 		return ERR_NOT_FOUND;
-	unpack_init(&u, r->remaining);
 	*key = unpack_bin(&u, BATCH_MAX);
 	if (key->len == 0)
 		unpack_fail(&u, ERR_MALFORMED);

@@ -64,11 +64,10 @@ void usage_row_append(const struct usage_row *row, struct buffer *out)
 
 bool usage_row_take(struct bytes *value, struct usage_row *out)
 {
-	struct unpack u;
+	struct unpack u = unpack_of(*value);
 
 	if (value->len == 0)
 		return false;
-	unpack_init(&u, *value);
 	codec_unpack(&u, usage_row_table(), out);
 	*value = u.remaining;
 	return unpack_err(&u) == OK;

@@ -130,13 +130,12 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	const char *out = spawn->stdout_path;
 	struct job_files files;
 	char path[PATH_MAX];
-	struct unpack u;
+	struct unpack u = unpack_of(spawn->files);
 
 	if (!id_is_none(spawn->session) && !open_session(spawn, fds, error))
 		return false;
 	if (spawn->files.len == 0)
 		return true;
-	unpack_init(&u, spawn->files);
 	job_files_decode(&u, &files);
 	must(unpack_done(&u)); /* encoded by the keeper's core */
 	helper_find(FILES_HELPER, path);

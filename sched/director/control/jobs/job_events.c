@@ -170,7 +170,7 @@ static bool wants_mail(const struct job *job, const struct job_event *event)
 static void describe_command(const struct job *job, struct job_event *event)
 {
 	const struct bytes command = job_spec_step(&job->spec, 0).command;
-	struct unpack u;
+	struct unpack u = unpack_of(command);
 
 	if (bytes_equal(command, IMAGE_COMMAND)) {
 		const char *image = job->spec.exec_options.image.reference;
@@ -179,7 +179,6 @@ static void describe_command(const struct job *job, struct job_event *event)
 			 image);
 		return;
 	}
-	unpack_init(&u, command);
 	for (uint32_t left = unpack_array(&u, 0); left > 0; left--) {
 		const struct bytes word = unpack_text(&u, JOB_SIZE_MAX);
 		const size_t len = strlen(event->command);

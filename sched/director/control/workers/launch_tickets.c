@@ -118,7 +118,6 @@ void launch_tickets_audit(struct director *d, const struct job_spec *spec,
 			  const struct reply_target *request)
 {
 	char text[AUDIT_TEXT_MAX];
-	struct unpack u;
 
 	if (spec->user[0] == '\0' || !launch_tickets_are_possible(d))
 		return;
@@ -130,7 +129,7 @@ void launch_tickets_audit(struct director *d, const struct job_spec *spec,
 	d->launch_tickets = (struct launch_tickets_state){digest, d->now_us};
 	size_t len = (size_t)snprintf(text, sizeof(text), "%s:", spec->user);
 
-	unpack_init(&u, job_spec_step(spec, 0).command);
+	struct unpack u = unpack_of(job_spec_step(spec, 0).command);
 	for (uint32_t left = unpack_array(&u, 0); left > 0 && len < sizeof(text); left--) {
 		const struct bytes word = unpack_text(&u, JOB_TEXT_MAX);
 
