@@ -269,14 +269,18 @@ struct bytes results_trailer(void)
 	return bytes_of(trailer, sizeof(trailer));
 }
 
-void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
-			   uint64_t request_id, struct results_chunk chunk, struct outbox *outbox)
+void results_request_chunk(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
+			   struct results_chunk chunk, struct outbox *outbox)
 {
-	const struct output_request request = {.attempt = chunk.attempt,
-					       .offset[STREAM_OUT] = chunk.offset,
-					       .results = true,
-					       .use = chunk.use};
+	const struct output_request args = {.attempt = chunk.attempt,
+					    .offset[STREAM_OUT] = chunk.offset,
+					    .results = true,
+					    .use = chunk.use};
+	const struct bytes encoded = OUTBOX_ENCODE(outbox, output_request_encode, &args);
+	const struct rpc_request request = {.method = RPC_OUTPUT,
+					    .node = chunk.worker,
+					    .uid = UINT32_MAX,
+					    .arguments = encoded};
 
-	outbox_request(outbox, worker, purpose, request_id, RPC_OUTPUT,
-		       OUTBOX_ENCODE(outbox, output_request_encode, &request));
+	outbox_send_request(outbox, to, purpose, request_id, &request);
 }

@@ -78,14 +78,15 @@ bool results_page_is_single(const struct results_page *page, uint32_t cursor);
 struct bytes results_trailer(void);
 
 struct results_chunk {
+	struct id worker;
 	struct attempt attempt;
 	uint64_t offset;
 	enum results_use use;
 };
 
-/* A scheduler's own request to a worker. */
-void results_request_chunk(const struct peer *worker, enum link_purpose purpose,
-			   uint64_t request_id, struct results_chunk chunk, struct outbox *outbox);
+/* A scheduler's own request. `to` is the worker, or a scheduler that forwards to it. */
+void results_request_chunk(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
+			   struct results_chunk chunk, struct outbox *outbox);
 
 /* Whether an unreachable worker is not worth waiting for: that of a lost attempt may never return. */
 static inline bool results_reader_gives_up(const struct results_reader *reader)

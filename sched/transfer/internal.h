@@ -229,8 +229,8 @@ void scan_turn(struct transfer *t);
 uint64_t scan_deadline_us(const struct transfer *t);
 
 /* --- result_call.c: requests for chunks --- */
-/* Ask a worker for a chunk, without marking the results as fetched. */
-void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
+/* Ask the worker for a chunk, through `to`, without marking the results as fetched. */
+void result_call_worker(const struct peer *to, const struct result_copy *copy, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox);
 /* Whether `event` is the response of `peer` to that request. */
 bool result_call_matches(const struct event *event, const struct peer *peer, uint64_t request_id,

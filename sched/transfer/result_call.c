@@ -2,11 +2,12 @@
 #include "sched/api/results_reader.h"
 #include "sched/transfer/internal.h"
 
-void result_call_worker(const struct peer *worker, struct attempt attempt, uint64_t offset,
+void result_call_worker(const struct peer *to, const struct result_copy *copy, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox)
 {
-	results_request_chunk(worker, PURPOSE_BULK, request_id,
-			      (struct results_chunk){attempt, offset, RESULTS_COPY}, outbox);
+	const struct results_chunk chunk = {copy->worker, copy->attempt, offset, RESULTS_COPY};
+
+	results_request_chunk(to, PURPOSE_BULK, request_id, chunk, outbox);
 }
 
 bool result_call_matches(const struct event *event, const struct peer *peer, uint64_t request_id,

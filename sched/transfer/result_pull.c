@@ -36,7 +36,7 @@ struct result_pull {
 	bool was_read;            /* the worker has been asked */
 	bool may_be_elsewhere;    /* a scheduler could not say whether it has the blob */
 	bool is_probe;            /* only the last byte is read, because the hash is known */
-	struct peer_round worker; /* of one peer */
+	struct peer_round route;  /* the worker, then each scheduler that could forward to it */
 	struct blob_writer *writer;
 	/* Both are 0 until the first chunk, and may shrink with the last. */
 	uint64_t file_size;
@@ -102,16 +102,33 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
+static bool is_forwarded(const struct result_pull *pull)
+{
+	return !id_equal(pull->route.peer.id, pull->task.copy.worker);
+}
+
+static void try_next_route(struct transfer *t, struct result_pull *pull)
+{
+	pull->in_flight = 0;
+	pull->requested = pull->received;
+	if (!t->config.locate(t->config.context, pull->task.copy.worker, &(struct peer){0}) ||
+	    !peer_round_next(t, &pull->route))
+		fail_pull(t, pull, COPY_UNREACHABLE);
+}
+
 static void send_reads(struct transfer *t, struct result_pull *pull)
 {
+	/* The chunks of all pulls must fit the send queue of one scheduler that forwards them. */
+	const uint32_t window = is_forwarded(pull) ? 1 : FETCH_WINDOW;
+
 	while (pull->phase == PULL_READING &&
 	       (pull->size == 0 ? pull->in_flight == 0 : pull->requested < pull->file_size) &&
-	       pull->in_flight + (pull->writer ? pull->writer->unwritten : 0) < FETCH_WINDOW) {
+	       pull->in_flight + (pull->writer ? pull->writer->unwritten : 0) < window) {
 		pull->request_ids[pull->in_flight++] = ++t->last_serial;
-		result_call_worker(&pull->worker.peer, pull->task.copy.attempt, pull->requested,
+		result_call_worker(&pull->route.peer, &pull->task.copy, pull->requested,
 				   t->last_serial, t->outbox);
 		pull->requested += FILE_CHUNK_MAX;
-		pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
+		pull->route.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	}
 }
 
@@ -128,8 +145,9 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	pull->file_size = pull->size = pull->is_probe ? known_size : 0;
 	pull->received = pull->requested = pull->is_probe ? known_size - 1 : 0;
 	pull->in_flight = 0;
+	pull->route = (struct peer_round){.left = t->scheduler_count};
 	crypto_generichash_init(&pull->hash, NULL, 0, BLOB_HASH_SIZE);
-	if (t->config.locate(t->config.context, pull->task.copy.worker, &pull->worker.peer))
+	if (t->config.locate(t->config.context, pull->task.copy.worker, &pull->route.peer))
 		send_reads(t, pull);
 	else
 		fail_pull(t, pull, COPY_UNREACHABLE);
@@ -238,16 +256,16 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 		failure = COPY_PENDING;
 	if (failure == COPY_PENDING && pull->size == 0)
 		failure = take_header(t, pull, data);
-	if (failure == COPY_DAMAGED) {
+	if (failure == COPY_DAMAGED)
 		fail_damaged(t, pull);
-		return;
-	}
-	if (failure != COPY_PENDING) {
+	else if (failure == COPY_UNREACHABLE && is_forwarded(pull))
+		try_next_route(t, pull);
+	else if (failure != COPY_PENDING)
 		fail_pull(t, pull, failure);
+	if (failure != COPY_PENDING)
 		return;
-	}
 	REMOVE_AT(pull->request_ids, pull->in_flight, 0);
-	pull->worker.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	pull->route.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	store_chunk(pull, data, t->outbox);
 	if (pull->received == pull->file_size) {
 		pull->in_flight = 0;
@@ -261,9 +279,9 @@ void result_pulls_step(struct transfer *t, const struct event *event)
 
 	for (struct result_pull *pull = t->result_pulls; pull; pull = pull->next) {
 		blob_writer_step(pull->writer, event, t->outbox);
-		peer_round_check_loss(&pull->worker, event);
+		peer_round_check_loss(&pull->route, event);
 		for (uint32_t i = 0; i < pull->in_flight; i++) {
-			if (!result_call_matches(event, &pull->worker.peer, pull->request_ids[i],
+			if (!result_call_matches(event, &pull->route.peer, pull->request_ids[i],
 						 &response))
 				continue;
 			if (i == 0) {
@@ -322,15 +340,15 @@ static void advance(struct transfer *t, struct result_pull *pull)
 		close_writer(pull, t->outbox);
 		pull->phase = PULL_WAITING;
 		pull->in_flight = 0;
-		pull->worker.deadline_us =
+		pull->route.deadline_us =
 			t->now_us + (written == BLOB_DISK_FAILED ? DISK_RETRY_US : RETRY_US);
-	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->worker.deadline_us) {
+	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->route.deadline_us) {
 		begin_reading(t, pull);
 	} else if (written != BLOB_PENDING) {
 		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
 		begin_reading(t, pull);
-	} else if (pull->in_flight > 0 && t->now_us >= pull->worker.deadline_us) {
-		fail_pull(t, pull, COPY_UNREACHABLE);
+	} else if (pull->in_flight > 0 && t->now_us >= pull->route.deadline_us) {
+		try_next_route(t, pull);
 	}
 	if (pull->phase == PULL_CONFIRMING)
 		confirm(t, pull);
@@ -408,7 +426,7 @@ uint64_t result_pulls_deadline_us(const struct transfer *t)
 
 	for (const struct result_pull *pull = t->result_pulls; pull; pull = pull->next)
 		if (pull->in_flight > 0 || pull->phase == PULL_WAITING)
-			due_us = min_u64(due_us, pull->worker.deadline_us);
+			due_us = min_u64(due_us, pull->route.deadline_us);
 	return due_us;
 }
 

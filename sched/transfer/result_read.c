@@ -99,7 +99,7 @@ static void try_next_source(struct transfer *t, struct result_read *read)
 		read->source = SOURCE_WORKER;
 		read->round.failed = false;
 		read->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
-		result_call_worker(&read->round.peer, read->copy.attempt, read->offset, read->token,
+		result_call_worker(&read->round.peer, &read->copy, read->offset, read->token,
 				   t->outbox);
 	} else {
 		fail_read(t, read, COPY_UNREACHABLE);

@@ -148,11 +148,10 @@ static void tell_worker(const struct director *d, const struct result_copy *copy
 			enum results_use use)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
+	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use};
 
 	if (worker && copy->blob.size > 0)
-		results_request_chunk(
-			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){copy->attempt, copy->blob.size - 1, use}, d->outbox);
+		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
 void result_copies_locate(const struct director *d, const struct job *job,
