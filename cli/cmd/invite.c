@@ -78,7 +78,7 @@ static int take_role_flag(struct command_context *ctx, uint8_t *role)
 	for (int i = 0; i < ctx->argc; i++)
 		if (!strcmp(ctx->argv[i], "--role"))
 			i++;
-		else if (strncmp(ctx->argv[i], "--role=", strlen("--role=")) != 0)
+		else if (!text_has_prefix(ctx->argv[i], "--role="))
 			words[count++] = ctx->argv[i];
 	const bool loaded = settings_reload(ctx->config, ctx->line->root, count, words, error);
 

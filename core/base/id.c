@@ -24,6 +24,11 @@ int id_cmp(struct id a, struct id b)
 	return (order > 0) - (order < 0);
 }
 
+int id_compare(const void *a, const void *b)
+{
+	return id_cmp(*(const struct id *)a, *(const struct id *)b);
+}
+
 uint64_t id_hash(struct id id)
 {
 	return get_u64(id.b);

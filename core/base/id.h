@@ -38,6 +38,7 @@ static inline bool id_is_none(struct id id)
 
 bool ids_contain(const struct id *ids, uint32_t count, struct id id);
 int id_cmp(struct id a, struct id b);
+int id_compare(const void *a, const void *b); /* for bsearch() and tsearch() */
 /* The first 8 bytes, which are already random enough for a hash table. */
 uint64_t id_hash(struct id id);
 struct id id_from_key(const uint8_t public_key[32]);

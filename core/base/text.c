@@ -386,3 +386,8 @@ void text_append_item(char *list, size_t size, const char *separator, const char
 {
 	text_append(list, size, "%s%s", list[0] ? separator : "", item);
 }
+
+bool text_has_prefix(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}

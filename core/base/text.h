@@ -29,6 +29,8 @@ MUST_USE enum err text_to_millicores(const char *text, uint64_t *out);
  * second. Rejects times before 1970. */
 MUST_USE enum err text_to_time(const char *text, uint64_t *out_us);
 
+bool text_has_prefix(const char *text, const char *prefix);
+
 struct text_short {
 	char s[32];
 };

@@ -138,7 +138,7 @@ static void add_regional_endpoint(const struct aws_identity *a, enum aws_api api
 		strncmp(a->region, "us-gov-", 7) == 0 && api != AWS_API_ECS && !dual_stack;
 	size_t i = 0;
 
-	while (strncmp(a->region, partitions[i].prefix, strlen(partitions[i].prefix)) != 0)
+	while (!text_has_prefix(a->region, partitions[i].prefix))
 		i++;
 	url_add(out, "https://");
 	url_add(out, api_names[api]);

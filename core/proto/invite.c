@@ -168,8 +168,8 @@ enum err invite_parse(const char *text, struct invite *out)
 
 	if (strncmp(text, "wi", 2) != 0)
 		return ERR_MALFORMED;
-	result.is_secure = strncmp(text, SECURE_PREFIX, strlen(SECURE_PREFIX)) == 0;
-	if (!result.is_secure && strncmp(text, INVITE_PREFIX, strlen(INVITE_PREFIX)) != 0)
+	result.is_secure = text_has_prefix(text, SECURE_PREFIX);
+	if (!result.is_secure && !text_has_prefix(text, INVITE_PREFIX))
 		return ERR_VERSION;
 	text += strlen(INVITE_PREFIX);
 

@@ -9,15 +9,10 @@
 #include "core/base/must.h"
 #include "core/proto/node_info.h"
 
-static int compare_ids(const void *a, const void *b)
-{
-	return id_cmp(*(const struct id *)a, *(const struct id *)b);
-}
-
 bool trust_is_revoked(const struct trust *trust, struct id node)
 {
 	return trust != NULL && trust->revoked_count > 0 &&
-	       bsearch(&node, trust->revoked, trust->revoked_count, sizeof(node), compare_ids);
+	       bsearch(&node, trust->revoked, trust->revoked_count, sizeof(node), id_compare);
 }
 
 bool trust_grants_roles(const struct certificate *certificate, uint32_t roles)

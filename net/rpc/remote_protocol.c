@@ -44,7 +44,7 @@ static const char *parse_address(char *text, char out[REMOTE_ADDRESS_SIZE])
 	struct in6_addr ip;
 	uint32_t port;
 
-	if (!strncmp(text, SCHEME, strlen(SCHEME))) {
+	if (text_has_prefix(text, SCHEME)) {
 		text += strlen(SCHEME);
 		port_text = "443";
 	} else if (strstr(text, "://")) {

@@ -168,7 +168,7 @@ static bool relay_stderr(struct https_child *child)
 	if (len <= 0)
 		return false;
 	text[len - (text[len - 1] == '\n')] = '\0';
-	bool is_info = strncmp(text, HTTPS_INFO_PREFIX, strlen(HTTPS_INFO_PREFIX)) == 0;
+	bool is_info = text_has_prefix(text, HTTPS_INFO_PREFIX);
 
 	log_line(child->supervisor, is_info ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, HELPER_NAME ": %s",
 		 text + (is_info ? strlen(HTTPS_INFO_PREFIX) : 0));
@@ -263,7 +263,7 @@ static char **select_environment(void)
 
 	for (char **variable = environ; *variable; variable++)
 		for (const char *const *prefix = prefixes; *prefix; prefix++)
-			if (strncmp(*variable, *prefix, strlen(*prefix)) == 0)
+			if (text_has_prefix(*variable, *prefix))
 				out[count++] = *variable;
 	return out;
 }

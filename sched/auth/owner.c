@@ -40,7 +40,7 @@ struct owner owner_of_caller(const struct kv *map, const struct principal *calle
 
 static bool skip_prefix(const char **text, const char *prefix)
 {
-	const bool found = strncmp(*text, prefix, strlen(prefix)) == 0;
+	const bool found = text_has_prefix(*text, prefix);
 
 	*text += found ? strlen(prefix) : 0;
 	return found;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "core/proto/rpc.h"
+#include "core/base/text.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -20,16 +20,11 @@ const char *const end_cause_names[] = {
 	[END_CAUSE_NONE] = NULL,
 };
 
-static bool reason_starts_with(const struct job *job, const char *prefix)
-{
-	return strncmp(job->reason, prefix, strlen(prefix)) == 0;
-}
-
 /* Archiving replaces the state, and then only the reason still names it. */
 static bool ended_as(const struct job *job, enum job_state state)
 {
 	return job->state == state ||
-	       (job->state == JOB_DONE && reason_starts_with(job, job_state_name(state)));
+	       (job->state == JOB_DONE && text_has_prefix(job->reason, job_state_name(state)));
 }
 
 enum end_cause job_end_cause(const struct job *job)

@@ -19,11 +19,6 @@ static void unpack_argv(struct unpack *u, struct keeper_message *out)
 	out->spawn.options = (struct exec_options){0}; /* an older agent omits them */
 }
 
-static void pack_options(struct pack *p, const struct keeper_message *message)
-{
-	exec_options_encode(p, &message->spawn.options, message->spawn.argv);
-}
-
 static void unpack_options(struct unpack *u, struct keeper_message *out)
 {
 	struct bytes command = {0};
@@ -40,7 +35,9 @@ static void unpack_options(struct unpack *u, struct keeper_message *out)
 }
 
 CODEC_TYPE(argv, struct keeper_message, pack_argv, unpack_argv);
-CODEC_TYPE(options, struct keeper_message, pack_options, unpack_options);
+CODEC_ADAPTERS(options, struct keeper_message,
+	       exec_options_encode(p, &value->spawn.options, value->spawn.argv),
+	       unpack_options(u, value));
 CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value),
 	       *value = unpack_strings(u, 0, JOB_ARGUMENTS_MAX));
 

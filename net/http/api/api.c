@@ -96,7 +96,7 @@ void api_handle(struct exchange *x)
 {
 	struct bytes parameter = {0};
 
-	if (strcmp(x->path, "/") == 0 || strncmp(x->path, "/assets/", strlen("/assets/")) == 0) {
+	if (strcmp(x->path, "/") == 0 || text_has_prefix(x->path, "/assets/")) {
 		if (strcmp(x->method, "GET") == 0)
 			builtin_asset(x);
 		else

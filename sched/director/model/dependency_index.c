@@ -8,24 +8,19 @@
 #include "core/base/must.h"
 #include "sched/proto/job_inputs.h"
 
-_Static_assert(offsetof(struct dependent, job) == 0, "compare_ids reads the first field");
-_Static_assert(offsetof(struct prerequisite, job) == 0, "compare_ids reads the first field");
-
-static int compare_ids(const void *a, const void *b)
-{
-	return id_cmp(*(const struct id *)a, *(const struct id *)b);
-}
+_Static_assert(offsetof(struct dependent, job) == 0, "id_compare reads the first field");
+_Static_assert(offsetof(struct prerequisite, job) == 0, "id_compare reads the first field");
 
 static void *tree_find(void *const *root, struct id id)
 {
-	void *const *found = tfind(&id, root, compare_ids);
+	void *const *found = tfind(&id, root, id_compare);
 
 	return found ? *found : NULL;
 }
 
 static void tree_insert(void **root, void *item)
 {
-	void *added = tsearch(item, root, compare_ids);
+	void *added = tsearch(item, root, id_compare);
 
 	must(added && *(void **)added == item);
 }
@@ -61,7 +56,7 @@ static void remove_edge(struct dependency_index *index, struct dependency_edge *
 	TAILQ_REMOVE(&prerequisite->edges, edge, link);
 	if (!TAILQ_EMPTY(&prerequisite->edges))
 		return;
-	tdelete(prerequisite, &index->prerequisites, compare_ids);
+	tdelete(prerequisite, &index->prerequisites, id_compare);
 	free(prerequisite);
 }
 
@@ -71,7 +66,7 @@ static void remove_dependent(struct dependency_index *index, struct dependent *d
 		TAILQ_REMOVE(&index->dirty, dependent, dirty_link);
 	while (dependent->edge_count > 0)
 		remove_edge(index, &dependent->edges[--dependent->edge_count]);
-	tdelete(dependent, &index->dependents, compare_ids);
+	tdelete(dependent, &index->dependents, id_compare);
 	free(dependent);
 	index->count--;
 }

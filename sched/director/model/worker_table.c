@@ -143,7 +143,7 @@ static uint32_t match(const struct worker_table *table, const char *text, bool b
 	must(text[0] != '\0');
 	for (uint32_t i = 0; i < table->count; i++) {
 		struct worker_entry *worker = table->entries[i];
-		bool matches = by_id ? strncmp(id_text(worker->id).s, text, strlen(text)) == 0
+		bool matches = by_id ? text_has_prefix(id_text(worker->id).s, text)
 				     : strcmp(worker->name, text) == 0;
 
 		if (matches && (!filter || filter(worker)) && count++ == 0)
