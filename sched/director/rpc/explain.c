@@ -147,6 +147,12 @@ static void describe_queued(const struct director *d, const struct job_entry *en
 		 start_us ? "; expected to start by " : "", start_us ? text_time(start_us).s : "");
 }
 
+static void describe_pending(const char *reason, char *out, size_t size)
+{
+	snprintf(out, size, text_has_prefix(reason, "waits ") ? "it %s" : "it is pending: %s",
+		 reason);
+}
+
 static void describe_job(const struct director *d, const struct job_entry *entry,
 			 const struct job *job, char *out, size_t size)
 {
@@ -169,7 +175,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 	else if (entry->next_step && !job_state_is_ended(job->state))
 		describe_parallel_steps(entry, job, out, size);
 	else if (job->state == JOB_PENDING)
-		snprintf(out, size, "it %s", wait_reason_pending(d, job, reason));
+		describe_pending(wait_reason_pending(d, job, reason), out, size);
 	else if (entry->worker && (unreachable = wait_reason_unreachable(d, entry, reason)))
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "; %s",
 			 job_state_name(job->state), worker_entry_name(entry->worker, name),
