@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/text.h"
+#include "core/proto/rpc.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/worker_protocol.h"
 
