@@ -146,8 +146,7 @@ int keys_change(struct command_context *ctx, enum keys_action action, struct id 
 static int match_quality(const struct table *nodes, uint32_t row, const char *text)
 {
 	if (strlen(text) >= ID_PREFIX_MIN &&
-	    strncmp(table_string(nodes, row, &keys_columns[KEYS_NODE_ID]).s, text, strlen(text)) ==
-		    0)
+	    text_has_prefix(table_string(nodes, row, &keys_columns[KEYS_NODE_ID]).s, text))
 		return 3;
 	if (!keys_cell_is(nodes, row, KEYS_NODE_NAME, text))
 		return 0;
