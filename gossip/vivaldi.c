@@ -172,9 +172,8 @@ void vivaldi_coordinate_decode(struct unpack *u, struct vivaldi_coordinate *out)
 
 enum err coordinate_response_encode(const struct vivaldi_coordinate *coordinate, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	vivaldi_coordinate_encode(&p, coordinate);
 	return pack_end(&p);
 }

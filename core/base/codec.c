@@ -156,9 +156,8 @@ void codec_pack(struct pack *p, const struct codec_field *table, const void *rec
 
 enum err codec_encode(const struct codec_field *table, const void *message, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	codec_pack(&p, table, message);
 	return pack_end(&p);
 }

@@ -6,11 +6,11 @@
 
 #include "core/base/must.h"
 
-void pack_init(struct pack *p, struct buffer *buffer)
+struct pack pack_to(struct buffer *buffer)
 {
 	must(buffer != NULL);
 
-	*p = (struct pack){.out = buffer, .start_len = buffer->len};
+	return (struct pack){.out = buffer, .start_len = buffer->len};
 }
 
 void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count)

@@ -81,7 +81,8 @@ struct pack {
 	size_t start_len; /* the buffer's length at pack_init */
 };
 
-void pack_init(struct pack *p, struct buffer *buffer);
+struct pack pack_to(struct buffer *buffer);
+#define pack_init(p, buffer) ((void)(*(p) = pack_to(buffer)))
 /* Start a message of `count` elements: pack_init(), then pack_array(). */
 void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count);
 enum err pack_err(const struct pack *p);

@@ -163,18 +163,16 @@ static void count_item(const struct pack *p, struct listing_cell *list)
 
 void cell_list_add_number(struct buffer *scratch, struct listing_cell *list, uint64_t value)
 {
-	struct pack p;
+	struct pack p = pack_to(scratch);
 
-	pack_init(&p, scratch);
 	pack_u64(&p, value);
 	count_item(&p, list);
 }
 
 void cell_list_add_text(struct buffer *scratch, struct listing_cell *list, struct bytes text)
 {
-	struct pack p;
+	struct pack p = pack_to(scratch);
 
-	pack_init(&p, scratch);
 	pack_text(&p, text);
 	count_item(&p, list);
 }

@@ -86,9 +86,8 @@ enum err identity_decode(struct bytes file, struct identity *identity)
 
 enum err identity_encode(const uint8_t seed[32], struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	secret_encode(&p, BYTES(IDENTITY_HEADER "\n"), seed);
 	return pack_end(&p);
 }

@@ -82,9 +82,8 @@ static void encode_signed_fields(struct pack *p, const struct node_info *info)
 enum err node_info_signed_bytes(const struct node_info *info, struct bytes cluster,
 				struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	pack_raw(&p, BYTES(SIGNATURE_DOMAIN));
 	pack_text(&p, cluster);
 	encode_signed_fields(&p, info);

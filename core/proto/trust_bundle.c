@@ -84,9 +84,8 @@ enum err trust_bundle_decode(struct bytes encoded, struct trust_bundle *out)
 static struct buffer signed_bytes(const struct trust_bundle *bundle)
 {
 	struct buffer text = BUFFER_INIT(TRUST_BUNDLE_MAX);
-	struct pack p;
+	struct pack p = pack_to(&text);
 
-	pack_init(&p, &text);
 	pack_str(&p, "witan-trust-bundle-1");
 	pack_signed_fields(&p, bundle);
 	must_ok(pack_end(&p));

@@ -105,9 +105,8 @@ static void serve_invited(struct node *n, const struct event *event,
 static void refer_to_director(const struct node *n, const struct event *event)
 {
 	AUTO_BUFFER body = BUFFER_INIT(ADDR_TEXT_LEN);
-	struct pack p;
+	struct pack p = pack_to(&body);
 
-	pack_init(&p, &body);
 	pack_addr(&p, routing_director_peer(n).addr);
 	must_ok(pack_end(&p));
 	router_respond(event, EXIT_UNAVAILABLE, buffer_bytes(&body),

@@ -251,9 +251,8 @@ struct event_handlers *user_events_find_watcher(struct user_events *state, uint6
 
 static enum err encode_event(const struct user_event *event, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	user_event_encode(&p, event);
 	return pack_end(&p);
 }

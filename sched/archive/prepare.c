@@ -84,9 +84,8 @@ static enum outcome encode_manifest(const struct listing *listing, const struct 
 				    struct buffer *out)
 {
 	char target[PATH_MAX];
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	for (uint32_t i = 0; i < listing->count; i++) {
 		const struct listed_entry *listed = &listing->entries[i];
 		const struct file_version *version = &listed->version;

@@ -223,9 +223,8 @@ void owner_limits_unpack(struct unpack *u, struct owner_limits *out)
 
 enum err owner_limits_encode(const struct owner_limits *limits, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	owner_limits_pack(&p, limits);
 	return pack_end(&p);
 }

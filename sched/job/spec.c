@@ -33,9 +33,8 @@ enum { TAG_COMMAND = 1, TAG_STEPS, TAG_LIMIT = 64 };
 
 static enum err encode_strings(const char *const *strings, uint32_t count, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_to(out);
 
-	pack_init(&p, out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++)
 		pack_str(&p, strings[i]);
