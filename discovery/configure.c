@@ -11,13 +11,6 @@
 #include "discovery/gcp.h"
 #include "discovery/kubernetes.h"
 
-static const char *env_or_empty(const char *(*get_env)(const char *name), const char *name)
-{
-	const char *value = get_env(name);
-
-	return value ? value : "";
-}
-
 static struct discovery_provider configure_aws(const struct config *config,
 					       const char *(*get_env)(const char *name))
 {

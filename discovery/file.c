@@ -49,14 +49,13 @@ enum err seed_file_parse(struct bytes text, uint16_t port, uint64_t rng_seed,
 			 struct host_spec list[SEEDS_MAX], uint32_t *count, uint32_t *error_line)
 {
 	struct host_sample sample = {.list = list};
-	struct buffer normalized;
+	AUTO_BUFFER normalized = {0};
 	bool valid = text_file_copy(text, &normalized) == NULL;
 	uint32_t line_number = valid ? 0 : 1;
 
 	rng_init(&sample.rng, rng_seed);
 	for (text = buffer_bytes(&normalized); valid && text.len > 0; line_number++)
 		valid = add_line(&sample, bytes_split(text, '\n', &text), port);
-	buffer_fini(&normalized);
 	if (!valid) {
 		*error_line = line_number;
 		return ERR_MALFORMED;

@@ -364,11 +364,10 @@ static void print_block(struct member_log *log, const char *cause, struct member
 			struct outbox *outbox)
 {
 	char line[MEMBER_LOG_CAUSE_MAX + LINE_MAX], fields[MEMBER_LOG_CAUSE_MAX + LINE_MAX];
-	struct buffer text;
+	AUTO_BUFFER text = BUFFER_INIT(sizeof(line) * 4 + (size_t)LINE_MAX * count);
 
 	if (count > 0)
 		qsort(rows, count, sizeof(*rows), row_cmp);
-	buffer_init(&text, sizeof(line) * 4 + (size_t)LINE_MAX * count);
 	snprintf(line, sizeof(line), "%s: %s\nMembers {size:%u, ver:%" PRIu64 "} [\n",
 		 view_name(log->view), cause, (unsigned)size, log->version);
 	append(&text, line);
@@ -386,7 +385,6 @@ static void print_block(struct member_log *log, const char *cause, struct member
 		 "\nWITAN_CHANGE=%s\n",
 		 view_name(log->view), (unsigned)size, log->version, cause);
 	outbox_log_entry(outbox, LOG_LEVEL_INFO, fields, (const char *)text.data);
-	buffer_fini(&text);
 }
 
 void member_log_print_all(struct member_log *log, const char *cause,

@@ -163,12 +163,10 @@ struct cached_node_info *node_info_cache_acquire(struct node_info_cache *cache, 
 
 static uint16_t encoded_length(const struct node_info *info)
 {
-	struct buffer encoded = BUFFER_INIT(NODE_INFO_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(NODE_INFO_MAX);
 
 	must_ok(node_info_encode(info, &encoded));
-	const uint16_t len = (uint16_t)encoded.len;
-	buffer_fini(&encoded);
-	return len;
+	return (uint16_t)encoded.len;
 }
 
 struct cached_node_info *node_info_cache_intern(struct node_info_cache *cache,

@@ -127,14 +127,11 @@ static enum err encode_state(const struct swim *s, uint32_t slot, struct buffer 
 enum err swim_encode_node_info(const struct cached_node_info *cached, struct buffer *out)
 {
 	struct node_info info;
-	struct buffer encoded = BUFFER_INIT(NODE_INFO_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(NODE_INFO_MAX);
 
 	node_info_cache_expand(cached, &info);
-	enum err err = node_info_encode(&info, &encoded);
-	must(err == OK);
-	err = message_encode_node_info(out, buffer_bytes(&encoded));
-	buffer_fini(&encoded);
-	return err;
+	must_ok(node_info_encode(&info, &encoded));
+	return message_encode_node_info(out, buffer_bytes(&encoded));
 }
 
 static enum err encode_member(const struct swim *s, uint32_t slot, bool with_info,

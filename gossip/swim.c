@@ -373,7 +373,7 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	struct member_leave leave = {
 		.id = self->info->id, .boot = self->boot, .incarnation = self->incarnation};
 	struct leave_signature *signature;
-	struct buffer signed_bytes = BUFFER_INIT(256);
+	AUTO_BUFFER signed_bytes = BUFFER_INIT(256);
 
 	if (s->leaving)
 		return;
@@ -383,7 +383,6 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	signature = must_malloc(sizeof(*signature));
 	must_ok(message_leave_signed_bytes(&leave, s->cluster_id, &signed_bytes));
 	identity_sign(s->identity, buffer_bytes(&signed_bytes), signature->signature);
-	buffer_fini(&signed_bytes);
 	member_table_set_state(&s->members, s->self_slot, MEMBER_LEFT, self->boot,
 			       self->incarnation, &s->rng, now_us);
 	self->leave = signature;

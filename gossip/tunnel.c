@@ -66,13 +66,12 @@ void tunnel_send(struct swim *s, struct addr to, struct bytes body)
 	}
 	const uint8_t header = (uint8_t)(s->view | FLAG_DATAGRAM |
 					 (s->tunnel.udp_blocked ? FLAG_SENDER_BLOCKED : 0));
-	struct buffer frame = BUFFER_INIT(1 + body.len);
+	AUTO_BUFFER frame = BUFFER_INIT(1 + body.len);
 
 	buffer_must_append(&frame, bytes_of(&header, 1));
 	buffer_must_append(&frame, body);
 	outbox_frame(s->outbox, &(struct peer){.addr = to}, PURPOSE_GOSSIP, FRAME_GOSSIP, 0,
 		     buffer_bytes(&frame));
-	buffer_fini(&frame);
 }
 
 /* A frame for a bare address uses the sender's own connection, so its peer has the RPC port. */

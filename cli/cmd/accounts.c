@@ -50,7 +50,7 @@ int accounts_run_link(struct command_context *ctx)
 	const char *text = ctx->line->arguments[1];
 	struct link_request request = {0};
 	struct access_request login;
-	struct buffer account;
+	AUTO_BUFFER account = {0};
 	int code = access_prepare(ctx, NULL, &login);
 
 	if (code != EXIT_OK)
@@ -63,7 +63,6 @@ int accounts_run_link(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = access_call_encoded(ctx, RPC_USER_LINK,
 					   ARGUMENTS(link_request_encode, &request));
-	buffer_fini(&account);
 	return code;
 }
 
@@ -71,7 +70,7 @@ static int run_change(struct command_context *ctx)
 {
 	struct login_node_request request = {
 		.action = (enum login_node_action)ctx->line->command->action};
-	struct buffer users;
+	AUTO_BUFFER users = {0};
 	int code = accounts_parse(ctx, ctx->line->arguments[1], &users);
 
 	request.users = buffer_bytes(&users);
@@ -80,7 +79,6 @@ static int run_change(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = access_call_encoded(ctx, RPC_LOGIN_NODE_CHANGE,
 					   ARGUMENTS(login_node_request_encode, &request));
-	buffer_fini(&users);
 	return code;
 }
 

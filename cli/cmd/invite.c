@@ -179,7 +179,7 @@ static int run_create(struct command_context *ctx)
 	struct invite invite = {0};
 	char text[INVITE_TEXT_MAX];
 	const char *login_users = option_value(ctx->line, "--login-users");
-	struct buffer users;
+	AUTO_BUFFER users = {0};
 	int code = accounts_parse(ctx, login_users ? login_users : "", &users);
 
 	request.login_users = buffer_bytes(&users);
@@ -210,7 +210,6 @@ static int run_create(struct command_context *ctx)
 		must_ok(invite_format(&invite, text));
 		puts(text);
 	}
-	buffer_fini(&users);
 	sodium_memzero(&invite, sizeof(invite));
 	sodium_memzero(text, sizeof(text));
 	return code;

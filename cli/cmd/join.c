@@ -477,7 +477,7 @@ static int check_view(const struct join *join, const struct port_check_local *lo
 static int check_ports(const struct join *join, struct port_check_local *local)
 {
 	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");
-	struct buffer status = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
 	struct remote remote;
 
 	enum connect_result result =
@@ -488,7 +488,6 @@ static int check_ports(const struct join *join, struct port_check_local *local)
 	int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			       &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
-	buffer_fini(&status);
 	if (code != EXIT_OK)
 		fail(code, "cannot get the status of %s: %s", addr_text(join->contact).s,
 		     remote.error);

@@ -233,7 +233,7 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	struct follow_options parent = *options;
 	struct follow_result elements = {0};
 	struct job_array range = {0};
-	struct buffer indexes = {0};
+	AUTO_BUFFER indexes = {0};
 	struct element_counts counts = {0};
 	int code = fetch_range(c, options->job, &indexes, &range, &counts);
 
@@ -248,7 +248,6 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	/* An array that ended at max_failures has elements that never had any output. */
 	if (code == EXIT_OK && elements.output_lost)
 		(void)fetch_range(c, options->job, &indexes, &range, &counts);
-	buffer_fini(&indexes);
 	if (code != EXIT_OK || elements.stdout_closed) {
 		*out = elements;
 		return code;

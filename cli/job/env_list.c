@@ -58,7 +58,7 @@ int env_list_encode(const struct command_line *line, struct buffer *out)
 
 int env_list_check(const struct job_spec *spec)
 {
-	struct buffer text;
+	AUTO_BUFFER text = {0};
 	const int code = job_variables_check(spec, &text) ? EXIT_OK : EXIT_USAGE;
 
 	for (struct bytes rest = buffer_bytes(&text); rest.len > 0;) {
@@ -66,6 +66,5 @@ int env_list_check(const struct job_spec *spec)
 
 		fail(code, "%s%.*s", code == EXIT_OK ? "warning: " : "", BYTES_ARG(line));
 	}
-	buffer_fini(&text);
 	return code;
 }

@@ -92,21 +92,18 @@ static bool decode(struct bytes content, struct event_queue *queue)
 
 static int load(struct state_file *file, struct event_queue *queue)
 {
-	struct buffer content = BUFFER_INIT(FILE_SIZE_MAX);
-	int code = EXIT_OK;
-
+	AUTO_BUFFER content = BUFFER_INIT(FILE_SIZE_MAX);
 	const enum err err = file_read(file->path, &content);
 
 	file->exists = err != ERR_NOT_FOUND;
 	if (file->exists && err != OK && err != ERR_TOO_BIG)
-		code = fail(EXIT_ERROR, "cannot read %s: %s", file->path, err_text(err));
-	else if (file->exists && (err != OK || !decode(buffer_bytes(&content), queue)))
-		code = fail(EXIT_CONFIG,
+		return fail(EXIT_ERROR, "cannot read %s: %s", file->path, err_text(err));
+	if (file->exists && (err != OK || !decode(buffer_bytes(&content), queue)))
+		return fail(EXIT_CONFIG,
 			    "%s is damaged, or is not the state of a job watcher; without that "
 			    "file, the watcher reports only what happens from then on",
 			    file->path);
-	buffer_fini(&content);
-	return code;
+	return EXIT_OK;
 }
 
 int state_file_open(struct state_file *file, struct event_queue *queue)
@@ -131,7 +128,7 @@ void state_file_close(struct state_file *file)
 static enum err encode(const struct event_queue *queue, struct buffer *out)
 {
 	const struct queued_event *item = TAILQ_FIRST(&queue->events);
-	struct buffer events = BUFFER_INIT(FILE_SIZE_MAX);
+	AUTO_BUFFER events = BUFFER_INIT(FILE_SIZE_MAX);
 	enum err err = buffer_append(out, FIRST_LINE);
 
 	for (; item && err == OK; item = TAILQ_NEXT(item, link))
@@ -141,7 +138,6 @@ static enum err encode(const struct event_queue *queue, struct buffer *out)
 
 	if (err == OK)
 		err = job_events_page_encode(&page, out);
-	buffer_fini(&events);
 	return err;
 }
 

@@ -3,7 +3,7 @@
 
 #include <strings.h>
 
-static const char *env_or_empty(const char *(*get_env)(const char *name), const char *name)
+const char *env_or_empty(const char *(*get_env)(const char *name), const char *name)
 {
 	const char *value = get_env(name);
 

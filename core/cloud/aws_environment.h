@@ -26,5 +26,6 @@ struct aws_environment {
 	bool has_profile;                   /* AWS_PROFILE or AWS_SHARED_CREDENTIALS_FILE */
 };
 
+const char *env_or_empty(const char *(*get_env)(const char *name), const char *name);
 struct aws_environment aws_environment_read(const struct config *config,
 					    const char *(*get_env)(const char *name));

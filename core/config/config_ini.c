@@ -107,12 +107,11 @@ static enum err parse_file(struct config *c, const char *path, struct bytes text
 {
 	struct file_reader reader = {
 		.config = c, .path = path, .skips_unknown = skips_unknown, .error = error};
-	struct buffer normalized;
+	AUTO_BUFFER normalized = {0};
 	const char *problem = text_file_copy(text, &normalized);
 	enum err err = problem ? config_error(error, path, "%s", problem)
 			       : ini_read(buffer_bytes(&normalized), visit_entry, &reader);
 
-	buffer_fini(&normalized);
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
 	return err;
 }

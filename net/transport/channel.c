@@ -263,7 +263,7 @@ static bool accept_enrolment(struct channel *c, uint32_t key_id, struct cluster_
 static enum err read_initiation(struct channel *c)
 {
 	struct bytes body = record_body(c);
-	struct buffer payload;
+	AUTO_BUFFER payload = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX); /* the first payload is ignored */
 
 	if (body.len < 1)
 		return ERR_TRUNCATED;
@@ -284,12 +284,9 @@ static enum err read_initiation(struct channel *c)
 
 	c->used_secondary_key = !c->enrolment && key != c->self->keyring->keys;
 	start_noise(c, false, body.data, key);
-	buffer_init(&payload, CHANNEL_HANDSHAKE_MAX); /* the first payload is ignored */
-	enum err err = noise_read(
-		&c->handshake->noise,
-		bytes_of(body.data + CLEAR_HEADER_LEN, body.len - CLEAR_HEADER_LEN), &payload);
-	buffer_fini(&payload);
-	return err;
+	return noise_read(&c->handshake->noise,
+			  bytes_of(body.data + CLEAR_HEADER_LEN, body.len - CLEAR_HEADER_LEN),
+			  &payload);
 }
 
 enum err channel_dial(struct channel *c, const struct channel_self *self,

@@ -309,15 +309,13 @@ static bool take_prefix(struct bytes *from, size_t len, struct bytes *out)
 static enum err read_static(struct noise *n, struct bytes *message)
 {
 	struct bytes ciphertext;
-	struct buffer key;
+	AUTO_BUFFER key = BUFFER_INIT(DH_LEN + NOISE_TAG_LEN);
 
 	if (!take_prefix(message, DH_LEN + NOISE_TAG_LEN, &ciphertext))
 		return ERR_TRUNCATED;
-	buffer_init(&key, ciphertext.len);
 	enum err err = decrypt_and_hash(n, ciphertext, &key);
 	if (!err)
 		memcpy(n->peer_static, key.data, DH_LEN);
-	buffer_fini(&key);
 	return err;
 }
 

@@ -105,14 +105,13 @@ static void fail_pending(struct lane *lane, enum err err, const char *error)
 {
 	uint64_t pending_tokens[FETCHES_MAX];
 	const uint32_t count = lane->pending_count;
-	struct buffer body;
+	AUTO_BUFFER body = {0};
 
 	memcpy(pending_tokens, lane->pending_tokens, sizeof(pending_tokens));
 	lane->pending_count = 0;
 	failure_encode(err, error, &body);
 	for (uint32_t i = 0; i < count; i++)
 		emit_response(lane, pending_tokens[i], buffer_bytes(&body));
-	buffer_fini(&body);
 }
 
 static void handle_child_exit(struct child *child)

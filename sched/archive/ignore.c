@@ -102,7 +102,7 @@ bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t
 {
 	static char data[IGNORE_BYTES_MAX + 1];
 	char path[PATH_MAX + sizeof(IGNORE_FILE)];
-	struct buffer text;
+	AUTO_BUFFER text = BUFFER_INIT(2 * sizeof(data));
 
 	snprintf(path, sizeof(path), "%s/" IGNORE_FILE, directory);
 	FILE *file = fopen(path, "re");
@@ -116,7 +116,6 @@ bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t
 	fclose(file);
 	if (len > IGNORE_BYTES_MAX)
 		return report("%s is larger than %u MiB", path, IGNORE_BYTES_MAX >> 20);
-	buffer_init(&text, 2 * sizeof(data));
 	const char *problem = buffer_append(&text, bytes_of(data, len)) == OK
 				      ? text_file_normalize(&text)
 				      : "out of memory";
@@ -125,7 +124,6 @@ bool ignore_rules_load(struct ignore_rules *rules, const char *directory, size_t
 		ok = report("%s: %s", path, problem);
 	if (ok)
 		add_rules(rules, path, buffer_bytes(&text), base_len, level);
-	buffer_fini(&text);
 	return ok;
 }
 

@@ -505,14 +505,13 @@ static bool read_inputs(struct builder *b, const json_t *input, struct job_input
 bool job_request_check_variables(struct api_call *call, const struct job_spec *spec,
 				 const char *field, json_t *warnings)
 {
-	struct buffer text;
+	AUTO_BUFFER text = {0};
 	const bool is_accepted = job_variables_check(spec, &text);
 
 	if (is_accepted)
 		value_append_lines(warnings, buffer_bytes(&text));
 	else
 		(void)api_fail(call, 400, field, "%.*s", BYTES_ARG(text));
-	buffer_fini(&text);
 	return is_accepted;
 }
 
