@@ -83,6 +83,11 @@ struct transfer {
 		struct id worker;
 		uint64_t until_us;
 	} readers[READERS_MAX];
+	struct forwarder {
+		struct id worker;
+		struct peer peer; /* a scheduler through which its results could be read */
+		uint64_t until_us;
+	} forwarders[FORWARDERS_MAX]; /* by a hash of the worker */
 };
 
 static inline void begin_call(struct transfer *t, uint64_t now_us, struct outbox *outbox)

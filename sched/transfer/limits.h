@@ -48,7 +48,8 @@
 #define OVER_LIMIT_OWNERS_MAX 16u
 
 /* Workers that read large blobs from one scheduler at a time, which bounds its send queues. */
-#define READERS_MAX 16u
+#define READERS_MAX    16u
+#define FORWARDERS_MAX 64u /* cached routes to workers that the director cannot reach */
 /* Disk reads in flight for them and for other schedulers. */
 #define READS_MAX 96u
 

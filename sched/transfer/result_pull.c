@@ -1,7 +1,7 @@
 /* The director's copy of a result archive. It reads the archive from its worker into a blob, and has
  * a second scheduler confirm that. An archive that does not fit is only hashed, so that dependents
  * can still verify it. Either way it must match its own footer, or damage on the worker would get a
- * valid hash.
+ * valid hash. If the worker cannot be reached, another scheduler forwards the reads.
  *
  *     READING -> STORING -> CONFIRMING -> ENDED        a known blob begins at CONFIRMING, and goes
  *        |                                  ^          to READING if no scheduler has it
@@ -22,6 +22,8 @@
 /* A checkpoint waits this long for disk space, or for recent uploads to become evictable. */
 #define ROOM_WAIT_US  (90 * SECOND_US)
 #define DISK_RETRY_US (5 * SECOND_US) /* each try can fill the disk again */
+/* After this time, pulls from a worker that needed forwarding try the direct link first again. */
+#define FORWARDER_TTL_US (30 * SECOND_US)
 
 enum pull_phase { PULL_WAITING, PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
 
@@ -36,6 +38,7 @@ struct result_pull {
 	bool was_read;            /* the worker has been asked */
 	bool may_be_elsewhere;    /* a scheduler could not say whether it has the blob */
 	bool is_probe;            /* only the last byte is read, because the hash is known */
+	bool skipped_direct_link; /* it has not been tried since the last chunk */
 	struct peer_round route;  /* the worker, then each scheduler that could forward to it */
 	struct blob_writer *writer;
 	/* Both are 0 until the first chunk, and may shrink with the last. */
@@ -107,13 +110,21 @@ static bool is_forwarded(const struct result_pull *pull)
 	return !id_equal(pull->route.peer.id, pull->task.copy.worker);
 }
 
+static struct forwarder *forwarder_slot(struct transfer *t, const struct result_pull *pull)
+{
+	return &t->forwarders[pull->task.copy.worker.b[0] % FORWARDERS_MAX];
+}
+
 static void try_next_route(struct transfer *t, struct result_pull *pull)
 {
+	const bool is_member =
+		t->config.locate(t->config.context, pull->task.copy.worker, &pull->route.peer);
+
 	pull->in_flight = 0;
 	pull->requested = pull->received;
-	if (!t->config.locate(t->config.context, pull->task.copy.worker, &(struct peer){0}) ||
-	    !peer_round_next(t, &pull->route))
+	if (!is_member || (!pull->skipped_direct_link && !peer_round_next(t, &pull->route)))
 		fail_pull(t, pull, COPY_UNREACHABLE);
+	pull->skipped_direct_link = false;
 }
 
 static void send_reads(struct transfer *t, struct result_pull *pull)
@@ -135,6 +146,7 @@ static void send_reads(struct transfer *t, struct result_pull *pull)
 static void begin_reading(struct transfer *t, struct result_pull *pull)
 {
 	const uint64_t known_size = pull->outcome.blob.size;
+	const struct forwarder *cached = forwarder_slot(t, pull);
 
 	close_writer(pull, t->outbox);
 	if (known_size > 0 && !has_room(t, pull, known_size))
@@ -147,10 +159,13 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	pull->in_flight = 0;
 	pull->route = (struct peer_round){.left = t->scheduler_count};
 	crypto_generichash_init(&pull->hash, NULL, 0, BLOB_HASH_SIZE);
-	if (t->config.locate(t->config.context, pull->task.copy.worker, &pull->route.peer))
-		send_reads(t, pull);
-	else
+	pull->skipped_direct_link =
+		id_equal(cached->worker, pull->task.copy.worker) && t->now_us < cached->until_us;
+	if (!t->config.locate(t->config.context, pull->task.copy.worker, &pull->route.peer))
 		fail_pull(t, pull, COPY_UNREACHABLE);
+	else if (pull->skipped_direct_link)
+		pull->route.peer = cached->peer;
+	send_reads(t, pull);
 }
 
 /* The first chunk tells the size. Returns COPY_PENDING if the header is valid. */
@@ -266,6 +281,11 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 		return;
 	REMOVE_AT(pull->request_ids, pull->in_flight, 0);
 	pull->route.deadline_us = t->now_us + PEER_TIMEOUT_US;
+	pull->route.left = t->scheduler_count;
+	if (is_forwarded(pull) && !pull->skipped_direct_link)
+		*forwarder_slot(t, pull) = (struct forwarder){
+			pull->task.copy.worker, pull->route.peer, t->now_us + FORWARDER_TTL_US};
+	pull->skipped_direct_link = is_forwarded(pull);
 	store_chunk(pull, data, t->outbox);
 	if (pull->received == pull->file_size) {
 		pull->in_flight = 0;
