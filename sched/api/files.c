@@ -92,7 +92,8 @@ CODEC_TABLE(result_source, result_source,
 	    FIELD_BOOL(succeeded),
 	    FIELDS_OPTIONAL(FIELD_U32(index)),
 	    FIELDS_IF_SET(FIELD_ID(copy_node)),
-	    FIELDS_IF_SET(FIELD_BOOL(was_lost)));
+	    FIELDS_IF_SET(FIELD_BOOL(was_lost)),
+	    FIELDS_IF_SET(FIELD_BOOL(awaits_copy)));
 
 CODEC(results_page,
       FIELD_ID(job),

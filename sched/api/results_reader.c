@@ -37,9 +37,10 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 			   struct buffer *out)
 {
 	const bool asks_worker = !id_equal(reader->source.worker, reader->source.copy_node);
+	const bool stays_protected = reader->is_dry_run || reader->source.awaits_copy;
 	const struct output_request request = {
 		.attempt = reader->source.attempt,
-		.use = reader->is_dry_run && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
+		.use = stays_protected && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
 		.offset[STREAM_OUT] = offset,
 		.results = true,
 		.was_damaged = was_damaged};

@@ -198,8 +198,6 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 job->state == JOB_FAILED ? job->reason : "");
 	else if (job->state == JOB_STOPPED && strstr(job->reason, "stopped: ") == job->reason)
 		snprintf(out, size, "it is %s", job->reason);
-	else if (job->state == JOB_CANCELLED)
-		snprintf(out, size, "it is cancelled: %s", job->reason);
 	else
 		snprintf(out, size, "it is %s%s%s", job_state_name(job->state),
 			 job->reason[0] ? ": " : "", job->reason);

@@ -326,7 +326,7 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 			       const struct reply_target *reply)
 {
 	struct worker_admin_request args;
-	struct buffer jobs;
+	AUTO_BUFFER jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
 	struct job job;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
@@ -339,18 +339,19 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 	const uint32_t end = job_order_rank(&d->jobs.order, UINT64_MAX, id_none);
 
 	worker_entry_name(worker, results.name);
-	buffer_init(&jobs, UNFETCHED_MAX * sizeof(struct id));
 	for (uint32_t i = 0; i < end; i++) {
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 
-		if (entry && entry->ended && txn_read_job(d, entry, &job) == OK &&
-		    saved_results_on(&job, worker->id) &&
-		    strcmp(result_copies_describe(d, entry).state, "replicated") != 0)
+		if (!entry || !entry->ended || txn_read_job(d, entry, &job) != OK ||
+		    !saved_results_on(&job, worker->id))
+			continue;
+		const struct replication copies = result_copies_describe(d, entry);
+
+		if (!copies.is_lost && strcmp(copies.state, "replicated") != 0)
 			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
 	}
 	results.jobs = buffer_bytes(&jobs);
 	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
-	buffer_fini(&jobs);
 }
 
 void rpc_workers_committed(struct director *d, const struct commit_action *action)

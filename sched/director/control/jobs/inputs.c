@@ -120,8 +120,9 @@ static void explain_group(const struct director *d, const struct input_group *gr
 			 "waits for worker %.48s, which has the files of input job %.8s%s",
 			 worker_entry_name(worker, name), id_text(group->input).s, index);
 	else
-		snprintf(reason, JOB_REASON_MAX, "input job %.8s%s: %s", id_text(group->input).s,
-			 index, copy_state_reason(group->state));
+		snprintf(reason, JOB_REASON_MAX, "input job %.8s%s: %s%s", id_text(group->input).s,
+			 index, copy_state_reason(group->state),
+			 group->state >= COPY_LOST ? "; submit it again" : "");
 }
 
 /* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */

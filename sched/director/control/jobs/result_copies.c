@@ -59,11 +59,16 @@ static bool was_moved(const struct director *d, const struct job_entry *entry)
 	       clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us;
 }
 
+static bool is_needed_after_fetch(const struct director *d, const struct job_entry *entry)
+{
+	return entry->replicate ||
+	       ((entry->state == JOB_DONE || entry->state == JOB_EXECUTED) && is_input(d, entry));
+}
+
 static bool is_needed(const struct director *d, const struct job_entry *entry)
 {
 	return entry->ended && !job_index_as_array(&d->jobs, entry) &&
-	       (entry->replicate || was_moved(d, entry) ||
-		((entry->state == JOB_DONE || entry->state == JOB_EXECUTED) && is_input(d, entry)));
+	       (is_needed_after_fetch(d, entry) || was_moved(d, entry));
 }
 
 static void queue_if_needed(struct director *d, struct job_entry *entry)
@@ -97,6 +102,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
+	entry->has_deferred_release &= entry->ended; /* a retry has new results */
 	queue_if_needed(d, entry);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
@@ -154,13 +160,17 @@ static void tell_worker(const struct director *d, const struct result_copy *copy
 		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
-void result_copies_locate(const struct director *d, const struct job *job,
-			  struct result_source *source)
+void result_copies_locate(struct director *d, const struct job *job, struct result_source *source)
 {
-	struct result_copy copy;
+	struct job_entry *entry = job_index_find(&d->jobs, job->id);
+	struct result_copy copy = {.state = COPY_PENDING};
 
-	if (!result_copy_find(d->map, source->attempt, &copy) || !copy_state_is_stored(copy.state))
+	(void)result_copy_find(d->map, source->attempt, &copy);
+	if (!copy_state_is_stored(copy.state)) {
+		source->awaits_copy = copy.state < COPY_LOST && is_needed_after_fetch(d, entry);
+		entry->has_deferred_release |= source->awaits_copy;
 		return;
+	}
 	source->copy_node = d->config.self;
 	if (!attached_worker(d, source->worker) || replaces_original(d, &copy, job->spec.replicate))
 		source->worker = d->config.self;
@@ -196,7 +206,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))
+	else if ((entry->has_deferred_release && copy_state_is_stored(copy.state)) ||
+		 (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate)))
 		tell_worker(d, &copy, RESULTS_RELEASE);
 }
 
@@ -492,6 +503,7 @@ struct replication result_copies_describe(const struct director *d, const struct
 		worst = COPY_PENDING;
 	if (entry->ended && tally.total == 0)
 		return out;
+	out.is_lost = entry->ended && tally.counts[COPY_LOST] == tally.total;
 	out.state = worst == COPY_PENDING      ? "pending"
 		    : worst == COPY_REPLICATED ? "replicated"
 		    : worst == COPY_SINGLE     ? "copied"

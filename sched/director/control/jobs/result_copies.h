@@ -53,13 +53,13 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 uint64_t result_copies_deadline_us(const struct director *d);
 
 /* Set the nodes from which a client should read the archive, which is listed with its worker. */
-void result_copies_locate(const struct director *d, const struct job *job,
-			  struct result_source *source);
+void result_copies_locate(struct director *d, const struct job *job, struct result_source *source);
 
 /* The state of all copies of a job or array. */
 struct replication {
 	const char *state; /* pending, replicated, copied or failed; empty if no copy is needed */
 	char reason[160];
+	bool is_lost; /* the workers have none of the archives either */
 };
 
 struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
