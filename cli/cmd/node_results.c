@@ -54,27 +54,26 @@ static void print_warning(const struct held_results *results, bool from_node)
 	const size_t count = held_results_count(results);
 	const char *name = results->name;
 
-	if (count > 0) {
-		if (from_node)
-			fail(EXIT_OK,
-			     "warning: %s holds the only copy of %zu unfetched job result(s), %s",
-			     name, count, resources_memory_text(results->bytes).s);
-		else
-			fail(EXIT_OK,
-			     "warning: %zu job result(s) were saved on %s; any that were not "
-			     "fetched exist only there",
-			     count, name);
-		for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++) {
-			const bool has_reason = i < results->move_states.len;
+	if (count > 0 && from_node)
+		fail(EXIT_OK, "warning: %s holds the only copy of %zu unfetched job result(s), %s",
+		     name, count, resources_memory_text(results->bytes).s);
+	else if (count > 0)
+		fail(EXIT_OK,
+		     "warning: %zu job result(s) were saved on %s; any that were not fetched exist "
+		     "only there",
+		     count, name);
+	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++) {
+		const bool has_reason = i < results->move_states.len;
 
-			fprintf(stderr, "  witan job fetch %s%s%s\n",
-				id_text(held_results_job(results, i)).s, has_reason ? "  # " : "",
-				has_reason ? move_state_reason(results->move_states.data[i]) : "");
-		}
+		fprintf(stderr, "  witan job fetch %s%s%s\n",
+			id_text(held_results_job(results, i)).s, has_reason ? "  # " : "",
+			has_reason ? move_state_reason(results->move_states.data[i]) : "");
 	}
 	if (count > NAMED_JOBS_MAX)
 		fprintf(stderr, "  and %zu more%s\n", count - NAMED_JOBS_MAX,
 			from_node ? ", which `witan node results NODE` lists" : "");
+	if (results->move_states.len > 0)
+		fputs("  with --replicate they stay until copied or released\n", stderr);
 	if (results->running > 0 && !results->is_moving)
 		fail(EXIT_OK, "warning: %u running job(s) will save result files only on %s",
 		     results->running, name);

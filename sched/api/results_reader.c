@@ -37,13 +37,13 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 			   struct buffer *out)
 {
 	const bool asks_worker = !id_equal(reader->source.worker, reader->source.copy_node);
-	const bool stays_protected = reader->is_dry_run || reader->source.awaits_copy;
 	const struct output_request request = {
 		.attempt = reader->source.attempt,
-		.use = stays_protected && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
+		.use = reader->is_dry_run && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
 		.offset[STREAM_OUT] = offset,
 		.results = true,
-		.was_damaged = was_damaged};
+		.was_damaged = was_damaged,
+		.copy_wait = reader->source.awaits_copy ? COPY_WAIT_ACTIVE : COPY_WAIT_NONE};
 
 	must_ok(output_request_encode(&request, out));
 }
@@ -276,7 +276,8 @@ void results_request_chunk(const struct peer *to, enum link_purpose purpose, uin
 	const struct output_request args = {.attempt = chunk.attempt,
 					    .offset[STREAM_OUT] = chunk.offset,
 					    .results = true,
-					    .use = chunk.use};
+					    .use = chunk.use,
+					    .copy_wait = chunk.copy_wait};
 	const struct bytes encoded = OUTBOX_ENCODE(outbox, output_request_encode, &args);
 	const struct rpc_request request = {.method = RPC_OUTPUT,
 					    .node = chunk.worker,

@@ -28,6 +28,9 @@ enum results_use {
 	RESULTS_USE_COUNT,
 };
 
+/* A download that is marked ACTIVE releases the results only once the director has sent ENDED. */
+enum copy_wait { COPY_WAIT_NONE, COPY_WAIT_ACTIVE, COPY_WAIT_ENDED, COPY_WAIT_COUNT };
+
 struct output_request {
 	struct attempt attempt;
 	uint64_t offset[STREAM_COUNT];
@@ -38,7 +41,8 @@ struct output_request {
 	bool results;
 	enum results_use use;
 	bool was_damaged; /* the last read of these results did not match its checksum */
-	bool legacy;      /* set by the decoder */
+	enum copy_wait copy_wait;
+	bool legacy; /* set by the decoder */
 };
 
 struct output_chunk {

@@ -5,7 +5,8 @@
 void result_call_worker(const struct peer *to, const struct result_copy *copy, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox)
 {
-	const struct results_chunk chunk = {copy->worker, copy->attempt, offset, RESULTS_COPY};
+	const struct results_chunk chunk = {copy->worker, copy->attempt, offset, RESULTS_COPY,
+					    COPY_WAIT_NONE};
 
 	results_request_chunk(to, PURPOSE_BULK, request_id, chunk, outbox);
 }

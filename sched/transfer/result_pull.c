@@ -122,6 +122,8 @@ static void try_next_route(struct transfer *t, struct result_pull *pull)
 
 	pull->in_flight = 0;
 	pull->requested = pull->received;
+	if (pull->skipped_direct_link)
+		forwarder_slot(t, pull)->until_us = 0;
 	if (!is_member || (!pull->skipped_direct_link && !peer_round_next(t, &pull->route)))
 		fail_pull(t, pull, COPY_UNREACHABLE);
 	pull->skipped_direct_link = false;

@@ -82,18 +82,6 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 		     OUTBOX_ENCODE(outbox, result_moves_encode, &moves));
 }
 
-static void update_state(struct worker *w, const struct result_move *move)
-{
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);) {
-		if (!attempt_equal(held.attempt, move->attempt))
-			continue;
-		if (held.results->move_state != move->state)
-			w->moves.changed_us = w->now_us;
-		held.results->move_state = (uint8_t)move->state;
-		return;
-	}
-}
-
 void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	struct result_moves moves;
@@ -108,10 +96,15 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 	w->moves.answered_us = w->now_us;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
+		struct unfetched_cursor held;
 
-		update_state(w, move);
+		if (!unfetched_find(&w->spool, move->attempt, &held))
+			continue;
+		if (held.results->move_state != move->state)
+			w->moves.changed_us = w->now_us;
+		held.results->move_state = (uint8_t)move->state;
 		if (move->state == MOVE_DONE)
-			unfetched_mark_sent(&w->spool, move->attempt, 0, UINT64_MAX, outbox);
+			unfetched_release(&w->spool, &held, outbox);
 	}
 }
 

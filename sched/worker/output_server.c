@@ -408,17 +408,15 @@ static void send_results(struct output_server *server, struct output_reader *rea
 	const struct bytes data = event->read.body;
 	const uint64_t offset = reader->offset[STREAM_OUT];
 	const struct attempt attempt = reader->request.attempt;
-	const enum results_use use = reader->request.use;
 
 	if (reader->request.was_damaged)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
-	if (data.len > 0 && use == RESULTS_KEEP)
+	if (data.len > 0 && reader->request.use == RESULTS_KEEP)
 		unfetched_keep(server->spool, attempt, offset, event->wall_us, outbox);
-	else if (data.len > 0 && use != RESULTS_COPY)
-		unfetched_mark_sent(server->spool, attempt, use == RESULTS_RELEASE ? 0 : offset,
-				    offset + data.len, outbox);
+	else if (data.len > 0)
+		unfetched_mark_read(server->spool, &reader->request, data.len, outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data,
 					  .offset[STREAM_OUT] = offset,

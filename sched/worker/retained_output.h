@@ -12,7 +12,8 @@ struct unfetched_results {
 	uint64_t end;   /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
 	uint32_t owner; /* a hash of the name; 0 if it is unknown */
 	bool shared;    /* other steps of the job use the same directory */
-	uint8_t move_state; /* enum move_state */
+	uint8_t move_state;             /* enum move_state */
+	bool was_sent, copy_wait_ended; /* see enum copy_wait; a restart forgets them */
 };
 
 struct retained_output {

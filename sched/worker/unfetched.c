@@ -178,30 +178,40 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 		entry->results.end = RESULTS_HEADER_SIZE + changed_size;
 }
 
-static bool includes_end(struct unfetched_results results, uint64_t from, uint64_t to)
+bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out)
 {
-	return results.end > 0 && from <= results.end && to >= results.end;
+	for (*out = (struct unfetched_cursor){0}; unfetched_next(s, out);)
+		if (attempt_equal(out->attempt, attempt))
+			return true;
+	return false;
 }
 
-void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t from, uint64_t to,
+void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox)
+{
+	if (held->table_index > 0)
+		release_entry(s->entries[held->table_index - 1], outbox);
+	else
+		release_queued(s, held->queue_index - 1, outbox);
+}
+
+void unfetched_mark_read(struct spool *s, const struct output_request *request, size_t len,
 			 struct outbox *outbox)
 {
-	struct spool_entry *entry = spool_find(s, attempt);
+	const uint64_t offset = request->offset[STREAM_OUT];
+	struct unfetched_cursor held;
 
-	if (entry != NULL) {
-		if (includes_end(entry->results, from, to))
-			release_entry(entry, outbox);
+	if (!unfetched_find(s, request->attempt, &held))
 		return;
-	}
-	for (uint32_t i = 0; i < retained_outputs_count(&s->unfetched); i++) {
-		const struct retained_output *output = retained_outputs_at(&s->unfetched, i);
+	struct unfetched_results *results = held.results;
+	const bool is_fetched = request->use == RESULTS_FETCH && offset <= results->end &&
+				offset + len >= results->end;
 
-		if (!attempt_equal(output->attempt, attempt))
-			continue;
-		if (includes_end(output->results, from, to))
-			release_queued(s, i, outbox);
-		return;
-	}
+	results->was_sent |= is_fetched;
+	results->copy_wait_ended |= request->copy_wait == COPY_WAIT_ENDED;
+	if (request->use == RESULTS_RELEASE ||
+	    (is_fetched && request->copy_wait == COPY_WAIT_NONE) ||
+	    (results->was_sent && results->copy_wait_ended))
+		unfetched_release(s, &held, outbox);
 }
 
 void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
@@ -211,6 +221,8 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 	struct spool_entry *entry = spool_find(s, attempt);
 
 	outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
+	if (entry)
+		entry->results.copy_wait_ended = false;
 	if (entry && entry->results.end == 0)
 		entry->results.end = end;
 	for (size_t i = 0; !entry && i < sizeof(queues) / sizeof(*queues); i++) {
@@ -223,6 +235,7 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 		retained_outputs_remove(queues[i],
 					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
 		output.ended_wall_us = wall_us;
+		output.results.copy_wait_ended = false;
 		output.results.end = output.results.end > 0 ? output.results.end : end;
 		retained_outputs_add(&s->unfetched, &output);
 		return;
@@ -231,15 +244,11 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 
 void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox)
 {
-	uint32_t count = 0;
+	for (uint32_t count = 0; count < count_max; count++) {
+		struct unfetched_cursor oldest = {0};
 
-	for (; count < count_max && retained_outputs_count(&s->unfetched) > 0; count++)
-		release_queued(s, 0, outbox);
-	for (uint32_t i = 0; count < count_max && i < s->count; i++) {
-		if (s->entries[i]->results.end == 0)
-			continue;
-		release_entry(s->entries[i], outbox);
-		count++;
+		if (unfetched_next(s, &oldest))
+			unfetched_release(s, &oldest, outbox);
 	}
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "core/machine/outbox.h"
+#include "sched/proto/output_protocol.h"
 #include "sched/worker/spool.h"
 
 uint32_t unfetched_hash_owner(const char *name);
@@ -13,9 +14,8 @@ uint32_t unfetched_hash_owner(const char *name);
  * the attempt with a reason that names `worker_name`. `header` is the start of RESULTS_FILE. */
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		     uint64_t spool_max, const char *worker_name, struct outbox *outbox);
-/* Record that a client was sent this range of RESULTS_FILE. The footer, which it reads early, does
- * not count. */
-void unfetched_mark_sent(struct spool *s, struct attempt attempt, uint64_t from, uint64_t to,
+/* Record that `len` bytes were sent. The footer, which a client reads early, is not the end. */
+void unfetched_mark_read(struct spool *s, const struct output_request *request, size_t len,
 			 struct outbox *outbox);
 /* Protect the results again until a client reads `end`, and count their age from `wall_us`. */
 void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
@@ -34,6 +34,8 @@ struct unfetched_cursor {
 /* Advance a cursor that starts as zero. Returns false after the last unfetched attempt. None may be
  * added or released in between. */
 bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor);
+bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out);
+void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox);
 /* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
 

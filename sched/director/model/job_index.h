@@ -76,10 +76,9 @@ struct job_entry {
 	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
-	bool copy_queued : 1;          /* for result_copies.c */
-	bool has_deferred_release : 1; /* its results were fetched before their copy was made */
-	bool retry_wait_ended : 1;     /* for this attempt number */
-	bool is_victim : 1;            /* see sched/director/placement/preemption.h */
+	bool copy_queued : 1;      /* for result_copies.c */
+	bool retry_wait_ended : 1; /* for this attempt number */
+	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;
 	bool had_reservation : 1; /* before its latest change */
 	unsigned name_hash : 7;

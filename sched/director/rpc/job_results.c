@@ -9,7 +9,7 @@
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u
 
-static void add_job(struct director *d, struct results_page *page, const struct job *job)
+static void add_job(const struct director *d, struct results_page *page, const struct job *job)
 {
 	struct result_source *source = &page->sources[page->count];
 

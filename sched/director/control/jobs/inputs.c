@@ -122,7 +122,7 @@ static void explain_group(const struct director *d, const struct input_group *gr
 	else
 		snprintf(reason, JOB_REASON_MAX, "input job %.8s%s: %s%s", id_text(group->input).s,
 			 index, copy_state_reason(group->state),
-			 group->state >= COPY_LOST ? "; submit it again" : "");
+			 group->state >= COPY_LOST ? "; submit both jobs again" : "");
 }
 
 /* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */

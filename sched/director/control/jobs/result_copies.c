@@ -102,7 +102,6 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
-	entry->has_deferred_release &= entry->ended; /* a retry has new results */
 	queue_if_needed(d, entry);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
@@ -149,26 +148,27 @@ static bool replaces_original(const struct director *d, const struct result_copy
 }
 
 /* The response is ignored. A lost release leaves the results unfetched, and each audit repeats the
- * request to keep them. */
+ * request to keep them. RESULTS_COPY releases them only if a client has fetched them. */
 static void tell_worker(const struct director *d, const struct result_copy *copy,
 			enum results_use use)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
-	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use};
+	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use,
+					   use == RESULTS_COPY ? COPY_WAIT_ENDED : COPY_WAIT_NONE};
 
 	if (worker && copy->blob.size > 0)
 		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
-void result_copies_locate(struct director *d, const struct job *job, struct result_source *source)
+void result_copies_locate(const struct director *d, const struct job *job,
+			  struct result_source *source)
 {
-	struct job_entry *entry = job_index_find(&d->jobs, job->id);
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(d->map, source->attempt, &copy);
 	if (!copy_state_is_stored(copy.state)) {
 		source->awaits_copy = copy.state < COPY_LOST && is_needed_after_fetch(d, entry);
-		entry->has_deferred_release |= source->awaits_copy;
 		return;
 	}
 	source->copy_node = d->config.self;
@@ -206,9 +206,11 @@ void result_copies_apply(struct director *d, struct bytes record)
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if ((entry->has_deferred_release && copy_state_is_stored(copy.state)) ||
-		 (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate)))
+	if (copy.needed && !entry->has_moved_results &&
+	    replaces_original(d, &copy, entry->replicate))
 		tell_worker(d, &copy, RESULTS_RELEASE);
+	else if (copy.needed ? copy_state_is_stored(copy.state) : !is_needed(d, entry))
+		tell_worker(d, &copy, RESULTS_COPY);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -340,8 +342,10 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
 					 outcome->state, true};
 
-	if (!entry || !is_needed(d, entry))
+	if (!entry || !is_needed(d, entry)) {
+		tell_worker(d, &copy, RESULTS_COPY);
 		return;
+	}
 	if (outcome->may_improve) {
 		push(&state->delayed, entry->id, 0);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);

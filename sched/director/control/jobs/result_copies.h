@@ -53,7 +53,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 uint64_t result_copies_deadline_us(const struct director *d);
 
 /* Set the nodes from which a client should read the archive, which is listed with its worker. */
-void result_copies_locate(struct director *d, const struct job *job, struct result_source *source);
+void result_copies_locate(const struct director *d, const struct job *job,
+			  struct result_source *source);
 
 /* The state of all copies of a job or array. */
 struct replication {

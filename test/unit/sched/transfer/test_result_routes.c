@@ -16,6 +16,7 @@ struct world {
 	struct transfer transfer;
 	struct outbox *outbox;
 	struct copy_task task;
+	struct kv *map;
 	uint64_t now_us;
 };
 
@@ -35,7 +36,7 @@ static enum copy_state want_copy(struct world *w)
 static void expect_read_from(struct world *w, enum node node)
 {
 	assert_int_equal(want_copy(w), COPY_PENDING);
-	assert_int_equal(outbox_count(w->outbox), 1);
+	assert_in_range(outbox_count(w->outbox), 1, node == WORKER ? FETCH_WINDOW : 1);
 	assert_int_equal(outbox_at(w->outbox, 0)->frame.peer.id.b[0], node);
 }
 
@@ -44,10 +45,9 @@ static void time_out(struct world *w)
 	w->now_us += PEER_TIMEOUT_US;
 }
 
-/* The archive's hash is known and it has no room, so one byte ends the pull. */
-static void answer_from(struct world *w, enum node node)
+static void send_chunk(struct world *w, enum node node, struct bytes data)
 {
-	const struct output_chunk chunk = {.body[STREAM_OUT] = BYTES("x")};
+	const struct output_chunk chunk = {.body[STREAM_OUT] = data};
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	assert_int_equal(output_chunk_encode(&chunk, &body), OK);
@@ -59,6 +59,12 @@ static void answer_from(struct world *w, enum node node)
 			  .body = OUTBOX_ENCODE(w->outbox, rpc_response_encode, &response)}};
 
 	result_pulls_step(&w->transfer, &event);
+}
+
+/* The archive's hash is known and it has no room, so one byte ends the pull. */
+static void answer_from(struct world *w, enum node node)
+{
+	send_chunk(w, node, BYTES("x"));
 	assert_int_equal(want_copy(w), COPY_NO_QUOTA);
 	w->task.copy.attempt.number++;
 }
@@ -71,6 +77,7 @@ static int with_one_forwarded_pull(void **state)
 	*w = (struct world){.transfer.config.locate = locate,
 			    .task.copy = {.worker = {{WORKER}}, .blob.size = 100}};
 	w->outbox = outbox_open();
+	w->transfer.config.map = w->map = kv_open(FRAME_MAX);
 	for (uint32_t node = FIRST_STANDBY; node <= SECOND_STANDBY; node++) {
 		const struct node_info info = {.id = {{(uint8_t)node}}, .roles = ROLE_SCHEDULER};
 
@@ -94,6 +101,7 @@ static int free_world(void **state)
 
 	result_pulls_fini(&w->transfer);
 	free(w->transfer.schedulers);
+	kv_close(w->map);
 	outbox_close(w->outbox);
 	return 0;
 }
@@ -121,6 +129,36 @@ static void every_route_is_tried_after_the_cached_one(void **state)
 	assert_int_equal(want_copy(w), COPY_UNREACHABLE);
 }
 
+static void failed_forwarder_is_forgotten(void **state)
+{
+	struct world *w = *state;
+
+	expect_read_from(w, SECOND_STANDBY);
+	time_out(w);
+	expect_read_from(w, WORKER);
+	answer_from(w, WORKER);
+	expect_read_from(w, WORKER);
+}
+
+static void every_route_is_tried_again_after_progress(void **state)
+{
+	static const enum node routes[] = {WORKER, FIRST_STANDBY, SECOND_STANDBY};
+	static uint8_t block[FILE_CHUNK_MAX];
+	struct world *w = *state;
+
+	put_u64(block, 8 * sizeof(block));
+	w->task.copy.blob.size = 0;
+	expect_read_from(w, SECOND_STANDBY);
+	for (int round = 0; round < 2; round++) {
+		send_chunk(w, SECOND_STANDBY, bytes_of(block, sizeof(block)));
+		expect_read_from(w, SECOND_STANDBY);
+		for (size_t i = 0; i < sizeof(routes) / sizeof(*routes); i++) {
+			time_out(w);
+			expect_read_from(w, routes[i]);
+		}
+	}
+}
+
 static void other_worker_with_the_same_hash_is_read_directly(void **state)
 {
 	struct world *w = *state;
@@ -136,6 +174,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROUTE_TEST(forwarder_is_reused_until_it_expires),
 		ROUTE_TEST(every_route_is_tried_after_the_cached_one),
+		ROUTE_TEST(failed_forwarder_is_forgotten),
+		ROUTE_TEST(every_route_is_tried_again_after_progress),
 		ROUTE_TEST(other_worker_with_the_same_hash_is_read_directly),
 	};
 

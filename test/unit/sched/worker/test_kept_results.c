@@ -30,9 +30,11 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
 	assert_false(spool_expire_unfetched(&s, 500, &evicted));
-	unfetched_mark_sent(&s, kept, END + 1024, END + 1040, outbox); /* the footer */
+	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
+
+	unfetched_mark_read(&s, &footer, 16, outbox);
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
-	unfetched_mark_sent(&s, kept, 0, END, outbox);
+	unfetched_mark_read(&s, &(struct output_request){.attempt = kept}, END, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
 	spool_fini(&s);
 	outbox_close(outbox);
