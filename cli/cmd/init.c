@@ -47,10 +47,9 @@ static int generate_keys(const struct install *install, const char *cluster, boo
 	generate_cluster_name(generated);
 	cluster = cluster ? cluster : generated;
 	randombytes_buf(secret, sizeof(secret));
-	enum err err = secure ? credentials_create(out, cluster, secret, identity.public_key,
-						   clock_wall_us() / 1000000)
-			      : keyring_init(&keyring, cluster, secret);
-	must(err == OK);
+	must_ok(secure ? credentials_create(out, cluster, secret, identity.public_key,
+					    clock_wall_us() / 1000000)
+		       : keyring_init(&keyring, cluster, secret));
 	if (!secure)
 		credentials_from_keyring(out, &keyring);
 	keyring_wipe(&keyring);

@@ -13,10 +13,12 @@ struct pack pack_to(struct buffer *buffer)
 	return (struct pack){.out = buffer, .start_len = buffer->len};
 }
 
-void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count)
+struct pack pack_message(struct buffer *buffer, uint32_t count)
 {
-	pack_init(p, buffer);
-	pack_array(p, count);
+	struct pack p = pack_to(buffer);
+
+	pack_array(&p, count);
+	return p;
 }
 
 enum err pack_err(const struct pack *p)

@@ -84,7 +84,8 @@ struct pack {
 struct pack pack_to(struct buffer *buffer);
 #define pack_init(p, buffer) ((void)(*(p) = pack_to(buffer)))
 /* Start a message of `count` elements: pack_init(), then pack_array(). */
-void pack_begin(struct pack *p, struct buffer *buffer, uint32_t count);
+struct pack pack_message(struct buffer *buffer, uint32_t count);
+#define pack_begin(p, buffer, count) ((void)(*(p) = pack_message(buffer, count)))
 enum err pack_err(const struct pack *p);
 /* Finish a message and return the first error. On error, the buffer is restored to its length at
  * pack_init(). */

@@ -5,9 +5,8 @@
 
 enum err enrol_info_encode(const struct enrol_info *info, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, FIELDS);
 
-	pack_begin(&p, out, FIELDS);
 	pack_u64(&p, info->scheduler_count);
 	pack_str(&p, info->store);
 	pack_array(&p, info->addr_count);

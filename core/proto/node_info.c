@@ -112,9 +112,8 @@ enum err node_info_sign(struct node_info *info, const uint8_t secret[64], struct
 
 enum err node_info_encode(const struct node_info *info, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, FIELDS + certificate_is_present(&info->certificate));
 
-	pack_begin(&p, out, FIELDS + certificate_is_present(&info->certificate));
 	encode_signed_fields(&p, info);
 	pack_bin(&p, bytes_of(info->signature, sizeof(info->signature)));
 	if (pack_err(&p) == OK)

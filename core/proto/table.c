@@ -29,10 +29,9 @@ enum err table_decode(struct bytes encoded, struct table *table)
 	}
 	table->cells = must_calloc((size_t)table->row_count * table->column_count + 1,
 				   sizeof(*table->cells));
-	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++) {
-		err = listing_cursor_next(&reader, &table->cells[i]);
-		must(err == OK); /* listing_cursor_init() validated every cell */
-	}
+	/* listing_cursor_init() validated every cell. */
+	for (size_t i = 0; i < (size_t)table->row_count * table->column_count; i++)
+		must_ok(listing_cursor_next(&reader, &table->cells[i]));
 	return OK;
 }
 

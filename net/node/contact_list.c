@@ -42,9 +42,8 @@ void contact_list_seal(const struct contact_list *list, const struct keyring *ke
 {
 	const struct encryption_context context = list_context(keyring);
 	AUTO_BUFFER plaintext = BUFFER_INIT(DATABASE_VALUE_MAX);
-	struct pack p;
+	struct pack p = pack_message(&plaintext, list->count);
 
-	pack_begin(&p, &plaintext, list->count);
 	for (uint32_t i = 0; i < list->count; i++)
 		codec_pack(&p, contact_table(), &list->items[i]);
 	must_ok(pack_end(&p));

@@ -155,9 +155,8 @@ bool remote_token_is_valid(const char *token)
 enum err remote_config_encode(const struct remote_config *config, struct buffer *out)
 {
 	char addresses[REMOTE_LIST_SIZE];
-	struct pack p;
+	struct pack p = pack_message(out, CONFIG_FIELDS);
 
-	pack_begin(&p, out, CONFIG_FIELDS);
 	pack_str(&p, remote_addresses_format(&config->addresses, addresses));
 	pack_str(&p, config->token);
 	pack_str(&p, config->ca_file);

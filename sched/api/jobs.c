@@ -15,9 +15,8 @@ CODEC(submit_response,
 
 enum err job_request_encode(const char *prefix, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, 1);
 
-	pack_begin(&p, out, 1);
 	pack_str(&p, prefix);
 	return pack_err(&p);
 }

@@ -5,9 +5,8 @@
 
 enum err submit_request_encode(const struct submit_request *request, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, 1 + job_spec_field_count(&request->spec));
 
-	pack_begin(&p, out, 1 + job_spec_field_count(&request->spec));
 	pack_str(&p, request->key);
 	job_spec_encode(&p, &request->spec);
 	return pack_err(&p);

@@ -51,9 +51,8 @@ enum err batch_delete(struct batch *b, struct bytes key)
 
 enum err batch_encode(const struct batch *b, uint64_t timestamp_us, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, 2);
 
-	pack_begin(&p, out, 2);
 	pack_u64(&p, timestamp_us);
 	pack_array(&p, b->count * 2);
 	if (p.err == OK)

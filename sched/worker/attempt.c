@@ -143,8 +143,7 @@ static void store_assignment(struct spool_entry *entry, struct assignment *assig
 	if (assignment->options.secrets.len == 0) {
 		err = buffer_append(&entry->assignment, packed);
 	} else {
-		err = buffer_append(&entry->secrets, assignment->options.secrets);
-		must(err == OK);
+		must_ok(buffer_append(&entry->secrets, assignment->options.secrets));
 		assignment->options.secrets = (struct bytes){0};
 		assignment->options.secrets_omitted = true;
 		err = assignment_encode(assignment, &entry->assignment);

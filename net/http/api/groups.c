@@ -111,9 +111,8 @@ static enum err encode_members(const json_t *members, enum group_policy policy, 
 {
 	const uint32_t count = (uint32_t)json_array_size(members);
 	uint32_t next = count;
-	struct pack p;
+	struct pack p = pack_message(out, 2 * count);
 
-	pack_begin(&p, out, 2 * count);
 	for (uint32_t i = 0; i < count; i++) {
 		const json_t *member = json_array_get(members, i);
 		uint32_t priority =

@@ -188,9 +188,8 @@ bool value_parse_time(const char *text, uint64_t *out_us)
 
 enum err value_encode_strings(const json_t *array, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, (uint32_t)json_array_size(array));
 
-	pack_begin(&p, out, (uint32_t)json_array_size(array));
 	for (size_t i = 0; i < json_array_size(array); i++)
 		pack_str(&p, json_string_value(json_array_get(array, i)));
 	return pack_end(&p);

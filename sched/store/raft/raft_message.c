@@ -20,9 +20,8 @@ bool raft_message_has_timing(enum raft_message_kind kind)
 
 enum err raft_message_encode_entry(const struct raft_entry *entry, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, 3);
 
-	pack_begin(&p, out, 3);
 	pack_u64(&p, entry->term);
 	pack_u64(&p, entry->kind);
 	pack_bin(&p, entry->body);

@@ -170,9 +170,8 @@ CODEC_TABLE(member, raft_member,
 
 enum err voters_encode(const struct voters *set, struct buffer *out)
 {
-	struct pack p;
+	struct pack p = pack_message(out, set->count);
 
-	pack_begin(&p, out, set->count);
 	for (uint32_t i = 0; i < set->count; i++)
 		codec_pack(&p, member_table(), &set->members[i]);
 	return pack_err(&p);
