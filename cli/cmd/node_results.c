@@ -73,7 +73,7 @@ static void print_warning(const struct held_results *results, bool from_node)
 		fprintf(stderr, "  and %zu more%s\n", count - NAMED_JOBS_MAX,
 			from_node ? ", which `witan node results NODE` lists" : "");
 	if (results->move_states.len > 0)
-		fputs("  with --replicate they stay until copied or released\n", stderr);
+		fputs("  inputs and --replicate results stay until copied\n", stderr);
 	if (results->running > 0 && !results->is_moving)
 		fail(EXIT_OK, "warning: %u running job(s) will save result files only on %s",
 		     results->running, name);

@@ -37,13 +37,14 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 			   struct buffer *out)
 {
 	const bool asks_worker = !id_equal(reader->source.worker, reader->source.copy_node);
+	const bool awaits_copy = reader->source.awaits_copy && !reader->is_dry_run;
 	const struct output_request request = {
 		.attempt = reader->source.attempt,
 		.use = reader->is_dry_run && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
 		.offset[STREAM_OUT] = offset,
 		.results = true,
 		.was_damaged = was_damaged,
-		.copy_wait = reader->source.awaits_copy ? COPY_WAIT_ACTIVE : COPY_WAIT_NONE};
+		.copy_wait = awaits_copy ? COPY_WAIT_ACTIVE : COPY_WAIT_NONE};
 
 	must_ok(output_request_encode(&request, out));
 }

@@ -28,8 +28,8 @@ enum move_state {
 
 struct result_move {
 	struct attempt attempt;
-	uint32_t keep_s; /* how much longer the worker would keep them */
-	enum move_state state;
+	uint32_t keep_s;       /* how much longer the worker would keep them */
+	enum move_state state; /* in a request, the last that the worker was told */
 };
 
 struct result_moves {

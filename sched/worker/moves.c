@@ -49,6 +49,7 @@ static void add_to_request(const struct worker *w, bool takes_pending, struct re
 		if ((held.results->move_state == MOVE_PENDING) == takes_pending)
 			moves->items[moves->count++] = (struct result_move){
 				.attempt = held.attempt,
+				.state = held.results->move_state,
 				.keep_s = (uint32_t)min_u64(keep_s, UINT32_MAX)};
 	}
 }

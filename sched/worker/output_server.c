@@ -415,7 +415,7 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0 && reader->request.use == RESULTS_KEEP)
 		unfetched_keep(server->spool, attempt, offset, event->wall_us, outbox);
-	else if (data.len > 0)
+	if (data.len > 0)
 		unfetched_mark_read(server->spool, &reader->request, data.len, outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data,

@@ -198,16 +198,19 @@ void unfetched_mark_read(struct spool *s, const struct output_request *request, 
 			 struct outbox *outbox)
 {
 	const uint64_t offset = request->offset[STREAM_OUT];
+	const bool is_plain_read =
+		request->use == RESULTS_COPY && request->copy_wait == COPY_WAIT_NONE;
 	struct unfetched_cursor held;
 
-	if (!unfetched_find(s, request->attempt, &held))
+	if (is_plain_read || !unfetched_find(s, request->attempt, &held))
 		return;
 	struct unfetched_results *results = held.results;
 	const bool is_fetched = request->use == RESULTS_FETCH && offset <= results->end &&
 				offset + len >= results->end;
 
 	results->was_sent |= is_fetched;
-	results->copy_wait_ended |= request->copy_wait == COPY_WAIT_ENDED;
+	if (request->use != RESULTS_FETCH) /* what a client knows may be out of date */
+		results->copy_wait_ended = request->copy_wait == COPY_WAIT_ENDED;
 	if (request->use == RESULTS_RELEASE ||
 	    (is_fetched && request->copy_wait == COPY_WAIT_NONE) ||
 	    (results->was_sent && results->copy_wait_ended))
@@ -221,8 +224,6 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 	struct spool_entry *entry = spool_find(s, attempt);
 
 	outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
-	if (entry)
-		entry->results.copy_wait_ended = false;
 	if (entry && entry->results.end == 0)
 		entry->results.end = end;
 	for (size_t i = 0; !entry && i < sizeof(queues) / sizeof(*queues); i++) {
@@ -235,7 +236,6 @@ void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint6
 		retained_outputs_remove(queues[i],
 					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
 		output.ended_wall_us = wall_us;
-		output.results.copy_wait_ended = false;
 		output.results.end = output.results.end > 0 ? output.results.end : end;
 		retained_outputs_add(&s->unfetched, &output);
 		return;

@@ -346,8 +346,9 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 		    !saved_results_on(&job, worker->id))
 			continue;
 		const struct replication copies = result_copies_describe(d, entry);
+		const bool is_copied = strcmp(copies.state, "copied") == 0 && !worker->is_scheduler;
 
-		if (!copies.is_lost && strcmp(copies.state, "replicated") != 0)
+		if (!copies.is_lost && !is_copied && strcmp(copies.state, "replicated") != 0)
 			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
 	}
 	results.jobs = buffer_bytes(&jobs);

@@ -17,6 +17,7 @@
 #define AUDIT_PAUSE_PER_COPY_US UINT64_C(20000)
 #define SHORT_PAUSE_US          UINT64_C(1000000)
 #define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
+#define NO_ROOM_VALID_US        UINT64_C(1000000)
 
 static void push(struct copy_stack *stack, struct id job, uint32_t source)
 {
@@ -137,6 +138,11 @@ static const struct worker_entry *attached_worker(const struct director *d, stru
 	return worker && worker->attached ? worker : NULL;
 }
 
+static bool lacks_copy(enum copy_state state)
+{
+	return !copy_state_is_stored(state) && state < COPY_LOST;
+}
+
 /* Whether the worker need not protect its archive any more. With `replicate` and only one
  * scheduler, the worker has the second copy. */
 static bool replaces_original(const struct director *d, const struct result_copy *copy,
@@ -148,15 +154,15 @@ static bool replaces_original(const struct director *d, const struct result_copy
 }
 
 /* The response is ignored. A lost release leaves the results unfetched, and each audit repeats the
- * request to keep them. RESULTS_COPY releases them only if a client has fetched them. */
+ * request to keep them. */
 static void tell_worker(const struct director *d, const struct result_copy *copy,
-			enum results_use use)
+			enum results_use use, enum copy_wait wait)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
-	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use,
-					   use == RESULTS_COPY ? COPY_WAIT_ENDED : COPY_WAIT_NONE};
+	const uint64_t offset = max_u64(copy->blob.size, 1) - 1;
+	const struct results_chunk last = {copy->worker, copy->attempt, offset, use, wait};
 
-	if (worker && copy->blob.size > 0)
+	if (worker && (copy->blob.size > 0 || wait == COPY_WAIT_ENDED))
 		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
@@ -167,10 +173,9 @@ void result_copies_locate(const struct director *d, const struct job *job,
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(d->map, source->attempt, &copy);
-	if (!copy_state_is_stored(copy.state)) {
-		source->awaits_copy = copy.state < COPY_LOST && is_needed_after_fetch(d, entry);
+	source->awaits_copy = lacks_copy(copy.state) && is_needed_after_fetch(d, entry);
+	if (!copy_state_is_stored(copy.state))
 		return;
-	}
 	source->copy_node = d->config.self;
 	if (!attached_worker(d, source->worker) || replaces_original(d, &copy, job->spec.replicate))
 		source->worker = d->config.self;
@@ -206,11 +211,10 @@ void result_copies_apply(struct director *d, struct bytes record)
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	if (copy.needed && !entry->has_moved_results &&
-	    replaces_original(d, &copy, entry->replicate))
-		tell_worker(d, &copy, RESULTS_RELEASE);
-	else if (copy.needed ? copy_state_is_stored(copy.state) : !is_needed(d, entry))
-		tell_worker(d, &copy, RESULTS_COPY);
+	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))
+		tell_worker(d, &copy, RESULTS_RELEASE, COPY_WAIT_NONE);
+	else if (copy_state_is_stored(copy.state))
+		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -235,15 +239,20 @@ static uint32_t sweep_records(struct director *d)
 	for (; kv_next(d->map, key, &key, &record) == OK &&
 	       state_key_kind(key, &name) == STATE_RESULT_COPY;
 	     count++) {
-		const struct job_entry *entry = result_copy_decode(record, &copy) == OK
-							? job_index_find(&d->jobs, copy.attempt.job)
-							: NULL;
+		const bool is_valid = result_copy_decode(record, &copy) == OK;
+		const struct job_entry *entry =
+			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
 		if (entry && (!copy.needed || is_needed(d, entry))) {
 			count_if_pinned(state, &copy);
-		} else if (!txn_has_capacity(d)) {
-			complete = false;
-		} else if (entry) {
+			continue;
+		}
+		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
+		if (!complete)
+			continue;
+		if (is_valid && copy.needed && lacks_copy(copy.state))
+			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
+		if (entry) {
 			copy.needed = false;
 			stage_copy(d, &copy);
 		} else {
@@ -343,15 +352,18 @@ static void finish_task(struct director *d, const struct copy_task *task,
 					 outcome->state, true};
 
 	if (!entry || !is_needed(d, entry)) {
-		tell_worker(d, &copy, RESULTS_COPY);
+		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		return;
 	}
+	if (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED)
+		state->no_room_until_us = d->now_us + NO_ROOM_VALID_US;
 	if (outcome->may_improve) {
 		push(&state->delayed, entry->id, 0);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
-	if (!copy_state_is_stored(copy.state) && is_input(d, entry))
-		tell_worker(d, &copy, RESULTS_KEEP);
+	if (!copy_state_is_stored(copy.state))
+		tell_worker(d, &copy, is_input(d, entry) ? RESULTS_KEEP : RESULTS_COPY,
+			    is_needed_after_fetch(d, entry) ? COPY_WAIT_ACTIVE : COPY_WAIT_ENDED);
 	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 	if (copy.state == task->copy.state && task->copy.needed)
@@ -364,6 +376,19 @@ static void finish_task(struct director *d, const struct copy_task *task,
 static bool may_stage(const struct director *d)
 {
 	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
+}
+
+bool result_copies_recheck_room(struct director *d, struct attempt attempt)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const bool is_checking = state->audit.count > 0 || has_task(state, attempt);
+	const bool is_stale = d->now_us >= state->no_room_until_us;
+
+	if (state->audit.count > 0) /* the failures of a long audit are valid at its end */
+		state->no_room_until_us = d->now_us + NO_ROOM_VALID_US;
+	if (is_stale && !is_checking)
+		result_copies_audit_soon(d);
+	return may_stage(d) && (is_stale || is_checking);
 }
 
 void result_copies_turn(struct director *d)
@@ -429,8 +454,10 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
+		const bool is_routine_check = outcome.state == COPY_PENDING && task.copy.needed &&
+					      copy_state_is_stored(task.copy.state);
 
-		if (worker && !copy_state_is_stored(outcome.state))
+		if (worker && !copy_state_is_stored(outcome.state) && !is_routine_check)
 			keep_source(d, worker, task.copy.attempt.job, outcome.state);
 		if (outcome.state == COPY_PENDING)
 			continue;

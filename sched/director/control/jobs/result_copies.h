@@ -31,6 +31,7 @@ struct result_copies_state {
 	uint32_t task_count;
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
 	uint64_t next_sweep_us;                  /* the earliest */
+	uint64_t no_room_until_us;               /* after that, a lack of room may be out of date */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
 };
@@ -47,6 +48,8 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry);
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
 void result_copies_apply(struct director *d, struct bytes record);
 /* Run the audits and retries that are due. */
+/* Try a copy that had no room again, unless that was just now. Returns true until the outcome. */
+bool result_copies_recheck_room(struct director *d, struct attempt attempt);
 void result_copies_turn(struct director *d);
 /* See director_copy_results(). */
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);

@@ -81,7 +81,15 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 		return;
 	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
-	for (uint32_t i = 0; i < moves.count; i++)
-		moves.items[i].state = advance(d, &moves.items[i], worker->id);
+	for (uint32_t i = 0; i < moves.count; i++) {
+		struct result_move *move = &moves.items[i];
+		const bool is_last_chance = moves.is_leaving && move->state == MOVE_PENDING;
+
+		move->state = advance(d, move, worker->id);
+		if (is_last_chance &&
+		    (move->state == MOVE_NO_QUOTA || move->state == MOVE_DISK_FAILED) &&
+		    result_copies_recheck_room(d, move->attempt))
+			move->state = MOVE_PENDING;
+	}
 	send_states(d, &event->frame.peer, &moves);
 }

@@ -211,6 +211,22 @@ static void an_idle_worker_stays_while_copies_wait_for_their_turn(void **state)
 	assert_false(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
 }
 
+static void an_audit_of_a_stored_input_does_not_keep_its_worker(void **state)
+{
+	struct world *w = *state;
+	struct director *d = w->director[1];
+	const struct id input = submit_producer(w, 0);
+
+	submit_dependent(w, input);
+	end_job(w, 0, input, 0);
+	settle(w);
+	next_outcome = COPY_PENDING;
+	result_copies_audit_soon(d);
+	settle(w);
+	assert_int_equal(d->result_copies.task_count, 1);
+	assert_false(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
+}
+
 static void a_new_director_checks_every_copy(void **state)
 {
 	struct world *w = *state;
@@ -260,6 +276,7 @@ int main(void)
 		world_test(a_copy_committed_between_two_terms_releases_the_dependent),
 		world_test(a_start_whose_commit_was_in_doubt_releases_the_dependent),
 		world_test(an_idle_worker_stays_while_copies_wait_for_their_turn),
+		world_test(an_audit_of_a_stored_input_does_not_keep_its_worker),
 		world_test(a_new_director_checks_every_copy),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
