@@ -175,11 +175,10 @@ enum err user_event_queue_load(struct user_event_queue *queue, struct bytes save
 enum err user_event_queue_save(const struct user_event_queue *queue, struct buffer *out)
 {
 	uint32_t events = 0;
-	struct pack p;
 
 	for (uint32_t i = 0; i < queue->count; i++)
 		events += !user_event_is_query(&queue->entries[i].event);
-	pack_init(&p, out);
+	struct pack p = pack_to(out);
 	pack_array(&p, events);
 	for (uint32_t i = 0; i < queue->count; i++)
 		if (!user_event_is_query(&queue->entries[i].event))

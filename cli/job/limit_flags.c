@@ -64,11 +64,9 @@ int secret_list_add(struct secret_list *secrets, const char *value)
 
 enum err secret_list_encode(const struct secret_list *secrets, struct buffer *out)
 {
-	struct pack p;
-
 	if (secrets->count == 0)
 		return OK;
-	pack_begin(&p, out, 2 * secrets->count);
+	struct pack p = pack_message(out, 2 * secrets->count);
 	for (uint32_t i = 0; i < secrets->count; i++) {
 		pack_str(&p, secrets->items[i].name);
 		pack_bin(&p, buffer_bytes(&secrets->values[i]));

@@ -316,7 +316,6 @@ static const char *set_command(struct builder *b)
 	const struct bytes encoded = slurm_payload_encode(payload);
 	const struct words command = slurm_command_encode(b->options);
 	struct words variables = {0};
-	struct pack p;
 
 	if (encoded.len > SLURM_PAYLOAD_MAX)
 		error = "the script or input and the environment are larger than 512 KiB together";
@@ -335,7 +334,7 @@ static const char *set_command(struct builder *b)
 		words_add(&variables,
 			  slurm_printf(SLURM_PART_VARIABLE "=%s", variables.count, text));
 	}
-	pack_begin(&p, &b->buffers[SECRETS], 2);
+	struct pack p = pack_message(&b->buffers[SECRETS], 2);
 	pack_str(&p, SLURM_SECRET);
 	pack_bin(&p, bytes_of(encoded.data, MIN(encoded.len, SLURM_PART_SIZE)));
 	if (pack_end(&p) != OK ||

@@ -219,10 +219,9 @@ void credentials_buffer_fini(struct buffer *encoded)
 enum err credentials_encode(const struct credentials *c, struct buffer *out)
 {
 	uint8_t checksum[CHECKSUM_LEN];
-	struct pack p;
 
 	must(trust_has_ca(&c->trust));
-	pack_init(&p, out);
+	struct pack p = pack_to(out);
 	pack_raw(&p, FILE_HEADER);
 	pack_array(&p, FILE_FIELDS);
 	pack_str(&p, c->keyring.cluster);

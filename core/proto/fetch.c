@@ -33,13 +33,11 @@ void fetch_request_add_path(struct fetch_request *request, const char *path)
 
 enum err fetch_request_encode(const struct fetch_request *request, struct buffer *out)
 {
-	struct pack p;
-
 	must(request->path_count <= FETCH_PATHS_MAX);
 	must(request->file_use == FETCH_FILE_UNUSED || request->file[0] != '\0');
 	must(request->timeout_ms > 0);
 
-	pack_begin(&p, out, REQUEST_FIELDS);
+	struct pack p = pack_message(out, REQUEST_FIELDS);
 	pack_str(&p, request->method);
 	pack_str(&p, request->url);
 	pack_str(&p, request->headers);

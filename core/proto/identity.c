@@ -235,12 +235,10 @@ enum err keyring_decode(struct bytes file, struct keyring *ring)
 
 enum err keyring_encode(const struct keyring *ring, struct buffer *out)
 {
-	struct pack p;
-
 	must(keyring_is_valid_cluster_id(ring->cluster));
 	must(ring->count > 0);
 	must(ring->count <= KEYRING_KEYS_MAX);
-	pack_init(&p, out);
+	struct pack p = pack_to(out);
 	pack_raw(&p, BYTES(KEYRING_HEADER "\ncluster "));
 	pack_raw(&p, bytes_str(ring->cluster));
 	pack_raw(&p, BYTES("\n"));

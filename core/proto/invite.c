@@ -132,11 +132,10 @@ enum err invite_decode_payload(struct bytes payload, struct invite *invite)
 enum err invite_format(const struct invite *invite, char out[INVITE_TEXT_MAX])
 {
 	AUTO_BUFFER raw = BUFFER_INIT(RAW_MAX);
-	struct pack p;
 	uint8_t sum[CHECKSUM_LEN];
 
 	must(invite->ring.count >= 1);
-	pack_init(&p, &raw);
+	struct pack p = pack_to(&raw);
 	pack_payload(&p, invite);
 	enum err err = pack_err(&p);
 	if (!err) {

@@ -65,11 +65,9 @@ void listing_init(struct listing_builder *listing, const char *const *names, siz
 
 void listing_add_column(struct listing_builder *listing, const char *name, bool is_data)
 {
-	struct pack p;
-
 	must(listing->rows.len == 0 && (is_data || listing->data_column_count == 0));
 	must(listing->column_count < LISTING_COLUMNS_MAX);
-	pack_init(&p, is_data ? &listing->data_names : &listing->names);
+	struct pack p = pack_to(is_data ? &listing->data_names : &listing->names);
 	pack_str(&p, name);
 	listing->column_count++;
 	listing->data_column_count += is_data;
@@ -193,14 +191,13 @@ static void encode_columns(struct pack *p, const struct buffer *names, uint32_t 
 enum err listing_encode(struct listing_builder *listing, struct buffer *out)
 {
 	const bool extended = listing->paged || listing->data_column_count > 0;
-	struct pack p;
 
 	must(listing->next_column == 0);
 	if (pack_err(&listing->pack) != OK)
 		return pack_err(&listing->pack);
 	if (pack_err(&listing->data_pack) != OK)
 		return pack_err(&listing->data_pack);
-	pack_begin(&p, out, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
+	struct pack p = pack_message(out, extended ? EXTENDED_FIELDS : LISTING_FIELDS);
 	encode_columns(&p, &listing->names, listing->column_count - listing->data_column_count,
 		       &listing->rows, listing->row_count);
 	if (!extended)

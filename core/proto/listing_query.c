@@ -35,14 +35,13 @@ enum err listing_query_encode(uint8_t method, struct bytes arguments,
 			      const struct listing_query *query, struct buffer *out)
 {
 	struct unpack u;
-	struct pack p;
 
 	if (method == RPC_PLAN && !query->cursor[0])
 		return buffer_append(out, arguments);
 	uint32_t count = unpack_begin(&u, arguments.len ? arguments : RPC_NO_ARGUMENTS, 0);
 	if (unpack_err(&u) != OK)
 		return unpack_err(&u);
-	pack_begin(&p, out, count + 1);
+	struct pack p = pack_message(out, count + 1);
 	if (count > 0)
 		pack_raw(&p, u.remaining);
 	codec_pack(&p, query_table(), query);
@@ -82,11 +81,10 @@ enum err listing_query_strip(struct bytes arguments, struct buffer *out)
 {
 	const size_t query_len = find_query(arguments).len;
 	struct unpack u = unpack_of(arguments);
-	struct pack p;
 
 	if (query_len == 0)
 		return buffer_append(out, arguments);
-	pack_begin(&p, out, unpack_array(&u, 1) - 1);
+	struct pack p = pack_message(out, unpack_array(&u, 1) - 1);
 	if (u.remaining.len > query_len)
 		pack_raw(&p, bytes_of(u.remaining.data, u.remaining.len - query_len));
 	return pack_end(&p);

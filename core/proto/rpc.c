@@ -24,13 +24,12 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	const bool has_account = request->account[0] && !request->has_token;
 	const bool has_cells_field = request->typed_cells || has_account;
 	const bool has_role_field = request->local_role != 0 || has_cells_field;
-	struct pack p;
 
 	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
-	pack_begin(&p, out,
-		   REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
-			   has_cells_field + has_account);
+	struct pack p = pack_message(
+		out, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
+			     has_cells_field + has_account);
 	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
@@ -118,11 +117,10 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 enum err rpc_response_encode(const struct rpc_response *response, struct buffer *out)
 {
 	struct bytes error = response->error;
-	struct pack p;
 
 	if (error.len > RPC_ERROR_MAX)
 		error.len = RPC_ERROR_MAX;
-	pack_begin(&p, out, RESPONSE_FIELDS + (response->kind != RPC_ERROR_OTHER));
+	struct pack p = pack_message(out, RESPONSE_FIELDS + (response->kind != RPC_ERROR_OTHER));
 	pack_u64(&p, response->code);
 	pack_bin(&p, response->body);
 	pack_text(&p, error);

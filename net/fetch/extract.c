@@ -81,8 +81,6 @@ void extract_leave(struct extractor *extractor)
 
 void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes text)
 {
-	struct pack p;
-
 	if (extractor->err != OK)
 		return;
 	if (text.len > FETCH_VALUE_MAX) {
@@ -94,7 +92,7 @@ void extract_emit(struct extractor *extractor, uint32_t path_index, struct bytes
 		extract_fail(extractor, ERR_MALFORMED, "a value contains a NUL byte");
 		return;
 	}
-	pack_init(&p, &extractor->values);
+	struct pack p = pack_to(&extractor->values);
 	fetch_value_encode(&p, path_index, text);
 	if (pack_end(&p) == OK)
 		extractor->count++;

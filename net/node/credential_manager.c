@@ -90,10 +90,9 @@ static void send_request(const struct node *n, const struct peer *to, enum link_
 static void offer_bundle(struct node *n, const struct event *response)
 {
 	AUTO_BUFFER encoded = BUFFER_INIT(TRUST_BUNDLE_MAX);
-	struct pack p;
 
 	n->credential_manager.offer_us = n->now_us + SECOND_US / 2;
-	pack_init(&p, &encoded);
+	struct pack p = pack_to(&encoded);
 	trust_bundle_pack(&p, &n->credentials->bundle);
 	must_ok(pack_end(&p));
 	send_request(n, &response->frame.peer, response->frame.purpose, buffer_bytes(&encoded));

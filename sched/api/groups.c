@@ -94,11 +94,10 @@ enum err group_members_encode(const char *text, enum group_policy policy, struct
 	const uint32_t count = config_item_count(text);
 	uint32_t priority = descending ? count : 0;
 	struct bytes item;
-	struct pack p;
 
 	if (count > GROUP_MEMBERS_MAX)
 		return ERR_TOO_BIG;
-	pack_begin(&p, out, 2 * count);
+	struct pack p = pack_message(out, 2 * count);
 	while (config_next_item(&text, &item)) {
 		if (encode_member(&p, item, &priority) != OK)
 			return ERR_MALFORMED;

@@ -51,11 +51,9 @@ CODEC_DECODER(switchover_response, role_change, CODEC_NO_CHECK);
 
 enum err drill_request_encode(const struct drill_request *request, struct buffer *out)
 {
-	struct pack p;
-
 	if (!request->start)
 		return drill_start_response_encode(&request->epoch, out);
-	pack_begin(&p, out, 0);
+	struct pack p = pack_message(out, 0);
 	return pack_end(&p);
 }
 

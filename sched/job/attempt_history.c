@@ -71,10 +71,9 @@ struct bytes attempt_history_append(struct bytes history, const struct past_atte
 	const uint32_t count = attempt_history_list(history, attempts);
 	const bool is_full = count == ATTEMPT_HISTORY_MAX;
 	const uint32_t dropped = is_full ? find_expendable(attempts, attempt->number) : count;
-	struct pack p;
 
 	buffer_clear(scratch);
-	pack_begin(&p, scratch, is_full ? count : count + 1);
+	struct pack p = pack_message(scratch, is_full ? count : count + 1);
 	for (uint32_t i = 0; i < count; i++)
 		if (i != dropped)
 			codec_pack(&p, past_attempt_table(), &attempts[i]);

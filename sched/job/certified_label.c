@@ -145,11 +145,10 @@ bool certified_constraints_include(struct bytes constraints, struct bytes requir
 enum err certified_constraints_copy(const char *first, struct bytes constraints, struct buffer *out)
 {
 	uint32_t count = 1;
-	struct pack p;
 
 	for (struct cursor c = cursor_of(constraints); cursor_next(&c);)
 		count++;
-	pack_begin(&p, out, count);
+	struct pack p = pack_message(out, count);
 	pack_str(&p, first);
 	for (struct cursor c = cursor_of(constraints); cursor_next(&c);)
 		pack_text(&p, c.text);

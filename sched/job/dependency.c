@@ -113,12 +113,10 @@ struct bytes dependencies_decode(struct unpack *u)
 enum err dependencies_encode(const struct job_dependency *dependencies, uint32_t count,
 			     struct buffer *out)
 {
-	struct pack p;
-
 	must(count <= DEPENDENCIES_MAX);
 	if (count == 0)
 		return OK;
-	pack_begin(&p, out, count);
+	struct pack p = pack_message(out, count);
 	for (uint32_t i = 0; i < count; i++) {
 		char text[PREFIX_MAX_LEN + JOB_REF_LEN + 1] = "";
 

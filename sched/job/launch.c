@@ -56,10 +56,9 @@ struct bytes launch_environment(const struct job *job, struct launch_variables *
 				struct buffer *scratch)
 {
 	const uint32_t count = encode_other_variables(NULL, job->spec.env, added) + added->count;
-	struct pack p;
 
 	buffer_clear(scratch);
-	pack_begin(&p, scratch, count);
+	struct pack p = pack_message(scratch, count);
 	for (uint32_t i = 0; i < added->count; i++)
 		pack_str(&p, added->entries[i]);
 	encode_other_variables(&p, job->spec.env, added);
@@ -143,7 +142,6 @@ struct bytes launch_through_shell(const struct supervision *supervision, struct 
 	const uint64_t delay_ms = supervision->warn_after_ms;
 	char script[192], timer[112] = "";
 	struct unpack u = unpack_of(command);
-	struct pack p;
 
 	/* The timer is an orphan, so that the command has no child that it does not know of. */
 	if (delay_ms > 0)
@@ -161,7 +159,7 @@ struct bytes launch_through_shell(const struct supervision *supervision, struct 
 		supervision->stdout_path, supervision->stderr_path};
 
 	buffer_clear(scratch);
-	pack_init(&p, scratch);
+	struct pack p = pack_to(scratch);
 	pack_array(&p, LAUNCH_SHELL_WORDS + unpack_array(&u, 1));
 	for (uint32_t i = 0; i < LAUNCH_SHELL_WORDS; i++)
 		pack_text(&p, arguments[i]);

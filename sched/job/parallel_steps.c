@@ -61,10 +61,8 @@ struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending)
 struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_step *steps,
 				   uint32_t n, struct buffer *out)
 {
-	struct pack p;
-
 	buffer_clear(out);
-	pack_begin(&p, out, n + 1);
+	struct pack p = pack_message(out, n + 1);
 	pack_bool(&p, restart_pending);
 	for (uint32_t i = 0; i < n; i++)
 		codec_pack(&p, parallel_step_table(), &steps[i]);

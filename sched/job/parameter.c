@@ -281,11 +281,9 @@ static enum err append_to_word(struct splitter *splitter, struct bytes piece)
 
 static enum err end_word(struct splitter *splitter)
 {
-	struct pack p;
-
 	if (!splitter->in_word)
 		return OK;
-	pack_init(&p, &splitter->packed);
+	struct pack p = pack_to(&splitter->packed);
 	pack_text(&p, buffer_bytes(&splitter->word));
 	if (++splitter->count > JOB_ARGUMENTS_MAX || pack_end(&p) != OK)
 		return usage_error(splitter->error, "more than %u words or %u KiB",

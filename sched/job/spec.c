@@ -72,12 +72,10 @@ static uint32_t count_items(struct bytes array)
 
 enum err job_steps_encode(const struct job_step *steps, uint32_t count, struct buffer *out)
 {
-	struct pack p;
-
 	must(count > 0);
 	if (count > STEPS_MAX)
 		return ERR_TOO_BIG;
-	pack_init(&p, out);
+	struct pack p = pack_to(out);
 	pack_array(&p, count);
 	for (uint32_t i = 0; i < count; i++) {
 		const struct job_step *step = &steps[i];

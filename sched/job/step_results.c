@@ -80,10 +80,8 @@ struct step_result step_results_at(struct bytes encoded, uint32_t step)
 
 static struct bytes encode_all(const struct step_result *results, uint32_t n, struct buffer *out)
 {
-	struct pack p;
-
 	buffer_clear(out);
-	pack_begin(&p, out, n);
+	struct pack p = pack_message(out, n);
 	for (uint32_t i = 0; i < n; i++)
 		encode_result(&p, &results[i]);
 	must(pack_err(&p) == OK);

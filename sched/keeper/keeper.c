@@ -357,10 +357,8 @@ static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *
 /* The result is valid until the next use of `scratch`. */
 static struct bytes encode_files(struct buffer *scratch, const struct job_files *files)
 {
-	struct pack p;
-
 	buffer_clear(scratch);
-	pack_init(&p, scratch);
+	struct pack p = pack_to(scratch);
 	if (job_files_any(files))
 		job_files_encode(&p, files);
 	must(pack_err(&p) == OK);

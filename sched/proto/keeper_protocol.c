@@ -212,12 +212,11 @@ enum err keeper_message_decode(struct bytes body, struct keeper_message *out)
 enum err keeper_frame_encode(struct bytes body, struct buffer *out)
 {
 	uint8_t header[FRAME_HEADER_SIZE];
-	struct pack p;
 
 	must(body.len > 0);
 	must(body.len <= KEEPER_FRAME_MAX);
 	put_u32(header, (uint32_t)body.len);
-	pack_init(&p, out);
+	struct pack p = pack_to(out);
 	pack_raw(&p, bytes_of(header, sizeof(header)));
 	pack_raw(&p, body);
 	return pack_end(&p);

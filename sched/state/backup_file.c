@@ -69,14 +69,13 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 {
 	uint8_t *header = extend(out, HEADER_LEN);
 	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
-	struct pack p;
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
 	put_u32(header + VERSION_AT, origin->has_files ? VERSION_WITH_FILES : VERSION);
 	derive(cipher, SUBKEY_FINGERPRINT, header + FINGERPRINT_AT, HASH_LEN);
 	crypto_generichash(header + CHECKSUM_AT, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 
-	pack_init(&p, &plain);
+	struct pack p = pack_to(&plain);
 	/* The header is not authenticated, so a further field confirms that files follow. */
 	pack_array(&p, ORIGIN_FIELDS + origin->has_files);
 	pack_id(&p, origin->store);

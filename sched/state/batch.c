@@ -29,10 +29,8 @@ static enum err finish_op(struct batch *b, struct pack *p)
 
 enum err batch_put(struct batch *b, struct bytes key, struct bytes value)
 {
-	struct pack p;
-
 	must(key.len > 0);
-	pack_init(&p, &b->ops);
+	struct pack p = pack_to(&b->ops);
 	pack_bin(&p, key);
 	pack_bin(&p, value);
 	return finish_op(b, &p);
@@ -40,10 +38,8 @@ enum err batch_put(struct batch *b, struct bytes key, struct bytes value)
 
 enum err batch_delete(struct batch *b, struct bytes key)
 {
-	struct pack p;
-
 	must(key.len > 0);
-	pack_init(&p, &b->ops);
+	struct pack p = pack_to(&b->ops);
 	pack_bin(&p, key);
 	pack_nil(&p);
 	return finish_op(b, &p);

@@ -44,10 +44,8 @@ uint32_t schema_version_read(const struct kv *map)
 
 enum err schema_version_encode(uint32_t version, struct buffer *out)
 {
-	struct pack p;
-
 	must(version > 0);
-	pack_begin(&p, out, 1);
+	struct pack p = pack_message(out, 1);
 	pack_u64(&p, version);
 	return pack_err(&p);
 }

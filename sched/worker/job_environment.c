@@ -112,7 +112,6 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	uint32_t secret_count = secrets_list(assignment->options.secrets, secrets);
 	const bool has_files = job_files_any(&assignment->options.files);
 	struct worker_env added; /* large, so deliberately not zeroed */
-	struct pack p;
 
 	added.count = 0;
 	env_add(&added, "WITAN_JOB=%s", id_text(assignment->attempt.job).s);
@@ -140,11 +139,11 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		env_add_default(&added, assignment, "CUDA_DEVICE_ORDER=", "PCI_BUS_ID");
 	for (uint32_t i = 0; i < secret_count; i++)
 		env_add(&added, "WITAN_SECRET_%s=/dev/fd/%u", secrets[i].name, SECRET_FIRST_FD + i);
-	pack_begin(&p, out,
-		   added.count + 3 * has_files +
-			   (assignment->options.files.checkpoint.path.len > 0) +
-			   device_env_encode(NULL, &assignment->resources, host->gpus) +
-			   encode_job_env(NULL, assignment, NULL, NULL));
+	struct pack p = pack_message(
+		out, added.count + 3 * has_files +
+			     (assignment->options.files.checkpoint.path.len > 0) +
+			     device_env_encode(NULL, &assignment->resources, host->gpus) +
+			     encode_job_env(NULL, assignment, NULL, NULL));
 	for (uint32_t i = 0; i < added.count; i++)
 		pack_str(&p, added.entries[i]);
 	if (has_files)

@@ -385,13 +385,12 @@ static bool read_file(struct builder *b, const json_t *input)
 static bool read_secrets(struct builder *b, json_t *secrets, struct job_spec *spec)
 {
 	bool valid = true;
-	struct pack p;
 
 	if (json_object_size(secrets) == 0)
 		return true;
 	const char **names = value_sorted_keys(secrets);
 
-	pack_begin(&p, &b->parts, 2 * (uint32_t)json_object_size(secrets));
+	struct pack p = pack_message(&b->parts, 2 * (uint32_t)json_object_size(secrets));
 	for (size_t i = 0; names[i]; i++) {
 		valid = valid && strlen(names[i]) <= NAME_MAX_LEN && secret_name_is_valid(names[i]);
 		pack_str(&p, names[i]);

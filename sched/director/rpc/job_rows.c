@@ -51,7 +51,6 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 	const size_t budget = JOB_TEXT_MAX / rows;
 	char note[48];
 	struct unpack u;
-	struct pack p;
 	uint32_t kept = 0;
 
 	/* Each task of a multi-node job repeats the command. */
@@ -68,7 +67,7 @@ static struct bytes shown_command(const struct job *job, uint32_t step, uint32_t
 		kept++;
 	}
 	snprintf(note, sizeof(note), "… (%u more arguments)", count - kept);
-	pack_begin(&p, storage, kept + 1);
+	struct pack p = pack_message(storage, kept + 1);
 	if (kept > 0)
 		pack_raw(&p, shown);
 	pack_str(&p, note);

@@ -47,7 +47,6 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 	struct addr peers[STORE_REPLICAS_MAX];
 	uint32_t count = 0;
 	AUTO_BUFFER body = BUFFER_INIT(RECORD_MAX);
-	struct pack p;
 
 	if (!last_leader_is_self(s) || voters_is_sole_voter(&r->voters, s->wal.voter))
 		return;
@@ -59,7 +58,7 @@ void last_leader_record(const struct embedded_store *s, struct outbox *outbox)
 		    !addr_is_none(addr))
 			peers[count++] = addr;
 	}
-	pack_begin(&p, &body, RECORD_FIELDS);
+	struct pack p = pack_message(&body, RECORD_FIELDS);
 	pack_id(&p, s->wal.voter);
 	pack_u64(&p, s->wal.state.boot);
 	pack_u64(&p, raft_term(r));

@@ -121,12 +121,11 @@ enum err generation_encode(const struct generation *gen, struct buffer *out)
 {
 	struct bytes none = {0};
 	AUTO_BUFFER voters = BUFFER_INIT(VOTERS_PACKED_MAX);
-	struct pack p;
 
 	must(gen->number > 0);
 	must(gen->ancestor_count <= GENERATION_ANCESTORS_MAX);
 	must_ok(voters_encode(&gen->voters, &voters));
-	pack_begin(&p, out, FIELDS);
+	struct pack p = pack_message(out, FIELDS);
 	pack_u64(&p, gen->number);
 	pack_id(&p, gen->id);
 	pack_id(&p, gen->store);

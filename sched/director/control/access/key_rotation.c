@@ -143,10 +143,9 @@ static struct pending_batch *write_record(struct director *d, const struct trust
 {
 	withdraw_grants(d, bundle);
 	struct pending_batch *batch = pending_batches_current(&d->batches);
-	struct pack p;
 
 	buffer_clear(&d->scratch.body);
-	pack_init(&p, &d->scratch.body);
+	struct pack p = pack_to(&d->scratch.body);
 	trust_bundle_pack(&p, bundle);
 	must_ok(pack_end(&p));
 	pending_batch_put(&d->batches, batch, state_key_prefix(STATE_TRUST),

@@ -46,12 +46,11 @@ static uint64_t current_cursor(const struct director *d, const struct job_entry 
 static struct bytes encode_step_names(struct director *d, const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);
-	struct pack p;
 
 	if (count == 1)
 		return (struct bytes){0};
 	buffer_clear(&d->scratch.record);
-	pack_begin(&p, &d->scratch.record, count);
+	struct pack p = pack_message(&d->scratch.record, count);
 	for (uint32_t i = 0; i < count; i++)
 		pack_str(&p, job_spec_step(spec, i).name);
 	must(pack_err(&p) == OK);
