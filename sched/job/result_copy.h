@@ -56,5 +56,6 @@ struct copy_task {
 struct copy_outcome {
 	enum copy_state state; /* COPY_PENDING until the task has ended */
 	struct blob_id blob;
-	bool may_improve; /* try again soon */
+	bool may_improve;  /* try again soon */
+	bool reads_worker; /* the worker has been asked for the archive */
 };

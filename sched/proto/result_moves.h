@@ -26,6 +26,11 @@ enum move_state {
 	MOVE_STATE_COUNT,
 };
 
+static inline bool move_state_lacks_room(uint32_t state)
+{
+	return state == MOVE_NO_QUOTA || state == MOVE_DISK_FAILED;
+}
+
 struct result_move {
 	struct attempt attempt;
 	uint32_t keep_s;       /* how much longer the worker would keep them */

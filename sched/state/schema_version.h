@@ -77,6 +77,7 @@
 #define SCHEMA_COMBINATIONS   7u
 #define SCHEMA_IMAGE_OPTIONS  7u
 #define SCHEMA_PLANNING       7u
+#define SCHEMA_MOVE_RETRIES   7u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

@@ -35,7 +35,6 @@ struct result_pull {
 	struct copy_outcome outcome;
 	enum pull_phase phase;
 	enum copy_state unstored; /* why the archive is only hashed, or COPY_PENDING */
-	bool was_read;            /* the worker has been asked */
 	bool may_be_elsewhere;    /* a scheduler could not say whether it has the blob */
 	bool is_probe;            /* only the last byte is read, because the hash is known */
 	bool skipped_direct_link; /* it has not been tried since the last chunk */
@@ -154,7 +153,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	if (known_size > 0 && !has_room(t, pull, known_size))
 		pull->unstored = COPY_NO_QUOTA;
 	pull->phase = PULL_READING;
-	pull->was_read = true;
+	pull->outcome.reads_worker = true;
 	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING;
 	pull->file_size = pull->size = pull->is_probe ? known_size : 0;
 	pull->received = pull->requested = pull->is_probe ? known_size - 1 : 0;
@@ -337,7 +336,7 @@ static void confirm(struct transfer *t, struct result_pull *pull)
 		   pull->task.copy.needed) {
 		/* Others may have it, but this node cannot tell how many. */
 		end_pull(t, pull, COPY_SINGLE);
-	} else if (pull->was_read) {
+	} else if (pull->outcome.reads_worker) {
 		fail_pull(t, pull, COPY_UNREACHABLE);
 	} else {
 		pull->may_be_elsewhere =

@@ -94,6 +94,8 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		moves_continue(w, w->now_us + 2 * MOVE_REMINDER_US);
 		return;
 	}
+	if (w->moves.until_us == UINT64_MAX && !moves.is_leaving)
+		return; /* it answers a request from before the leave */
 	w->moves.answered_us = w->now_us;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
@@ -101,6 +103,8 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 
 		if (!unfetched_find(&w->spool, move->attempt, &held))
 			continue;
+		if (move->state == MOVE_PENDING && move_state_lacks_room(held.results->move_state))
+			continue; /* or requests that overlap would start retries without end */
 		if (held.results->move_state != move->state)
 			w->moves.changed_us = w->now_us;
 		held.results->move_state = (uint8_t)move->state;

@@ -15,25 +15,17 @@
 #define TOTAL_PERCENT 90u
 #define OWNER_PERCENT 70u
 
-static void write_marker(struct attempt attempt, struct outbox *outbox)
+void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox)
 {
-	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
-}
-
-static void release_entry(struct spool_entry *entry, struct outbox *outbox)
-{
-	entry->results.end = 0;
-	write_marker(entry->attempt, outbox);
-}
-
-static void release_queued(struct spool *s, uint32_t index, struct outbox *outbox)
-{
-	struct retained_output output = *retained_outputs_at(&s->unfetched, index);
+	held->results->end = 0;
+	outbox_put_lazy(outbox, spool_path(held->attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
+	if (held->table_index > 0)
+		return; /* it is in no queue yet */
+	const uint32_t index = held->queue_index - 1;
+	const struct retained_output output = *retained_outputs_at(&s->unfetched, index);
 
 	retained_outputs_remove(&s->unfetched, index);
-	output.results.end = 0;
 	retained_outputs_add(&s->preferred, &output);
-	write_marker(output.attempt, outbox);
 }
 
 /* Clients fetch only a step's last attempt, and only the last of the steps that share a
@@ -41,7 +33,7 @@ static void release_queued(struct spool *s, uint32_t index, struct outbox *outbo
 static bool supersedes(const struct spool_entry *entry, struct attempt other,
 		       struct unfetched_results results, uint64_t ended_wall_us)
 {
-	if (results.end == 0 || !id_equal(other.job, entry->attempt.job))
+	if (!id_equal(other.job, entry->attempt.job))
 		return false;
 	if (other.step == entry->attempt.step)
 		return other.number < entry->attempt.number;
@@ -53,17 +45,11 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 {
 	if (entry->attempt.number == 1 && !entry->results.shared)
 		return;
-	for (uint32_t i = 0; i < s->count; i++) {
-		struct spool_entry *other = s->entries[i];
-
-		if (supersedes(entry, other->attempt, other->results, other->ended_wall_us))
-			release_entry(other, outbox);
-	}
-	for (uint32_t i = retained_outputs_count(&s->unfetched); i-- > 0;) {
-		const struct retained_output *other = retained_outputs_at(&s->unfetched, i);
-
-		if (supersedes(entry, other->attempt, other->results, other->ended_wall_us))
-			release_queued(s, i, outbox);
+	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+		if (!supersedes(entry, held.attempt, *held.results, held.ended_wall_us))
+			continue;
+		unfetched_release(s, &held, outbox);
+		held = (struct unfetched_cursor){0}; /* a release invalidates it */
 	}
 }
 
@@ -184,14 +170,6 @@ bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetc
 		if (attempt_equal(out->attempt, attempt))
 			return true;
 	return false;
-}
-
-void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox)
-{
-	if (held->table_index > 0)
-		release_entry(s->entries[held->table_index - 1], outbox);
-	else
-		release_queued(s, held->queue_index - 1, outbox);
 }
 
 void unfetched_mark_read(struct spool *s, const struct output_request *request, size_t len,

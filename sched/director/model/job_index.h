@@ -73,10 +73,11 @@ struct job_entry {
 	bool unsent;        /* pre-assigned by this director, and no worker or client knows of it */
 	bool own_placement; /* see job_step_has_own_placement */
 	bool stale;         /* assigned before its worker was removed and registered again */
-	bool resolves_image;        /* see ATTEMPT_RESOLVES_IMAGE */
-	bool owner_session_audited; /* by this director */
+	bool resolves_image;            /* see ATTEMPT_RESOLVES_IMAGE */
+	bool owner_session_audited : 1; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
 	bool copy_queued : 1;      /* for result_copies.c */
+	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */
 	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;

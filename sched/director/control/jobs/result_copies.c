@@ -17,7 +17,6 @@
 #define AUDIT_PAUSE_PER_COPY_US UINT64_C(20000)
 #define SHORT_PAUSE_US          UINT64_C(1000000)
 #define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
-#define NO_ROOM_VALID_US        UINT64_C(1000000)
 
 static void push(struct copy_stack *stack, struct id job, uint32_t source)
 {
@@ -159,10 +158,10 @@ static void tell_worker(const struct director *d, const struct result_copy *copy
 			enum results_use use, enum copy_wait wait)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
-	const uint64_t offset = max_u64(copy->blob.size, 1) - 1;
-	const struct results_chunk last = {copy->worker, copy->attempt, offset, use, wait};
+	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use,
+					   wait};
 
-	if (worker && (copy->blob.size > 0 || wait == COPY_WAIT_ENDED))
+	if (worker && copy->blob.size > 0)
 		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
@@ -250,7 +249,7 @@ static uint32_t sweep_records(struct director *d)
 		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
 		if (!complete)
 			continue;
-		if (is_valid && copy.needed && lacks_copy(copy.state))
+		if (is_valid && copy.needed && !copy_state_is_stored(copy.state))
 			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		if (entry) {
 			copy.needed = false;
@@ -332,8 +331,11 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 			.owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
-		if ((task.copy.needed && stack == &state->fresh) ||
-		    has_task(state, task.copy.attempt))
+		/* A move that has failed may be retried, or have got a dependent. */
+		const bool is_settled = task.copy.needed &&
+					!(entry->has_moved_results && lacks_copy(task.copy.state));
+
+		if ((is_settled && stack == &state->fresh) || has_task(state, task.copy.attempt))
 			continue;
 		if (state->task_count == COPY_TASKS_MAX) {
 			push(stack, item.job, i);
@@ -347,7 +349,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 			const struct copy_outcome *outcome)
 {
 	struct result_copies_state *state = &d->result_copies;
-	const struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
 					 outcome->state, true};
 
@@ -355,8 +357,9 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		return;
 	}
-	if (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED)
-		state->no_room_until_us = d->now_us + NO_ROOM_VALID_US;
+	/* After a success, the retry is under way until its record is committed. */
+	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
+		entry->copy_retry = COPY_RETRY_FAILED;
 	if (outcome->may_improve) {
 		push(&state->delayed, entry->id, 0);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
@@ -378,17 +381,13 @@ static bool may_stage(const struct director *d)
 	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
 }
 
-bool result_copies_recheck_room(struct director *d, struct attempt attempt)
+bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt)
 {
-	struct result_copies_state *state = &d->result_copies;
-	const bool is_checking = state->audit.count > 0 || has_task(state, attempt);
-	const bool is_stale = d->now_us >= state->no_room_until_us;
-
-	if (state->audit.count > 0) /* the failures of a long audit are valid at its end */
-		state->no_room_until_us = d->now_us + NO_ROOM_VALID_US;
-	if (is_stale && !is_checking)
-		result_copies_audit_soon(d);
-	return may_stage(d) && (is_stale || is_checking);
+	if (entry->copy_retry == COPY_RETRY_NONE) {
+		entry->copy_retry = COPY_RETRY_QUEUED;
+		queue_if_needed(d, entry);
+	}
+	return entry->copy_retry == COPY_RETRY_QUEUED || has_task(&d->result_copies, attempt);
 }
 
 void result_copies_turn(struct director *d)
@@ -454,7 +453,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
-		const bool is_routine_check = outcome.state == COPY_PENDING && task.copy.needed &&
+		const bool is_routine_check = outcome.state == COPY_PENDING &&
+					      !outcome.reads_worker && task.copy.needed &&
 					      copy_state_is_stored(task.copy.state);
 
 		if (worker && !copy_state_is_stored(outcome.state) && !is_routine_check)

@@ -14,6 +14,8 @@
 
 #define COPY_TASKS_MAX 16u
 
+enum copy_retry { COPY_RETRY_NONE, COPY_RETRY_QUEUED, COPY_RETRY_FAILED };
+
 struct copy_stack {
 	struct copy_item {
 		struct id job;
@@ -31,7 +33,6 @@ struct result_copies_state {
 	uint32_t task_count;
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
 	uint64_t next_sweep_us;                  /* the earliest */
-	uint64_t no_room_until_us;               /* after that, a lack of room may be out of date */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
 };
@@ -47,9 +48,9 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of the entry's current attempt, which has ended. */
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
 void result_copies_apply(struct director *d, struct bytes record);
+/* Try a failed move again, once until `copy_retry` is reset. Returns true while that is under way. */
+bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt);
 /* Run the audits and retries that are due. */
-/* Try a copy that had no room again, unless that was just now. Returns true until the outcome. */
-bool result_copies_recheck_room(struct director *d, struct attempt attempt);
 void result_copies_turn(struct director *d);
 /* See director_copy_results(). */
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);

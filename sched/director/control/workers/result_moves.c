@@ -46,7 +46,22 @@ static enum move_state state_of_copy(const struct director *d, struct attempt at
 		       : states[copy.state];
 }
 
-static enum move_state advance(struct director *d, const struct result_move *move, struct id worker)
+/* A worker forgets its failures when it begins to leave. There may be room by now. */
+static enum move_state current_state(struct director *d, struct job_entry *entry,
+				     const struct result_move *move)
+{
+	const enum move_state state = state_of_copy(d, move->attempt);
+
+	if (!move_state_lacks_room(state) || move->state != MOVE_PENDING)
+		return state;
+	if (result_copies_retry_once(d, entry, move->attempt))
+		return MOVE_PENDING;
+	entry->copy_retry = COPY_RETRY_NONE;
+	return state;
+}
+
+static enum move_state advance(struct director *d, const struct result_move *move,
+			       const struct worker_entry *worker)
 {
 	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
 	struct job job;
@@ -59,12 +74,14 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 		return MOVE_PENDING;
 	if (!entry->ended && job_has_shared_workdir(&job))
 		return MOVE_NOT_ENDED;
-	if (!is_source(&job, move->attempt, worker))
+	if (!is_source(&job, move->attempt, worker->id))
 		return MOVE_DONE;
 	if (!entry->ended)
 		return MOVE_PENDING; /* its report is on the way */
 	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
-		return state_of_copy(d, move->attempt);
+		return worker->schema_version >= SCHEMA_MOVE_RETRIES
+			       ? current_state(d, entry, move)
+			       : state_of_copy(d, move->attempt);
 	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
@@ -81,15 +98,7 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 		return;
 	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
-	for (uint32_t i = 0; i < moves.count; i++) {
-		struct result_move *move = &moves.items[i];
-		const bool is_last_chance = moves.is_leaving && move->state == MOVE_PENDING;
-
-		move->state = advance(d, move, worker->id);
-		if (is_last_chance &&
-		    (move->state == MOVE_NO_QUOTA || move->state == MOVE_DISK_FAILED) &&
-		    result_copies_recheck_room(d, move->attempt))
-			move->state = MOVE_PENDING;
-	}
+	for (uint32_t i = 0; i < moves.count; i++)
+		moves.items[i].state = advance(d, &moves.items[i], worker);
 	send_states(d, &event->frame.peer, &moves);
 }

@@ -8,12 +8,14 @@
 
 static enum copy_state next_outcome;
 static uint32_t task_count;
+static bool reads_worker;
 
 static struct copy_outcome copy_at_once(void *context, const struct copy_task *task)
 {
 	(void)context;
 	task_count++;
 	return (struct copy_outcome){.state = next_outcome,
+				     .reads_worker = reads_worker,
 				     .may_improve = next_outcome == COPY_UNREACHABLE,
 				     .blob = {.size = 2000, .uid = task->uid}};
 }
@@ -50,6 +52,7 @@ static int open_world(void **state)
 	world_connect(w, 0);
 	next_outcome = COPY_REPLICATED;
 	task_count = 0;
+	reads_worker = false;
 	return 0;
 }
 
@@ -225,6 +228,9 @@ static void an_audit_of_a_stored_input_does_not_keep_its_worker(void **state)
 	settle(w);
 	assert_int_equal(d->result_copies.task_count, 1);
 	assert_false(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
+	reads_worker = true; /* to repair the copy */
+	settle(w);
+	assert_true(result_copies_may_need(d, worker_table_find(&d->workers, w->worker[0].id)));
 }
 
 static void a_new_director_checks_every_copy(void **state)
