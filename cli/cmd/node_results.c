@@ -71,7 +71,7 @@ static void print_warning(const struct held_results *results, bool from_node)
 	}
 	if (count > NAMED_JOBS_MAX)
 		fprintf(stderr, "  and %zu more%s\n", count - NAMED_JOBS_MAX,
-			from_node ? ", which `witan node results NODE` lists" : "");
+			from_node ? "; see `witan node results` while it runs" : "");
 	if (results->move_states.len > 0)
 		fputs("  inputs and --replicate results stay until copied\n", stderr);
 	if (results->running > 0 && !results->is_moving)

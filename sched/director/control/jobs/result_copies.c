@@ -184,7 +184,10 @@ void result_copies_locate(const struct director *d, const struct job *job,
 
 static void stage_copy(struct director *d, const struct result_copy *copy)
 {
-	stage_put(d, pending_batches_current(&d->batches), result_copy_key(copy->attempt),
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	d->result_copies.batch_tokens[id_hash(copy->attempt.job) % COPY_TOKEN_SLOTS] = batch->token;
+	stage_put(d, batch, result_copy_key(copy->attempt),
 		  ENCODE_RECORD(d, result_copy_encode, copy));
 }
 
@@ -414,9 +417,18 @@ void result_copies_turn(struct director *d)
 	state->delayed.count = 0;
 }
 
-static bool can_start_task(const struct result_copies_state *state)
+/* A task starts from the committed record, so its outcome would overwrite one that is staged. */
+static bool can_start_task(const struct director *d)
 {
-	return state->task_count < COPY_TASKS_MAX && state->fresh.count + state->audit.count > 0;
+	const struct result_copies_state *state = &d->result_copies;
+	const struct copy_stack *stack = state->fresh.count > 0 ? &state->fresh : &state->audit;
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	if (state->task_count == COPY_TASKS_MAX || stack->count == 0)
+		return false;
+	const uint64_t slot = id_hash(stack->items[stack->count - 1].job) % COPY_TOKEN_SLOTS;
+
+	return !oldest || oldest->token > state->batch_tokens[slot];
 }
 
 /* An idle worker stays while an input is copied, and after a failure until the next audit is done. */
@@ -442,8 +454,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 {
 	struct result_copies_state *state = &d->result_copies;
 
-	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(state) && may_stage(d);
-	     left--)
+	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(d) && may_stage(d); left--)
 		start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
@@ -475,7 +486,7 @@ uint64_t result_copies_deadline_us(const struct director *d)
 
 	if (!may_stage(d))
 		return UINT64_MAX;
-	if (can_start_task(state))
+	if (can_start_task(d))
 		return d->now_us;
 	return min_u64(state->audit_us, min_u64(state->sweep_us, state->delayed_us));
 }

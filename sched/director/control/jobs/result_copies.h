@@ -12,7 +12,8 @@
 #include "sched/job/result_copy.h"
 #include "sched/job/result_sources.h"
 
-#define COPY_TASKS_MAX 16u
+#define COPY_TASKS_MAX   16u
+#define COPY_TOKEN_SLOTS 256u
 
 enum copy_retry { COPY_RETRY_NONE, COPY_RETRY_QUEUED, COPY_RETRY_FAILED };
 
@@ -35,6 +36,7 @@ struct result_copies_state {
 	uint64_t next_sweep_us;                  /* the earliest */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
+	uint64_t batch_tokens[COPY_TOKEN_SLOTS]; /* of the last staged record, by job hash */
 };
 
 struct director;

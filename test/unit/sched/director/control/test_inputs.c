@@ -252,6 +252,24 @@ static void a_new_director_checks_every_copy(void **state)
 	assert_int_equal(copy.state, COPY_SINGLE);
 }
 
+static void a_copy_is_not_checked_before_its_record_is_committed(void **state)
+{
+	struct world *w = *state;
+	const struct id job = submit_producer(w, 0);
+
+	submit_dependent(w, job);
+	end_job(w, 0, job, 0);
+	w->store = STORE_SLOW;
+	settle(w);
+	assert_int_equal(task_count, 1);
+	result_copies_audit_soon(w->director[1]);
+	settle(w);
+	assert_int_equal(task_count, 1);
+	world_release(w, STORE_GOOD);
+	settle(w);
+	assert_int_equal(task_count, 2);
+}
+
 static void other_results_are_not_copied(void **state)
 {
 	struct world *w = *state;
@@ -284,6 +302,7 @@ int main(void)
 		world_test(an_idle_worker_stays_while_copies_wait_for_their_turn),
 		world_test(an_audit_of_a_stored_input_does_not_keep_its_worker),
 		world_test(a_new_director_checks_every_copy),
+		world_test(a_copy_is_not_checked_before_its_record_is_committed),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
 	};
