@@ -146,19 +146,14 @@ static bool write_all(struct remote *r, struct bytes data, int64_t deadline_ms)
 static enum channel_result read_channel(struct remote *r, struct frame *frame, int64_t deadline_ms,
 					bool *timed_out)
 {
-	struct buffer out;
-	enum channel_result status;
-
 	*timed_out = false;
 	for (;;) {
 		struct bytes unread =
 			bytes_of(r->in.data + r->in_consumed, r->in.len - r->in_consumed);
-		buffer_init(&out, CHANNEL_HANDSHAKE_MAX + READ_CHUNK);
-		status = channel_receive(&r->channel, &unread, &out, frame);
+		AUTO_BUFFER out = BUFFER_INIT(CHANNEL_HANDSHAKE_MAX + READ_CHUNK);
+		enum channel_result status = channel_receive(&r->channel, &unread, &out, frame);
 		r->in_consumed = r->in.len - unread.len;
-		bool written = write_all(r, buffer_bytes(&out), deadline_ms);
-		buffer_fini(&out);
-		if (!written)
+		if (!write_all(r, buffer_bytes(&out), deadline_ms))
 			return CHANNEL_GOT_ERROR;
 		if (status != CHANNEL_NEED_MORE)
 			return status;

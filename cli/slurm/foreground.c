@@ -55,7 +55,7 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 {
 	struct session_open_request request = {.spec.kind = SESSION_EXEC};
 	struct session_address address = {.timeout_ms = DISCONNECT_TIMEOUT_MS};
-	struct buffer encoded = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_SIZE_MAX);
 
 	if (use == SLURM_UNATTENDED)
 		address.timeout_ms = UNATTENDED_TIMEOUT_MS;
@@ -65,7 +65,6 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 	request.command = buffer_bytes(&encoded);
 	*code = error ? slurm_fail("%s", error)
 		      : session_open(slurm_client(), job, "1", request, &address) != EXIT_OK;
-	buffer_fini(&encoded);
 	const volatile sig_atomic_t *interrupted = slurm_client()->interrupted;
 
 	slurm_client()->interrupted = NULL;

@@ -18,10 +18,11 @@
 #define SHORT_PAUSE_US          UINT64_C(1000000)
 #define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
 
-static void push(struct copy_stack *stack, struct id job, uint32_t source)
+static struct copy_item *push(struct copy_stack *stack, struct id job, uint32_t source)
 {
 	GROW(stack->items, stack->capacity, stack->count + 1, 64);
-	stack->items[stack->count++] = (struct copy_item){.job = job, .source = source};
+	stack->items[stack->count] = (struct copy_item){.job = job, .source = source};
+	return &stack->items[stack->count++];
 }
 
 void result_copies_fini(struct director *d)
@@ -93,20 +94,26 @@ static void queue_inputs(struct director *d, struct bytes text)
 	}
 }
 
-static void sweep_soon(struct director *d)
+/* Their outcomes would be based on an earlier attempt or record. Checkpoints have no record. */
+static void cancel_tasks(struct result_copies_state *state, struct id job)
 {
-	d->result_copies.sweep_us = d->result_copies.next_sweep_us;
+	for (uint32_t i = state->task_count; i-- > 0;)
+		if (id_equal(state->tasks[i].copy.attempt.job, job) &&
+		    !(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
+			state->tasks[i] = state->tasks[--state->task_count];
 }
 
 void result_copies_job_committed(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
+	if (!entry->ended)
+		cancel_tasks(&d->result_copies, entry->id);
 	queue_if_needed(d, entry);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
-		sweep_soon(d);
+		d->result_copies.sweep_us = d->result_copies.next_sweep_us;
 	else if (txn_read_job(d, entry, &job) == OK &&
 		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
 		queue_inputs(d, job.spec.exec_options.files.inputs.text);
@@ -114,10 +121,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
 {
-	struct copy_stack *fresh = &d->result_copies.fresh;
-
-	push(fresh, entry->id, ATTEMPT_CHECKPOINT);
-	fresh->items[fresh->count - 1].attempt = entry->attempt;
+	push(&d->result_copies.fresh, entry->id, ATTEMPT_CHECKPOINT)->attempt = entry->attempt;
 }
 
 void result_copies_audit_soon(struct director *d)
@@ -213,7 +217,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (!entry->has_moved_results && replaces_original(d, &copy, entry->replicate))
+	else if (!entry->has_moved_results && is_needed(d, entry) &&
+		 replaces_original(d, &copy, entry->replicate))
 		tell_worker(d, &copy, RESULTS_RELEASE, COPY_WAIT_NONE);
 	else if (copy_state_is_stored(copy.state))
 		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
@@ -255,6 +260,7 @@ static uint32_t sweep_records(struct director *d)
 		if (is_valid && copy.needed && !copy_state_is_stored(copy.state))
 			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		if (entry) {
+			cancel_tasks(state, entry->id);
 			copy.needed = false;
 			stage_copy(d, &copy);
 		} else {

@@ -270,6 +270,51 @@ static void a_copy_is_not_checked_before_its_record_is_committed(void **state)
 	assert_int_equal(task_count, 2);
 }
 
+static void act_on(struct world *w, struct id job, enum job_action action)
+{
+	struct job_action_request request = {.action = action};
+	struct buffer b = BUFFER_INIT(FRAME_MAX);
+
+	id_format(job, request.prefix);
+	ask(w, RPC_JOB_ACTION, 1000, job_action_request_encode(&request, &b), &b);
+}
+
+static void a_retry_cancels_the_copy_of_the_previous_attempt(void **state)
+{
+	struct world *w = *state;
+	const struct id job =
+		submit_spec(w, (struct job_spec){.replicate = true,
+						 .exec_options.files.download = BYTES("f\n")});
+
+	next_outcome = COPY_PENDING;
+	end_job(w, 0, job, 1);
+	settle(w);
+	assert_int_equal(w->director[1]->result_copies.task_count, 1);
+	act_on(w, job, JOB_ACTION_RETRY);
+	settle(w);
+	assert_int_equal(w->director[1]->result_copies.task_count, 0);
+}
+
+static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **state)
+{
+	struct world *w = *state;
+	const struct id job = submit_producer(w, 0), dependent = submit_dependent(w, job);
+	struct result_copy copy = {0};
+
+	end_job(w, 0, job, 0);
+	settle(w);
+	next_outcome = COPY_PENDING;
+	result_copies_audit_soon(w->director[1]);
+	settle(w);
+	act_on(w, dependent, JOB_ACTION_CANCEL);
+	settle(w);
+	submit_dependent(w, job);
+	settle(w);
+	next_outcome = COPY_REPLICATED;
+	settle(w);
+	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && copy.needed);
+}
+
 static void other_results_are_not_copied(void **state)
 {
 	struct world *w = *state;
@@ -303,6 +348,8 @@ int main(void)
 		world_test(an_audit_of_a_stored_input_does_not_keep_its_worker),
 		world_test(a_new_director_checks_every_copy),
 		world_test(a_copy_is_not_checked_before_its_record_is_committed),
+		world_test(a_retry_cancels_the_copy_of_the_previous_attempt),
+		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
 	};
