@@ -270,9 +270,9 @@ static void a_copy_is_not_checked_before_its_record_is_committed(void **state)
 	assert_int_equal(task_count, 2);
 }
 
-static void act_on(struct world *w, struct id job, enum job_action action)
+static void retry(struct world *w, struct id job)
 {
-	struct job_action_request request = {.action = action};
+	struct job_action_request request = {.action = JOB_ACTION_RETRY};
 	struct buffer b = BUFFER_INIT(FRAME_MAX);
 
 	id_format(job, request.prefix);
@@ -290,7 +290,7 @@ static void a_retry_cancels_the_copy_of_the_previous_attempt(void **state)
 	end_job(w, 0, job, 1);
 	settle(w);
 	assert_int_equal(w->director[1]->result_copies.task_count, 1);
-	act_on(w, job, JOB_ACTION_RETRY);
+	retry(w, job);
 	settle(w);
 	assert_int_equal(w->director[1]->result_copies.task_count, 0);
 }
@@ -306,8 +306,10 @@ static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **sta
 	next_outcome = COPY_PENDING;
 	result_copies_audit_soon(w->director[1]);
 	settle(w);
-	act_on(w, dependent, JOB_ACTION_CANCEL);
+	cancel(w, dependent);
 	settle(w);
+	assert_int_equal(look(w, dependent).state, JOB_CANCELLED);
+	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && !copy.needed);
 	submit_dependent(w, job);
 	settle(w);
 	next_outcome = COPY_REPLICATED;
