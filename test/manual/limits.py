@@ -63,7 +63,7 @@ LIMITS = {
         "Successful elements with `--keep` or `--download`": "JOBS_MAX",
         "Idempotency keys": "USER_KEY_TTL_S, IDEMPOTENCY_KEYS_MAX, GENERATED_KEY_TTL_S",
         "The end of each output stream": "OUTPUT_TAIL_MAX",
-        "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX",
+        "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX, FREE_SPACE_MIN",
         "Unfetched result files, on each worker":
             "TOTAL_PERCENT, UNFETCHED_MAX, OWNER_PERCENT, UNFETCHED_PER_OWNER_MAX",
         "Audit log": "AUDIT_MAX",
