@@ -27,6 +27,7 @@
 /* A filter, as in `exec > >(tee log)`, ends after its task. A daemon never does. */
 #define OUTPUT_WAIT_MS 5000
 #define LATE_BYTES_MAX (16u << 20) /* for which a slow reader extends that time */
+#define TERMINAL_BYTES (256 << 10) /* more than a terminal buffers; FIONREAD reports only a part */
 /* The signals, srun, three streams for each task, and those of task_mpi. */
 #define POLLED_COUNT(tasks) (3 + 4 * (nfds_t)(tasks))
 
@@ -228,9 +229,10 @@ static size_t relay_output(struct tasks *t, uint32_t index, int fd)
 static void drain_output(struct tasks *t, uint32_t index)
 {
 	for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
-		int left = 0;
+		int left = TERMINAL_BYTES;
 
-		(void)ioctl(t->items[index].fds[fd].fd, FIONREAD, &left);
+		if (!isatty(t->items[index].fds[fd].fd))
+			(void)ioctl(t->items[index].fds[fd].fd, FIONREAD, &left);
 		for (size_t len = 1; left > 0 && len > 0; left -= (int)len)
 			len = relay_output(t, index, fd);
 	}
