@@ -94,26 +94,29 @@ static void queue_inputs(struct director *d, struct bytes text)
 	}
 }
 
-/* Their outcomes would be based on an earlier attempt or record. Checkpoints have no record. */
-static void cancel_tasks(struct result_copies_state *state, struct id job)
+static struct copy_task *find_task(const struct result_copies_state *state, struct attempt attempt)
 {
-	for (uint32_t i = state->task_count; i-- > 0;)
-		if (id_equal(state->tasks[i].copy.attempt.job, job) &&
-		    !(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
-			state->tasks[i] = state->tasks[--state->task_count];
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
+			return &state->tasks[i];
+	return NULL;
 }
 
 void result_copies_job_committed(struct director *d, struct job_entry *entry)
 {
+	struct result_copies_state *state = &d->result_copies;
 	struct job job;
 
-	if (!entry->ended)
-		cancel_tasks(&d->result_copies, entry->id);
+	/* A task of an earlier attempt would overwrite the next record. Checkpoints have none. */
+	for (uint32_t i = state->task_count; !entry->ended && i-- > 0;)
+		if (id_equal(state->tasks[i].copy.attempt.job, entry->id) &&
+		    !(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
+			state->tasks[i] = state->tasks[--state->task_count];
 	queue_if_needed(d, entry);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
-		d->result_copies.sweep_us = d->result_copies.next_sweep_us;
+		state->sweep_us = state->next_sweep_us;
 	else if (txn_read_job(d, entry, &job) == OK &&
 		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
 		queue_inputs(d, job.spec.exec_options.files.inputs.text);
@@ -260,7 +263,10 @@ static uint32_t sweep_records(struct director *d)
 		if (is_valid && copy.needed && !copy_state_is_stored(copy.state))
 			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		if (entry) {
-			cancel_tasks(state, entry->id);
+			struct copy_task *outdated = find_task(state, copy.attempt);
+
+			if (outdated) /* its outcome would be based on the earlier record */
+				*outdated = state->tasks[--state->task_count];
 			copy.needed = false;
 			stage_copy(d, &copy);
 		} else {
@@ -291,21 +297,13 @@ static void begin_audit(struct director *d)
 
 /* --- Tasks --- */
 
-static bool has_task(const struct result_copies_state *state, struct attempt attempt)
-{
-	for (uint32_t i = 0; i < state->task_count; i++)
-		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
-			return true;
-	return false;
-}
-
 static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
 	struct result_copies_state *state = &d->result_copies;
 	struct copy_task task;
 
 	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
-	    task.copy.attempt.number == item.attempt && !has_task(state, task.copy.attempt))
+	    task.copy.attempt.number == item.attempt && !find_task(state, task.copy.attempt))
 		state->tasks[state->task_count++] = task;
 }
 
@@ -344,7 +342,7 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 		const bool is_settled = task.copy.needed &&
 					!(entry->has_moved_results && lacks_copy(task.copy.state));
 
-		if ((is_settled && stack == &state->fresh) || has_task(state, task.copy.attempt))
+		if ((is_settled && stack == &state->fresh) || find_task(state, task.copy.attempt))
 			continue;
 		if (state->task_count == COPY_TASKS_MAX) {
 			push(stack, item.job, i);
@@ -396,7 +394,7 @@ bool result_copies_retry_once(struct director *d, struct job_entry *entry, struc
 		entry->copy_retry = COPY_RETRY_QUEUED;
 		queue_if_needed(d, entry);
 	}
-	return entry->copy_retry == COPY_RETRY_QUEUED || has_task(&d->result_copies, attempt);
+	return entry->copy_retry == COPY_RETRY_QUEUED || find_task(&d->result_copies, attempt);
 }
 
 void result_copies_turn(struct director *d)

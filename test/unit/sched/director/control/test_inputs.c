@@ -9,6 +9,7 @@
 static enum copy_state next_outcome;
 static uint32_t task_count;
 static bool reads_worker;
+static copy_lookup *lookup;
 
 static struct copy_outcome copy_at_once(void *context, const struct copy_task *task)
 {
@@ -26,8 +27,8 @@ static void settle(struct world *w)
 	struct outbox *outbox = outbox_open();
 
 	for (int i = 0; i < 4; i++) {
-		director_copy_results(w->director[w->leader], w->now_us, w->wall_us, copy_at_once,
-				      NULL, outbox);
+		director_copy_results(w->director[w->leader], w->now_us, w->wall_us, lookup, NULL,
+				      outbox);
 		w->now_us += SECOND;
 		w->wall_us += SECOND;
 		world_pump(w);
@@ -53,6 +54,7 @@ static int open_world(void **state)
 	next_outcome = COPY_REPLICATED;
 	task_count = 0;
 	reads_worker = false;
+	lookup = copy_at_once;
 	return 0;
 }
 
@@ -317,6 +319,39 @@ static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **sta
 	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && copy.needed);
 }
 
+static struct copy_outcome copy_only_first_step(void *context, const struct copy_task *task)
+{
+	next_outcome = task->copy.attempt.step == 0 ? COPY_REPLICATED : COPY_PENDING;
+	return copy_at_once(context, task);
+}
+
+/* Only the end of its task tells the second step's worker that no copy is awaited. */
+static void releasing_one_step_keeps_the_task_of_another(void **state)
+{
+	struct world *w = *state;
+	struct result_copy copy = {0};
+
+	w->worker[1].can_hold = UINT32_MAX;
+	w->worker[1].slots = 2;
+	world_member(w, 1, MEMBER_ALIVE);
+	world_connect(w, 1);
+	const struct id job =
+		submit_spec(w, (struct job_spec){.nodes = 1,
+						 .tasks_per_node = 2,
+						 .exec_options.files.download = BYTES("f\n")});
+	const struct id dependent = submit_dependent(w, job);
+
+	lookup = copy_only_first_step;
+	end_job(w, 1, job, 0);
+	end_job(w, 1, job, 0);
+	settle(w);
+	assert_int_equal(w->director[1]->result_copies.task_count, 1);
+	cancel(w, dependent);
+	settle(w);
+	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && !copy.needed);
+	assert_int_equal(w->director[1]->result_copies.task_count, 1);
+}
+
 static void other_results_are_not_copied(void **state)
 {
 	struct world *w = *state;
@@ -352,6 +387,7 @@ int main(void)
 		world_test(a_copy_is_not_checked_before_its_record_is_committed),
 		world_test(a_retry_cancels_the_copy_of_the_previous_attempt),
 		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
+		world_test(releasing_one_step_keeps_the_task_of_another),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
 	};
