@@ -47,6 +47,7 @@ export class Driver {
     } catch (error) {
       await this.page.screenshot({ path: `${lab.base}/failure.png` });
       console.error(`failed: ${name}, at ${this.page.url()}; see ${lab.base}/failure.png`, this.problems);
+      error.firstPageError = this.problems[0]; // CI shows only the last lines
       throw error;
     }
     console.log(`ok dashboard: ${name} (${Date.now() - began} ms)`);
