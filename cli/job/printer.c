@@ -12,8 +12,6 @@
 #define RECORD_HEADER_LEN   13u
 #define UNFINISHED_LINE_MAX (64u << 10)
 
-static const char *const stream_names[STREAM_COUNT] = {"stdout", "stderr"};
-
 void printer_init(struct printer *p, bool timestamps, bool buffering)
 {
 	*p = (struct printer){.timestamps = timestamps, .buffering = buffering};
@@ -71,8 +69,11 @@ static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, stru
 		p->mid_line[stream] = data.data[data.len - 1] != '\n';
 	fwrite(data.data, 1, data.len, out);
 	/* Like a local program, ignore a closed or full stderr, but stop on a broken pipe. */
-	if ((fflush(out) != 0 || ferror(out)) && (out == stdout || errno == EPIPE))
-		p->closed = true;
+	if ((fflush(out) == 0 && !ferror(out)) || (out == stderr && errno != EPIPE))
+		return;
+	if (!p->closed && errno != 0 && errno != EPIPE)
+		perror("witan: stdout");
+	p->closed = true;
 }
 
 static void write_data(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
@@ -107,7 +108,7 @@ static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 		shift == 20   ? "MiB"
 		: shift == 10 ? "KiB"
 			      : "bytes",
-		stream_names[stream]);
+		stream == STREAM_OUT ? "stdout" : "stderr");
 }
 
 /* --- buffering for --tail --- */
