@@ -263,10 +263,10 @@ static uint32_t sweep_records(struct director *d)
 		if (is_valid && copy.needed && !copy_state_is_stored(copy.state))
 			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		if (entry) {
-			struct copy_task *task = find_task(state, copy.attempt);
+			struct copy_task *outdated = find_task(state, copy.attempt);
 
-			if (task) /* finish_task() compares its outcome with this record */
-				task->copy.needed = false;
+			if (outdated) /* its outcome would be based on the earlier record */
+				*outdated = state->tasks[--state->task_count];
 			copy.needed = false;
 			stage_copy(d, &copy);
 		} else {

@@ -319,27 +319,6 @@ static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **sta
 	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && copy.needed);
 }
 
-/* The record of a failed copy may lack the size that a request to the worker needs. */
-static void releasing_a_failed_copy_keeps_its_next_task(void **state)
-{
-	struct world *w = *state;
-	const struct id job = submit_producer(w, 0), dependent = submit_dependent(w, job);
-	struct result_copy copy = {0};
-
-	next_outcome = COPY_UNREACHABLE;
-	end_job(w, 0, job, 0);
-	settle(w);
-	next_outcome = COPY_PENDING;
-	settle(w);
-	cancel(w, dependent);
-	settle(w);
-	assert_int_equal(w->director[1]->result_copies.task_count, 1);
-	next_outcome = COPY_REPLICATED;
-	settle(w);
-	assert_int_equal(w->director[1]->result_copies.task_count, 0);
-	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && !copy.needed);
-}
-
 static struct copy_outcome copy_only_first_step(void *context, const struct copy_task *task)
 {
 	next_outcome = task->copy.attempt.step == 0 ? COPY_REPLICATED : COPY_PENDING;
@@ -408,7 +387,6 @@ int main(void)
 		world_test(a_copy_is_not_checked_before_its_record_is_committed),
 		world_test(a_retry_cancels_the_copy_of_the_previous_attempt),
 		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
-		world_test(releasing_a_failed_copy_keeps_its_next_task),
 		world_test(releasing_one_step_keeps_the_task_of_another),
 		world_test(other_results_are_not_copied),
 		cmocka_unit_test(inputs_need_the_new_schema),
