@@ -289,6 +289,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Lowest uid that job_account = submitter accepts") \
 	X(jobs, FLAG, job_setuid, "no", 0, 1, PLAIN, \
 	  "Let jobs that run as their submitter gain privileges, as ping and sudo do") \
+	X(jobs, TEXT, job_subordinate_ids, "auto", 1, 32, PLAIN, \
+	  "Unused ids for the users of images: FIRST-LAST, none or auto (if accounts are local)") \
 	X(jobs, FLAG, job_root, "no", 0, 1, PLAIN, \
 	  "Let admins run jobs as root on this node, with --user root, in secure mode") \
 	X(jobs, TEXT, launcher_dir, "/var/lib/witan-launcher", 1, CONFIG_PATH_MAX, PLAIN, \

@@ -7,6 +7,7 @@
 #include "core/config/config_internal.h"
 #include "core/config/database_config.h"
 #include "core/config/job_rlimits.h"
+#include "core/config/reserved_ids.h"
 #include "core/proto/node_info.h"
 #include "core/proto/resource_set.h"
 
@@ -435,6 +436,16 @@ static void check_rlimits(const struct config *c, struct verdict *v)
 	}
 }
 
+static void check_subordinate_ids(const struct config *c, struct verdict *v)
+{
+	struct reserved_ids ids;
+
+	if (!reserved_ids_parse(c->job_subordinate_ids, &ids))
+		refuse(c, SETTING_job_subordinate_ids, v,
+		       "job_subordinate_ids: \"%s\" is not auto, none or FIRST-LAST",
+		       c->job_subordinate_ids);
+}
+
 enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	struct verdict v = {.error = error};
@@ -454,6 +465,7 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 	check_store(c, &v);
 	check_paths(c, &v);
 	check_rlimits(c, &v);
+	check_subordinate_ids(c, &v);
 	if (c->voters % 2 == 0)
 		refuse(c, SETTING_voters, &v,
 		       "voters = %u: an even number adds no fault tolerance; use 1, 3 or 5",
