@@ -312,6 +312,7 @@ uint64_t director_deadline_us(const struct director *d)
 {
 	uint64_t deadline_us = min_u64(failover_deadline_us(d), backup_deadline_us(d));
 
+	deadline_us = min_u64(deadline_us, result_copies_deadline_us(d));
 	if (!d->serving)
 		return deadline_us;
 	if (d->announce.broadcasting || (has_backlog(d) && may_schedule(d)))
@@ -322,7 +323,6 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, assign_deadline_us(d));
 	}
-	deadline_us = min_u64(deadline_us, result_copies_deadline_us(d));
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));
 	deadline_us = min_u64(deadline_us, leases_deadline_us(d));
 	deadline_us = min_u64(deadline_us, lease_extension_deadline_us(d));

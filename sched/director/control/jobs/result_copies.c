@@ -482,12 +482,16 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		else
 			finish_task(d, &task, &outcome);
 	}
+	state->running_count = d->serving ? state->task_count : 0;
 }
 
 uint64_t result_copies_deadline_us(const struct director *d)
 {
 	const struct result_copies_state *state = &d->result_copies;
 
+	/* The transfer of a dropped task ends only with a run that omits it. */
+	if (state->running_count > (d->serving ? state->task_count : 0))
+		return d->now_us;
 	if (!may_stage(d))
 		return UINT64_MAX;
 	if (can_start_task(d))

@@ -32,6 +32,7 @@ struct result_copies_state {
 	struct copy_stack delayed; /* to try again at `delayed_us` */
 	struct copy_task *tasks;   /* COPY_TASKS_MAX, from the first use */
 	uint32_t task_count;
+	uint32_t running_count; /* tasks that were still pending when they last ran */
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
 	uint64_t next_sweep_us;                  /* the earliest */
 	uint64_t pinned_bytes;
@@ -56,6 +57,7 @@ bool result_copies_retry_once(struct director *d, struct job_entry *entry, struc
 void result_copies_turn(struct director *d);
 /* See director_copy_results(). */
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);
+/* Also applies to a node that has stopped serving. */
 uint64_t result_copies_deadline_us(const struct director *d);
 
 /* Set the nodes from which a client should read the archive, which is listed with its worker. */

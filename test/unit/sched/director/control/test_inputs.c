@@ -297,6 +297,29 @@ static void a_retry_cancels_the_copy_of_the_previous_attempt(void **state)
 	assert_int_equal(w->director[1]->result_copies.task_count, 0);
 }
 
+static void a_copy_that_is_no_longer_wanted_ends_at_once(void **state)
+{
+	struct world *w = *state;
+	const struct director *d = w->director[1];
+	const struct id job =
+		submit_spec(w, (struct job_spec){.replicate = true,
+						 .exec_options.files.download = BYTES("f\n")});
+
+	next_outcome = COPY_PENDING;
+	end_job(w, 0, job, 1);
+	settle(w);
+	assert_true(result_copies_deadline_us(d) > w->now_us);
+	retry(w, job);
+	assert_int_equal(result_copies_deadline_us(d), w->now_us);
+	settle(w);
+	assert_true(result_copies_deadline_us(d) > w->now_us);
+
+	end_job(w, 0, job, 1);
+	settle(w);
+	world_lead(w, 0);
+	assert_true(director_deadline_us(d) <= w->now_us);
+}
+
 static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **state)
 {
 	struct world *w = *state;
@@ -386,6 +409,7 @@ int main(void)
 		world_test(a_new_director_checks_every_copy),
 		world_test(a_copy_is_not_checked_before_its_record_is_committed),
 		world_test(a_retry_cancels_the_copy_of_the_previous_attempt),
+		world_test(a_copy_that_is_no_longer_wanted_ends_at_once),
 		world_test(an_input_that_is_needed_again_during_an_audit_is_recorded),
 		world_test(releasing_one_step_keeps_the_task_of_another),
 		world_test(other_results_are_not_copied),
