@@ -359,6 +359,8 @@ static void node_messages(void **state)
 	       .leading = true, .ready = true);
 	EXPECT(peer_hello, "9b64c410000000000000000000000000000000000000000000c3c2c3c2",
 	       .leading = true, .stopping = true);
+	EXPECT(peer_hello, "9c64c410000000000000000000000000000000000000000000c2c2c2c207",
+	       .leader_silent_us = 7);
 	EXPECT(credentials_request,
 	       "96c420090000000000000000000000000000000000000000000000000000000000000001c40002c4"
 	       "0169c40162",
