@@ -9,11 +9,12 @@ from pathlib import Path
 import cluster
 
 
-def chosen_commit() -> str:
-    """$FROM. Without it, the lab runs once for each of the last two releases, and this call does not return."""
+def chosen_commit(oldest: str) -> str:
+    """$FROM. Without it, the lab runs once for each release since `oldest`, and this call does not return."""
     if "FROM" in os.environ:
         return os.environ["FROM"]
-    for commit in re.findall(r"(?m)^\w+$", (cluster.ROOT / "test/lab/previous").read_text())[:2]:
+    commits = re.findall(r"(?m)^\w+$", (cluster.ROOT / "test/lab/previous").read_text())
+    for commit in commits[:commits.index(oldest) + 1]:
         code = subprocess.call([sys.executable, "-B", *sys.argv], env={**os.environ, "FROM": commit})
         if code != 0:
             sys.exit(code)
