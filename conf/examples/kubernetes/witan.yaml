@@ -126,7 +126,7 @@ spec:
             matchLabels: {app: witan, role: scheduler}
       containers:
         - name: witan
-          image: witan:0.4.0
+          image: witan:0.5.0
           # A new scheduler starts from the shared credentials, and issues its own certificate.
           # It runs no jobs, because jobs in a pod can read the pod's files.
           command:
@@ -197,7 +197,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: witan
-          image: witan:0.4.0
+          image: witan:0.5.0
           args: [worker, --invite_file=/etc/witan/invite]
           readinessProbe:
             exec:
