@@ -29,7 +29,7 @@ extern const struct command_option unused_output_options[]; /* -o, accepted but 
 extern const struct command_option watch_options[];         /* --watch */
 extern const struct command_option yes_options[];           /* --yes */
 
-#define JOB_ID_HELP "Job id, a unique prefix or nNUMBER; ID.INDEX for an array element"
+#define JOB_ID_HELP "Job id, a unique prefix, NUMBER or nNUMBER; ID.INDEX for an array element"
 
 /* These print their errors and return the exit code. A `body` borrows from the client. */
 

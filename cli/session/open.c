@@ -43,9 +43,6 @@ static int locate(struct client *c, const char *job, const char *step_name,
 	do
 		code = session_read_status(c, job, 0, &status);
 	while (client_is_retryable(code) && c->wait != WAIT_DECLINED && failover_wait(c, start_ms));
-	if (code != EXIT_OK && c->error_kind == RPC_ERROR_NOT_FOUND &&
-	    text_to_u32(job, &(uint32_t){0}) == OK)
-		return fail(code, "%s; for the job with this number, write n%s", c->error, job);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 	failover_end(c);

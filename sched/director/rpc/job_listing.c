@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
@@ -90,8 +91,10 @@ static bool matches_search(const struct director *d, const struct job *job, cons
 {
 	AUTO_BUFFER name = BUFFER_INIT(FRAME_MAX);
 	uint32_t number;
+	const bool is_number =
+		job_number_parse(search, &number) || text_to_u32(search, &number) == OK;
 
-	if (job_number_parse(search, &number) && number != 0 && number == job_numbers_of(d, job))
+	if (is_number && number != 0 && number == job_numbers_of(d, job))
 		return true;
 	job_rows_name(&name, job);
 	cell_bytes(&name, BYTES("\0"));

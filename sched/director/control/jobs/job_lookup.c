@@ -1,7 +1,7 @@
-/* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, or ID.INDEX
- * for an array element. */
+/* Resolves the job references that clients send. job_lookup.h has the rule. */
 #include "sched/director/control/jobs/job_lookup.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,74 +12,105 @@
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"
 
-/* Parse the leading hex digits of a UUID, ignoring dashes after the first digit. The rest of
- * `prefix` is zero, so it is the lowest matching id. */
-static bool parse_prefix(const char *text, struct id *prefix, uint32_t *digits)
+/* The length of the ids in messages and narrow tables. */
+#define SHORT_ID_DIGITS 8u
+
+/* The leading hex digits of an id. The rest of `lowest` is zero. */
+struct id_prefix {
+	struct id lowest;
+	uint32_t digits;
+	bool matches_elements;
+};
+
+/* The committed jobs that have a prefix. The search stops at the second. */
+struct prefix_matches {
+	uint32_t count;
+	struct id ids[2];
+};
+
+/* What has a number: a job, the element `index` of `array`, or nothing. */
+struct numbered_job {
+	struct job_entry *entry;
+	const struct array_state *array;
+	uint32_t index;
+};
+
+/* Dashes after the first digit are ignored. */
+static bool parse_prefix(const char *text, struct id_prefix *out)
 {
-	*prefix = id_none;
-	*digits = 0;
+	static const char hex[] = "0123456789abcdef";
+
+	*out = (struct id_prefix){0};
 	for (const char *p = text; *p; p++) {
-		static const char hex[] = "0123456789abcdef";
-		const char *digit = strchr(hex, *p | 0x20);
+		const char *digit = strchr(hex, tolower((unsigned char)*p));
 
 		if (*p == '-' && p != text)
 			continue;
-		if (!digit || *digits == 32)
+		if (!digit || out->digits == 32)
 			return false;
-		prefix->b[*digits / 2] |=
-			(uint8_t)((unsigned)(digit - hex) << (*digits % 2 ? 0 : 4));
-		++*digits;
+		out->lowest.b[out->digits / 2] |=
+			(uint8_t)((unsigned)(digit - hex) << (out->digits % 2 ? 0 : 4));
+		out->digits++;
 	}
-	return *digits > 0;
+	out->matches_elements = out->digits >= SHORT_ID_DIGITS;
+	return out->digits > 0;
 }
 
-static bool id_has_prefix(struct id id, struct id prefix, uint32_t digits)
+static bool id_has_prefix(struct id id, const struct id_prefix *prefix)
 {
-	return memcmp(id.b, prefix.b, digits / 2) == 0 &&
-	       (digits % 2 == 0 || (id.b[digits / 2] & 0xf0) == prefix.b[digits / 2]);
+	const uint32_t whole_bytes = prefix->digits / 2;
+
+	return memcmp(id.b, prefix->lowest.b, whole_bytes) == 0 &&
+	       (prefix->digits % 2 == 0 ||
+		(id.b[whole_bytes] & 0xf0) == prefix->lowest.b[whole_bytes]);
 }
 
-/* Find the first matching job after the key `after`. Array elements are skipped: there can be
- * many, and they are addressed by index or full id. */
-static bool next_match(const struct director *d, struct bytes after, struct id prefix,
-		       uint32_t digits, struct id *out)
+static struct prefix_matches match_prefix(const struct director *d, const struct id_prefix *prefix)
 {
+	struct state_key start = state_key_job(prefix->lowest);
+	struct prefix_matches matches = {0};
 	struct bytes value, name;
-	const struct job_entry *entry;
-
-	do {
-		if (kv_next(d->map, after, &after, &value) != OK ||
-		    state_key_kind(after, &name) != STATE_JOB)
-			return false;
-		memcpy(out->b, name.data, sizeof(out->b));
-		if (!id_has_prefix(*out, prefix, digits))
-			return false;
-		entry = job_index_find(&d->jobs, *out);
-	} while (entry && job_index_parent_array(&d->jobs, entry));
-	return true;
-}
-
-/* Count the committed jobs that match: 0, 1, or 2 for several. `match` is the first. */
-static uint32_t count_matches(const struct director *d, struct id prefix, uint32_t digits,
-			      struct id *match)
-{
-	struct state_key key = state_key_job(prefix), match_key;
-	struct bytes value;
-	struct id other;
+	struct id id;
 
 	/* kv_next() excludes its start key. With 31 or 32 digits that key has full length and
 	 * may itself be a match; a shorter key sorts before all its matches. */
-	if (digits >= 31 && state_find(d->map, key, &value)) {
-		*match = prefix;
-	} else {
-		key.len -= sizeof(prefix) - (digits + 1) / 2;
-		if (digits == 32 || !next_match(d, state_key_bytes(&key), prefix, digits, match))
-			return 0;
+	if (prefix->digits >= 31 && state_find(d->map, start, &value))
+		matches.ids[matches.count++] = prefix->lowest;
+	if (prefix->digits == 32)
+		return matches;
+	start.len -= sizeof(id) - (prefix->digits + 1) / 2;
+	struct bytes key = state_key_bytes(&start);
+
+	while (matches.count < 2 && kv_next(d->map, key, &key, &value) == OK &&
+	       state_key_kind(key, &name) == STATE_JOB) {
+		memcpy(id.b, name.data, sizeof(id.b));
+		if (!id_has_prefix(id, prefix))
+			break;
+		const struct job_entry *entry = job_index_find(&d->jobs, id);
+
+		if (prefix->matches_elements || !entry || !job_index_parent_array(&d->jobs, entry))
+			matches.ids[matches.count++] = id;
 	}
-	match_key = state_key_job(*match);
-	return digits < 32 && next_match(d, state_key_bytes(&match_key), prefix, digits, &other)
-		       ? 2
-		       : 1;
+	return matches;
+}
+
+static struct numbered_job match_number(const struct director *d, uint32_t number)
+{
+	struct numbered_job found = {0};
+	struct job_numbering numbering;
+
+	if (!job_numbering_read(d->map, &numbering))
+		return found;
+	const struct id_prefix prefix = {
+		.lowest = job_number_into_id(numbering.salt, number, id_none),
+		.digits = JOB_NUMBER_DIGITS};
+	const struct prefix_matches matches = match_prefix(d, &prefix);
+
+	if (matches.count == 1)
+		found.entry = job_index_find(&d->jobs, matches.ids[0]);
+	else
+		found.array = job_numbers_find_element(d, numbering.salt, number, &found.index);
+	return found;
 }
 
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
@@ -122,70 +153,114 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	return NULL;
 }
 
-static struct job_entry *find_by_number(struct director *d, const char *name, uint32_t number,
+static struct job_entry *find_by_number(struct director *d, const char *text, uint32_t number,
 					uint32_t *unstarted, const struct reply_target *reply)
 {
-	const struct array_state *array = NULL;
+	const struct numbered_job found = match_number(d, number);
 	char element[JOB_REF_LEN + 2];
-	struct job_numbering numbering;
-	struct job_entry *entry = NULL;
-	struct id match;
-	uint32_t index;
 
-	if (job_numbering_read(d->map, &numbering)) {
-		if (count_matches(d, job_number_into_id(numbering.salt, number, id_none),
-				  JOB_NUMBER_DIGITS, &match) == 1)
-			entry = job_index_find(&d->jobs, match);
-		else
-			array = job_numbers_find_element(d, numbering.salt, number, &index);
-	}
-	if (array) {
-		snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
+	if (found.array) {
+		snprintf(element, sizeof(element), "%s.%u", id_text(found.array->job).s,
+			 found.index);
 		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
 	}
+	if (!found.entry)
+		reply_not_found(d, reply, "no job %.36s", text);
+	return found.entry;
+}
+
+static struct job_entry *find_by_prefix(struct director *d, const char *text,
+					const struct prefix_matches *matches,
+					const struct reply_target *reply)
+{
+	char reason[REASON_TEXT_MAX];
+
+	if (matches->count > 1) {
+		snprintf(reason, sizeof(reason),
+			 "more than one job id starts with %.36s; use a longer prefix", text);
+		reply_refuse(d, reply, EXIT_USAGE, reason);
+		return NULL;
+	}
+	struct job_entry *entry = matches->count ? job_index_find(&d->jobs, matches->ids[0]) : NULL;
+
 	if (!entry)
-		reply_not_found(d, reply, "no job %.36s", name);
+		reply_not_found(d, reply, "no job %.36s", text);
 	return entry;
 }
 
-struct job_entry *job_lookup(struct director *d, const char *prefix,
+static void refuse_ambiguous(struct director *d, const char *text, uint32_t number,
+			     const struct numbered_job *found, const struct prefix_matches *matches,
 			     const struct reply_target *reply)
 {
-	return job_lookup_or_array(d, prefix, NULL, reply);
+	const struct id id = found->array ? found->array->job : found->entry->id;
+	const bool is_first = found->entry && id_equal(matches->ids[0], id);
+	const struct id_text other = id_text(matches->ids[is_first ? 1 : 0]);
+	char index[16] = "", reason[REASON_TEXT_MAX];
+
+	if (found->array)
+		snprintf(index, sizeof(index), ".%u", found->index);
+	snprintf(reason, sizeof(reason),
+		 "%.7s is ambiguous: write n%u for job number %u (%.8s%s), or %s for a job whose "
+		 "id starts with %.7s",
+		 text, number, number, id_text(id).s, index, other.s, text);
+	reply_refuse(d, reply, EXIT_USAGE, reason);
 }
 
-struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
+/* For digits that are shorter than a short id, and start at least one id. */
+static struct job_entry *find_by_digits(struct director *d, const char *text, uint32_t number,
+					const struct prefix_matches *matches,
+					const struct reply_target *reply)
+{
+	const struct numbered_job found = match_number(d, number);
+
+	if (found.entry && matches->count == 1 && id_equal(found.entry->id, matches->ids[0]))
+		return found.entry;
+	if (found.entry || found.array) {
+		refuse_ambiguous(d, text, number, &found, matches, reply);
+		return NULL;
+	}
+	if (job_numbers_is_used(d, number)) {
+		reply_not_found(d, reply,
+				"job number %u is not in the job history; for a job whose id "
+				"starts with %.7s, write %s",
+				number, text, id_text(matches->ids[0]).s);
+		return NULL;
+	}
+	return find_by_prefix(d, text, matches, reply);
+}
+
+struct job_entry *job_lookup(struct director *d, const char *text, const struct reply_target *reply)
+{
+	return job_lookup_or_array(d, text, NULL, reply);
+}
+
+struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint32_t *unstarted,
 				      const struct reply_target *reply)
 {
-	const char *dot = strchr(prefix, '.');
-	char reason[REASON_TEXT_MAX];
-	struct job_entry *entry = NULL;
-	struct id lowest, match;
-	uint32_t digits, count, number;
+	const char *dot = strchr(text, '.');
+	struct id_prefix prefix;
+	uint32_t number;
 
 	/* A listing's filter can be longer than any job reference. */
-	if (strlen(prefix) > JOB_REF_LEN) {
+	if (strlen(text) > JOB_REF_LEN) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE);
 		return NULL;
 	}
 	if (dot)
-		return find_element(d, prefix, dot, unstarted, reply);
-	if (job_number_parse(prefix, &number))
-		return find_by_number(d, prefix, number, unstarted, reply);
-	if (!parse_prefix(prefix, &lowest, &digits)) {
+		return find_element(d, text, dot, unstarted, reply);
+	if (job_number_parse(text, &number))
+		return find_by_number(d, text, number, unstarted, reply);
+	if (!parse_prefix(text, &prefix)) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_INVALID_REFERENCE);
 		return NULL;
 	}
-	count = count_matches(d, lowest, digits, &match);
-	if (count > 1) {
-		snprintf(reason, sizeof(reason),
-			 "more than one job id starts with %.36s; use a longer prefix", prefix);
-		reply_refuse(d, reply, EXIT_USAGE, reason);
-		return NULL;
-	}
-	if (count == 1)
-		entry = job_index_find(&d->jobs, match);
-	if (!entry)
-		reply_not_found(d, reply, "no job %.36s", prefix);
-	return entry;
+	const struct prefix_matches matches = match_prefix(d, &prefix);
+	/* File names such as slurm-%4j.out pad numbers with zeros. */
+	const bool is_number = text_to_u32(text + strspn(text, "0"), &number) == OK;
+
+	if (is_number && matches.count == 0)
+		return find_by_number(d, text, number, unstarted, reply);
+	if (is_number && prefix.digits < SHORT_ID_DIGITS)
+		return find_by_digits(d, text, number, &matches, reply);
+	return find_by_prefix(d, text, &matches, reply);
 }

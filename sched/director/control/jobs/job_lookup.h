@@ -1,5 +1,12 @@
-/* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, or ID.INDEX
- * for an array element. */
+/* Resolves the job references that clients send: an id, a unique id prefix, nNUMBER, digits alone,
+ * or any of these and .INDEX for an array element.
+ *
+ * Digits alone can be a number or an id prefix. Eight or more mean the id if there is one, because
+ * output shortens ids to that length. Fewer are refused if they start the id of a job and are, or
+ * once were, the number of another.
+ *
+ * Elements can be many, and listings leave them out by default, so their own ids match only
+ * prefixes of eight or more characters. */
 #pragma once
 
 #include <stdint.h>
@@ -10,14 +17,14 @@
 
 struct director;
 
-/* Find the job that `prefix` names. On NULL the error response has been sent or deferred, and
+/* Find the job that `text` names. On NULL the error response has been sent or deferred, and
  * the caller must not respond. */
-struct job_entry *job_lookup(struct director *d, const char *prefix,
+struct job_entry *job_lookup(struct director *d, const char *text,
 			     const struct reply_target *reply);
 
 #define NO_ELEMENT UINT32_MAX
 
 /* The same, but for an element that has not started, return its array and set `unstarted` to its
  * index. Otherwise that is left unchanged. With NULL, this is job_lookup(). */
-struct job_entry *job_lookup_or_array(struct director *d, const char *prefix, uint32_t *unstarted,
+struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint32_t *unstarted,
 				      const struct reply_target *reply);

@@ -65,6 +65,11 @@ void job_numbers_stage(struct director *d, struct pending_batch *batch)
 	state->staged_token = batch->token;
 }
 
+bool job_numbers_is_used(const struct director *d, uint32_t number)
+{
+	return number > 0 && number < load_numbering(d, 0).next;
+}
+
 uint32_t job_numbers_of(const struct director *d, const struct job *job)
 {
 	struct job_numbering numbering = d->job_numbers.numbering;

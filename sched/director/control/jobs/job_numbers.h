@@ -22,6 +22,8 @@ struct id job_numbers_take(struct director *d, const struct job_spec *spec, stru
 /* Call with the batch of each new job. */
 void job_numbers_stage(struct director *d, struct pending_batch *batch);
 
+/* Whether the counter has passed this number, so that a job may have had it. */
+bool job_numbers_is_used(const struct director *d, uint32_t number);
 /* 0 while the cluster has no numbers. */
 uint32_t job_numbers_of(const struct director *d, const struct job *job);
 /* The array that has an element with this number, and that element's index; or NULL. */
