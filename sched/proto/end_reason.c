@@ -20,9 +20,21 @@ static const char *const wire_texts[] = {
 
 #define REASON_COUNT (sizeof(wire_texts) / sizeof(wire_texts[0]))
 
+static bool begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool end_text_is_unmet_dependency(const char *text)
+{
+	return begins_with(text, END_TEXT_PREREQUISITE) ||
+	       begins_with(text, END_TEXT_PREREQUISITE_GONE) ||
+	       begins_with(text, END_TEXT_PREREQUISITE_ELEMENT);
+}
+
 bool end_text_is_out_of_memory(const char *text)
 {
-	return strncmp(text, END_TEXT_OUT_OF_MEMORY, strlen(END_TEXT_OUT_OF_MEMORY)) == 0;
+	return begins_with(text, END_TEXT_OUT_OF_MEMORY);
 }
 
 bool end_text_is_loss(const char *text)

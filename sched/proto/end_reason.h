@@ -15,6 +15,12 @@
 #define END_TEXT_LOST          "lost " /* this and the next decide; see end_text_is_loss() */
 #define END_TEXT_NO_STATUS     "the worker restarted with no recorded exit status"
 
+/* How the reason begins if a job can no longer meet its dependencies. Do not reword. */
+#define END_TEXT_PREREQUISITE         "prerequisite job "
+#define END_TEXT_PREREQUISITE_GONE    "the result of prerequisite "
+#define END_TEXT_PREREQUISITE_ELEMENT "the prerequisite's element "
+
+bool end_text_is_unmet_dependency(const char *text);
 bool end_text_is_out_of_memory(const char *text);
 /* Whether a report's reason says that the attempt was lost, so that on_lost applies. */
 bool end_text_is_loss(const char *text);

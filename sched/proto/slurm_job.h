@@ -1,5 +1,6 @@
-/* What the keeper, the launcher and sessions know of a job whose command is the supervisor of
- * cli/slurm. That program changes the job's directory and variables, and opens its output files. */
+/* What the director, the keeper, the launcher and sessions know of a job whose command is the
+ * supervisor of cli/slurm. That program changes the job's directory and variables, and opens its
+ * output files. */
 #pragma once
 
 #include "core/base/pack.h"
@@ -26,4 +27,22 @@ static inline bool is_slurm_command(struct bytes argv)
 
 	(void)unpack_init_array(&u, argv);
 	return bytes_equal(unpack_text(&u, SIZE_MAX), BYTES(SLURM_JOB_PROGRAM));
+}
+
+/* Whether the job is a Slurm job with this option, such as `--requeue`. */
+static inline bool slurm_command_has_option(struct bytes argv, struct bytes option)
+{
+	struct unpack u;
+
+	if (!is_slurm_command(argv))
+		return false;
+	for (uint32_t left = unpack_init_array(&u, argv); left > 0; left--) {
+		const struct bytes word = unpack_text(&u, SIZE_MAX);
+
+		if (bytes_equal(word, option))
+			return true;
+		if (bytes_equal(word, BYTES("--"))) /* the script's arguments follow */
+			break;
+	}
+	return false;
 }

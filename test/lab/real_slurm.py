@@ -8,7 +8,7 @@ from cluster import run, wait_for
 PACKAGES = ("slurmctld", "slurmd", "slurm-client", "slurm-wlm-basic-plugins", "munge", "libmunge2", "liblua5.1-0",
             "libhwloc15")
 ACCOUNTING_PACKAGES = ("slurmdbd", "slurm-wlm-mysql-plugin", "mariadb-server-core", "libmariadb3", "liburing2",
-                       "libpmem1", "libndctl6", "libdaxctl1", "libnuma1")
+                       "libpmem1", "libndctl6", "libdaxctl1", "libnuma1", "libaio1")
 CONFIG = """\
 ClusterName=witan
 SlurmctldHost=login({hub})

@@ -7,6 +7,8 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/job/dependency.h"
+#include "sched/proto/end_reason.h"
+#include "sched/proto/slurm_job.h"
 
 enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
@@ -35,8 +37,17 @@ static bool has_started(const struct job_entry *entry)
 	return entry->ended || job_state_is_assigned(entry->state);
 }
 
+/* Slurm would keep such a job pending for ever, so its end here meets no condition of a Slurm job.
+ * With --kill-on-invalid-dep=yes, Slurm cancels it too, and that counts like any other cancel. */
+static bool would_stay_pending_in_slurm(const struct job *job)
+{
+	return end_text_is_unmet_dependency(job->reason) &&
+	       !slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=yes"));
+}
+
 /* Writes `reason` only for PREREQUISITE_FAILED. */
 static enum prerequisite_status check_prerequisite(const struct director *d,
+						   const struct job *dependent,
 						   const struct job_dependency *dependency,
 						   char reason[JOB_REASON_MAX])
 {
@@ -50,18 +61,25 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 	if (entry &&
 	    !(dependency->condition == DEPENDENCY_STARTED ? has_started(entry) : entry->ended))
 		return PREREQUISITE_PENDING;
+	if (entry && entry->ended && dependency->condition != DEPENDENCY_SINGLETON &&
+	    is_slurm_command(dependent->spec.command) && txn_read_job(d, entry, &job) == OK &&
+	    would_stay_pending_in_slurm(&job)) {
+		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%.8s never ran",
+			 dependency->job);
+		return PREREQUISITE_FAILED;
+	}
 	if (dependency->condition != DEPENDENCY_SUCCEEDED &&
 	    dependency->condition != DEPENDENCY_CORRESPONDING &&
 	    dependency->condition != DEPENDENCY_FAILED)
 		return PREREQUISITE_MET;
 	if (!entry || txn_read_job(d, entry, &job) != OK) {
 		snprintf(reason, JOB_REASON_MAX,
-			 "the result of prerequisite %.8s is no longer available", dependency->job);
+			 END_TEXT_PREREQUISITE_GONE "%.8s is no longer available", dependency->job);
 		return PREREQUISITE_FAILED;
 	}
 	if (job_succeeded(&job) != (dependency->condition == DEPENDENCY_FAILED))
 		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, "prerequisite job %.8s %s", dependency->job,
+	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%.8s %s", dependency->job,
 		 job_succeeded(&job)          ? "did not fail"
 		 : job.state == JOB_FAILED    ? "failed"
 		 : job.state == JOB_ABORTED   ? "was aborted"
@@ -71,9 +89,10 @@ static enum prerequisite_status check_prerequisite(const struct director *d,
 }
 
 /* Of the alternatives together. Writes `reason` only if there are some, and all have failed. */
-static bool alternatives_are_pending(const struct director *d, struct dependency_reader reader,
+static bool alternatives_are_pending(const struct director *d, const struct job *job,
 				     char reason[JOB_REASON_MAX])
 {
+	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
 	char failure[JOB_REASON_MAX] = "";
 	bool is_pending = false;
 
@@ -82,7 +101,8 @@ static bool alternatives_are_pending(const struct director *d, struct dependency
 	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
 		if (!dependency.is_alternative)
 			continue;
-		const enum prerequisite_status status = check_prerequisite(d, &dependency, failure);
+		const enum prerequisite_status status =
+			check_prerequisite(d, job, &dependency, failure);
 
 		if (status == PREREQUISITE_MET)
 			return false;
@@ -140,9 +160,9 @@ static enum prerequisite_status cancel_corresponding(struct director *d,
 			continue;
 		if (!arrays_may_cancel_element(d, elements))
 			return PREREQUISITE_FAILED;
-		(void)arrays_cancel_element(
-			d, elements, job, other.array_index,
-			"the prerequisite's element of this index did not succeed");
+		(void)arrays_cancel_element(d, elements, job, other.array_index,
+					    END_TEXT_PREREQUISITE_ELEMENT
+					    "of this index did not succeed");
 		if (!txn_has_capacity(d))
 			break;
 	}
@@ -161,7 +181,20 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 	(void)txn_stage_job(d, entry, job);
 }
 
-/* Remove the prerequisites that are met. Release the job if none remain; cancel it if one
+/* Cancel the job, unless it asks to stay pending. A stopped job gets its reason once it is resumed. */
+static void stage_unmet(struct director *d, struct job_entry *entry, struct job *job,
+			const char reason[JOB_REASON_MAX])
+{
+	if (!slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=no")))
+		job_cancel(job, reason, txn_stamp(d));
+	else if (job->state == JOB_PENDING)
+		memcpy(job->reason, reason, JOB_REASON_MAX);
+	else
+		return;
+	(void)txn_stage_job(d, entry, job);
+}
+
+/* Remove the prerequisites that are met. Release the job if none remain; give it up if one
  * failed. Returns true if that took the work of a whole turn. */
 static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 {
@@ -172,18 +205,21 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
+	if (job.state == JOB_PENDING && end_text_is_unmet_dependency(job.reason))
+		return false;
 	struct dependency_reader reader = dependencies_read(job.spec.dependencies);
 	/* A long list is rewritten only when half of it is met, which keeps the total cost linear. */
 	const uint32_t rewrite_at =
 		reader.left > DEPENDENCY_SHORT_LIST_MAX ? reader.left / 2 : reader.left - 1;
-	const bool keeps_alternatives = alternatives_are_pending(d, reader, reason);
+	const bool keeps_alternatives = alternatives_are_pending(d, &job, reason);
 
 	while (!reason[0] && dependencies_next(&reader, &dependency)) {
 		if (dependency.is_alternative && !keeps_alternatives)
 			continue;
 		enum prerequisite_status status =
-			dependency.is_alternative ? PREREQUISITE_PENDING
-						  : check_prerequisite(d, &dependency, reason);
+			dependency.is_alternative
+				? PREREQUISITE_PENDING
+				: check_prerequisite(d, &job, &dependency, reason);
 
 		if (status == PREREQUISITE_FAILED &&
 		    dependency.condition == DEPENDENCY_CORRESPONDING) {
@@ -206,8 +242,7 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 		dependency_list_append(&remaining, &dependency);
 	}
 	if (reason[0]) {
-		job_cancel(&job, reason, txn_stamp(d));
-		(void)txn_stage_job(d, entry, &job);
+		stage_unmet(d, entry, &job, reason);
 	} else if (is_changed || remaining.count <= rewrite_at) {
 		stage_remaining(d, entry, &job, &remaining);
 	} else {

@@ -2,7 +2,10 @@
  *
  * A prerequisite is evaluated right after its end commits. If it is met, it is removed from the
  * dependent's record, so retrying, archiving or deleting it later has no effect. Retention keeps
- * a job while it has dependents. */
+ * a job while it has dependents.
+ *
+ * A job that can no longer meet its dependencies is cancelled. For a native job, that is an end
+ * like any other. For a Slurm job it meets no condition, so a whole chain is cancelled. */
 #pragma once
 
 #include "sched/director/model/job_index.h"

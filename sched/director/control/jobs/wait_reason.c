@@ -12,6 +12,7 @@
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
 #include "sched/job/dependency.h"
+#include "sched/proto/end_reason.h"
 
 #define FORECAST_KEEP_US UINT64_C(1000000)
 
@@ -129,6 +130,10 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	out[0] = '\0';
 	if (reader.left == 0)
 		return inputs_wait_reason(d, job, out);
+	if (end_text_is_unmet_dependency(job->reason)) {
+		snprintf(out, REASON_TEXT_MAX, "can never start: %s", job->reason);
+		return out;
+	}
 	first = dependencies_at(job->spec.dependencies, 0);
 	while (dependencies_next(&reader, &next)) { /* a long list includes some that are met */
 		entry = id_parse(next.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
