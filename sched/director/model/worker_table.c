@@ -31,6 +31,7 @@ static void free_entry(struct worker_entry *worker)
 	free(worker->certified_labels);
 	free(worker->config_mismatch);
 	free(worker->self_test_detail);
+	free(worker->keeper_problem);
 	free(worker->shortage);
 	free(worker);
 }
@@ -368,6 +369,8 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
 			? strdup(attach->self_test.detail)
 			: NULL;
+	free(worker->keeper_problem);
+	worker->keeper_problem = NULL;
 	worker->short_attempts = 0;
 	worker->schema_version = attach->schema_version;
 	worker->last_contact_us = now_us;
@@ -446,6 +449,9 @@ static void describe_status(const struct worker_table *table, const struct worke
 			 worker->config_mismatch
 				 ? worker->config_mismatch
 				 : "its witan version is too old for this cluster: upgrade it");
+	else if (status == WORKER_STATUS_DISCONNECTED && worker->keeper_problem &&
+		 worker_entry_is_live(worker))
+		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->keeper_problem);
 	else if (worker->admin.draining && !worker_entry_is_drained(worker) &&
 		 worker->admin.drain_deadline_us)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "draining until %s",

@@ -102,6 +102,7 @@ struct worker_entry {
 	uint32_t backoff_ms;
 	char *shortage;           /* description of that shortage during the backoff, or NULL */
 	const char *attach_error; /* why its last attach was rejected, or NULL */
+	char *keeper_problem;     /* why it could not ask its keeper at its last attach, or NULL */
 	bool restarting;          /* its agent announced a restart */
 	bool needs_announcement;  /* the director's announcement may have been lost */
 	struct peer peer;
