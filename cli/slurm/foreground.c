@@ -1,6 +1,7 @@
 /* Following a job's output, or a session in it. */
 #include "cli/slurm/foreground.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "cli/base/fail.h"
@@ -11,6 +12,7 @@
 #include "cli/session/open.h"
 #include "cli/slurm/attached.h"
 #include "cli/slurm/cluster.h"
+#include "cli/slurm/jobs.h"
 #include "cli/slurm/submit.h"
 
 #define PAUSE_MS              200
@@ -103,42 +105,101 @@ static void catch_hangup_like_sigterm(void)
 		sigaction(SIGHUP, &action, NULL);
 }
 
+/* Programs read these lines, so they have Slurm's words. */
+static void announce(const struct slurm_options *options, const char *text)
+{
+	if (strcmp(options->command, "salloc") == 0 && !slurm_option(options, "quiet"))
+		fprintf(stderr, "salloc: %s\n", text);
+}
+
+struct allocation {
+	struct id job;
+	uint32_t number;
+	struct session_address place;
+	bool has_ended;
+	int signal_number; /* that has interrupted the wait */
+};
+
+static void announce_grant(const struct slurm_options *options, uint32_t number)
+{
+	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
+
+	announce(options, slurm_printf("Granted job allocation %u", number));
+	if (slurm_jobs_add(&jobs, slurm_decimal(number)) && jobs.count == 1)
+		announce(options, slurm_printf("Nodes %s are ready for job",
+					       slurm_job_nodes(jobs.items[0])));
+}
+
+/* Wait until a submitted job has its nodes or has ended. Prints any error and returns the exit code. */
+static int await_allocation(const struct slurm_options *options, struct allocation *a)
+{
+	const bool announces =
+		strcmp(options->command, "salloc") == 0 && !slurm_option(options, "quiet");
+	struct client *client = slurm_client();
+	struct job_status status;
+
+	client->interrupted = prompt_catch_interrupts();
+	catch_hangup_like_sigterm();
+	if (announces && session_read_status(client, id_text(a->job).s, 0, &status) == EXIT_OK &&
+	    !job_state_is_assigned(status.state))
+		announce(options, slurm_printf("Pending job allocation %u", a->number));
+	if (slurm_option(options, "hold"))
+		fail(0, "job %u is held", a->number);
+	const int code = session_await_job(client, a->job, &a->place, &a->has_ended);
+
+	a->signal_number = *client->interrupted;
+	if (code != EXIT_OK)
+		return a->signal_number ? 128 + a->signal_number : slurm_fail("%s", client->error);
+	if (announces && !a->has_ended)
+		announce_grant(options, a->number);
+	return 0;
+}
+
 int slurm_run_attached(struct slurm_options *options, const struct words *command,
 		       bool with_terminal)
 {
 	struct slurm_payload payload = {.srun = words_split(SLURM_AWAIT, " ")};
 	const struct words entering = words_after(SLURM_PROGRAM " " SLURM_ENTER, command);
-	struct client *client = slurm_client();
 	enum attach_end end = ATTACH_FAILED;
-	struct session_address place = {0};
-	bool has_ended = false;
-	uint32_t number;
-	struct id job;
+	struct allocation a = {0};
 
-	if (slurm_submit(options, &payload, &job, &number) != 0)
+	if (slurm_submit(options, &payload, &a.job, &a.number) != 0)
 		return 1;
-	if (slurm_option(options, "hold"))
-		fail(0, "job %u is held", number);
-	client->interrupted = prompt_catch_interrupts();
-	catch_hangup_like_sigterm();
-	int code = session_await_job(client, job, &place, &has_ended);
-	const int signal_number = *client->interrupted;
+	int code = await_allocation(options, &a);
 
-	if (code != EXIT_OK) {
-		code = signal_number ? 128 + signal_number : slurm_fail("%s", client->error);
-	} else if (!has_ended) {
-		if (strcmp(options->command, "salloc") == 0 && !slurm_option(options, "quiet"))
-			fail(0, "Granted job allocation %u", number);
-		end = slurm_run_in_job(id_text(job).s, &entering,
+	if (code == 0 && !a.has_ended)
+		end = slurm_run_in_job(id_text(a.job).s, &entering,
 				       with_terminal ? SLURM_TERMINAL : SLURM_UNATTENDED, &code);
-	}
-	client->interrupted = NULL;
-	if (!has_ended &&
-	    (end == ATTACH_LEFT || end == ATTACH_FAILED || is_requeued(place.attempt)))
-		cancel(job);
-	if (signal_number || end == ATTACH_LEFT)
+	slurm_client()->interrupted = NULL;
+	if (end == ATTACH_EXITED)
+		announce(options, slurm_printf("Relinquishing job allocation %u", a.number));
+	if (!a.has_ended &&
+	    (end == ATTACH_LEFT || end == ATTACH_FAILED || is_requeued(a.place.attempt)))
+		cancel(a.job);
+	if (a.signal_number || end == ATTACH_LEFT)
 		return code;
-	const int job_code = slurm_follow(job, true); /* prints why the job has ended */
+	const int job_code = slurm_follow(a.job, true); /* prints why the job has ended */
 
 	return end == ATTACH_EXITED ? code : MAX(job_code, 1);
+}
+
+int slurm_allocate_only(struct slurm_options *options)
+{
+	struct slurm_payload payload = {.script = BYTES("#!/bin/sh\nexec sleep 2147483647\n")};
+	struct allocation a = {0};
+
+	slurm_option_set(options, "output", "/dev/null");
+	slurm_option_set(options, "error", NULL);
+	slurm_option_set(options, "input", NULL);
+	slurm_option_set(options, "requeue", "no");
+	if (slurm_submit(options, &payload, &a.job, &a.number) != 0)
+		return 1;
+	const int code = await_allocation(options, &a);
+
+	slurm_client()->interrupted = NULL;
+	if (a.has_ended)
+		return slurm_follow(a.job, true) ? 1 : slurm_fail("the job has ended");
+	if (code != 0)
+		cancel(a.job);
+	return code;
 }

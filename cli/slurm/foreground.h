@@ -14,3 +14,5 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 /* The same in a new job, which ends with it; see attached.h. */
 int slurm_run_attached(struct slurm_options *options, const struct words *command,
 		       bool with_terminal);
+/* salloc --no-shell: submit a job that only holds its nodes, and wait until it has them. */
+int slurm_allocate_only(struct slurm_options *options);

@@ -34,6 +34,14 @@ void slurm_option_set(struct slurm_options *options, const char *name, const cha
 
 	must(position < SLURM_OPTIONS_MAX);
 	options->values[position] = value;
+	options->order[position] = ++options->given;
+}
+
+bool slurm_option_follows(const struct slurm_options *options, const char *name, const char *other)
+{
+	return slurm_option(options, name) && (!slurm_option(options, other) ||
+					       options->order[position_of(options, name)] >
+						       options->order[position_of(options, other)]);
 }
 
 static void store(struct slurm_options *options, const struct slurm_option *option,
@@ -156,19 +164,43 @@ static bool means_off(const char *value)
 	return !strcmp(value, "0") || !strcasecmp(value, "no") || !strcasecmp(value, "false");
 }
 
+void slurm_option_set_from_variable(struct slurm_options *options, const char *name,
+				    const char *value)
+{
+	const struct slurm_option *option = find_name(options, name, strlen(name));
+
+	if (!option || strcmp(option->name, name) != 0)
+		return;
+	if (option->type == SLURM_FLAG ? !means_off(value)
+				       : value[0] || option->type == SLURM_OPTIONAL)
+		store(options, option, value);
+}
+
 void slurm_options_read_variables(struct slurm_options *options)
 {
 	for (const struct slurm_option *option = options->table; option->name; option++) {
-		const char *name = strcmp(options->command, "srun") == 0 ? option->srun_variable
-									 : option->variable;
+		const char *value = option->variable ? getenv(option->variable) : NULL;
 
-		if (name && strcmp(options->command, "salloc") == 0)
-			name = slurm_printf("SALLOC%s", strchr(name, '_'));
-		const char *value = name && applies(options, option) ? getenv(name) : NULL;
-
-		if (value && value[0] && !(option->type == SLURM_FLAG && means_off(value)))
-			store(options, option, value);
+		if (value && value[0])
+			slurm_option_set_from_variable(options, option->name, value);
 	}
+}
+
+struct words slurm_options_words(const struct slurm_options *options)
+{
+	struct words words = {0};
+
+	for (const struct slurm_option *option = options->table; option->name; option++) {
+		const char *value = slurm_option(options, option->name);
+
+		if (!value || option->has_no_effect || !applies(options, option))
+			continue;
+		if (option->type == SLURM_FLAG)
+			words_add(&words, slurm_printf("--%s", option->name));
+		else
+			words_add(&words, slurm_printf("--%s=%s", option->name, value));
+	}
+	return words;
 }
 
 void slurm_options_print(const struct slurm_options *options)

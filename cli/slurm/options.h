@@ -18,9 +18,9 @@ struct slurm_option {
 	enum slurm_option_type type;
 	const char *only;     /* the one command that has it; NULL for all that use the table */
 	const char *variable; /* that sets it */
-	const char *srun_variable; /* instead, for srun */
-	const char *same_as;       /* the option that it sets instead; as a flag, to "no" */
+	const char *same_as;  /* the option that it sets instead; as a flag, to "no" */
 	bool has_no_effect;
+	const char *warns_if; /* a pattern, with FNM_EXTMATCH, for the values that need a warning */
 	/* Unknown to 0.3.0. It takes no abbreviation from an older option, and stays out of the job's
 	 * command, which older programs parse. */
 	bool is_recent;
@@ -32,14 +32,23 @@ struct slurm_options {
 	const char *command;
 	bool stops_at_argument; /* later options belong to that program */
 	const char *values[SLURM_OPTIONS_MAX];
+	uint32_t order[SLURM_OPTIONS_MAX], given; /* when each value was set, and the last such */
 	struct words arguments;
 };
 
 /* Later values replace earlier ones. Returns NULL or an error message. */
 const char *slurm_options_parse(struct slurm_options *options, const char *const *words,
 				uint32_t count);
+/* Does nothing if the command lacks the option, or the value is empty or turns a flag off. As in
+ * Slurm, an empty value sets an option that needs none. */
+void slurm_option_set_from_variable(struct slurm_options *options, const char *name,
+				    const char *value);
 void slurm_options_read_variables(struct slurm_options *options);
 /* NULL if it is not set. The name must be in the table. */
 const char *slurm_option(const struct slurm_options *options, const char *name);
+/* Whether `name` is set, and `other` is not or came earlier. */
+bool slurm_option_follows(const struct slurm_options *options, const char *name, const char *other);
 void slurm_option_set(struct slurm_options *options, const char *name, const char *value);
+/* The options that are set and have an effect, as words that parse to the same. */
+struct words slurm_options_words(const struct slurm_options *options);
 void slurm_options_print(const struct slurm_options *options);

@@ -15,13 +15,18 @@
 
 #define UNAVAILABLE "Requested node configuration is not available: "
 
+struct worker_size {
+	uint32_t cpus, gpus;
+	uint64_t memory;
+};
+
 /* The workers that meet a job's requirements. */
 struct survey {
 	struct words names;
+	struct worker_size *sizes; /* in the same order */
 	uint64_t most_memory;
 	uint32_t fewest_cpus, most_cpus, most_gpus;
-	uint32_t by_gpus[RESOURCE_DEVICES_MAX + 1]; /* how many have each number of GPUs */
-	bool has_room;                              /* now */
+	bool has_room; /* now */
 };
 
 /* A job in one partition. */
@@ -31,7 +36,7 @@ struct placement {
 	struct job_spec spec;
 	struct survey workers;
 	struct words required; /* by --nodelist */
-	const char *warning;
+	struct words warnings;
 };
 
 void slurm_warn(const struct slurm_options *options, const char *text)
@@ -47,6 +52,7 @@ static bool survey(struct rpc_response response, struct survey *out)
 
 	if (!slurm_response_table(response, &workers))
 		return false;
+	out->sizes = slurm_allocate(workers.row_count, sizeof(*out->sizes));
 	for (uint32_t row = 0; row < workers.row_count; row++) {
 		const uint64_t percent =
 			slurm_cell_number(&workers, row, &worker_columns[WORKER_CPU_TOTAL]);
@@ -60,13 +66,13 @@ static bool survey(struct rpc_response response, struct survey *out)
 
 		if (!slurm_cell_number(&workers, row, &worker_columns[CANDIDATE_FITS]))
 			continue;
+		out->sizes[out->names.count] = (struct worker_size){cpus, gpus, memory};
 		words_add(&out->names,
 			  slurm_cell_text(&workers, row, &worker_columns[CANDIDATE_NAME]));
 		if (cpus > 0 && (out->fewest_cpus == 0 || cpus < out->fewest_cpus))
 			out->fewest_cpus = cpus;
 		out->most_cpus = MAX(out->most_cpus, cpus);
 		out->most_memory = MAX(out->most_memory, memory);
-		out->by_gpus[MIN(gpus, RESOURCE_DEVICES_MAX)]++;
 		out->most_gpus = MAX(out->most_gpus, gpus);
 		out->has_room |= strcmp(verdict, "next") == 0;
 	}
@@ -92,8 +98,8 @@ static bool needs_survey(const struct placement *p)
 {
 	const struct slurm_request *request = &p->request;
 
-	return request->tasks > 1 || asks_for_gpus(request) || request->memory ||
-	       request->memory_per_cpu || request->memory_per_gpu ||
+	return request->tasks > 1 || request->max_nodes > 1 || asks_for_gpus(request) ||
+	       request->memory || request->memory_per_cpu || request->memory_per_gpu ||
 	       slurm_option(&p->options, "exclusive") || slurm_option(&p->options, "nodelist");
 }
 
@@ -144,6 +150,25 @@ static bool add_features(const char *text, struct words *constraints)
 	return true;
 }
 
+/* With a mistyped name, the job may run on the very node that it should avoid. */
+static void warn_of_unknown_nodes(struct placement *p, const struct words *excluded)
+{
+	struct words names = {0};
+	AUTO_TABLE workers = {0};
+
+	if (excluded->count == 0)
+		return;
+	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
+	for (uint32_t row = 0; row < workers.row_count; row++)
+		words_add(&names, slurm_cell_text(&workers, row, &worker_columns[WORKER_NAME]));
+	for (uint32_t i = 0; i < excluded->count; i++)
+		if (!words_contain(&names, excluded->items[i])) {
+			words_add(&p->warnings, slurm_printf("--exclude: there is no worker `%s`",
+							     excluded->items[i]));
+			return;
+		}
+}
+
 static const char *add_nodes(struct placement *p, struct words *constraints)
 {
 	struct words required = {0}, excluded = {0};
@@ -163,10 +188,13 @@ static const char *add_nodes(struct placement *p, struct words *constraints)
 	}
 	if (p->required.count > 0)
 		words_add(constraints, any_of(&p->required));
-	if (p->required.count > 1 && !p->request.nodes) {
+	const bool may_take_all = !p->request.nodes || p->required.count <= p->request.max_nodes;
+
+	if (p->required.count > MAX(p->request.nodes, 1) && may_take_all) {
 		p->request.nodes = p->required.count;
 		slurm_option_set(&p->options, "nodes", slurm_decimal(p->required.count));
 	}
+	warn_of_unknown_nodes(p, &excluded);
 	for (uint32_t i = 0; i < excluded.count; i++)
 		words_add(constraints, slurm_printf("node!=%s", excluded.items[i]));
 	return NULL;
@@ -201,22 +229,27 @@ static const char *set_constraints(struct placement *p)
 			"no suitable worker has `%s` in its label gpu_model or gpu_aliases",
 			p->request.gpu_type);
 	else
-		p->warning = "no worker meets the constraints, so the job waits for one that does";
+		words_add(&p->warnings,
+			  "no worker meets the constraints, so the job waits for one that does");
 	return NULL;
 }
 
-/* A job that does not fit on the largest worker of the partition takes several, if that helps. */
+/* A job that does not fit on the largest workers of the partition takes more nodes, if that helps
+ * and its range allows it. */
 static void spread_tasks(struct placement *p)
 {
 	const uint32_t per_node = p->workers.most_cpus / MAX(p->request.cpus_per_task, 1);
 	const uint32_t for_tasks = per_node ? howmany(p->request.tasks, per_node) : 1;
 	struct slurm_request wider = p->request;
 	struct slurm_shape shape;
+	const bool has_range = wider.max_nodes > wider.nodes && p->required.count == 0;
 
-	if (wider.nodes || wider.tasks_per_node)
+	if (!has_range && (wider.nodes || wider.tasks_per_node))
 		return;
-	for (wider.nodes = 1; wider.nodes <= MAX(p->workers.names.count, for_tasks);
-	     wider.nodes++) {
+	const uint32_t most =
+		wider.nodes ? wider.max_nodes : MAX(p->workers.names.count, for_tasks);
+
+	for (wider.nodes = MAX(wider.nodes, 1); wider.nodes <= most; wider.nodes++) {
 		if (slurm_request_shape(&wider, &shape) || shape.node_cpus > p->workers.most_cpus)
 			continue;
 		if (shape.node_memory > p->workers.most_memory && p->workers.most_memory > 0)
@@ -234,12 +267,42 @@ static void spread_tasks(struct placement *p)
 /* The most that an exclusive job can reserve without ruling out a worker that has `needed`. */
 static uint32_t exclusive_gpus(const struct placement *p, uint32_t needed)
 {
+	uint32_t fewest = UINT32_MAX;
+
 	if (!slurm_option(&p->options, "exclusive") || p->request.declines_gpus)
 		return needed;
-	for (uint32_t count = needed; count <= RESOURCE_DEVICES_MAX; count++)
-		if (p->workers.by_gpus[count] > 0)
-			return count;
-	return needed;
+	for (uint32_t i = 0; i < p->workers.names.count; i++)
+		if (p->workers.sizes[i].gpus >= needed)
+			fewest = MIN(fewest, MIN(p->workers.sizes[i].gpus, RESOURCE_DEVICES_MAX));
+	return fewest == UINT32_MAX ? needed : MAX(fewest, needed);
+}
+
+/* A worker that reports no CPUs or memory has no such limit. A job with one node runs alone on a
+ * worker that has too few CPUs, and the director warns of that. */
+static bool is_large_enough(const struct worker_size *worker, const struct slurm_shape *shape)
+{
+	return worker->gpus >= shape->node_gpus &&
+	       (worker->memory == 0 || worker->memory >= shape->node_memory) &&
+	       (worker->cpus == 0 || worker->cpus >= shape->node_cpus || shape->nodes == 1);
+}
+
+/* Why the job cannot start on the present workers, or NULL. */
+static const char *find_shortage(const struct survey *workers, const struct slurm_shape *shape)
+{
+	uint32_t suitable = 0;
+
+	for (uint32_t i = 0; i < workers->names.count; i++)
+		suitable += is_large_enough(&workers->sizes[i], shape);
+	if (workers->names.count == 0 || suitable >= shape->nodes)
+		return NULL;
+	if (shape->node_gpus > workers->most_gpus)
+		return "no worker has that many GPUs, so the job waits for one that does";
+	if (workers->most_cpus > 0 && shape->node_cpus > workers->most_cpus)
+		return slurm_printf(
+			"the job needs %u CPUs on each node, but no worker has more than %u, "
+			"so it waits for larger ones",
+			shape->node_cpus, workers->most_cpus);
+	return "there are too few suitable workers, so the job waits for more";
 }
 
 static const char *set_resources(struct placement *p)
@@ -265,15 +328,10 @@ static const char *set_resources(struct placement *p)
 		return slurm_printf("--nodelist must name exactly the job's %u nodes; use "
 				    "--exclude or a partition",
 				    shape.nodes);
-	uint32_t suitable = 0;
+	const char *shortage = find_shortage(&p->workers, &shape);
 
-	for (uint32_t gpus = MIN(shape.node_gpus, RESOURCE_DEVICES_MAX);
-	     gpus <= RESOURCE_DEVICES_MAX; gpus++)
-		suitable += p->workers.by_gpus[gpus];
-	if (shape.node_gpus > p->workers.most_gpus && p->workers.names.count > 0)
-		p->warning = "no worker has that many GPUs, so the job waits for one that does";
-	else if (shape.nodes > suitable && p->workers.names.count > 0)
-		p->warning = "there are too few suitable workers, so the job waits for more";
+	if (shortage)
+		words_add(&p->warnings, shortage);
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;
@@ -313,7 +371,8 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 					  .request = *request,
 					  .spec.timeout_ms = (uint64_t)request->minutes * 60000};
 	enum suitability best = IMPOSSIBLE;
-	const char *error = NULL, *warning = NULL;
+	struct words warnings = {0};
+	const char *error = NULL;
 
 	if (names.count == 0)
 		words_add(&names, SLURM_DEFAULT_PARTITION);
@@ -338,7 +397,7 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 		if (suitability <= best)
 			continue;
 		best = suitability;
-		warning = p.warning;
+		warnings = p.warnings;
 		*options = p.options;
 		*spec = p.spec;
 		payload->fewest_cpus = p.workers.fewest_cpus;
@@ -346,8 +405,8 @@ const char *slurm_place(struct slurm_options *options, const struct slurm_reques
 	}
 	if (best == IMPOSSIBLE)
 		return error;
-	if (warning)
-		slurm_warn(options, warning);
+	for (uint32_t i = 0; i < warnings.count; i++)
+		slurm_warn(options, warnings.items[i]);
 	if (best != FREE)
 		slurm_warn(options,
 			   slurm_printf("no alternative has room now; the job waits only in `%s`",

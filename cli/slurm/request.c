@@ -14,102 +14,106 @@
 #define SRUN      .only = "srun"
 #define RECENT    .is_recent = true
 #define NO_EFFECT .has_no_effect = true
+/* Without the option, the user would get something else than with it. */
+#define WARNS_IF(pattern) NO_EFFECT, .warns_if = (pattern)
+#define WARNS             WARNS_IF("*")
 
 const struct slurm_option slurm_job_options[] = {
-	{"array", 'a', VALUE, SBATCH, .variable = "SBATCH_ARRAY_INX"},
+	{"array", 'a', VALUE, SBATCH},
 	{"begin", 'b', VALUE},
 	{"chdir", 'D', VALUE},
 	{"comment", VALUE},
-	{"constraint", 'C', VALUE, .variable = "SBATCH_CONSTRAINT"},
-	{"cpus-per-gpu", VALUE, .variable = "SBATCH_CPUS_PER_GPU"},
-	{"cpus-per-task", 'c', VALUE, .srun_variable = "SRUN_CPUS_PER_TASK"},
+	{"constraint", 'C', VALUE},
+	{"cpus-per-gpu", VALUE},
+	{"cpus-per-task", 'c', VALUE},
 	{"dependency", 'd', VALUE},
-	{"distribution", 'm', VALUE, .variable = "SBATCH_DISTRIBUTION",
-	 .srun_variable = "SLURM_DISTRIBUTION"},
-	{"error", 'e', VALUE, .variable = "SBATCH_ERROR"},
-	{"exact", SRUN, .srun_variable = "SLURM_EXACT"},
+	{"distribution", 'm', VALUE},
+	{"error", 'e', VALUE},
+	{"exact", SRUN},
 	{"exclude", 'x', VALUE},
-	{"exclusive", OPTIONAL, .variable = "SBATCH_EXCLUSIVE"},
-	{"export", VALUE, .variable = "SBATCH_EXPORT", .srun_variable = "SRUN_EXPORT_ENV"},
-	{"get-user-env", OPTIONAL, SBATCH, RECENT, .variable = "SBATCH_GET_USER_ENV"},
-	{"gpu-bind", VALUE, RECENT, .variable = "SBATCH_GPU_BIND",
-	 .srun_variable = "SLURM_GPU_BIND"},
-	{"gpus", 'G', VALUE, .variable = "SBATCH_GPUS"},
-	{"gpus-per-node", VALUE, .variable = "SBATCH_GPUS_PER_NODE"},
-	{"gpus-per-task", VALUE, .variable = "SBATCH_GPUS_PER_TASK"},
-	{"gres", VALUE, .variable = "SBATCH_GRES"},
+	{"exclusive", OPTIONAL},
+	{"export", VALUE},
+	{"get-user-env", OPTIONAL, SBATCH, RECENT},
+	{"gpu-bind", VALUE, RECENT},
+	{"gpus", 'G', VALUE},
+	{"gpus-per-node", VALUE},
+	{"gpus-per-task", VALUE},
+	{"gres", VALUE},
 	{"hold", 'H', RECENT},
-	{"input", 'i', VALUE, .variable = "SBATCH_INPUT"},
-	{"job-name", 'J', VALUE, .variable = "SBATCH_JOB_NAME"},
+	{"input", 'i', VALUE},
+	{"job-name", 'J', VALUE},
 	{"jobid", VALUE, SRUN, RECENT},
-	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN, .srun_variable = "SLURM_KILL_BAD_EXIT"},
-	{"label", 'l', SRUN, .srun_variable = "SLURM_LABELIO"},
+	{"kill-on-bad-exit", 'K', OPTIONAL, SRUN},
+	{"kill-on-invalid-dep", VALUE, SBATCH},
+	{"label", 'l', SRUN},
 	{"mail-type", .type = SLURM_LIST},
 	{"mail-user", VALUE},
-	{"mem", VALUE, .variable = "SBATCH_MEM_PER_NODE"},
-	{"mem-per-cpu", VALUE, .variable = "SBATCH_MEM_PER_CPU"},
-	{"mem-per-gpu", VALUE, .variable = "SBATCH_MEM_PER_GPU"},
-	{"mpi", VALUE, SRUN, .srun_variable = "SLURM_MPI_TYPE"},
-	{"no-requeue", SBATCH, .same_as = "requeue", .variable = "SBATCH_NO_REQUEUE"},
+	{"mem", VALUE},
+	{"mem-per-cpu", VALUE},
+	{"mem-per-gpu", VALUE},
+	{"mpi", VALUE, SRUN},
+	{"no-requeue", SBATCH, .same_as = "requeue"},
+	{"no-shell", .only = "salloc", RECENT},
+	{"nodefile", 'F', VALUE, RECENT},
 	{"nodelist", 'w', VALUE},
 	{"nodes", 'N', VALUE},
 	{"ntasks", 'n', VALUE},
 	{"ntasks-per-gpu", VALUE},
 	{"ntasks-per-node", VALUE},
-	{"open-mode", VALUE, .variable = "SBATCH_OPEN_MODE"},
-	{"output", 'o', VALUE, .variable = "SBATCH_OUTPUT"},
-	{"overcommit", 'O', SRUN, .srun_variable = "SLURM_OVERCOMMIT"},
-	{"overlap", SRUN, .srun_variable = "SLURM_OVERLAP"},
+	{"open-mode", VALUE},
+	{"output", 'o', VALUE},
+	{"overcommit", 'O', SRUN},
+	{"overlap", SRUN},
 	{"parsable", SBATCH},
-	{"partition", 'p', VALUE, .variable = "SBATCH_PARTITION",
-	 .srun_variable = "SLURM_PARTITION"},
+	{"partition", 'p', VALUE},
 	{"propagate", OPTIONAL},
 	{"pty", SRUN, RECENT},
 	{"quiet", .letter = 'Q'},
-	{"requeue", SBATCH, .variable = "SBATCH_REQUEUE"},
-	{"signal", VALUE, .variable = "SBATCH_SIGNAL"},
+	{"relative", 'r', VALUE, SRUN, RECENT},
+	{"requeue", SBATCH},
+	{"signal", VALUE},
 	{"tasks-per-node", VALUE, .same_as = "ntasks-per-node"},
-	{"time", 't', VALUE, .variable = "SBATCH_TIMELIMIT", .srun_variable = "SLURM_TIMELIMIT"},
-	{"unbuffered", 'u', SRUN, .srun_variable = "SLURM_UNBUFFEREDIO"},
-	{"wait", 'W', SBATCH, .variable = "SBATCH_WAIT"},
-	{"wait", 'W', VALUE, SRUN, .srun_variable = "SLURM_WAIT"},
+	{"time", 't', VALUE},
+	{"unbuffered", 'u', SRUN},
+	{"wait", 'W', SBATCH},
+	{"wait", 'W', VALUE, SRUN},
 	{"wrap", VALUE, SBATCH},
-	{"account", 'A', VALUE, NO_EFFECT, .variable = "SBATCH_ACCOUNT",
-	 .srun_variable = "SLURM_ACCOUNT"},
-	{"accel-bind", VALUE, SRUN, RECENT, NO_EFFECT},
+	{"account", 'A', VALUE, NO_EFFECT},
+	{"accel-bind", VALUE, SRUN, RECENT, WARNS},
 	{"acctg-freq", VALUE, RECENT, NO_EFFECT},
-	{"clusters", 'M', VALUE, RECENT, NO_EFFECT},
-	{"contiguous", RECENT, NO_EFFECT},
-	{"cores-per-socket", VALUE, RECENT, NO_EFFECT},
-	{"cpu-bind", VALUE, SRUN, NO_EFFECT},
-	{"cpu-freq", VALUE, RECENT, NO_EFFECT},
-	{"cpu_bind", VALUE, SRUN, NO_EFFECT},
+	{"clusters", 'M', VALUE, RECENT, WARNS_IF("!(witan|all|)")},
+	{"contiguous", RECENT, WARNS},
+	{"cores-per-socket", VALUE, RECENT, WARNS_IF("!(1)")},
+	{"cpu-bind", VALUE, SRUN, WARNS_IF("*@(map|mask)_*")},
+	{"cpu-freq", VALUE, RECENT, WARNS},
+	{"cpu_bind", VALUE, SRUN, WARNS_IF("*@(map|mask)_*")},
 	{"external-launcher", SRUN, NO_EFFECT},
-	{"extra-node-info", 'B', VALUE, RECENT, NO_EFFECT},
-	{"gpu-freq", VALUE, RECENT, NO_EFFECT},
+	{"extra-node-info", 'B', VALUE, RECENT, WARNS},
+	{"gpu-freq", VALUE, RECENT, WARNS},
 	{"gres-flags", VALUE, RECENT, NO_EFFECT},
 	{"hint", VALUE, NO_EFFECT},
 	{"ignore-pbs", SBATCH, RECENT, NO_EFFECT},
-	{"kill-on-invalid-dep", VALUE, SBATCH, NO_EFFECT},
-	{"mem-bind", VALUE, NO_EFFECT},
-	{"network", VALUE, RECENT, NO_EFFECT},
-	{"nice", OPTIONAL, NO_EFFECT},
+	{"mem-bind", VALUE, WARNS_IF("!(?(quiet,|verbose,)no?(ne))")},
+	{"network", VALUE, RECENT, WARNS},
+	{"nice", OPTIONAL, WARNS_IF("!(0)")},
+	{"no-bell", .only = "salloc", RECENT, NO_EFFECT},
 	{"ntasks-per-core", VALUE, NO_EFFECT},
 	{"ntasks-per-socket", VALUE, RECENT, NO_EFFECT},
 	{"oversubscribe", 's', NO_EFFECT},
-	{"prefer", VALUE, RECENT, NO_EFFECT},
-	{"profile", VALUE, RECENT, NO_EFFECT},
-	{"qos", 'q', VALUE, NO_EFFECT, .variable = "SBATCH_QOS", .srun_variable = "SLURM_QOS"},
-	{"reservation", VALUE, RECENT, NO_EFFECT},
-	{"resv-ports", OPTIONAL, SRUN, RECENT, NO_EFFECT},
-	{"sockets-per-node", VALUE, RECENT, NO_EFFECT},
-	{"switches", VALUE, RECENT, NO_EFFECT},
+	{"prefer", VALUE, RECENT, WARNS_IF("?*")},
+	{"profile", VALUE, RECENT, WARNS_IF("!([Nn][Oo][Nn][Ee])")},
+	{"qos", 'q', VALUE, NO_EFFECT},
+	{"reservation", VALUE, RECENT, WARNS_IF("?*")},
+	{"resv-ports", OPTIONAL, SRUN, RECENT, WARNS_IF("!(0)")},
+	{"sockets-per-node", VALUE, RECENT, WARNS_IF("!(1)")},
+	{"switches", VALUE, RECENT, WARNS},
 	{"threads-per-core", VALUE, NO_EFFECT},
 	{"time-min", VALUE, NO_EFFECT},
-	{"tmp", VALUE, RECENT, NO_EFFECT},
+	{"tmp", VALUE, RECENT, WARNS_IF("!(0)")},
 	{"use-min-nodes", RECENT, NO_EFFECT},
 	{"verbose", 'v', NO_EFFECT},
 	{"wait-all-nodes", VALUE, SBATCH, RECENT, NO_EFFECT},
+	{"wait-all-nodes", VALUE, .only = "salloc", RECENT, NO_EFFECT},
 	{"wckey", VALUE, NO_EFFECT},
 	{0},
 };
@@ -137,8 +141,7 @@ static uint32_t read_number(struct reader *r, const char *name, uint32_t min, ui
 	return number;
 }
 
-/* Of a range, the job gets the minimum. */
-static uint32_t read_nodes(struct reader *r)
+static void read_nodes(struct reader *r, struct slurm_request *out)
 {
 	const char *text = slurm_option(r->options, "nodes");
 	const struct words ends = words_split(text, "-");
@@ -149,7 +152,8 @@ static uint32_t read_nodes(struct reader *r)
 		     !slurm_parse_number(ends.items[ends.count - 1], &max) || min == 0 ||
 		     min > MIN(max, STEPS_MAX)))
 		reject(r, "nodes", slurm_printf("a number from 1 to %u, or a range", STEPS_MAX));
-	return min;
+	out->nodes = min;
+	out->max_nodes = MIN(max, STEPS_MAX);
 }
 
 /* COUNT or TYPE:COUNT; in --gres, also TYPE. */
@@ -251,7 +255,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	struct reader r = {.options = options};
 
 	*out = (struct slurm_request){0};
-	out->nodes = read_nodes(&r);
+	read_nodes(&r, out);
 	out->tasks = read_number(&r, "ntasks", 1, SLURM_TASKS_MAX);
 	out->tasks_per_node = read_number(&r, "ntasks-per-node", 1, SLURM_CPUS_MAX);
 	out->tasks_per_gpu = read_number(&r, "ntasks-per-gpu", 1, SLURM_CPUS_MAX);
@@ -354,8 +358,8 @@ uint32_t slurm_tasks_on_node(uint32_t tasks, uint32_t nodes, uint32_t node)
 struct words slurm_command_encode(const struct slurm_options *options)
 {
 	/* Other users can list the command, and the first two may hold passwords. */
-	const struct words omitted =
-		words_split("export wrap dependency mail-user parsable propagate quiet wait", " ");
+	const struct words omitted = words_split(
+		"export wrap begin dependency mail-user parsable propagate quiet wait", " ");
 	struct words command = words_split(SLURM_PROGRAM " " SLURM_SUPERVISE, " ");
 
 	for (size_t i = 0; slurm_job_options[i].name; i++) {

@@ -19,6 +19,7 @@ extern const struct slurm_option slurm_job_options[];
 /* A number is 0 if it was not given. */
 struct slurm_request {
 	uint32_t nodes, tasks, tasks_per_node, cpus_per_task;
+	uint32_t max_nodes; /* above `nodes` for a range */
 	uint32_t gpus, gpus_per_node, gpus_per_task, cpus_per_gpu, tasks_per_gpu;
 	uint64_t memory, memory_per_cpu, memory_per_gpu;
 	uint32_t minutes;

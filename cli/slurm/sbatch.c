@@ -10,6 +10,8 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
+#include "cli/slurm/job_options.h"
+#include "cli/slurm/job_variables.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/script.h"
 #include "cli/slurm/submit.h"
@@ -71,13 +73,14 @@ static int wait_for_job(struct id id, uint32_t number)
 
 int sbatch_run(struct slurm_options *line)
 {
-	struct slurm_options options = {.table = line->table, .command = line->command},
-			     variables = options;
+	struct slurm_options options = {.table = line->table, .command = line->command};
 	struct slurm_payload payload = {0};
-	struct slurm_request request = {0};
+	struct slurm_request request;
 	uint32_t number;
 	struct id job;
 
+	if (line->arguments.count > 0 && strcmp(line->arguments.items[0], ":") == 0)
+		return slurm_prepare_options(line, &request); /* which refuses it by name */
 	if (read_script(line, &payload.script) != 0)
 		return 1;
 	const char *error = slurm_script_check(payload.script);
@@ -85,15 +88,17 @@ int sbatch_run(struct slurm_options *line)
 	if (error)
 		return slurm_fail("%s", error);
 	error = slurm_script_parse(payload.script, &options);
-	slurm_options_read_variables(&variables);
-	slurm_request_override(&options, &variables);
-	slurm_request_override(&options, line);
 	if (!error)
-		error = slurm_request_read(&options, &request);
+		error = slurm_apply_variables(line);
 	if (error) {
 		slurm_fail("%s", error);
-		return request.has_bad_count ? 1 : SLURM_EXIT_BAD_OPTION;
+		return SLURM_EXIT_BAD_OPTION;
 	}
+	slurm_request_override(&options, line);
+	const int code = slurm_prepare_options(&options, &request);
+
+	if (code != 0)
+		return code;
 	if (memmem(payload.script.data, payload.script.len, "\n#PBS ", 6) &&
 	    !slurm_option(&options, "ignore-pbs"))
 		fail(0, "warning: ignoring the script's #PBS lines; write them as #SBATCH");

@@ -3,16 +3,22 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/foreground.h"
+#include "cli/slurm/job_options.h"
+#include "cli/slurm/job_variables.h"
 #include "cli/slurm/jobs.h"
+#include "cli/slurm/layout.h"
+#include "cli/slurm/placement.h"
 #include "cli/slurm/process.h"
 #include "cli/slurm/step.h"
 #include "cli/slurm/submit.h"
@@ -77,16 +83,11 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 	return code;
 }
 
-/* The job has applied the options that are repeated here. */
-static struct words inner_command(const struct slurm_options *options, const struct words *words)
+/* The job has applied the options that are reset here. Variables would set them again. */
+static struct words inner_command(const struct slurm_options *options)
 {
-	const uint32_t option_count = words->count - options->arguments.count;
-	struct words command = {0};
-
-	words_add(&command, "srun");
-	for (uint32_t i = 0; i < option_count; i++)
-		if (i + 1 < option_count || strcmp(words->items[i], "--") != 0)
-			words_add(&command, words->items[i]);
+	const struct words given = slurm_options_words(options);
+	struct words command = words_after("srun", &given);
 	const struct words rest = words_after(
 		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --",
 		&options->arguments);
@@ -96,13 +97,19 @@ static struct words inner_command(const struct slurm_options *options, const str
 	return command;
 }
 
-static int run_as_job(struct slurm_options *options, const struct words *words)
+static int run_as_job(struct slurm_options *options)
 {
-	struct slurm_payload payload = {.srun = inner_command(options, words)};
+	struct slurm_payload payload = {.srun = inner_command(options)};
 	bool was_idle = false;
 	int unread = 0;
 	struct id job;
 
+	if (slurm_option(options, "relative"))
+		return slurm_fail("--relative needs a job");
+	if (getenv("SLURM_JOB_ID"))
+		slurm_warn(options,
+			   "ignoring the variable SLURM_JOB_ID, and starting a new job; for a "
+			   "step in that job, pass --jobid");
 	if (!slurm_option(options, "job-name"))
 		slurm_option_set(options, "job-name", basename(options->arguments.items[0]));
 	if (slurm_option(options, "pty") ||
@@ -147,38 +154,120 @@ static int run_in_other_job(const struct slurm_options *options, const struct wo
 	return code;
 }
 
-int srun_run(struct slurm_options *options, const struct words *words)
+/* Turn --relative into a list of nodes. Returns NULL or an error message. */
+static const char *name_relative_nodes(struct slurm_options *options, struct slurm_request *request,
+				       const struct slurm_allocation *job)
+{
+	const char *text = slurm_option(options, "relative");
+	uint32_t first, count = request->nodes ? request->nodes : job->node_count;
+	struct words names = {0};
+
+	if (!slurm_parse_number(text, &first))
+		return slurm_printf("--relative takes the position of a node, not `%.100s`", text);
+	if (slurm_option(options, "nodelist") || slurm_option(options, "exclude"))
+		return "--relative cannot be combined with --nodelist or --exclude";
+	if (request->tasks)
+		count = MIN(count, request->tasks);
+	if ((uint64_t)first + count > job->node_count)
+		return slurm_printf("--relative=%u and %u nodes are more than the job's %u; pass a "
+				    "smaller --nodes",
+				    first, count, job->node_count);
+	count = MAX(count, MIN(request->max_nodes, job->node_count - first));
+	for (uint32_t i = 0; i < count; i++)
+		words_add(&names, job->nodes[first + i].name);
+	slurm_option_set(options, "nodelist", words_join(&names, ","));
+	request->nodes = count;
+	return NULL;
+}
+
+/* A step takes as many nodes of its range as it can. */
+static void widen_step(const struct slurm_options *options, struct slurm_request *request,
+		       const struct slurm_allocation *job)
+{
+	struct words excluded = {0};
+	uint32_t usable = 0;
+
+	(void)slurm_parse_hosts(slurm_option(options, "exclude"), &excluded);
+	for (uint32_t i = 0; i < job->node_count; i++)
+		usable += !words_contain(&excluded, job->nodes[i].name);
+	request->nodes = MAX(request->nodes, MIN(request->max_nodes, usable));
+}
+
+static int run_step(struct slurm_options *options, struct slurm_request *request)
 {
 	static const char *const job_only[] = {"dependency", "begin", "constraint"};
-	struct slurm_request request;
-	const char *error = slurm_request_read(options, &request);
+	static struct slurm_allocation job;
+	const char *error = NULL;
 
-	if (error || options->arguments.count == 0) {
-		slurm_fail("%s", error ? error : "no command is given");
-		return error && !request.has_bad_count ? SLURM_EXIT_BAD_OPTION : 1;
+	for (size_t i = 0; i < sizeof(job_only) / sizeof(*job_only); i++)
+		if (slurm_option(options, job_only[i]) && slurm_option(options, job_only[i])[0])
+			return slurm_fail("--%s is not supported inside a job", job_only[i]);
+	if (!slurm_option(options, "relative") && request->max_nodes == request->nodes)
+		return slurm_step_run(options, request);
+	const int fd = slurm_allocation_open(getenv(SLURM_ALLOCATION_VARIABLE), &job);
+
+	if (fd < 0)
+		return 1;
+	close(fd);
+	if (slurm_option(options, "relative"))
+		error = name_relative_nodes(options, request, &job);
+	else if (!slurm_option(options, "nodelist"))
+		widen_step(options, request, &job);
+	return error ? slurm_fail("%s", error) : slurm_step_run(options, request);
+}
+
+static int prepare(struct slurm_options *options, struct slurm_request *request)
+{
+	const char *error = slurm_apply_variables(options);
+
+	*request = (struct slurm_request){0};
+	return error ? slurm_fail("%s", error) : slurm_prepare_options(options, request);
+}
+
+int srun_run(struct slurm_options *options, const struct words *words)
+{
+	const char *mpi = slurm_option(options, "mpi");
+	struct slurm_request request;
+
+	if (mpi && strcmp(mpi, "list") == 0) {
+		puts("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix");
+		return 0;
 	}
+	const int code = prepare(options, &request);
+
+	if (code != 0)
+		return code;
+	if (options->arguments.count == 0)
+		return slurm_fail("no command is given");
 	const char *job = slurm_option(options, "jobid"), *own_job = getenv("SLURM_JOB_ID");
 
 	if (!isatty(STDIN_FILENO))
 		slurm_option_set(options, "pty", NULL);
 	if (job && (!getenv(SLURM_ALLOCATION_VARIABLE) || !own_job || strcmp(job, own_job) != 0))
 		return run_in_other_job(options, words);
-	if (!getenv(SLURM_ALLOCATION_VARIABLE))
-		return run_as_job(options, words);
-	for (size_t i = 0; i < sizeof(job_only) / sizeof(*job_only); i++)
-		if (slurm_option(options, job_only[i]) && slurm_option(options, job_only[i])[0])
-			return slurm_fail("--%s is not supported inside a job", job_only[i]);
-	return slurm_step_run(options, &request);
+	return getenv(SLURM_ALLOCATION_VARIABLE) ? run_step(options, &request)
+						 : run_as_job(options);
 }
 
 int salloc_run(struct slurm_options *options)
 {
 	const char *shell = getenv("SHELL");
+	struct slurm_request request;
+	const int code = prepare(options, &request);
 
+	if (code != 0)
+		return code;
+	if (slurm_option(options, "no-shell")) {
+		if (options->arguments.count > 0)
+			slurm_warn(options, "with --no-shell, the command does not run");
+		options->arguments = words_split("no-shell", " ");
+	}
 	if (!slurm_option(options, "job-name"))
 		slurm_option_set(options, "job-name",
 				 options->arguments.count ? basename(options->arguments.items[0])
 							  : "interactive");
+	if (slurm_option(options, "no-shell"))
+		return slurm_allocate_only(options);
 	if (options->arguments.count == 0)
 		words_add(&options->arguments, shell && shell[0] ? shell : "/bin/sh");
 	return slurm_run_attached(options, &options->arguments,

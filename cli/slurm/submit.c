@@ -200,21 +200,24 @@ static bool cluster_runs_jobs_as_submitters(void)
 	return found;
 }
 
-static bool is_token(const char *entry)
+/* Whether --export has the variable of this NAME=VALUE by name. */
+static bool is_named(const char *export, const char *entry)
 {
-	return bytes_has_prefix(bytes_str(entry), BYTES(TOKEN_VARIABLE "="));
+	const struct bytes name = bytes_before(bytes_str(entry), '=');
+	const struct words items = slurm_split_exports(export);
+
+	for (uint32_t i = 0; i < items.count; i++)
+		if (bytes_equal(bytes_before(bytes_str(items.items[i]), '='), name))
+			return true;
+	return false;
 }
 
 /* The agents of the job's nodes read its variables. With a token, they could start commands under
  * the submitter's account. */
-static bool withholds_token(const char *export)
+static bool withholds(const char *export, const char *entry)
 {
-	const struct words items = words_split(export, ",");
-
-	for (uint32_t i = 0; i < items.count; i++)
-		if (strcmp(items.items[i], TOKEN_VARIABLE) == 0 || is_token(items.items[i]))
-			return false;
-	return cluster_runs_jobs_as_submitters();
+	return bytes_has_prefix(bytes_str(entry), BYTES(TOKEN_VARIABLE "=")) &&
+	       !is_named(export, entry) && cluster_runs_jobs_as_submitters();
 }
 
 static void export_variables(struct builder *b)
@@ -228,9 +231,9 @@ static void export_variables(struct builder *b)
 	for (uint32_t i = 0; i < exported.count; i++) {
 		const char *entry = exported.items[i];
 
-		if (describes_outer_job(entry))
+		if (describes_outer_job(entry) && !is_named(export, entry))
 			continue;
-		if (!is_token(entry) || !withholds_token(export))
+		if (!withholds(export, entry))
 			words_add(&b->payload->environment, entry);
 		else
 			slurm_warn(b->options,
@@ -359,8 +362,6 @@ static const char *build(struct builder *b)
 		error = set_start(b);
 	if (!error)
 		error = set_array(b);
-	if (slurm_option(b->options, "reservation"))
-		slurm_warn(b->options, "ignoring --reservation; the job waits like any other");
 	if (exclusive && strcmp(exclusive, "user") == 0) {
 		slurm_warn(b->options, "--exclusive=user also keeps your other jobs off its nodes");
 		slurm_option_set(b->options, "exclusive", "");

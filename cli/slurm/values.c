@@ -66,40 +66,128 @@ static bool parse_offset(const char *text, time_t *when)
 	return false;
 }
 
+/* A day and a time of day, each of which may be missing. */
+struct calendar_time {
+	struct tm fields;
+	bool has_day, has_time, lacks_year;
+};
+
+/* These return the rest of the text, or NULL if it does not begin with such a part. */
+
+static const char *after_word(const char *text, const char *word)
+{
+	return strncasecmp(text, word, strlen(word)) == 0 ? text + strlen(word) : NULL;
+}
+
+static const char *after_format(const char *text, const char *format, struct tm *fields)
+{
+	struct tm changed = *fields;
+	const char *rest = strptime(text, format, &changed);
+
+	if (!rest || (*rest && strchr(DIGITS ":/.", *rest)))
+		return NULL;
+	*fields = changed;
+	return rest;
+}
+
+static const char *after_time_of_day(const char *text, struct tm *fields)
+{
+	static const struct {
+		const char *name;
+		int hour;
+	} names[] = {
+		{"midnight", 0}, {"elevenses", 11}, {"noon", 12}, {"fika", 15}, {"teatime", 16}};
+	static const char *const formats[] = {"%I:%M:%S %p", "%I:%M %p", "%H:%M:%S", "%H:%M"};
+	const char *rest = NULL;
+
+	for (size_t i = 0; !rest && i < sizeof(names) / sizeof(*names); i++) {
+		rest = after_word(text, names[i].name);
+		if (rest)
+			fields->tm_hour = names[i].hour;
+	}
+	for (size_t i = 0; !rest && i < sizeof(formats) / sizeof(*formats); i++)
+		rest = after_format(text, formats[i], fields);
+	return rest;
+}
+
+static const char *after_day(const char *text, struct calendar_time *out)
+{
+	static const struct {
+		const char *format;
+		size_t first_digits; /* 0 for any number */
+	} forms[] = {{"%Y-%m-%d", 4}, {"%m/%d/%y", 0}, {"%m.%d.%y", 0}, {"%m%d%y", 6},
+		     {"%m/%d", 0},    {"%m.%d", 0},    {"%m%d", 4}};
+	const char *rest = after_word(text, "tomorrow");
+
+	if (rest)
+		out->fields.tm_mday++;
+	else
+		rest = after_word(text, "today");
+	for (size_t i = 0; !rest && i < sizeof(forms) / sizeof(*forms); i++) {
+		if (forms[i].first_digits && forms[i].first_digits != strspn(text, DIGITS))
+			continue;
+		rest = after_format(text, forms[i].format, &out->fields);
+		out->lacks_year = rest && !strpbrk(forms[i].format, "Yy");
+		if (rest &&
+		    strchr(forms[i].format, 'y')) /* strptime() puts 69 to 99 in the 1900s */
+			out->fields.tm_year = 100 + out->fields.tm_year % 100;
+	}
+	return rest;
+}
+
+static time_t local_seconds(struct tm fields)
+{
+	fields.tm_isdst = -1;
+	return mktime(&fields);
+}
+
 static bool parse_calendar_time(const char *text, bool is_future, time_t *when)
 {
-	static const char *const formats[] = {
-		"%H:%M", "%H:%M:%S", "midnight",       "tomorrow",
-		"today", "%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"};
 	const time_t now = *when;
+	struct calendar_time parsed = {0};
+	struct tm *fields = &parsed.fields;
 
-	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++) {
-		struct tm fields;
+	localtime_r(&now, fields);
+	fields->tm_hour = fields->tm_min = fields->tm_sec = 0;
+	do {
+		if ((parsed.has_day || parsed.has_time) && strchr("T -", *text))
+			text++;
+		const char *rest = parsed.has_time ? NULL : after_time_of_day(text, fields);
 
-		localtime_r(&now, &fields);
-		fields.tm_hour = fields.tm_min = fields.tm_sec = 0;
-		const char *end = strptime(text, formats[i], &fields);
+		if (rest)
+			parsed.has_time = true;
+		else if (!parsed.has_day && (rest = after_day(text, &parsed)))
+			parsed.has_day = true;
+		else
+			return false;
+		text = rest;
+	} while (*text);
+	const bool has_passed = local_seconds(*fields) < now;
 
-		if (!end || *end)
-			continue;
-		fields.tm_isdst = -1;
-		struct tm same_day = fields;
-
-		if (!strcmp(text, "tomorrow") || (i < 3 && is_future && mktime(&same_day) < now))
-			fields.tm_mday++;
-		*when = mktime(&fields);
-		return true;
-	}
-	return false;
+	if (!parsed.has_day && is_future && has_passed)
+		fields->tm_mday++;
+	if (parsed.lacks_year && is_future == has_passed)
+		fields->tm_year += is_future ? 1 : -1;
+	*when = local_seconds(*fields);
+	return true;
 }
 
 bool slurm_parse_date(const char *text, bool is_future, uint64_t *wall_us)
 {
+	const struct words offset = words_split(after_word(text, "now"), " ");
+	const char *epoch = after_word(text, "uts");
 	time_t when = time(NULL);
-	const bool ok = strncasecmp(text, "now", 3) == 0
-				? parse_offset(text + 3, &when)
-				: parse_calendar_time(text, is_future, &when);
+	uint32_t seconds = 0;
+	bool ok;
 
+	if (after_word(text, "now")) {
+		ok = parse_offset(words_join(&offset, ""), &when);
+	} else if (epoch) {
+		ok = slurm_parse_number(epoch, &seconds);
+		when = seconds;
+	} else {
+		ok = parse_calendar_time(text, is_future, &when);
+	}
 	*wall_us = (uint64_t)MAX(when, 0) * 1000000;
 	return ok && when <= (time_t)(UINT64_MAX / 1000000);
 }
@@ -204,6 +292,32 @@ const char *slurm_counts_text(const uint32_t *counts, uint32_t count)
 					 : slurm_decimal(counts[i]));
 	}
 	return words_join(&runs, ",");
+}
+
+/* --- Exports --- */
+
+static bool is_quote(char c)
+{
+	return c == '"' || c == '\'';
+}
+
+struct words slurm_split_exports(const char *text)
+{
+	struct words items = {0};
+
+	while (text && *(text += strspn(text, ","))) {
+		const char *end = text;
+
+		for (; *end && *end != ','; end++)
+			if (is_quote(*end) && strchr(end + 1, *end))
+				end = strchr(end + 1, *end);
+		const size_t len = (size_t)(end - text);
+		const size_t quotes = len > 1 && is_quote(text[0]) && end[-1] == text[0];
+
+		words_add(&items, slurm_copy(bytes_of(text + quotes, len - 2 * quotes)));
+		text = end;
+	}
+	return items;
 }
 
 /* --- Signals --- */

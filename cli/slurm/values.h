@@ -5,8 +5,8 @@
 
 /* MINUTES, M:S, H:M:S, DAYS-H, D-H:M or D-H:M:S, rounded up to minutes. 0 is unlimited. */
 bool slurm_parse_time_limit(const char *text, uint32_t *minutes);
-/* Such as now+1hour, 16:00, tomorrow or 2030-01-31T18:00, in local time. A time of day is the next
- * such time if `is_future`, and otherwise today's. */
+/* Such as now+1hour, 16:00, noon, 01/31 or 2030-01-31T18:00, in local time. If `is_future`, a time
+ * without a day or year is the next such time. Otherwise it is today's, or the last such day. */
 bool slurm_parse_date(const char *text, bool is_future, uint64_t *wall_us);
 /* 1:05, 2:01:05 or 3-02:01:05; with `always_hours`, 00:01:05. */
 const char *slurm_duration_text(uint64_t seconds, bool always_hours);
@@ -16,6 +16,10 @@ const char *slurm_date_text(uint64_t wall_us);
 bool slurm_parse_hosts(const char *text, struct words *out);
 /* Numbers by node, such as `2(x3),1`. */
 const char *slurm_counts_text(const uint32_t *counts, uint32_t count);
+
+/* The items of --export. A comma between quotes is part of its item. As in Slurm, the quotes stay
+ * unless they enclose the whole item. */
+struct words slurm_split_exports(const char *text);
 
 /* Apply --gpu-bind to a node's task. The mask has a bit for each of the step's GPUs there, of which
  * there is at least one. It stays as it is if `text` is NULL. Returns false if that is invalid. */

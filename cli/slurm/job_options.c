@@ -1,0 +1,143 @@
+/* What only the submitting command does with a job's options. A supervisor must accept all that any
+ * earlier release has queued, so new checks belong here and not in slurm_request_read(). */
+#include "cli/slurm/job_options.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/slurm/placement.h"
+#include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
+
+/* Each of these returns NULL or an error message. */
+
+static const char *read_node_file(struct slurm_options *options, const char *name, const char *path)
+{
+	AUTO_BUFFER text = BUFFER_INIT(SLURM_PAYLOAD_MAX);
+	AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct words names = {0};
+
+	if (fd < 0 || !fd_read_all(fd, &text))
+		return slurm_printf("--%s: cannot read %s: %s", name, path, strerror(errno));
+	for (struct bytes rest = buffer_bytes(&text); rest.len > 0;) {
+		const struct bytes line = bytes_before(bytes_split(rest, '\n', &rest), '#');
+
+		if (!slurm_parse_hosts(slurm_copy(bytes_trim(line, " \t\r")), &names))
+			return slurm_printf("--%s: %s is not a list of nodes", name, path);
+	}
+	if (names.count == 0 && strcmp(name, "nodelist") == 0)
+		return slurm_printf("--nodelist: %s names no node", path);
+	slurm_option_set(options, name, words_join(&names, ","));
+	return NULL;
+}
+
+static const char *read_node_files(struct slurm_options *options)
+{
+	const char *file = slurm_option(options, "nodefile");
+	const char *required = slurm_option(options, "nodelist");
+	const char *excluded = slurm_option(options, "exclude");
+
+	if (file && required)
+		return "--nodefile and --nodelist cannot be combined";
+	if (required && strchr(required, '/'))
+		file = required;
+	slurm_option_set(options, "nodefile", NULL);
+	const char *error = file ? read_node_file(options, "nodelist", file) : NULL;
+
+	if (!error && excluded && strchr(excluded, '/'))
+		error = read_node_file(options, "exclude", excluded);
+	return error;
+}
+
+/* The director compares this value. */
+static const char *rewrite_kill_choice(struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "kill-on-invalid-dep");
+
+	if (!text)
+		return NULL;
+	if (strcasecmp(text, "yes") != 0 && strcasecmp(text, "no") != 0)
+		return slurm_printf("--kill-on-invalid-dep takes yes or no, not `%.100s`", text);
+	slurm_option_set(options, "kill-on-invalid-dep", tolower(text[0]) == 'y' ? "yes" : "no");
+	return NULL;
+}
+
+/* There are no reservations, so the flag R means nothing. */
+static void rewrite_signal(struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "signal");
+	const size_t len = text ? strspn(text, "BRbr") : 0;
+
+	if (len > 0 && text[len] == ':')
+		slurm_option_set(options, "signal",
+				 slurm_printf("%s%s", strcspn(text, "Bb") < len ? "B:" : "",
+					      text + len + 1));
+}
+
+static void rewrite_open_mode(struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "open-mode");
+
+	if (text && text[0] && strncasecmp(text, "append", strlen(text)) == 0)
+		slurm_option_set(options, "open-mode", "append");
+	else if (text && text[0] && strncasecmp(text, "truncate", strlen(text)) == 0)
+		slurm_option_set(options, "open-mode", "truncate");
+}
+
+static void warn_of_ignored_options(const struct slurm_options *options)
+{
+	const struct words files = words_split("output error input open-mode", " ");
+	const bool is_salloc = strcmp(options->command, "salloc") == 0;
+
+	for (const struct slurm_option *option = options->table; option->name; option++) {
+		const char *value = slurm_option(options, option->name);
+
+		if (!value)
+			continue;
+		if (option->warns_if && fnmatch(option->warns_if, value, FNM_EXTMATCH) == 0)
+			slurm_warn(options,
+				   slurm_printf("ignoring --%s, which witan does not support",
+						option->name));
+		if (is_salloc && words_contain(&files, option->name))
+			slurm_warn(options,
+				   slurm_printf("ignoring --%s; redirect the command instead",
+						option->name));
+	}
+}
+
+/* Slurm starts another component of the job at a colon. sbatch passes a script's arguments on. */
+static bool has_components(const struct slurm_options *options)
+{
+	const struct words *arguments = &options->arguments;
+
+	if (strcmp(options->command, "srun") == 0)
+		return words_contain(arguments, ":");
+	return arguments->count > 0 && strcmp(arguments->items[0], ":") == 0;
+}
+
+int slurm_prepare_options(struct slurm_options *options, struct slurm_request *out)
+{
+	const char *error = read_node_files(options);
+
+	*out = (struct slurm_request){0};
+	rewrite_signal(options);
+	rewrite_open_mode(options);
+	if (!error)
+		error = rewrite_kill_choice(options);
+	if (!error && has_components(options))
+		error = "heterogeneous jobs, with `:` between their parts, are not supported; to "
+			"pass "
+			"a colon to a program, start it with sh -c";
+	if (!error)
+		error = slurm_request_read(options, out);
+	if (error) {
+		slurm_fail("%s", error);
+		return out->has_bad_count ? 1 : SLURM_EXIT_BAD_OPTION;
+	}
+	warn_of_ignored_options(options);
+	return 0;
+}
