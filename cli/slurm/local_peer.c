@@ -1,5 +1,6 @@
 /* libpmix believes the uid that a TCP client claims, and parses its data first. This accept() takes
- * the place of the C library's, and hides the connections of other users. witan calls accept4(). */
+ * the place of the C library's, and hides the connections of other users. pmi_port.c relies
+ * on it too; other code calls accept4(). */
 #include <errno.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>

@@ -3,12 +3,15 @@
 
 #include "cli/slurm/protocol.h"
 
-#define PMI_LINE_MAX 2048u
+#define PMI_LINE_MAX      2048u
+#define PMI_NAME_SIZE     33u
+#define PMI_BARRIER_REPLY "cmd=barrier_out"
 
 struct pmi_server {
-	uint32_t task_count; /* of the whole step */
-	void *values;        /* a tsearch() tree of `KEY VALUE` strings */
-	struct buffer puts;  /* such lines, since the last barrier */
+	uint32_t task_count;      /* of the whole step */
+	void *values;             /* a tsearch() tree of `KEY VALUE` strings */
+	struct buffer puts;       /* such lines, since the last barrier */
+	char name[PMI_NAME_SIZE]; /* of the key space */
 };
 
 struct pmi_result {
@@ -17,7 +20,8 @@ struct pmi_result {
 	char reply[PMI_LINE_MAX]; /* without the line end; empty if there is none yet */
 };
 
-void pmi_init(struct pmi_server *server, uint32_t task_count, uint32_t node_count, bool is_cyclic);
+void pmi_init(struct pmi_server *server, const struct slurm_step *step);
+void pmi_fini(struct pmi_server *server);
 struct pmi_result pmi_handle(struct pmi_server *server, struct bytes line);
-/* Add the `puts` of all nodes. */
-void pmi_store(struct pmi_server *server, struct bytes lines);
+/* Store the `puts` of all nodes, and clear this node's. */
+void pmi_end_barrier(struct pmi_server *server, struct bytes lines);

@@ -36,10 +36,25 @@ static pmix_status_t post(struct pmix_event event)
 		       : PMIX_ERROR;
 }
 
+static void ignore_result(pmix_status_t status, void *context)
+{
+	(void)status, (void)context;
+}
+
+/* libpmix stops counting a rank that was killed, so the next program's barrier would never end. */
+static void restore_single_rank(const pmix_proc_t *task)
+{
+	static pmix_info_t info = {PMIX_REGISTER_NODATA, .value = {PMIX_BOOL, .data.flag = true}};
+
+	(void)FUNCTION(PMIx_server_register_nspace)(task->nspace, 1, &info, 1, ignore_result, NULL);
+}
+
 static pmix_status_t on_connected(const pmix_proc_t *task, void *object, pmix_op_cbfunc_t done,
 				  void *context)
 {
 	(void)object, (void)done, (void)context;
+	if (host.task_count == 1)
+		restore_single_rank(task);
 	return post((struct pmix_event){SLURM_MPI_INIT, .rank = task->rank});
 }
 

@@ -45,7 +45,7 @@ struct step {
 	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
 	struct step_mpi mpi;
-	bool has_mpi_failed, has_terminal, is_cyclic;
+	bool has_mpi_failed, has_warned_of_mpi, has_terminal, is_cyclic;
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
 	int *path_fds;
@@ -249,6 +249,15 @@ static void follow_mpi(struct step *s, uint32_t node, const struct slurm_message
 	/* A single task, or the last one, keeps nobody waiting. */
 	if (!error || s->layout.task_count == 1 || s->ended_count == s->layout.task_count)
 		return;
+	/* The terminal may run a shell, which must outlast its user's mistake. */
+	if (s->has_terminal && s->mpi.has_absent_rank) {
+		if (!s->has_warned_of_mpi)
+			fprintf(stderr,
+				"srun: warning: %s; to run a program alone, use --mpi=none\r\n",
+				error);
+		s->has_warned_of_mpi = true;
+		return;
+	}
 	s->has_mpi_failed = true;
 	s->code = MAX(s->code, MAX(s->mpi.exit_code, 1));
 	if (s->is_stopping)
@@ -398,15 +407,18 @@ static void set_step_variables(const struct step *s)
 		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
 }
 
-/* One task needs no PMI-1, whose socket does not reach a program that a wrapper starts. */
+/* Without --mpi, a single task gets no PMI-1 socket; see pmi_port.h. */
 static uint32_t choose_mpi_servers(const struct step *s)
 {
 	const char *type = slurm_option(s->options, "mpi");
-	const uint32_t pmi = s->layout.task_count > 1 ? SLURM_MPI_PMI : 0;
 
 	if (s->layout.has_older_node || (type && strcmp(type, "none") == 0))
 		return 0;
-	return pmi | SLURM_MPI_PMIX | (type && strstr(type, "pmix") ? SLURM_MPI_NEEDS_PMIX : 0);
+	if (type && strcmp(type, "pmi2") == 0)
+		return SLURM_MPI_PMI;
+	if (type && strstr(type, "pmix"))
+		return SLURM_MPI_PMIX | SLURM_MPI_NEEDS_PMIX;
+	return s->layout.task_count > 1 ? SLURM_MPI_PMI | SLURM_MPI_PMIX : SLURM_MPI_PMIX;
 }
 
 static int start_tasks(struct step *s)

@@ -9,6 +9,7 @@ void step_mpi_init(struct step_mpi *mpi, uint32_t task_count, uint32_t node_coun
 {
 	mpi->node_count = node_count;
 	mpi->finalized = slurm_allocate(task_count, sizeof(*mpi->finalized));
+	mpi->has_started = slurm_allocate(task_count, sizeof(*mpi->has_started));
 	mpi->first_ended = UINT32_MAX;
 	buffer_init(&mpi->gathered, SLURM_GATHER_MAX);
 	for (uint32_t i = 0; i < node_count; i++)
@@ -67,15 +68,19 @@ const char *step_mpi_receive(struct step_mpi *mpi, uint32_t node,
 		return slurm_printf("task %u has called MPI_Abort with code %d", task,
 				    mpi->exit_code);
 	}
-	if (event == SLURM_MPI_INIT)
+	if (event == SLURM_MPI_INIT) {
+		mpi->has_started[task] = true;
 		mpi->started = MAX(mpi->started, mpi->finalized[task] + 1);
+	}
 	if (event == SLURM_MPI_FINALIZE)
 		mpi->finalized[task]++;
 	if (message->type == SLURM_EXIT &&
 	    (mpi->first_ended == UINT32_MAX ||
 	     mpi->finalized[task] < mpi->finalized[mpi->first_ended]))
 		mpi->first_ended = task;
-	if (mpi->first_ended != UINT32_MAX && mpi->finalized[mpi->first_ended] < mpi->started)
-		return slurm_printf("task %u has ended without MPI_Finalize", mpi->first_ended);
-	return NULL;
+	if (mpi->first_ended == UINT32_MAX || mpi->finalized[mpi->first_ended] >= mpi->started)
+		return NULL;
+	mpi->has_absent_rank = !mpi->has_started[mpi->first_ended];
+	return slurm_printf("task %u has ended without %s", mpi->first_ended,
+			    mpi->has_absent_rank ? "MPI_Init" : "MPI_Finalize");
 }

@@ -16,6 +16,8 @@ struct step_mpi {
 	uint32_t started;     /* the most programs that any task has begun */
 	uint32_t first_ended; /* of the ended tasks, the one with the fewest; or UINT32_MAX */
 	int exit_code;        /* of an abort */
+	bool *has_started;    /* by task: it has begun a program */
+	bool has_absent_rank; /* a program waits for a task that has ended without beginning one */
 };
 
 void step_mpi_init(struct step_mpi *mpi, uint32_t task_count, uint32_t node_count);

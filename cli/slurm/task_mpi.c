@@ -10,36 +10,81 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cli/slurm/pmi_port.h"
 #include "cli/slurm/pmix_host.h"
 #include "cli/slurm/process.h"
 #include "core/os/fd.h"
 
+static bool is_interactive_shell(const struct slurm_step *step)
+{
+	bool is_shell = false;
+
+	if (step->terminal_size == 0)
+		return false;
+	for (uint32_t i = 1; i < step->command.count; i++)
+		if (step->command.items[i][0] != '-') /* a script, or the command of -c */
+			return false;
+	for (const char *path; !is_shell && (path = getusershell());)
+		is_shell = strcmp(basename(path), basename(step->command.items[0])) == 0;
+	endusershell();
+	return is_shell;
+}
+
+static const char *start_pmix(struct task_mpi *mpi)
+{
+	struct slurm_step world = *mpi->step;
+	int events[2];
+
+	if (pipe2(events, O_CLOEXEC) != 0)
+		return strerror(errno);
+	(void)fcntl(events[0], F_SETFL, O_NONBLOCK);
+	mpi->fds[mpi->step->task_count].fd = events[0];
+	if (mpi->runs_alone) {
+		world.total_tasks = world.task_count = 1;
+		world.node_names.count = 1; /* task 0 is on the first node */
+	}
+	return pmix_host_start(&world, events[1]);
+}
+
 const char *task_mpi_start(struct task_mpi *mpi)
 {
 	const struct slurm_step *step = mpi->step;
-	int events[2];
+	const char *node = getenv("SLURMD_NODENAME");
 
 	for (uint32_t i = 0; i <= step->task_count; i++)
 		mpi->fds[i] = (struct pollfd){.fd = -1, .events = POLLIN};
 	mpi->requests = slurm_allocate(step->task_count, sizeof(*mpi->requests));
 	buffer_init(&mpi->gathered, SLURM_GATHER_MAX);
-	if (step->mpi & SLURM_MPI_PMI)
-		pmi_init(&mpi->pmi, step->total_tasks, step->node_names.count, step->is_cyclic);
-	if (!(step->mpi & SLURM_MPI_PMIX))
+	/* The other tasks of a shell have no input, and end at once. */
+	mpi->runs_alone = is_interactive_shell(step) ||
+			  (step->total_tasks == 1 && step->mpi == SLURM_MPI_PMIX);
+	mpi->has_pmi = (step->mpi & SLURM_MPI_PMI) && !mpi->runs_alone;
+	if (mpi->has_pmi)
+		pmi_init(&mpi->pmi, step);
+	if (!(step->mpi & SLURM_MPI_PMIX) || (mpi->runs_alone && step->node > 0))
 		return NULL;
-	if (pipe2(events, O_CLOEXEC) != 0)
-		return strerror(errno);
-	(void)fcntl(events[0], F_SETFL, O_NONBLOCK);
-	mpi->fds[step->task_count].fd = events[0];
-	const char *error = pmix_host_start(step, events[1]);
+	const char *error = start_pmix(mpi);
 
-	mpi->has_pmix = !error;
-	return error;
+	if (error)
+		return step->mpi & SLURM_MPI_NEEDS_PMIX
+			       ? slurm_printf("no PMIx on %s: %s", node, error)
+			       : NULL;
+	mpi->has_pmix = true;
+	if (mpi->has_pmi ||
+	    mpi->runs_alone) /* MPICH 5 aborts rather than choose between two servers */
+		setenv("MPIR_CVAR_PMI_VERSION", "1", false);
+	if (!mpi->runs_alone)
+		return NULL;
+	mpi->pmi_port = pmi_port_start();
+	return mpi->pmi_port ? NULL : slurm_printf("no PMI-1 on %s: %s", node, strerror(errno));
 }
 
 pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 {
 	const uint32_t rank = slurm_step_rank(mpi->step, index);
+
+	if (mpi->runs_alone && rank > 0)
+		return fork();
 	char **variables = mpi->has_pmix ? pmix_host_add_task(rank) : NULL;
 	int ends[2] = {-1, -1};
 
@@ -47,8 +92,7 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 		errno = EPROTO;
 		return -1;
 	}
-	if ((mpi->step->mpi & SLURM_MPI_PMI) &&
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+	if (mpi->has_pmi && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
 		return -1;
 	mpi->fds[index].fd = ends[0];
 	buffer_init(&mpi->requests[index], 2 * (size_t)PMI_LINE_MAX);
@@ -62,6 +106,10 @@ pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index)
 	}
 	while (variables && *variables)
 		putenv(*variables++);
+	if (mpi->pmi_port) {
+		slurm_set_variable("PMI_PORT", slurm_printf("127.0.0.1:%u", mpi->pmi_port));
+		slurm_set_number("PMI_ID", 0);
+	}
 	if (ends[1] >= 0) {
 		/* Scripts use the descriptors below 10 for themselves. */
 		slurm_set_number("PMI_FD", (uint64_t)fcntl(ends[1], F_DUPFD, 10));
@@ -75,11 +123,18 @@ void task_mpi_report(struct task_mpi *mpi, uint32_t rank, enum slurm_mpi_event e
 {
 	const uint8_t body[] = {(uint8_t)event, (uint8_t)exit_code};
 
-	(void)slurm_send(mpi->srun, SLURM_MPI, rank, bytes_of(body, sizeof(body)));
+	if (!mpi->runs_alone)
+		(void)slurm_send(mpi->srun, SLURM_MPI, rank, bytes_of(body, sizeof(body)));
 }
 
 static void gather(struct task_mpi *mpi, struct bytes data)
 {
+	if (mpi->runs_alone) { /* only PMIx comes here, and this node's data is all there is */
+		if (buffer_append(&mpi->gathered, data) != OK)
+			slurm_close(mpi->srun);
+		task_mpi_receive_gathered(mpi, BYTES(""));
+		return;
+	}
 	for (size_t done = 0; done < data.len; done += SLURM_CHUNK_SIZE)
 		(void)slurm_send(
 			mpi->srun, SLURM_GATHER, mpi->step->first_task,
@@ -157,11 +212,10 @@ void task_mpi_receive_gathered(struct task_mpi *mpi, struct bytes chunk)
 		mpi->is_in_pmix_barrier = false;
 		pmix_host_end_barrier_take(&mpi->gathered);
 	} else {
-		pmi_store(&mpi->pmi, buffer_bytes(&mpi->gathered));
+		pmi_end_barrier(&mpi->pmi, buffer_bytes(&mpi->gathered));
 		buffer_clear(&mpi->gathered);
-		buffer_clear(&mpi->pmi.puts);
 		mpi->waiting_count = 0;
 		for (uint32_t i = 0; i < mpi->step->task_count; i++)
-			reply(mpi, i, "cmd=barrier_out");
+			reply(mpi, i, PMI_BARRIER_REPLY);
 	}
 }

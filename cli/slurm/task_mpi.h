@@ -17,10 +17,12 @@ struct task_mpi {
 	struct buffer *requests; /* each task's incomplete line */
 	struct buffer gathered;
 	uint32_t waiting_count; /* of tasks in a PMI-1 barrier */
-	bool has_pmix, is_in_pmix_barrier;
+	uint16_t pmi_port;      /* or 0 */
+	bool runs_alone; /* the programs of task 0 are worlds of one rank, and do not involve srun */
+	bool has_pmi, has_pmix, is_in_pmix_barrier;
 };
 
-/* Returns NULL, or why there is no PMIx server although the step wants one. */
+/* Returns NULL, or a warning that a server is missing. */
 const char *task_mpi_start(struct task_mpi *mpi);
 /* Like fork(). The child gets the task's socket and variables. */
 pid_t task_mpi_fork(struct task_mpi *mpi, uint32_t index);

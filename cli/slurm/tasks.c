@@ -408,12 +408,10 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 	slurm_raise_file_limit();
 	set_node_variables(&t.step);
 	t.mpi = (struct task_mpi){&t.step, srun, .fds = fds + 2 + 3 * (size_t)t.step.task_count};
-	const char *error = task_mpi_start(&t.mpi);
+	const char *warning = task_mpi_start(&t.mpi);
 
-	if (error && (t.step.mpi & SLURM_MPI_NEEDS_PMIX))
-		report(&t, 0,
-		       slurm_printf("srun: warning: no PMIx on %s: %s\n", getenv("SLURMD_NODENAME"),
-				    error));
+	if (warning)
+		report(&t, 0, slurm_printf("srun: warning: %s\n", warning));
 	t.items = slurm_allocate(t.step.task_count, sizeof(*t.items));
 	for (uint32_t i = 0; i < t.step.task_count; i++) {
 		t.items[i].fds = fds + 2 + 3 * (size_t)i;

@@ -1,6 +1,4 @@
 /* Batch scripts, option values, output formats, and the messages of supervisors. */
-#include <search.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/slurm/format.h"
@@ -81,20 +79,19 @@ static void check_messages(struct bytes input)
 
 static void check_pmi(struct bytes input)
 {
+	const struct slurm_step step = {.total_tasks = 7, .node_names = words_split("a b c", " ")};
 	struct pmi_server server;
 
-	pmi_init(&server, 7, 3, false);
-	pmi_store(&server, input);
+	pmi_init(&server, &step);
+	pmi_end_barrier(&server, input);
 	while (input.len > 0) {
 		const struct pmi_result result =
 			pmi_handle(&server, bytes_split(input, '\n', &input));
 
 		must(!strchr(result.reply, '\n'));
-		pmi_store(&server, buffer_bytes(&server.puts));
-		buffer_clear(&server.puts);
+		pmi_end_barrier(&server, buffer_bytes(&server.puts));
 	}
-	tdestroy(server.values, free);
-	buffer_fini(&server.puts);
+	pmi_fini(&server);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
