@@ -44,6 +44,7 @@ static enum err begin_step(struct job_file_parser *parser, struct bytes name)
 		return job_file_error(parser, "more than %u steps", STEPS_MAX);
 	struct step_draft *draft = add_draft(parser);
 	memcpy(draft->step.name, text, sizeof(text));
+	draft->header_line = parser->ini.line;
 	return OK;
 }
 

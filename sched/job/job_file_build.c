@@ -19,6 +19,7 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 	if (!draft->run_line) /* the image has one */
 		return buffer_append(&draft->command, IMAGE_COMMAND);
 	parser->error_line = draft->run_line;
+	job_file_check_command(parser, draft);
 	if (draft->shell) {
 		char *script = must_strndup((const char *)run.data, run.len);
 		const char *argv[] = {"/bin/sh", "-euc", script};
@@ -95,6 +96,7 @@ static enum err build_steps(struct job_file_parser *parser)
 	struct job_step *steps = must_calloc(count, sizeof(*steps));
 	enum err err = OK;
 
+	job_file_check_step_names(parser);
 	for (uint32_t i = 0; i < count && err == OK; i++) {
 		err = build_step(parser, &parser->drafts[first + i]);
 		steps[i] = parser->drafts[first + i].step;

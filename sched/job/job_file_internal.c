@@ -8,7 +8,6 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "core/base/text_value.h"
 
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 {
@@ -21,44 +20,6 @@ enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	(void)vsnprintf(parser->error + len, JOB_FILE_ERROR_MAX - (size_t)len, format, args);
 	va_end(args);
 	return ERR_USAGE;
-}
-
-static const char *find_ambiguity(struct bytes text, bool is_pair)
-{
-	struct bytes value, name = bytes_split(text, '=', &value);
-
-	if (text_strip_comment(text, ";#").len < text.len)
-		return "the text after ; or # is part of the value; put a comment on its own line";
-	if (text_is_quoted(text) || (is_pair && text_is_quoted(value)))
-		return "the quotes are part of the value; remove them unless that is intended";
-	if (text_trim(text).len < text.len)
-		return "the value begins or ends with an invisible character";
-	if (is_pair && (memchr(name.data, ' ', name.len) || text_trim(name).len < name.len ||
-			text_trim(value).len < value.len))
-		return "the spaces are part of the name or value; write NAME=value";
-	return NULL;
-}
-
-void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
-		   const char *problem)
-{
-	struct buffer *warnings = &parser->out->warnings;
-	char *text = (char *)buffer_reserve(warnings, JOB_FILE_ERROR_MAX);
-
-	if (!text)
-		return;
-	(void)snprintf(text, JOB_FILE_ERROR_MAX, "%.200s:%u: %s: %s\n", parser->options->path, line,
-		       key, problem);
-	warnings->len += strlen(text);
-}
-
-/* The value is not repeated, because it may be a password. */
-void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair)
-{
-	const char *ambiguity = find_ambiguity(parser->ini.value, is_pair);
-
-	if (ambiguity)
-		job_file_warn(parser, parser->ini.line, key, ambiguity);
 }
 
 /* Of two entries with one name, a shell would use the last, and getenv() the first. */

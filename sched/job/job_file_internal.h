@@ -15,7 +15,7 @@ struct step_draft {
 	struct job_step step;
 	struct buffer run; /* the `run` lines, joined by newlines */
 	struct buffer command, constraints, encoded_constraints;
-	uint32_t run_line;
+	uint32_t header_line, run_line;
 	bool shell, has_shell;
 	bool has_attribute[JOB_ATTRIBUTES_MAX]; /* by row of the attribute table */
 };
@@ -44,15 +44,20 @@ struct job_file_parser {
 /* Store an error message, prefixed with file and line. Returns ERR_USAGE. */
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/* Add a warning about `key` on `line`. It is dropped if there are too many. */
-void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
-		   const char *problem);
-/* Warn if the current value, which is taken literally, seems to have quotes or a comment.
- * `is_pair` also checks both sides of its `=`. */
-void job_file_warn_if_ambiguous(struct job_file_parser *parser, const char *key, bool is_pair);
 /* Add a copy of `NAME=value` to the job's environment. */
 enum err job_file_add_env(struct job_file_parser *parser, const char *value);
 /* Parse the `name = value` line in parser->ini. */
 enum err job_file_handle_key(struct job_file_parser *parser);
 /* Build and validate the spec once the whole file is parsed. */
 enum err job_file_build(struct job_file_parser *parser);
+
+/* --- job_file_warnings.c --- */
+
+/* Add a warning about `key` on `line`. It is dropped if there are too many. */
+void job_file_warn(struct job_file_parser *parser, uint32_t line, const char *key,
+		   const char *problem);
+/* Warn if `text`, the current key's value with its quotes, probably means something else. A literal
+ * value keeps its quotes and any comment. */
+void job_file_check_value(struct job_file_parser *parser, struct bytes text, bool is_literal);
+void job_file_check_command(struct job_file_parser *parser, const struct step_draft *draft);
+void job_file_check_step_names(struct job_file_parser *parser);

@@ -415,11 +415,13 @@ static void clean_value(struct job_file_parser *parser, const struct key *key)
 {
 	struct bytes *value = &parser->ini.value;
 	const struct bytes uncommented = text_strip_comment(text_trim(*value), ";#");
+	const bool is_literal = key->quoting == QUOTING_WARN ||
+				(key->quoting == QUOTING_IF_QUOTED && !text_is_quoted(uncommented));
 
-	if (key->quoting == QUOTING_WARN ||
-	    (key->quoting == QUOTING_IF_QUOTED && !text_is_quoted(uncommented)))
-		job_file_warn_if_ambiguous(parser, key->name, key->parse == job_file_add_env);
-	else if (key->quoting != QUOTING_KEEP)
+	if (key->quoting == QUOTING_KEEP)
+		return;
+	job_file_check_value(parser, is_literal ? *value : uncommented, is_literal);
+	if (!is_literal)
 		*value = text_unquote(uncommented);
 }
 

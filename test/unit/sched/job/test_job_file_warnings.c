@@ -1,0 +1,168 @@
+/* Job-file values that probably mean something else get one warning, and keep their meaning. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "sched/job/attribute.h"
+#include "sched/job/job_file.h"
+
+static bool contains(struct bytes text, const char *part)
+{
+	return text.len > 0 && memmem(text.data, text.len, part, strlen(part)) != NULL;
+}
+
+/* `lines` start at line 2. With an image, `run` is optional. */
+static enum err try_parse(const char *lines, struct job_file *file, char error[JOB_FILE_ERROR_MAX])
+{
+	const struct job_file_options options = {.path = "a.job", .allow_secrets = true};
+	static char text[500];
+
+	snprintf(text, sizeof(text), "[job]\n%s\n%s[parameter version]\ndefault = 1 or 2\n", lines,
+		 strchr(lines, '\n') ? "" : "image = debian\n");
+	return job_file_parse(bytes_str(text), &options, file, error);
+}
+
+static void parse(const char *lines, struct job_file *file)
+{
+	char error[JOB_FILE_ERROR_MAX];
+
+	if (try_parse(lines, file, error) != OK)
+		fail_msg("%s: %s", lines, error);
+}
+
+static void doubtful_values_get_one_warning(void **state)
+{
+	static const char *const cases[][2] = {
+		{"run = \"echo hi\"", "2: run: the quotes make the whole line"},
+		{"run = 'make all'\nshell = yes", "2: run: the quotes make the whole line"},
+		{"[step a]\nrun = \"make all\"", "3: run: the quotes make the whole line"},
+		{"run = echo \u201chi there\u201d", "2: run: typographic quotes"},
+		{"run = [\"echo\", \"hi\"]", "2: run: this is not read as a list"},
+		{"run = A=1 make", "2: run: the first word is the name"},
+		{"env = A=1, B=2", "2: env: this sets one variable"},
+		{"env = A=1,B=2", "2: env: this sets one variable"},
+		{"env = A=x y B=2", "2: env: this sets one variable"},
+		{"env = A=1;B=2", "2: env: this sets one variable"},
+		{"env = A=\"1\", B=\"2\"", "2: env: this sets one variable"},
+		{"env = PATH=/opt/bin:$PATH", "2: env: `$NAME` is not replaced"},
+		{"env = DATA=~/data", "2: env: `~` is not replaced"},
+		{"name = release-$version", "2: name: `$name` is not replaced"},
+		{"stdout_file = \"~/out\"", "2: stdout_file: `~` is not replaced"},
+		{"download = a, b", "2: download: this is one path"},
+		{"download = a b", "2: download: this is one path"},
+		{"download = *.{c,h},Makefile", "2: download: this is one path"},
+		{"download = \"a\", \"b\"", "2: download: this is one path"},
+		{"download = [\"a\"]", "2: download: this is one path"},
+		{"upload = src,Makefile", "2: upload: this is one path"},
+		{"input = n1:a, n2:b", "2: input: this is one path"},
+		{"mount = /a:/b,ro", "2: mount: this is one path"},
+		{"secret = A=a, B=b", "2: secret: this is one path"},
+		{"checkpoint = a, b", "2: checkpoint: this is one path"},
+		{"entrypoint = /bin/sh -c", "2: entrypoint: this is the name of one program"},
+		{"on = a=1 b=2", "2: on: this is one label"},
+		{"on = a=1, b>=2", "2: on: a label is compared only"},
+		{"on = zone=a|b", "2: on: a label is compared only"},
+		{"array = 10", "2: array: a single number is one index"},
+		{"kill_after = 0s", "2: kill_after: 0 means"},
+		{"run = true\n[parameter p]\ndefault = v${version}",
+		 "4: default: parameters are not"},
+		{"[step 2]\nrun = true\n[step b]\nrun = true",
+		 "2: step: this name is also the number"},
+	};
+	struct job_file file;
+	struct bytes others;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		parse(cases[i][0], &file);
+		const struct bytes first = bytes_split(buffer_bytes(&file.warnings), '\n', &others);
+
+		if (!contains(first, cases[i][1]) || others.len > 0)
+			fail_msg("%s: %.*s", cases[i][0], BYTES_ARG(buffer_bytes(&file.warnings)));
+		job_file_fini(&file);
+	}
+}
+
+/* These include what each warning advises. */
+static void intended_values_get_none(void **state)
+{
+	static const char *const cases[] = {
+		"run = /opt/my\\ program",
+		"run = \"echo\" \"hi there\"",
+		"run = \"${version}\"",
+		"run = echo \"a \u201cword\u201d\"",
+		"run = [ -e file ]",
+		"run = A=1 make $HOME\nrun = \"a b\"\nshell = yes",
+		"env = GODEBUG=a=1,b=2",
+		"env = JAVA_OPTS=-Xmx1g -Da=1",
+		"env = HOSTS=a, b",
+		"env = HASH=$argon2id$v=19$1",
+		"name = release-${version} ~/x",
+		"download = *.{c,h}",
+		"download = ${version}",
+		"download = \"a, b\" # one name",
+		"secret = \"A=my file\"",
+		"entrypoint = '/my program'",
+		"on = a = \"1\", b!=two words",
+		"array = 10-10",
+		"array = 1",
+		"kill_after = 1ms",
+		"[step 1]\nrun = true\n[step 2024]\nrun = true",
+	};
+	struct job_file file;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		parse(cases[i], &file);
+		if (file.warnings.len > 0)
+			fail_msg("%s: %.*s", cases[i], BYTES_ARG(buffer_bytes(&file.warnings)));
+		job_file_fini(&file);
+	}
+}
+
+static void warned_values_keep_their_meaning(void **state)
+{
+	struct job_file file;
+
+	(void)state;
+	parse("run = \"echo hi\"\nenv = A=1, B=$HOME\ndownload = a, b\narray = 10", &file);
+	assert_true(bytes_equal(file.submit.spec.command, BYTES("\x91\247echo hi")));
+	assert_true(contains(file.submit.spec.env, "A=1, B=$HOME"));
+	assert_true(contains(file.submit.spec.exec_options.files.download, "a, b"));
+	assert_int_equal(job_array_count(&file.submit.spec.array), 1);
+	job_file_fini(&file);
+}
+
+static void no_text_attribute_takes_a_variable_in_silence(void **state)
+{
+	char line[100], error[JOB_FILE_ERROR_MAX];
+	uint32_t accepted = 0;
+	struct job_file file;
+
+	(void)state;
+	for (const struct job_attribute *a = job_attributes; a->name; a++) {
+		snprintf(line, sizeof(line), "%s = /home/$USER", job_attribute_key(a));
+		if (try_parse(line, &file, error) != OK)
+			continue;
+		assert_true(contains(buffer_bytes(&file.warnings), "`$NAME` is not replaced"));
+		accepted++;
+		job_file_fini(&file);
+	}
+	assert_true(accepted >= 5);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(doubtful_values_get_one_warning),
+		cmocka_unit_test(intended_values_get_none),
+		cmocka_unit_test(warned_values_keep_their_meaning),
+		cmocka_unit_test(no_text_attribute_takes_a_variable_in_silence),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
