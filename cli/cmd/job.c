@@ -149,7 +149,7 @@ static const struct command_option fetch_options[] = {
 static const struct command_option wait_options[] = {
 	{.name = "--timeout",
 	 .value = "DURATION",
-	 .help = "Exit with 124 after this long; the jobs continue"},
+	 .help = "Exit with 124 after this long, or never if 0; the jobs continue"},
 	{0},
 };
 

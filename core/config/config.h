@@ -232,7 +232,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(store, NUMBER, replace_after_s, "600", 1, 86400, SHARED,                                 \
 	  "Time until a dead replica is dropped, and a witness may replace a scheduler")           \
 	X(store, NUMBER, confirm_after_s, "30", 0, 86400, PLAIN,                                   \
-	  "Time without a quorum before `witan director confirm-loss` is allowed")                 \
+	  "Time without a quorum before `witan director confirm-loss` is allowed; 0: none")        \
 	X(store, CHOICE, on_stop, "auto", 0, 0, RELOAD,                                            \
 	  "On stopping the director: hold (pause scheduling), hand-over, auto (hand over in a "    \
 	  "cloud)")                                                                                \
@@ -244,10 +244,10 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time for which a worker keeps restartable jobs running without contact to the "         \
 	  "director")                                                                              \
 	X(jobs, NUMBER, kill_after_s, "10", 0, 3600, SHARED,                                       \
-	  "Time between SIGTERM and SIGKILL when a job is stopped; at most half of lease_s")       \
+	  "Time from SIGTERM to SIGKILL when a job is stopped, up to half of lease_s; 0: none")    \
 	X(jobs, NUMBER, restart_grace_s, "90", 0, 3600, PLAIN,                                     \
-	  "Time for which jobs keep running while their node restarts; the director's value "      \
-	  "applies")                                                                               \
+	  "Time for which jobs survive a restart of their node, as set on the director; "          \
+	  "0: lease_s")                                                                            \
 	X(jobs, NUMBER, outage_grace_s, "900", 0, 86400, PLAIN,                                    \
 	  "Longest time that a job survives a scheduler crash or awaits a lost worker; 0: lease_s") \
 	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \

@@ -23,19 +23,15 @@
 #include "sched/director/rpc/dispatch.h"
 #include "sched/job/state_key.h"
 
-#define LEASE_MS_DEFAULT         60000u
-#define KILL_AFTER_MS_DEFAULT    10000u
-#define MAX_OUTPUT_DEFAULT       (64u << 20)
-#define RESTART_GRACE_MS_DEFAULT 90000u
+#define LEASE_MS_DEFAULT   60000u
+#define MAX_OUTPUT_DEFAULT (64u << 20)
 
+/* A field whose setting accepts 0 must not get a default here. */
 static struct director_config with_defaults(struct director_config config)
 {
 	config.lease_ms = config.lease_ms ? config.lease_ms : LEASE_MS_DEFAULT;
-	config.kill_after_ms = config.kill_after_ms ? config.kill_after_ms : KILL_AFTER_MS_DEFAULT;
 	config.kill_after_ms = MIN(config.kill_after_ms, config.lease_ms / 2);
 	config.max_output = config.max_output ? config.max_output : MAX_OUTPUT_DEFAULT;
-	config.restart_grace_ms =
-		config.restart_grace_ms ? config.restart_grace_ms : RESTART_GRACE_MS_DEFAULT;
 	config.jobs_max = config.jobs_max ? config.jobs_max : JOBS_MAX;
 	config.state_max = config.state_max ? config.state_max : STATE_MAX / 10 * 9;
 	config.history_max = config.history_max ? config.history_max : HISTORY_MAX;

@@ -57,14 +57,14 @@ struct director_config {
 	const uint8_t *salt_seed;     /* 32 more, for new keys */
 
 	uint32_t lease_ms;                /* default 60 s */
-	uint32_t restart_grace_ms;        /* lease during an agent restart; default 90 s */
+	uint32_t restart_grace_ms;        /* lease during an agent restart; 0 for a normal one */
 	uint32_t outage_grace_ms;         /* longest grace of an attempt; 0 for none */
 	uint32_t planned_outage_grace_ms; /* length of a lease extension; 0 for none */
 	uint32_t worker_expiry_s;         /* absence after which a worker is removed; 0 for never */
 	uint32_t max_lost_attempts;       /* a job that has lost this many fails; 0 for no limit */
 
 	/* For jobs that do not set their own. */
-	uint32_t kill_after_ms; /* default 10 s; capped at half a lease */
+	uint32_t kill_after_ms; /* capped at half a lease */
 	uint64_t max_output;    /* bytes per stream; default 64 MiB */
 
 	/* Submissions are refused beyond these. */
