@@ -18,7 +18,6 @@
 
 #define CELL_TEXT_MAX 1024u
 #define COLUMN_GAP    2u
-#define SHORT_ID_LEN  8u
 
 const char *const output_format_names[] = {"table", "wide", "json", "jsonl", "name", "csv", NULL};
 

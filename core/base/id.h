@@ -12,6 +12,8 @@
 #include "core/base/rng.h"
 
 #define ID_TEXT_LEN 36
+/* What messages and narrow tables show of an id. */
+#define SHORT_ID_LEN 8u
 
 struct id {
 	uint8_t b[16];

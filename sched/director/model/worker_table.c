@@ -180,8 +180,11 @@ struct worker_entry *worker_table_find_replaced(const struct worker_table *table
 uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
 				 worker_filter *filter, struct worker_entry **out)
 {
+	struct worker_entry *by_id, *running;
+
+	if (strlen(text) >= SHORT_ID_LEN && match(table, text, true, NULL, &by_id) > 0)
+		return 0;
 	const uint32_t count = match(table, text, false, filter, out);
-	struct worker_entry *running;
 
 	if (count < 2 || match(table, text, false, is_running, &running) != 1 ||
 	    (filter && !filter(running)))
@@ -190,9 +193,35 @@ uint32_t worker_table_match_name(const struct worker_table *table, const char *t
 	return 1;
 }
 
+static bool differ_only_in_digits(const char *a, const char *b)
+{
+	static const char digits[] = "0123456789";
+
+	for (;; a++, b++) {
+		a += strspn(a, digits);
+		b += strspn(b, digits);
+		if (*a != *b || *a == '\0')
+			return *a == *b;
+	}
+}
+
+/* Next to `db1` and `db2`, `db3` is a mistake or a node that is gone, whatever id starts with it. */
+static bool resembles_a_name(const struct worker_table *table, const char *text)
+{
+	for (uint32_t i = 0; i < table->count; i++) {
+		const char *name = table->entries[i]->name;
+
+		if (name[0] && differ_only_in_digits(name, text))
+			return true;
+	}
+	return false;
+}
+
 uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,
 				      worker_filter *filter, struct worker_entry **out)
 {
+	if (strlen(text) < SHORT_ID_LEN && resembles_a_name(table, text))
+		return 0;
 	return match(table, text, true, filter, out);
 }
 

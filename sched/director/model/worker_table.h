@@ -311,7 +311,10 @@ void worker_entry_renew_grace(struct worker_entry *worker, uint64_t now_us);
 typedef bool worker_filter(const struct worker_entry *worker);
 
 /* Count the workers that match `text` and pass `filter` (NULL for all), and store the first in
- * `out`. `text` must not be empty. Of several with one name, replaced workers are not counted. */
+ * `out`. `text` must not be empty. Of several with one name, replaced workers are not counted.
+ *
+ * Text that could be a name or an id prefix is an id prefix from SHORT_ID_LEN characters, because a
+ * node chooses its own name. Shorter text is a name if it differs from any node's only in digits. */
 uint32_t worker_table_match_name(const struct worker_table *table, const char *text,
 				 worker_filter *filter, struct worker_entry **out);
 uint32_t worker_table_match_id_prefix(const struct worker_table *table, const char *text,

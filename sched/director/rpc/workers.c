@@ -247,8 +247,13 @@ static bool remove_member(struct director *d, const char *name, const struct rep
 	const char *error = NULL;
 
 	standbys_add_entries(d);
-	if (!d->config.remove_member ||
-	    worker_table_find_by_name(&d->workers, name, is_removable, &worker) > 0)
+	/* A member's name comes before a few characters of a worker's id. */
+	const uint32_t worker_count =
+		strlen(name) < SHORT_ID_LEN
+			? worker_table_match_name(&d->workers, name, is_removable, &worker)
+			: worker_table_find_by_name(&d->workers, name, is_removable, &worker);
+
+	if (!d->config.remove_member || worker_count > 0)
 		return false;
 	const char *denial = authorize_worker_action(reply, WORKER_ACTION_REMOVE, id_none);
 	const uint8_t code =

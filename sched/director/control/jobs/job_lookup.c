@@ -12,9 +12,6 @@
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"
 
-/* The length of the ids in messages and narrow tables. */
-#define SHORT_ID_DIGITS 8u
-
 /* The leading hex digits of an id. The rest of `lowest` is zero. */
 struct id_prefix {
 	struct id lowest;
@@ -52,7 +49,7 @@ static bool parse_prefix(const char *text, struct id_prefix *out)
 			(uint8_t)((unsigned)(digit - hex) << (out->digits % 2 ? 0 : 4));
 		out->digits++;
 	}
-	out->matches_elements = out->digits >= SHORT_ID_DIGITS;
+	out->matches_elements = out->digits >= SHORT_ID_LEN;
 	return out->digits > 0;
 }
 
@@ -260,7 +257,7 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 
 	if (is_number && matches.count == 0)
 		return find_by_number(d, text, number, unstarted, reply);
-	if (is_number && prefix.digits < SHORT_ID_DIGITS)
+	if (is_number && prefix.digits < SHORT_ID_LEN)
 		return find_by_digits(d, text, number, &matches, reply);
 	return find_by_prefix(d, text, &matches, reply);
 }
