@@ -78,6 +78,15 @@ static void rewrite_signal(struct slurm_options *options)
 					      text + len + 1));
 }
 
+/* squeue prints a job's gres in these forms. */
+static void rewrite_gres(struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "gres");
+
+	if (text && fnmatch("gres[:/]*", text, 0) == 0)
+		slurm_option_set(options, "gres", text + strlen("gres:"));
+}
+
 static void rewrite_open_mode(struct slurm_options *options)
 {
 	const char *text = slurm_option(options, "open-mode");
@@ -125,6 +134,7 @@ int slurm_prepare_options(struct slurm_options *options, struct slurm_request *o
 
 	*out = (struct slurm_request){0};
 	rewrite_signal(options);
+	rewrite_gres(options);
 	rewrite_open_mode(options);
 	if (!error)
 		error = rewrite_kill_choice(options);
@@ -139,5 +149,7 @@ int slurm_prepare_options(struct slurm_options *options, struct slurm_request *o
 		return out->has_bad_count ? 1 : SLURM_EXIT_BAD_OPTION;
 	}
 	warn_of_ignored_options(options);
+	if (out->has_two_gpu_counts)
+		slurm_warn(options, "--gres and --gpus-per-node differ; the larger applies");
 	return 0;
 }

@@ -1,5 +1,5 @@
-/* Tables of the variables in Slurm's manuals. Those for debugging and tuning Slurm itself are not
- * listed, since they change no result. */
+/* Tables of the variables in Slurm's manuals. Those that change no result are not listed: they debug
+ * or tune Slurm itself, or belong to options that are ignored without a warning. */
 #include "cli/slurm/job_variables.h"
 
 #include <stdlib.h>
@@ -109,7 +109,6 @@ static const struct variable srun_variables[] = {
 	{"SLURM_MEM_PER_NODE", .option = "mem", .scope = UNLESS_FROM_JOB},
 	{"SLURM_MPI_TYPE", .option = "mpi"},
 	{"SLURM_NETWORK", .option = "network"},
-	{"SLURM_NPROCS", .option = "ntasks", .scope = OUTSIDE_JOBS},
 	{"SLURM_NTASKS", .option = "ntasks", .scope = OUTSIDE_JOBS},
 	{"SLURM_NTASKS_PER_GPU", .option = "ntasks-per-gpu", .scope = UNLESS_FROM_JOB},
 	{"SLURM_NTASKS_PER_NODE", .option = "ntasks-per-node", .scope = OUTSIDE_JOBS},
@@ -223,6 +222,8 @@ const char *slurm_apply_variables(struct slurm_options *line)
 	const bool is_srun = strcmp(line->command, "srun") == 0;
 
 	read_table(common_variables, "", line, &options);
+	if (is_srun && getenv("SLURM_NPROCS")) /* its older name; layout.c reads it too */
+		(void)setenv("SLURM_NTASKS", getenv("SLURM_NPROCS"), 0);
 	if (is_srun)
 		read_table(srun_variables, "", line, &options);
 	else

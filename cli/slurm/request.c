@@ -204,7 +204,7 @@ static uint64_t read_memory(struct reader *r, const char *name)
 		bytes = (uint64_t)mib << 20;
 	else if (!strpbrk(text, "BKMGTPbkmgtp") || text_to_size(text, &bytes) != OK || bytes >> 50)
 		reject(r, name, "a size such as 500M or 4G");
-	return bytes ? MAX(bytes, JOB_MEMORY_MIN) : 0;
+	return bytes ? MAX(roundup(bytes, 1u << 20), JOB_MEMORY_MIN) : 0;
 }
 
 static void read_warning(struct reader *r, struct slurm_request *out)
@@ -267,6 +267,7 @@ const char *slurm_request_read(const struct slurm_options *options, struct slurm
 	out->gpus_per_node = read_gpus(&r, "gpus-per-node", slurm_option(options, "gpus-per-node"));
 	const uint32_t gres = read_gres(&r);
 
+	out->has_two_gpu_counts = gres && out->gpus_per_node && gres != out->gpus_per_node;
 	out->gpus_per_node = MAX(out->gpus_per_node, gres);
 	out->gpu_type = r.gpu_type;
 	out->declines_gpus = slurm_option(options, "gres") && gres == 0;

@@ -29,6 +29,7 @@ struct slurm_request {
 	uint32_t wait_s;      /* for the other tasks, after the first has ended */
 	const char *gpu_type; /* or NULL */
 	bool declines_gpus;
+	bool has_two_gpu_counts; /* for each node */
 	bool has_bad_count; /* the error is in a number of nodes, tasks or CPUs */
 };
 

@@ -1,4 +1,5 @@
 /* sbatch: submit a script. */
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/script.h"
 #include "cli/slurm/submit.h"
+#include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/api/jobs.h"
 
@@ -71,6 +73,21 @@ static int wait_for_job(struct id id, uint32_t number)
 	return (int)MAX(code, 1);
 }
 
+/* Slurm would translate these. */
+static void warn_of_directives(struct bytes script, const char *prefix)
+{
+	for (struct bytes rest = script; rest.len > 0;) {
+		struct bytes line = bytes_split(rest, '\n', &rest);
+
+		if (bytes_strip_prefix(&line, bytes_str(prefix)) && line.len > 0 &&
+		    isblank(line.data[0])) {
+			fail(0, "warning: ignoring the script's %s lines; write them as #SBATCH",
+			     prefix);
+			return;
+		}
+	}
+}
+
 int sbatch_run(struct slurm_options *line)
 {
 	struct slurm_options options = {.table = line->table, .command = line->command};
@@ -99,9 +116,10 @@ int sbatch_run(struct slurm_options *line)
 
 	if (code != 0)
 		return code;
-	if (memmem(payload.script.data, payload.script.len, "\n#PBS ", 6) &&
-	    !slurm_option(&options, "ignore-pbs"))
-		fail(0, "warning: ignoring the script's #PBS lines; write them as #SBATCH");
+	if (!slurm_option(&options, "ignore-pbs")) {
+		warn_of_directives(payload.script, "#PBS");
+		warn_of_directives(payload.script, "#BSUB");
+	}
 	options.arguments = line->arguments;
 	if (options.arguments.count == 0)
 		words_add(&options.arguments, slurm_option(line, "wrap") ? "wrap" : "sbatch");

@@ -24,7 +24,7 @@ struct bytes slurm_script_normalize(struct bytes text)
 	return bytes_of(copy, len);
 }
 
-/* Quotes and backslashes work as in a shell, and an unquoted # starts a comment. */
+/* As in a shell, except that a backslash also escapes between single quotes. */
 static const char *split_directive(const char *line, struct words *out)
 {
 	char *end = slurm_allocate(strlen(line) + 1, 1);
@@ -34,7 +34,7 @@ static const char *split_directive(const char *line, struct words *out)
 
 		words_add(out, end);
 		for (; *line && (quote || !strchr(BLANKS "#", *line)); line++) {
-			if (*line == '\\' && line[1] && quote != '\'')
+			if (*line == '\\' && line[1])
 				*end++ = *++line;
 			else if (*line == quote)
 				quote = 0;

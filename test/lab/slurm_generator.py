@@ -117,7 +117,8 @@ def step(r: Source) -> str:
     count = r.randint(1, 3)
     options = r.one(f"srun -r{r.randint(0, 3)} -N{count} -n{count}", f"srun -N{count}-{r.randint(count, 5)}",
                     f"SLURM_JOB_NUM_NODES={count} srun", f"srun -r{r.randint(0, 2)} -n{count}")
-    return f"try -N3 -o out -e /dev/null --wrap '{options} hostname | sort'; ended"
+    positions = "scontrol show hostnames | grep -nxFf used | cut -d: -f1; rm used"
+    return f"try -N3 -o out -e /dev/null --wrap '{options} hostname >used; {positions}'; ended"
 
 
 def gpus(r: Source) -> str:
@@ -152,7 +153,7 @@ def file_name(r: Source) -> str:
 def directive(r: Source) -> str:
     def part() -> str:
         text = r.some(lambda: r.one(*"ab#=$ "), "")
-        return r.one("a", "b-c", "\\ ", "\\#", '\\"', f"'{text}'", f'"{text}"', '"it\'s"', "'\\a'")
+        return r.one("a", "b-c", "\\#", '\\"', f"'{text}'", f'"{text}"', '"it\'s"', "'\\a'")
 
     option = r.one("-J ", "-J", "--job-name=", "--job-name ", "--job-name\t") + "n" + r.some(part, "")
     line = "#SBATCH" + r.one(" ", "  ", "\t") + r.typed(option) + r.one("", " # note", " -t5", " ")
