@@ -123,6 +123,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	struct job_entry *entry = job_lookup(d, array, reply);
 	if (!entry)
 		return NULL;
+	id_format(entry->id, array); /* the first characters of a number would name another job */
 	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	if (!elements) {
 		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
