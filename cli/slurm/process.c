@@ -13,6 +13,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/slurm/rlimits.h"
+#include "cli/slurm/values.h"
 #include "core/base/must.h"
 
 static struct rlimit original_file_limit;
@@ -89,12 +90,17 @@ void slurm_replace_environment(const struct words *environment)
 
 bool slurm_exports_all(const char *export)
 {
-	return !export || !export[0] || strcasestr(slurm_printf(",%s,", export), ",ALL,");
+	const struct words items = slurm_split_exports(export);
+
+	for (uint32_t i = 0; i < items.count; i++)
+		if (strcasecmp(items.items[i], "ALL") == 0)
+			return true;
+	return !export || !export[0];
 }
 
 struct words slurm_exported_environment(const char *export)
 {
-	const struct words items = words_split(export, ",");
+	const struct words items = slurm_split_exports(export);
 	const struct words all = slurm_environment(), local = local_names();
 	const bool wants_all = slurm_exports_all(export);
 	struct words exported = {0};
