@@ -139,6 +139,16 @@ static uint32_t job_gpus_per_task(void)
 											   : 0;
 }
 
+/* As in Slurm, -c without a number of tasks asks for as many as fit on the job's nodes. */
+static uint32_t count_fitting_tasks(const struct slurm_allocation *job, uint32_t cpus_per_task)
+{
+	uint32_t fewest_cpus = SLURM_CPUS_MAX;
+
+	for (uint32_t i = 0; i < job->node_count; i++)
+		fewest_cpus = MIN(fewest_cpus, job->nodes[i].cpus);
+	return job->node_count * MAX(fewest_cpus / cpus_per_task, 1);
+}
+
 /* What the command line leaves open comes from the job's variables. */
 static const char *choose_size(const struct slurm_request *request, uint32_t usable_nodes,
 			       struct slurm_layout *out)
@@ -152,8 +162,12 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 		out->task_count = request->tasks;
 	else if (request->tasks_per_node || (per_node && nodes < out->allocation.node_count))
 		out->task_count = nodes * MIN(per_node, SLURM_CPUS_MAX);
+	else if (job_tasks)
+		out->task_count = job_tasks;
+	else if (request->cpus_per_task && nodes == out->allocation.node_count)
+		out->task_count = count_fitting_tasks(&out->allocation, request->cpus_per_task);
 	else
-		out->task_count = job_tasks ? job_tasks : nodes;
+		out->task_count = nodes;
 	out->node_count = MIN(nodes, out->task_count);
 	if (request->tasks_per_node && !request->nodes)
 		out->node_count = howmany(out->task_count, request->tasks_per_node);

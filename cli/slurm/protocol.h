@@ -17,6 +17,8 @@
  * because scripts print that. */
 #define SLURM_ALLOCATION_VARIABLE "SLURM_WITAN_ALLOCATION"
 #define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
+/* Appended to that name: a file that exists until the job gets SIGTERM. Version 0.4 has none. */
+#define SLURM_RUNNING_SUFFIX ".running"
 /* Names the file that holds JOB_LOGIN_VARIABLE. Programs clear SLURM's variables before sbatch. */
 #define SLURM_LOGIN_FILE_VARIABLE "WITAN_SLURM_CREDENTIAL"
 
@@ -41,6 +43,9 @@ enum slurm_message_type {
 	SLURM_GATHERED, /* from srun: the same of all nodes. The next waits for an empty answer */
 	SLURM_RESIZE,   /* from srun: a new terminal_size */
 };
+
+/* The body of a SLURM_SIGNAL for the script that is also for its children. Version 0.4 ignores it. */
+#define SLURM_SIGNAL_FULL "full"
 
 enum slurm_mpi_event {
 	SLURM_MPI_NONE,

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -25,11 +26,18 @@
 #include "core/os/fd.h"
 
 #define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
+#define LABEL_SIZE    16u
+#define TERM_GRACE_MS 5000 /* for the tasks, after srun alone has got SIGTERM */
+
+struct output {
+	int fd;
+	const struct stream *unfinished; /* the one whose line the file ends in, or NULL */
+};
 
 struct stream {
-	int fd;
+	struct output *output;
 	struct buffer line; /* not yet written */
-	bool is_mid_line;
+	bool is_mid_line;   /* only with labels */
 };
 
 struct step_node {
@@ -45,16 +53,17 @@ struct step {
 	struct slurm_rlimits rlimits;
 	struct step_node nodes[STEPS_MAX];
 	struct step_mpi mpi;
-	bool has_mpi_failed, has_warned_of_mpi, has_terminal, is_cyclic;
+	bool has_mpi_failed, has_warned_of_mpi, has_terminal, has_left_raw_mode, is_cyclic;
 	struct stream *streams; /* two for each task */
 	struct words paths;     /* of the output files */
-	int *path_fds;
+	struct output *files, standard[2];
 	int input_fd; /* -1 after its end */
 	uint32_t input_task, ended_count;
 	int label_width; /* 0 without labels */
 	bool buffers_lines, is_stopping, has_lost_output, has_lost_input;
 	int64_t deadline_ms;   /* for SIGTERM, or for SIGKILL once it is stopping; 0 for none */
 	int64_t wait_ms;       /* of --wait, or 0 */
+	int64_t kill_ms;       /* after SIGTERM to srun; otherwise 0 */
 	bool waits_for_others; /* the deadline is that of --wait */
 	int code;
 };
@@ -69,8 +78,8 @@ static bool runs_task(const struct step *s, const struct step_node *node, uint32
 
 /* --- Files --- */
 
-/* Returns -1 after printing an error. */
-static int open_stream(struct step *s, const char *pattern, uint32_t node, uint32_t task)
+/* Returns NULL after printing an error. */
+static struct output *open_stream(struct step *s, const char *pattern, uint32_t node, uint32_t task)
 {
 	const struct slurm_file_owner owner = {slurm_decimal(s->layout.step),
 					       s->nodes[node].node->name, node, task};
@@ -83,10 +92,20 @@ static int open_stream(struct step *s, const char *pattern, uint32_t node, uint3
 			       : getenv("SLURM_OPEN_MODE");
 	for (uint32_t i = s->paths.count; i > 0; i--)
 		if (strcmp(s->paths.items[i - 1], path) == 0)
-			return s->path_fds[i - 1];
+			return &s->files[i - 1];
+	struct output *file = &s->files[s->paths.count];
+
 	words_add(&s->paths, path);
-	s->path_fds[s->paths.count - 1] = slurm_open_output(path, mode && mode[0] == 'a');
-	return s->path_fds[s->paths.count - 1];
+	file->fd = slurm_open_output(path, mode && mode[0] == 'a');
+	return file->fd >= 0 ? file : NULL;
+}
+
+static bool is_stderr_stdout(void)
+{
+	struct stat out, error;
+
+	return fstat(STDOUT_FILENO, &out) == 0 && fstat(STDERR_FILENO, &error) == 0 &&
+	       out.st_dev == error.st_dev && out.st_ino == error.st_ino;
 }
 
 static bool open_outputs(struct step *s)
@@ -94,9 +113,14 @@ static bool open_outputs(struct step *s)
 	const char *output = slurm_option(s->options, "output"),
 		   *error = slurm_option(s->options, "error");
 	const char *const patterns[] = {output, error ? error : output};
+	/* Labelled lines must not mix in a file that both streams go to. */
+	struct output *const standard[] = {
+		&s->standard[0], &s->standard[s->label_width && is_stderr_stdout() ? 0 : 1]};
 
 	s->streams = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->streams));
-	s->path_fds = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->path_fds));
+	s->files = slurm_allocate(2 * (size_t)s->layout.task_count, sizeof(*s->files));
+	s->standard[0].fd = STDOUT_FILENO;
+	s->standard[1].fd = STDERR_FILENO;
 	for (uint32_t node = 0, task = 0; task < s->layout.task_count; task++) {
 		if (!runs_task(s, &s->nodes[node], task))
 			node = (node + 1) % s->layout.node_count;
@@ -106,8 +130,9 @@ static bool open_outputs(struct step *s)
 			const bool is_file = pattern && strcmp(pattern, "all") != 0;
 
 			buffer_init(&stream->line, LINE_SIZE_MAX + SLURM_CHUNK_SIZE);
-			stream->fd = is_file ? open_stream(s, pattern, node, task) : (int)i + 1;
-			if (stream->fd < 0)
+			stream->output =
+				is_file ? open_stream(s, pattern, node, task) : standard[i];
+			if (!stream->output)
 				return false;
 		}
 	}
@@ -153,18 +178,51 @@ static void stop_tasks(struct step *s)
 	s->is_stopping = true;
 }
 
-static void write_piece(struct step *s, uint32_t index, struct bytes piece)
+/* Every labelled line has one task's text, so a line that another interrupts goes on in a new one. */
+static void append_labelled(const struct step *s, uint32_t index, struct bytes piece,
+			    struct buffer *out)
 {
 	struct stream *stream = &s->streams[index];
-	char label[16] = "";
-	AUTO_BUFFER out = BUFFER_INIT(sizeof(label) + piece.len);
+	struct output *output = stream->output;
+	const bool was_interrupted = stream->is_mid_line && output->unfinished != stream;
 
-	if (s->label_width && !stream->is_mid_line)
-		snprintf(label, sizeof(label), "%*u: ", s->label_width, index / 2);
 	stream->is_mid_line = piece.data[piece.len - 1] != '\n';
-	buffer_must_append(&out, bytes_str(label));
-	buffer_must_append(&out, piece);
-	if (!fd_write_all(stream->fd, buffer_bytes(&out)) && !s->has_lost_output) {
+	if (was_interrupted && bytes_equal(piece, BYTES("\n")))
+		return;
+	if (output->unfinished != stream) {
+		char label[LABEL_SIZE];
+
+		snprintf(label, sizeof(label), "%s%*u: ", output->unfinished ? "\n" : "",
+			 s->label_width, index / 2);
+		buffer_must_append(out, bytes_str(label));
+	}
+	buffer_must_append(out, piece);
+	output->unfinished = stream->is_mid_line ? stream : NULL;
+}
+
+/* The task's terminal has put a CR before each LF, as this one does again outside raw mode. */
+static void remove_carriage_returns(struct buffer *text)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < text->len; i++)
+		if (text->data[i] != '\r' || i + 1 == text->len || text->data[i + 1] != '\n')
+			text->data[len++] = text->data[i];
+	text->len = len;
+}
+
+static void write_piece(struct step *s, uint32_t index, struct bytes piece)
+{
+	const int fd = s->streams[index].output->fd;
+	AUTO_BUFFER out = BUFFER_INIT(LABEL_SIZE + piece.len);
+
+	if (s->label_width)
+		append_labelled(s, index, piece, &out);
+	else
+		buffer_must_append(&out, piece);
+	if (s->has_left_raw_mode && isatty(fd))
+		remove_carriage_returns(&out);
+	if (!fd_write_all(fd, buffer_bytes(&out)) && !s->has_lost_output) {
 		s->has_lost_output = true;
 		if (errno != EPIPE)
 			slurm_fail("cannot write the output of task %u: %s", index / 2,
@@ -203,7 +261,7 @@ static void flush_stream(struct step *s, uint32_t index, bool all)
 static void finish_stream(struct step *s, uint32_t index)
 {
 	flush_stream(s, index, true);
-	if (s->label_width && s->streams[index].is_mid_line)
+	if (s->streams[index].is_mid_line)
 		write_piece(s, index, BYTES("\n"));
 }
 
@@ -215,8 +273,10 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 
 	node->ended_count++;
-	if (task == 0)
+	if (task == 0) {
 		terminal_restore();
+		s->has_left_raw_mode = s->has_terminal;
+	}
 	if (s->wait_ms > 0 && (!s->deadline_ms || monotonic_ms() + s->wait_ms < s->deadline_ms) &&
 	    !s->is_stopping) {
 		s->deadline_ms = monotonic_ms() + s->wait_ms;
@@ -233,7 +293,8 @@ static void handle_exit(struct step *s, struct step_node *node, uint32_t task, i
 	if (s->has_mpi_failed) /* the step keeps the code of the cause */
 		return;
 	s->code = MAX(s->code, code);
-	if (code == 0)
+	/* After a failed write, that is the one error, and not the end of each task that it stopped. */
+	if (code == 0 || (s->has_lost_output && (code == 128 + SIGTERM || code == 128 + SIGKILL)))
 		return;
 	slurm_fail("%s: task %u: %s", node->node->name, task,
 		   WIFEXITED(status) ? slurm_printf("Exited with exit code %d", code)
@@ -340,6 +401,29 @@ static bool prepare_poll(struct step *s, struct pollfd *fds)
 	return is_running;
 }
 
+static void relay_signals(struct step *s, int signal_fd)
+{
+	for (int number; (number = slurm_next_signal(signal_fd));) {
+		if (number == SIGWINCH)
+			send_to_all(s, SLURM_RESIZE, terminal_size(), BYTES(""));
+		else if (number != SIGCHLD)
+			send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
+		if (number == SIGTERM && !s->kill_ms)
+			s->kill_ms = monotonic_ms() + TERM_GRACE_MS;
+	}
+}
+
+/* If the whole job has got SIGTERM, the tasks have the job's grace period. */
+static void kill_unless_job_ends(struct step *s)
+{
+	const char *marker =
+		slurm_printf("%s" SLURM_RUNNING_SUFFIX, getenv(SLURM_ALLOCATION_VARIABLE));
+
+	s->kill_ms = 0;
+	if (access(marker, F_OK) == 0)
+		send_to_all(s, SLURM_SIGNAL, SIGKILL, BYTES(""));
+}
+
 static void follow(struct step *s, int signal_fd)
 {
 	const uint32_t count = s->layout.node_count;
@@ -347,21 +431,23 @@ static void follow(struct step *s, int signal_fd)
 
 	while (prepare_poll(s, fds)) {
 		/* No signal tells that this process has come to the foreground. */
-		const int most_ms = s->input_fd >= 0 && fds[count].fd < 0 ? 200 : INT_MAX;
+		int timeout_ms = s->input_fd >= 0 && fds[count].fd < 0 ? 200 : INT_MAX;
 
+		if (s->deadline_ms)
+			timeout_ms = MIN(timeout_ms, timeout_until(s->deadline_ms));
+		if (s->kill_ms)
+			timeout_ms = MIN(timeout_ms, timeout_until(s->kill_ms));
 		fds[count + 1] = (struct pollfd){.fd = signal_fd, .events = POLLIN};
-		poll(fds, count + 2,
-		     s->deadline_ms ? MIN(timeout_until(s->deadline_ms), most_ms) : most_ms);
+		poll(fds, count + 2, timeout_ms);
 		for (uint32_t i = 0; i < count; i++)
 			if (fds[i].revents && s->nodes[i].connection.fd >= 0)
 				receive_from(s, &s->nodes[i]);
 		if (fds[count].revents)
 			send_input(s);
-		for (int number; fds[count + 1].revents && (number = slurm_next_signal(signal_fd));)
-			if (number == SIGWINCH)
-				send_to_all(s, SLURM_RESIZE, terminal_size(), BYTES(""));
-			else if (number != SIGCHLD)
-				send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
+		if (fds[count + 1].revents)
+			relay_signals(s, signal_fd);
+		if (s->kill_ms && monotonic_ms() >= s->kill_ms)
+			kill_unless_job_ends(s);
 		if (!s->deadline_ms || monotonic_ms() < s->deadline_ms)
 			continue;
 		if (!s->is_stopping)

@@ -445,7 +445,7 @@ static void accept_steps(struct supervisor *s, const struct pollfd *listener_fds
 			for (uint32_t rank = 0; rank < s->shape.nodes; rank++)
 				slurm_close(&s->peers[rank]);
 			slurm_memory_prefer_as_victim(s->shape.node_memory);
-			slurm_tasks_serve(&srun, s->signal_fd);
+			slurm_tasks_serve(&srun, s->signal_fd, s->script);
 			_exit(0);
 		}
 		if (pid > 0)
@@ -481,6 +481,7 @@ static void note_termination(struct supervisor *s)
 	const int64_t limit_ms = s->limit_s * 1000;
 	const bool is_late = limit_ms > 0 && monotonic_ms() - s->started_ms > limit_ms - 5000;
 
+	(void)unlink(slurm_printf("%s/" SLURM_ALLOCATION_FILE SLURM_RUNNING_SUFFIX, s->directory));
 	if (s->script > 0 && !s->is_terminating)
 		slurm_fail("job %s was %s at %s", getenv("SLURM_JOB_ID"),
 			   is_late ? "stopped by its time limit" : "cancelled or requeued",
@@ -628,7 +629,8 @@ static int prepare(struct supervisor *s, const struct words *command)
 	s->lacks_login = s->rank == 0 && !slurm_add_login_environment(&s->payload.environment);
 	slurm_replace_environment(&s->payload.environment);
 	umask(s->payload.umask);
-	if (!path)
+	if (!path ||
+	    !write_job_file(s, SLURM_ALLOCATION_FILE SLURM_RUNNING_SUFFIX, BYTES(""), BYTES("")))
 		return 1;
 	set_job_variables(s);
 	return write_session_file(s);

@@ -19,6 +19,8 @@
 #include "cli/base/clock.h"
 #include "cli/slurm/pmix_host.h"
 #include "cli/slurm/process.h"
+#include "cli/slurm/script_signal.h"
+#include "cli/slurm/task_input.h"
 #include "cli/slurm/task_mpi.h"
 #include "cli/slurm/values.h"
 #include "core/os/fd.h"
@@ -34,7 +36,7 @@
 struct task {
 	pid_t pid;          /* also its process group; 0 if it could not start */
 	struct pollfd *fds; /* of its three standard streams; -1 once closed */
-	size_t input_written;
+	uint64_t input_written;
 	bool has_ended;
 };
 
@@ -45,10 +47,10 @@ struct tasks {
 	struct task *items;
 	uint32_t running;
 	int64_t output_deadline_ms; /* once no task runs */
-	uint8_t input[SLURM_CHUNK_SIZE];
-	size_t input_len;  /* 0 once srun has been told that it was taken */
+	struct task_input input;
 	size_t late_bytes; /* of output, since the last task ended */
 	bool is_terminating, was_signalled;
+	bool owes_input_taken; /* srun sends the next chunk only after SLURM_INPUT_TAKEN */
 };
 
 static void close_stream(struct pollfd *stream)
@@ -260,28 +262,38 @@ static void report_ended_tasks(struct tasks *t)
 	}
 }
 
+static void write_task_input(const struct task_input *input, struct task *task)
+{
+	struct pollfd *stream = &task->fds[STDIN_FILENO];
+	const struct bytes data = task_input_peek(input, task->input_written);
+
+	if (data.len > 0) {
+		const ssize_t len = write(stream->fd, data.data, data.len);
+
+		task->input_written += (uint64_t)MAX(len, 0);
+	}
+	const bool is_behind = task->input_written < input->end;
+
+	stream->events = is_behind ? POLLOUT : 0;
+	if ((stream->revents & (POLLERR | POLLHUP)) || (input->is_complete && !is_behind))
+		close_stream(stream);
+}
+
 static void write_input(struct tasks *t)
 {
-	bool is_taken = true;
+	uint64_t slowest = t->input.end;
 
 	for (uint32_t i = 0; i < t->step.task_count; i++) {
 		struct task *task = &t->items[i];
-		struct pollfd *stream = &task->fds[STDIN_FILENO];
 
-		if (stream->fd >= 0 && task->input_written < t->input_len) {
-			const ssize_t len = write(stream->fd, t->input + task->input_written,
-						  t->input_len - task->input_written);
-
-			task->input_written += (size_t)MAX(len, 0);
-		}
-		if (stream->revents & (POLLERR | POLLHUP))
-			close_stream(stream);
-		stream->events =
-			stream->fd >= 0 && task->input_written < t->input_len ? POLLOUT : 0;
-		is_taken = is_taken && !stream->events;
+		if (task->fds[STDIN_FILENO].fd >= 0)
+			write_task_input(&t->input, task);
+		if (task->fds[STDIN_FILENO].fd >= 0)
+			slowest = MIN(slowest, task->input_written);
 	}
-	if (is_taken && t->input_len > 0) {
-		t->input_len = 0;
+	t->input.start = slowest;
+	if (t->owes_input_taken && task_input_has_room(&t->input)) {
+		t->owes_input_taken = false;
 		(void)slurm_send(t->srun, SLURM_INPUT_TAKEN, 0, BYTES(""));
 	}
 }
@@ -295,15 +307,23 @@ static void handle_message(struct tasks *t, const struct slurm_message *message)
 		resize(t->items[0].fds[STDOUT_FILENO].fd, message->number);
 	if (message->type == SLURM_GATHERED)
 		task_mpi_receive_gathered(&t->mpi, message->body);
-	if (message->type != SLURM_INPUT || message->body.len > sizeof(t->input))
+	if (message->type != SLURM_INPUT)
 		return;
-	t->input_len = message->body.len;
-	memcpy(t->input, message->body.data, t->input_len);
-	for (uint32_t i = 0; i < t->step.task_count; i++) {
-		t->items[i].input_written = 0;
-		if (t->input_len == 0)
-			close_stream(&t->items[i].fds[STDIN_FILENO]);
-	}
+	if (!task_input_add(&t->input, message->body))
+		slurm_close(t->srun);
+	t->owes_input_taken = !t->input.is_complete;
+}
+
+/* From scancel, instead of a step. */
+static void relay_signal(const struct slurm_message *message, pid_t script)
+{
+	struct slurm_signal decoded;
+
+	if (script > 0 && bytes_equal(message->body, BYTES(SLURM_SIGNAL_FULL)) &&
+	    slurm_signal_decode((int)message->number, &decoded) && decoded.is_for_script)
+		slurm_signal_script_group(script, decoded.number);
+	else
+		kill(getppid(), (int)message->number);
 }
 
 static void handle_signals(struct tasks *t, int signal_fd)
@@ -392,7 +412,7 @@ static void outlive_readers(struct tasks *t)
 	}
 }
 
-void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
+void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd, pid_t script)
 {
 	struct tasks t = {.srun = srun};
 	struct slurm_message message;
@@ -400,13 +420,14 @@ void slurm_tasks_serve(struct slurm_connection *srun, int signal_fd)
 	if (!slurm_receive(srun, &message))
 		return;
 	if (message.type == SLURM_SIGNAL)
-		kill(getppid(), (int)message.number);
+		relay_signal(&message, script);
 	if (message.type != SLURM_START || !slurm_step_decode(message.body, &t.step))
 		return;
 	struct pollfd *fds = slurm_allocate(POLLED_COUNT(t.step.task_count), sizeof(*fds));
 
 	slurm_raise_file_limit();
 	set_node_variables(&t.step);
+	task_input_init(&t.input, &t.step);
 	t.mpi = (struct task_mpi){&t.step, srun, .fds = fds + 2 + 3 * (size_t)t.step.task_count};
 	const char *warning = task_mpi_start(&t.mpi);
 
