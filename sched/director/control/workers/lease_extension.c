@@ -34,6 +34,20 @@ bool lease_extension_outage_is_announced(const struct director *d)
 	return d->now_us < d->lease_extension.announced_until_us;
 }
 
+static bool is_enabled(const struct director *d)
+{
+	return d->config.planned_outage_grace_ms > d->config.lease_ms &&
+	       schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE);
+}
+
+static void stage_extension(struct director *d, struct worker_entry *worker)
+{
+	if (worker->extension_ms < d->config.planned_outage_grace_ms)
+		worker->extension_ms = d->config.planned_outage_grace_ms;
+	worker->extension.phase = EXTENSION_STAGED;
+	worker_registry_update(d, worker, ON_COMMIT_EXTEND_LEASE);
+}
+
 /* Returns whether the worker needs nothing more. */
 static bool extend(struct director *d, struct worker_entry *worker)
 {
@@ -44,12 +58,8 @@ static bool extend(struct director *d, struct worker_entry *worker)
 		return !worker_entry_is_live(worker);
 	if (!(worker->capabilities & EXEC_CAP_LEASE_TERMS))
 		return true;
-	if (worker->extension.phase == EXTENSION_NONE && worker->pending_writes == 0) {
-		if (worker->extension_ms < d->config.planned_outage_grace_ms)
-			worker->extension_ms = d->config.planned_outage_grace_ms;
-		worker->extension.phase = EXTENSION_STAGED;
-		worker_registry_update(d, worker, ON_COMMIT_EXTEND_LEASE);
-	}
+	if (worker->extension.phase == EXTENSION_NONE && worker->pending_writes == 0)
+		stage_extension(d, worker);
 	return false;
 }
 
@@ -58,8 +68,7 @@ bool lease_extension_announce_outage(struct director *d)
 	const bool is_new = !lease_extension_outage_is_announced(d);
 	uint32_t waiting = 0, too_old = 0, away = 0;
 
-	if (d->config.planned_outage_grace_ms <= d->config.lease_ms ||
-	    !schema_upgrade_reached(d, SCHEMA_OUTAGE_GRACE))
+	if (!is_enabled(d))
 		return true;
 	d->lease_extension.announced_until_us = d->now_us + ANNOUNCEMENT_US;
 	schedule_check(d, d->lease_extension.announced_until_us);
@@ -93,6 +102,18 @@ bool lease_extension_announce_outage(struct director *d)
 	return waiting == 0;
 }
 
+bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker)
+{
+	if (!is_enabled(d) || !worker->is_scheduler || !worker->registered ||
+	    worker->used_slots == 0 || !(worker->capabilities & EXEC_CAP_LEASE_TERMS))
+		return false;
+	if (!worker->restarting) { /* else it has asked before */
+		stage_extension(d, worker);
+		schedule_check(d, d->now_us + RECHECK_US);
+	}
+	return true;
+}
+
 static void begin_change(struct director *d, struct worker_entry *worker,
 			 enum extension_phase phase)
 {
@@ -111,7 +132,9 @@ void lease_extension_write_done(struct director *d, struct id worker_id, bool co
 		return;
 	}
 	begin_change(d, worker, EXTENSION_GRANTING);
-	if (worker->attached)
+	const bool grant_follows = worker->restarting && worker->pending_writes > 0;
+
+	if (worker->attached && !grant_follows)
 		announce_reattach(d, worker);
 }
 
@@ -129,7 +152,7 @@ void lease_extension_grant(struct director *d, struct worker_entry *worker,
 	const bool is_extended =
 		extension->phase == EXTENSION_GRANTING || extension->phase == EXTENSION_GRANTED;
 
-	if (lease_extension_outage_is_announced(d) && is_extended) {
+	if ((lease_extension_outage_is_announced(d) || worker->restarting) && is_extended) {
 		terms->extension_serial = extension->serial;
 		terms->extension_ms = worker->extension_ms;
 		extension->until_us = lease_end_us(d->now_us, worker->extension_ms);

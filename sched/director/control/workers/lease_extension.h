@@ -7,6 +7,9 @@
  *     any -> ENDING -> NONE                           no outage is announced
  *              the keeper confirms, and the record is cleared
  *
+ * A scheduler that stops cannot be reached when the next one does. So its own attempts get the
+ * extension with their restart grace, whether or not an outage follows.
+ *
  * The worker's record holds the length, so a new director counts it from its own start. The worker
  * gets the change with its next lease, which it requests at once when told to attach again. */
 #pragma once
@@ -32,6 +35,9 @@ void lease_extension_start(struct director *d);
 bool lease_extension_announce_outage(struct director *d);
 /* Nothing is assigned meanwhile, because its extension might come too late. */
 bool lease_extension_outage_is_announced(const struct director *d);
+/* The worker's agent is stopping, and leaves its attempts running. Returns whether they get an
+ * extension, with the grant that follows the current batch. */
+bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker);
 void lease_extension_write_done(struct director *d, struct id worker_id, bool committed);
 
 /* Add the extension or its end, if either is due, to a grant. */

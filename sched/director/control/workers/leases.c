@@ -133,12 +133,16 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
  * lease should be granted instead. */
 static bool stage_restart_grace(struct director *d, struct worker_entry *worker, uint64_t sent_us)
 {
-	if (!schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) ||
-	    d->config.restart_grace_ms <= d->config.lease_ms)
+	const bool is_extended = lease_extension_prepare_stop(d, worker);
+	const bool has_grace = schema_upgrade_reached(d, SCHEMA_ADMIN_STATE) &&
+			       d->config.restart_grace_ms > d->config.lease_ms;
+
+	if (!has_grace && !is_extended)
 		return false;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	worker->restarting = true;
-	worker->admin.restart_grace_ms = d->config.restart_grace_ms;
+	if (has_grace)
+		worker->admin.restart_grace_ms = d->config.restart_grace_ms;
 	worker_registry_stage(d, worker, batch);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_GRANT_GRACE,
 							       .subject = worker->id,
@@ -216,9 +220,10 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err)
 void leases_grant_restart_grace(struct director *d, const struct commit_action *action)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
-	struct lease_grant lease = {.fence = d->fence,
-				    .sent_us = action->reply.request_id,
-				    .lease_ms = d->config.restart_grace_ms};
+	struct lease_grant lease = {
+		.fence = d->fence,
+		.sent_us = action->reply.request_id,
+		.lease_ms = (uint32_t)max_u64(d->config.restart_grace_ms, d->config.lease_ms)};
 
 	if (!worker || !worker->attached)
 		return;
