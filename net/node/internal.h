@@ -101,6 +101,7 @@ struct lifecycle {
 	uint64_t phase_deadline_us; /* timeout of the current shutdown state */
 	struct shutdown_options shutdown;
 	bool stopped_by_command; /* not by a signal, so this is no restart */
+	bool exit_ends_jobs;     /* the keeper is in a container that ends with the agent */
 	bool joined;
 	bool sees_old_scheduler;     /* member-only nodes: see node_version_knows_members() */
 	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */

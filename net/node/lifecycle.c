@@ -446,6 +446,11 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 	outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_STOPPING, log_subject_of(&n->info),
 			 "%s: role=%s", options->leave ? "leaving" : "stopping",
 			 role_name(n->info.roles));
+	/* Jobs that cannot outlive the agent are ended now, while it can still report that. */
+	if (n->lifecycle.exit_ends_jobs && !options->drain && !options->leave) {
+		n->lifecycle.shutdown.drain = true;
+		n->lifecycle.shutdown.deadline_us = n->now_us;
+	}
 	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
 	n->lifecycle.shutdown.drain |=
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);

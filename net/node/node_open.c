@@ -385,6 +385,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->lifecycle.wake_us = options->now_us;
 	n->lifecycle.next_info_update_us = UINT64_MAX;
 	n->lifecycle.self_restarted = options->self_restarted;
+	n->lifecycle.exit_ends_jobs =
+		options->is_container_main && options->config->keeper_socket[0] == '\0';
 
 	enum err err = read_boot_number(options, &boot, &n->lifecycle.boot_file_len, error);
 	if (!err)

@@ -22,6 +22,7 @@
 #include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
+#include "net/os/container.h"
 #include "net/os/log_queue.h"
 #include "net/os/machine_size.h"
 #include "net/os/systemd.h"
@@ -390,6 +391,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.root = options->root,
 		.addr = options->addr,
 		.self_restarted = options->self_restarted,
+		.is_container_main = container_ends_with_this_process(),
 		.metrics = &loop->metrics,
 		.https = &loop->https.status,
 	};
