@@ -96,6 +96,8 @@ spec:
   serviceName: scheduler-pods
   # Start all pods together: bootstrap needs three schedulers.
   podManagementPolicy: Parallel
+  # A rolling update of parallel pods would delete a healthy one while another is down. README.md has the steps.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: witan, role: scheduler}
   template:
@@ -104,6 +106,7 @@ spec:
     spec:
       serviceAccountName: witan
       enableServiceLinks: false
+      terminationGracePeriodSeconds: 90 # to end jobs, copy their checkpoints and hand over
       shareProcessNamespace: true # the pause container reaps orphaned processes
       securityContext:
         runAsNonRoot: true
@@ -136,7 +139,7 @@ spec:
               file=/var/lib/witan/data/credentials
               test -s $file || install -D -m 600 /etc/witan/credentials $file
               exec witan scheduler --in_process_worker=no
-          # A rolling update continues only once the cluster tolerates a failure again.
+          # Evictions and updates continue only once the cluster tolerates a failure again.
           readinessProbe:
             exec:
               command: [sh, -c, witan director | grep -q tolerates]
@@ -188,6 +191,7 @@ spec:
     spec:
       serviceAccountName: witan
       enableServiceLinks: false
+      terminationGracePeriodSeconds: 90 # to end jobs, copy their checkpoints and hand over
       shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
