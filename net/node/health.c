@@ -84,6 +84,10 @@ static bool has_failed_self_test(const struct node *n)
 /* A network fault also outranks the lack of a spare voter, which may be permanent. */
 static enum health_condition assess_node(const struct node *n, enum health_condition cluster)
 {
+	/* On a dedicated worker, this is also why it has no director. */
+	if (n->worker && worker_health(n->worker).keeper_problem[0] != '\0' &&
+	    (cluster == CONDITION_OK || !n->director))
+		return CONDITION_SELF_TEST_FAILED;
 	if (cluster == CONDITION_OK && has_failed_self_test(n))
 		return CONDITION_SELF_TEST_FAILED;
 	if (cluster == CONDITION_OK && n->worker && worker_health(n->worker).problem[0] != '\0')

@@ -44,6 +44,11 @@ static bool is_ready(const struct node *n, const struct worker_health *worker)
 	       worker->self_test.result != SELF_TEST_FAILED && worker->problem[0] == '\0';
 }
 
+static bool lacks_keeper(const struct worker_health *worker)
+{
+	return worker->keeper_problem != NULL && worker->keeper_problem[0] != '\0';
+}
+
 static struct listing_cell limits_cell(struct buffer *scratch, uint32_t capabilities)
 {
 	return cell_format(scratch, "%s%s%s", capabilities & EXEC_CAP_MEMORY ? "memory" : "",
@@ -97,10 +102,14 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 	case STATUS_READY:
 		return cell_bool(is_ready(n, worker));
 	case STATUS_SELF_TEST:
+		if (lacks_keeper(worker))
+			return cell_text(scratch, self_test_result_name(SELF_TEST_FAILED));
 		if (worker->has_keeper)
 			return cell_text(scratch, self_test_result_name(worker->self_test.result));
 		return cell_if(n->worker, cell_text(scratch, SELF_TEST_PENDING));
 	case STATUS_SELF_TEST_DETAIL:
+		if (lacks_keeper(worker))
+			return cell_text(scratch, worker->keeper_problem);
 		return cell_if(worker->has_keeper, cell_text(scratch, worker->self_test.detail));
 	case STATUS_LIMITS:
 		return cell_if(worker->has_keeper, limits_cell(scratch, worker->capabilities));

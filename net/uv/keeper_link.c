@@ -18,7 +18,8 @@ struct keeper_link {
 	struct id_text node;
 	struct job_rlimits rlimits;
 	struct event_sink sink;
-	struct connection *conn; /* NULL in state DOWN */
+	struct connection *conn;   /* NULL in state DOWN */
+	struct buffer unreachable; /* backs the deferred KEEPER_UNREACHABLE */
 };
 
 /* After disconnect(), the struct remains until libuv has closed the handle. */
@@ -49,6 +50,8 @@ struct keeper_link *keeper_link_open(uv_loop_t *loop, const char *root, struct i
 						      .service = config->keeper_socket};
 	link->rlimits = job_rlimits_of(config);
 	link->sink = sink;
+	buffer_init(&link->unreachable, KEEPER_FRAME_MAX);
+	(void)buffer_reserve(&link->unreachable, 2 * SELF_TEST_DETAIL_MAX); /* so it never moves */
 	return link;
 }
 
@@ -134,9 +137,35 @@ static void queue_rlimits(struct connection *conn)
 	must_ok(keeper_frame_encode(buffer_bytes(&body), &conn->out));
 }
 
-static int connect_keeper(struct keeper_link *link)
+static void read_may_replace(struct keeper_start_options *options, struct bytes first_message)
+{
+	struct keeper_message message;
+	const bool may_replace = keeper_message_decode(first_message, &message) == OK &&
+				 message.type == KEEPER_LIST && message.may_replace;
+
+	if (may_replace && !options->may_replace)
+		options->unanswered = 0; /* the unit's keeper gives way once its jobs have ended */
+	options->may_replace = may_replace;
+}
+
+/* The event that tells the worker of a failed send. */
+static struct event failure_event(struct keeper_link *link)
+{
+	const struct keeper_message message = {.type = KEEPER_UNREACHABLE,
+					       .problem = link->options.problem};
+
+	buffer_clear(&link->unreachable);
+	if (message.problem[0] != '\0')
+		must_ok(keeper_message_encode(&message, &link->unreachable));
+	return (struct event){.kind = EVENT_KEEPER,
+			      .keeper.body = buffer_bytes(&link->unreachable)};
+}
+
+static int connect_keeper(struct keeper_link *link, struct bytes first_message)
 {
 	struct event event = {.kind = EVENT_KEEPER};
+
+	read_may_replace(&link->options, first_message);
 	int fd = keeper_connect(&link->options);
 
 	if (fd < 0)
@@ -181,14 +210,17 @@ int keeper_link_send(struct keeper_link *link, struct bytes body)
 		return 0;
 	}
 	if (link->conn == NULL)
-		rc = connect_keeper(link);
+		rc = connect_keeper(link, body);
 	if (rc == 0 && keeper_frame_encode(body, &link->conn->out) != OK) {
 		disconnect(link->conn);
 		rc = ENOBUFS;
 	}
-	if (rc != 0)
-		sink_defer(&link->sink, &(struct event){.kind = EVENT_KEEPER, .keeper.up = false});
-	return rc;
+	if (rc == 0)
+		return 0;
+	const struct event event = failure_event(link);
+
+	sink_defer(&link->sink, &event);
+	return event.keeper.body.len > 0 ? 0 : rc; /* the worker logs a problem that has a name */
 }
 
 /* Hand libuv the output that the socket did not accept at once. Returns 0 or a libuv error. */
@@ -229,5 +261,6 @@ void keeper_link_close(struct keeper_link *link)
 {
 	if (link->conn != NULL)
 		disconnect(link->conn);
+	buffer_fini(&link->unreachable);
 	free(link);
 }

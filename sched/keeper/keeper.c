@@ -747,6 +747,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_EXITED:
 	case KEEPER_OUTPUT:
 	case KEEPER_TERMS_APPLIED:
+	case KEEPER_UNREACHABLE:
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "unexpected message type from the agent: ignoring it");
 		break;

@@ -43,7 +43,12 @@ CODEC_ADAPTERS(strings, struct bytes, pack_raw(p, *value),
 
 #define FIELD_TYPE FIELD_ENUM(type, UINT8_MAX + 1)
 
-CODEC_TABLE(list, keeper_message, FIELD_TYPE, FIELD_IGNORED(KEEPER_VERSION));
+CODEC_TABLE(list, keeper_message,
+	    FIELD_TYPE,
+	    FIELD_IGNORED(KEEPER_VERSION),
+	    FIELDS_IF_SET(FIELD_BOOL(may_replace)));
+
+CODEC_TABLE(unreachable, keeper_message, FIELD_TYPE, FIELD_STR_POINTER(problem, text[0]));
 CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
 CODEC_TABLE(timeout, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U64(timeout_ms));
 
@@ -144,6 +149,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 	switch (type) {
 	case KEEPER_LIST:
 		return list_table();
+	case KEEPER_UNREACHABLE:
+		return unreachable_table();
 	case KEEPER_LEASE:
 		return lease_table();
 	case KEEPER_TERMS_APPLIED:

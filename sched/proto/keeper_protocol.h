@@ -3,6 +3,7 @@
  *   agent                          keeper
  *   LIST                      ->
  *                             <-   RUNNING or EXITED for each attempt, then LIST_END
+ *                             <-   or UNREACHABLE, from the agent's own driver
  *   LEASE {expiry, terms}     ->
  *                             <-   TERMS_APPLIED, if they changed the extension
  *   SPAWN {attempt, command}  ->
@@ -47,6 +48,7 @@ enum keeper_message_type {
 	KEEPER_OUTPUT = 15,
 	KEEPER_TERMS_APPLIED = 16,
 	KEEPER_SESSION_REFUSED = 20, /* answers a SPAWN that was to join a running attempt */
+	KEEPER_UNREACHABLE = 21,     /* it may still run jobs, so no other keeper was started */
 };
 
 struct keeper_exit {
@@ -66,8 +68,12 @@ struct keeper_exit {
 
 struct keeper_message {
 	enum keeper_message_type type;
-	struct attempt attempt; /* unused in LIST, LEASE, TERMS_APPLIED and LIST_END */
+	struct attempt attempt; /* in the messages about one attempt */
 	union {
+		/* LIST: no attempt depends on an earlier keeper, so the driver may start a new one
+		 * without proof of that one's exit. */
+		bool may_replace;
+		const char *problem; /* UNREACHABLE: the cause and its remedy */
 		struct {
 			uint64_t expires_us; /* CLOCK_BOOTTIME */
 			uint32_t lease_ms;

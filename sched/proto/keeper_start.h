@@ -1,8 +1,12 @@
 /* Where an agent finds its keeper, and the options that it starts one with. */
 #pragma once
 
-/* The socket's name in the data directory. The keeper also writes keeper.sock.pid and, unless it
- * has its own systemd unit, keeper.sock.log. */
+#include <stdbool.h>
+
+#include "sched/proto/self_test.h"
+
+/* The socket's name in the data directory. The keeper also writes keeper.lock, keeper.sock.pid and,
+ * unless it has its own systemd unit, keeper.sock.log. */
 #define KEEPER_SOCKET "keeper.sock"
 
 /* All strings are borrowed. */
@@ -17,4 +21,7 @@ struct keeper_start_options {
 	const char *service;
 	/* Requests to `service` since a keeper last answered; the caller resets it then. */
 	unsigned unanswered;
+	bool may_replace; /* as in KEEPER_LIST */
+	/* Output: why an earlier keeper may still run jobs but cannot be asked; else "". */
+	char problem[SELF_TEST_DETAIL_MAX];
 };

@@ -24,7 +24,8 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_OPTIONAL(FIELD_STR(lost_reason)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(self_test, self_test)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(capacity, resources)),
-	    FIELDS_IF_SET(FIELD_BOOL(runs_jobs)));
+	    FIELDS_IF_SET(FIELD_BOOL(runs_jobs)),
+	    FIELDS_IF_SET(FIELD_BOOL(lacks_keeper)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {
@@ -46,7 +47,8 @@ CODEC(attach_response,
       FIELD_STR(reason),
       FIELD_U64(serial),
       FIELDS_OPTIONAL(FIELD_STR(config_diff)),
-      FIELDS_IF_SET(FIELD_BOOL(moves_results)));
+      FIELDS_IF_SET(FIELD_BOOL(moves_results)),
+      FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)));
 
 /* With options, the command travels among them. A worker that predates options then finds an empty
  * command, and refuses the assignment. */

@@ -79,6 +79,9 @@ struct attach_request {
 	struct self_test self_test;
 	struct resources capacity; /* including overcommit; zero from older versions */
 	bool runs_jobs;            /* normally; false on a scheduler that leaves them to workers */
+	/* It cannot ask its keeper, for the reason in `self_test`, and only wants to know whether
+	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
+	bool lacks_keeper;
 };
 
 struct attach_response {
@@ -90,7 +93,8 @@ struct attach_response {
 	char reason[128]; /* when not accepted */
 	/* If not "", the worker is accepted but gets no new jobs because these settings differ. */
 	char config_diff[CONFIG_DIFF_MAX];
-	bool moves_results; /* the director takes FRAME_MOVE_REQUEST */
+	bool moves_results;   /* the director takes FRAME_MOVE_REQUEST */
+	bool has_no_attempts; /* answers `lacks_keeper`: none is assigned to the worker */
 };
 
 struct assignment {

@@ -203,6 +203,18 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 	return SESSION_ATTACHED;
 }
 
+bool session_handle_query_response(struct director_session *s, const struct peer *from,
+				   const struct attach_response *response, bool holds_attempts)
+{
+	struct session_peer *scheduler = find_peer(s, from->id);
+
+	if (scheduler == NULL || response->serial != scheduler->serial)
+		return false;
+	scheduler->attach_sent_us = 0;
+	return scheduler->inventory_version == s->inventory_version &&
+	       may_follow(s, response->fence, holds_attempts);
+}
+
 bool session_is_current(const struct director_session *s, const struct peer *from,
 			struct fence fence)
 {

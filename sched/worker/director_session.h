@@ -92,6 +92,10 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 							  const struct peer *from,
 							  const struct attach_response *response,
 							  bool holds_attempts, uint64_t now_us);
+/* For an ATTACH with `lacks_keeper`, which never attaches. Returns whether the response is to the
+ * latest request, and from a director that the worker could follow. */
+bool session_handle_query_response(struct director_session *s, const struct peer *from,
+				   const struct attach_response *response, bool holds_attempts);
 /* Whether a message comes from the attached director and carries its fence. */
 bool session_is_current(const struct director_session *s, const struct peer *from,
 			struct fence fence);

@@ -35,7 +35,11 @@
  * A keeper inherited from an earlier agent is disconnected once it is idle, and then exits. So
  * after an upgrade, running jobs finish under the old keeper, which is then replaced by the new
  * version. A keeper that failed its self-test is replaced in the same way, which repeats the
- * test. */
+ * test.
+ *
+ * UNREACHABLE in place of the inventory sets `keeper_problem`. The worker then stays detached, so
+ * its attempts end by their lease, whose length only the director knows. It keeps asking the keeper
+ * and the director, until the first answers or the second has given up all its attempts. */
 enum keeper_state {
 	KEEPER_DISCONNECTED, /* retried at next_keeper_list_us */
 	KEEPER_LISTING,
@@ -112,6 +116,8 @@ struct worker {
 	enum keeper_state keeper_state;
 	uint64_t next_keeper_list_us;
 	uint32_t keeper_failures;
+	char keeper_problem[SELF_TEST_DETAIL_MAX]; /* since UNREACHABLE; else "" */
+	bool may_replace_keeper;                   /* as in KEEPER_LIST */
 	/* the keeper's EXEC_CAP_* bits */
 	uint32_t capabilities;
 	struct self_test self_test; /* of the last keeper that answered */
@@ -213,6 +219,14 @@ void keeper_client_change_timeout(struct worker *w, const struct event *event,
 void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox);
 /* Let the keeper forget the attempt. */
 void keeper_client_ack(struct spool_entry *entry, struct outbox *outbox);
+/* No attempt depends on the unreachable keeper any more, so start another. */
+void keeper_client_allow_replacement(struct worker *w);
+
+static inline bool keeper_client_has_problem(const struct worker *w)
+{
+	return w->keeper_problem[0] != '\0';
+}
+
 /* Whether the worker may attach and start jobs: the keeper's inventory is reconciled and the node
  * is not leaving. */
 static inline bool keeper_client_is_ready(const struct worker *w)

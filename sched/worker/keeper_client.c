@@ -35,7 +35,9 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 		w->spool.entries[i]->listed = false;
 		w->spool.entries[i]->kill_sent = false;
 	}
-	send_to_keeper(&(struct keeper_message){.type = KEEPER_LIST}, outbox);
+	send_to_keeper(
+		&(struct keeper_message){.type = KEEPER_LIST, .may_replace = w->may_replace_keeper},
+		outbox);
 }
 
 /* Whether the keeper holds this attempt or is about to. */
@@ -75,6 +77,7 @@ static void replace_idle_keeper(struct worker *w, struct outbox *outbox)
 	w->output_server.keeper_notifies = false;
 	w->next_keeper_list_us = w->now_us + EXIT_WAIT_US;
 	w->keeper_inherited = false;
+	w->may_replace_keeper = true;
 	w->keeper_idle_since_us = 0;
 }
 
@@ -112,6 +115,16 @@ uint64_t keeper_client_deadline_us(const struct worker *w)
 	if (w->keeper_state != KEEPER_READY)
 		return w->next_keeper_list_us;
 	return w->keeper_idle_since_us ? replace_deadline_us(w) : UINT64_MAX;
+}
+
+void keeper_client_allow_replacement(struct worker *w)
+{
+	if (w->may_replace_keeper)
+		return;
+	w->may_replace_keeper = true;
+	w->keeper_failures = 0;
+	if (w->keeper_state == KEEPER_DISCONNECTED)
+		w->next_keeper_list_us = w->now_us;
 }
 
 void keeper_client_send_lease(struct worker *w, struct outbox *outbox)
@@ -453,8 +466,8 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 
 /* Resolve an attempt that the keeper did not list, and return whether it is lost. It may still
  * start if it was never sent to a keeper, or if this keeper predates its acceptance and so would
- * know of a start. Otherwise it may have run under an earlier keeper and must not start again
- * (invariant 6). */
+ * know of a start. Otherwise it may have run under an earlier keeper, where it has ended
+ * (invariant 5), and must not start again (invariant 6). */
 static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 			       uint64_t keeper_started_us, struct outbox *outbox)
 {
@@ -479,6 +492,37 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 		   ran ? "lost when the keeper exited" : "ended with no recorded exit status",
 		   id_text(entry->attempt.job).s, entry->attempt.number);
 	return true;
+}
+
+/* Returns whether it has changed. A response to an earlier ATTACH then no longer counts. */
+static bool set_keeper_problem(struct worker *w, const char *problem)
+{
+	if (strncmp(w->keeper_problem, problem, sizeof(w->keeper_problem) - 1) == 0)
+		return false;
+	snprintf(w->keeper_problem, sizeof(w->keeper_problem), "%s", problem);
+	session_inventory_changed(&w->session);
+	session_detach(&w->session, w->now_us);
+	return true;
+}
+
+static void handle_disconnect(struct worker *w, struct outbox *outbox)
+{
+	if (w->keeper_state == KEEPER_READY)
+		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
+	w->output_server.keeper_notifies = false;
+	w->keeper_state = KEEPER_DISCONNECTED;
+	w->next_keeper_list_us =
+		w->now_us + backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
+	w->keeper_failures++;
+	w->has_keeper = false;
+}
+
+static void handle_unreachable(struct worker *w, const char *problem, struct outbox *outbox)
+{
+	handle_disconnect(w, outbox);
+	if (set_keeper_problem(w, problem))
+		outbox_log(outbox, LOG_LEVEL_WARN, "worker cannot ask its keeper: why=\"%s\"",
+			   problem);
 }
 
 static void handle_list_end(struct worker *w, const struct keeper_message *message,
@@ -507,6 +551,9 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 			   message->list_end.version);
 	w->keeper_state = KEEPER_READY;
 	w->keeper_failures = 0;
+	w->may_replace_keeper = false;
+	if (set_keeper_problem(w, ""))
+		outbox_log(outbox, LOG_LEVEL_INFO, "worker has a keeper again");
 	w->has_keeper = true;
 	w->keeper_is_old = is_old;
 	w->capabilities = capabilities;
@@ -582,6 +629,9 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_LIST_END:
 		handle_list_end(w, &message, outbox);
 		break;
+	case KEEPER_UNREACHABLE:
+		handle_unreachable(w, message.problem, outbox);
+		break;
 	case KEEPER_SPAWNED:
 		entry = spool_find(&w->spool, message.attempt);
 		if (entry != NULL && entry->state == SPOOL_STARTING)
@@ -626,14 +676,6 @@ void keeper_client_handle_event(struct worker *w, const struct event *event, str
 	}
 	if (event->keeper.up)
 		return; /* our LIST opened this connection */
-	if (w->keeper_state == KEEPER_DISCONNECTED)
-		return;
-	if (w->keeper_state == KEEPER_READY)
-		outbox_log(outbox, LOG_LEVEL_WARN, "keeper connection was lost: reconnecting");
-	w->output_server.keeper_notifies = false;
-	w->keeper_state = KEEPER_DISCONNECTED;
-	w->next_keeper_list_us =
-		w->now_us + backoff_nth(BACKOFF_MIN_US, w->keeper_failures, BACKOFF_MAX_US);
-	w->keeper_failures++;
-	w->has_keeper = false;
+	if (w->keeper_state != KEEPER_DISCONNECTED)
+		handle_disconnect(w, outbox);
 }

@@ -101,6 +101,7 @@ struct worker_health worker_health(const struct worker *w)
 {
 	return (struct worker_health){.registered = w->registered,
 				      .problem = health_problem(w),
+				      .keeper_problem = w->keeper_problem,
 				      .has_keeper = w->has_keeper,
 				      .has_old_keeper = w->keeper_is_old,
 				      .capabilities = w->capabilities,
@@ -140,22 +141,32 @@ static struct self_test advertised_test(const struct worker *w)
 	return w->self_test;
 }
 
+static bool may_send_attach(const struct worker *w)
+{
+	return keeper_client_is_ready(w) || (keeper_client_has_problem(w) && !w->leaving);
+}
+
 static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
 	struct attach_request *request = must_calloc(1, sizeof(*request));
 
-	must(keeper_client_is_ready(w));
+	must(may_send_attach(w));
 	request->node = w->self;
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
-	if (w->accepting && !w->slots_withdrawn && !w->restarting && w->idle.withdrawn_us == 0) {
+	request->lacks_keeper = keeper_client_has_problem(w);
+	if (request->lacks_keeper) {
+		request->self_test.result = SELF_TEST_FAILED;
+		memcpy(request->self_test.detail, w->keeper_problem, sizeof(w->keeper_problem));
+	} else if (w->accepting && !w->slots_withdrawn && !w->restarting &&
+		   w->idle.withdrawn_us == 0) {
 		request->self_test = advertised_test(w);
 		request->slots = request->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 	}
 	request->runs_jobs = !w->slots_withdrawn;
 	request->capacity = w->capacity;
-	request->complete = true;
+	request->complete = !request->lacks_keeper;
 	request->schema_version = w->schema_version;
 	memcpy(request->shared_settings, w->shared_settings, sizeof(request->shared_settings));
 	for (uint32_t i = 0; i < w->spool.count; i++) {
@@ -179,7 +190,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 /* In a backoff, one round is enough: a director announces itself at a rate that it can handle. */
 static bool may_query_schedulers(const struct worker *w)
 {
-	return keeper_client_is_ready(w) && (!w->backing_off || w->session.attach_rounds == 0);
+	return may_send_attach(w) && (!w->backing_off || w->session.attach_rounds == 0);
 }
 
 void worker_turn(struct worker *w, struct outbox *outbox)
@@ -299,6 +310,17 @@ static void adopt_unstarted(struct worker *w)
 			w->spool.entries[i]->epoch = w->session.highest_fence.epoch;
 }
 
+/* A director before 0.5.0 accepts the worker instead of answering, which leaves only the spool to
+ * go by. */
+static void handle_keeper_query_response(struct worker *w, const struct peer *from,
+					 const struct attach_response *response)
+{
+	if (!session_handle_query_response(&w->session, from, response, holds_attempts(w)))
+		return;
+	if (response->has_no_attempts || (response->accepted && spool_used_slots(&w->spool) == 0))
+		keeper_client_allow_replacement(w);
+}
+
 static void handle_attach_response(struct worker *w, const struct event *event,
 				   struct outbox *outbox)
 {
@@ -307,6 +329,10 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 
 	if (attach_response_decode(event->frame.body, &response) != OK)
 		return;
+	if (keeper_client_has_problem(w)) {
+		handle_keeper_query_response(w, from, &response);
+		return;
+	}
 	switch (session_handle_attach_response(&w->session, from, &response, holds_attempts(w),
 					       w->now_us)) {
 	case SESSION_IGNORED:
@@ -352,7 +378,7 @@ static void handle_announce(struct worker *w, const struct event *event, struct 
 	    !session_handle_announce(&w->session, &event->frame.peer, announce.fence,
 				     holds_attempts(w), &to))
 		return;
-	if (keeper_client_is_ready(w))
+	if (may_send_attach(w))
 		send_attach(w, &to, outbox);
 	else
 		session_detach(&w->session, w->now_us);
@@ -429,7 +455,7 @@ void worker_set_retired_store(struct worker *w, struct id store)
 
 bool worker_back_off(struct worker *w, bool back_off)
 {
-	w->backing_off = back_off && !holds_attempts(w);
+	w->backing_off = back_off && !holds_attempts(w) && !keeper_client_has_problem(w);
 	if (w->backing_off) /* a new connection would be no faster */
 		w->session.last_contact_us = w->now_us;
 	return w->backing_off;

@@ -17,7 +17,8 @@
  *     the worker acts for it. An older epoch is rejected, and so is another store while attempts
  *     are held.
  *  4. Nothing starts without a valid lease, and the keeper knows the expiry before the start.
- *  5. The worker attaches only after it has the keeper's complete inventory.
+ *  5. The worker attaches only after it has the keeper's complete inventory. That comes from a new
+ *     keeper only if the earlier one has exited, or no attempt is assigned to the worker any more.
  *  6. An attempt that vanished with a keeper, or was killed by lease expiry or shutdown, is never
  *     started again. It is left out of the inventory, so its on_lost policy applies. A resent
  *     assignment is refused if another attempt may start, and else reported as exit code 137. */
@@ -149,9 +150,10 @@ uint32_t worker_running_count(const struct worker *w);
 uint32_t worker_slots(const struct worker *w);
 
 struct worker_health {
-	bool registered;     /* with a director, at any time since the agent started */
-	const char *problem; /* a full disk or a failed health check; else "" */
-	bool has_keeper;     /* the following are known */
+	bool registered;            /* with a director, at any time since the agent started */
+	const char *problem;        /* a full disk or a failed health check; else "" */
+	const char *keeper_problem; /* why it cannot ask its keeper; else "" */
+	bool has_keeper;            /* the following are known */
 	bool has_old_keeper;
 	uint32_t capabilities;
 	struct self_test self_test;

@@ -322,6 +322,32 @@ static void a_fault(struct sim *s)
 	}
 }
 
+static void schedule_refusal(struct sim *s)
+{
+	sim_later(s, rng_between(&s->refusal_rng, 1000000, 40000000),
+		  (struct happening){.kind = HAPPEN_CHAOS, .a = CHAOS_REFUSAL});
+}
+
+void chaos_add_refusals(struct sim *s)
+{
+	rng_init(&s->refusal_rng, ~s->seed);
+	schedule_refusal(s);
+}
+
+/* It meets a running agent, or the next one, which may also have lost its spool. */
+static void refuse_an_agent(struct sim *s)
+{
+	struct host *h = &s->host[rng_below(&s->refusal_rng, s->hosts)];
+
+	if (rng_below(&s->refusal_rng, 2)) {
+		host_kill(s, h);
+		tidy(s, h);
+		restart_later(s, h);
+	}
+	keeper_refuse_agent(s, h);
+	schedule_refusal(s);
+}
+
 void chaos_happens(struct sim *s, const struct happening *what)
 {
 	if (what->a == CHAOS_JOIN_AGAIN)
@@ -342,6 +368,8 @@ void chaos_happens(struct sim *s, const struct happening *what)
 		duty_happens(s);
 	else if (what->a == CHAOS_CRY)
 		crier_happens(s);
+	else if (what->a == CHAOS_REFUSAL && s->now_us < s->chaos_until_us)
+		refuse_an_agent(s);
 	if (what->a != CHAOS_NEXT)
 		return;
 	if (s->now_us >= s->chaos_until_us) {

@@ -38,7 +38,8 @@ struct household {
 	struct keeper *keeper;
 	uint64_t life; /* of the keeper */
 	uint64_t wake_at;
-	bool agent; /* the agent is connected */
+	bool agent;         /* the agent is connected */
+	bool refuses_agent; /* for the rest of this keeper's life */
 	uint64_t agent_life;
 	struct child *child;
 	size_t children, room;
@@ -238,6 +239,7 @@ static void over(struct household *w)
 {
 	keeper_close(w->keeper);
 	w->keeper = NULL;
+	w->refuses_agent = false;
 	w->life++;
 	w->wake_at = UINT64_MAX;
 }
@@ -303,6 +305,52 @@ static void step(struct sim *s, struct host *h, struct event *e)
 	arm(s, h);
 }
 
+void keeper_refuse_agent(struct sim *s, struct host *h)
+{
+	struct household *w = h->household;
+
+	if (!w->keeper)
+		return;
+	w->refuses_agent = true;
+	if (w->agent && h->node)
+		to_agent(s, h, (struct bytes){0}, false);
+	keeper_agent_gone(s, h);
+}
+
+/* Its processes run on beside the next keeper, until this one would have signalled the first. */
+static void abandon_keeper(struct sim *s, struct host *h)
+{
+	struct household *w = h->household;
+	const uint64_t deadline_us = keeper_deadline_us(w->keeper);
+
+	for (size_t i = 0; i < w->children; i++) {
+		if (!w->child[i].runs)
+			die_later(s, h, &w->child[i], 0, SIGKILL);
+		else if (deadline_us != UINT64_MAX)
+			die_later(s, h, &w->child[i], host_when_us(s, h, deadline_us) - s->now_us,
+				  SIGKILL);
+	}
+	over(w);
+}
+
+/* What the agent's driver does with a message for a keeper that refuses it. */
+static void handle_refusal(struct sim *s, struct host *h, struct bytes body)
+{
+	const struct keeper_message answer = {.type = KEEPER_UNREACHABLE,
+					      .problem = "its keeper refuses the agent"};
+	struct keeper_message request;
+	AUTO_BUFFER encoded = BUFFER_INIT(KEEPER_FRAME_MAX);
+
+	must_ok(keeper_message_decode(body, &request));
+	if (request.type == KEEPER_LIST && request.may_replace) {
+		abandon_keeper(s, h);
+		return;
+	}
+	must_ok(keeper_message_encode(&answer, &encoded));
+	h->household->agent_life = h->life;
+	to_agent(s, h, buffer_bytes(&encoded), false);
+}
+
 void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 {
 	struct household *w = h->household;
@@ -311,6 +359,10 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 		keeper_agent_gone(s, h);
 		return;
 	}
+	if (w->refuses_agent)
+		handle_refusal(s, h, e->send.body);
+	if (w->refuses_agent)
+		return;
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",

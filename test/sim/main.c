@@ -1,5 +1,6 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
- *     [--store embedded|etcd|dynamodb] [--secure]
+ *     [--store embedded|etcd|dynamodb] [--secure] [--refusals]
+ *                       --refusals adds keepers that refuse their agents to --faults
  * sim --mix             each seed draws its own features and kinds of faults
  * sim --rights          each rule of secure mode, with a control
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
@@ -47,7 +48,7 @@ struct wish {
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
-	bool faults, loud, twice, picky, gangs;
+	bool faults, loud, twice, picky, gangs, refusals;
 	bool unsized; /* no job reserves resources */
 	bool secure;
 	uint32_t owners;   /* who get limits; 0 for one without */
@@ -110,6 +111,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	load_begin(s, s->wish);
 	if (w->faults)
 		chaos_begin(s, end);
+	if (w->faults && w->refusals)
+		chaos_add_refusals(s);
 	bool good = owners_run(s, end + 13000000);
 	if (good && w->faults)
 		chaos_heal(s);
@@ -307,7 +310,7 @@ static int calendars(const struct wish *w, uint32_t entries)
 static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
-	    w->results || w->checkpoints || w->clocks) {
+	    w->results || w->checkpoints || w->clocks || w->refusals) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -371,6 +374,8 @@ int main(int argc, char **argv)
 			w.picky = true;
 		else if (!strcmp(word, "--gangs"))
 			w.gangs = true;
+		else if (!strcmp(word, "--refusals"))
+			w.refusals = true;
 		else if (!strcmp(word, "--secure"))
 			w.secure = true;
 		else if (!strcmp(word, "--rights"))

@@ -23,6 +23,7 @@
  *     confirm N A,B (a person at N confirms that A and B are lost),
  *     renew N (it loses its power, its disk and its identity),
  *     db-FAULT N|all SECONDS (after `store etcd|dynamodb`; database.h lists the faults),
+ *     keeper-refuses N (its keeper runs on, but no agent reaches it),
  *     readdress N (the host gets a new IP address),
  *     mend (the net), loss PERMILLE, delay MS (added in each direction, until mend), registry off, registry on
  *
@@ -140,6 +141,8 @@ static void act_on(struct sim *s, struct host *h, const char *verb, const char *
 		sim_database_fault(s, h, verb + 3, n * 1000000);
 	else if (!strcmp(verb, "keeper-kill"))
 		keeper_kill(s, h);
+	else if (!strcmp(verb, "keeper-refuses"))
+		keeper_refuse_agent(s, h);
 	else if (!strcmp(verb, "pause"))
 		host_pause(s, h, n * 1000000);
 	else if (!strcmp(verb, "freeze"))

@@ -204,8 +204,9 @@ struct sim {
 
 	/* chaos */
 	uint64_t chaos_until_us;
-	struct rng change_rng; /* change.c */
-	struct rng duty_rng;   /* duty.c */
+	struct rng change_rng;  /* change.c */
+	struct rng duty_rng;    /* duty.c */
+	struct rng refusal_rng; /* chaos.c */
 	uint32_t change;
 	uint64_t chaos_gap_us;
 	struct load_wish wish;
@@ -378,6 +379,8 @@ void keeper_effect(struct sim *s, struct host *h,
 void keeper_happens(struct sim *s, struct host *h, const struct happening *what);
 void keeper_agent_gone(struct sim *s, struct host *h);
 void keeper_kill(struct sim *s, struct host *h); /* kill -9: its direct children die with it */
+/* The keeper and its jobs run on, but no agent reaches it again, as after a data directory's move. */
+void keeper_refuse_agent(struct sim *s, struct host *h);
 void keeper_power_lost(struct sim *s, struct host *h);
 /* How many attempts of this job run anywhere now, frozen machines left out. */
 uint32_t household_running(const struct sim *s, struct id job);
@@ -492,10 +495,13 @@ enum chaos {
 	CHAOS_ALONE,      /* host b, a moment later: nobody hears it any more */
 	CHAOS_DUTY,       /* duty.c */
 	CHAOS_CRY,        /* crier.c */
+	CHAOS_REFUSAL,    /* some keeper refuses its agent */
 };
 /* Draws how the cluster is configured, and s->wish. Before anything starts. */
 void chaos_vary(struct sim *s);
 void chaos_begin(struct sim *s, uint64_t until_us);
+/* Add keepers that refuse their agents. Call after chaos_begin(). */
+void chaos_add_refusals(struct sim *s);
 void chaos_happens(struct sim *s, const struct happening *h);
 void birth_happens(struct sim *s);
 void chaos_heal(struct sim *s);  /* no cut, everyone up */

@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/os/process.h"
+#include "sched/keeper/os/keeper_lock.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
 
@@ -77,10 +78,28 @@ static int start_keeper(struct keeper_start_options *options, const char *path, 
 				 "'witan-keeper@*'");
 		else if (keeper_service_request(options->service, request, listen_fd, &error))
 			return 0;
+		else if (errno == EPIPE || errno == ECONNRESET || errno == EAGAIN)
+			return -errno; /* the unit exists, and has refused before we could send */
 	}
 	snprintf(text[4], sizeof(text[4]), "--unit-error=%s", error.text);
 	return start_child(options->program == NULL ? "/proc/self/exe" : options->program, argv,
 			   listen_fd);
+}
+
+/* A unit that does not answer may be broken, or may hold a keeper that refuses this agent. */
+static bool may_start_keeper(struct keeper_start_options *options)
+{
+	if (options->may_replace)
+		return true;
+	if (!keeper_lock_proves_exit(options->data_dir, options->problem))
+		return false;
+	if (options->unanswered < UNANSWERED_MAX)
+		return true;
+	options->unanswered = 0;
+	snprintf(options->problem, sizeof(options->problem),
+		 "its keeper's unit does not answer, and may still run jobs. They are held until "
+		 "their lease is over; to end them now: systemctl stop 'witan-keeper@*.service'");
+	return false;
 }
 
 int keeper_connect(struct keeper_start_options *options)
@@ -88,11 +107,19 @@ int keeper_connect(struct keeper_start_options *options)
 	char path[KEEPER_TEXT_MAX];
 	int len = snprintf(path, sizeof(path), "%s/%s", options->data_dir, KEEPER_SOCKET);
 
+	options->problem[0] = '\0';
 	if (len < 0 || (size_t)len >= sizeof(path) - 8)
 		return -ENAMETOOLONG;
 	int fd = keeper_dial(path);
+	if (fd == -EACCES)
+		snprintf(options->problem, sizeof(options->problem),
+			 KEEPER_SOCKET
+			 " in its data directory belongs to another user. Start the "
+			 "agent as that user, or stop the keeper and delete the file");
 	if (fd >= 0 || (fd != -ENOENT && fd != -ECONNREFUSED))
 		return fd;
+	if (!may_start_keeper(options))
+		return -EBUSY;
 	int listen_fd = keeper_listen(path);
 	if (listen_fd < 0)
 		return listen_fd;

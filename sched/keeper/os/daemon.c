@@ -32,6 +32,7 @@
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
+#include "sched/keeper/os/keeper_lock.h"
 #include "sched/keeper/os/rlimits.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/service.h"
@@ -151,17 +152,32 @@ static bool owns_socket(const struct keeper_daemon *d)
 	return inode_of(d->socket) == d->socket_inode;
 }
 
-/* A keeper is requested although one runs. If the data directory was emptied, no agent can reach us
- * again: exit, so that systemd can start the successor. Any other request is refused. */
+/* An agent that finds the lock but not the socket asks for this with SIGUSR1. */
+static void restore_socket(struct keeper_daemon *d)
+{
+	const int fd = owns_socket(d) ? -1 : keeper_listen(d->socket);
+
+	if (fd < 0)
+		return;
+	log_line(LOG_LEVEL_WARN, "the socket was deleted: creating it again");
+	close(d->listen_fd);
+	d->listen_fd = fd;
+	d->socket_inode = inode_of(d->socket);
+}
+
+/* A keeper is requested although one runs. If the data directory was emptied, or the agent has
+ * moved to another one and no job is left, exit, so that systemd can start the successor. Any other
+ * request is refused. */
 static void handle_activation(struct keeper_daemon *d)
 {
-	if (d->agent_fd < 0 && !owns_socket(d)) {
+	if (d->agent_fd < 0 && (!owns_socket(d) || keeper_running_count(d->keeper) == 0)) {
 		close(d->activation_fd);
 		d->activation_fd = -1;
 		request_stop(d);
 		return;
 	}
-	log_line(LOG_LEVEL_WARN, "start request refused: this keeper serves another node");
+	log_line(LOG_LEVEL_WARN,
+		 "start request refused: this keeper serves another data directory");
 	fd_close(accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC));
 }
 
@@ -278,12 +294,15 @@ static void flush_to_agent(struct keeper_daemon *d)
 
 static void handle_signals(struct keeper_daemon *d)
 {
-	struct signalfd_siginfo info[3]; /* one for each signal in the set */
+	struct signalfd_siginfo info[4]; /* one for each signal in the set */
 	const ssize_t len = read(d->signal_fd, info, sizeof(info));
 
-	for (ssize_t i = 0; i < len / (ssize_t)sizeof(info[0]); i++)
-		if (info[i].ssi_signo != (uint32_t)SIGCHLD)
+	for (ssize_t i = 0; i < len / (ssize_t)sizeof(info[0]); i++) {
+		if (info[i].ssi_signo == (uint32_t)SIGUSR1)
+			restore_socket(d);
+		else if (info[i].ssi_signo != (uint32_t)SIGCHLD)
 			request_stop(d);
+	}
 }
 
 static void collect_exited(struct keeper_daemon *d)
@@ -422,6 +441,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 	sigaddset(&set, SIGCHLD);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGUSR1);
 	/* Blocked but never read: a closed log pipe must not kill the keeper, nor a reader that
 	 * opens a file while the directory pool holds a lease on it. */
 	sigaddset(&set, SIGPIPE);
@@ -585,10 +605,15 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 			killed);
 	if (!daemon_init(&d, options, &cgroup))
 		return 78;
+	const int lock_fd = keeper_lock_take(options->data_dir);
+
+	if (lock_fd < 0)
+		fprintf(stderr, "witan keeper: cannot write keeper.lock: %s\n", strerror(errno));
 	update_pid_file(options->socket, true);
 	while (!d.exiting)
 		poll_once(&d);
 	flush_to_agent(&d);
+	fd_close(lock_fd); /* before the socket goes, so that the agent finds the proof at once */
 	if (owns_socket(&d)) { /* else the files are a successor's */
 		update_pid_file(options->socket, false);
 		unlink(options->socket);
@@ -647,6 +672,8 @@ int keeper_main(int argc, char **argv)
 	rlimits_init();
 	device_filter_load();
 	job_namespace_init(&options.job_namespace);
+	if (options.unit_error[0] != '\0' && geteuid() != 0) /* that is why it is not root */
+		snprintf(options.job_namespace.error.text, OS_ERROR_MAX, "%s", options.unit_error);
 	file_owner_adopt(options.data_dir);
 	if (options.listen_fd >= 0 && !daemonize(&options))
 		return 1;

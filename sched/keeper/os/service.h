@@ -29,7 +29,7 @@ struct keeper_service {
 };
 
 /* The agent's side. Does not block; if the unit then fails to start, `listen_fd`'s connections are
- * reset. */
+ * reset. Sets errno on failure. */
 bool keeper_service_request(const char *socket_path, char *const *argv, int listen_fd,
 			    struct os_error *error);
 /* The keeper's side. */

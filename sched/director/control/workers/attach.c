@@ -2,6 +2,7 @@
 #include "sched/director/control/workers/attach.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "sched/director/control/context.h"
@@ -16,6 +17,8 @@ void attach_reset_sessions(struct director *d)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		worker_entry_detach(worker);
+		free(worker->keeper_problem);
+		worker->keeper_problem = NULL;
 		worker->machine_rebooted = false;
 		worker->powered_off = false; /* it may have returned to another director */
 		worker->confirmed_boot = 0;
@@ -37,6 +40,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 					   .serial = serial};
 
 	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
+	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
 		snprintf(response.config_diff, sizeof(response.config_diff), "%s",
@@ -231,7 +235,14 @@ static const char *check_attach(const struct director *d, const struct worker_en
 	if (attach->boot < worker->gossip_boot)
 		return "the cluster knows a newer boot of this node; its data directory was copied "
 		       "or restored";
-	return NULL;
+	return attach->lacks_keeper ? "the worker cannot ask its keeper" : NULL;
+}
+
+/* Its attempts stay assigned until their leases expire, as if the worker were unreachable. */
+static void record_keeper_problem(struct worker_entry *worker, const struct attach_request *attach)
+{
+	free(worker->keeper_problem);
+	worker->keeper_problem = strdup(attach->self_test.detail);
 }
 
 void attach_handle_request(struct director *d, const struct event *event)
@@ -249,6 +260,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* a later request overtook this one on another link */
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
+	if (worker && attach.lacks_keeper)
+		record_keeper_problem(worker, &attach);
 	if (reason) {
 		send_response(d, peer, attach.serial, reason);
 		/* The worker retries every second, so log each reason once. */
