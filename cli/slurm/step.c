@@ -108,6 +108,18 @@ static bool is_stderr_stdout(void)
 	       out.st_dev == error.st_dev && out.st_ino == error.st_ino;
 }
 
+/* The number of a task selects that task's stream, and drops those of the others. */
+static const char *pattern_for_task(const struct step *s, const char *pattern, uint32_t task)
+{
+	uint32_t selected;
+
+	if (s->has_terminal && task > 0)
+		return "none";
+	if (!pattern || !slurm_parse_number(pattern, &selected) || selected >= s->layout.task_count)
+		return pattern;
+	return selected == task ? "all" : "none";
+}
+
 static bool open_outputs(struct step *s)
 {
 	const char *output = slurm_option(s->options, "output"),
@@ -126,7 +138,7 @@ static bool open_outputs(struct step *s)
 			node = (node + 1) % s->layout.node_count;
 		for (uint32_t i = 0; i < 2; i++) {
 			struct stream *stream = &s->streams[2 * task + i];
-			const char *pattern = s->has_terminal && task > 0 ? "none" : patterns[i];
+			const char *pattern = pattern_for_task(s, patterns[i], task);
 			const bool is_file = pattern && strcmp(pattern, "all") != 0;
 
 			buffer_init(&stream->line, LINE_SIZE_MAX + SLURM_CHUNK_SIZE);
