@@ -105,10 +105,14 @@ struct words slurm_exported_environment(const char *export)
 	const bool wants_all = slurm_exports_all(export);
 	struct words exported = {0};
 
-	for (uint32_t i = 0; i < all.count; i++)
-		if (wants_all || !strncmp(all.items[i], "SLURM_", 6) ||
-		    words_contain(&items, name_of(all.items[i])))
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *name = name_of(all.items[i]);
+
+		if (words_contain(&local, name)) /* an older supervisor knows fewer of them */
+			continue;
+		if (wants_all || !strncmp(name, "SLURM_", 6) || words_contain(&items, name))
 			words_add(&exported, all.items[i]);
+	}
 	for (uint32_t i = 0; i < items.count; i++) {
 		if (words_contain(&local, name_of(items.items[i])))
 			fail(0, "warning: cannot export %s: the job gets its own value",
