@@ -74,6 +74,9 @@ def install(site: Site) -> None:
         elif name == "openmpi":
             add_command(f"python.{name}", "/usr/bin/python3")
         print("using", " ".join(site.out(f"./{name} version").splitlines()[0].split(",")[0].split()), flush=True)
+        if (BIN / f"python.{name}").exists():
+            version = site.out(f"python.{name} -c 'import mpi4py; print(mpi4py.__version__)'")
+            print(f"using mpi4py {version} for {name}", flush=True)
 
 
 def batch(site: Site, options: str, line: str, code: int = 0) -> list[str]:
