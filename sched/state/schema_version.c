@@ -17,7 +17,7 @@ uint32_t schema_version_for_workers(uint32_t version)
 {
 	/* Users, tokens and certified labels never reach a worker, and a job that uses a feature of
 	 * version 5 is placed by the worker's capability bits. */
-	return version >= SCHEMA_ACCESS && version <= SCHEMA_CHECKSUMS ? SCHEMA_ARRAYS : version;
+	return version >= SCHEMA_ACCESS && version <= SCHEMA_RETENTION ? SCHEMA_ARRAYS : version;
 }
 
 struct bytes schema_version_key(void)

@@ -36,7 +36,8 @@
  *              the log of job events, a job's mail settings, and failures of calendar entries;
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
- *              the user and pull policy of an image, and tasks that wait for each other's pull */
+ *              the user and pull policy of an image, and tasks that wait for each other's pull
+ *        8     confirmed and deleted results; the removals of nodes */
 #pragma once
 
 #include <stdint.h>
@@ -45,7 +46,7 @@
 #include "core/base/err.h"
 #include "sched/state/kv.h"
 
-#define SCHEMA_LATEST         7u /* the highest version that this build supports */
+#define SCHEMA_LATEST         8u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
 #define SCHEMA_GROUPS         2u
@@ -78,6 +79,8 @@
 #define SCHEMA_IMAGE_OPTIONS  7u
 #define SCHEMA_PLANNING       7u
 #define SCHEMA_MOVE_RETRIES   7u
+#define SCHEMA_RETENTION      8u
+#define SCHEMA_REMOVALS       8u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
