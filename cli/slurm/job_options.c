@@ -87,6 +87,15 @@ static void rewrite_gres(struct slurm_options *options)
 		slurm_option_set(options, "gres", text + strlen("gres:"));
 }
 
+/* A limit of 0 on the running elements is no limit. */
+static void rewrite_array(struct slurm_options *options)
+{
+	const char *text = slurm_option(options, "array");
+
+	if (text && fnmatch("*%+(0)", text, FNM_EXTMATCH) == 0)
+		slurm_option_set(options, "array", slurm_copy(bytes_before(bytes_str(text), '%')));
+}
+
 static void rewrite_open_mode(struct slurm_options *options)
 {
 	const char *text = slurm_option(options, "open-mode");
@@ -134,6 +143,7 @@ int slurm_prepare_options(struct slurm_options *options, struct slurm_request *o
 
 	*out = (struct slurm_request){0};
 	rewrite_signal(options);
+	rewrite_array(options);
 	rewrite_gres(options);
 	rewrite_open_mode(options);
 	if (!error)

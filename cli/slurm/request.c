@@ -204,7 +204,7 @@ static uint64_t read_memory(struct reader *r, const char *name)
 		bytes = (uint64_t)mib << 20;
 	else if (!strpbrk(text, "BKMGTPbkmgtp") || text_to_size(text, &bytes) != OK || bytes >> 50)
 		reject(r, name, "a size such as 500M or 4G");
-	return bytes ? MAX(roundup(bytes, 1u << 20), JOB_MEMORY_MIN) : 0;
+	return bytes ? MAX(roundup(bytes, UINT64_C(1) << 20), JOB_MEMORY_MIN) : 0;
 }
 
 static void read_warning(struct reader *r, struct slurm_request *out)

@@ -22,7 +22,11 @@ start() {
 }
 """
 # Values that Slurm refuses, and witan reads in the only way that they can be meant.
-EXTENSIONS: list[str] = [
+EXTENSIONS = [
+    r"'--[a-z-]+=[^']* ",  # with a space
+    r"--begin=.*\b\d\b",  # one digit for a minute, day or month
+    r"=w\[[^]]*(\[,|,,|,]|--|-,|-])|=w\[,",  # an empty item in a range of nodes
+    r"-n\d --ntasks-per-node=\d -c2",  # the tasks fit once they are spread evenly
 ]
 
 
