@@ -19,15 +19,19 @@ import traceback
 from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, partial
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
-from typing import IO, Any, Callable, Iterator, Sequence, Union
+from typing import IO, TYPE_CHECKING, Any, Callable, Iterator, Sequence, Union
 from weakref import WeakSet
 
-import cloudpickle
+if TYPE_CHECKING or __package__:
+    from . import classes
+else:
+    import witan_classes as classes
 
 # An outcome is the sizes of a pickle and a traceback, then both. With a traceback, the pickle is an exception.
 OUTCOME_HEADER = struct.Struct("<QQ")
 Outcome = tuple[bytes, bytes]
 classes_lock = threading.RLock()
+received_classes: WeakSet[type] = WeakSet()  # unlike the process's own, a later pickle may change these
 # These are immutable and refer to no other object, so they need no Pickler of their own.
 SCALARS = frozenset({type(None), bool, int, float, str, bytes})
 Arguments = Union[bytes, tuple[Any, ...]]  # a pickle, or scalars
@@ -73,12 +77,13 @@ def witan_copy_function(original: FunctionType, state: State | None = None) -> F
     function = FunctionType(original.__code__, original.__globals__, closure=cells)
     for name in WRAPPER_ASSIGNMENTS:
         setattr(function, name, getattr(original, name))
+    function.__annotations__ = classes.read_annotations(original)
     witan_set_state(function, read_state(original) if state is None else state)
     return function
 
 
 # Pickles name these functions, whose module has another name on the worker.
-HELPERS: tuple[Any, ...] = witan_definition, witan_set_state, witan_copy_function, witan_main_globals
+HELPERS = witan_definition, witan_set_state, witan_copy_function, witan_main_globals, *classes.HELPERS
 
 
 def is_shareable(value: Any) -> bool:
@@ -92,7 +97,7 @@ def is_definition(value: Any) -> bool:
     if type(value) is BuiltinFunctionType:
         return type(value.__self__) is ModuleType
     if type(value) is not FunctionType:
-        return issubclass(type(value), type)
+        return issubclass(type(value), (type, classes.CACHED_FUNCTION))
     if not (value.__closure__ or value.__defaults__ or value.__kwdefaults__ or value.__dict__):
         return True  # it has no state of its own
     found: Any = sys.modules.get(value.__module__)
@@ -101,7 +106,7 @@ def is_definition(value: Any) -> bool:
     return found is value
 
 
-class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+class Pickler(classes.Pickler):
     """Writes a definition as the number that `find_number` returns, or whole if it returns None."""
 
     def __init__(self, out: IO[bytes], find_number: Callable[[Any], int | None]) -> None:
@@ -111,43 +116,50 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
     def reducer_override(self, value: Any) -> Any:
         if type(value) is FunctionType and value in HELPERS:
             return NotImplemented
-        if type(value).__module__ == "dataclasses":
-            # It compares its markers by identity. With a copy, as from cloudpickle 2.2.0, a class has no fields.
-            for name, marker in vars(sys.modules["dataclasses"]).items():
-                if marker is value:
-                    return getattr, (sys.modules["dataclasses"], name)
         number = self.find_number(value) if is_definition(value) else None
         if number is not None:
             return witan_definition, (number,)
-        reduce = getattr(super(), "reducer_override", None)  # absent on PyPy
-        return reduce(value) if reduce else NotImplemented
+        return super().reducer_override(value)
+
+
+def make_class(protects_classes: bool, class_id: str, *arguments: Any) -> Any:
+    with classes_lock:
+        cls = classes.find_class(class_id)
+        if cls is None:
+            cls = classes.witan_make_class(class_id, *arguments)
+            received_classes.add(cls)
+        elif not protects_classes:
+            received_classes.add(cls)
+    return cls
+
+
+def fill_class(cls: type, state: Any) -> None:
+    if cls in received_classes:
+        classes.witan_fill_class(cls, state)
+
+
+def fill_member(member: Any, state: Any) -> None:
+    if type(member) in received_classes:
+        classes.witan_fill_member(member, state)
 
 
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
-    received_classes: WeakSet[type] = WeakSet()  # unlike the process's own, these are never protected
     protects_classes = False
 
     def find_class(self, module: str, name: str) -> Any:
         if name == witan_definition.__name__:
             return self.find_definition
+        if name == classes.witan_make_class.__name__:
+            return partial(make_class, self.protects_classes)
+        if name == classes.witan_fill_class.__name__:
+            return fill_class
+        if name == classes.witan_fill_member.__name__:
+            return fill_member
         for helper in HELPERS:
             if name == helper.__name__:
                 return helper
-        found, received = super().find_class(module, name), self.received_classes
-
-        def make_class(*arguments: Any) -> Any:
-            with classes_lock:
-                known = cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_ID.get(arguments[-2])
-                if (cls := found(*arguments)) is not known or not self.protects_classes:
-                    received.add(cls)
-            return cls
-
-        if name.startswith("_make_skeleton_") and module.startswith("cloudpickle."):
-            return make_class
-        if name == "_class_setstate" and module.startswith("cloudpickle."):
-            return lambda cls, state: found(cls, state) if cls in received else cls
-        return found
+        return super().find_class(module, name)
 
 
 class Definitions:
@@ -176,8 +188,7 @@ class Definitions:
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        is_plain = b"witan_" not in data and b"_class_setstate" not in data
-        return pickle.loads(data) if is_plain else self.unpickler(data, protects_classes=True).load()
+        return self.unpickler(data, protects_classes=True).load() if b"witan_" in data else pickle.loads(data)
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:

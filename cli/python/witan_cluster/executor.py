@@ -19,7 +19,7 @@ from typing import IO, Any, Callable, Generator, Iterable, Iterator, TypeVar, ca
 
 import cloudpickle
 
-from . import calls, files, runner
+from . import calls, classes, files, runner
 from .batch import Batch, JobFuture, Task
 from .client import Client
 from .errors import ApiError
@@ -40,7 +40,8 @@ FIND_PYTHON = ('for python; do command -v "$python" >/dev/null && '
 
 def runtime_files() -> dict[Path, Path]:
     """The sources, by name, of what every job gets. They include cloudpickle, so that a worker needs only Python."""
-    sources = {Path("runner.py"): Path(runner.__file__), Path(f"{runner.CALLS_MODULE}.py"): Path(calls.__file__)}
+    sources = {Path("runner.py"): Path(runner.__file__), Path(f"{runner.CALLS_MODULE}.py"): Path(calls.__file__),
+               Path("witan_classes.py"): Path(classes.__file__)}
     for path in sorted(Path(cloudpickle.__file__).parent.glob("*.py")):
         sources[Path("cloudpickle", path.name)] = path
     # Cached byte code shortens the start of each job. Python ignores it unless it matches the source.

@@ -1,0 +1,281 @@
+"""Pickles a class that cannot be imported, and what such classes contain. This module runs on the worker too.
+
+cloudpickle rebuilds such a class by running its metaclass and `__init_subclass__` on an empty body. That fails, or
+gives another class, for named tuples, enums and others, depending on its version. Here a class is copied: an empty one
+is made, and then gets the original's attributes. The script's own hooks do not run again, because their effects are
+among what is copied. Those of installed modules do, because they may record the class in their module.
+"""
+from __future__ import annotations
+
+import abc
+import copyreg
+import enum
+import functools
+import sys
+import typing
+import weakref
+from importlib import import_module
+from types import BuiltinFunctionType, FunctionType, GetSetDescriptorType, MemberDescriptorType
+from typing import Any, Callable
+
+import cloudpickle
+
+# Its table of classes by id is shared, so that a class in the program's own pickles remains the same class.
+from cloudpickle import cloudpickle as internals
+
+Reduction = tuple[Any, ...]
+HEAP_TYPE = 1 << 9  # in __flags__
+CACHED_FUNCTION = type(functools.lru_cache(abs))
+NEEDED_AT_CREATION = "__module__", "__slots__", "__orig_bases__"
+LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
+
+
+def is_copied(cls: type) -> bool:
+    return bool(cls.__flags__ & HEAP_TYPE) and not internals._should_pickle_by_reference(cls)
+
+
+def is_importable(value: Any) -> bool:
+    module = sys.modules.get(value.__module__)
+    if module is None or value.__module__ == "__main__" or not internals._should_pickle_by_reference(module):
+        return False
+    found: Any = module
+    for name in getattr(value, "__qualname__", value.__name__).split("."):
+        found = getattr(found, name, None)
+    return found is value
+
+
+def native_base(cls: type) -> Any:
+    """The built-in type that creates the instances."""
+    return next(base for base in cls.__mro__ if isinstance(vars(base).get("__new__"), BuiltinFunctionType))
+
+
+def read_annotations(value: Any) -> Any:
+    """From Python 3.14 they are evaluated on first use, and may name what only a type checker imports."""
+    try:
+        return value.__annotations__
+    except NameError:
+        library = import_module("annotationlib")
+        return library.get_annotations(value, format=library.Format.STRING)
+
+
+# --- classes ---
+
+
+def find_class(class_id: str) -> Any:
+    """The class, if this process has sent or received it before."""
+    return internals._DYNAMIC_CLASS_TRACKER_BY_ID.get(class_id)
+
+
+def witan_make_class(class_id: str, metaclass: Any, creator: Any, name: str, bases: tuple[type, ...],
+                     body: dict[str, Any], copied_bases: list[type]) -> Any:
+    """`creator` is the base of the metaclass whose code runs. The caller holds a lock."""
+    hooks = {base: vars(base)["__init_subclass__"] for base in copied_bases if "__init_subclass__" in vars(base)}
+    try:
+        for base in hooks:
+            native_base(type(base)).__delattr__(base, "__init_subclass__")
+        namespace = creator.__prepare__(name, bases)
+        namespace.update(body)
+        cls = creator.__new__(metaclass, name, bases, namespace)
+        creator.__init__(cls, name, bases, namespace)
+    finally:
+        for base, hook in hooks.items():
+            native_base(type(base)).__setattr__(base, "__init_subclass__", hook)
+    return internals._lookup_class_or_track(class_id, cls)
+
+
+def witan_fill_class(cls: Any, state: tuple[dict[str, Any], list[type]]) -> None:
+    attributes, virtual_subclasses = state
+    for name, value in attributes.items():
+        native_base(type(cls)).__setattr__(cls, name, value)
+    for subclass in virtual_subclasses:
+        abc.ABCMeta.register(cls, subclass)
+
+
+def find_creator(cls: Any) -> Any:
+    """The metaclasses of Enum and TypedDict only turn a body into attributes, and reject what they have produced."""
+    return next(metaclass for metaclass in type(cls).__mro__
+                if issubclass(metaclass, type) and not is_copied(metaclass)
+                and not issubclass(metaclass, enum.EnumMeta) and metaclass.__name__ != "_TypedDictMeta")
+
+
+def is_slot(cls: type, name: str, value: Any) -> bool:
+    """Whether Python adds the attribute when it creates the class."""
+    if type(value) is GetSetDescriptorType:
+        return name in ("__dict__", "__weakref__")
+    return type(value) is MemberDescriptorType and value.__objclass__ is cls
+
+
+def reduce_class(cls: Any) -> Reduction:
+    attributes = {name: value for name, value in vars(cls).items() if not is_slot(cls, name, value)}
+    body = {name: attributes.pop(name) for name in NEEDED_AT_CREATION if name in attributes}
+    body["__qualname__"] = cls.__qualname__
+    if "__dict__" in attributes:  # a property, which cannot be assigned later
+        body["__dict__"] = attributes.pop("__dict__")
+    if LAZY_ANNOTATIONS:
+        for name in "__annotate__", "__annotate_func__", "__annotations_cache__":
+            attributes.pop(name, None)
+        attributes["__annotations__"] = read_annotations(cls)
+    virtual_subclasses = []
+    if attributes.pop("_abc_impl", None) is not None:
+        virtual_subclasses = [reference() for reference in getattr(abc, "_get_dump")(cls)[0]]
+    copied_bases = [base for base in cls.__mro__[1:] if is_copied(base)]
+    arguments = (internals._get_or_create_tracker_id(cls), type(cls), find_creator(cls), cls.__name__, cls.__bases__,
+                 body, copied_bases)
+    return witan_make_class, arguments, (attributes, virtual_subclasses), None, None, witan_fill_class
+
+
+# --- the members of an enum that is being copied ---
+
+
+def witan_make_member(cls: Any, name: str | None, flags: int | None, arguments: tuple[Any, ...]) -> Any:
+    if "_member_map_" in vars(cls):  # the class is complete, so it has the member
+        return cls._member_map_[name] if flags is None else cls(flags)
+    base = native_base(cls)
+    member = base.__new__(cls, *arguments)
+    if base.__init__ is not object.__init__:
+        base.__init__(member, *arguments)
+    vars(member)["_name_"] = name  # for its hash
+    return member
+
+
+def witan_fill_member(member: Any, state: tuple[dict[str, Any], dict[str, Any]]) -> None:
+    attributes, slots = state
+    vars(member).update(attributes)
+    for name, value in slots.items():
+        object.__setattr__(member, name, value)
+
+
+def native_arguments(member: Any) -> Any:
+    """What the member's built-in type, such as int or date, needs to make an equal instance."""
+    base = native_base(type(member))
+    if base is object:
+        return ()
+    if hasattr(base, "__getnewargs__"):
+        return base.__getnewargs__(member)
+    if base.__reduce__ is object.__reduce__:
+        return (base(member),)
+    return base.__reduce__(member)[1]
+
+
+def reduce_member(member: Any) -> Reduction:
+    cls = type(member)
+    flags = member._value_ if isinstance(member, enum.Flag) else None  # a combination is not found by name
+    slots = {name: getattr(member, name) for name in getattr(copyreg, "_slotnames")(cls) if hasattr(member, name)}
+    arguments = cls, member._name_, flags, native_arguments(member)
+    return witan_make_member, arguments, (dict(vars(member)), slots), None, None, witan_fill_member
+
+
+# --- what classes contain, and pickle refuses or stores by name ---
+
+
+def witan_make_cached(function: Callable[..., Any], parameters: dict[str, Any]) -> Any:
+    return functools.lru_cache(**parameters)(function)
+
+
+def witan_make_alias(name: str, module: str, parameters: str, value: list[Any]) -> Any:
+    """Only a `type` statement can make an alias that contains itself. `value` is filled later."""
+    names = {"__name__": module, "witan_value": value}
+    exec(f"type {name}{parameters} = witan_value[0]", names)
+    return names[name]
+
+
+def witan_fill_alias(alias: Any, state: tuple[list[Any], Any]) -> None:
+    state[0].append(state[1])
+
+
+def reduce_alias(alias: Any) -> Reduction:
+    prefixes = {"ParamSpec": "**", "TypeVarTuple": "*"}
+    names = ", ".join(prefixes.get(type(item).__name__, "") + item.__name__ for item in alias.__type_params__)
+    value: list[Any] = []
+    try:
+        state = value, alias.__value__
+    except NameError:  # it names what only a type checker imports
+        state = value, Any
+    arguments = alias.__name__, alias.__module__, f"[{names}]" if names else "", value
+    return witan_make_alias, arguments, state, None, None, witan_fill_alias
+
+
+def reduce_cached_function(function: Any) -> Reduction:
+    attributes = {name: value for name, value in vars(function).items()
+                  if name not in ("cache_parameters", "__annotate__")}
+    return witan_make_cached, (function.__wrapped__, function.cache_parameters()), attributes
+
+
+def reduce_method_wrapper(value: Any) -> Reduction:
+    return type(value), (value.func,), {name: item for name, item in vars(value).items() if name != "lock"}
+
+
+def reduce_forward_reference(value: Any) -> Reduction:
+    """Without the name spaces that it has captured."""
+    keywords = {"module": value.__forward_module__, "is_class": value.__forward_is_class__}
+    return functools.partial(type(value), **keywords), (value.__forward_arg__,)
+
+
+def reduce_by_name(value: Any) -> Reduction:
+    return type(value), (value.__name__,)
+
+
+def reduce_weak_dictionary(value: Any) -> Reduction:
+    return type(value), (), None, None, iter(dict(value).items())
+
+
+REDUCERS: dict[Any, Callable[[Any], Reduction]] = {
+    functools.cached_property: reduce_method_wrapper,
+    functools.partialmethod: reduce_method_wrapper,
+    weakref.WeakKeyDictionary: reduce_weak_dictionary,  # functools.singledispatch has one
+    weakref.WeakValueDictionary: reduce_weak_dictionary,
+}
+if LAZY_ANNOTATIONS:
+    REDUCERS[typing.ForwardRef] = reduce_forward_reference
+# These are for values that cannot be imported. Older versions of Python lack some of the types.
+REDUCERS_OF_NAMED: dict[Any, Callable[[Any], Reduction]] = {
+    CACHED_FUNCTION: reduce_cached_function,
+    typing.NewType: lambda value: (typing.NewType, (value.__name__, value.__supertype__), vars(value)),
+    getattr(typing, "ParamSpec", None): reduce_by_name,
+    getattr(typing, "TypeVarTuple", None): reduce_by_name,
+    getattr(typing, "TypeAliasType", None): reduce_alias,
+}
+# Pickles name these functions, whose module has another name on the worker.
+HELPERS: tuple[Any, ...] = (witan_make_class, witan_fill_class, witan_make_member, witan_fill_member, witan_make_cached,
+                            witan_make_alias, witan_fill_alias)
+
+
+def with_evaluated_annotations(function: FunctionType) -> FunctionType:
+    copy = FunctionType(function.__code__, function.__globals__, function.__name__, function.__defaults__,
+                        function.__closure__)
+    for name in "__module__", "__qualname__", "__doc__", "__kwdefaults__", "__dict__":
+        setattr(copy, name, getattr(function, name))
+    copy.__annotations__ = read_annotations(function)
+    return copy
+
+
+class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    def __init__(self, out: typing.IO[bytes]) -> None:
+        super().__init__(out)
+        self._copied_enums: set[type] = set()
+
+    def reducer_override(self, value: Any) -> Any:
+        kind = type(value)
+        if issubclass(kind, type) and is_copied(value):
+            if issubclass(kind, enum.EnumMeta):
+                self._copied_enums.add(value)
+            return reduce_class(value)
+        if issubclass(kind, enum.Enum) and kind in self._copied_enums:
+            return reduce_member(value)
+        if kind.__module__ == "dataclasses":
+            # It compares its markers by identity. With a copy, as from cloudpickle 2.2.0, a class has no fields.
+            for name, marker in vars(sys.modules["dataclasses"]).items():
+                if marker is value:
+                    return getattr, (sys.modules["dataclasses"], name)
+        if type(kind) is type or type(kind) is abc.ABCMeta:  # another metaclass may make its classes unhashable
+            if kind in REDUCERS:
+                return REDUCERS[kind](value)
+            if kind in REDUCERS_OF_NAMED and not is_importable(value):
+                return REDUCERS_OF_NAMED[kind](value)
+        reduce = getattr(super(), "reducer_override", None)  # absent on PyPy
+        try:
+            return reduce(value) if reduce else NotImplemented
+        except NameError:
+            if kind is not FunctionType or not reduce:
+                raise
+            return reduce(with_evaluated_annotations(value))
