@@ -95,10 +95,13 @@ static void describe_instances(struct aws *a, struct poller *poller)
 #define INSTANCE "DescribeInstancesResponse/reservationSet/item/instancesSet/item/"
 	struct fetch_request request = fetch_request_make("POST", "", API_TIMEOUT_MS);
 	uint32_t filter_count = 1;
+	char size[32];
 
-	url_begin(&a->body, "Action=DescribeInstances&Version=2016-11-15&MaxResults=1000"
-			    "&Filter.1.Name=instance-state-name"
-			    "&Filter.1.Value.1=pending&Filter.1.Value.2=running");
+	(void)snprintf(size, sizeof(size), "&MaxResults=%u", poller_page_size(poller, 1000));
+	url_begin(&a->body, "Action=DescribeInstances&Version=2016-11-15");
+	url_add(&a->body, size);
+	url_add(&a->body, "&Filter.1.Name=instance-state-name"
+			  "&Filter.1.Value.1=pending&Filter.1.Value.2=running");
 	add_tag_filters(&a->body, a->config->aws_tags, &filter_count);
 	if (a->schedulers_only)
 		add_tag_filters(&a->body, a->config->aws_scheduler_tag, &filter_count);
@@ -371,6 +374,10 @@ static void handle_api_response(struct aws *a, struct poller *poller,
 	}
 	if (response->err == OK && response->status == 200) {
 		finish_page(a, poller, values[FIELD_NEXT_TOKEN]);
+		return;
+	}
+	if (a->action == AWS_DESCRIBE_INSTANCES && poller_try_smaller_page(poller, response)) {
+		send_action(a, poller);
 		return;
 	}
 	poller_retry_after(poller, values[FIELD_RETRY_AFTER]);

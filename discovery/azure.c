@@ -31,8 +31,10 @@ struct azure {
 	bool is_listing; /* the request in progress is for a list, not for `identity` */
 	enum azure_set set;
 	/* A Flexible scale set has no interface list and returns 404. Its VMs are listed first,
-	 * and then matched by name among all interfaces of the resource group. */
+	 * and then matched by name among all interfaces of the resource group. An empty or missing
+	 * set returns 404 too, so if nothing matches, the set itself is requested. */
 	bool flexible[SET_COUNT];
+	bool is_checking_set;                /* that request is in progress */
 	bool has_vm_names;                   /* this set's VM list has ended or failed */
 	struct buffer vm_names;              /* each followed by a slash */
 	uint32_t found_count;                /* interfaces matched for this set in this poll */
@@ -88,7 +90,10 @@ static void build_list_url(struct azure *a)
 
 	url_begin(url, a->config->azure_endpoint);
 	add_resource_group_id(a);
-	if (is_listing_vms(a)) {
+	if (a->is_checking_set) {
+		add_scale_set_path(a);
+		url_add(url, "?api-version=2022-08-01");
+	} else if (is_listing_vms(a)) {
 		url_add(url, "/providers/Microsoft.Compute/virtualMachines?api-version=2022-08-01"
 			     "&$filter=%27virtualMachineScaleSet/id%27%20eq%20%27");
 		add_resource_group_id(a);
@@ -241,9 +246,23 @@ static void begin_set(struct azure *a, struct poller *poller, enum azure_set set
 	a->set = set;
 	a->found_count = 0;
 	a->has_vm_names = false;
+	a->is_checking_set = false;
 	buffer_clear(&a->vm_names);
 	a->next_link[0] = '\0';
 	request_next(a, poller);
+}
+
+static void finish_set(struct azure *a, struct poller *poller)
+{
+	if (a->set == SET_SCHEDULERS) {
+		begin_set(a, poller, SET_ALL);
+		return;
+	}
+	if (a->found_count == 0 && !scale_set(a)[0]) /* not even this node matched */
+		poller_mark_incomplete(poller,
+				       "no network interface matches azure_tags; interfaces do not "
+				       "inherit the tags of their VM");
+	poller_finish(poller);
 }
 
 static void finish_list(struct azure *a, struct poller *poller)
@@ -253,19 +272,26 @@ static void finish_list(struct azure *a, struct poller *poller)
 		a->next_link[0] = '\0';
 		request_next(a, poller);
 	} else if (a->flexible[a->set] && a->found_count == 0) {
-		a->flexible[a->set] = false;
-		poller_fail(poller,
-			    "resource group %s has no scale set %s, or the scale set has no VMs",
-			    a->identity.resource_group, scale_set(a));
-	} else if (a->set == SET_SCHEDULERS) {
-		begin_set(a, poller, SET_ALL);
+		a->flexible[a->set] = false; /* it may be a Uniform set that grows again */
+		a->is_checking_set = true;
+		request_next(a, poller);
 	} else {
-		if (a->found_count == 0 && !scale_set(a)[0]) /* not even this node matched */
-			poller_mark_incomplete(
-				poller,
-				"no network interface matches azure_tags; interfaces do not "
-				"inherit the tags of their VM");
+		finish_set(a, poller);
+	}
+}
+
+/* A missing set fails the poll, unless the schedulers have been listed already. */
+static void handle_missing_set(struct azure *a, struct poller *poller)
+{
+	char error[FETCH_ERROR_MAX];
+
+	snprintf(error, sizeof(error), "resource group %s has no scale set %s",
+		 a->identity.resource_group, scale_set(a));
+	if (a->set == SET_ALL && a->config->azure_scheduler_scale_set[0]) {
+		poller_mark_incomplete(poller, "%s", error);
 		poller_finish(poller);
+	} else {
+		poller_fail(poller, "%s", error);
 	}
 }
 
@@ -311,13 +337,21 @@ static void handle_list_error(struct azure *a, struct poller *poller,
 	while (fetch_response_next(response, &value))
 		if (value.path_index == FIELD_RETRY_AFTER)
 			poller_retry_after(poller, value.text);
-	if (response->status == 404 && is_uniform(a)) {
+	if (response->status == 404 && a->is_checking_set) {
+		handle_missing_set(a, poller);
+	} else if (response->status == 404 && is_uniform(a)) {
 		a->flexible[a->set] = true;
 		a->next_link[0] = '\0';
 		request_next(a, poller);
 	} else if ((response->status == 429 || response->status == 503) &&
 		   poller_try_backoff(poller)) {
 		request_next(a, poller);
+	} else if (a->is_checking_set) {
+		poller_mark_incomplete(
+			poller,
+			"scale set %s is empty or missing, and cannot be read: HTTP %u %.*s",
+			scale_set(a), response->status, BYTES_ARG(code));
+		finish_set(a, poller);
 	} else if (is_listing_vms(a)) {
 		poller_mark_incomplete(poller,
 				       "cannot list the VMs attached to scale set %s: HTTP %u %.*s",
@@ -353,6 +387,8 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 			request_next(a, poller);
 	} else if (response->err != OK) {
 		poller_fail_response(poller, a->config->azure_endpoint, response);
+	} else if (response->status == 200 && a->is_checking_set) {
+		finish_set(a, poller);
 	} else if (response->status == 200) {
 		handle_page(a, poller, response);
 	} else if (response->status == 401 && access_token_invalidate(&a->identity.token)) {

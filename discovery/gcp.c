@@ -35,7 +35,8 @@ static bool is_aggregated(const struct gcp *g)
 /* The aggregated list groups instances by zone, so they are nested deeper than in a zonal list. */
 #define INSTANCE_PATHS(at)                                                                         \
 	at, at "/status", at "/networkInterfaces/[]/networkIP",                                    \
-		at "/networkInterfaces/[]/ipv6Address"
+		at "/networkInterfaces/[]/ipv6Address",                                            \
+		at "/networkInterfaces/[]/ipv6AccessConfigs/[]/externalIpv6"
 #define OTHER_PATHS                                                                                \
 	"nextPageToken", "items/{}/warning", "items/{}/warning/code", "items/{}/warning/message",  \
 		"error/errors/[]/reason", "error/details/[]/reason", "error/message",              \
@@ -45,6 +46,7 @@ enum {
 	FIELD_STATUS,
 	FIELD_IP,
 	FIELD_IPV6,
+	FIELD_EXTERNAL_IPV6, /* the interface's own address, in a subnet with external access */
 	FIELD_PAGE_TOKEN,
 	FIELD_WARNING,
 	FIELD_WARNING_CODE,
@@ -74,9 +76,10 @@ static void add_filter(struct gcp *g)
 }
 
 /* Request only the fields that are used: a full instance resource is 8 KiB. */
-static void build_list_url(struct gcp *g)
+static void build_list_url(struct gcp *g, uint32_t page_size)
 {
 	struct url_builder *url = &g->url;
+	char size[32];
 
 	url_begin(url, g->config->gcp_endpoint);
 	url_add_escaped(url, "/compute/v1/projects/", bytes_str(g->identity.project));
@@ -88,9 +91,11 @@ static void build_list_url(struct gcp *g)
 		url_add_escaped(url, "/zones/", g->zone);
 		url_add(url, "/instances?fields=nextPageToken,items");
 	}
-	url_add(url, "(status,networkInterfaces(networkIP,ipv6Address)");
+	url_add(url,
+		"(status,networkInterfaces(networkIP,ipv6Address,ipv6AccessConfigs/externalIpv6)");
 	url_add(url, g->config->gcp_scheduler_label[0] ? ",labels)" : ")");
-	url_add(url, "&maxResults=500");
+	snprintf(size, sizeof(size), "&maxResults=%u", page_size);
+	url_add(url, size);
 	add_filter(g);
 	if (g->page_token[0])
 		url_add_escaped(url, "&pageToken=", bytes_str(g->page_token));
@@ -112,7 +117,7 @@ static void request_list(struct gcp *g, struct poller *poller)
 			 BYTES_ARG(name));
 		fetch_request_add_path(&request, label);
 	}
-	build_list_url(g);
+	build_list_url(g, poller_page_size(poller, 500));
 	request.url = url_end(&g->url);
 	if (request.url)
 		poller_request(poller, &request);
@@ -178,7 +183,8 @@ static void report_entry(struct gcp *g, struct poller *poller, const struct list
 
 	g->none_found = g->none_found && !entry->running;
 	while (entry->running && fetch_response_next(&values, &value) && !starts_entry(&value))
-		if (value.path_index == FIELD_IP || value.path_index == FIELD_IPV6)
+		if (value.path_index == FIELD_IP || value.path_index == FIELD_IPV6 ||
+		    value.path_index == FIELD_EXTERNAL_IPV6)
 			poller_add_address(poller, value.text, entry->roles);
 	if (entry->warning_code.len > 0 &&
 	    !bytes_equal(entry->warning_code, BYTES("NO_RESULTS_ON_PAGE")))
@@ -231,6 +237,7 @@ enum error_kind {
 	ERROR_API_DISABLED,
 	ERROR_SCOPE,
 	ERROR_RATE_LIMIT,
+	ERROR_LOCATION,
 	ERROR_PERMISSION,
 	ERROR_OTHER
 };
@@ -249,6 +256,7 @@ static enum error_kind classify_error(struct bytes reason)
 		{"userRateLimitExceeded", ERROR_RATE_LIMIT},
 		{"quotaExceeded", ERROR_RATE_LIMIT},
 		{"RATE_LIMIT_EXCEEDED", ERROR_RATE_LIMIT},
+		{"LOCATION_POLICY_VIOLATED", ERROR_LOCATION},
 		{"forbidden", ERROR_PERMISSION},
 		{"IAM_PERMISSION_DENIED", ERROR_PERMISSION},
 	};
@@ -278,7 +286,8 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 		snprintf(error, FETCH_ERROR_MAX,
 			 "the access scopes of this machine lack compute.readonly: stop it, "
 			 "run `gcloud compute instances set-service-account NAME "
-			 "--scopes=compute-ro`, then start it");
+			 "--scopes=default,compute-ro`, then start it. That replaces its scopes, "
+			 "so name its present ones if they are not the default");
 		return;
 	case ERROR_PERMISSION:
 		snprintf(error, FETCH_ERROR_MAX,
@@ -287,6 +296,7 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 			 project);
 		return;
 	case ERROR_RATE_LIMIT:
+	case ERROR_LOCATION:
 	case ERROR_OTHER:
 		break;
 	}
@@ -294,12 +304,16 @@ static void format_error(const struct gcp *g, enum error_kind kind, uint32_t sta
 		 message.len > 0 ? ": " : "", BYTES_ARG(message));
 }
 
+/* Whether a zone is down, does not exist, or is closed to the project. */
+static bool is_zone_error(uint32_t status, enum error_kind kind)
+{
+	return status >= 500 || status == 400 || status == 404 || kind == ERROR_LOCATION;
+}
+
 static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch_response *response)
 {
-	/* If one of several zones is down or does not exist (400 or 404), continue with the others. */
-	bool skip = strchr(g->config->gcp_zones, ',') &&
-		    (response->status >= 500 || response->status == 400 || response->status == 404),
-	     retryable;
+	const bool has_several_zones = strchr(g->config->gcp_zones, ',');
+	bool retryable;
 	enum error_kind kind = ERROR_OTHER;
 	const struct bytes message = fetch_response_find(response, FIELD_MESSAGE);
 	char error[FETCH_ERROR_MAX];
@@ -315,7 +329,7 @@ static void handle_list_error(struct gcp *g, struct poller *poller, struct fetch
 	retryable = response->status == 429 || response->status == 503 ||
 		    (response->status == 403 && kind == ERROR_RATE_LIMIT);
 	format_error(g, kind, response->status, message, error);
-	if (skip) {
+	if (has_several_zones && is_zone_error(response->status, kind)) {
 		poller_mark_incomplete(poller, "%.*s: %s", BYTES_ARG(g->zone), error);
 		next_zone(g, poller);
 	} else if (retryable && poller_try_backoff(poller)) {
@@ -346,6 +360,8 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 	if (!g->is_listing) {
 		if (gcp_identity_handle_response(&g->identity, poller, response))
 			request_next(g, poller);
+	} else if (poller_try_smaller_page(poller, response)) {
+		request_next(g, poller);
 	} else if (response->err != OK) {
 		poller_fail_response(poller, g->config->gcp_endpoint, response);
 	} else if (response->status == 200) {

@@ -131,7 +131,8 @@ static void request_page(struct kubernetes *k, struct poller *poller)
 	struct fetch_request request;
 
 	build_list_url(k);
-	(void)snprintf(limit, sizeof(limit), "limit=%u", sources[k->source].page_limit);
+	(void)snprintf(limit, sizeof(limit), "limit=%u",
+		       poller_page_size(poller, sources[k->source].page_limit));
 	url_add(&k->url, limit);
 	if (k->continue_token[0])
 		url_add_escaped(&k->url, "&continue=", bytes_str(k->continue_token));
@@ -399,6 +400,10 @@ static void handle_response(void *context, struct poller *poller, struct fetch_r
 
 	if (!k->namespace_name[0]) {
 		handle_namespace_file(k, poller, response);
+		return;
+	}
+	if (poller_try_smaller_page(poller, response)) {
+		request_page(k, poller);
 		return;
 	}
 	if (response->err != OK) {

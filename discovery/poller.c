@@ -28,6 +28,8 @@
 #define INTERVAL_PER_NODE_MS 1000u
 #define INTERVAL_MAX_MS      3600000u /* cap on the interval that results */
 #define RETRIES_MAX          6u       /* per throttled request */
+#define PAGE_SIZE_MIN        5u       /* EC2 refuses less */
+#define PAGE_HALVINGS_MAX    8u       /* enough to get there from 1,000 */
 #define RETRY_INITIAL_MS     2000u
 #define RETRY_AFTER_MAX_MS   600000u  /* cap on a delay that the API requests */
 #define GRACE_US             5000000u /* added to a request's own timeout */
@@ -244,6 +246,19 @@ bool poller_try_backoff(struct poller *poller)
 	poller_delay(poller, (uint32_t)backoff_jitter(&poller->rng, RETRY_INITIAL_MS)
 				     << poller->retries);
 	poller->retries++;
+	return true;
+}
+
+uint32_t poller_page_size(const struct poller *poller, uint32_t largest)
+{
+	return MAX(largest >> poller->page_halvings, PAGE_SIZE_MIN);
+}
+
+bool poller_try_smaller_page(struct poller *poller, const struct fetch_response *response)
+{
+	if (response->err != ERR_TOO_BIG || poller->page_halvings == PAGE_HALVINGS_MAX)
+		return false;
+	poller->page_halvings++;
 	return true;
 }
 

@@ -56,6 +56,7 @@ struct poller {
 	uint64_t token;            /* of the latest request; the upper 32 bits name the poller */
 	uint64_t watch_token;      /* WAITING: the active watch; 0 if there is none */
 	bool watch_forbidden;      /* a watch got HTTP 403 */
+	uint32_t page_halvings;    /* how often a page was too large, since the node started */
 	uint32_t request_count;    /* in this poll */
 	uint64_t last_response_us; /* end of the last successful poll */
 	struct addr_sample known[POLLER_KIND_COUNT], incoming[POLLER_KIND_COUNT];
@@ -110,3 +111,7 @@ void poller_retry_after(struct poller *poller, struct bytes seconds);
 /* Call when a request was throttled. If true, send it again; it is delayed with exponential
  * backoff. If false, the retries are exhausted and the caller should fail the poll. */
 bool poller_try_backoff(struct poller *poller);
+/* The number of items to ask for in a page: `largest`, unless pages have been too large. */
+uint32_t poller_page_size(const struct poller *poller, uint32_t largest);
+/* If true, `response` was too large and the page size has been halved: request the page again. */
+bool poller_try_smaller_page(struct poller *poller, const struct fetch_response *response);

@@ -51,6 +51,8 @@ struct aws_environment aws_environment_read(const struct config *config,
 		.secret_access_key = env_or_empty(get_env, "AWS_SECRET_ACCESS_KEY"),
 		.session_token = env_or_empty(get_env, "AWS_SESSION_TOKEN"),
 		.role_arn = env_or_empty(get_env, "AWS_ROLE_ARN"),
+		.role_session_name = env_or_empty(get_env, "AWS_ROLE_SESSION_NAME"),
+		.ca_bundle = env_or_empty(get_env, "AWS_CA_BUNDLE"),
 		.web_identity_token_file = env_or_empty(get_env, "AWS_WEB_IDENTITY_TOKEN_FILE"),
 		.container_relative_uri =
 			env_or_empty(get_env, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),

@@ -15,6 +15,8 @@ struct aws_environment {
 	/* From the standard AWS environment variables. */
 	const char *access_key_id, *secret_access_key, *session_token;
 	const char *role_arn, *web_identity_token_file;
+	const char *role_session_name;      /* AWS_ROLE_SESSION_NAME */
+	const char *ca_bundle;              /* AWS_CA_BUNDLE, for the APIs but not for metadata */
 	const char *container_relative_uri; /* AWS_CONTAINER_CREDENTIALS_RELATIVE_URI */
 	const char *container_full_uri;     /* AWS_CONTAINER_CREDENTIALS_FULL_URI */
 	const char *container_token;        /* AWS_CONTAINER_AUTHORIZATION_TOKEN */

@@ -173,6 +173,7 @@ bool aws_identity_sign(struct aws_identity *a, enum aws_api api, const char *hea
 	url_add(&a->body, a->session_token);
 	request->headers = url_end(&a->body);
 	request->url = endpoint_url(a, api, &a->url);
+	request->ca_file = a->config->ca_bundle;
 	request->sigv4 = a->sigv4;
 	request->access_key = a->access_key_id;
 	request->secret_key = a->secret_access_key;
@@ -338,18 +339,21 @@ static void assume_role_with_web_identity(struct aws_identity *a, const struct a
 {
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
+	const char *session = a->config->role_session_name;
 
-	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
-			    "&RoleSessionName=witan");
+	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15");
+	url_add_escaped(&a->body, "&RoleSessionName=", bytes_str(session[0] ? session : "witan"));
 	url_add_escaped(&a->body, "&RoleArn=", bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
 	request.url = endpoint_url(a, AWS_API_STS, &a->url);
 	if (!request.url || a->body.overflowed) {
-		fail(caller, "AWS_ROLE_ARN or the STS endpoint URL is too long");
+		fail(caller,
+		     "AWS_ROLE_ARN, AWS_ROLE_SESSION_NAME or the STS endpoint URL is too long");
 		return;
 	}
 	request.headers = "Content-Type: application/x-www-form-urlencoded";
 	request.body = buffer_bytes(&a->body.text);
+	request.ca_file = a->config->ca_bundle;
 	request.file = a->config->web_identity_token_file;
 	request.file_use = FETCH_FILE_IN_BODY;
 	request.format = FETCH_XML;

@@ -40,6 +40,8 @@ static struct aws_config config(void)
 		.environment.secret_access_key = "secret",
 		.environment.session_token = "",
 		.environment.role_arn = "",
+		.environment.role_session_name = "",
+		.environment.ca_bundle = "",
 		.environment.web_identity_token_file = "",
 		.environment.container_relative_uri = "",
 		.environment.container_full_uri = "",

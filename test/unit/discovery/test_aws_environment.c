@@ -102,6 +102,32 @@ static void token_paths_may_be_relative(void **state)
 	assert_string_equal(c.asked.file, "pod/token");
 }
 
+static void ca_bundle_applies_to_apis_but_not_to_metadata(void **state)
+{
+	(void)state;
+	START(KEY, REGION, "AWS_CA_BUNDLE=/ca.pem");
+	assert_string_equal(c.asked.ca_file, "/ca.pem");
+	START(WEB_IDENTITY, REGION, "AWS_CA_BUNDLE=/ca.pem");
+	assert_string_equal(c.asked.ca_file, "/ca.pem");
+	START(REGION, "AWS_CONTAINER_CREDENTIALS_FULL_URI=https://agent.test",
+	      "AWS_CA_BUNDLE=/ca.pem");
+	assert_string_equal(c.asked.ca_file, "");
+}
+
+static bool body_has(const char *text)
+{
+	return memmem(c.asked.body.data, c.asked.body.len, text, strlen(text));
+}
+
+static void role_session_can_be_named(void **state)
+{
+	(void)state;
+	START(WEB_IDENTITY, REGION);
+	assert_true(body_has("&RoleSessionName=witan&"));
+	START(WEB_IDENTITY, REGION, "AWS_ROLE_SESSION_NAME=ops+a@b");
+	assert_true(body_has("&RoleSessionName=ops%2Ba%40b&"));
+}
+
 static void disabled_metadata_is_never_requested(void **state)
 {
 	(void)state;
@@ -165,6 +191,8 @@ int main(void)
 		TEST(dual_stack_and_fips_select_the_host),
 		TEST(each_service_can_have_its_own_url),
 		TEST(token_paths_may_be_relative),
+		TEST(ca_bundle_applies_to_apis_but_not_to_metadata),
+		TEST(role_session_can_be_named),
 		TEST(disabled_metadata_is_never_requested),
 		TEST(ignored_profile_warns_once),
 		TEST(metadata_without_tokens_is_explained),

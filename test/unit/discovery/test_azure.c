@@ -339,8 +339,9 @@ static void machines_of_a_flexible_scale_set_are_told_by_their_names(void **stat
 	answer_vm_list(200, "none");
 	asked(PLAIN);
 	answer(200, "", "none");
-	assert_true(cloudy_logged(
-		&c, "resource group builds has no scale set pool, or the scale set has no VMs"));
+	assert_true(cloudy_wait(&c, 2 * SECOND));
+	answer(404, "", "404-set");
+	assert_true(cloudy_logged(&c, "resource group builds has no scale set pool"));
 	assert_true(cloudy_wait(&c, 61 * SECOND));
 	asked(SET("pool"));
 }

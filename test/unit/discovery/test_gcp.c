@@ -257,7 +257,8 @@ static void machines_that_run_or_are_about_to_are_given(void **state)
 	begin_list();
 	assert_string_equal(c.asked.url,
 			    API "zones/europe-west1-b/instances?fields=nextPageToken,items(status,"
-				"networkInterfaces(networkIP,ipv6Address))&maxResults=500"
+				"networkInterfaces(networkIP,ipv6Address,"
+				"ipv6AccessConfigs/externalIpv6))&maxResults=500"
 				"&filter=(labels.cluster%3D%22builds%22)");
 	answer(200, "", "instances.json");
 	assert_true(cloudy_wait(&c, 2 * SECOND));
@@ -297,7 +298,7 @@ static void schedulers_are_told_by_a_label_of_their_own(void **state)
 	SET_TEXT(config.gcp_scheduler_label, "tier=scheduler");
 	SET_TEXT(config.gcp_zones, "europe-west1-b");
 	begin_list();
-	assert_true(asks("(networkIP,ipv6Address),labels)"));
+	assert_true(asks("/externalIpv6),labels)"));
 	answer(200, "", "instances-labels.json");
 	assert_true(given(132, 2));
 	assert_true(given(132, 3));
