@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""bundle.py SDK TREE: add the libraries that TREE's programs need, with their licences.
+"""bundle.py SDK TREE SOURCE_ARCHIVE: add the libraries that TREE's programs need, with their licences.
 
 Each library gets a private name, such as libwitan-uv.so.1. A user's LD_LIBRARY_PATH then cannot replace it, and
-the host's NSS modules and libpmix do not get it in place of a library that they ask for.
+the host's NSS modules and libpmix do not get it in place of a library that they ask for. SOURCE_ARCHIVE is the
+name that LIBRARIES.md gives for the sources.
 """
 import json
 import re
@@ -11,6 +12,8 @@ import subprocess
 import sys
 from dataclasses import dataclass
 from pathlib import Path
+
+import sources
 
 OLDEST_GLIBC = (2, 28)
 GLIBC = {"ld-linux-x86-64.so.2", "libc.so.6", "libdl.so.2", "libm.so.6", "libpthread.so.0", "librt.so.1",
@@ -31,6 +34,15 @@ Where there is a choice, witan uses a library under the LGPL. You may replace an
 
 | File | Package | Version | Licence | From |
 |---|---|---|---|---|
+"""
+SOURCES_INTRODUCTION = """
+## Sources
+
+`{}` has the source of each library under the LGPL, with the recipe and patches
+that built it. Get it where you got this archive or RPM; whoever passes those on must supply it too.
+
+| Package | Origin of the source | SHA-256 |
+|---|---|---|
 """
 
 
@@ -100,7 +112,18 @@ def copy_libraries(sdk: Path, tree: Path) -> dict[str, Package]:
     return copied
 
 
-def write_notices(libraries: dict[str, Package], docs: Path) -> None:
+def find_sources(libraries: dict[str, Package]) -> list[sources.Source]:
+    """Those that a distributor must supply."""
+    found = []
+    for name, package in sorted({package.name: package for package in libraries.values()}.items()):
+        if "GPL" in package.licence:
+            if package.recipe is None:
+                sys.exit(f"{name} is under the {package.licence}, but has no recipe that names its source")
+            found += sources.read_recipe(name, package.recipe)
+    return found
+
+
+def write_notices(libraries: dict[str, Package], docs: Path, source_archive: str) -> None:
     text = INTRODUCTION
     for file, package in sorted(libraries.items()):
         cells = file, package.name, package.version, package.licence, package.origin
@@ -113,14 +136,19 @@ def write_notices(libraries: dict[str, Package], docs: Path) -> None:
     # Several packages have only one of the texts that their licence refers to.
     for name in "GPL-2", "GPL-3", "LGPL-2.1", "LGPL-3":
         shutil.copyfile(f"/usr/share/common-licenses/{name}", docs / "licenses" / name)
+    needed = find_sources(libraries)
+    sources.write_list(needed, docs)
+    text += SOURCES_INTRODUCTION.format(source_archive)
+    for source in needed:
+        text += f"| {source.package} | {source.urls[0]} | {source.sha256} |\n"
     (docs / "LIBRARIES.md").write_text(text)
 
 
-def main(sdk: Path, tree: Path) -> None:
+def main(sdk: Path, tree: Path, source_archive: str) -> None:
     libraries = {private_name(soname): package for soname, package in copy_libraries(sdk, tree).items()}
     libraries["(inline functions only)"] = find_package(sdk, "libmsgpack-c.so")
-    write_notices(libraries, tree / "share/doc/witan")
+    write_notices(libraries, tree / "share/doc/witan", source_archive)
 
 
 if __name__ == "__main__":
-    main(*map(Path, sys.argv[1:]))
+    main(Path(sys.argv[1]), Path(sys.argv[2]), sys.argv[3])

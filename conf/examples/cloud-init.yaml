@@ -24,7 +24,12 @@ runcmd:
     package=/var/cache/witan-package.deb
     curl --fail --silent --show-error --location --retry 10 --retry-connrefused --output $package '@URL@'
     echo "@SHA256@  $package" | sha256sum --check
-    apt-get update -q
+    # Another apt may be running at boot, and the lock timeout below does not cover the package lists.
+    for try in $(seq 60); do
+      apt-get update -q && break
+      [ "$try" -lt 60 ]
+      sleep 5
+    done
     DEBIAN_FRONTEND=noninteractive apt-get install -qy -o DPkg::Lock::Timeout=300 $package
     chgrp witan /etc/witan/invite
     chmod 640 /etc/witan/invite

@@ -8,6 +8,15 @@ apt_install() {
 	apt-get install -qy --reinstall --no-remove -o DPkg::Lock::Timeout=300 "$@"
 }
 
+# Another apt may be running, and the timeout above does not cover the lock of the package lists.
+apt_update() {
+	for _ in $(seq 12); do
+		apt-get update -q && return
+		sleep 5
+	done
+	return 1
+}
+
 exec 9>/run/witan-role.lock
 chmod 600 /run/witan-role.lock
 flock 9 # against another run of the playbook
@@ -20,7 +29,7 @@ case $package in
 	if ! apt_install "$@"; then
 		# An earlier run was interrupted, or the machine has no current package lists.
 		dpkg --configure --pending
-		apt-get update -q
+		apt_update
 		apt_install "$@"
 	fi
 	;;

@@ -5,6 +5,8 @@ role=$1
 shift
 
 printf '5.9\n%s\n' "$(uname -r)" | sort --version-sort --check=quiet || echo old-kernel
+systemd=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
+[ "${systemd:-0}" -ge 247 ] || echo old-systemd
 
 # Any trace of a cluster counts, since it must prevent the creation of another.
 for candidate in scheduler worker member; do

@@ -19,6 +19,11 @@
     msg: A node needs Linux 5.9 or later.
   when: "'old-kernel' in witan_state"
 
+- name: Refuse an old systemd
+  ansible.builtin.fail:
+    msg: A node needs systemd 247 or later.
+  when: "'old-systemd' in witan_state"
+
 - name: Refuse a node that was set up differently
   ansible.builtin.fail:
     msg: >-
