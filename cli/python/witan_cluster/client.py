@@ -120,7 +120,7 @@ class Client:
         return result
 
     def job(self, job_id: str) -> Job:
-        """An existing job, by its id, a unique prefix, or ID.INDEX for an array element."""
+        """An existing job, by its id, a unique prefix, its number as in "n123", or ID.INDEX for an array element."""
         return Job(self._transport, job_id)
 
     def jobs(self, **filters: Any) -> Iterator[dict[str, Any]]:
