@@ -35,7 +35,10 @@ class Point(typing.NamedTuple):
     y: UserId = UserId(7)
 
     def norm(self):
-        return self.x + self.y
+        return self.x + self.y - ORIGIN.x
+
+
+ORIGIN = Point(0)
 
 
 @case(Point(5))
@@ -172,6 +175,23 @@ def frozen_dataclass(options):
             dataclasses.fields(options)[1].metadata["unit"])
 
 
+@dataclasses.dataclass(frozen=True)
+class Unit:
+    name: str
+
+    def factor(self):
+        return FACTORS[self]
+
+
+FACTORS = {Unit("km"): 1000}
+Unit.METRIC = {Unit("km")}
+
+
+@case(Unit("km"))
+def class_with_its_own_instances(unit):
+    return unit.factor(), unit in Unit.METRIC
+
+
 class Compact:
     __slots__ = "shown", "__hidden", "__weakref__"
 
@@ -253,6 +273,19 @@ Shape.register(Compact)
 def abstract_classes(square):
     return (square.unit().area, error_of(Shape), isinstance(Compact(), Shape), isinstance(Compact(), Sized),
             isinstance(square, Sized))
+
+
+class AbstractEnum(abc.ABCMeta, enum.EnumMeta):
+    pass
+
+
+class Tile(Square, enum.Enum, metaclass=AbstractEnum):
+    WHITE = ()
+
+
+@case(Tile.WHITE)
+def abstract_enum(tile):
+    return tile.area, isinstance(tile, Shape), isinstance(Square(), Tile)
 
 
 class Refused(KeyError):
@@ -339,14 +372,19 @@ class Table(abc.ABCMeta):
         super().__setattr__(name, value)
 
 
+class Computed(property):
+    pass
+
+
 class Users(metaclass=Table, prefix="app_"):
     NAME = "users"
     email = Field()
+    count = Computed(lambda self: 0)
 
 
 @case(Users())
 def metaclass_and_descriptor(users):
-    return users.table, users.email, error_of(setattr, Users, "NAME", "")
+    return users.table, users.email, users.count, error_of(setattr, Users, "NAME", "")
 
 
 class Counts(collections.Counter):

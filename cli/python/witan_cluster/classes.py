@@ -27,6 +27,7 @@ Reduction = tuple[Any, ...]
 HEAP_TYPE = 1 << 9  # in __flags__
 CACHED_FUNCTION = type(functools.lru_cache(abs))
 NEEDED_AT_CREATION = "__module__", "__slots__", "__orig_bases__"
+NEEDED_BY_INSTANCES = "__new__", "__setstate__", "__hash__", "__eq__"
 LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
 
 
@@ -80,22 +81,41 @@ def witan_make_class(class_id: str, metaclass: Any, creator: Any, name: str, bas
     finally:
         for base, hook in hooks.items():
             native_base(type(base)).__setattr__(base, "__init_subclass__", hook)
+    if issubclass(metaclass, abc.ABCMeta) and not issubclass(creator, abc.ABCMeta):
+        getattr(abc, "_abc_init")(cls)
     return internals._lookup_class_or_track(class_id, cls)
 
 
-def witan_fill_class(cls: Any, state: tuple[dict[str, Any], list[type]]) -> None:
-    attributes, virtual_subclasses = state
+def witan_fill_class(cls: Any, state: tuple[object, dict[str, Any], list[type]]) -> None:
+    _, attributes, virtual_subclasses = state
     for name, value in attributes.items():
         native_base(type(cls)).__setattr__(cls, name, value)
     for subclass in virtual_subclasses:
         abc.ABCMeta.register(cls, subclass)
 
 
+class EarlyAttribute:
+    """Sets one attribute as soon as it has been unpickled."""
+
+    def __init__(self, cls: type, name: str, value: Any) -> None:
+        self.arguments: tuple[Any, ...] = cls, (None, {name: value}, [])
+
+    def __reduce__(self) -> Reduction:
+        return witan_fill_class, self.arguments
+
+
+def take_methods(cls: type, attributes: dict[str, Any]) -> list[EarlyAttribute]:
+    """An attribute, or a global variable of a method, can hold instances, whose unpickling calls methods."""
+    names = [name for name, value in attributes.items() if hasattr(type(value), "__get__")]
+    names.sort(key=lambda name: name not in NEEDED_BY_INSTANCES)
+    return [EarlyAttribute(cls, name, attributes.pop(name)) for name in names]
+
+
 def find_creator(cls: Any) -> Any:
     """The metaclasses of Enum and TypedDict only turn a body into attributes, and reject what they have produced."""
-    return next(metaclass for metaclass in type(cls).__mro__
-                if issubclass(metaclass, type) and not is_copied(metaclass)
-                and not issubclass(metaclass, enum.EnumMeta) and metaclass.__name__ != "_TypedDictMeta")
+    if isinstance(cls, enum.EnumMeta) or type(cls).__name__ == "_TypedDictMeta":
+        return type
+    return next(base for base in type(cls).__mro__ if issubclass(base, type) and not is_copied(base))
 
 
 def is_slot(cls: type, name: str, value: Any) -> bool:
@@ -121,7 +141,8 @@ def reduce_class(cls: Any) -> Reduction:
     copied_bases = [base for base in cls.__mro__[1:] if is_copied(base)]
     arguments = (internals._get_or_create_tracker_id(cls), type(cls), find_creator(cls), cls.__name__, cls.__bases__,
                  body, copied_bases)
-    return witan_make_class, arguments, (attributes, virtual_subclasses), None, None, witan_fill_class
+    methods = take_methods(cls, attributes)
+    return witan_make_class, arguments, (methods, attributes, virtual_subclasses), None, None, witan_fill_class
 
 
 # --- the members of an enum that is being copied ---
@@ -172,6 +193,12 @@ def witan_make_cached(function: Callable[..., Any], parameters: dict[str, Any]) 
     return functools.lru_cache(**parameters)(function)
 
 
+def witan_make_property(cls: type[property], *arguments: Any) -> property:
+    value = property.__new__(cls)
+    property.__init__(value, *arguments)
+    return value
+
+
 def witan_make_alias(name: str, module: str, parameters: str, value: list[Any]) -> Any:
     """Only a `type` statement can make an alias that contains itself. `value` is filled later."""
     names = {"__name__": module, "witan_value": value}
@@ -203,6 +230,11 @@ def reduce_cached_function(function: Any) -> Reduction:
 
 def reduce_method_wrapper(value: Any) -> Reduction:
     return type(value), (value.func,), {name: item for name, item in vars(value).items() if name != "lock"}
+
+
+def reduce_property(value: property) -> Reduction:
+    arguments = type(value), value.fget, value.fset, value.fdel, value.__doc__
+    return witan_make_property, arguments, getattr(value, "__dict__", None)
 
 
 def reduce_forward_reference(value: Any) -> Reduction:
@@ -237,7 +269,7 @@ REDUCERS_OF_NAMED: dict[Any, Callable[[Any], Reduction]] = {
 }
 # Pickles name these functions, whose module has another name on the worker.
 HELPERS: tuple[Any, ...] = (witan_make_class, witan_fill_class, witan_make_member, witan_fill_member, witan_make_cached,
-                            witan_make_alias, witan_fill_alias)
+                            witan_make_property, witan_make_alias, witan_fill_alias)
 
 
 def with_evaluated_annotations(function: FunctionType) -> FunctionType:
@@ -262,6 +294,8 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return reduce_class(value)
         if issubclass(kind, enum.Enum) and kind in self._copied_enums:
             return reduce_member(value)
+        if issubclass(kind, property) and kind.__reduce__ is object.__reduce__:
+            return reduce_property(value)
         if kind.__module__ == "dataclasses":
             # It compares its markers by identity. With a copy, as from cloudpickle 2.2.0, a class has no fields.
             for name, marker in vars(sys.modules["dataclasses"]).items():
