@@ -13,7 +13,7 @@ DESTDIR ?=
 Q       := $(if $(filter 1,$(V)),,@)
 
 # A new compiler's warning must not stop a user's build. Every other goal is a developer's.
-WERROR  ?= $(if $(filter-out all clean demo deb dist install,$(MAKECMDGOALS)),1,0)
+WERROR  ?= $(if $(filter-out all clean demo deb dist dist-binaries install,$(MAKECMDGOALS)),1,0)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
         -Wundef -Wvla -Wswitch-enum $(if $(filter 1,$(WERROR)),-Werror)
 VERSION := 0.5.0
@@ -241,7 +241,7 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 
 # --- main targets ---
 
-.PHONY: demo check check-ci check-all vm deb dist sim proof mutations lab
+.PHONY: demo check check-ci check-all vm deb dist dist-binaries sim proof mutations lab
 demo: writable
 	@DEPS=$(DEPS) test/need build
 	@$(MAKE) --no-print-directory MODE=release -j$$(nproc)
@@ -271,9 +271,9 @@ deb: writable
 	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
 	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
 
-dist: writable
+dist dist-binaries: writable
 	@DEPS=$(DEPS) test/need build deb dist
-	$(Q)env -u MAKEFLAGS -u MAKELEVEL conf/dist/make-dist $(VERSION)
+	$(Q)env -u MAKEFLAGS -u MAKELEVEL conf/dist/make-dist $(VERSION) $(if $(filter dist-binaries,$@),--binaries)
 
 SEED  ?= 1
 SEEDS ?= 20
@@ -454,6 +454,7 @@ help:
 	@echo 'make vm           install and use witan on Debian 12 and 13 in QEMU (root): VM="--short 12"'
 	@echo 'make deb          build the Debian packages, build/witan_*.deb and build/witan-slurm_*.deb'
 	@echo 'make dist         build an archive and RPMs for glibc 2.28 and later, in build/; needs micromamba'
+	@echo 'make dist-binaries  the same, without downloading the sources of the LGPL libraries'
 	@echo 'make install      PREFIX=/usr/local DESTDIR=; make uninstall'
 
 # --- install ---
