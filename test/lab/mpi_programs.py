@@ -52,7 +52,9 @@ int main(int argc, char **argv) {
 }
 """
 LIBRARIES = "mpich", "openmpi"
-TCP = {"UCX_TLS": "tcp,self", "OMPI_MCA_btl": "tcp,self", "OMPI_MCA_pml": "ob1", "OMPI_MCA_mpi_yield_when_idle": "1"}
+# With libfabric's sockets provider, MPICH 4.1 and 4.2 hang in MPI_Finalize, under mpirun too.
+TCP = {"UCX_TLS": "tcp,self", "FI_PROVIDER": "tcp", "OMPI_MCA_btl": "tcp,self", "OMPI_MCA_pml": "ob1",
+       "OMPI_MCA_mpi_yield_when_idle": "1"}
 
 
 def add_command(name: str, program: str) -> None:
