@@ -237,3 +237,13 @@ const char *slurm_apply_variables(struct slurm_options *line)
 	*line = options;
 	return apply_umask();
 }
+
+void slurm_list_srun_variables(struct words *out)
+{
+	for (const struct variable *variable = srun_variables; variable->name; variable++) {
+		const char *value = getenv(variable->name);
+
+		if (value && variable->option && is_in_scope(variable->name, variable->scope))
+			words_add(out, slurm_printf("%s=%s", variable->name, value));
+	}
+}

@@ -132,11 +132,15 @@ static int run_as_job(struct slurm_options *options)
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
 	const char *job = slurm_option(options, "jobid"), *wanted = slurm_option(options, "chdir");
-	const struct words command = words_after("env -C DIRECTORY srun", words);
+	struct words command = words_split("env -C DIRECTORY", " ");
 	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
 	int code;
 
+	slurm_list_srun_variables(&command);
+	words_add(&command, "srun");
+	for (uint32_t i = 0; i < words->count; i++)
+		words_add(&command, words->items[i]);
 	command.items[2] =
 		wanted && wanted[0] == '/' ? wanted : getcwd(directory, sizeof(directory));
 	if (!command.items[2])
