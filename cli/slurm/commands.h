@@ -16,6 +16,8 @@ int sacct_run(struct slurm_options *options);
 int scancel_run(struct slurm_options *options);
 int sinfo_run(struct slurm_options *options);
 int scontrol_run(struct slurm_options *options);
+/* `arguments` follow the word `show`; there is at least one. */
+int scontrol_show(const struct words *arguments, bool one_line);
 int sacctmgr_run(struct slurm_options *options);
 /* The command of a job's task on each node. */
 int supervisor_run(const struct words *command);

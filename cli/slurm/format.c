@@ -1,11 +1,13 @@
 /* Parses and prints formats. */
 #include "cli/slurm/format.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "core/base/text.h"
 
@@ -32,6 +34,14 @@ static int read_width(const char **text)
 	return is_right ? width : -width;
 }
 
+static const struct slurm_field *find_letter(const struct slurm_field *fields, char letter)
+{
+	for (; letter && fields->name; fields++)
+		if (fields->letter == letter)
+			return fields;
+	return NULL;
+}
+
 const char *slurm_format_parse_letters(const struct slurm_field *fields, const char *text,
 				       struct slurm_format *out)
 {
@@ -39,16 +49,13 @@ const char *slurm_format_parse_letters(const struct slurm_field *fields, const c
 
 	out->prefix = slurm_copy(bytes_of(text, strcspn(text, "%")));
 	for (text = strchr(text, '%'); !error && text; text = strchr(text, '%')) {
-		const struct slurm_field *field = fields;
-
 		text++;
 		const int width = read_width(&text);
+		const struct slurm_field *field = find_letter(fields, *text);
 
-		while (field->name && field->letter != *text)
-			field++;
-		if (!field->name || !*text || !strncmp(text, "all", 3))
+		if (!field || !strncmp(text, "all", 3))
 			return slurm_printf(UNKNOWN_FIELD,
-					    slurm_printf("%%%.*s", field->name ? 3 : 1, text));
+					    slurm_printf("%%%.*s", field ? 3 : 1, text));
 		text++;
 		error = add_column(
 			out, (struct slurm_column){field, width,
@@ -67,7 +74,7 @@ static const struct slurm_field *find_name(const struct slurm_field *fields, con
 		if (strncasecmp(fields->name, name, len) == 0 &&
 		    (!found || (!fields->name[len] && found->name[len])))
 			found = fields;
-	return found;
+	return found && !found->is_refused ? found : NULL;
 }
 
 const char *slurm_format_parse_names(const struct slurm_field *fields, const char *text,
@@ -83,13 +90,30 @@ const char *slurm_format_parse_names(const struct slurm_field *fields, const cha
 					      ""};
 
 		if (*rest++ == ':') {
-			column.width = read_width(&rest);
-			column.suffix = rest;
+			const bool is_negative = rest[0] == '-' && isdigit((unsigned char)rest[1]);
+
+			rest += is_negative;
+			const int width = read_width(&rest);
+
+			/* A negative width gives the whole value and a space. */
+			column.width = is_negative ? 0 : width;
+			column.suffix = is_negative ? slurm_printf(" %s", rest) : rest;
 		}
 		error = column.field ? add_column(out, column)
 				     : slurm_printf(UNKNOWN_FIELD, items.items[i]);
 	}
 	return error;
+}
+
+const char *slurm_format_parse(const struct slurm_field *fields, const char *letters,
+			       const char *names, const char *default_letters,
+			       struct slurm_format *out)
+{
+	if (letters && names)
+		return "--format and --Format exclude each other";
+	if (names)
+		return slurm_format_parse_names(fields, names, out);
+	return slurm_format_parse_letters(fields, letters ? letters : default_letters, out);
 }
 
 const char *slurm_format_parse_report(const struct slurm_field *fields, const char *text,
@@ -116,6 +140,29 @@ const char *slurm_format_parse_report(const struct slurm_field *fields, const ch
 	return error;
 }
 
+const char *slurm_format_parse_order(const struct slurm_field *fields, const char *text,
+				     struct slurm_order *out)
+{
+	while (*(text += strspn(text, ","))) {
+		const bool is_descending = *text == '-';
+
+		if (*text == '-' || *text == '+')
+			text++;
+		const struct slurm_field *field = find_letter(fields, *text);
+
+		if (!field)
+			return slurm_printf("--sort takes letters of --format, such as `P,-t`, and "
+					    "not `%.1s`",
+					    text);
+		if (out->count == SLURM_ORDER_KEYS_MAX)
+			return "--sort has too many fields";
+		out->keys[out->count].field = field;
+		out->keys[out->count++].is_descending = is_descending;
+		text++;
+	}
+	return NULL;
+}
+
 void slurm_format_delimit(struct slurm_format *format, const char *delimiter, bool also_last)
 {
 	for (uint32_t i = 0; i < format->count; i++) {
@@ -133,8 +180,9 @@ void slurm_format_print(const struct slurm_format *format, const char *const *ce
 			column->field->title ? column->field->title : column->field->name;
 		char *text = slurm_printf("%s", cells ? cells[i] : title);
 		const size_t width = (size_t)abs(column->width);
+		const bool is_whole = cells && column->field->may_overflow && column->width > 0;
 
-		if (width > 0 && strlen(text) > width) {
+		if (width > 0 && !is_whole && strlen(text) > width) {
 			text[width] = '\0';
 			if (format->marks_cuts && cells)
 				text[width - 1] = '+';
@@ -143,6 +191,15 @@ void slurm_format_print(const struct slurm_format *format, const char *const *ce
 		printf("%*s%s", column->width, text, column->suffix);
 	}
 	putchar('\n');
+}
+
+void slurm_format_print_header(const struct slurm_format *format, bool with_time)
+{
+	const time_t now = time(NULL);
+
+	if (with_time)
+		fputs(ctime_r(&now, (char[32]){0}), stdout);
+	slurm_format_print(format, NULL);
 }
 
 void slurm_format_print_rule(const struct slurm_format *format)

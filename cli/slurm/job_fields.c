@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cli/slurm/process.h"
-#include "core/os/clock.h"
+#include "cli/slurm/time_format.h"
 
 static const char units[] = "KMGTP";
 static const char *memory_unit; /* within `units`; NULL to choose M or G */
@@ -15,16 +15,18 @@ static const char *memory_unit; /* within `units`; NULL to choose M or G */
 static const char *date_text(uint64_t wall_us, enum field_style style)
 {
 	if (wall_us)
-		return slurm_date_text(wall_us);
+		return slurm_time_format(wall_us);
 	return style == STYLE_SQUEUE ? "N/A" : "Unknown";
 }
 
-static uint64_t elapsed_s(const struct slurm_job *job)
+static bool has_started(const struct slurm_job *job)
 {
-	const uint64_t end_us = job->ended_us ? job->ended_us : clock_wall_us();
+	return job->started_us || job->state == SLURM_RUNNING;
+}
 
-	return job->started_us && end_us > job->started_us ? (end_us - job->started_us) / 1000000
-							   : 0;
+static uint64_t cpu_count(const struct slurm_shape *shape)
+{
+	return (uint64_t)shape->nodes * shape->node_cpus;
 }
 
 static const char *limit_text(const struct slurm_job *job, uint64_t used_s, enum field_style style)
@@ -42,7 +44,7 @@ void job_fields_set_unit(const char *unit)
 		exit(slurm_fail("--units takes K, M, G, T or P"));
 }
 
-static const char *memory_text(uint64_t bytes)
+const char *job_fields_memory_text(uint64_t bytes)
 {
 	const uint64_t kib = (bytes >> 20) * 1024;
 	const char *unit = memory_unit ? memory_unit : strchr(units, kib % (1u << 20) ? 'M' : 'G');
@@ -54,13 +56,14 @@ static const char *memory_text(uint64_t bytes)
 			    *unit);
 }
 
-static const char *resources_text(const struct slurm_shape *shape)
+static const char *resources_text(const struct slurm_shape *shape, bool with_memory)
 {
 	const uint32_t nodes = shape->nodes, gpus = nodes * shape->node_gpus;
+	const char *memory = job_fields_memory_text(nodes * shape->node_memory);
 
-	return slurm_printf("cpu=%u,%smem=%s,node=%u", nodes * shape->node_cpus,
+	return slurm_printf("cpu=%s,%s%snode=%u", slurm_decimal(cpu_count(shape)),
 			    gpus ? slurm_printf("gres/gpu=%u,", gpus) : "",
-			    memory_text(nodes * shape->node_memory), nodes);
+			    with_memory ? slurm_printf("mem=%s,", memory) : "", nodes);
 }
 
 static const char *first_node(const struct slurm_job *job)
@@ -116,8 +119,8 @@ static const char *file_text(const struct slurm_job *job, const char *pattern)
 	return absolute_path(job, path);
 }
 
-static const char *field_text(const struct slurm_job *job, const struct slurm_field *field,
-			      enum field_style style)
+const char *job_fields_text(const struct slurm_job *job, const struct slurm_field *field,
+			    enum field_style style)
 {
 	const struct slurm_shape *shape = &job->shape;
 	const char *option = field->option ? slurm_option(job->options, field->option) : NULL;
@@ -156,10 +159,9 @@ static const char *field_text(const struct slurm_job *job, const struct slurm_fi
 	case FIELD_NODE_COUNT:
 		return slurm_decimal(shape->nodes);
 	case FIELD_ALLOCATED_NODES:
-		return slurm_decimal(job->started_us || job->state == SLURM_RUNNING ? shape->nodes
-										    : 0);
+		return slurm_decimal(has_started(job) ? shape->nodes : 0);
 	case FIELD_CPUS:
-		return slurm_decimal((uint64_t)shape->nodes * shape->node_cpus);
+		return slurm_decimal(cpu_count(shape));
 	case FIELD_REQUESTED_CPUS:
 		return slurm_decimal((uint64_t)shape->tasks * shape->cpus_per_task);
 	case FIELD_TASKS:
@@ -168,13 +170,16 @@ static const char *field_text(const struct slurm_job *job, const struct slurm_fi
 		return slurm_decimal(shape->cpus_per_task);
 	case FIELD_MEMORY:
 		if (style == STYLE_SACCT)
-			return memory_text(shape->nodes * shape->node_memory);
-		return memory_text(job->request.memory_per_cpu ? job->request.memory_per_cpu
-							       : shape->node_memory);
+			return job_fields_memory_text(shape->nodes * shape->node_memory);
+		return job_fields_memory_text(job->request.memory_per_cpu
+						      ? job->request.memory_per_cpu
+						      : shape->node_memory);
 	case FIELD_GPUS:
 		return shape->node_gpus ? slurm_printf("gres:gpu:%u", shape->node_gpus) : "N/A";
 	case FIELD_PRIORITY:
 		return slurm_decimal(job->priority);
+	case FIELD_PRIORITY_FRACTION:
+		return slurm_printf("%.14f", (double)job->priority / UINT32_MAX);
 	case FIELD_RESTARTS:
 		return slurm_decimal(MAX(job->attempt, 1) - 1);
 	case FIELD_EXIT_CODE:
@@ -182,27 +187,31 @@ static const char *field_text(const struct slurm_job *job, const struct slurm_fi
 	case FIELD_SUBMITTED:
 		return date_text(job->submitted_us, style);
 	case FIELD_STARTED:
-		if (job->state == SLURM_PENDING && style != STYLE_SACCT)
-			return date_text(job->expected_start_us, style);
-		return date_text(job->started_us, style);
+		return date_text(style == STYLE_SACCT ? job->started_us : slurm_job_start_us(job),
+				 style);
 	case FIELD_ENDED:
-		if (!job->ended_us && job->started_us && job->limit_s && style != STYLE_SACCT)
-			return slurm_date_text(job->started_us + job->limit_s * 1000000);
-		return date_text(job->ended_us, style);
+		return date_text(style == STYLE_SACCT ? job->ended_us : slurm_job_end_us(job),
+				 style);
 	case FIELD_ELAPSED:
-		return slurm_duration_text(elapsed_s(job), style != STYLE_SQUEUE);
+		return slurm_duration_text(slurm_job_elapsed_s(job), style != STYLE_SQUEUE);
 	case FIELD_ELAPSED_S:
-		return slurm_decimal(elapsed_s(job));
+		return slurm_decimal(slurm_job_elapsed_s(job));
+	case FIELD_CPU_TIME:
+		return slurm_duration_text(slurm_job_elapsed_s(job) * cpu_count(shape), true);
+	case FIELD_CPU_TIME_S:
+		return slurm_decimal(slurm_job_elapsed_s(job) * cpu_count(shape));
 	case FIELD_TIME_LIMIT:
 		return limit_text(job, 0, style);
 	case FIELD_TIME_LEFT:
-		return limit_text(job, elapsed_s(job), style);
+		return limit_text(job, slurm_job_elapsed_s(job), style);
 	case FIELD_COMMAND:
 		return command_text(job, style);
 	case FIELD_FILE:
 		return file_text(job, option);
 	case FIELD_RESOURCES:
-		return resources_text(shape);
+		return resources_text(shape, true);
+	case FIELD_ALLOCATED_RESOURCES:
+		return has_started(job) ? resources_text(shape, shape->node_memory > 0) : "";
 	case FIELD_PLAIN:
 		if (option || field->text)
 			return option ? option : field->text;
@@ -216,6 +225,6 @@ void job_fields_print(const struct slurm_format *format, const struct slurm_job 
 	const char *cells[SLURM_COLUMNS_MAX];
 
 	for (uint32_t i = 0; i < format->count; i++)
-		cells[i] = field_text(job, format->columns[i].field, style);
+		cells[i] = job_fields_text(job, format->columns[i].field, style);
 	slurm_format_print(format, cells);
 }

@@ -29,6 +29,7 @@ enum job_field {
 	FIELD_MEMORY,
 	FIELD_GPUS,
 	FIELD_PRIORITY,
+	FIELD_PRIORITY_FRACTION,
 	FIELD_RESTARTS,
 	FIELD_EXIT_CODE,
 	FIELD_SUBMITTED,
@@ -36,11 +37,14 @@ enum job_field {
 	FIELD_ENDED,
 	FIELD_ELAPSED,
 	FIELD_ELAPSED_S,
+	FIELD_CPU_TIME, /* reserved, not used */
+	FIELD_CPU_TIME_S,
 	FIELD_TIME_LIMIT,
 	FIELD_TIME_LEFT,
 	FIELD_COMMAND,
 	FIELD_FILE, /* that `option` names, or else the standard output */
 	FIELD_RESOURCES,
+	FIELD_ALLOCATED_RESOURCES,
 };
 
 /* They write durations and missing values differently. */
@@ -50,5 +54,8 @@ extern const struct slurm_field squeue_fields[];
 
 /* Print memory in K, M, G, T or P from now on. Exits for any other unit. */
 void job_fields_set_unit(const char *unit);
+const char *job_fields_memory_text(uint64_t bytes);
+const char *job_fields_text(const struct slurm_job *job, const struct slurm_field *field,
+			    enum field_style style);
 void job_fields_print(const struct slurm_format *format, const struct slurm_job *job,
 		      enum field_style style);

@@ -10,14 +10,17 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
+#include "core/os/clock.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/auth/owner.h"
 #include "sched/job/end_cause.h"
+#include "sched/proto/end_reason.h"
 
 #define UNFOLDED_MAX       JOBS_MAX
 #define LISTED_INDEXES_MAX 10u /* more are written as FIRST-LAST:STEP */
+#define NO_STATE           (1u << SLURM_STATE_COUNT)
 
 const char *const slurm_state_names[SLURM_STATE_COUNT][2] = {
 	{"PENDING", "PD"},   {"RUNNING", "R"},        {"SUSPENDED", "S"}, {"COMPLETING", "CG"},
@@ -77,6 +80,9 @@ static void read_state(struct row row, struct slurm_job *job)
 			job->state = by_state[i].state;
 			job->reason = by_state[i].reason;
 		}
+	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0;
+	if (!job->is_held && end_text_is_unmet_dependency(text(row, JOB_COLUMN_REASON)))
+		job->reason = "DependencyNeverSatisfied";
 	if (number(row, JOB_COLUMN_PAUSED))
 		job->reason = "PartitionDown";
 	if (!job->reason || job->number == 0)
@@ -179,6 +185,32 @@ const char *slurm_job_id(const struct slurm_job *job)
 	return slurm_printf(job->is_folded ? "%u_[%s]" : "%u_%s", job->array_number, job->indexes);
 }
 
+uint64_t slurm_job_start_us(const struct slurm_job *job)
+{
+	return job->state == SLURM_PENDING ? job->expected_start_us : job->started_us;
+}
+
+uint64_t slurm_job_end_us(const struct slurm_job *job)
+{
+	const uint64_t start_us = slurm_job_start_us(job);
+
+	if (job->ended_us || !start_us || !job->limit_s)
+		return job->ended_us;
+	return start_us + job->limit_s * 1000000;
+}
+
+uint64_t slurm_job_elapsed_s(const struct slurm_job *job)
+{
+	static uint64_t now_us;
+
+	if (!now_us)
+		now_us = clock_wall_us();
+	const uint64_t end_us = job->ended_us ? job->ended_us : now_us;
+
+	return job->started_us && end_us > job->started_us ? (end_us - job->started_us) / 1000000
+							   : 0;
+}
+
 const char *slurm_job_nodes(const struct slurm_job *job)
 {
 	struct words names = {0};
@@ -201,32 +233,44 @@ const char *slurm_job_nodes(const struct slurm_job *job)
 
 /* --- Filters --- */
 
-static bool is_listed(const char *list, const char *value)
+static bool is_listed(const char *list, const char *value, bool in_any_case)
 {
 	const struct words items = words_split(list, ",");
 
-	return !list || (value && words_contain(&items, value));
-}
-
-static bool runs_on(const char *list, const struct slurm_job *job)
-{
-	const struct words nodes = words_split(list ? slurm_job_nodes(job) : NULL, ",");
-	struct words wanted = {0};
-
-	if (!slurm_parse_hosts(list, &wanted))
-		exit(slurm_fail("`%s` is not a list of nodes", list));
-	for (uint32_t i = 0; i < nodes.count; i++)
-		if (words_contain(&wanted, nodes.items[i]))
+	for (uint32_t i = 0; value && i < items.count; i++)
+		if ((in_any_case ? strcasecmp : strcmp)(items.items[i], value) == 0)
 			return true;
 	return !list;
 }
 
+static bool has_name(const struct slurm_jobs *jobs, const struct slurm_job *job)
+{
+	if (jobs->names && jobs->has_exact_name)
+		return strcmp(jobs->names, job->name) == 0;
+	return is_listed(jobs->names, job->name, true);
+}
+
+static bool runs_on(const struct words *hosts, const struct slurm_job *job)
+{
+	const struct words nodes = words_split(slurm_job_nodes(job), ",");
+
+	for (uint32_t i = 0; i < nodes.count; i++)
+		if (words_contain(hosts, nodes.items[i]))
+			return true;
+	return false;
+}
+
+static bool is_wanted(const struct slurm_jobs *jobs, const struct slurm_job *job)
+{
+	return (!jobs->states || (jobs->states & 1u << job->state)) && has_name(jobs, job) &&
+	       is_listed(jobs->partitions, job->partition, jobs->has_partitions_in_any_case) &&
+	       is_listed(jobs->accounts, slurm_option(job->options, "account"), true) &&
+	       (!jobs->nodes || runs_on(&jobs->hosts, job));
+}
+
 static void add_if_wanted(struct slurm_jobs *jobs, const struct slurm_job *job)
 {
-	if ((jobs->states && !(jobs->states & 1u << job->state)) ||
-	    !is_listed(jobs->names, job->name) || !is_listed(jobs->partitions, job->partition) ||
-	    !is_listed(jobs->accounts, slurm_option(job->options, "account")) ||
-	    !runs_on(jobs->nodes, job))
+	if (!is_wanted(jobs, job))
 		return;
 	if (jobs->count == jobs->capacity) {
 		jobs->capacity = 2 * jobs->capacity + 16;
@@ -249,7 +293,7 @@ uint32_t slurm_states_parse(const char *list)
 			    "STOPPED RD RESV_DEL_HOLD RF REQUEUE_FED RH REQUEUE_HOLD RS RESIZING "
 			    "RV REVOKED SI SIGNALING SE SPECIAL_EXIT SO STAGE_OUT",
 			    " ");
-	uint32_t states = 0;
+	uint32_t states = list && names.count == 0 ? NO_STATE : 0;
 
 	for (uint32_t i = 0; i < names.count; i++) {
 		uint32_t found = strcasecmp(names.items[i], "all") == 0 ? SLURM_ALL_STATES : 0;
@@ -260,7 +304,7 @@ uint32_t slurm_states_parse(const char *list)
 				found = 1u << state;
 		for (uint32_t j = 0; j < never.count; j++)
 			if (!strcasecmp(names.items[i], never.items[j]))
-				found = 1u << SLURM_STATE_COUNT;
+				found = NO_STATE;
 		if (!found)
 			exit(slurm_fail("Invalid job state specified: %s", names.items[i]));
 		states |= found;
@@ -425,13 +469,16 @@ static void add_row(struct slurm_jobs *jobs, struct row row, const uint32_t *onl
 
 	if (number(row, JOB_COLUMN_ARRAY_STEP) > 0) {
 		add_array(jobs, row, job, only);
-	} else if (array_id[0] &&
-		   slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, array_id), &array)) {
+		return;
+	}
+	if (only) /* an index selects nothing in a job that is not an array, such as an element */
+		return;
+	if (array_id[0] &&
+	    slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, array_id), &array))
 		add_element(jobs, row,
 			    (uint32_t)number((struct row){&array, 0}, JOB_COLUMN_NUMBER));
-	} else if (!only) {
+	else
 		add_if_wanted(jobs, &job);
-	}
 }
 
 /* A query for the caller also matches a login or an account that only shares its name, and an account
@@ -470,10 +517,41 @@ static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 		    owner_filter_matches(query.user, uid, login, account))
 			return true;
 	}
-	return users.count == 0 && !jobs->only_own;
+	return !jobs->users && !jobs->only_own;
 }
 
-bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
+/* `squeue --array` shows the number that an element will have, but the director knows that number
+ * only once the element has started. Returns the element's `ARRAY_INDEX`, or NULL. */
+static const char *find_unstarted_element(uint32_t wanted)
+{
+	static struct table active; /* read once, however many ids are unknown */
+	static bool is_read;
+
+	if (!is_read)
+		slurm_read_pages(
+			&(struct pages){.method = RPC_JOBS,
+					.arguments = ARGUMENTS(job_list_request_encode,
+							       &(struct job_list_request){0})},
+			&active);
+	is_read = true;
+	for (struct row row = {&active, 0}; row.index < active.row_count; row.index++) {
+		const uint32_t array_number = (uint32_t)number(row, JOB_COLUMN_NUMBER);
+
+		if (wanted <= array_number ||
+		    wanted - array_number > number(row, JOB_COLUMN_ARRAY_TOTAL))
+			continue;
+		AUTO_BUFFER storage = {0};
+		const struct slurm_job array = read_job(row);
+		const struct job_array range = read_indexes(row, &array, &storage);
+		uint32_t index;
+
+		if (job_array_at(&range, wanted - array_number - 1, &index))
+			return slurm_printf("%u_%u", array_number, index);
+	}
+	return NULL;
+}
+
+static bool add_by_id(struct slurm_jobs *jobs, const char *id)
 {
 	const char *reference = slurm_job_reference(id);
 	const char *dot = reference ? strchr(reference, '.') : NULL;
@@ -504,6 +582,19 @@ bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
 	return true;
 }
 
+bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id)
+{
+	uint32_t job_number;
+
+	if (add_by_id(jobs, id))
+		return true;
+	if (!slurm_parse_number(id, &job_number))
+		return false;
+	const char *element = find_unstarted_element(job_number);
+
+	return element && add_by_id(jobs, element);
+}
+
 static void read_listing(struct slurm_jobs *jobs, struct pages pages,
 			 const struct principal *caller)
 {
@@ -511,8 +602,11 @@ static void read_listing(struct slurm_jobs *jobs, struct pages pages,
 							(jobs->states & ~SLURM_ACTIVE_STATES)};
 	AUTO_TABLE table = {0};
 
-	if (jobs->names && !strchr(jobs->names, ','))
+	if (jobs->names && jobs->has_exact_name)
 		snprintf(pages.query.name, sizeof(pages.query.name), "%s",
+			 slurm_stored_name(jobs->names));
+	else if (jobs->names && !strchr(jobs->names, ','))
+		snprintf(pages.query.search, sizeof(pages.query.search), "%s",
 			 slurm_stored_name(jobs->names));
 	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
 	slurm_read_pages(&pages, &table);
@@ -533,17 +627,22 @@ bool slurm_jobs_read(struct slurm_jobs *jobs)
 {
 	const struct words ids = words_split(jobs->ids, ", "),
 			   users = words_split(jobs->users, ",");
-	const uint32_t user_count = users.count + jobs->only_own;
+	const bool has_owner_filter = jobs->users || jobs->only_own;
+	const uint32_t query_count = has_owner_filter ? users.count + jobs->only_own : 1;
 	bool found = !jobs->ids;
 	uint32_t kept = 0;
 
+	if (jobs->nodes && strchr(jobs->nodes, '/'))
+		exit(slurm_fail("--nodelist takes a list of nodes; a file is not supported"));
+	if (!slurm_parse_hosts(jobs->nodes, &jobs->hosts))
+		exit(slurm_fail("`%s` is not a list of nodes", jobs->nodes));
 	for (uint32_t i = 0; i < ids.count; i++)
 		found = slurm_jobs_add(jobs, ids.items[i]) || found;
-	for (uint32_t i = 0; !jobs->ids && i < MAX(user_count, 1); i++) {
+	for (uint32_t i = 0; !jobs->ids && i < query_count; i++) {
 		struct pages pages = {.method = RPC_JOBS};
 		const struct principal *caller = NULL;
 
-		if (user_count > 0)
+		if (has_owner_filter)
 			caller = slurm_select_user(i < users.count ? users.items[i] : NULL,
 						   &pages.query);
 		read_listing(jobs, pages, caller);
@@ -559,12 +658,14 @@ bool slurm_jobs_read(struct slurm_jobs *jobs)
 
 struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const char *states)
 {
+	const bool only_own = slurm_option_follows(options, "me", "user");
+
 	return (struct slurm_jobs){.states = states ? slurm_states_parse(states)
 						    : SLURM_ACTIVE_STATES,
-				   .users = slurm_option(options, "user"),
+				   .users = only_own ? NULL : slurm_option(options, "user"),
 				   .names = slurm_option(options, "name"),
 				   .partitions = slurm_option(options, "partition"),
 				   .nodes = slurm_option(options, "nodelist"),
 				   .accounts = slurm_option(options, "account"),
-				   .only_own = slurm_option(options, "me")};
+				   .only_own = only_own};
 }

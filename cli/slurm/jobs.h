@@ -30,7 +30,7 @@ struct slurm_job {
 	uint32_t number;
 	uint32_t array_number; /* 0 unless it is part of an array */
 	const char *indexes;   /* `3`, or `3-9%2` if `is_folded` */
-	bool is_folded, is_unstarted;
+	bool is_folded, is_unstarted, is_held;
 	enum slurm_state state;
 	const char *name, *user, *reason, *partition;
 	const char *worker; /* see slurm_job_nodes() */
@@ -50,8 +50,11 @@ struct slurm_jobs {
 	uint32_t states; /* a bit for each; 0 for all */
 	const char *ids, *users, *names, *partitions, *nodes, *accounts; /* lists; NULL for all */
 	bool only_own;
+	bool has_exact_name; /* `names` is one name; otherwise, names match in any case */
+	bool has_partitions_in_any_case;
 	bool unfolds; /* a row for each element that has not started */
 
+	struct words hosts; /* of `nodes` */
 	struct slurm_job **items;
 	uint32_t count, capacity;
 	uint32_t last_array, first_unstarted; /* the array that was read last, and an index in it */
@@ -64,9 +67,14 @@ struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const c
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
 /* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */
 bool slurm_jobs_read(struct slurm_jobs *jobs);
-/* Exits if a name is unknown. */
+/* Exits if a name is unknown. An empty list gives a bit that no job has, and NULL gives 0. */
 uint32_t slurm_states_parse(const char *list);
 
 const char *slurm_job_id(const struct slurm_job *job);
+/* The actual time or else the expected one; 0 if neither is known. */
+uint64_t slurm_job_start_us(const struct slurm_job *job);
+uint64_t slurm_job_end_us(const struct slurm_job *job);
+/* All jobs are measured at the same moment. */
+uint64_t slurm_job_elapsed_s(const struct slurm_job *job);
 /* Asks the director if the job has several. */
 const char *slurm_job_nodes(const struct slurm_job *job);

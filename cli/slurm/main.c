@@ -24,8 +24,8 @@ static const struct slurm_command {
 	{"sacct", "", sacct_options, sacct_run},
 	{"sinfo", "", sinfo_options, sinfo_run},
 	{"scontrol",
-	 "show job [ID] | show hostnames [LIST] | show partition | show config | hold ID | release "
-	 "ID | requeue ID | update JobId=ID TimeLimit=TIME",
+	 "show job [ID] | show node [LIST] | show partition [NAME] | show hostnames [LIST] | show "
+	 "config | hold ID | release ID | requeue ID | update JobId=ID TimeLimit=TIME",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };

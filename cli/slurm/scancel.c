@@ -2,9 +2,12 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
@@ -12,29 +15,43 @@
 #include "cli/slurm/foreground.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/layout.h"
+#include "cli/slurm/query_options.h"
 #include "sched/api/jobs.h"
 
 const struct slurm_option scancel_options[] = {
-	{"account", 'A', .type = SLURM_LIST},
+	{"account", 'A', .type = SLURM_VALUE},
 	{"batch", .letter = 'b'},
 	{"full", .letter = 'f'},
-	{"jobname", .type = SLURM_LIST, .same_as = "name"},
+	{"jobname", .type = SLURM_VALUE, .same_as = "name"},
 	{"me", .type = SLURM_FLAG},
-	{"name", 'n', .type = SLURM_LIST},
-	{"nodelist", 'w', .type = SLURM_LIST},
-	{"partition", 'p', .type = SLURM_LIST},
+	{"name", 'n', .type = SLURM_VALUE},
+	{"nodelist", 'w', .type = SLURM_VALUE},
+	{"partition", 'p', .type = SLURM_VALUE},
 	{"signal", 's', .type = SLURM_VALUE},
-	{"state", 't', .type = SLURM_LIST},
-	{"user", 'u', .type = SLURM_LIST},
+	{"state", 't', .type = SLURM_VALUE},
+	{"user", 'u', .type = SLURM_VALUE},
 	{"clusters", 'M', SLURM_VALUE, .has_no_effect = true},
 	{"quiet", 'Q', .has_no_effect = true},
 	{"verbose", 'v', .has_no_effect = true},
 	{0},
 };
 
+static const struct query_variable variables[] = {
+	{"SCANCEL_ACCOUNT", "account", .is_filter = true},
+	{"SCANCEL_NAME", "name", .is_filter = true},
+	{"SCANCEL_PARTITION", "partition", .is_filter = true},
+	{"SCANCEL_STATE", "state", .is_filter = true},
+	{"SCANCEL_USER", "user", .overridden_by = "me", .is_filter = true},
+	{"SCANCEL_QOS", .is_filter = true},
+	{"SCANCEL_WCKEY", .is_filter = true},
+	{0},
+};
+
 int scancel_relay_signals(const struct words *command)
 {
 	static struct slurm_allocation allocation;
+	/* Only --full passes two signals: one for the tasks, and one for the script. */
+	const struct bytes scope = command->count > 3 ? BYTES(SLURM_SIGNAL_FULL) : BYTES("");
 	struct slurm_connection supervisor;
 	struct slurm_message ignored;
 	uint32_t encoded;
@@ -50,7 +67,7 @@ int scancel_relay_signals(const struct words *command)
 				return i > 2 || node > 0 ? 0
 							 : slurm_fail("cannot reach the job: %s",
 								      strerror(errno));
-			if (slurm_send(&supervisor, SLURM_SIGNAL, encoded, BYTES("")))
+			if (slurm_send(&supervisor, SLURM_SIGNAL, encoded, scope))
 				(void)slurm_receive(&supervisor, &ignored); /* until it closes */
 			slurm_close(&supervisor);
 		}
@@ -65,8 +82,7 @@ static int send_signal(const struct slurm_options *options, const struct slurm_j
 	int code;
 
 	if (job->state != SLURM_RUNNING)
-		return job->array_number ? 0
-					 : slurm_fail("job %s is not running", slurm_job_id(job));
+		return slurm_fail("job %s is not running", slurm_job_id(job));
 	if (!job->is_supervised)
 		return slurm_fail("job %u is not from sbatch or srun; use `witan job signal n%u`",
 				  job->number, job->number);
@@ -177,36 +193,99 @@ static bool read_ids(const struct words *arguments, struct words *out)
 	return true;
 }
 
-int scancel_run(struct slurm_options *options)
+/* The waiting elements of an array are left out, unless an id names one. */
+static int signal_all(const struct slurm_options *options, const struct slurm_jobs *jobs,
+		      const struct words *ids, int number)
 {
-	const char *states = slurm_option(options, "state"),
-		   *name = slurm_option(options, "signal");
-	struct slurm_jobs jobs = slurm_jobs_filter(options, states);
-	const int number = name ? slurm_parse_signal(name) : SIGKILL;
-	struct words ids = {0};
 	int code = 0;
 
+	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
+		return slurm_fail("cannot open /dev/null: %s", strerror(errno));
+	for (uint32_t i = 0; i < jobs->count; i++) {
+		const struct slurm_job *job = jobs->items[i];
+
+		if (!job->array_number || job->state == SLURM_RUNNING ||
+		    words_contain(ids, slurm_job_id(job)))
+			code |= send_signal(options, job, number);
+	}
+	return code;
+}
+
+static bool is_true(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	if (!value || !value[0] || !strcasecmp(value, "false") || !strcasecmp(value, "F"))
+		return false;
+	if (!strcasecmp(value, "true") || !strcasecmp(value, "T"))
+		return true;
+	fail(0, "warning: ignoring %s: it takes true or false", variable);
+	return false;
+}
+
+static void read_variables(struct slurm_options *options)
+{
+	query_variables_read(options, variables);
+	if (is_true("SCANCEL_INTERACTIVE"))
+		exit(slurm_fail("SCANCEL_INTERACTIVE is not supported; unset it"));
+	if (is_true("SCANCEL_BATCH"))
+		slurm_option_set(options, "batch", "");
+	if (is_true("SCANCEL_FULL"))
+		slurm_option_set(options, "full", "");
+}
+
+/* Returns NULL or an error message. */
+static const char *check_selection(const struct slurm_options *options,
+				   const struct slurm_jobs *jobs)
+{
+	const char *states = slurm_option(options, "state");
+	const char *clusters = query_other_clusters(slurm_option(options, "clusters"));
+
+	/* Such a value probably comes from an unset variable. */
+	if (jobs->users && words_split(jobs->users, ",").count == 0)
+		return "--user needs a name";
+	if (states && words_split(states, ",").count == 0)
+		return "--state needs a state";
+	if (jobs->ids)
+		return NULL;
+	if (!states && !jobs->users && !jobs->names && !jobs->partitions && !jobs->nodes &&
+	    !jobs->accounts && !jobs->only_own)
+		return "No job identification provided";
+	/* sbatch accepts any cluster, so an id is from this one. But no job records which it named. */
+	if (clusters)
+		return slurm_printf(
+			"cannot select the jobs of the cluster `%s`; name their ids, or "
+			"leave out --clusters and SLURM_CLUSTERS",
+			clusters);
+	return NULL;
+}
+
+int scancel_run(struct slurm_options *options)
+{
+	const char *signal_name = slurm_option(options, "signal");
+	const int number = signal_name ? slurm_parse_signal(signal_name) : SIGKILL;
+	struct words ids = {0};
+
 	if (!number)
-		return slurm_fail("cannot send the signal `%s`", name);
-	/* An unset variable must not select the jobs of all users, or in all states. */
-	if (jobs.users && words_split(jobs.users, ",").count == 0)
-		return slurm_fail("--user needs a name");
-	if (states && jobs.states == 0)
-		return slurm_fail("--state needs a state");
+		return slurm_fail("cannot send the signal `%s`", signal_name);
 	if (!read_ids(&options->arguments, &ids))
 		return 1;
+	read_variables(options);
+	struct slurm_jobs jobs = slurm_jobs_filter(options, slurm_option(options, "state"));
+
 	jobs.ids = ids.count ? words_join(&ids, ",") : NULL;
-	if (!jobs.ids && !states && !jobs.users && !jobs.names && !jobs.partitions && !jobs.nodes &&
-	    !jobs.accounts && !jobs.only_own)
-		return slurm_fail("No job identification provided");
+	jobs.has_exact_name = true;
+	const char *error = check_selection(options, &jobs);
+
+	if (error)
+		return slurm_fail("%s", error);
+	query_warn_of_other_clusters(slurm_option(options, "clusters"));
 	if (!jobs.ids && !jobs.users) /* even for an admin */
 		jobs.only_own = jobs.only_own || getuid() != 0;
 	(void)slurm_jobs_read(&jobs);
-	if (number == SIGKILL)
-		return cancel_all(&jobs, &ids);
-	if (!freopen("/dev/null", "r", stdin)) /* a session would consume it */
-		return slurm_fail("cannot open /dev/null: %s", strerror(errno));
-	for (uint32_t i = 0; i < jobs.count; i++)
-		code |= send_signal(options, jobs.items[i], number);
-	return code;
+	if (jobs.count == 0 && jobs.names && strchr(jobs.names, ','))
+		fail(0, "warning: no job is named `%s`; --name takes one name, not a list",
+		     jobs.names);
+	return number == SIGKILL ? cancel_all(&jobs, &ids)
+				 : signal_all(options, &jobs, &ids, number);
 }

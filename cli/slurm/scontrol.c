@@ -3,11 +3,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
+#include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
-#include "cli/slurm/job_fields.h"
+#include "cli/slurm/jobs.h"
+#include "cli/slurm/query_options.h"
 #include "cli/slurm/submit.h"
 #include "sched/api/jobs.h"
 
@@ -16,76 +19,6 @@ const struct slurm_option scontrol_options[] = {
 	{"details", 'd', .has_no_effect = true},
 	{0},
 };
-
-/* In the notation of `squeue --Format`: each `,FIELD:` stands for a value. */
-#define JOB_FORMAT                                                                                 \
-	",Name:\nUserId=,UserName:(,UserID:)\n"                                                    \
-	"Priority=,Priority: Account=,Account: QOS=,QOS:\nJobState=,State: Reason=,Reason:\n"      \
-	"Restarts=,RestartCnt: ExitCode=%u:%u\nRunTime=,TimeUsed: TimeLimit=,TimeLimit:\n"         \
-	"SubmitTime=,SubmitTime:\nStartTime=,StartTime: EndTime=,EndTime:\n"                       \
-	"Partition=,Partition:\nNodeList=,NodeList:\nBatchHost=,BatchHost:\n"                      \
-	"NumNodes=,NumNodes: NumCPUs=,NumCPUs: NumTasks=,NumTasks: CPUs/Task=,MinCpus:\n"          \
-	"Command=,Command:\nWorkDir=,WorkDir:\nComment=,Comment:\nStdErr=,StdErr:\nStdOut=,"       \
-	"StdOut:"
-
-static void print_job(const struct slurm_job *job, bool one_line)
-{
-	const struct words lines =
-		words_split(slurm_printf(JOB_FORMAT, job->exit_code, job->signal), "\n");
-	const char *names = words_join(&lines, one_line ? " " : "\n   ");
-	struct slurm_format format = {.prefix = " JobName="};
-
-	(void)slurm_format_parse_names(squeue_fields, names, &format);
-	printf("JobId=%u", job->number);
-	if (job->array_number)
-		printf(" ArrayJobId=%u ArrayTaskId=%s", job->array_number, job->indexes);
-	job_fields_print(&format, job, STYLE_SCONTROL);
-	if (!one_line)
-		putchar('\n');
-}
-
-static int show_jobs(const char *id, bool one_line)
-{
-	struct slurm_jobs jobs = {.ids = id, .states = id ? 0 : SLURM_ACTIVE_STATES};
-
-	if (!slurm_jobs_read(&jobs) || (id && jobs.count == 0))
-		return slurm_fail("Invalid job id specified");
-	for (uint32_t i = 0; i < jobs.count; i++)
-		print_job(jobs.items[i], one_line);
-	if (jobs.count == 0)
-		puts("No jobs in the system");
-	return 0;
-}
-
-static int show_hosts(const char *list)
-{
-	struct words hosts = {0};
-
-	if (!list || !slurm_parse_hosts(list, &hosts))
-		return slurm_fail("`%s` is not a list of nodes", list ? list : "");
-	for (uint32_t i = 0; i < hosts.count; i++)
-		puts(hosts.items[i]);
-	return 0;
-}
-
-static int show_partitions(bool one_line)
-{
-	struct slurm_options sinfo = {.table = sinfo_options, .command = "sinfo"};
-
-	slurm_option_set(&sinfo, "noheader", "");
-	slurm_option_set(&sinfo, "format",
-			 one_line ? "PartitionName=%R State=UP TotalNodes=%D"
-				  : "PartitionName=%R\n   State=UP TotalNodes=%D\n");
-	return sinfo_run(&sinfo);
-}
-
-static int show_config(void)
-{
-	printf("ClusterName             = " SLURM_CLUSTER_NAME
-	       "\nMaxArraySize            = %u\nMinJobAge               = %u sec\n",
-	       ARRAY_INDEX_MAX + 1, HISTORY_RETENTION_S);
-	return 0;
-}
 
 static int send_change(const char *verb, const char *id, enum rpc_method method,
 		       struct bytes arguments)
@@ -128,18 +61,30 @@ static int set_time_limit(const struct slurm_job *job, const char *text)
 	return send_change("update", id, RPC_JOB_SET, ARGUMENTS(job_set_request_encode, &request));
 }
 
+/* The director would accept a waiting job, and do nothing. */
+static int requeue(const char *id)
+{
+	struct slurm_jobs jobs = {0};
+
+	if (!slurm_jobs_add(&jobs, id) || jobs.count == 0)
+		return slurm_fail("Invalid job id specified: %s", id);
+	if (jobs.count == 1 && jobs.items[0]->state == SLURM_PENDING)
+		return slurm_fail("cannot requeue job %s: it is pending", id);
+	return act_on("requeue", id);
+}
+
 static int change_job(const char *verb, const char *id, const char *limit)
 {
 	struct slurm_jobs jobs = {.states = SLURM_ACTIVE_STATES};
 	int code = 0;
 
-	if (!strcmp(verb, "requeue") && slurm_job_reference(id))
-		return act_on(verb, id);
+	if (!strcmp(verb, "requeue"))
+		return requeue(id);
 	if (!slurm_jobs_add(&jobs, id))
 		return slurm_fail("Invalid job id specified: %s", id);
 	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
 
-	if (has_unstarted && strchr(id, '_'))
+	if (has_unstarted && !jobs.items[jobs.count - 1]->is_folded)
 		return slurm_fail("cannot %s %s before it starts; name its whole array", verb, id);
 	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
 		code = act_on(verb, id); /* no row stands for the array, which may still be held */
@@ -151,6 +96,8 @@ static int change_job(const char *verb, const char *id, const char *limit)
 			code |= set_time_limit(jobs.items[row], limit);
 		else if (jobs.items[row]->state == SLURM_PENDING)
 			code |= act_on(verb, slurm_decimal(jobs.items[row]->number));
+	if (!strcmp(verb, "hold") && jobs.count == 1 && jobs.items[0]->state != SLURM_PENDING)
+		fail(0, "warning: job %s has started, and will not be held if it is requeued", id);
 	return code;
 }
 
@@ -176,6 +123,9 @@ static int update(const struct words *settings)
 			ids = strchr(item, '=') + 1;
 		else if (!strncasecmp(item, "TimeLimit=", 10))
 			limit = item + 10;
+		else if (!strncasecmp(item, "TimeLimit+=", 11) ||
+			 !strncasecmp(item, "TimeLimit-=", 11))
+			limit = slurm_printf("%c%s", item[9], item + 11);
 		else
 			return slurm_fail("`%s` is not supported; only TimeLimit= is", item);
 	}
@@ -185,25 +135,22 @@ static int update(const struct words *settings)
 int scontrol_run(struct slurm_options *options)
 {
 	const struct words *words = &options->arguments;
-	const bool one_line = slurm_option(options, "oneliner");
 
 	if (words->count < 2)
 		return slurm_fail("`%s` is incomplete or not supported", words_join(words, " "));
-	const char *verb = strcmp(words->items[0], "uhold") ? words->items[0] : "hold";
+	const char *verb = words->items[0];
 	const struct words rest = {.items = words->items + 1, .count = words->count - 1};
-	const char *shown = !strcmp(verb, "show") && rest.count <= 2 ? rest.items[0] : "";
 
-	if (!strcmp(shown, "job") || !strcmp(shown, "jobs") || !strcmp(shown, "jobid"))
-		return show_jobs(rest.items[1], one_line);
-	if (!strcmp(shown, "hostnames") || !strcmp(shown, "hostname"))
-		return show_hosts(rest.count > 1 ? rest.items[1] : getenv("SLURM_JOB_NODELIST"));
-	if (!strncmp(shown, "part", 4) && rest.count == 1)
-		return show_partitions(one_line);
-	if (!strcmp(shown, "config"))
-		return show_config();
-	if (!strcmp(verb, "requeue") || !strcmp(verb, "hold") || !strcmp(verb, "release"))
-		return change_jobs(verb, words_join(&rest, ","), NULL);
-	if (!strcmp(verb, "update"))
+	query_warn_of_other_clusters(NULL);
+	if (!strcasecmp(verb, "show"))
+		return scontrol_show(&rest, slurm_option(options, "oneliner"));
+	if (!strcasecmp(verb, "hold") || !strcasecmp(verb, "uhold"))
+		return change_jobs("hold", words_join(&rest, ","), NULL);
+	if (!strcasecmp(verb, "release"))
+		return change_jobs("release", words_join(&rest, ","), NULL);
+	if (!strcasecmp(verb, "requeue"))
+		return change_jobs("requeue", words_join(&rest, ","), NULL);
+	if (!strcasecmp(verb, "update"))
 		return update(&rest);
 	return slurm_fail("`%s` is not supported; see --help", words_join(words, " "));
 }

@@ -5,58 +5,63 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "cli/client/arguments.h"
-#include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/format.h"
+#include "cli/slurm/nodes.h"
+#include "cli/slurm/query_options.h"
 #include "cli/slurm/request.h"
-#include "sched/api/groups.h"
-#include "sched/api/worker_columns.h"
 
 const struct slurm_option sinfo_options[] = {
-	{"format", 'o', .type = SLURM_VALUE, .variable = "SINFO_FORMAT"},
+	{"format", 'o', .type = SLURM_VALUE},
 	{"Format", 'O', .type = SLURM_VALUE},
 	{"list-reasons", .letter = 'R'},
+	{"long", .letter = 'l', .is_recent = true},
 	{"Node", .letter = 'N'},
-	{"nodes", 'n', .type = SLURM_LIST},
+	{"nodes", 'n', .type = SLURM_VALUE},
 	{"noheader", .letter = 'h'},
-	{"partition", 'p', .type = SLURM_LIST},
-	{"states", 't', .type = SLURM_LIST},
+	{"partition", 'p', .type = SLURM_VALUE},
+	{"states", 't', .type = SLURM_VALUE},
 	{"summarize", .letter = 's'},
 	{"all", 'a', .has_no_effect = true},
 	{"exact", 'e', .has_no_effect = true},
 	{0},
 };
 
+static const struct query_variable variables[] = {
+	{"SINFO_FORMAT", "format", .overridden_by = "Format list-reasons long Node summarize"},
+	{"SINFO_PARTITION", "partition", .is_filter = true},
+	{.name = "SINFO_SORT"},
+	{0},
+};
+
 /* Nodes share a row if their fields before NODE_COUNT are equal. The others are totals. */
 enum {
+	FIXED, /* the field's text */
 	PARTITION,
 	PARTITION_NAME,
-	AVAILABLE,
-	TIME_LIMIT,
 	STATE,
 	STATE_LONG,
 	HOST,
 	CPUS,
+	CPU_LAYOUT,
 	MEMORY,
 	REASON,
-	REASON_USER,
-	REASON_TIME,
 	GPUS,
 	GPUS_USED,
-	FEATURES,
+	WEIGHT,
 	NODE_COUNT,
 	NODE_LIST,
 	NODE_STATES,
+	USABLE_NODE_STATES,
 	CPU_STATES,
 	FIELD_COUNT
 };
 
 static const struct slurm_field fields[] = {
-	{AVAILABLE, 'a', "Available", .title = "AVAIL"},
+	{FIXED, 'a', "Available", "AVAIL", .text = "up"},
 	{CPUS, 'c', "CPUs", .title = "CPUS"},
 	{CPU_STATES, 'C', "CPUsState", .title = "CPUS(A/I/O/T)"},
-	{FEATURES, 'f', "Features", .title = "AVAIL_FEATURES"},
+	{FIXED, 'f', "Features", "AVAIL_FEATURES", .text = "N/A"},
 	{GPUS, 'G', "Gres", .title = "GRES"},
 	{GPUS_USED, 0, "GresUsed", .title = "GRES_USED"},
 	{MEMORY, 'm', "Memory", .title = "MEMORY"},
@@ -69,11 +74,48 @@ static const struct slurm_field fields[] = {
 	{REASON, 'E', "Reason", .title = "REASON"},
 	{STATE, 't', "StateCompact", .title = "STATE"},
 	{STATE_LONG, 'T', "StateLong", .title = "STATE"},
-	{TIME_LIMIT, 'l', "Time", .title = "TIMELIMIT"},
-	{REASON_TIME, 'H', "TimeStamp", .title = "TIMESTAMP"},
-	{REASON_USER, 'u', "User", .title = "USER"},
+	{FIXED, 'l', "Time", "TIMELIMIT", .text = "infinite"},
+	{FIXED, 'H', "TimeStamp", "TIMESTAMP", .text = "Unknown"},
+	{FIXED, 'u', "User", "USER", .text = "Unknown"},
+	/* An abbreviation selects the first match, so the rarer fields come last. */
+	{FIXED, 'd', "Disk", "TMP_DISK", .text = "0"},
+	{FIXED, 'g', "Groups", "GROUPS", .text = "all"},
+	{USABLE_NODE_STATES, 'A', "NodeAI", .title = "NODES(A/I)"},
+	{FIXED, 'h', "OverSubscribe", "OVERSUBSCRIBE", .text = "NO"},
+	{FIXED, 'r', "Root", "ROOT", .text = "no"},
+	{FIXED, 's', "Size", "JOB_SIZE", .text = "1-infinite"},
+	{CPU_LAYOUT, 'z', "SocketCoreThread", .title = "S:C:T"},
+	{FIXED, 'U', "UserLong", "USER", .text = "Unknown"},
+	{WEIGHT, 'w', "Weight", .title = "WEIGHT"},
 	{0},
 };
+
+/* A bit for each enum slurm_node_state, and one more. */
+#define IN(state)      (1u << SLURM_NODE_##state)
+#define NOT_RESPONDING (IN(IDLE) << 1)
+
+/* What --states selects, which follows Slurm. An abbreviation stands for the first match. */
+static const struct {
+	const char *name;
+	uint32_t states;
+} state_filters[] = {
+	{"allocated", IN(ALLOCATED) | IN(MIXED) | IN(DRAINING)},
+	{"all", UINT32_MAX},
+	{"down", IN(DOWN)},
+	{"drain", IN(DRAINING) | IN(DRAINED)},
+	{"drained", IN(DRAINED)},
+	{"draining", IN(DRAINING)},
+	{"drng", IN(DRAINING)},
+	{"idle", IN(IDLE) | IN(DRAINED)},
+	{"mixed", IN(MIXED)},
+	{"no_respond", NOT_RESPONDING},
+};
+
+/* Slurm's states that no node has here. */
+#define OTHER_STATES                                                                               \
+	"cloud completing failing future futr maintenance npc perfctrs planned power_down "        \
+	"powered_down power_up powering_down powering_up reboot^ reboot_issued reboot_requested "  \
+	"reserved resv unknown"
 
 enum usage { ALLOCATED, IDLE, OTHER, USAGE_COUNT };
 
@@ -81,69 +123,120 @@ struct node_row {
 	const char *cells[FIELD_COUNT];
 	struct words nodes;
 	uint64_t node_usage[USAGE_COUNT], cpu_usage[USAGE_COUNT];
-	struct node_row *next;
+	uint32_t partition;          /* its position */
+	enum slurm_node_state state; /* of the first node */
 };
 
 struct report {
 	const struct slurm_options *options;
 	struct slurm_format format;
-	struct table workers;
-	struct words wanted_nodes, wanted_states;
+	struct words wanted_nodes;
+	uint32_t wanted_states;
 	struct node_row *rows;
+	uint32_t row_count, row_capacity;
 };
 
-static const char *text(const struct report *r, uint32_t row, enum worker_column column)
+static bool has_option(const struct report *r, const char *name)
 {
-	return slurm_cell_text(&r->workers, row, &worker_columns[column]);
+	return slurm_option(r->options, name) != NULL;
 }
 
-static uint64_t number(const struct report *r, uint32_t row, enum worker_column column)
+/* --- Filters --- */
+
+static uint32_t parse_state(const char *name)
 {
-	return slurm_cell_number(&r->workers, row, &worker_columns[column]);
+	const struct words others = words_split(OTHER_STATES, " ");
+
+	if (strcasecmp(name, "all") == 0)
+		return UINT32_MAX;
+	for (size_t i = 0; i < sizeof(state_filters) / sizeof(*state_filters); i++)
+		if (strncasecmp(state_filters[i].name, name, strlen(name)) == 0)
+			return state_filters[i].states;
+	for (uint32_t i = 0; i < others.count; i++)
+		if (strncasecmp(others.items[i], name, strlen(name)) == 0)
+			return 0;
+	exit(slurm_fail("`%s` is not a state of a node", name));
 }
 
-static const char *gpus_text(const struct report *r, uint32_t row, enum worker_column column)
+static uint32_t states_of(const struct slurm_node_info *node)
 {
-	const uint32_t gpus = slurm_cell_gpus(&r->workers, row, &worker_columns[column]);
-
-	return gpus || column != WORKER_RESOURCES_TOTAL ? slurm_printf("gpu:%u", gpus) : "(null)";
+	return 1u << node->state | (node->is_responding ? 0 : NOT_RESPONDING);
 }
 
-static void describe_node(const struct report *r, uint32_t row, struct node_row *out)
+/* A node must be in one of the states of `a,b`, and in all those of `a&b`. */
+static uint32_t parse_states(const char *list)
 {
-	static const char *const states[][2] = {{"down", "down"},       {"drain", "drained"},
-						{"drng", "draining"},   {"idle", "idle"},
-						{"alloc", "allocated"}, {"mix", "mixed"}};
-	const char *status = text(r, row, WORKER_STATUS), *reason = text(r, row, WORKER_REASON);
-	const uint64_t cpus = number(r, row, WORKER_CPU_TOTAL) / 100,
-		       used = number(r, row, WORKER_SLOTS_USED);
-	const uint64_t reserved = MIN(howmany(number(r, row, WORKER_CPU_RESERVED), 100), cpus);
-	/* An unhealthy worker finishes its jobs. */
-	const bool is_draining =
-		strcmp(status, "draining") == 0 || (strcmp(status, "unhealthy") == 0 && used > 0);
-	size_t state = used >= number(r, row, WORKER_SLOTS_TOTAL) || reserved == cpus ? 4 : 5;
+	const bool needs_all = strchr(list, '&');
+	const struct words names = words_split(list, needs_all ? "&" : ",");
+	uint32_t states = needs_all ? UINT32_MAX : 0;
 
-	if (!is_draining && strcmp(status, "connected") != 0)
-		state = 0;
-	else if (is_draining || !number(r, row, WORKER_ENABLED))
-		state = used ? 2 : 1;
-	else if (used == 0)
-		state = 3;
-	out->cells[STATE] = states[state][0];
-	out->cells[STATE_LONG] = states[state][1];
-	out->cells[HOST] = text(r, row, WORKER_NAME);
-	out->cells[CPUS] = slurm_decimal(cpus);
-	out->cells[MEMORY] = slurm_decimal(number(r, row, WORKER_MEMORY_TOTAL) >> 20);
-	out->cells[GPUS] = gpus_text(r, row, WORKER_RESOURCES_TOTAL);
-	out->cells[GPUS_USED] = gpus_text(r, row, WORKER_RESOURCES_RESERVED);
-	if (reason[0])
-		out->cells[REASON] = reason;
-	else if (state < 3)
-		out->cells[REASON] = strcmp(status, "connected") == 0 ? "disabled" : status;
-	words_add(&out->nodes, out->cells[HOST]);
-	out->node_usage[state < 3 ? OTHER : state == 3 ? IDLE : ALLOCATED] = 1;
-	out->cpu_usage[ALLOCATED] = reserved;
-	out->cpu_usage[state < 3 ? OTHER : IDLE] = cpus - reserved;
+	for (uint32_t i = 0; i < names.count; i++) {
+		uint32_t named = parse_state(names.items[i]);
+
+		if (named & IN(DOWN)) /* only such a node can be without response */
+			named |= NOT_RESPONDING;
+		states = needs_all ? states & named : states | named;
+	}
+	return states;
+}
+
+static bool is_wanted(const struct report *r, const struct slurm_node_info *node)
+{
+	return (states_of(node) & r->wanted_states) &&
+	       (!has_option(r, "nodes") || words_contain(&r->wanted_nodes, node->name));
+}
+
+/* --- Rows --- */
+
+static struct node_row empty_row(const char *partition, uint32_t position)
+{
+	const bool is_default = strcmp(partition, SLURM_DEFAULT_PARTITION) == 0;
+
+	return (struct node_row){
+		.partition = position,
+		.cells = {[PARTITION] = slurm_printf("%s%s", partition, is_default ? "*" : ""),
+			  [PARTITION_NAME] = partition,
+			  [STATE] = "n/a",
+			  [STATE_LONG] = "n/a",
+			  [HOST] = "",
+			  [CPUS] = "0",
+			  [CPU_LAYOUT] = "0:0:0",
+			  [MEMORY] = "0",
+			  [REASON] = "none",
+			  [GPUS] = "(null)",
+			  [GPUS_USED] = "gpu:0",
+			  [WEIGHT] = "0"}};
+}
+
+static void describe_node(const struct slurm_node_info *node, struct node_row *out)
+{
+	static const struct {
+		const char *name, *long_name;
+		enum usage usage;
+	} states[] = {[SLURM_NODE_DOWN] = {"down", "down", OTHER},
+		      [SLURM_NODE_DRAINING] = {"drng", "draining", ALLOCATED},
+		      [SLURM_NODE_DRAINED] = {"drain", "drained", OTHER},
+		      [SLURM_NODE_MIXED] = {"mix", "mixed", ALLOCATED},
+		      [SLURM_NODE_ALLOCATED] = {"alloc", "allocated", ALLOCATED},
+		      [SLURM_NODE_IDLE] = {"idle", "idle", IDLE}};
+
+	out->state = node->state;
+	out->cells[STATE] = states[node->state].name;
+	out->cells[STATE_LONG] = states[node->state].long_name;
+	out->cells[HOST] = node->name;
+	out->cells[CPUS] = slurm_decimal(node->cpus);
+	out->cells[CPU_LAYOUT] = slurm_printf("%" PRIu64 ":1:1", node->cpus);
+	out->cells[MEMORY] = slurm_decimal(node->memory_mib);
+	out->cells[GPUS] = slurm_node_gres(node);
+	out->cells[GPUS_USED] = slurm_printf("gpu:%u", node->gpus_used);
+	out->cells[WEIGHT] = "1";
+	if (node->reason)
+		out->cells[REASON] = node->reason;
+	words_add(&out->nodes, node->name);
+	out->node_usage[states[node->state].usage] = 1;
+	out->cpu_usage[ALLOCATED] = node->cpus_used;
+	out->cpu_usage[node->state < SLURM_NODE_MIXED ? OTHER : IDLE] =
+		node->cpus - node->cpus_used;
 }
 
 static bool shares_row(const struct report *r, const struct node_row *a, const struct node_row *b)
@@ -151,110 +244,98 @@ static bool shares_row(const struct report *r, const struct node_row *a, const s
 	for (uint32_t i = 0; i < r->format.count; i++) {
 		const int id = r->format.columns[i].field->id;
 
-		if (id < NODE_COUNT && strcmp(a->cells[id], b->cells[id]) != 0)
+		if (id != FIXED && id < NODE_COUNT && strcmp(a->cells[id], b->cells[id]) != 0)
 			return false;
 	}
-	return !slurm_option(r->options, "Node");
+	return true;
 }
 
-static void add_row(struct report *r, const struct node_row *row)
+static struct node_row *find_shared_row(const struct report *r, const struct node_row *row)
 {
-	struct node_row **place = &r->rows;
-
-	while (*place && !shares_row(r, *place, row))
-		place = &(*place)->next;
-	if (!*place) {
-		*place = slurm_allocate(1, sizeof(*row));
-		**place = *row;
-	} else if (row->nodes.count > 0 && !words_contain(&(*place)->nodes, row->nodes.items[0])) {
-		words_add(&(*place)->nodes, row->nodes.items[0]);
-		for (int i = 0; i < USAGE_COUNT; i++) {
-			(*place)->node_usage[i] += row->node_usage[i];
-			(*place)->cpu_usage[i] += row->cpu_usage[i];
-		}
-	}
-}
-
-static struct words read_members(const char *partition)
-{
-	struct group_request group = {0};
-	struct words ids = {0};
-	AUTO_TABLE members = {0};
-
-	snprintf(group.name, sizeof(group.name), "%s", partition);
-	if (!slurm_read_table(RPC_GROUP, ARGUMENTS(group_request_encode, &group), &members))
-		return ids;
-	for (uint32_t row = 0; row < members.row_count; row++)
-		if (slurm_cell_number(&members, row, &worker_columns[CANDIDATE_FITS]))
-			words_add(&ids,
-				  slurm_cell_text(&members, row, &worker_columns[CANDIDATE_ID]));
-	return ids;
-}
-
-static int compare_names(const void *left, const void *right, void *report)
-{
-	return strverscmp(text(report, *(const uint32_t *)left, WORKER_NAME),
-			  text(report, *(const uint32_t *)right, WORKER_NAME));
-}
-
-/* As in Slurm, `allocated` includes mixed nodes, and `drain` those that still run jobs. */
-static bool has_state(const struct words *wanted, const char *state)
-{
-	const bool is_draining = !strcmp(state, "draining") || !strcmp(state, "drained");
-
-	return wanted->count == 0 || words_contain(wanted, "all") || words_contain(wanted, state) ||
-	       (!strcmp(state, "mixed") && words_contain(wanted, "allocated")) ||
-	       (is_draining && words_contain(wanted, "drain"));
-}
-
-/* The state that `name` abbreviates, or NULL. No node has most of Slurm's states here. */
-static const char *find_state(const char *name)
-{
-	const struct words known = words_split(
-		"all allocated cloud completing down drain drained draining failing future idle "
-		"mixed maintenance no_respond npc perfctrs planned power_down powered_down "
-		"power_up "
-		"powering_down powering_up reboot^ reboot_issued reboot_requested reserved resv "
-		"unknown",
-		" ");
-
-	if (strcasecmp(name, "drng") == 0)
-		return "draining";
-	for (uint32_t i = 0; i < known.count; i++)
-		if (strncasecmp(known.items[i], name, strlen(name)) == 0)
-			return known.items[i];
+	if (has_option(r, "Node"))
+		return NULL;
+	for (uint32_t i = 0; i < r->row_count; i++)
+		if (shares_row(r, &r->rows[i], row))
+			return &r->rows[i];
 	return NULL;
 }
 
-static void add_partition(struct report *r, const char *name)
+static void append_row(struct report *r, const struct node_row *row)
 {
-	const bool is_default = strcmp(name, SLURM_DEFAULT_PARTITION) == 0;
-	const struct node_row empty = {.cells = {slurm_printf("%s%s", name, is_default ? "*" : ""),
-						 name, "up", "infinite", "n/a", "n/a", "", "0", "0",
-						 "none", "Unknown", "Unknown", "(null)", "gpu:0",
-						 "N/A"}};
-	uint32_t *order = slurm_allocate(r->workers.row_count, sizeof(*order)), count = 0;
-	struct words members = {0};
+	if (r->row_count == r->row_capacity) {
+		r->row_capacity = 2 * r->row_capacity + 16;
+		struct node_row *rows = slurm_allocate(r->row_capacity, sizeof(*rows));
 
-	if (!is_default)
-		members = read_members(name);
-	for (uint32_t i = 0; i < r->workers.row_count; i++)
-		if (is_default || words_contain(&members, text(r, i, WORKER_ID)))
-			order[count++] = i;
-	qsort_r(order, count, sizeof(*order), compare_names, r);
-	for (uint32_t i = 0; i < count; i++) {
-		struct node_row row = empty;
-
-		describe_node(r, order[i], &row);
-		if (has_state(&r->wanted_states, row.cells[STATE_LONG]) &&
-		    (r->wanted_nodes.count == 0 ||
-		     words_contain(&r->wanted_nodes, row.cells[HOST])))
-			add_row(r, &row);
+		for (uint32_t i = 0; i < r->row_count; i++)
+			rows[i] = r->rows[i];
+		r->rows = rows;
 	}
-	if (count == 0 && !slurm_option(r->options, "Node") &&
-	    !slurm_option(r->options, "list-reasons"))
-		add_row(r, &empty);
+	r->rows[r->row_count++] = *row;
 }
+
+static void add_node(struct report *r, struct node_row row, const struct slurm_node_info *node)
+{
+	describe_node(node, &row);
+	struct node_row *shared = find_shared_row(r, &row);
+
+	if (!shared) {
+		append_row(r, &row);
+		return;
+	}
+	if (words_contain(&shared->nodes, node->name)) /* from another partition */
+		return;
+	words_add(&shared->nodes, node->name);
+	for (int i = 0; i < USAGE_COUNT; i++) {
+		shared->node_usage[i] += row.node_usage[i];
+		shared->cpu_usage[i] += row.cpu_usage[i];
+	}
+}
+
+static bool lists_partitions(const struct report *r)
+{
+	for (uint32_t i = 0; i < r->format.count; i++) {
+		const int id = r->format.columns[i].field->id;
+
+		if (id == PARTITION || id == PARTITION_NAME)
+			return !has_option(r, "Node");
+	}
+	return false;
+}
+
+static void add_partition(struct report *r, const struct node_row *empty,
+			  const struct slurm_nodes *members)
+{
+	bool has_nodes = false;
+
+	for (uint32_t i = 0; i < members->count; i++)
+		if (is_wanted(r, &members->items[i])) {
+			add_node(r, *empty, &members->items[i]);
+			has_nodes = true;
+		}
+	if (!has_nodes && lists_partitions(r))
+		append_row(r, empty);
+}
+
+static int compare_by_node(const void *left, const void *right)
+{
+	const struct node_row *a = left, *b = right;
+	const int order = strverscmp(a->cells[HOST], b->cells[HOST]);
+
+	return order ? order : (int)a->partition - (int)b->partition;
+}
+
+static int compare_by_partition(const void *left, const void *right)
+{
+	const struct node_row *a = left, *b = right;
+
+	if (a->partition != b->partition)
+		return (int)a->partition - (int)b->partition;
+	if (a->state != b->state)
+		return (int)a->state - (int)b->state;
+	return compare_by_node(left, right);
+}
+
+/* --- Output --- */
 
 static const char *usage_text(const uint64_t *usage)
 {
@@ -270,75 +351,89 @@ static void print_row(const struct slurm_format *format, struct node_row *row)
 	row->cells[NODE_COUNT] = slurm_decimal(row->nodes.count);
 	row->cells[NODE_LIST] = words_join(&row->nodes, ",");
 	row->cells[NODE_STATES] = usage_text(row->node_usage);
+	row->cells[USABLE_NODE_STATES] = slurm_printf(
+		"%" PRIu64 "/%" PRIu64, row->node_usage[ALLOCATED], row->node_usage[IDLE]);
 	row->cells[CPU_STATES] = usage_text(row->cpu_usage);
-	for (uint32_t i = 0; i < format->count; i++)
-		cells[i] = row->cells[format->columns[i].field->id];
+	for (uint32_t i = 0; i < format->count; i++) {
+		const struct slurm_field *field = format->columns[i].field;
+
+		cells[i] = field->id == FIXED ? field->text : row->cells[field->id];
+	}
 	slurm_format_print(format, cells);
 }
 
 /* The default formats are as wide as the longest names. */
-static const char *default_format(const struct report *r, const struct words *partitions)
+static const char *default_format(const struct report *r, const struct words *partitions,
+				  const struct slurm_nodes *nodes)
 {
+	const bool is_long = has_option(r, "long");
 	size_t partition_width = 9, node_width = 8, reason_width = 20;
 
 	for (uint32_t i = 0; i < partitions->count; i++)
 		partition_width = MAX(partition_width, strlen(partitions->items[i]));
-	for (uint32_t i = 0; i < r->workers.row_count; i++) {
-		node_width = MAX(node_width, strlen(text(r, i, WORKER_NAME)));
-		reason_width = MAX(reason_width, strlen(text(r, i, WORKER_REASON)));
+	for (uint32_t i = 0; i < nodes->count; i++) {
+		node_width = MAX(node_width, strlen(nodes->items[i].name));
+		if (nodes->items[i].reason)
+			reason_width = MAX(reason_width, strlen(nodes->items[i].reason));
 	}
-	if (slurm_option(r->options, "list-reasons"))
-		return slurm_printf("%%%zuE %%9u %%19H %%N", reason_width);
-	if (slurm_option(r->options, "Node"))
+	if (has_option(r, "summarize"))
+		return slurm_printf("%%%zuP %%.5a %%.10l %%.16F %%N", partition_width);
+	if (has_option(r, "Node") && is_long)
+		return slurm_printf("%%%zuN  %%.6D %%.%zuP %%.11T %%4c %%.8z %%.6m %%.8d %%.6w "
+				    "%%.8f %%%zuE",
+				    node_width, partition_width, reason_width);
+	if (has_option(r, "Node"))
 		return slurm_printf("%%%zuN  %%.6D %%.%zuP %%6t", node_width, partition_width);
+	if (has_option(r, "list-reasons"))
+		return slurm_printf("%%%zuE %s %%N", reason_width,
+				    is_long ? "%12U %19H %6t" : "%9u %19H");
 	return slurm_printf("%%%zuP %%.5a %%.10l %s %%N", partition_width,
-			    slurm_option(r->options, "summarize") ? "%.16F" : "%.6D %.6t");
+			    is_long ? "%.10s %.4r %.8h %.10g %.6D %.11T" : "%.6D %.6t");
+}
+
+static void print_report(struct report *r)
+{
+	if (r->row_count > 1)
+		qsort(r->rows, r->row_count, sizeof(*r->rows),
+		      has_option(r, "Node") ? compare_by_node : compare_by_partition);
+	if (!has_option(r, "noheader"))
+		slurm_format_print_header(&r->format, has_option(r, "long"));
+	for (uint32_t i = 0; i < r->row_count; i++)
+		print_row(&r->format, &r->rows[i]);
 }
 
 int sinfo_run(struct slurm_options *options)
 {
-	const struct words wanted = words_split(slurm_option(options, "partition"), ",");
-	const struct words states = words_split(slurm_option(options, "states"), ",");
-	const char *letters = slurm_option(options, "format"),
-		   *names = slurm_option(options, "Format");
-	struct words partitions = words_split(SLURM_DEFAULT_PARTITION, ",");
-	static struct report r;
-	AUTO_TABLE groups = {0};
+	struct report r = {.options = options, .wanted_states = UINT32_MAX};
 
-	r.options = options;
+	query_variables_read(options, variables);
+	query_warn_of_other_clusters(NULL);
 	if (options->arguments.count > 0 ||
 	    !slurm_parse_hosts(slurm_option(options, "nodes"), &r.wanted_nodes))
 		return slurm_fail("it takes no arguments, and --nodes takes a list of nodes");
-	for (uint32_t i = 0; i < states.count; i++) {
-		const char *state = find_state(states.items[i]);
-
-		if (!state)
-			return slurm_fail("`%s` is not a state of a node", states.items[i]);
-		words_add(&r.wanted_states, state);
-	}
-	if (states.count == 0 && slurm_option(options, "list-reasons"))
-		r.wanted_states = words_split("down,drain", ",");
-	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &r.workers);
-	slurm_read_pages(&(struct pages){.method = RPC_GROUPS}, &groups);
-	for (uint32_t row = 0; row < groups.row_count; row++)
-		if (strcmp(slurm_cell_text(&groups, row, &group_columns[GROUP_NAME]),
-			   SLURM_DEFAULT_PARTITION) != 0)
-			words_add(&partitions,
-				  slurm_cell_text(&groups, row, &group_columns[GROUP_NAME]));
-	const char *error =
-		names ? slurm_format_parse_names(fields, names, &r.format)
-		      : slurm_format_parse_letters(
-				fields, letters ? letters : default_format(&r, &partitions),
-				&r.format);
+	if (has_option(&r, "states"))
+		r.wanted_states = parse_states(slurm_option(options, "states"));
+	else if (has_option(&r, "list-reasons"))
+		r.wanted_states = parse_states("down,drain");
+	const struct words wanted = words_split(slurm_option(options, "partition"), ",");
+	const struct slurm_nodes nodes = slurm_nodes_read();
+	const struct words partitions = slurm_partitions_read();
+	const char *error = slurm_format_parse(fields, slurm_option(options, "format"),
+					       slurm_option(options, "Format"),
+					       default_format(&r, &partitions, &nodes), &r.format);
 
 	if (error)
 		return slurm_fail("%s", error);
-	for (uint32_t i = 0; i < partitions.count; i++)
-		if (wanted.count == 0 || words_contain(&wanted, partitions.items[i]))
-			add_partition(&r, partitions.items[i]);
-	if (!slurm_option(options, "noheader"))
-		slurm_format_print(&r.format, NULL);
-	for (struct node_row *row = r.rows; row; row = row->next)
-		print_row(&r.format, row);
+	for (uint32_t i = 0; i < partitions.count; i++) {
+		const char *name = partitions.items[i];
+
+		if (has_option(&r, "partition") && !words_contain(&wanted, name))
+			continue;
+		const struct slurm_nodes members = slurm_partition_read_nodes(name, &nodes);
+		const struct node_row empty = empty_row(name, i);
+
+		add_partition(&r, &empty, &members);
+	}
+	print_report(&r);
 	return 0;
 }

@@ -1,0 +1,39 @@
+/* Reads workers and their groups from the director, and describes them as nodes and partitions. */
+#pragma once
+
+#include "cli/slurm/strings.h"
+
+/* In the order in which sinfo lists them. */
+enum slurm_node_state {
+	SLURM_NODE_DOWN,
+	SLURM_NODE_DRAINING,
+	SLURM_NODE_DRAINED,
+	SLURM_NODE_MIXED, /* this and the following take jobs */
+	SLURM_NODE_ALLOCATED,
+	SLURM_NODE_IDLE,
+};
+
+struct slurm_node_info {
+	const char *id, *name, *address;
+	const char *reason; /* why it takes no jobs; NULL if there is none */
+	enum slurm_node_state state;
+	bool is_responding, is_full;
+	uint64_t cpus, cpus_used, memory_mib, memory_used_mib;
+	uint32_t gpus, gpus_used;
+};
+
+struct slurm_nodes {
+	struct slurm_node_info *items; /* sorted by name */
+	uint32_t count;
+};
+
+struct slurm_nodes slurm_nodes_read(void);
+/* NULL if there is none of that name. */
+const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name);
+struct words slurm_nodes_names(const struct slurm_nodes *nodes);
+/* As sinfo and scontrol print it. */
+const char *slurm_node_gres(const struct slurm_node_info *node);
+
+/* The default one comes first. */
+struct words slurm_partitions_read(void);
+struct slurm_nodes slurm_partition_read_nodes(const char *name, const struct slurm_nodes *all);
