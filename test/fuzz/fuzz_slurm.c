@@ -38,6 +38,7 @@ static void check_value(const char *text)
 
 	(void)slurm_parse_hosts(text, &(struct words){0});
 	(void)slurm_parse_date(text, true, &wall_us);
+	(void)slurm_split_exports(text);
 	(void)slurm_file_name(text, &(struct slurm_file_owner){"0", "w1", 1, 2});
 	(void)slurm_format_parse_letters(fields, text, &(struct slurm_format){0});
 	(void)slurm_format_parse_names(fields, text, &(struct slurm_format){0});
