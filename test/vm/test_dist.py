@@ -17,7 +17,7 @@ INVOCATION = "systemctl show -p InvocationID scheduler"
 def setup(release):
     directory = os.environ.get("DIST")  # has a finished build
     if not directory:
-        host("make", "-C", TOP, "dist")
+        host("make", "-C", TOP, "dist-binaries")
     root = release.rootfs("dist")
     root.copy_from(release.system)
     root.install("rpm skopeo umoci libpmix2")
