@@ -75,6 +75,8 @@ void doctor_check_host(struct doctor *d, const char *job_rlimits, bool has_old_k
 		       bool is_isolated);
 /* Report the calendar entries and waiting jobs that lack a Unix account. */
 void doctor_check_accounts(struct doctor *d);
+/* Report whether the launcher will give containers the subordinate ids of their accounts. */
+void doctor_check_image_users(struct doctor *d);
 void doctor_check_gpus(struct doctor *d);
 /* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
 void doctor_check_workers(struct doctor *d, struct bytes listing);

@@ -45,6 +45,8 @@ static void check_images(struct doctor *d, struct bytes status)
 		finding_skipped(&d->findings, "images",
 				"this node " LACKS_IMAGE_TOOLS
 				"; after installing them, " DOCTOR_REPLACE_KEEPER);
+	if (capabilities == EXEC_CAPS_IMAGE)
+		doctor_check_image_users(d);
 }
 
 static void check_health(struct doctor *d, struct bytes status)

@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "sched/image/id_range.h"
 #include "sched/report/report.h"
 
 #if defined(__x86_64__)
@@ -118,6 +119,8 @@ void id_filter_explain_switch(int fd)
 		       "start it as that user with --image-user, or see "
 		       "USERS in witan-image(1)",
 		       is_user ? "uid" : "gid", id);
+		if (id_range_problem()[0])
+			report("it has only one user because %s", id_range_problem());
 	}
 	(void)ioctl(fd, SECCOMP_IOCTL_NOTIF_SEND, &response);
 }

@@ -16,13 +16,20 @@
 #define MAP_MAX   128 /* two lines */
 
 static bool is_entered;
+static char problem[256];
 
 void id_range_enter(void)
 {
-	if (is_entered || setns(IMAGE_RANGE_FD, CLONE_NEWUSER) != 0)
+	if (is_entered || problem[0])
 		return;
-	is_entered = true;
-	close(IMAGE_RANGE_FD);
+	is_entered = setns(IMAGE_RANGE_FD, CLONE_NEWUSER) == 0;
+	if (is_entered || pread(IMAGE_RANGE_FD, problem, sizeof(problem) - 1, 0) > 0)
+		close(IMAGE_RANGE_FD);
+}
+
+const char *id_range_problem(void)
+{
+	return problem;
 }
 
 bool id_range_is_entered(void)

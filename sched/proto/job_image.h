@@ -88,5 +88,5 @@ void job_image_decode(struct unpack *u, struct job_image *out);
 #define IMAGE_SWEPT_VARIABLE "WITAN_IMAGE_SWEPT"
 /* From the worker: image_cache_max, in bytes. */
 #define IMAGE_QUOTA_VARIABLE "WITAN_IMAGE_CACHE_MAX"
-/* From the launcher, if the account has subordinate ids: see sched/image/id_range.h. */
+/* From the launcher, the account's subordinate ids or why it has none: see sched/image/id_range.h. */
 #define IMAGE_RANGE_FD 41

@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/proto/identity.h"
 #include "sched/launcher/check.h"
+#include "sched/launcher/name_services.h"
 #include "sched/launcher/subordinate_ids.h"
 #include "sched/proto/exec_strings.h"
 #include "sched/worker/job_environment.h"
@@ -42,11 +43,15 @@ static void check_signed(struct bytes description)
 
 static void check_subordinate_ids(struct bytes text)
 {
-	const struct subordinate_query query = {.account = "a", .ranges = text, .real_ids = text};
-	struct id_span span;
+	const struct subordinate_query query = {
+		.account = "a", .ranges = text, .reserved.kind = RESERVED_IDS_AUTO};
+	const struct name_services services = name_services_parse(text);
+	struct subordinate_range range;
 
-	if (subordinate_ids_find(&query, &span) == NULL && span.count > 0)
-		must(span.first >= 1000 && span.first + span.count > span.first);
+	if (subordinate_ids_find(&query, &range) == NULL && range.ids.count > 0)
+		must(range.ids.first >= 1000 &&
+		     range.ids.first + range.ids.count > range.ids.first);
+	must(services.directory.len + services.subid.len <= text.len);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

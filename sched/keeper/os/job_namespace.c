@@ -22,7 +22,7 @@
 #define DEFAULT_UID_COUNT 0x04000000u
 #define FIRST_UID_MIN     1000u /* system accounts lie below */
 
-static bool parse_range(const char *text, struct job_namespace *ns)
+bool job_namespace_parse_uids(const char *text, struct job_namespace *ns)
 {
 	const size_t len = strcspn(text, ":");
 	char first[16] = "";
@@ -38,11 +38,11 @@ static bool parse_range(const char *text, struct job_namespace *ns)
 
 void job_namespace_init(struct job_namespace *ns)
 {
-	const char *range = getenv("WITAN_JOB_UIDS");
+	const char *range = getenv(JOB_UIDS_VARIABLE);
 
 	*ns = (struct job_namespace){
 		.fd = -1, .first_uid = DEFAULT_FIRST_UID, .uid_count = DEFAULT_UID_COUNT};
-	if (range != NULL && !parse_range(range, ns))
+	if (range != NULL && !job_namespace_parse_uids(range, ns))
 		ns->error =
 			(struct os_error){"WITAN_JOB_UIDS must be FIRST:COUNT, at least 1000:2"};
 	else if (geteuid() != 0)

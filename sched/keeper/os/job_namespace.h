@@ -6,10 +6,13 @@
  * that is taken over can reach root or another account through it. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 #include "sched/keeper/os_error.h"
+
+#define JOB_UIDS_VARIABLE "WITAN_JOB_UIDS"
 
 /* A unit names a few groups, for devices and shared directories. */
 #define JOB_GROUPS_MAX 32
@@ -30,6 +33,8 @@ struct job_namespace {
 	struct os_error error; /* why jobs cannot be isolated, or "" */
 };
 
+/* Set the uids from FIRST:COUNT. */
+bool job_namespace_parse_uids(const char *text, struct job_namespace *ns);
 /* For a keeper that the agent started. The uids are the default, or WITAN_JOB_UIDS=FIRST:COUNT. */
 void job_namespace_init(struct job_namespace *ns);
 /* For a keeper that systemd started, before it becomes `uid` and `gid`. Jobs get its present

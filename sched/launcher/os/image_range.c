@@ -3,62 +3,82 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/job_namespace.h"
-#include "sched/launcher/os/settings.h"
-#include "sched/launcher/subordinate_ids.h"
+#include "sched/launcher/host/host_ids.h"
 
-#define ID_FILE_MAX (64u << 20)
+#define ENVIRONMENT_MAX (4u << 20)
 
-static void log_unused(const struct job_user *user, const char *path, const char *problem)
+/* The keeper's unit can move the ids of isolated jobs. A keeper that lies about them gains nothing,
+ * because it can already act as those jobs. */
+static void find_isolated_ids(pid_t keeper_pid, struct id_span *isolated)
 {
-	fprintf(stderr, "an image gets only one user: account=%s file=%s why=\"%s\"\n", user->name,
-		path, problem);
+	AUTO_BUFFER environment = BUFFER_INIT(ENVIRONMENT_MAX);
+	char path[32], value[32];
+	struct job_namespace ns;
+
+	snprintf(path, sizeof(path), "/proc/%d/environ", (int)keeper_pid);
+	(void)file_read_at(AT_FDCWD, path, &environment);
+	for (struct bytes rest = buffer_bytes(&environment); rest.len > 0;) {
+		struct bytes entry = bytes_split(rest, '\0', &rest);
+
+		if (bytes_strip_prefix(&entry, BYTES(JOB_UIDS_VARIABLE "=")) &&
+		    bytes_to_string(entry, value, sizeof(value)) &&
+		    job_namespace_parse_uids(value, &ns))
+			*isolated = (struct id_span){ns.first_uid, ns.uid_count};
+	}
 }
 
-static bool find_span(const struct job_user *user, const char *path, const char *real_path,
-		      struct id_span *out)
+static int open_namespace(const struct job_user *user, struct account_range *range)
 {
-	AUTO_BUFFER ranges = BUFFER_INIT(ID_FILE_MAX);
-	AUTO_BUFFER real_ids = BUFFER_INIT(ID_FILE_MAX);
-	struct job_namespace isolated;
-
-	if (!file_read_at(AT_FDCWD, path, &ranges) || !file_read_at(AT_FDCWD, real_path, &real_ids))
-		return false;
-	job_namespace_init(&isolated);
-	const struct subordinate_query query = {
-		.account = user->name,
-		.uid = user->uid,
-		.ranges = buffer_bytes(&ranges),
-		.real_ids = buffer_bytes(&real_ids),
-		.isolated = {isolated.first_uid, isolated.uid_count}};
-	const char *problem = path_is_protected(path) ? subordinate_ids_find(&query, out)
-						      : "the file must be writable only by root";
-
-	if (problem)
-		log_unused(user, path, problem);
-	return !problem && out->count > 0;
-}
-
-int image_range_open(const struct job_user *user)
-{
-	struct id_span uids, gids;
+	const uint32_t count = MIN(range->uids.count, range->gids.count);
 	struct id_maps maps = {.action = "write its range to"};
 	struct os_error error;
 
-	if (!find_span(user, "/etc/subuid", "/etc/passwd", &uids))
-		return -1;
-	if (!find_span(user, "/etc/subgid", "/etc/group", &gids))
-		return -1;
-	const uint32_t count = MIN(uids.count, gids.count);
-
-	snprintf(maps.uids, sizeof(maps.uids), "0 %u 1\n1 %u %u\n", user->uid, uids.first, count);
-	snprintf(maps.gids, sizeof(maps.gids), "0 %u 1\n1 %u %u\n", user->gid, gids.first, count);
+	snprintf(maps.uids, sizeof(maps.uids), "0 %u 1\n1 %u %u\n", user->uid, range->uids.first,
+		 count);
+	snprintf(maps.gids, sizeof(maps.gids), "0 %u 1\n1 %u %u\n", user->gid, range->gids.first,
+		 count);
 	const int fd = job_namespace_open(user->uid, user->gid, &maps, &error);
 
 	if (fd < 0)
-		log_unused(user, "/etc/subuid", error.text);
+		(void)bytes_to_string(bytes_str(error.text), range->problem,
+				      sizeof(range->problem));
 	return fd;
+}
+
+static int open_explanation(const char *text)
+{
+	const int fd = memfd_create("range", MFD_CLOEXEC);
+
+	if (fd >= 0 && fd_write_all(fd, bytes_str(text)))
+		return fd;
+	fd_close(fd);
+	return -1;
+}
+
+struct image_range image_range_open(const struct job_user *user, struct reserved_ids reserved,
+				    pid_t keeper_pid)
+{
+	struct account_range range;
+	struct host_ids host;
+
+	host_ids_init(&host, reserved);
+	find_isolated_ids(keeper_pid, &host.isolated);
+	const enum range_verdict verdict =
+		host_ids_find_range(&host, user->name, user->uid, &range);
+
+	host_ids_fini(&host);
+	const int fd = verdict == RANGE_USABLE ? open_namespace(user, &range) : -1;
+
+	if (fd >= 0)
+		return (struct image_range){.fd = fd, .is_namespace = true};
+	if (verdict != RANGE_ABSENT)
+		fprintf(stderr, "an image gets only one user: account=%s why=\"%s\"\n", user->name,
+			range.problem);
+	return (struct image_range){.fd = open_explanation(range.problem)};
 }

@@ -53,11 +53,12 @@ static bool passes(const char *reason, enum launcher_reply_type type, struct lau
 	return reason == NULL || set_reply(out, type, "%s", reason);
 }
 
-void job_starter_init(struct job_starter *s, const char *config_path, uid_t keeper_uid)
+void job_starter_init(struct job_starter *s, const char *config_path, const struct ucred *keeper)
 {
 	*s = (struct job_starter){.plan = launch_plan_open(), .workdirs.main_pid = getppid()};
 	launcher_settings_init(&s->settings, config_path);
-	s->settings.policy.node_uid = keeper_uid;
+	s->settings.policy.node_uid = keeper->uid;
+	s->keeper_pid = keeper->pid;
 	s->plan->keeper_pid = getpid();
 	s->plan->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	s->plan->user_namespace_fd = s->plan->mount_namespace_fd = -1;
@@ -311,11 +312,16 @@ static void log_refusal(const struct launcher_reply *reply)
 		fprintf(stderr, "refused a launch: why=\"%s\"\n", reply->reason);
 }
 
-/* The files in a directory that the job has named must stay the account's. */
-static void prepare_image_range(struct launch_plan *plan, const struct assignment *assignment)
+/* Returns whether the job gets a range. The files in a directory that it has named must stay the account's. */
+static bool prepare_image_range(const struct job_starter *s, const struct assignment *assignment)
 {
-	if (assignment->options.image.reference[0] && !assignment->directory[0])
-		plan->image_range_fd = fd_move_up(image_range_open(&plan->user), HIGH_FD);
+	if (!assignment->options.image.reference[0] || assignment->directory[0])
+		return false;
+	const struct image_range range =
+		image_range_open(&s->plan->user, s->settings.subordinate_ids, s->keeper_pid);
+
+	s->plan->image_range_fd = fd_move_up(range.fd, HIGH_FD);
+	return range.is_namespace;
 }
 
 /* The ticket is used before the workdir is touched: a replay must not disturb the running job. */
@@ -324,14 +330,15 @@ struct launcher_reply job_start(struct job_starter *s, const struct launcher_req
 {
 	struct launcher_reply reply = {0};
 	struct checked_launch launch;
+	bool has_range = false;
 
 	if (admit(s, request->order, fds, &launch, &reply) &&
 	    prepare_directory(s, &launch.assignment, &reply)) {
-		prepare_image_range(s->plan, &launch.assignment);
+		has_range = prepare_image_range(s, &launch.assignment);
 		execute(s, &launch, request->deadline_us, &reply);
 	}
 	/* Sessions need only the container, whose other users can lock the account out of its workdir. */
-	if (s->plan->image_range_fd >= 0)
+	if (has_range)
 		strcpy(s->plan->directory, "/");
 	launch_plan_close_fds(s->plan);
 	if (reply.type == LAUNCHER_STARTED) {

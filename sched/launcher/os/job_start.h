@@ -1,6 +1,8 @@
 /* Turns a launch order into a running process: checks, account, workdir, environment and exec. */
 #pragma once
 
+#include <sys/socket.h>
+
 #include "sched/keeper/os/exec.h"
 #include "sched/launcher/os/workdirs.h"
 #include "sched/launcher/used_tickets.h"
@@ -9,6 +11,7 @@
 struct job_starter {
 	struct launcher_settings settings;
 	struct workdirs workdirs;
+	pid_t keeper_pid;
 	int used_fd;
 	struct used_tickets *used; /* a mapping of used_fd; NULL until job_starter_prepare() */
 	struct launch_plan *plan;
@@ -19,7 +22,7 @@ struct job_starter {
 	struct attempt attempt;
 };
 
-void job_starter_init(struct job_starter *s, const char *config_path, uid_t keeper_uid);
+void job_starter_init(struct job_starter *s, const char *config_path, const struct ucred *keeper);
 /* Bring the settings and files up to date. On failure, fills `refusal`. */
 bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal);
 /* Returns LAUNCHER_STARTED, LAUNCHER_REFUSED or LAUNCHER_FAILED. Borrows `fds`, which have no

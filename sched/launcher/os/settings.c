@@ -12,36 +12,11 @@
 
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "sched/launcher/host/protected_path.h"
 
 #define FILE_MAX (1u << 20)
 
 enum { CONFIG_FILE, TRUST_FILE, FILE_COUNT };
-
-/* Follows symbolic links. Shortens `path`. */
-static bool prefixes_are_protected(char *path)
-{
-	struct stat st;
-
-	for (;;) {
-		if (stat(path[0] ? path : "/", &st) != 0 || st.st_uid != 0 ||
-		    (st.st_mode & (S_IWGRP | S_IWOTH)))
-			return false;
-		char *slash = strrchr(path, '/');
-
-		if (slash == NULL)
-			return path[0] == '\0';
-		*slash = '\0';
-	}
-}
-
-bool path_is_protected(const char *path)
-{
-	char given[PATH_MAX], resolved[PATH_MAX];
-
-	snprintf(given, sizeof(given), "%s", path);
-	return realpath(path, resolved) != NULL && prefixes_are_protected(resolved) &&
-	       prefixes_are_protected(given);
-}
 
 bool program_was_replaced(pid_t pid)
 {
@@ -86,6 +61,7 @@ static bool parse_config(struct launcher_settings *s, struct bytes text)
 	s->policy.allows_root = config->job_root;
 	s->policy.min_uid = config->job_min_uid;
 	s->allows_setuid = config->job_setuid;
+	(void)reserved_ids_parse(config->job_subordinate_ids, &s->subordinate_ids);
 	s->rlimits = job_rlimits_of(config);
 	memcpy(s->directory, config->launcher_dir, sizeof(s->directory));
 	sodium_memzero(config, sizeof(*config));

@@ -6,11 +6,13 @@
 #include <sys/types.h>
 
 #include "core/config/job_rlimits.h"
+#include "core/config/reserved_ids.h"
 #include "sched/launcher/check.h"
 
 struct launcher_settings {
 	struct launch_policy policy;
 	bool allows_setuid;
+	struct reserved_ids subordinate_ids;
 	struct job_rlimits rlimits;
 	char directory[CONFIG_PATH_MAX + 1];
 	char error[128]; /* "" if the rest is valid */
@@ -26,5 +28,3 @@ bool launcher_settings_refresh(struct launcher_settings *s);
 
 /* Whether the program that a process runs has been replaced since it started, as by an upgrade. */
 bool program_was_replaced(pid_t pid);
-/* Whether `path` and all directories above it are root's, and writable by nobody else. */
-bool path_is_protected(const char *path);

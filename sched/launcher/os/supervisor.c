@@ -260,10 +260,12 @@ int supervisor_main(int fd, const char *config_path)
 {
 	const struct timeval timeout = {.tv_sec = FRAME_TIMEOUT_S};
 	static struct supervisor s;
-	const uid_t keeper_uid = fd_peer_uid(fd);
+	struct ucred keeper;
+	socklen_t keeper_size = sizeof(keeper);
 	sigset_t signals;
 
-	if (keeper_uid == (uid_t)-1 || sodium_init() < 0)
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &keeper, &keeper_size) != 0 ||
+	    sodium_init() < 0)
 		return 1;
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
@@ -277,7 +279,7 @@ int supervisor_main(int fd, const char *config_path)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	s.fd = fd;
 	buffer_init(&s.request_body, KEEPER_FRAME_MAX);
-	job_starter_init(&s.starter, config_path, keeper_uid);
+	job_starter_init(&s.starter, config_path, &keeper);
 	while (!s.closing)
 		if (wait_for_event(&s, true, -1))
 			handle_request(&s);
