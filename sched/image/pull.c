@@ -30,7 +30,7 @@
 #endif
 
 /* 30 s. A small image must not use up its timeout behind a large one. */
-#define BASE_LOCK_TRIES 150u
+#define REGISTRY_LOCK_TRIES 150u
 
 /* In the scratch directory. */
 #define INDEX    LAYOUT_DIRECTORY "/index.json"
@@ -47,8 +47,8 @@ struct pull {
 	struct scratch scratch;
 	struct image_config config;
 	struct layer_stack stack;
-	struct scratch base_lock; /* its fd is -1 unless it is held */
-	struct note index;        /* of the layout as it was downloaded */
+	struct scratch registry_lock; /* its fd is -1 unless it is held */
+	struct note index;            /* of the layout as it was downloaded */
 	int unpacked_fd;
 	bool had_bad_layer; /* one from the cache was damaged or missing, and is forgotten now */
 	enum image_owners owners;
@@ -62,8 +62,7 @@ static bool run(const struct pull *pull, const char *const *argv, const char *pr
 	return tool_run(&(struct tool_call){.argv = argv,
 					    .directory = pull->scratch.fd,
 					    .progress = progress,
-					    .output = output,
-					    .has_fallback = pull->source->has_fallback},
+					    .output = output},
 			pull->error);
 }
 
@@ -144,57 +143,59 @@ static bool read_config(struct pull *pull, struct bytes text)
 	if ((!config->os[0] || strcmp(config->os, "linux") == 0) &&
 	    (!config->architecture[0] || strcmp(config->architecture, ARCHITECTURE) == 0))
 		return true;
-	pull->error->is_permanent = true;
-	return pull_fail(pull->error,
-			 "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
-			 config->os, config->architecture);
+	return pull_fail_with(pull->error, PULL_REFUSED,
+			      "it is for %.32s/%.32s, but this worker is linux/" ARCHITECTURE,
+			      config->os, config->architecture);
 }
 
-static bool save_config(struct pull *pull, const char *const *argv)
+static bool save_config(struct pull *pull)
 {
 	AUTO_BUFFER text = BUFFER_INIT(IMAGE_CONFIG_MAX);
 
-	return run(pull, argv, NULL, &text) && read_config(pull, buffer_bytes(&text)) &&
+	return run(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)), NULL, &text) &&
+	       read_config(pull, buffer_bytes(&text)) &&
 	       (file_replace_at(pull->unpacked_fd, IMAGE_CONFIG, buffer_bytes(&text)) ||
 		pull_fail_errno(pull->error, "save its configuration"));
 }
 
-/* Images with a common base are pulled one after the other, so that the second finds its layers. */
-static bool lock_base_layer(struct pull *pull)
+/* Images from one registry are pulled one after the other, so that the second finds the layers that
+ * they share. To learn beforehand whether they share any would cost another counted request. */
+static bool lock_registry(struct pull *pull)
 {
-	const char *base = json_string_value(json_array_get(pull->config.layers, 0));
-	const struct cache_key key = cache_key_of("layer %s", base ? base : "");
+	const struct bytes host = source_registry(pull->source);
+	const struct cache_key key = cache_key_of("registry %.*s", BYTES_ARG(host));
 
-	for (uint32_t tries = 0; !scratch_open(pull->cache, key.s, false, &pull->base_lock);
+	for (uint32_t tries = 0; !scratch_open(pull->cache, key.s, false, &pull->registry_lock);
 	     tries++) {
-		pull->base_lock.fd = -1;
+		pull->registry_lock.fd = -1;
 		if (errno != EWOULDBLOCK)
 			return pull_fail_errno(pull->error, "create a directory in the cache");
-		if (tries == BASE_LOCK_TRIES)
+		if (tries == REGISTRY_LOCK_TRIES)
 			break;
 		if (tries == 0)
-			report("waiting for another job, which pulls some of the same layers");
+			report("waiting for another job, which may pull some of the same layers");
 		if (!tool_pause(pull->error))
 			return false;
 	}
 	return true;
 }
 
-/* A registry can tell the platform before the layers are downloaded. */
+/* Every run of skopeo fetches the manifest, which registries count as a pull, so there is only one. */
 static bool download(struct pull *pull)
 {
 	const struct source *source = pull->source;
+	const struct tool_call copy = {
+		.argv = ARGV(SKOPEO, "--debug", "copy", "--quiet", "--remove-signatures", FAST_GZIP,
+			     source->auth_option, source->skopeo_name, ("oci:" LAYOUT)),
+		.directory = pull->scratch.fd,
+		.progress = "downloading the image",
+		.uses_registry = true,
+		.has_fallback = source->has_fallback};
 
-	if (!save_config(pull, ARGV(SKOPEO, "--command-timeout=60s", "inspect", "--config",
-				    source->auth_option, source->skopeo_name)))
-		return false;
-	if (!lock_base_layer(pull))
+	if (!lock_registry(pull))
 		return false;
 	layers_offer(pull->cache, pull->scratch.fd);
-	return run(pull,
-		   ARGV(SKOPEO, "copy", "--quiet", "--remove-signatures", FAST_GZIP,
-			source->auth_option, source->skopeo_name, ("oci:" LAYOUT)),
-		   "downloading the image", NULL);
+	return tool_run(&copy, pull->error) && save_config(pull);
 }
 
 /* If the image is cached with other owners, its layers spare the registry, which may be down. */
@@ -208,8 +209,7 @@ static bool restore_layout(struct pull *pull)
 	if (!file_replace_at(pull->scratch.fd, LAYOUT_DIRECTORY "/oci-layout",
 			     BYTES(LAYOUT_MARKER)))
 		return false;
-	if (file_replace_at(pull->scratch.fd, INDEX, bytes_str(index.text)) &&
-	    save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT))))
+	if (file_replace_at(pull->scratch.fd, INDEX, bytes_str(index.text)) && save_config(pull))
 		return true;
 	(void)unlinkat(pull->scratch.fd, INDEX, 0);
 	return false;
@@ -250,8 +250,7 @@ static bool copy_archive(struct pull *pull)
 		 "copying the image", NULL))
 		return false;
 	(void)unlinkat(pull->scratch.fd, ARCHIVE, 0);
-	return source_is_unchanged(pull->source, pull->error) &&
-	       save_config(pull, ARGV(SKOPEO, "inspect", "--config", ("oci:" LAYOUT)));
+	return source_is_unchanged(pull->source, pull->error) && save_config(pull);
 }
 
 /* umoci 0.4 cannot read zstd layers, and skopeo decompresses only into a plain directory. */
@@ -301,12 +300,12 @@ static bool add_to_cache(const struct pull *pull, struct bytes manifest)
 	uint64_t size = tree_size(pull->unpacked_fd);
 	const uint64_t total = size + stack_size(&pull->stack);
 
-	pull->error->is_permanent = total > pull->cache->quota;
-	if (pull->error->is_permanent)
-		return pull_fail(pull->error,
-				 "at least %" PRIu64
-				 " MiB exceed this worker's image_cache_max of %" PRIu64 " MiB",
-				 (total >> 20) + 1, pull->cache->quota >> 20);
+	if (total > pull->cache->quota)
+		return pull_fail_with(pull->error, PULL_REFUSED,
+				      "at least %" PRIu64
+				      " MiB exceed this worker's image_cache_max of %" PRIu64
+				      " MiB",
+				      (total >> 20) + 1, pull->cache->quota >> 20);
 	if (pull->source->reference.source == IMAGE_REGISTRY)
 		size += keep_layout(pull, manifest, pull->cache->quota - total);
 	tree_empty_at(pull->scratch.fd, LAYOUT_DIRECTORY);
@@ -328,7 +327,7 @@ static bool pull_into_scratch(struct pull *pull)
 	if (mkdirat(pull->scratch.fd, UNPACKED, 0700) != 0 ||
 	    (pull->unpacked_fd = directory_open(pull->scratch.fd, UNPACKED)) < 0)
 		return pull_fail_errno(pull->error, "create a directory in the cache");
-	pull->base_lock.fd = -1;
+	pull->registry_lock.fd = -1;
 	const bool is_restored = is_remote && restore_layout(pull);
 
 	if (is_restored || (is_remote ? download(pull) : copy_archive(pull))) {
@@ -336,15 +335,15 @@ static bool pull_into_scratch(struct pull *pull)
 				       sizeof(pull->index.text));
 		if (unpack_layout(pull, &manifest)) {
 			is_added = add_to_cache(pull, buffer_bytes(&manifest));
-		} else if (is_remote && pull->error->has_unknown_cause) {
+		} else if (is_remote && pull->error->cause == PULL_UNEXPLAINED) {
 			note_remove(pull->cache, source_key(pull->source));
 			pull->had_bad_layer = layers_discard_damaged(pull->cache, pull->scratch.fd,
 								     buffer_bytes(&manifest)) ||
 					      is_restored;
 		}
 	}
-	if (pull->base_lock.fd >= 0)
-		scratch_remove(pull->cache, &pull->base_lock);
+	if (pull->registry_lock.fd >= 0)
+		scratch_remove(pull->cache, &pull->registry_lock);
 	stack_release(&pull->stack);
 	image_config_fini(&pull->config);
 	close(pull->unpacked_fd);
@@ -402,7 +401,7 @@ bool pull_if_missing(struct source *source, const struct cache *cache, enum imag
 
 	if (!ok && pull.had_bad_layer)
 		ok = try_pull(&pull);
-	if (!ok && error->disk_full && cache_trim(cache, 0) > 0)
+	if (!ok && error->cause == PULL_DISK_FULL && cache_trim(cache, 0) > 0)
 		ok = try_pull(&pull);
 	if (!ok && source->has_fallback) {
 		report("warning: running the cached image with only one user: %s", error->text);

@@ -67,20 +67,26 @@ static bool check_recent_failure(const struct source *source, const struct cache
 	return pull_fail(error, "%s", failure.text);
 }
 
+static bool is_unavailable(const struct pull_error *error)
+{
+	return error->cause == PULL_OUTAGE || error->cause == PULL_OVER_QUOTA;
+}
+
 void source_record_failure(const struct source *source, const struct cache *cache,
 			   const struct pull_error *error)
 {
-	if (source->has_fallback ? error->is_unreachable
-				 : error->is_permanent && getenv("WITAN_ARRAY"))
+	const bool will_last = error->cause == PULL_REFUSED || error->cause == PULL_OVER_QUOTA;
+
+	if (source->has_fallback ? is_unavailable(error) : will_last && getenv("WITAN_ARRAY"))
 		note_write(cache, failure_key(source), error->text);
 }
 
 /* --- Registries --- */
 
-static struct bytes registry_host(struct bytes repository)
+struct bytes source_registry(const struct source *source)
 {
 	struct bytes path;
-	const struct bytes first = bytes_split(repository, '/', &path);
+	const struct bytes first = bytes_split(source->reference.name, '/', &path);
 
 	return path.len > 0 && (memchr(first.data, '.', first.len) ||
 				memchr(first.data, ':', first.len) ||
@@ -98,7 +104,7 @@ static bool write_login(const struct source *source, struct bytes login, struct 
 		return pull_fail(error,
 				 "the login is neither USER:PASSWORD nor Docker's config.json");
 	const size_t size = sodium_base64_encoded_len(login.len, sodium_base64_VARIANT_ORIGINAL);
-	const struct bytes host = registry_host(source->reference.name);
+	const struct bytes host = source_registry(source);
 	char *encoded = must_malloc(size);
 
 	sodium_bin2base64(encoded, size, login.data, login.len, sodium_base64_VARIANT_ORIGINAL);
@@ -139,11 +145,6 @@ void source_drop_login(void)
 	unsetenv(AUTH_VARIABLE);
 }
 
-/* What this owner's last lookup of a tag has found. */
-struct known_tag {
-	char digest[IMAGE_DIGEST_LEN + 1], url[TAG_URL_MAX]; /* each may be "" */
-};
-
 static bool have_mirrors_changed(time_t since)
 {
 	bool changed = false;
@@ -159,12 +160,13 @@ static bool have_mirrors_changed(time_t since)
 	return changed;
 }
 
-static struct known_tag read_known_tag(const struct cache *cache, struct cache_key key)
+/* What this owner's last lookup of the tag has found. */
+static struct tag_record read_known_tag(const struct cache *cache, struct cache_key key)
 {
 	const struct note note = note_read(cache, key);
 	struct bytes url;
 	const struct bytes digest = bytes_split(bytes_str(note.text), ' ', &url);
-	struct known_tag known = {0};
+	struct tag_record known = {0};
 
 	if (!image_digest_is_valid(digest))
 		return known;
@@ -176,16 +178,16 @@ static struct known_tag read_known_tag(const struct cache *cache, struct cache_k
 
 /* The digest of an image, or of an index of platforms, is the hash of its manifest. */
 static bool download_manifest(const struct source *source, const struct cache *cache,
-			      struct known_tag *known, struct pull_error *error)
+			      struct tag_record *known, struct pull_error *error)
 {
 	AUTO_BUFFER manifest = BUFFER_INIT(IMAGE_CONFIG_MAX);
 	AUTO_BUFFER log = BUFFER_INIT(IMAGE_CONFIG_MAX);
-	const struct tool_call call = {.argv = ARGV("skopeo", "--debug", "--command-timeout=60s",
-						    "inspect", "--raw", source->auth_option,
-						    source->skopeo_name),
+	const struct tool_call call = {.argv = ARGV("skopeo", "--debug", "inspect", "--raw",
+						    source->auth_option, source->skopeo_name),
 				       .directory = cache->fd,
 				       .output = &manifest,
 				       .log = &log,
+				       .uses_registry = true,
 				       .has_fallback = source->allows_stale && known->digest[0]};
 
 	if (!tool_run(&call, error))
@@ -196,7 +198,25 @@ static bool download_manifest(const struct source *source, const struct cache *c
 	return true;
 }
 
-/* Only skopeo's answer can give a new digest or an error. */
+/* Sets `known` if the tag is found. */
+static enum tag_state ask_without_pull(const struct source *source, const struct cache *cache,
+				       struct tag_record *known)
+{
+	const struct tag_query query = {source->skopeo_name, source->auth_option, source->fd,
+					cache->fd};
+	struct tag_record current = *known;
+
+	if (known->url[0]) {
+		const enum tag_state state = tag_check(&query, &current);
+
+		/* If the tag has moved, an earlier mirror may have it by now. */
+		if (state != TAG_FOUND || strcmp(current.digest, known->digest) == 0)
+			return state;
+	}
+	return tag_search(&query, known);
+}
+
+/* Only skopeo's answer can give an error. */
 static bool resolve_tag(struct source *source, const struct cache *cache, struct pull_error *error)
 {
 	const struct image_reference *reference = &source->reference;
@@ -206,18 +226,16 @@ static bool resolve_tag(struct source *source, const struct cache *cache, struct
 	snprintf(source->skopeo_name, sizeof(source->skopeo_name), "docker://%.*s:%.*s",
 		 BYTES_ARG(reference->name), BYTES_ARG(tag));
 	const struct cache_key key = cache_key(bytes_str(source->skopeo_name));
-	struct known_tag known = read_known_tag(cache, key);
-	const enum tag_state state =
-		known.url[0] ? tag_check(known.url, known.digest, source->fd, cache->fd)
-			     : TAG_UNCONFIRMED;
+	struct tag_record known = read_known_tag(cache, key);
+	const enum tag_state state = ask_without_pull(source, cache, &known);
 
-	if (state == TAG_UNCHANGED || download_manifest(source, cache, &known, error)) {
+	if (state == TAG_FOUND || download_manifest(source, cache, &known, error)) {
 		snprintf(note.text, sizeof(note.text), "%s %s", known.digest, known.url);
 		note_write(cache, key, note.text);
-	} else if (state == TAG_REFUSED || error->is_permanent) {
+	} else if (state == TAG_REFUSED || error->cause == PULL_REFUSED) {
 		note_remove(cache, key); /* a later outage must not bring the image back */
 		return false;
-	} else if (source->allows_stale && known.digest[0] && error->is_unreachable) {
+	} else if (source->allows_stale && known.digest[0] && is_unavailable(error)) {
 		source->is_stale = true;
 	} else {
 		return false;

@@ -29,10 +29,12 @@ void source_set_archive_path(struct source *source, const char *path);
 /* Whether an archive is still as source_open() found it. */
 bool source_is_unchanged(const struct source *source, struct pull_error *error);
 void source_close(const struct source *source);
+/* HOST[:PORT] */
+struct bytes source_registry(const struct source *source);
 /* The image's name in the cache. Requires the digest. */
 struct cache_key source_key(const struct source *source);
-/* If the error is permanent, make source_open() fail for the array's other elements on this worker.
- * Likewise for all jobs with a fallback, if the registry is unreachable. */
+/* After a refusal or an exhausted quota, make source_open() fail for the array's other elements on this
+ * worker. Likewise for all jobs with a fallback, if the registry is unavailable. */
 void source_record_failure(const struct source *source, const struct cache *cache,
 			   const struct pull_error *error);
 /* Close the secret with the login, and remove its variable: the image must not see it. */

@@ -114,7 +114,8 @@ static int open_writable(const struct layer_stack *stack, const struct unpack_re
 				  step_fd);
 	else if (mkdirat(step_fd, OVERLAY_UPPER, 0700) == 0)
 		fd = directory_open(step_fd, OVERLAY_UPPER);
-	r->error->has_unknown_cause = fd < 0;
+	if (fd < 0)
+		r->error->cause = PULL_UNEXPLAINED;
 	return fd;
 }
 
@@ -190,7 +191,7 @@ bool stack_unpack(struct layer_stack *stack, const struct unpack_request *r, str
 	    json_array_size(descriptors) == json_array_size(r->config->layers)) {
 		if (unpack_stacked(stack, r, descriptors))
 			return true;
-		if (!r->error->has_unknown_cause)
+		if (r->error->cause != PULL_UNEXPLAINED)
 			return false;
 		/* Without extended attributes, for example, an overlay cannot record every change. */
 		report("cannot unpack the layers separately; trying the whole image");

@@ -15,6 +15,9 @@
 
 #define RESPONSE_MAX (1u << 20)
 #define CHALLENGE    "^www-authenticate: *bearer .*"
+/* In skopeo's log, HOST/PATH:TAG follows. */
+#define LOCATION_PREFIX "msg=\"Trying to access "
+#define LOCATION        LOCATION_PREFIX "\\\\\""
 #define ACCEPT                                                                                     \
 	"Accept: application/vnd.oci.image.index.v1+json, "                                        \
 	"application/vnd.oci.image.manifest.v1+json, "                                             \
@@ -155,21 +158,24 @@ static const char *find_login(const json_t *logins, const char *host)
 	return json_string_value(json_object_get(entry, "auth"));
 }
 
-static enum tag_state read_answer(const struct registry *r, const char *digest)
+static enum tag_state read_answer(const struct registry *r, char digest[IMAGE_DIGEST_LEN + 1])
 {
 	const struct match current = find_in_response(r, "^docker-content-digest: *([[:graph:]]+)");
 
 	if (has_status(r, "401 403 404"))
 		return TAG_REFUSED;
-	return has_status(r, "200") && strcmp(current.s, digest) == 0 ? TAG_UNCHANGED
-								      : TAG_UNCONFIRMED;
+	if (!has_status(r, "200") || !image_digest_is_valid(bytes_str(current.s)))
+		return TAG_UNCONFIRMED;
+	memcpy(digest, current.s, IMAGE_DIGEST_LEN + 1);
+	return TAG_FOUND;
 }
 
-enum tag_state tag_check(const char *url, const char *digest, int login_fd, int directory)
+enum tag_state tag_check(const struct tag_query *query, struct tag_record *tag)
 {
-	struct registry r = {.url = url, .directory = directory};
+	const char *url = tag->url;
+	struct registry r = {.url = url, .directory = query->directory};
 	const struct match host = find_last(bytes_str(url), "^https?://([^/]+)");
-	json_auto_t *config = json_load_file(fd_path(login_fd, "").s, 0, NULL);
+	json_auto_t *config = json_load_file(fd_path(query->login_fd, "").s, 0, NULL);
 	const json_t *logins = json_object_get(config, "auths");
 	const char *login = find_login(logins, host.s);
 
@@ -178,10 +184,71 @@ enum tag_state tag_check(const char *url, const char *digest, int login_fd, int 
 	send_request(&r, ARGV("--head", "--url", url), NULL, NULL);
 	if (has_status(&r, "401"))
 		repeat_with_login(&r, login);
-	const enum tag_state state = read_answer(&r, digest);
+	const enum tag_state state = read_answer(&r, tag->digest);
 
 	buffer_fini(&r.response);
 	/* skopeo knows more kinds of login. */
 	return state == TAG_REFUSED && !login && json_object_size(logins) > 0 ? TAG_UNCONFIRMED
 									      : state;
+}
+
+/* `log` has what skopeo says about one mirror or registry. It tries HTTP only where that is allowed. */
+static enum tag_state check_location(const struct tag_query *query, struct bytes log,
+				     struct tag_record *tag)
+{
+	static const char *const pings[] = {"msg=\"GET (https://[^/\" ]+/v2/)\"$",
+					    "msg=\"GET (http://[^/\" ]+/v2/)\"$"};
+	const struct match path = find_last(log, LOCATION "[^/]+/([^:]+):");
+	const struct match name = find_last(log, LOCATION "[^/]+/[^:]+:([[:alnum:]_.-]+)");
+	enum tag_state state = TAG_UNCONFIRMED;
+
+	for (size_t i = 0; i < sizeof(pings) / sizeof(*pings) && state == TAG_UNCONFIRMED; i++) {
+		const struct match base = find_last(log, pings[i]);
+		const int len = snprintf(tag->url, sizeof(tag->url), "%s%s/manifests/%s", base.s,
+					 path.s, name.s);
+
+		if (base.s[0] && name.s[0] && len < TAG_URL_MAX)
+			state = tag_check(query, tag);
+	}
+	return state;
+}
+
+/* Remove the text up to the next location from `log`, and return it. */
+static struct bytes take_location(struct bytes *log)
+{
+	const uint8_t *next =
+		memmem(log->data + 1, log->len - 1, LOCATION_PREFIX, strlen(LOCATION_PREFIX));
+	const struct bytes taken =
+		bytes_of(log->data, next ? (size_t)(next - log->data) : log->len);
+
+	*log = bytes_of(log->data + taken.len, log->len - taken.len);
+	return taken;
+}
+
+/* With a deadline that has passed, skopeo sends nothing, but logs each place where it would look. */
+enum tag_state tag_search(const struct tag_query *query, struct tag_record *tag)
+{
+	AUTO_BUFFER log = BUFFER_INIT(RESPONSE_MAX);
+	const struct tool_call dry_run = {.argv = ARGV("skopeo", "--debug", "--command-timeout=1ns",
+						       "inspect", "--raw", query->auth_option,
+						       query->skopeo_name),
+					  .directory = query->directory,
+					  .log = &log};
+	struct tag_record found = {0};
+	enum tag_state state = TAG_UNCONFIRMED;
+
+	(void)tool_run(&dry_run, &(struct pull_error){0});
+	for (struct bytes rest = buffer_bytes(&log); rest.len > 0;) {
+		const struct bytes location = take_location(&rest);
+
+		if (!bytes_has_prefix(location, BYTES(LOCATION_PREFIX)))
+			continue;
+		state = check_location(query, location, &found);
+		/* A mirror that does not answer curl may still answer skopeo. */
+		if (state != TAG_REFUSED)
+			break;
+	}
+	if (state == TAG_FOUND)
+		*tag = found;
+	return state;
 }

@@ -2,12 +2,11 @@
 #include "sched/image/tool.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <regex.h>
 #include <signal.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -28,76 +27,17 @@
 #define TICK_MS          200
 #define PROGRESS_TICKS   15u   /* 3 s */
 #define STALL_TICKS      3000u /* 10 min in which nothing was written */
+#define MANIFEST_TICKS   300u  /* 1 min until the first blob is requested */
+#define LOG_MAX          (1u << 20)
 #define MESSAGE_MAX      4096
 #define FULL_DISK_MARGIN (4u << 20)
 #define RETRIES_MAX      4u
 #define RETRY_TICKS      5u /* 1 s, then doubled */
 
-#define DISK_FULL        "the worker's disk is full"
-#define NO_LOGIN                                                                                   \
-	"the registry refused access; check the name, and the login in --secret " AUTH_SECRET      \
-	"=FILE"
-#define NO_IMAGE    "the registry has no such image"
-#define NO_PLATFORM "it has no variant for this worker's architecture"
-
-/* The tools have one exit code for every failure. The first match counts. */
-static const struct {
-	const char *text, *cause;
-	bool disk_full;
-} causes[] = {
-	{"no space left on device", DISK_FULL, true},
-	{"disk quota exceeded", DISK_FULL, true},
-	{"no image found in manifest list", NO_PLATFORM, false},
-	{"no image found in image index", NO_PLATFORM, false},
-	{"manifest unknown", NO_IMAGE, false},
-	{"name unknown", NO_IMAGE, false},
-	{"unauthorized", NO_LOGIN, false},
-	{"authentication required", NO_LOGIN, false},
-	{"invalid username/password", NO_LOGIN, false},
-	{"access to the resource is denied", NO_LOGIN, false},
-};
-
-/* Each has a space, so that the name of an image cannot match. */
-#define STATUS   "(status:?|code:?|code from registry|HTTP) "
-#define REFUSALS STATUS "40[134]| denied: "
-#define TRANSIENT_ERRORS                                                                           \
-	STATUS "(408|429|5[0-9][0-9])|too many requests|"                                          \
-	       " toomanyrequests:|service unavailable| EOF|connection (refused|reset|timed out)|"  \
-	       "(i/o|handshake) timeout|no route to host|network is unreachable|server "           \
-	       "misbehaving|"                                                                      \
-	       "temporary failure|stream error|deadline exceeded"
-
-static bool is_registry_error(const struct tool_call *call, const char *message, const char *errors)
-{
-	bool uses_registry = false;
-	regex_t pattern;
-
-	for (const char *const *word = call->argv; *word; word++)
-		uses_registry |= strncmp(*word, "docker://", 9) == 0;
-	if (!uses_registry || regcomp(&pattern, errors, REG_EXTENDED | REG_ICASE) != 0)
-		return false;
-	const bool matches = regexec(&pattern, message, 0, NULL, 0) == 0;
-
-	regfree(&pattern);
-	return matches;
-}
-
-bool pull_fail(struct pull_error *error, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(error->text, sizeof(error->text), format, args);
-	va_end(args);
-	return false;
-}
-
-bool pull_fail_errno(struct pull_error *error, const char *action)
-{
-	error->disk_full = errno == ENOSPC || errno == EDQUOT;
-	return error->disk_full ? pull_fail(error, DISK_FULL)
-				: pull_fail(error, "cannot %s: %s", action, strerror(errno));
-}
+/* From skopeo's log. A minute is its longest pause, whatever Retry-After asks for. */
+#define LOG_BLOB_REQUEST "msg=\"Downloading /v2/"
+#define LOG_THROTTLED    "msg=\"Too many requests to "
+#define LOG_LONG_PAUSE   ": sleeping for 60."
 
 /* The job's other variables are meant for the image. */
 static bool is_proxy_variable(const char *entry)
@@ -143,20 +83,52 @@ bool tool_pause(struct pull_error *error)
 	return !is_interrupted() || pull_fail(error, "the pull was interrupted");
 }
 
-/* Returns NULL once the tool has exited, or why it has to be killed. */
-static const char *watch_tool(const struct tool_call *call, int pid_fd)
+/* The tool shares the offset of `err_fd`, so this opens the file again. */
+static void read_log(int err_fd, struct buffer *out)
+{
+	(void)file_read_at(AT_FDCWD, fd_path(err_fd, "").s, out);
+}
+
+static bool log_has(int err_fd, const char *text)
+{
+	AUTO_BUFFER log = BUFFER_INIT(LOG_MAX);
+
+	read_log(err_fd, &log);
+	return log.len > 0 && memmem(log.data, log.len, text, strlen(text));
+}
+
+/* skopeo has no timeout for an answer, and spends four minutes on a registry that says to come back in
+ * hours. A blob gets more time, because a mirror may first have to fetch it. */
+static bool keep_awaiting_manifest(int err_fd, uint32_t tick, struct pull_error *error)
+{
+	if (tick < MANIFEST_TICKS && !log_has(err_fd, LOG_LONG_PAUSE))
+		return true;
+	if (log_has(err_fd, LOG_THROTTLED))
+		return pull_fail_with(error, PULL_OVER_QUOTA,
+				      OVER_QUOTA ": it asks to wait for a minute or more");
+	return pull_fail_with(error, PULL_OUTAGE,
+			      "cannot reach the registry: it has not answered for a minute");
+}
+
+/* Returns true once the tool has exited, and false if it has to be killed. */
+static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
+		       struct pull_error *error)
 {
 	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
 	const uint64_t first_size = call->progress ? tree_size(call->directory) : 0;
 	uint64_t last_size = first_size;
+	bool awaits_manifest = call->uses_registry;
 
 	for (uint32_t tick = 1, idle = 0; idle < STALL_TICKS; tick++, idle++) {
 		const int ready = poll(&exited, 1, TICK_MS);
 
 		if (is_interrupted())
-			return "the pull was interrupted";
+			return pull_fail(error, "the pull was interrupted");
 		if (ready > 0)
-			return NULL;
+			return true;
+		awaits_manifest = awaits_manifest && !log_has(err_fd, LOG_BLOB_REQUEST);
+		if (awaits_manifest && !keep_awaiting_manifest(err_fd, tick, error))
+			return false;
 		if (!call->progress || tick % PROGRESS_TICKS != 0)
 			continue;
 		const uint64_t size = tree_size(call->directory);
@@ -166,7 +138,8 @@ static const char *watch_tool(const struct tool_call *call, int pid_fd)
 		idle = size == last_size ? idle : 0;
 		last_size = size;
 	}
-	return "the pull made no progress for 10 minutes";
+	return pull_fail_with(error, call->uses_registry ? PULL_OUTAGE : PULL_FAILED,
+			      "the pull made no progress for 10 minutes");
 }
 
 /* The last line, without the log's `time=… level=… msg="…"` and its escapes. */
@@ -194,10 +167,9 @@ static bool explain_crash(const struct tool_call *call, struct pull_error *error
 {
 	struct statvfs disk;
 
-	error->disk_full = fstatvfs(call->directory, &disk) == 0 &&
-			   disk.f_bavail * disk.f_frsize < FULL_DISK_MARGIN;
-	if (error->disk_full)
-		return pull_fail(error, DISK_FULL);
+	if (fstatvfs(call->directory, &disk) == 0 &&
+	    disk.f_bavail * disk.f_frsize < FULL_DISK_MARGIN)
+		return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
 	return pull_fail(error,
 			 "%s crashed; the job's --processes may be too low for it, or the worker's "
 			 "disk full",
@@ -216,28 +188,10 @@ static bool explain_failure(const struct tool_call *call, int status, int err_fd
 	(void)!pread(err_fd, text, MESSAGE_MAX, size > MESSAGE_MAX ? size - MESSAGE_MAX : 0);
 	if (WEXITSTATUS(status) == 2 && strstr(text, "goroutine "))
 		return explain_crash(call, error);
-	const char *message = last_message(text);
-
-	/* The registry's own answer follows "(Mirrors also failed: [...]): ". */
-	if (strstr(message, "]): "))
-		message = strstr(message, "]): ") + strlen("]): ");
-	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++)
-		if (strcasestr(message, causes[i].text)) {
-			error->disk_full = causes[i].disk_full;
-			error->is_permanent = !causes[i].disk_full;
-			return pull_fail(error, "%s", causes[i].cause);
-		}
-	error->is_permanent = is_registry_error(call, message, REFUSALS);
-	error->is_transient = is_registry_error(call, message, TRANSIENT_ERRORS);
-	error->is_unreachable = error->is_transient || strstr(message, "dial tcp");
-	if (strstr(message, "dial tcp"))
-		return pull_fail(error, "cannot reach the registry: %s",
-				 strstr(message, "dial tcp"));
-	if (strstr(message, "x509: "))
-		return pull_fail(error, "the worker does not trust the registry: %s",
-				 strstr(message, "x509: "));
-	error->has_unknown_cause = true;
-	return pull_fail(error, "%s: %s", tool, message);
+	if (call->uses_registry)
+		return pull_fail_registry(error, last_message(text),
+					  log_has(err_fd, LOG_THROTTLED));
+	return pull_fail_tool(error, tool, last_message(text));
 }
 
 static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
@@ -251,18 +205,20 @@ static bool run_with_files(const struct tool_call *call, int out_fd, int err_fd,
 	if (pid < 0)
 		return pull_fail_errno(error, "start a process");
 	const int pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
-	const char *stopped = pid_fd < 0 ? NULL : watch_tool(call, pid_fd);
+	const bool must_kill = pid_fd >= 0 && !watch_tool(call, pid_fd, err_fd, error);
 
-	if (stopped)
+	if (must_kill)
 		kill(pid, SIGKILL);
 	waitpid(pid, &status, 0);
 	fd_close(pid_fd);
-	if (stopped)
-		return pull_fail(error, "%s", stopped);
+	if (call->log) {
+		buffer_clear(call->log);
+		read_log(err_fd, call->log);
+	}
+	if (must_kill)
+		return false;
 	if (status != 0)
 		return explain_failure(call, status, err_fd, error);
-	if (call->log && lseek(err_fd, 0, SEEK_SET) == 0)
-		(void)!fd_read_all(err_fd, call->log);
 	return !call->output ||
 	       (lseek(out_fd, 0, SEEK_SET) == 0 && fd_read_all(out_fd, call->output)) ||
 	       pull_fail_errno(error, "read the image's description");
@@ -285,7 +241,8 @@ bool tool_run(const struct tool_call *call, struct pull_error *error)
 		*error = (struct pull_error){0};
 		if (run_once(call, error))
 			return true;
-		if (!error->is_transient || retries == (call->has_fallback ? 1 : RETRIES_MAX))
+		if (error->cause != PULL_OUTAGE ||
+		    retries == (call->has_fallback ? 1 : RETRIES_MAX))
 			return false;
 		/* A lookup stays quiet, because an older director takes its first line as the reason. */
 		if (call->progress)
