@@ -413,8 +413,8 @@ int sinfo_run(struct slurm_options *options)
 		return slurm_fail("it takes no arguments, and --nodes takes a list of nodes");
 	if (has_option(&r, "states"))
 		r.wanted_states = parse_states(slurm_option(options, "states"));
-	if (has_option(&r, "list-reasons"))
-		r.wanted_states &= parse_states("down,drain");
+	else if (has_option(&r, "list-reasons"))
+		r.wanted_states = parse_states("down,drain");
 	const struct words wanted = words_split(slurm_option(options, "partition"), ",");
 	const struct slurm_nodes nodes = slurm_nodes_read();
 	const struct words partitions = slurm_partitions_read();

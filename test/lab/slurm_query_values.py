@@ -174,7 +174,8 @@ class Generator:
             self.add_filters(line, filters)
         line.words += [flag for flag in ("-N", "-h") if self.sometimes(0.25)]
         if self.sometimes(0.4):
-            self.add(line, "o", "format", "%P|" + self.letter_format("acdghlrstwzACDEFRT") + self.random.choice(["", "%n"]))
+            letters = self.letter_format("acdghlrstwzACDEFRT") + self.random.choice(["", "%n"])
+            self.add(line, "o", "format", "%P|" + letters)
         elif self.sometimes(0.5):
             names = ["Available", "CPUs", "CPUsState", "NodeAI", "NodeAIOT", "Nodes", "PartitionName",
                      "Reason", "StateCompact", "StateLong", "Time", "Size", "Root", "Groups", "Weight", "Disk"]
