@@ -43,6 +43,7 @@ static void check_value(const char *text)
 	(void)slurm_format_parse_letters(fields, text, &(struct slurm_format){0});
 	(void)slurm_format_parse_names(fields, text, &(struct slurm_format){0});
 	(void)slurm_format_parse_report(fields, text, &(struct slurm_format){0});
+	(void)slurm_format_parse_order(fields, text, &(struct slurm_order){0});
 }
 
 static void check_payload(struct bytes input)
