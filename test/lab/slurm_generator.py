@@ -69,7 +69,8 @@ def time_limit(r: Source) -> str:
     value = r.one(minutes, f"{minutes}:{seconds}", f"{hours}:{minutes}:{seconds}", f"{days}-{hours}",
                   f"{days}-{hours}:{minutes}", f"{days}-{hours}:{minutes}:{seconds}",
                   r.one("UNLIMITED", "infinite", "-1", "0"))
-    return f"held {r.option('time', value)}; show %l"
+    as_in_slurm = "awk -F- '$2 && $1 >= 365 { $0 = \"INVALID\" } 1'"  # its squeue prints no more than a year
+    return f"held {r.option('time', value)}; show %l | {as_in_slurm}"
 
 
 def memory(r: Source) -> str:
