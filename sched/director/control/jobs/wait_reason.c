@@ -131,7 +131,8 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	if (reader.left == 0)
 		return inputs_wait_reason(d, job, out);
 	if (end_text_is_unmet_dependency(job->reason)) {
-		snprintf(out, REASON_TEXT_MAX, "can never start: %s", job->reason);
+		/* squeue recognizes the beginning. */
+		snprintf(out, REASON_TEXT_MAX, "%s, so this job can never start", job->reason);
 		return out;
 	}
 	first = dependencies_at(job->spec.dependencies, 0);

@@ -133,7 +133,7 @@ static void job_that_stays_pending_says_why(void **state)
 
 	(void)cancel(w, first);
 	advance(w, SECOND);
-	state_is(w, second, JOB_PENDING, "can never start: prerequisite job");
+	state_is(w, second, JOB_PENDING, "so this job can never start");
 }
 
 int main(void)
