@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
@@ -106,7 +107,9 @@ static const char *set_start(struct builder *b)
 	if (text && text[0] && words_have_empty(text, needs_one ? "?" : ","))
 		return slurm_printf("--dependency: `%.100s` has an empty item", text);
 	b->spec->hold = slurm_option(b->options, "hold");
-	b->spec->not_before_us = b->request.begin_us;
+	/* The director refuses a time that has passed, but Slurm starts such a job at once. */
+	if (b->request.begin_us / 1000000 > (uint64_t)time(NULL))
+		b->spec->not_before_us = b->request.begin_us;
 	for (uint32_t i = 0; !error && i < clauses.count; i++)
 		if (strcmp(clauses.items[i], "singleton") != 0)
 			error = add_dependencies(clauses.items[i], &list);
