@@ -101,6 +101,26 @@ static bool pin(struct job_image *image, struct bytes digest, bool is_stale)
 	return image_digest_is_valid(digest) && job_image_pin(image, digest);
 }
 
+/* An agent may have restarted since it was asked for the image. The commands go to the present one. */
+static void update_worker_boots(struct director *d, const struct job_entry *root, struct job *job)
+{
+	struct parallel_step steps[STEPS_MAX];
+
+	if (!root->next_step) {
+		job->worker_boot = root->worker->boot;
+		return;
+	}
+	const uint32_t count = parallel_steps_list(job, steps);
+
+	for (const struct job_entry *entry = root->next_step; entry; entry = entry->next_step)
+		for (uint32_t i = 0; i < count; i++)
+			if (steps[i].step == entry->step && entry->worker &&
+			    entry->worker->attached)
+				steps[i].worker_boot = entry->worker->boot;
+	job->parallel_steps = parallel_steps_encode(job->restart_pending, steps, count,
+						    txn_step_buffers(d).parallel_steps);
+}
+
 struct pending_batch *image_pin_record(struct director *d, struct job_entry *entry, struct job *job,
 				       const struct attempt_report *report)
 {
@@ -132,7 +152,6 @@ struct pending_batch *image_pin_record(struct director *d, struct job_entry *ent
 		(void)txn_stage_job(d, elements->entry, &array);
 		job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	}
-	if (!entry->parent)
-		whole.worker_boot = entry->worker->boot;
+	update_worker_boots(d, root, &whole);
 	return stage_and_start(d, root, &whole);
 }
