@@ -3,14 +3,21 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
 #include <limits.h>
 #include <stdio.h>
+#include <unistd.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
-#define READ_BYTES (256 << 10)
+#define READ_BYTES  (256 << 10)
+#define ENTRY_BYTES 4096u /* about what a file takes besides its content */
 #define EXTRACT_FLAGS                                                                              \
 	(ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |                                  \
 	 ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS)
@@ -58,6 +65,43 @@ static bool is_symlink(const char *name)
 	return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
 }
 
+/* The walk enters each directory, because a whole path may exceed PATH_MAX. */
+void remove_tree(const char *path)
+{
+	FTS *walk = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_NOSTAT, NULL);
+
+	if (!walk)
+		return;
+	for (const FTSENT *file; (file = fts_read(walk));)
+		if (file->fts_info != FTS_D)
+			(void)remove(file->fts_accpath);
+	fts_close(walk);
+}
+
+/* Removes the first component of `name` that is of the wrong kind. It follows no link, because all
+ * before that one are directories. */
+static void clear_way(const char *name, bool is_directory)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	for (struct bytes rest = bytes_str(name); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+		const size_t len = (size_t)((const char *)part.data - name) + part.len;
+
+		if (part.len == 0 || bytes_equal(part, BYTES("..")) ||
+		    bytes_equal(part, BYTES(".")) || len >= sizeof(path))
+			return;
+		bytes_to_string(bytes_of(name, len), path, sizeof(path));
+		if (lstat(path, &st) != 0)
+			return;
+		if (S_ISDIR(st.st_mode) != (is_directory || rest.len > 0)) {
+			remove_tree(path);
+			return;
+		}
+	}
+}
+
 /* The checks that libarchive does not make. Returns NULL if the entry is acceptable. */
 static const char *refusal(const struct extractor *e, struct archive_entry *entry, const char *name)
 {
@@ -87,14 +131,19 @@ static bool copy_content(struct extractor *e, const char *name)
 	size_t len;
 	int status;
 
-	while ((status = archive_read_data_block(e->in, &data, &len, &offset)) == ARCHIVE_OK)
+	while ((status = archive_read_data_block(e->in, &data, &len, &offset)) == ARCHIVE_OK) {
+		if (!disk_room_take(len))
+			return report_errno("unpack ", name);
 		if (archive_write_data_block(e->out, data, len, offset) < ARCHIVE_OK)
 			return failed(name, e->out);
+	}
 	return status == ARCHIVE_EOF || failed(name, e->in);
 }
 
 static bool write_entry(struct extractor *e, struct archive_entry *entry, const char *name)
 {
+	if (!disk_room_take(ENTRY_BYTES))
+		return report_errno("unpack ", name);
 	if (archive_write_header(e->out, entry) < ARCHIVE_WARN)
 		return failed(name, e->out);
 	return copy_content(e, name) &&
@@ -109,8 +158,11 @@ static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 	    !e->source->selects(e->source->context, name,
 				(uint64_t)archive_read_header_position(e->in)))
 		return true;
-	const char *why = name ? refusal(e, entry, name) : "it has no name";
 	const bool is_directory = archive_entry_filetype(entry) == AE_IFDIR;
+
+	if (e->source && e->source->replaces && name && is_requested(e, name))
+		clear_way(name, is_directory);
+	const char *why = name ? refusal(e, entry, name) : "it has no name";
 
 	if (why)
 		return report("cannot unpack %s: %s", name ? name : "an entry", why);

@@ -4,7 +4,6 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -341,19 +340,6 @@ static bool move_into_place(const struct unpacker *u)
 	return ok;
 }
 
-/* The walk enters each directory, because a whole path may exceed PATH_MAX. */
-static void remove_staging(void)
-{
-	FTS *walk = fts_open((char *[]){STAGING_DIRECTORY, NULL}, FTS_PHYSICAL | FTS_NOSTAT, NULL);
-
-	if (!walk)
-		return;
-	for (const FTSENT *file; (file = fts_read(walk));)
-		if (file->fts_info != FTS_D)
-			(void)remove(file->fts_accpath);
-	fts_close(walk);
-}
-
 static struct unpacker *unpacker_open(int fd)
 {
 	struct unpacker *u = aligned_alloc(_Alignof(struct unpacker), sizeof(*u));
@@ -390,7 +376,7 @@ bool inputs_unpack(int fd, const char *plan)
 	struct unpacker *u = unpacker_open(fd);
 	const int workdir = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	remove_staging(); /* of an attempt that was interrupted */
+	remove_tree(STAGING_DIRECTORY); /* of an attempt that was interrupted */
 	u->staging_fd = workdir >= 0 && mkdir(STAGING_DIRECTORY, 0700) == 0
 				? open(STAGING_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 				: -1;
@@ -400,7 +386,7 @@ bool inputs_unpack(int fd, const char *plan)
 	ok = ok && read_all(u, plan);
 	if (fchdir(workdir) == 0) {
 		ok = ok && move_into_place(u);
-		remove_staging();
+		remove_tree(STAGING_DIRECTORY);
 	} else if (ok) {
 		ok = report("cannot return to the job's directory: %s", strerror(errno));
 	}

@@ -13,6 +13,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/os/fd.h"
+#include "sched/archive/digest.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
 /* Sharing fewer blocks costs more than writing them. */
@@ -116,6 +118,8 @@ static bool open_file(struct tree_extractor *e, bool in_one_piece)
 	struct entry_state *state = &e->states[e->index];
 	const int flags = FILE_FLAGS | (state->created ? 0 : O_CREAT | O_EXCL);
 
+	if (!state->created && !disk_room_take(PACK_ALIGNMENT))
+		return failed(e);
 	e->needs_chmod = state->created || !in_one_piece;
 	const mode_t mode = e->needs_chmod ? 0600 : e->entry.mode & 0777;
 
@@ -145,6 +149,8 @@ static bool finish_file(struct tree_extractor *e)
 static bool write_at(const struct tree_extractor *e, const uint8_t *data, size_t len,
 		     uint64_t offset)
 {
+	if (!disk_room_take(len))
+		return failed(e);
 	for (size_t done = 0; done < len;) {
 		const ssize_t n = pwrite(e->fd, data + done, len - done, (off_t)(offset + done));
 
@@ -209,6 +215,8 @@ static bool create_directory(const struct tree_extractor *e)
 {
 	struct stat st;
 
+	if (!disk_room_take(PACK_ALIGNMENT))
+		return failed(e);
 	if (mkdirat(e->parent_fd, e->base, (e->entry.mode & 0777) | 0700) == 0)
 		return true;
 	if (errno != EEXIST || fstatat(e->parent_fd, e->base, &st, AT_SYMLINK_NOFOLLOW) != 0)
@@ -291,4 +299,23 @@ bool tree_extract(const struct tree *tree)
 	free(ranges.items);
 	free(e.states);
 	return ok;
+}
+
+bool tree_content_matches(const struct tree *tree)
+{
+	struct unpack u = unpack_of(tree->manifest);
+	struct manifest_entry entry;
+	char name[PATH_MAX];
+
+	while (!unpack_done(&u) && manifest_entry_decode(&u, &entry)) {
+		if (S_ISDIR(entry.mode))
+			continue;
+		if (S_ISLNK(entry.mode))
+			entry.digest =
+				digest_name((const char *)entry.target.data, entry.target.len);
+		bytes_to_string(entry.name, name, sizeof(name));
+		if (!id_equal(digest_path(name), entry.digest))
+			return false;
+	}
+	return true;
 }

@@ -1,6 +1,7 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
  * disk, so it is measured before a job starts and while any runs, and rarely otherwise. */
 #include "core/base/minmax.h"
+#include "sched/proto/disk_reserve.h"
 #include "sched/worker/internal.h"
 
 #define INTERVAL_US      UINT64_C(2000000)
@@ -11,8 +12,6 @@
 #define SAMPLE_WAIT_US    UINT64_C(1000000) /* a slow disk delays a job no longer */
 #define DISK_FULL_BYTES   (UINT64_C(1) << 20)
 #define DISK_FULL_DIVISOR 16u /* for a disk so small that it would always be full */
-/* What the input of new jobs leaves free for the output of running ones. */
-#define OUTPUT_RESERVE_BYTES (UINT64_C(16) << 20)
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
@@ -98,8 +97,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 bool worker_take_input_room(struct worker *w, uint64_t *bytes)
 {
 	const uint64_t free_bytes = w->space.new_free_bytes;
-	const uint64_t reserve =
-		min_u64(OUTPUT_RESERVE_BYTES, w->space.disk_size / DISK_FULL_DIVISOR);
+	const uint64_t reserve = disk_reserve_bytes(w->space.disk_size);
 
 	w->space.new_free_bytes = 0;
 	*bytes = free_bytes - min_u64(free_bytes, reserve);

@@ -1,0 +1,12 @@
+/* The space that fetching, unpacking and pulling leave free for the output of running jobs. */
+#pragma once
+
+#include "core/base/minmax.h"
+
+#define DISK_RESERVE_BYTES   (UINT64_C(16) << 20)
+#define DISK_RESERVE_DIVISOR 16u /* for a small disk */
+
+static inline uint64_t disk_reserve_bytes(uint64_t disk_size)
+{
+	return min_u64(DISK_RESERVE_BYTES, disk_size / DISK_RESERVE_DIVISOR);
+}

@@ -1,0 +1,11 @@
+/* Keeps witan-files and witan-image out of a worker's reserve (sched/proto/disk_reserve.h). */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Whether the disk that has `fd` can take `size` more bytes. If not, errno is ENOSPC. */
+bool disk_has_room(int fd, uint64_t size);
+/* The same for the current directory, before each write. Other jobs write meanwhile, so one check at
+ * the start would not do. It looks at the disk only once for many small writes. */
+bool disk_room_take(uint64_t size);
