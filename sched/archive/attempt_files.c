@@ -177,7 +177,10 @@ static bool prepare(const struct job_plan *job)
 		return false;
 	if (!unpack(&submitted, plan->unpack))
 		return false;
-	return !plan->checkpoint || checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint);
+	if (plan->skipped_steps)
+		report("warning: %s", plan->skipped_steps);
+	return !plan->checkpoint ||
+	       checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint, plan->download);
 }
 
 static ssize_t read_stdin(const void **data)
@@ -187,7 +190,14 @@ static ssize_t read_stdin(const void **data)
 
 static void save_checkpoint(void)
 {
-	checkpoint_save(FILES_SAVE_FD, submitted.plan->checkpoint);
+	const struct files_plan *plan = submitted.plan;
+	struct uploaded_files uploaded;
+
+	uploaded_files_init(&uploaded);
+	if (plan->download.len > 0) /* after a failure, unchanged files are saved too */
+		(void)compare_files(&submitted, plan->download, &uploaded);
+	checkpoint_save(FILES_SAVE_FD, plan->checkpoint, plan->download, &uploaded);
+	uploaded_files_fini(&uploaded);
 }
 
 static bool save_results(bool is_final)
@@ -211,5 +221,6 @@ static bool save_results(bool is_final)
 const struct file_steps attempt_file_steps = {.prepare = prepare,
 					      .read_stdin = read_stdin,
 					      .on_full_disk = results_writer_on_full_disk,
+					      .list_results = list_results,
 					      .save_checkpoint = save_checkpoint,
 					      .save_results = save_results};

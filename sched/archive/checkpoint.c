@@ -1,4 +1,6 @@
-/* The archive of a checkpoint. */
+/* The file of a checkpoint has the format of a RESULTS_FILE. If the job has download paths, a second
+ * tar archive follows the first, with the results so far. Versions before 0.5.0 stop at the end of
+ * the first, which has the checkpoint's own path. */
 #include "sched/archive/checkpoint.h"
 
 #include <errno.h>
@@ -12,6 +14,10 @@
 #include "sched/proto/job_files.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/report/report.h"
+
+#define TAR_END_SIZE 1024u
+
+enum save_outcome { SAVED, STATE_FAILED, REST_FAILED };
 
 /* The value of CHECKPOINT_VARIABLE. */
 struct checkpoint_plan {
@@ -58,60 +64,111 @@ static bool remove_matches(struct bytes patterns)
 	return ok;
 }
 
-static bool restore(int fd, const struct checkpoint_plan *plan)
+static bool extract_at(struct verified_file *file, uint64_t offset, struct extract_source source)
+{
+	source.read = verified_file_read_archive;
+	source.context = file;
+	verified_file_seek(file, RESULTS_HEADER_SIZE + offset);
+	return extract_stream(&source);
+}
+
+static bool restore_results(struct verified_file *file, struct bytes download)
+{
+	const void *header;
+
+	verified_file_seek(file, 0);
+	if (verified_file_read(file, &header) < (ssize_t)RESULTS_HEADER_SIZE)
+		return false;
+	const uint64_t offset =
+		get_u64((const uint8_t *)header + RESULTS_CHANGED_OFFSET) + TAR_END_SIZE;
+
+	if (offset < results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE)))
+		return extract_at(file, offset,
+				  (struct extract_source){.patterns = download, .replaces = true});
+	report("warning: the checkpoint lacks the result files of earlier attempts; they could not "
+	       "be "
+	       "saved, or their worker has an older version");
+	return true;
+}
+
+static bool restore(int fd, const struct checkpoint_plan *plan, struct bytes download)
 {
 	struct verified_file *file = verified_file_open(fd, &plan->blob, "checkpoint");
-	const struct extract_source source = {.read = verified_file_read_archive,
-					      .context = file,
-					      .patterns = buffer_bytes(&plan->patterns)};
+	const struct bytes patterns = buffer_bytes(&plan->patterns);
 
 	if (!file)
 		return false;
-	verified_file_seek(file, RESULTS_HEADER_SIZE);
-	const bool ok = remove_matches(source.patterns) && extract_stream(&source);
+	const bool ok = remove_matches(patterns) &&
+			extract_at(file, 0, (struct extract_source){.patterns = patterns}) &&
+			(download.len == 0 || restore_results(file, download));
 
 	verified_file_close(file);
 	return ok || report("cannot restore the job's checkpoint %s", plan->path);
 }
 
-bool checkpoint_restore(int fd, const char *text)
+bool checkpoint_restore(int fd, const char *text, struct bytes download)
 {
 	struct checkpoint_plan plan;
-	const bool ok = parse_plan(text, &plan) && (plan.blob.size == 0 || restore(fd, &plan));
+	const bool ok =
+		parse_plan(text, &plan) && (plan.blob.size == 0 || restore(fd, &plan, download));
 
 	buffer_fini(&plan.patterns);
 	return ok;
 }
 
-static bool write_archive(struct results_writer *writer, const struct checkpoint_plan *plan)
+/* Sets the size of its entries. */
+static bool add_state(struct results_writer *writer, const struct checkpoint_plan *plan,
+		      uint64_t *size)
 {
-	const struct bytes patterns = buffer_bytes(&plan->patterns);
 	struct uploaded_files none;
-	uint64_t size = 0;
 	bool complete = true;
 
 	uploaded_files_init(&none);
-	const bool ok = create_results(writer, patterns, &none, &size, &complete);
+	const bool ok =
+		create_results(writer, buffer_bytes(&plan->patterns), &none, size, &complete);
 
 	uploaded_files_fini(&none);
 	if (!ok || !complete)
 		return false;
-	if (size == 0)
-		return report("the job left no file for %s", plan->path);
-	return results_writer_finish(writer, size, patterns) ||
-	       report("cannot write the checkpoint: %s", strerror(errno));
+	return *size > 0 || report("the job left no file for %s", plan->path);
 }
 
-void checkpoint_save(int fd, const char *text)
+static enum save_outcome write_file(int fd, const struct checkpoint_plan *plan,
+				    struct bytes download, const struct uploaded_files *uploaded)
 {
+	const struct bytes patterns = buffer_bytes(&plan->patterns);
 	struct results_writer *writer = results_writer_open(fd);
-	struct checkpoint_plan plan;
+	enum save_outcome outcome = SAVED;
+	uint64_t size = 0;
 
-	if (!parse_plan(text, &plan) || !write_archive(writer, &plan)) {
+	if (!add_state(writer, plan, &size)) {
+		outcome = STATE_FAILED;
+	} else if (download.len > 0 &&
+		   !create_changed_results(writer, download, uploaded, patterns)) {
+		outcome = REST_FAILED;
+	} else if (!results_writer_finish(writer, size, patterns)) {
+		report("cannot write the checkpoint: %s", strerror(errno));
+		outcome = REST_FAILED;
+	}
+	results_writer_close(writer);
+	if (outcome != SAVED)
 		(void)!ftruncate(fd, 0);
+	return outcome;
+}
+
+void checkpoint_save(int fd, const char *text, struct bytes download,
+		     const struct uploaded_files *uploaded)
+{
+	struct checkpoint_plan plan;
+	enum save_outcome outcome =
+		parse_plan(text, &plan) ? write_file(fd, &plan, download, uploaded) : STATE_FAILED;
+
+	if (outcome == REST_FAILED && download.len > 0) {
+		report("saving the checkpoint without the result files");
+		outcome = write_file(fd, &plan, (struct bytes){0}, uploaded);
+	}
+	if (outcome != SAVED)
 		report("no checkpoint was saved%s",
 		       plan.blob.size == 0 ? "" : "; the previous one is kept");
-	}
 	buffer_fini(&plan.patterns);
-	results_writer_close(writer);
 }

@@ -2,10 +2,12 @@
  * is the value of CHECKPOINT_VARIABLE. Errors are printed. */
 #pragma once
 
-#include <stdbool.h>
+#include "sched/archive/uploaded.h"
 
-/* Replaces whatever matches the checkpoint's path. The last worker chose the content, so an entry
- * outside that path is an error. */
-bool checkpoint_restore(int fd, const char *plan);
-/* Leaves the file empty unless all of the checkpoint could be read and written. */
-void checkpoint_save(int fd, const char *plan);
+/* Replaces whatever matches the checkpoint's path, and adds the results of the earlier attempts. The
+ * last worker chose the content, so an entry outside that path or `download` is an error. */
+bool checkpoint_restore(int fd, const char *plan, struct bytes download);
+/* Leaves the file empty unless all of the path could be read and written. If that fails only for the
+ * results, they are left out, and checkpoint_restore() warns. */
+void checkpoint_save(int fd, const char *plan, struct bytes download,
+		     const struct uploaded_files *uploaded);

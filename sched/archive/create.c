@@ -34,8 +34,10 @@ struct creator {
 	bool incomplete;                       /* a result file could not be read */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
-	const char *filter;         /* a download pattern that names must match, or NULL */
-	bool names_inputs;          /* the current pattern asks for them */
+	const char *filter;    /* a download pattern that names must match, or NULL */
+	bool names_inputs;     /* the current pattern asks for them */
+	struct bytes excluded; /* download patterns that names must not match */
+	void (*result_visitor)(void *context, const struct stat *st); /* instead of the archive */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
 	upload_visitor *visitor;
 	void *context;
@@ -45,7 +47,7 @@ struct creator {
 /* Returns whether to continue: one unreadable result must not cost the others. */
 static bool read_failed(struct creator *c, const char *path, int errnum)
 {
-	if (c->tolerate_changes && errnum == ENOENT)
+	if (c->result_visitor || (c->tolerate_changes && errnum == ENOENT))
 		return true;
 	report("cannot read %s: %s", path, strerror(errnum));
 	c->incomplete = true;
@@ -257,6 +259,8 @@ static bool is_wanted_result(const struct creator *c, const FTSENT *file, const 
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
 
+	if (download_patterns_match(c->excluded, name))
+		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
 	/* An unreadable directory may contain matches. */
@@ -269,6 +273,11 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 {
 	const int kind = file->fts_info;
 
+	if (c->result_visitor) {
+		if (kind == FTS_F && (!c->filter || download_pattern_matches(c->filter, name)))
+			c->result_visitor(c->context, file->fts_statp);
+		return true;
+	}
 	if (c->uploaded)
 		return !is_wanted_result(c, file, name) || add_entry(c, file, name);
 	if (kind == FTS_D &&
@@ -471,20 +480,46 @@ static bool add_all_results(struct creator *c, struct bytes patterns, uint64_t *
 	return c->uploaded->count == 0 || add_results(c, patterns);
 }
 
+static bool begin_results(struct creator *c, struct results_writer *writer,
+			  const struct uploaded_files *uploaded)
+{
+	creator_init(c);
+	c->tolerate_changes = true;
+	c->uploaded = uploaded;
+	archive_write_set_bytes_per_block(c->archive, 0); /* the writer has its own buffer */
+	return archive_write_open(c->archive, writer, NULL, results_writer_append, NULL) ==
+		       ARCHIVE_OK ||
+	       write_failed(c);
+}
+
 bool create_results(struct results_writer *writer, struct bytes patterns,
 		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete)
 {
 	struct creator c;
+	const bool ok =
+		begin_results(&c, writer, uploaded) && add_all_results(&c, patterns, changed_size);
 
-	creator_init(&c);
-	c.tolerate_changes = true;
-	c.uploaded = uploaded;
-	archive_write_set_bytes_per_block(c.archive, 0); /* the writer has its own buffer */
-	bool ok = archive_write_open(c.archive, writer, NULL, results_writer_append, NULL) ==
-			  ARCHIVE_OK ||
-		  write_failed(&c);
-
-	ok = ok && add_all_results(&c, patterns, changed_size);
 	*complete = !c.incomplete;
 	return creator_finish(&c, ok);
+}
+
+bool create_changed_results(struct results_writer *writer, struct bytes patterns,
+			    const struct uploaded_files *uploaded, struct bytes excluded)
+{
+	struct creator c;
+	const bool is_open = begin_results(&c, writer, uploaded);
+
+	c.excluded = excluded;
+	const bool ok = is_open && add_results(&c, patterns);
+
+	return creator_finish(&c, ok) && !c.incomplete;
+}
+
+void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
+		  void *context)
+{
+	struct creator c = {.result_visitor = visitor, .context = context};
+
+	while (patterns.len > 0)
+		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));
 }

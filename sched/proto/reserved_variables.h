@@ -4,5 +4,15 @@
 
 #include "core/base/bytes.h"
 
+/* For FILES_HELPER, which removes them. Workers before 0.5.0 drop the last two, like any reserved
+ * name, so they need no schema version. */
+
+/* From the worker, for a job with results: its kill_after. */
+#define KILL_AFTER_VARIABLE "WITAN_FILES_KILL_AFTER_MS"
+/* From the director: names the skipped steps of the job's inputs. */
+#define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
+/* From the CLI: the content of a cached overlay has to be compared with the upload. */
+#define REREAD_VARIABLE "WITAN_FILES_REREAD"
+
 /* `entry` is NAME=value. */
 bool variable_is_reserved(struct bytes entry);

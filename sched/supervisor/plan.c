@@ -7,7 +7,11 @@
 #include "core/base/signal_name.h"
 #include "core/base/text.h"
 #include "sched/proto/job_inputs.h"
+#include "sched/proto/reserved_variables.h"
 #include "sched/report/report.h"
+
+/* Agents and launchers before 0.5.0 do not pass the job's own. */
+#define DEFAULT_KILL_AFTER_MS 10000u
 
 bool plan_has_later_steps(const struct job_plan *plan)
 {
@@ -132,6 +136,7 @@ bool plan_take_variables(struct files_plan *files)
 	const char *text = take_variable(FILES_VARIABLE);
 	const char *hashes = take_variable(FILES_HASHES_VARIABLE);
 	const char *expected = take_variable(FILES_EXPECTED_VARIABLE);
+	const char *kill_after = take_variable(KILL_AFTER_VARIABLE);
 	const char *ids = hashes ? hashes : expected;
 	struct bytes rest;
 
@@ -143,7 +148,12 @@ bool plan_take_variables(struct files_plan *files)
 				     .has_ids = ids != NULL,
 				     .signals_damage = hashes != NULL,
 				     .inputs = take_variable(INPUTS_VARIABLE),
-				     .checkpoint = take_variable(CHECKPOINT_VARIABLE)};
+				     .checkpoint = take_variable(CHECKPOINT_VARIABLE),
+				     .kill_after_ms = DEFAULT_KILL_AFTER_MS,
+				     .skipped_steps = take_variable(SKIPPED_STEPS_VARIABLE),
+				     .rereads = take_variable(REREAD_VARIABLE) != NULL};
+	if (kill_after && !read_number(kill_after, &files->kill_after_ms))
+		return false;
 	if (!ids)
 		return true;
 	return read_id(bytes_split(bytes_str(ids), ' ', &rest), &files->upload_id) &&

@@ -14,6 +14,9 @@ struct files_plan {
 	bool signals_damage;    /* the worker understands FILES_DAMAGE_SIGNAL */
 	const char *inputs;     /* the value of INPUTS_VARIABLE, or NULL */
 	const char *checkpoint; /* the value of CHECKPOINT_VARIABLE, or NULL */
+	uint64_t kill_after_ms;
+	const char *skipped_steps; /* the value of SKIPPED_STEPS_VARIABLE, or NULL */
+	bool rereads;              /* see REREAD_VARIABLE */
 };
 
 struct job_plan {

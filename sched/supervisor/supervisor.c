@@ -2,6 +2,7 @@
 #include "sched/supervisor/supervisor.h"
 
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -90,6 +91,10 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 		report("the warning before the timeout has ended the command");
 	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))
 		await_descendants(plan, files, end);
+	if (end.cause == STOP_EXITED && files && plan->files.download.len > 0) {
+		(void)flock(FILES_RESULTS_FD, LOCK_EX); /* see files_helper_is_saving() */
+		writers_await(plan->files.download, files->list_results, plan->files.kill_after_ms);
+	}
 	/* The keeper would kill them next, but they must not see their root disappear. */
 	if (plan->image.reference || plan->image.overlays_upload)
 		descendants_kill();

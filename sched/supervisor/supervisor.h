@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sched/supervisor/command.h"
+#include "sched/supervisor/writers.h"
 
 /* The steps that need libarchive, which is slow to load: only witan-files has them. They work in the
  * current directory, and report their failures. */
@@ -11,6 +12,7 @@ struct file_steps {
 	stdin_reader *read_stdin;
 	/* Set what later saves do, once, before they give up for lack of space. */
 	void (*on_full_disk)(void (*make_room)(void *context), void *context);
+	result_lister *list_results;
 	void (*save_checkpoint)(void);
 	/* Replaces what an earlier call saved. Returns whether nothing is missing. */
 	bool (*save_results)(bool is_final);

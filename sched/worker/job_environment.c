@@ -9,7 +9,7 @@
 #include "sched/proto/reserved_variables.h"
 #include "sched/worker/device_env.h"
 
-#define WORKER_ENV_MAX (10u + SECRETS_MAX) /* variables that the worker adds */
+#define WORKER_ENV_MAX (11u + SECRETS_MAX) /* variables that the worker adds */
 
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
  * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
@@ -124,6 +124,8 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 	if (exec_options_use_image_cache(&assignment->options))
 		env_add(&added, IMAGE_QUOTA_VARIABLE "=%llu",
 			(unsigned long long)host->image_cache_max);
+	if (assignment->options.files.download.len > 0)
+		env_add(&added, KILL_AFTER_VARIABLE "=%u", assignment->kill_after_ms);
 	if (!assignment->options.image.reference[0]) { /* an image has its own defaults */
 		env_add_default(&added, assignment, "PATH=", host->path);
 		if (assignment->user[0] ==

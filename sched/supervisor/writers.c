@@ -1,0 +1,239 @@
+/* A process is writing if it has a result open for writing, or reads a pipe whose writers have ended,
+ * like the compressor in `cmd > >(gzip >out.gz)`. The wait covers its whole tree, whose script may go
+ * on to rename the file.
+ *
+ * Any other process could still open a result later. It is named without a wait, unless it has
+ * started its own session, as a daemon does. No process is stopped, because it may serve the file
+ * system that has the results. */
+#include "sched/supervisor/writers.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/base/grow.h"
+#include "core/os/clock.h"
+#include "core/os/fd.h"
+#include "sched/keeper/os/procfs.h"
+#include "sched/report/report.h"
+#include "sched/supervisor/descendants.h"
+
+#define NAMED_MAX 10u
+
+struct descendant {
+	pid_t pid;
+	pid_t root; /* the child of this process that it descends from, or is */
+	bool is_daemon, is_writing;
+	char name[32];
+};
+
+struct open_file {
+	dev_t device;
+	ino_t inode;
+	size_t process; /* an index in `processes` */
+};
+
+struct scan {
+	struct descendant *processes;
+	size_t count, capacity;
+	struct open_file *files; /* the regular ones that are open for writing */
+	size_t file_count, file_capacity;
+};
+
+static void scan_fini(struct scan *scan)
+{
+	free(scan->processes);
+	free(scan->files);
+}
+
+/* 0 if the process is not a descendant. */
+static pid_t find_root(const struct procfs_snapshot *all, const struct procfs_process *process)
+{
+	const pid_t self = getpid();
+
+	for (uint32_t depth = 0; process && depth < all->count; depth++) {
+		if (process->parent == self)
+			return process->pid;
+		process = procfs_find(all, process->parent);
+	}
+	return 0;
+}
+
+static bool pipe_has_ended(int directory, const char *name)
+{
+	AUTO_FD fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	struct pollfd state = {.fd = fd};
+
+	return poll(&state, 1, 0) == 1 && (state.revents & POLLHUP);
+}
+
+static void scan_descriptor(struct scan *scan, size_t index, int directory, const char *name)
+{
+	struct descendant *process = &scan->processes[index];
+	struct stat link, file;
+
+	if (fstatat(directory, name, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
+	    fstatat(directory, name, &file, 0) != 0)
+		return;
+	const bool is_writable = link.st_mode & S_IWUSR; /* the link has the descriptor's mode */
+
+	if (S_ISREG(file.st_mode) && is_writable) {
+		GROW(scan->files, scan->file_capacity, scan->file_count + 1, 16);
+		scan->files[scan->file_count++] =
+			(struct open_file){file.st_dev, file.st_ino, index};
+	} else if (S_ISFIFO(file.st_mode) && !is_writable && !process->is_daemon) {
+		process->is_writing |= pipe_has_ended(directory, name);
+	}
+}
+
+static void scan_descriptors(struct scan *scan, size_t index)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)scan->processes[index].pid);
+	DIR *directory = opendir(path);
+
+	if (!directory)
+		return;
+	for (const struct dirent *entry; (entry = readdir(directory));)
+		scan_descriptor(scan, index, dirfd(directory), entry->d_name);
+	closedir(directory);
+}
+
+static void scan_processes(struct scan *scan)
+{
+	const pid_t session = getsid(0);
+	struct procfs_snapshot all;
+
+	procfs_snapshot_init(&all);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct procfs_process *found = &all.items[i];
+		struct descendant process = {.pid = found->pid,
+					     .root = find_root(&all, found),
+					     .is_daemon = found->session != session};
+
+		if (process.root == 0 || (found->is_zombie && found->thread_count <= 1))
+			continue;
+		procfs_read_text(process.pid, "comm", process.name, sizeof(process.name));
+		process.name[strcspn(process.name, "\n")] = '\0';
+		GROW(scan->processes, scan->capacity, scan->count + 1, 16);
+		scan->processes[scan->count++] = process;
+		scan_descriptors(scan, scan->count - 1);
+	}
+	procfs_snapshot_fini(&all);
+}
+
+/* A container has other paths for the same files. */
+static void mark_writers_of(void *context, const struct stat *result)
+{
+	struct scan *scan = context;
+
+	for (size_t i = 0; i < scan->file_count; i++)
+		if (scan->files[i].inode == result->st_ino &&
+		    scan->files[i].device == result->st_dev)
+			scan->processes[scan->files[i].process].is_writing = true;
+}
+
+static void scan_init(struct scan *scan, struct bytes patterns, result_lister *list_results)
+{
+	*scan = (struct scan){0};
+	if (!descendants_remain())
+		return;
+	scan_processes(scan);
+	if (scan->file_count > 0)
+		list_results(patterns, mark_writers_of, scan);
+}
+
+static bool has_writer(const struct scan *scan)
+{
+	for (size_t i = 0; i < scan->count; i++)
+		if (scan->processes[i].is_writing)
+			return true;
+	return false;
+}
+
+static void end_tree(struct scan *scan, pid_t root, int status)
+{
+	for (size_t i = 0; i < scan->count; i++) {
+		struct descendant *process = &scan->processes[i];
+
+		if (process->root != root || !process->is_writing)
+			continue;
+		process->is_writing = false;
+		if (WIFSIGNALED(status))
+			report("warning: %s (pid %d) was killed by signal %d, so its results may "
+			       "be "
+			       "incomplete",
+			       process->name, (int)process->pid, WTERMSIG(status));
+	}
+}
+
+/* Returns false at the deadline. */
+static bool await_trees(struct scan *scan, uint64_t deadline_us)
+{
+	sigset_t child_exit;
+	int status;
+
+	sigemptyset(&child_exit);
+	sigaddset(&child_exit, SIGCHLD);
+	for (uint64_t now_us; (now_us = clock_now_us()) < deadline_us;) {
+		const uint64_t left_us = deadline_us - now_us;
+
+		for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+			end_tree(scan, pid, status);
+		if (!has_writer(scan))
+			return true;
+		(void)sigtimedwait(&child_exit, NULL,
+				   &(struct timespec){(time_t)(left_us / 1000000),
+						      (long)(left_us % 1000000) * 1000});
+	}
+	return false;
+}
+
+static void name_remaining(const struct scan *scan)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < scan->count; i++) {
+		const struct descendant *process = &scan->processes[i];
+
+		if (process->is_daemon && !process->is_writing)
+			continue;
+		count++;
+		if (count > NAMED_MAX)
+			continue;
+		if (process->is_writing)
+			report("warning: %s (pid %d) is still writing after kill_after, so the "
+			       "results "
+			       "may be incomplete; end or wait for it in the job",
+			       process->name, (int)process->pid);
+		else
+			report("warning: %s (pid %d) is still running, and what it writes later is "
+			       "not "
+			       "saved; end or wait for it in the job",
+			       process->name, (int)process->pid);
+	}
+	if (count > NAMED_MAX)
+		report("warning: %u more processes are still running", count - NAMED_MAX);
+}
+
+void writers_await(struct bytes patterns, result_lister *list_results, uint64_t wait_ms)
+{
+	const uint64_t deadline_us = clock_now_us() + wait_ms * 1000;
+	bool has_time = true;
+	struct scan scan;
+
+	scan_init(&scan, patterns, list_results);
+	while (has_time && has_writer(&scan)) {
+		has_time = await_trees(&scan, deadline_us);
+		scan_fini(&scan);
+		scan_init(&scan, patterns, list_results); /* a tree's root can leave orphans */
+	}
+	name_remaining(&scan);
+	scan_fini(&scan);
+}
