@@ -7,6 +7,7 @@
 
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/steps.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/codec.h"
 
@@ -91,13 +92,13 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_LOST;
 	if (entry->state == JOB_CANCELLING)
 		return ATTEMPT_CANCELLED;
-	if (entry->is_preempted && report->code != 0)
+	if (entry->is_preempted && !steps_ended_by_itself(report))
 		return ATTEMPT_PREEMPTED;
 	if (report->end_reason == END_REASON_DRAINED)
 		return ATTEMPT_DRAINED;
 	if (report->code == 0 && report->signal == 0)
 		return ATTEMPT_SUCCEEDED;
-	if (entry->state == JOB_ABORTING)
+	if (entry->state == JOB_ABORTING && !entry->is_preempted)
 		return ATTEMPT_ABORTED;
 	if (strcmp(report->reason, END_TEXT_TIMEOUT) == 0)
 		return ATTEMPT_TIMEOUT;

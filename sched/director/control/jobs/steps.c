@@ -14,13 +14,32 @@ static bool may_continue(const struct director *d, const struct worker_entry *wo
 	       !worker_admin_drain_expired(d, worker);
 }
 
+/* The keeper gives a reason for every attempt that it has stopped, and no code 0. */
+bool steps_ended_by_itself(const struct attempt_report *report)
+{
+	return report->code == 0 || report->reason[0] == '\0';
+}
+
+/* A preemption that comes after the command's end has only to keep the next step out of the slot.
+ * Returns whether there was one. */
+static bool drop_late_preemption(struct job *job, const struct attempt_report *report)
+{
+	if (!job->preempted || job->state != JOB_ABORTING || job->is_step_view ||
+	    !steps_ended_by_itself(report))
+		return false;
+	job->state = job->requeue ? JOB_EXECUTING : JOB_STOPPING; /* as before it */
+	job->preempted = job->requeue = false;
+	return true;
+}
+
 struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry *entry,
 					   struct job *job, const struct attempt_report *report)
 {
 	struct worker_entry *worker = entry->worker;
+	const bool must_yield = drop_late_preemption(job, report);
 	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);
 
-	if (continues && !may_continue(d, worker)) {
+	if (continues && (must_yield || !may_continue(d, worker))) {
 		job_requeue(job, "its next step waits for the worker");
 		continues = false;
 	}
