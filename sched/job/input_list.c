@@ -46,6 +46,17 @@ static void add_source(const struct input_list *list, const struct job *job,
 		list->cursor.input, group->index, source->attempt, source->worker, copy.blob};
 }
 
+static void find_skipped_steps(const struct job *job, struct input_group *group)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++) {
+		if (step_results_at(job->step_results, i).state != STEP_SKIPPED)
+			continue;
+		if (group->skipped_count == 0)
+			job_step_label(job, i, group->first_skipped);
+		group->skipped_count++;
+	}
+}
+
 static void fill_group(const struct input_list *list, struct id id, struct input_group *group)
 {
 	struct result_source sources[STEPS_MAX];
@@ -58,8 +69,11 @@ static void fill_group(const struct input_list *list, struct id id, struct input
 	group->worker = id_none;
 	for (uint32_t i = 0; i < count; i++)
 		add_source(list, &job, &sources[i], group);
+	group->skipped_count = 0;
 	if (group->count == 0)
 		group->state = COPY_LOST;
+	else
+		find_skipped_steps(&job, group);
 }
 
 static bool begin_input(struct input_list *list)

@@ -21,6 +21,8 @@ struct input_group {
 	/* The worst of their states, and that copy's worker. Without records, COPY_LOST. */
 	enum copy_state state;
 	struct id worker;
+	uint32_t skipped_count; /* of steps, whose files may be missing */
+	char first_skipped[STEP_LABEL_MAX];
 };
 
 struct input_list {
