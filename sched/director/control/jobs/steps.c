@@ -7,6 +7,8 @@
 #include "sched/director/control/jobs/pinned_jobs.h"
 #include "sched/job/gang.h"
 
+#define CODE_TERMINATED 143 /* 128 + SIGTERM */
+
 /* A worker may run the next step of its job even while it accepts no other jobs. */
 static bool may_continue(const struct director *d, const struct worker_entry *worker)
 {
@@ -14,10 +16,11 @@ static bool may_continue(const struct director *d, const struct worker_entry *wo
 	       !worker_admin_drain_expired(d, worker);
 }
 
-/* The keeper gives a reason for every attempt that it has stopped, and no code 0. */
+/* The keeper gives a reason for every attempt that it has stopped, and no code 0. A SIGTERM from
+ * elsewhere, as when the machine shuts down, is not the command's own end either. */
 bool steps_ended_by_itself(const struct attempt_report *report)
 {
-	return report->code == 0 || report->reason[0] == '\0';
+	return report->code == 0 || (report->reason[0] == '\0' && report->code != CODE_TERMINATED);
 }
 
 /* A preemption that comes after the command's end has only to keep the next step out of the slot.
