@@ -8,9 +8,6 @@ bool variable_is_reserved(struct bytes entry)
 	static const char *const from_director[] = {
 		"SCHEDULED=", "NUMBER=", "NODES=", "IPS=", "INDEX=", "ARRAY=", "LINE="};
 
-	if (bytes_has_prefix(entry, BYTES(SKIPPED_STEPS_VARIABLE "=")) ||
-	    bytes_has_prefix(entry, BYTES(REREAD_VARIABLE "=")))
-		return false;
 	if (!bytes_strip_prefix(&entry, BYTES("WITAN_")))
 		return false;
 	for (size_t i = 0; i < sizeof(from_director) / sizeof(*from_director); i++)

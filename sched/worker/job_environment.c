@@ -11,6 +11,15 @@
 
 #define WORKER_ENV_MAX (11u + SECRETS_MAX) /* variables that the worker adds */
 
+/* Reserved, but passed on for the supervisor that acts on it and removes it. */
+static bool is_for_supervisor(const struct exec_options *options, struct bytes entry)
+{
+	if (bytes_has_prefix(entry, BYTES(SKIPPED_STEPS_VARIABLE "=")))
+		return options->files.inputs.text.len > 0;
+	return bytes_has_prefix(entry, BYTES(REREAD_VARIABLE "=")) &&
+	       options->supervision.overlays_upload && options->files.upload.size > 0;
+}
+
 /* Encode the assignment's variables, except those that the worker sets, and return their number.
  * With `p` NULL, only count. If `found` is given, set it when an entry starts with `name`. */
 static uint32_t encode_job_env(struct pack *p, const struct assignment *assignment,
@@ -23,7 +32,7 @@ static uint32_t encode_job_env(struct pack *p, const struct assignment *assignme
 	for (uint32_t i = 0; i < count; i++) {
 		struct bytes entry = unpack_text(&u, JOB_TEXT_MAX);
 
-		if (variable_is_reserved(entry))
+		if (variable_is_reserved(entry) && !is_for_supervisor(&assignment->options, entry))
 			continue;
 		if ((bytes_has_prefix(entry, bytes_str(GPU_VARIABLE)) ||
 		     bytes_has_prefix(entry, bytes_str(AMD_GPU_VARIABLE))) &&
