@@ -8,6 +8,8 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/worker_protocol.h"
 
+#define CODE_TERMINATED 143 /* 128 + SIGTERM */
+
 const char *const end_cause_names[] = {
 	[END_CAUSE_SUCCEEDED] = "succeeded",
 	[END_CAUSE_EXIT_CODE] = "exit_code",
@@ -48,4 +50,11 @@ enum end_cause job_end_cause(const struct job *job)
 	if ((job->exit_code == EXIT_RUN_FAILED || job->exit_code == CODE_LOST) && job->reason[0])
 		return END_CAUSE_WORKER;
 	return job->signal > 0 ? END_CAUSE_SIGNAL : END_CAUSE_EXIT_CODE;
+}
+
+/* The keeper gives a reason for every attempt that it has stopped, and no code 0. A SIGTERM from
+ * elsewhere, as when the machine shuts down, is not the command's own end either. */
+bool report_ended_by_itself(const struct attempt_report *report)
+{
+	return report->code == 0 || (report->reason[0] == '\0' && report->code != CODE_TERMINATED);
 }

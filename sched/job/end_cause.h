@@ -22,3 +22,5 @@ enum end_cause {
 extern const char *const end_cause_names[];
 
 enum end_cause job_end_cause(const struct job *job);
+/* For a REPORT_ENDED: whether no preemption, drain or other stop has reached the command. */
+bool report_ended_by_itself(const struct attempt_report *report);

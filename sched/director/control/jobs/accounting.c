@@ -7,9 +7,9 @@
 
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/steps.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/codec.h"
+#include "sched/job/end_cause.h"
 
 /* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
 #define SPLIT_DAYS_MAX 366u
@@ -92,7 +92,7 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_LOST;
 	if (entry->state == JOB_CANCELLING)
 		return ATTEMPT_CANCELLED;
-	if (entry->is_preempted && !steps_ended_by_itself(report))
+	if (entry->is_preempted && !report_ended_by_itself(report))
 		return ATTEMPT_PREEMPTED;
 	if (report->end_reason == END_REASON_DRAINED)
 		return ATTEMPT_DRAINED;

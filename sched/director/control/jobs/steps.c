@@ -5,9 +5,8 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
+#include "sched/job/end_cause.h"
 #include "sched/job/gang.h"
-
-#define CODE_TERMINATED 143 /* 128 + SIGTERM */
 
 /* A worker may run the next step of its job even while it accepts no other jobs. */
 static bool may_continue(const struct director *d, const struct worker_entry *worker)
@@ -16,19 +15,12 @@ static bool may_continue(const struct director *d, const struct worker_entry *wo
 	       !worker_admin_drain_expired(d, worker);
 }
 
-/* The keeper gives a reason for every attempt that it has stopped, and no code 0. A SIGTERM from
- * elsewhere, as when the machine shuts down, is not the command's own end either. */
-bool steps_ended_by_itself(const struct attempt_report *report)
-{
-	return report->code == 0 || (report->reason[0] == '\0' && report->code != CODE_TERMINATED);
-}
-
 /* A preemption that comes after the command's end has only to keep the next step out of the slot.
  * Returns whether there was one. */
 static bool drop_late_preemption(struct job *job, const struct attempt_report *report)
 {
 	if (!job->preempted || job->state != JOB_ABORTING || job->is_step_view ||
-	    !steps_ended_by_itself(report))
+	    !report_ended_by_itself(report))
 		return false;
 	job->state = job->requeue ? JOB_EXECUTING : JOB_STOPPING; /* as before it */
 	job->preempted = job->requeue = false;

@@ -10,9 +10,6 @@
 
 struct director;
 
-/* For a REPORT_ENDED: whether no preemption, drain or other stop has reached the command. */
-bool steps_ended_by_itself(const struct attempt_report *report);
-
 /* Stage an attempt's result and return the batch. If the same worker continues, the same record
  * assigns the next attempt and the job keeps its slot. */
 struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry *entry,
