@@ -23,6 +23,7 @@
 #define CODE_SIGNALLED    128
 #define CODE_OUTPUT_LOST  74 /* EX_IOERR */
 #define REASON_SIZE       128u
+#define SAVE_GRACE_US     UINT64_C(60000000) /* after kill_after; see keeper_let_save() */
 #define INITIAL_CAPACITY  16u
 #define TIMEOUT_MAX_MS    (UINT64_MAX / 2000) /* longer timeouts could overflow and are ignored */
 
@@ -56,6 +57,7 @@ struct slot {
 	uint64_t extended_until_us; /* likewise */
 	bool kill_requested;        /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
+	bool is_saving;            /* TERMINATING, but without SIGTERM; see keeper_let_save() */
 	bool followed;             /* notify the agent when the output grows */
 	uint64_t memory_limit;     /* bytes; 0: unlimited */
 	struct keeper_exit result; /* without its reason, because slots move */
@@ -278,6 +280,19 @@ static void request_kill(struct keeper *k, struct slot *slot, bool force, const 
 		terminate(k, slot, reason, now_us + grace_period_us(slot), outbox);
 	if (slot->state == SLOT_TERMINATING && force)
 		kill_now(k, slot, outbox);
+}
+
+bool keeper_let_save(struct keeper *k, int32_t pid)
+{
+	struct slot *slot = find_process(k, pid);
+
+	/* Saving counts towards the timeout. */
+	if (slot == NULL || slot->state != SLOT_TERMINATING ||
+	    strcmp(slot->reason, END_TEXT_TIMEOUT) == 0)
+		return false;
+	slot->is_saving = true;
+	slot->kill_deadline_us += SAVE_GRACE_US;
+	return true;
 }
 
 static bool needs_lease(const struct slot *slot)
@@ -566,6 +581,8 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 
 	if (slot == NULL)
 		return;
+	if (slot->is_saving && slot->state == SLOT_TERMINATING)
+		slot->reason[0] = '\0'; /* nothing has been stopped */
 	slot->state = SLOT_ENDED;
 	if (!k->agent_connected) /* keep this result for the full linger time */
 		k->idle_since_us = event->now_us;

@@ -47,6 +47,11 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 /* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
 
+/* Call this before a SIGTERM is sent, if that attempt's command has already ended by itself, and only
+ * its results are being saved. If it returns true, the signal must not be sent. The attempt then gets
+ * more time, though not beyond its lease, and ends with the command's own status. */
+bool keeper_let_save(struct keeper *k, int32_t pid);
+
 /* Set what later inventories say about witan-launcher. */
 void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 				const struct self_test *test);

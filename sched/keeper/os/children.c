@@ -359,6 +359,13 @@ static void set_phase(struct children *c, struct child *child, enum child_phase 
 	child->phase = phase;
 }
 
+bool children_is_saving(struct children *c, int32_t pid)
+{
+	const struct child *child = find_child(c, pid);
+
+	return child && child->has_files && files_helper_is_saving(child->output.paths[STREAM_OUT]);
+}
+
 void children_kill(struct children *c, int32_t pid, int signal)
 {
 	struct child *child = find_child(c, pid);

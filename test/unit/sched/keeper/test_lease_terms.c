@@ -1,5 +1,6 @@
 /* How the keeper honours the grace and the extension of single attempts. */
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -168,12 +169,52 @@ static void result_outlasts_the_outage_without_an_agent(void **state)
 
 #define keeper_test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void kill_during_save(bool force)
+{
+	send_message(&(struct keeper_message){.type = KEEPER_KILL,
+					      .attempt = attempt(1),
+					      .kill = {.force = force, .reason = "aborted"}});
+	assert_int_equal(keeper_let_save(world.keeper, 1001), !force);
+}
+
+static void saving_gets_a_bounded_time(void **state)
+{
+	(void)state;
+	grant(500, 0, 0);
+	kill_during_save(false);
+	assert_int_equal(keeper_deadline_us(world.keeper),
+			 START_US + (KILL_AFTER_S + 60) * SECOND_US);
+	step((struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001}});
+	assert_int_equal(world.reply.type, KEEPER_EXITED);
+	assert_int_equal(world.reply.exited.code, 0);
+}
+
+static void saving_ends_with_the_lease(void **state)
+{
+	(void)state;
+	kill_during_save(false);
+	world.now_us = keeper_deadline_us(world.keeper);
+	assert_int_equal(world.now_us, START_US + LEASE_S * SECOND_US);
+	step((struct event){.kind = EVENT_WAKE});
+	step((struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001, .status = SIGKILL}});
+	assert_string_equal(world.reply.exited.reason, "aborted");
+}
+
+static void saving_does_not_delay_a_forced_kill(void **state)
+{
+	(void)state;
+	kill_during_save(true);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		keeper_test(grace_is_never_taken_back),
 		keeper_test(terms_cover_only_the_listed_attempts),
 		keeper_test(terms_let_nothing_start),
+		keeper_test(saving_gets_a_bounded_time),
+		keeper_test(saving_ends_with_the_lease),
+		keeper_test(saving_does_not_delay_a_forced_kill),
 		keeper_test(extension_lasts_until_it_is_ended),
 		keeper_test(result_outlasts_the_outage_without_an_agent),
 	};
