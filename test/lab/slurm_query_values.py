@@ -129,6 +129,8 @@ class Generator:
             self.add_filters(line, filters)
         if has_ids:
             ids = [*IDS, "{array}_[1-2]", "{array}_[1,3-4]", "{gpu},{held}"]
+            if line.words or line.variables:  # with a filter, Slurm would cancel all the waiting elements
+                ids = [job for job in ids if not job.startswith("{array}_")]
             line.words += self.random.sample(ids, self.random.randint(1, 3))
         self.add_unsupported(line, ["--qos=other", "--wckey=x", "--reservation=x", "SCANCEL_QOS=other",
                                     "SCANCEL_WCKEY=x", "SCANCEL_INTERACTIVE=true"])
