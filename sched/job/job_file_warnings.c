@@ -157,8 +157,7 @@ static const char *check_env(struct bytes text)
 		return "the spaces are part of the name or value; write NAME=value";
 	if (has_second_pair(text))
 		return "this sets one variable, to all that follows the first `=`; repeat `env` "
-		       "for "
-		       "each variable";
+		       "for each variable";
 	return NULL;
 }
 
@@ -212,8 +211,7 @@ static const char *check_checkpoint(struct bytes text)
 {
 	if (looks_like_list(text))
 		return "this is one path, not a list; name a directory, or quote the value if it "
-		       "is "
-		       "one path";
+		       "is one path";
 	return NULL;
 }
 
@@ -238,8 +236,7 @@ static const char *check_array(struct bytes text)
 
 	if (parse_count(text_unquote(text), &index) && index > 1)
 		return "a single number is one index, not a count; write 1-N for N elements, or "
-		       "N-N "
-		       "for that one";
+		       "N-N for that one";
 	return NULL;
 }
 
