@@ -613,7 +613,9 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 	while (!d.exiting)
 		poll_once(&d);
 	flush_to_agent(&d);
-	fd_close(lock_fd); /* before the socket goes, so that the agent finds the proof at once */
+	/* Before the socket goes, so that the agent finds the proof at once. */
+	if (lock_fd >= 0 && !keeper_lock_release(lock_fd))
+		fprintf(stderr, "witan keeper: cannot write keeper.lock: %s\n", strerror(errno));
 	if (owns_socket(&d)) { /* else the files are a successor's */
 		update_pid_file(options->socket, false);
 		unlink(options->socket);

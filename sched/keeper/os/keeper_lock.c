@@ -19,15 +19,17 @@
 #define PATH_SIZE (KEEPER_TEXT_MAX + 32)
 #define WORD_SIZE 48u
 #define UNKNOWN   "-"
+#define EXIT_LINE "exited\n"
 
 /* One line of words, which are only compared. */
 struct record {
 	char machine[WORD_SIZE];
 	char boot[WORD_SIZE];
 	char pid_namespace[WORD_SIZE];
-	char inode[WORD_SIZE]; /* of the file, with its device */
+	char inode[WORD_SIZE]; /* of the file, as DEVICE:NUMBER */
 	char pid[WORD_SIZE];
 	char start_ticks[WORD_SIZE];
+	bool has_exited; /* EXIT_LINE follows */
 };
 
 static void read_id(const char *path, char out[WORD_SIZE])
@@ -112,15 +114,24 @@ int keeper_lock_take(const char *data_dir)
 	return -1;
 }
 
+bool keeper_lock_release(int fd)
+{
+	const bool is_recorded = fd_write_all(fd, BYTES(EXIT_LINE));
+
+	fd_close(fd);
+	return is_recorded;
+}
+
 /* --- The agent's side --- */
 
 /* False for an empty or torn file, which only a crash of the machine or of a new keeper leaves. */
 static bool read_record(int fd, struct record *out)
 {
-	char text[sizeof(*out) + 1];
+	char text[sizeof(*out) + sizeof(EXIT_LINE)];
 	const ssize_t len = read(fd, text, sizeof(text) - 1);
 
 	text[len > 0 ? len : 0] = '\0';
+	out->has_exited = strstr(text, "\n" EXIT_LINE) != NULL;
 	return sscanf(text, "%47s %47s %47s %47s %47s %47s", out->machine, out->boot,
 		      out->pid_namespace, out->inode, out->pid, out->start_ticks) == 6;
 }
@@ -187,9 +198,23 @@ static bool check_pid_file(const char *data_dir, char problem[SELF_TEST_DETAIL_M
 	return report_running(pid, problem);
 }
 
+/* Device numbers can change with a boot, so only the inode's number tells the file from a copy.
+ * Machines that were cloned from one image often have the same id. */
+static bool check_other_boot(const struct record *keeper, const struct record *own,
+			     char problem[SELF_TEST_DETAIL_MAX])
+{
+	const char *recorded = strchr(keeper->inode, ':');
+	const char *actual = strchr(own->inode, ':');
+
+	if (recorded == NULL || actual == NULL || strcmp(recorded, actual) != 0)
+		return report_unobservable(problem);
+	return keeper->has_exited || is_same(keeper->machine, own->machine) ||
+	       report_unobservable(problem);
+}
+
 static bool check_original(int fd, char problem[SELF_TEST_DETAIL_MAX])
 {
-	struct flock lock = {.l_type = F_WRLCK};
+	struct flock lock = {.l_type = F_RDLCK}; /* a backup's read lock is not a keeper */
 
 	if (fcntl(fd, F_GETLK, &lock) != 0)
 		return report_unobservable(problem);
@@ -231,7 +256,7 @@ bool keeper_lock_proves_exit(const char *data_dir, char problem[SELF_TEST_DETAIL
 	const struct record own = describe_self(fd);
 
 	if (!is_same(keeper.boot, own.boot))
-		return is_same(keeper.machine, own.machine) || report_unobservable(problem);
+		return check_other_boot(&keeper, &own, problem);
 	if (is_same(keeper.inode, own.inode))
 		return check_original(fd, problem);
 	return check_copy(&keeper, &own, problem);

@@ -5,7 +5,8 @@
  * inode, and holds a lock on it while it may have jobs. It has exited if
  *  - the file is the original, and is not locked;
  *  - the file is a copy, and the process no longer exists in this PID namespace; or
- *  - the machine is the same, and has rebooted. */
+ *  - the file is the original from another boot, and either the machine is the same or the keeper has
+ *    recorded its exit. In a copy that record may be outdated. */
 #pragma once
 
 #include <stdbool.h>
@@ -15,6 +16,8 @@
 /* For the keeper, before it starts a job. Returns the descriptor that holds the lock, or -1 with
  * errno set. */
 int keeper_lock_take(const char *data_dir);
+/* Once its last job has ended. Closes `fd`, and returns whether the exit was recorded. */
+bool keeper_lock_release(int fd);
 
 /* For the agent, when the socket does not answer. True if the latest keeper has exited, or there was
  * none. Otherwise `problem` has the cause and its remedy, and a keeper that has only lost its socket
