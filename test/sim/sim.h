@@ -432,7 +432,8 @@ void load_care(struct sim *s);
 
 /* --- plan.c --- */
 /* A job with steps. `wall_us` 0: no clock is to be trusted, and it begins at once. */
-void plan_write(struct rng *dice, uint64_t wall_us, struct job_spec *task, struct buffer *steps);
+void plan_write(struct rng *dice, uint64_t wall_us, bool has_workers, struct job_spec *task,
+		struct buffer *steps);
 enum job_action plan_act(struct rng *dice);
 
 /* --- person.c --- */
