@@ -10,6 +10,7 @@
 #include "cli/slurm/nodes.h"
 #include "cli/slurm/query_options.h"
 #include "cli/slurm/request.h"
+#include "core/base/grow.h"
 
 const struct slurm_option sinfo_options[] = {
 	{"format", 'o', .type = SLURM_VALUE},
@@ -133,7 +134,7 @@ struct report {
 	struct words wanted_nodes;
 	uint32_t wanted_states;
 	struct node_row *rows;
-	uint32_t row_count, row_capacity;
+	size_t row_count, row_capacity;
 };
 
 static bool has_option(const struct report *r, const char *name)
@@ -262,14 +263,7 @@ static struct node_row *find_shared_row(const struct report *r, const struct nod
 
 static void append_row(struct report *r, const struct node_row *row)
 {
-	if (r->row_count == r->row_capacity) {
-		r->row_capacity = 2 * r->row_capacity + 16;
-		struct node_row *rows = slurm_allocate(r->row_capacity, sizeof(*rows));
-
-		for (uint32_t i = 0; i < r->row_count; i++)
-			rows[i] = r->rows[i];
-		r->rows = rows;
-	}
+	GROW(r->rows, r->row_capacity, r->row_count + 1, 16);
 	r->rows[r->row_count++] = *row;
 }
 
@@ -435,5 +429,6 @@ int sinfo_run(struct slurm_options *options)
 		add_partition(&r, &empty, &members);
 	}
 	print_report(&r);
+	free(r.rows);
 	return 0;
 }
