@@ -99,6 +99,14 @@ static void queue_message(struct keeper_daemon *d, struct bytes message, bool ma
 		shutdown(d->agent_fd, SHUT_RDWR); /* the agent is not reading */
 }
 
+static void signal_child(struct keeper_daemon *d, int32_t pid, int signal)
+{
+	if (signal == SIGTERM && children_is_saving(d->children, pid) &&
+	    keeper_let_save(d->keeper, pid))
+		return;
+	children_kill(d->children, pid, signal);
+}
+
 /* Pass one event to the core and execute its effects. */
 static void dispatch(struct keeper_daemon *d, const struct event *event)
 {
@@ -109,7 +117,7 @@ static void dispatch(struct keeper_daemon *d, const struct event *event)
 		if (effect->kind == EFFECT_SPAWN)
 			children_spawn(d->children, &effect->spawn, event->now_us);
 		else if (effect->kind == EFFECT_KILL)
-			children_kill(d->children, effect->kill.pid, effect->kill.signal);
+			signal_child(d, effect->kill.pid, effect->kill.signal);
 		else if (effect->kind == EFFECT_AGENT)
 			queue_message(d, effect->send.body, event->kind == EVENT_SPAWNED);
 		else if (effect->kind == EFFECT_LOG)
