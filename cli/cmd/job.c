@@ -14,6 +14,7 @@
 #include "cli/job/limit_flags.h"
 #include "cli/job/upload.h"
 #include "cli/job/wait.h"
+#include "sched/api/files.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/api/usage.h"
@@ -136,6 +137,28 @@ static int run_fetch(struct command_context *ctx)
 	return code != EXIT_OK ? code
 			       : download_results(ctx->client, ctx->line->arguments[0],
 						  directory ? directory : ".");
+}
+
+/* Continues after a failure, and returns the exit code of the first. */
+static int run_delete_results(struct command_context *ctx)
+{
+	int result = EXIT_OK;
+
+	for (uint32_t i = 0; i < ctx->line->argument_count; i++) {
+		struct results_release_request request = {0};
+
+		snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[i]);
+		const int code = client_call(ctx->client, RPC_RESULTS_DELETE, id_none,
+					     ARGUMENTS(results_release_request_encode, &request),
+					     ACTION_TIMEOUT_MS, NULL);
+
+		if (code != EXIT_OK)
+			fail(code, "cannot delete the results of %s: %s", request.prefix,
+			     ctx->client->error);
+		if (result == EXIT_OK)
+			result = code;
+	}
+	return result;
 }
 
 static const struct command_option fetch_options[] = {
@@ -391,11 +414,27 @@ static const struct command subcommands[] = {
 		.summary = "Download the result files of an ended job",
 		.description = "Copies the paths that the job was given with --download, and "
 			       "replaces local files of the same names. For an array, the files of "
-			       "all elements are merged.",
+			       "all elements are merged. After a complete download by the job's "
+			       "owner, the cluster need not keep them.",
 		.arguments = {JOB_ARGUMENT(VALUE_JOB)},
 		.options = {fetch_options},
 		.examples = {"witan job fetch 3ce67dc0 --to results"},
 		.run = run_fetch,
+	},
+	{
+		.name = "delete-results",
+		.summary = "Delete the result files of ended jobs",
+		.description =
+			"Frees their part of the owner's quota, and gives up any copies. The "
+			"jobs and their output stay. The input of a job that may still run "
+			"cannot be deleted.",
+		.arguments = {{.name = "ID",
+			       .help = JOB_ID_HELP,
+			       .kind = VALUE_JOB,
+			       .max_len = JOB_REF_LEN,
+			       .max_count = UNLIMITED}},
+		.examples = {"witan job delete-results 3ce67dc0"},
+		.run = run_delete_results,
 	},
 	{
 		.name = "wait",

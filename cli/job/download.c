@@ -15,15 +15,17 @@
 #include "cli/job/transfer_meter.h"
 #include "core/base/id_map.h"
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/api/results_reader.h"
 
-#define WINDOW          8u
-#define READ_TIMEOUT_MS 60000
-#define RANGE_TEXT_MAX  64u
-#define RETRY_MS        200
-#define REPORTS_MAX     10u /* of missing archives; the rest are counted */
+#define WINDOW             8u
+#define READ_TIMEOUT_MS    60000
+#define CONFIRM_TIMEOUT_MS 10000
+#define RANGE_TEXT_MAX     64u
+#define RETRY_MS           200
+#define REPORTS_MAX        10u /* of missing archives; the rest are counted */
 /* For a request that is not part of the window, such as that for checksums. */
 #define SINGLE_SLOT WINDOW
 
@@ -41,7 +43,9 @@ struct downloader {
 	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
-	bool was_not_found; /* why the last read has failed */
+	bool may_lack_versions;                      /* of files that several archives have */
+	struct results_release_request confirmation; /* its receipt is 0 if none is possible */
+	bool was_not_found;                          /* why the last read has failed */
 	struct buffer arguments;
 	/* Outstanding reads, by chunk number. A response waits here for those before it. */
 	struct {
@@ -209,7 +213,7 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 /* Ask again where the archive is, because its node may have failed since. */
 static void locate_again(struct downloader *d, struct result_source *source)
 {
-	struct results_request request = {0};
+	struct results_request request = {.confirms = true};
 	struct results_page page;
 	char error[sizeof(d->c->error)];
 	struct bytes body;
@@ -283,6 +287,8 @@ static void report_loss(void *context, const struct result_loss *loss)
 	text_sanitize(message, false);
 	fprintf(stderr, "witan: %s\n", message);
 	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
+	if (loss->kind == LOSS_REPLACED || loss->kind == LOSS_UNCHECKED)
+		d->may_lack_versions = true;
 }
 
 static int read_page(struct downloader *d, const struct results_request *request,
@@ -307,6 +313,10 @@ static int read_page(struct downloader *d, const struct results_request *request
 		return fail(EXIT_ERROR, "the job kept no files; submit it with --download PATH");
 	if (page->age_us > 0 && d->submitted_us == 0)
 		d->submitted_us = clock_wall_us() - page->age_us;
+	if (request->cursor == 0) {
+		id_format(page->job, d->confirmation.prefix);
+		d->confirmation.receipt = page->receipt;
+	}
 	d->is_single = results_page_is_single(page, request->cursor);
 	if (!d->losses)
 		d->losses = result_losses_open(
@@ -352,7 +362,7 @@ static bool finish_unpacking(struct downloader *d)
 
 static int copy_all(struct downloader *d, const char *job)
 {
-	struct results_request request = {0};
+	struct results_request request = {.confirms = true};
 	struct results_page page = {0};
 
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
@@ -382,6 +392,18 @@ static int copy_all(struct downloader *d, const char *job)
 	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 }
 
+/* The files are here, so a failure only warns. */
+static void confirm(struct downloader *d)
+{
+	buffer_clear(&d->arguments);
+	must_ok(results_release_request_encode(&d->confirmation, &d->arguments));
+	if (client_call(d->c, RPC_RESULTS_CONFIRM, id_none, buffer_bytes(&d->arguments),
+			CONFIRM_TIMEOUT_MS, NULL) != EXIT_OK)
+		fail(EXIT_OK,
+		     "warning: the cluster keeps the results, as if they were not downloaded: %s",
+		     d->c->error);
+}
+
 int download_results(struct client *c, const char *job, const char *directory)
 {
 	struct downloader d = {
@@ -399,6 +421,8 @@ int download_results(struct client *c, const char *job, const char *directory)
 	if (!files_child_finish(&d.unpacker) && code == EXIT_OK)
 		code = EXIT_ERROR;
 	transfer_meter_end(&d.meter, code == EXIT_OK ? "downloaded" : NULL);
+	if (code == EXIT_OK && d.confirmation.receipt != 0 && !d.may_lack_versions)
+		confirm(&d);
 	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_fini(&d.reads[i].response);
 	result_losses_close(d.losses);

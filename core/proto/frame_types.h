@@ -36,6 +36,8 @@ enum frame_sender {
 	X(FRAME_MOVE_STATES, 29, FROM_SCHEDULER)                                                   \
 	X(FRAME_STOP_REQUEST, 30, FROM_NODE) /* net/node/planned_stop.h, as is the next */         \
 	X(FRAME_STOP_READY, 31, FROM_SCHEDULER)                                                    \
+	X(FRAME_RESULT_CHECKS, 32, FROM_NODE) /* sched/proto/result_checks.h, as is the next */    \
+	X(FRAME_RESULT_STATES, 33, FROM_SCHEDULER)                                                 \
 	X(FRAME_REQUEST, 20, FROM_ANY)   /* core/proto/rpc.h */                                    \
 	X(FRAME_RESPONSE, 21, FROM_PEER) /* a response, or one part of it */
 

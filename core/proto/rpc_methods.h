@@ -244,6 +244,9 @@ struct rpc_method_info {
 	  .repeatable = true)                                                                      \
 	/* results_request -> results_page */                                                      \
 	X(RPC_JOB_RESULTS, 145, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
+	/* results_release_request -> nothing */                                                   \
+	X(RPC_RESULTS_CONFIRM, 240, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)           \
+	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)            \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
 	/* worker_admin_request -> held_results, according to the job history */                   \

@@ -160,6 +160,7 @@ static void route_frame(struct node *n, const struct event *event)
 		break;
 	case FRAME_REPORT:
 	case FRAME_MOVE_REQUEST:
+	case FRAME_RESULT_CHECKS:
 	case FRAME_LEASE_REQUEST:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
@@ -175,6 +176,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_TIMEOUT:
 	case FRAME_SESSION:
 	case FRAME_MOVE_STATES:
+	case FRAME_RESULT_STATES:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
 	case FRAME_STOP_REQUEST:

@@ -82,7 +82,8 @@ CODEC_CHECKED(blob_status, replace_unknown_state,
 
 CODEC(results_request,
       FIELD_STR(prefix),
-      FIELD_U32(cursor));
+      FIELD_U32(cursor),
+      FIELDS_IF_SET(FIELD_BOOL(confirms)));
 
 CODEC_TABLE(result_source, result_source,
 	    FIELD_ID(attempt.job),
@@ -93,7 +94,7 @@ CODEC_TABLE(result_source, result_source,
 	    FIELDS_OPTIONAL(FIELD_U32(index)),
 	    FIELDS_IF_SET(FIELD_ID(copy_node)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_lost)),
-	    FIELDS_IF_SET(FIELD_BOOL(awaits_copy)));
+	    FIELDS_IF_SET(FIELD_BOOL(keeps_promise)));
 
 CODEC(results_page,
       FIELD_ID(job),
@@ -102,4 +103,9 @@ CODEC(results_page,
       FIELD_U32(forgotten),
       FIELD_LIST(sources, count, result_source),
       FIELDS_OPTIONAL(FIELD_U64(age_us)),
-      FIELDS_IF_SET(FIELD_U32(not_run)));
+      FIELDS_IF_SET(FIELD_U32(not_run)),
+      FIELDS_IF_SET(FIELD_U64(receipt)));
+
+CODEC(results_release_request,
+      FIELD_STR(prefix),
+      FIELD_U64(receipt));

@@ -103,6 +103,7 @@ MUST_USE enum err blob_status_decode(struct bytes body, struct blob_status *out)
 struct results_request {
 	char prefix[JOB_REF_LEN + 1];
 	uint32_t cursor; /* 0, or that of the previous page */
+	bool confirms;   /* with RPC_RESULTS_CONFIRM; otherwise reading an archive confirms it */
 };
 
 MUST_USE enum err results_request_encode(const struct results_request *request, struct buffer *out);
@@ -118,9 +119,24 @@ struct results_page {
 	uint32_t forgotten;    /* elements of the whole array that have left the history */
 	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
 	uint32_t not_run;      /* elements from this page to the next; 0 from older directors */
+	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
 };
 
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
 MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
+
+/* --- RPC_RESULTS_CONFIRM and RPC_RESULTS_DELETE: results_release_request -> nothing --- */
+
+struct results_release_request {
+	char prefix[JOB_REF_LEN + 1];
+	/* From the first page that was read. It does not cover the results of a later retry. 0 for
+	 * whatever the job has now. */
+	uint64_t receipt;
+};
+
+MUST_USE enum err results_release_request_encode(const struct results_release_request *request,
+						 struct buffer *out);
+MUST_USE enum err results_release_request_decode(struct bytes body,
+						 struct results_release_request *out);

@@ -101,6 +101,11 @@
 	  API("download", "The paths of its result files, for display"))                           \
 	X(JOB_COLUMN_INPUTS, TEXT, "INPUTS", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                     \
 	  API("inputs", "The jobs whose result files it gets, for display"))                       \
+	X(JOB_COLUMN_RESULTS, TEXT, "RESULTS", IN_DETAIL(IN_TABLE) | TYPED_ONLY,                   \
+	  API("results", "Where its result files are, for display; null if it has none"))          \
+	X(JOB_COLUMN_RESULTS_UNTIL, TIME, "RESULTS UNTIL", IN_DETAIL(IN_TABLE) | TYPED_ONLY,       \
+	  API("results_expire_at", "They stay at least until then. Null once they are confirmed "  \
+				   "or deleted, and while an element's array runs"))               \
 	X(JOB_COLUMN_REPLICATION, TEXT, "REPLICATION", IN_DETAIL(IN_TABLE) | TYPED_ONLY,           \
 	  API("replication", "Of its result files: pending, replicated, copied or failed; null "   \
 			     "if none is needed"))                                                 \

@@ -37,14 +37,13 @@ static void encode_request(const struct results_reader *reader, uint64_t offset,
 			   struct buffer *out)
 {
 	const bool asks_worker = !id_equal(reader->source.worker, reader->source.copy_node);
-	const bool awaits_copy = reader->source.awaits_copy && !reader->is_dry_run;
 	const struct output_request request = {
 		.attempt = reader->source.attempt,
 		.use = reader->is_dry_run && asks_worker ? RESULTS_COPY : RESULTS_FETCH,
 		.offset[STREAM_OUT] = offset,
 		.results = true,
 		.was_damaged = was_damaged,
-		.copy_wait = awaits_copy ? COPY_WAIT_ACTIVE : COPY_WAIT_NONE};
+		.keeps_promise = reader->source.keeps_promise};
 
 	must_ok(output_request_encode(&request, out));
 }
@@ -277,8 +276,7 @@ void results_request_chunk(const struct peer *to, enum link_purpose purpose, uin
 	const struct output_request args = {.attempt = chunk.attempt,
 					    .offset[STREAM_OUT] = chunk.offset,
 					    .results = true,
-					    .use = chunk.use,
-					    .copy_wait = chunk.copy_wait};
+					    .use = chunk.use};
 	const struct bytes encoded = OUTBOX_ENCODE(outbox, output_request_encode, &args);
 	const struct rpc_request request = {.method = RPC_OUTPUT,
 					    .node = chunk.worker,

@@ -82,7 +82,6 @@ struct results_chunk {
 	struct attempt attempt;
 	uint64_t offset;
 	enum results_use use;
-	enum copy_wait copy_wait;
 };
 
 /* A scheduler's own request. `to` is the worker, or a scheduler that forwards to it. */

@@ -73,7 +73,8 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 {
 	*d = (struct destination){.fd = create_and_enter(directory) ? open(".", DIRECTORY_FLAGS)
 								    : -1,
-				  .submitted_us = submitted_us};
+				  .submitted_us = submitted_us,
+				  .unsynced_fd = -1};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
@@ -277,13 +278,44 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 	return true;
 }
 
+/* One call for a file system costs far less than one for each file and directory. */
+bool destination_sync(struct destination *d)
+{
+	if (d->unsynced_device == 0)
+		return true;
+	AUTO_FD fd = d->unsynced_fd;
+
+	d->unsynced_fd = -1;
+	d->unsynced_device = 0;
+	if (fd >= 0)
+		return syncfs(fd) == 0 || report("cannot sync the files: %s", strerror(errno));
+	sync(); /* the directory cannot be read */
+	return true;
+}
+
+/* The current directory may be on another file system than the last entry's. */
+static bool track_file_system(struct destination *d, const struct target *t)
+{
+	struct stat st;
+
+	if (stat(".", &st) != 0)
+		return failed(t, strerror(errno));
+	if (st.st_dev == d->unsynced_device)
+		return true;
+	if (!destination_sync(d))
+		return false;
+	d->unsynced_fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	d->unsynced_device = st.st_dev;
+	return true;
+}
+
 bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
 		       bool unchanged)
 {
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
-	if (!enter_parent(d, &t, archive_entry_pathname(entry)))
+	if (!enter_parent(d, &t, archive_entry_pathname(entry)) || !track_file_system(d, &t))
 		return false;
 	if (archive_entry_filetype(entry) != AE_IFDIR)
 		return write_file(d, &t, unchanged);
@@ -306,5 +338,7 @@ void destination_close(struct destination *d)
 	}
 	free(d->deferred);
 	id_map_fini(&d->written);
+	if (d->unsynced_fd >= 0)
+		close(d->unsynced_fd);
 	close(d->fd);
 }

@@ -5,6 +5,7 @@
 
 #include <archive.h>
 #include <stdbool.h>
+#include <sys/types.h>
 #include <time.h>
 
 #include "core/base/id_map.h"
@@ -12,6 +13,8 @@
 struct destination {
 	int fd;
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
+	int unsynced_fd;       /* a directory in the file system being written, or -1 */
+	dev_t unsynced_device;
 	struct id_map written; /* a set of digest_name() */
 	/* New directories, whose times later entries change. */
 	struct deferred_entry {
@@ -28,4 +31,6 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
  * `unchanged` since the upload replaces nothing. Changes the current directory. */
 bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
 		       bool unchanged);
+/* Make all that was written durable. Until then the worker has the only safe copy. */
+bool destination_sync(struct destination *d);
 void destination_close(struct destination *d);

@@ -53,6 +53,9 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		     entry = entry->next_step)
 			worker_command_set_timeout(d, entry);
 		break;
+	case ON_COMMIT_RELEASE_RESULTS:
+		result_retention_notify(d, action->subject);
+		break;
 	case ON_COMMIT_ACK_REPORT:
 		reports_committed(d, action);
 		break;
@@ -98,6 +101,7 @@ static void complete_batch(struct director *d, struct pending_batch *batch, uint
 		dependencies_job_committed(d, entry);
 		inputs_job_committed(d, entry);
 		result_copies_job_committed(d, entry);
+		result_retention_job_committed(d, entry);
 		arrays_job_committed(d, entry);
 		job_timers_job_committed(d, entry);
 	}
@@ -144,6 +148,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_START_ATTEMPT:
 	case ON_COMMIT_END_ATTEMPT:
 	case ON_COMMIT_SET_TIMEOUT:
+	case ON_COMMIT_RELEASE_RESULTS:
 	case ON_COMMIT_ACK_REPORT:
 		break; /* workers resend their reports, and jobs are scheduled again */
 	}

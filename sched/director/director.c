@@ -39,6 +39,7 @@ static struct director_config with_defaults(struct director_config config)
 	config.elements_max = config.elements_max ? config.elements_max : config.history_max;
 	config.events_max = config.events_max ? config.events_max : JOB_EVENTS_MAX;
 	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
+	config.output_keep_s = config.output_keep_s ? config.output_keep_s : HISTORY_RETENTION_S;
 	return config;
 }
 
@@ -84,6 +85,7 @@ void director_close(struct director *d)
 	read_fence_fini(d);
 	job_watch_fini(d);
 	result_copies_fini(d);
+	result_retention_fini(d);
 	wait_reason_fini(d);
 	pending_batches_fini(&d->batches);
 	next_runs_fini(&d->next_runs);
@@ -167,6 +169,8 @@ static void handle_frame(struct director *d, const struct event *event)
 		reports_handle(d, &event->frame.peer, event->frame.body);
 	else if (event->frame.type == FRAME_MOVE_REQUEST)
 		result_moves_handle_request(d, event);
+	else if (event->frame.type == FRAME_RESULT_CHECKS)
+		result_retention_handle_checks(d, event);
 	else if (event->frame.type == FRAME_LEASE_REQUEST)
 		leases_handle_request(d, event);
 }
@@ -317,6 +321,7 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = min_u64(deadline_us, job_timers_deadline_us(d));
 		deadline_us = min_u64(deadline_us, pinned_jobs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
+		deadline_us = min_u64(deadline_us, result_quota_deadline_us(d));
 		deadline_us = min_u64(deadline_us, assign_deadline_us(d));
 	}
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));

@@ -89,6 +89,7 @@ struct director_config {
 	uint32_t elements_max;   /* array elements per outcome; default history_max */
 	uint32_t events_max;     /* default JOB_EVENTS_MAX */
 	uint64_t history_keep_s; /* default HISTORY_RETENTION_S */
+	uint64_t output_keep_s;  /* for results whose worker did not say; default likewise */
 
 	uint64_t hold_timeout_s; /* how long the role is held after a stop; 0 for no limit */
 	bool preferred;          /* do not yield the role to another preferred scheduler */

@@ -154,7 +154,11 @@ CODEC_TABLE(job, job,
 		      FIELD_U32(checkpoint.checked_attempt),
 		      FIELD_ENUM(checkpoint.outcome, CHECKPOINT_OUTCOME_COUNT)),
 	    FIELDS_IF_SET(FIELD_BOOL(start_announced)),
-	    FIELDS_IF_SET(FIELD_BOOL(preempted)));
+	    FIELDS_IF_SET(FIELD_BOOL(preempted)),
+	    FIELDS_IF_SET(FIELD_U32(results.keep_s),
+			  FIELD_U64(results.bytes),
+			  FIELD_U64(results.confirmed_us),
+			  FIELD_U64(results.deleted_us)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

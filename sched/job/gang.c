@@ -119,6 +119,7 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	tasks[view->step].state = job_state_is_ended(view->state) ? view->state : JOB_ABORTED;
 	job->usage = view->usage;
 	job->losses = view->losses;
+	job->results = view->results;
 	job->step_results = view->step_results;
 	job->rejections = MAX(job->rejections, view->rejections);
 	if (view->step == 0) {

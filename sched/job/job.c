@@ -55,6 +55,8 @@ static void set_scheduled_reason(struct job *job)
 void job_transition(struct job *job, enum job_state to)
 {
 	must(job_can_transition(job->state, to));
+	if (!job_state_is_ended(to) && !job_is_array(job))
+		job->results.confirmed_us = job->results.deleted_us = 0;
 	job->state = to;
 }
 

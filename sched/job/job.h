@@ -41,6 +41,15 @@ struct job_losses {
 	bool limit_reached; /* on_lost = restart no longer applies */
 };
 
+/* See sched/director/control/jobs/result_retention.h. */
+struct job_results {
+	uint32_t keep_s; /* the longest output_keep_s of its workers; 0 if they did not say */
+	uint64_t bytes;  /* of its largest archive */
+	/* The job's `ended_us` when its owner confirmed or deleted them, or 0. An array's also
+	 * cover the elements that had ended by then, and so outlast a retry. */
+	uint64_t confirmed_us, deleted_us;
+};
+
 struct job {
 	struct id id;
 	enum job_state state;
@@ -68,6 +77,7 @@ struct job {
 	bool start_announced; /* it has had a start event, and no end or requeue since */
 	/* A drain has moved its results: the schedulers keep them until this wall-clock time. */
 	uint64_t results_kept_until_us;
+	struct job_results results;
 	struct job_checkpoint checkpoint;
 
 	/* Result of the latest attempt. */

@@ -11,7 +11,7 @@ struct result_source {
 	uint32_t index;      /* of an array element; 0 from older directors */
 	struct id copy_node; /* serves a copy, if the director knows of one */
 	bool was_lost;       /* set only for one of several steps or tasks */
-	bool awaits_copy;    /* reading it must not end its protection on the worker */
+	bool keeps_promise;  /* reading it must not count as a confirmation */
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.

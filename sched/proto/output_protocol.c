@@ -18,7 +18,7 @@ CODEC_TABLE(request, output_request,
 	    FIELDS_IF_SET(FIELD_BOOL(results)),
 	    FIELDS_IF_SET(FIELD_ENUM(use, RESULTS_USE_COUNT)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
-	    FIELDS_IF_SET(FIELD_ENUM(copy_wait, COPY_WAIT_COUNT)),
+	    FIELDS_IF_SET(FIELD_U8(keeps_promise)),
 	    ALLOW_TRAILING_BYTES);
 
 CODEC_TABLE(chunk, output_chunk,

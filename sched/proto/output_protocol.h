@@ -19,17 +19,14 @@
 
 #define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* index bytes per response */
 
-/* What reading result files does to their protection on the worker (sched/worker/unfetched.h). */
+/* What reading an archive does to its state on the worker (sched/proto/result_checks.h). */
 enum results_use {
-	RESULTS_FETCH,   /* by a client: reading the end releases them */
+	RESULTS_FETCH,   /* by a client: reading the end makes it SENT, without `keeps_promise` */
 	RESULTS_COPY,    /* nothing */
-	RESULTS_KEEP,    /* a dependent needs them: protect them again, and restart their age */
-	RESULTS_RELEASE, /* like a client's, but never served from a copy */
+	RESULTS_KEEP,    /* a dependent needs it: it is PROMISED again, and its age restarts */
+	RESULTS_RELEASE, /* it is RELEASED */
 	RESULTS_USE_COUNT,
 };
-
-/* A download that is marked ACTIVE releases the results only once the director has sent ENDED. */
-enum copy_wait { COPY_WAIT_NONE, COPY_WAIT_ACTIVE, COPY_WAIT_ENDED, COPY_WAIT_COUNT };
 
 struct output_request {
 	struct attempt attempt;
@@ -40,9 +37,9 @@ struct output_request {
 	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
 	bool results;
 	enum results_use use;
-	bool was_damaged; /* the last read of these results did not match its checksum */
-	enum copy_wait copy_wait;
-	bool legacy; /* set by the decoder */
+	bool was_damaged;      /* the last read of these results did not match its checksum */
+	uint8_t keeps_promise; /* 0 or 1; directors of 0.4.0 also send 2 */
+	bool legacy;           /* set by the decoder */
 };
 
 struct output_chunk {

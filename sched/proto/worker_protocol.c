@@ -25,7 +25,8 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(self_test, self_test)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(capacity, resources)),
 	    FIELDS_IF_SET(FIELD_BOOL(runs_jobs)),
-	    FIELDS_IF_SET(FIELD_BOOL(lacks_keeper)));
+	    FIELDS_IF_SET(FIELD_BOOL(lacks_keeper)),
+	    FIELDS_IF_SET(FIELDS_RESULT_ROOM(result_room)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {
@@ -48,7 +49,8 @@ CODEC(attach_response,
       FIELD_U64(serial),
       FIELDS_OPTIONAL(FIELD_STR(config_diff)),
       FIELDS_IF_SET(FIELD_BOOL(moves_results)),
-      FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)));
+      FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)),
+      FIELDS_IF_SET(FIELD_BOOL(checks_results)));
 
 /* With options, the command travels among them. A worker that predates options then finds an empty
  * command, and refuses the assignment. */
@@ -140,7 +142,8 @@ CODEC_TABLE(attempt_report, attempt_report,
 	    FIELD_BIN(out_tail, OUTPUT_TAIL_MAX),
 	    FIELD_BIN(err_tail, OUTPUT_TAIL_MAX),
 	    FIELD_STR(reason),
-	    FIELDS_IF_SET(FIELD_U64(usage.cpu_us), FIELD_U64(usage.peak_memory)));
+	    FIELDS_IF_SET(FIELD_U64(usage.cpu_us), FIELD_U64(usage.peak_memory)),
+	    FIELDS_IF_SET(FIELD_U32(results_keep_s), FIELD_U64(results_bytes)));
 CODEC_DECODER(attempt_report, attempt_report, derive_end_reason);
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)

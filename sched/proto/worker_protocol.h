@@ -30,6 +30,7 @@
 #include "sched/proto/exec_options.h"
 #include "sched/proto/lease_terms.h"
 #include "sched/proto/resources.h"
+#include "sched/proto/result_room.h"
 #include "sched/proto/self_test.h"
 
 struct fence {
@@ -82,6 +83,7 @@ struct attach_request {
 	/* It cannot ask its keeper, for the reason in `self_test`, and only wants to know whether
 	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
 	bool lacks_keeper;
+	struct result_room result_room;
 };
 
 struct attach_response {
@@ -95,6 +97,7 @@ struct attach_response {
 	char config_diff[CONFIG_DIFF_MAX];
 	bool moves_results;   /* the director takes FRAME_MOVE_REQUEST */
 	bool has_no_attempts; /* answers `lacks_keeper`: none is assigned to the worker */
+	bool checks_results;  /* the director takes FRAME_RESULT_CHECKS */
 };
 
 struct assignment {
@@ -159,6 +162,9 @@ struct attempt_report {
 	char reason[128];           /* why it was refused or killed, or "" */
 	enum end_reason end_reason; /* set from `reason` by the decoder */
 	struct resource_usage usage;
+	/* For an attempt that was to save results; 0 from older versions. */
+	uint32_t results_keep_s; /* the worker's output_keep_s */
+	uint64_t results_bytes;  /* what they add to its quota */
 };
 
 struct report_ack {

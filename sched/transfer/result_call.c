@@ -5,8 +5,7 @@
 void result_call_worker(const struct peer *to, const struct result_copy *copy, uint64_t offset,
 			uint64_t request_id, struct outbox *outbox)
 {
-	const struct results_chunk chunk = {copy->worker, copy->attempt, offset, RESULTS_COPY,
-					    COPY_WAIT_NONE};
+	const struct results_chunk chunk = {copy->worker, copy->attempt, offset, RESULTS_COPY};
 
 	results_request_chunk(to, PURPOSE_BULK, request_id, chunk, outbox);
 }

@@ -22,6 +22,7 @@
 static enum report_kind report_kind_of(const struct spool_entry *entry)
 {
 	switch (entry->state) {
+	case SPOOL_NEW:
 	case SPOOL_WRITING:
 	case SPOOL_ACCEPTED:
 	case SPOOL_STARTING:
@@ -60,6 +61,10 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 		report.out_tail = buffer_bytes(&entry->out_tail);
 		report.err_tail = buffer_bytes(&entry->err_tail);
 	}
+	if (entry->results.owner != 0 || entry->results.state != RESULT_NONE)
+		report.results_keep_s = result_checks_keep_s(w);
+	if (entry->results.state != RESULT_NONE && entry->results.state != RESULT_REFUSED)
+		report.results_bytes = entry->disk_bytes;
 	memcpy(report.reason, entry->reason, sizeof(report.reason));
 	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_REPORT, 0,
 		     OUTBOX_ENCODE(outbox, attempt_report_encode, &report));
@@ -111,7 +116,7 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
 		    struct outbox *outbox)
 {
-	entry->state = SPOOL_REFUSED;
+	spool_entry_move(entry, SPOOL_REFUSED);
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = w->now_us + REPORT_RETRY_US;
 	buffer_clear(&entry->assignment);
@@ -161,9 +166,9 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 {
 	const bool write_first = w->disk_failed || w->capabilities == 0;
 
-	entry->state = write_first ? SPOOL_WRITING : SPOOL_ACCEPTED;
+	spool_entry_move(entry, write_first ? SPOOL_WRITING : SPOOL_ACCEPTED);
 	entry->unstarted = true;
-	entry->assigned_this_boot = true;
+	entry->may_be_resent = true;
 	entry->noop = assignment->noop;
 	entry->restart_on_lost = assignment->on_lost == ON_LOST_RESTART;
 	entry->continues_job = assignment->run != 0 && !assignment->creates_workdir;
@@ -245,12 +250,11 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 		repeat_report(w, entry, outbox);
 		return;
 	}
-	if (entry->kill_requested && request.force && !entry->kill_force)
-		entry->kill_sent = false;
-	entry->kill_force = entry->kill_force || request.force;
-	if (!entry->kill_requested)
+	if (entry->kill == KILL_NONE)
 		memcpy(entry->kill_reason, request.reason, sizeof(entry->kill_reason));
-	entry->kill_requested = true;
+	if (entry->kill == KILL_NONE || (request.force && !entry->kill_force))
+		entry->kill = KILL_WANTED;
+	entry->kill_force = entry->kill_force || request.force;
 }
 
 /* Write the status file; `lazy` skips the fsync. status_written() handles the completion. */
@@ -293,16 +297,17 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 	} else if (entry->state == SPOOL_ENDED && entry->unstarted && !entry->assignment_written) {
 		spool_remove(&w->spool, entry); /* it has no files */
 	} else if (entry->state == SPOOL_ENDED) {
-		entry->state = SPOOL_ACKED;
+		spool_entry_move(entry, SPOOL_ACKED);
 		entry->next_report_us = UINT64_MAX;
 		w->next_retention_us = 0;
 		buffer_fini(&entry->out_tail);
 		buffer_fini(&entry->err_tail);
-		if (entry->results_refused)
-			outbox_remove_lazy(outbox, spool_path(entry->attempt, RESULTS_FILE).s);
+		if (entry->results.state == RESULT_REFUSED)
+			unfetched_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
 		if (entry->checkpoint_bytes > 0 && !ack.keep_checkpoint) {
 			outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
 			entry->disk_bytes -= entry->checkpoint_bytes;
+			entry->checkpoint_bytes = 0;
 		}
 		if (entry->clean)
 			status_written(w, entry, OK, outbox); /* no status file is needed */
@@ -310,7 +315,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 			write_status(w, entry, true, outbox);
 	} else if (entry->state > SPOOL_ENDED) {
 		entry->next_report_us = UINT64_MAX;
-		entry->loss_settled = true;
+		entry->may_be_resent = false;
 	}
 }
 
@@ -322,7 +327,7 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 	must(entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING);
 	bool recovered = entry->state == SPOOL_ACCEPTED;
 
-	entry->state = SPOOL_RUNNING;
+	spool_entry_move(entry, SPOOL_RUNNING);
 	entry->unstarted = false;
 	entry->started_wall_us = started_wall_us;
 	/* An older keeper reports it only when the attempt exits. */
@@ -361,7 +366,7 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 
 static bool has_found_damage(const struct spool_entry *entry)
 {
-	return entry->signal == FILES_DAMAGE_SIGNAL && !entry->lost && !entry->kill_requested &&
+	return entry->signal == FILES_DAMAGE_SIGNAL && !entry->lost && entry->kill == KILL_NONE &&
 	       entry->out_size == 0 && entry->err_tail.len > 0 &&
 	       memmem(entry->err_tail.data, entry->err_tail.len, FILES_DAMAGE_TEXT,
 		      strlen(FILES_DAMAGE_TEXT));
@@ -399,9 +404,9 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	    entry->checkpoint_token != 0)
 		return;
 	check_for_damage(w, entry);
-	if (entry->code != 0 && !entry->kill_requested)
+	if (entry->code != 0 && entry->kill == KILL_NONE)
 		w->health_check.job_failed = true;
-	entry->state = entry->lost ? SPOOL_LOST : SPOOL_ENDED;
+	spool_entry_move(entry, entry->lost ? SPOOL_LOST : SPOOL_ENDED);
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
 	entry->status_due_us = w->now_us + SYNC_AFTER_US;
@@ -480,7 +485,7 @@ static void take_checkpoint_size(struct spool_entry *entry, const struct event *
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	must(spool_entry_uses_slot(entry));
-	entry->state = SPOOL_CLOSING;
+	spool_entry_move(entry, SPOOL_CLOSING);
 	entry->write_token = 0;
 	entry->disk_bytes = entry->clean ? 0 : output_retention_estimate_bytes(w, entry);
 	entry->out_token = read_tail(w, entry, "out", entry->out_size, outbox);
@@ -519,7 +524,7 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 	if (entry->state >= SPOOL_ENDED) {
 		status_written(w, entry, event->disk.err, outbox);
 	} else if (entry->state == SPOOL_WRITING && event->disk.err == OK) {
-		entry->state = SPOOL_ACCEPTED;
+		spool_entry_move(entry, SPOOL_ACCEPTED);
 		attempt_send_report(w, entry, outbox);
 	} else if (event->disk.err != OK && entry->unstarted && entry->state <= SPOOL_ACCEPTED) {
 		snprintf(reason, sizeof(reason), "cannot write the assignment to the spool: %s",
@@ -545,8 +550,10 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
 			unfetched_keep_order(&w->spool, entry, w->wall_us);
-			unfetched_admit(&w->spool, entry, event->read.body, w->spool_max, w->name,
-					outbox);
+			unfetched_admit(&w->spool, entry, event->read.body,
+					result_checks_are_unsupported(w) ? &w->spool_max : NULL,
+					w->name, outbox);
+			result_checks_send_room(w, outbox);
 			finish_if_tails_read(w, entry, outbox);
 			return;
 		}
@@ -581,7 +588,7 @@ void attempts_inventory_accepted(struct worker *w)
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (entry->state == SPOOL_LOST && entry->assigned_this_boot && !entry->loss_settled)
+		if (entry->state == SPOOL_LOST && entry->may_be_resent)
 			entry->next_report_us = w->now_us + LOSS_REPORT_DELAY_US;
 	}
 }
@@ -608,7 +615,7 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 /* A job that is under way goes on: its next step may be the one that frees the space. */
 static bool needs_disk_space(const struct worker *w, const struct spool_entry *entry)
 {
-	if (entry->noop || entry->continues_job || entry->kill_requested || w->stopping)
+	if (entry->noop || entry->continues_job || entry->kill != KILL_NONE || w->stopping)
 		return false;
 	return entry->unstarted && session_has_lease(&w->session, w->now_us) &&
 	       keeper_client_is_ready(w) && !w->restarting;
@@ -622,7 +629,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 			return;
 		if (w->stopping && entry->unstarted)
 			attempt_give_back(w, entry, "the worker is shutting down", outbox);
-		else if (entry->kill_requested && entry->unstarted)
+		else if (entry->kill != KILL_NONE && entry->unstarted)
 			end_unstarted(w, entry, wall_us, outbox);
 		else if (entry->unstarted && keeper_client_is_ready(w) &&
 			 w->now_us >= entry->next_spawn_us &&
@@ -633,7 +640,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 			write_assignment(w, entry, outbox);
 	}
 	if ((entry->state == SPOOL_RUNNING || entry->state == SPOOL_STARTING) &&
-	    entry->kill_requested && !entry->kill_sent && w->keeper_state == KEEPER_READY &&
+	    entry->kill == KILL_WANTED && w->keeper_state == KEEPER_READY &&
 	    worker_epoch_is_synced(w))
 		keeper_client_kill(entry, outbox);
 	if (can_write_status(entry) && w->now_us >= entry->status_due_us)
@@ -652,7 +659,7 @@ static bool is_waiting(const struct spool_entry *entry, uint64_t now_us)
 	if (entry->state == SPOOL_ENDED)
 		return now_us < entry->next_report_us && now_us < entry->status_due_us;
 	return (entry->state == SPOOL_STARTING || entry->state == SPOOL_RUNNING) &&
-	       !entry->kill_requested;
+	       entry->kill == KILL_NONE;
 }
 
 void attempts_turn(struct worker *w, struct outbox *outbox)

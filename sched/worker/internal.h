@@ -17,6 +17,7 @@
 #include "sched/worker/host_load.h"
 #include "sched/worker/moves.h"
 #include "sched/worker/output_server.h"
+#include "sched/worker/result_checks.h"
 #include "sched/worker/sessions.h"
 #include "sched/worker/spool.h"
 #include "sched/worker/workdir_table.h"
@@ -87,6 +88,7 @@ struct worker {
 	struct spool spool;
 	struct output_server output_server;
 	struct worker_moves moves;
+	struct worker_result_checks result_checks;
 	struct {
 		uint64_t leave_after_us; /* 0: never */
 		uint64_t since_us, warned_us, withdrawn_us;
@@ -241,6 +243,9 @@ uint64_t output_retention_estimate_bytes(const struct worker *w, const struct sp
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox);
 void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
 					struct outbox *outbox);
+/* What has ended before this wall-clock time is older than output_keep_s. */
+uint64_t output_retention_cutoff_us(const struct worker *w);
+void output_retention_log_expiry(struct attempt attempt, struct outbox *outbox);
 /* Apply the age and size limits when due. */
 void output_retention_turn(struct worker *w, struct outbox *outbox);
 

@@ -33,7 +33,8 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 	w->stray_count = 0;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		w->spool.entries[i]->listed = false;
-		w->spool.entries[i]->kill_sent = false;
+		if (w->spool.entries[i]->kill == KILL_SENT)
+			w->spool.entries[i]->kill = KILL_WANTED;
 	}
 	send_to_keeper(
 		&(struct keeper_message){.type = KEEPER_LIST, .may_replace = w->may_replace_keeper},
@@ -148,7 +149,7 @@ void keeper_client_ack(struct spool_entry *entry, struct outbox *outbox)
 
 void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox)
 {
-	entry->kill_sent = true;
+	entry->kill = KILL_SENT;
 	send_to_keeper(&(struct keeper_message){.type = KEEPER_KILL,
 						.attempt = entry->attempt,
 						.kill = {.force = entry->kill_force,
@@ -334,7 +335,7 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
 	entry->unstarted = false;
 	entry->in_keeper = true;
-	entry->state = SPOOL_STARTING;
+	spool_entry_move(entry, SPOOL_STARTING);
 	send_spawn(w, entry, &assignment, outbox);
 	/* The keeper ignored the extension of an attempt that still waited for its input. */
 	if (w->held_terms.terms.extension_ms > 0)
@@ -382,7 +383,7 @@ static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attemp
 
 	if (entry == NULL)
 		return NULL;
-	entry->state = SPOOL_ACCEPTED;
+	spool_entry_move(entry, SPOOL_ACCEPTED);
 	entry->owns_workdir = true;
 	entry->in_keeper = true;
 	outbox_log(
@@ -473,13 +474,14 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 {
 	if (entry->unstarted ||
 	    (entry->state != SPOOL_RUNNING && keeper_started_us < entry->accepted_us)) {
-		entry->state = SPOOL_ACCEPTED;
+		if (entry->state == SPOOL_STARTING)
+			spool_entry_move(entry, SPOOL_ACCEPTED);
 		entry->unstarted = true;
 		return false;
 	}
 	/* If it was not seen running, it may have succeeded and left a torn status file. */
 	const bool ran = entry->state != SPOOL_ACCEPTED;
-	entry->state = SPOOL_LOST;
+	spool_entry_move(entry, SPOOL_LOST);
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->lost = true;
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
@@ -592,7 +594,7 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
-	entry->state = SPOOL_ACCEPTED;
+	spool_entry_move(entry, SPOOL_ACCEPTED);
 	entry->unstarted = true;
 	entry->next_spawn_us = w->now_us + SPAWN_RETRY_US;
 	outbox_log(outbox, LOG_LEVEL_WARN,

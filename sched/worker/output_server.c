@@ -413,10 +413,9 @@ static void send_results(struct output_server *server, struct output_reader *rea
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
-	if (data.len > 0 && reader->request.use == RESULTS_KEEP)
-		unfetched_keep(server->spool, attempt, offset, event->wall_us, outbox);
 	if (data.len > 0)
-		unfetched_mark_read(server->spool, &reader->request, data.len, outbox);
+		unfetched_handle_read(server->spool, &reader->request, data.len, event->wall_us,
+				      outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data,
 					  .offset[STREAM_OUT] = offset,

@@ -7,6 +7,24 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 
+#define STATE(state) (1u << (state))
+
+static const unsigned allowed_next[RESULT_STATE_COUNT] = {
+	[RESULT_NONE] = STATE(RESULT_PROMISED) | STATE(RESULT_REFUSED),
+	[RESULT_PROMISED] = STATE(RESULT_SENT) | STATE(RESULT_RELEASED) | STATE(RESULT_NONE),
+	/* PROMISED again if the director has recorded the download, but still needs the archive */
+	[RESULT_SENT] = STATE(RESULT_PROMISED) | STATE(RESULT_RELEASED) | STATE(RESULT_NONE),
+	/* PROMISED again for a new dependent */
+	[RESULT_RELEASED] = STATE(RESULT_PROMISED) | STATE(RESULT_NONE),
+	[RESULT_REFUSED] = STATE(RESULT_NONE),
+};
+
+void stored_result_move(struct stored_result *result, enum result_state next)
+{
+	must(allowed_next[result->state] & STATE(next));
+	result->state = (uint8_t)next;
+}
+
 void retained_outputs_fini(struct retained_outputs *outputs)
 {
 	free(outputs->items);

@@ -5,23 +5,31 @@
 #include <stdint.h>
 
 #include "sched/proto/output_index.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/result_checks.h"
 
-/* See unfetched.h. */
-struct unfetched_results {
-	uint64_t end;   /* a client that has RESULTS_FILE up to here has fetched them; 0: none */
-	uint32_t owner; /* a hash of the name; 0 if it is unknown */
-	bool shared;    /* other steps of the job use the same directory */
-	uint8_t move_state;             /* enum move_state */
-	bool was_sent, copy_wait_ended; /* see enum copy_wait; a restart forgets them */
+/* An attempt's archive of result files. */
+struct stored_result {
+	uint64_t end;       /* a client that has RESULTS_FILE up to here has all of it */
+	uint32_t owner;     /* a hash of the name; 0 if it is unknown */
+	uint8_t state;      /* enum result_state; see stored_result_move() */
+	uint8_t move_state; /* enum move_state */
+	bool shared;        /* other steps of the job use the same directory */
 };
+
+/* The transition must be legal. */
+void stored_result_move(struct stored_result *result, enum result_state next);
+
+static inline bool stored_result_is_promised(const struct stored_result *result)
+{
+	return result->state == RESULT_PROMISED || result->state == RESULT_SENT;
+}
 
 struct retained_output {
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 	uint64_t size[STREAM_COUNT];
 	uint64_t bytes; /* estimated disk usage */
-	struct unfetched_results results;
+	struct stored_result results;
 };
 
 /* Starts as zero. */

@@ -1,5 +1,6 @@
 /* Output retention: evicts the output of finished attempts, oldest first, when it exceeds the age
- * or size limit or the disk runs low. Unfetched results are evicted only by age. */
+ * or size limit or the disk runs low. Promised results are not evicted. */
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
@@ -23,6 +24,12 @@ uint64_t output_retention_estimate_bytes(const struct worker *w, const struct sp
 	       (entry->err_size < max ? entry->err_size : max) + SPOOL_DIRECTORY_OVERHEAD;
 }
 
+void output_retention_log_expiry(struct attempt attempt, struct outbox *outbox)
+{
+	outbox_log(outbox, LOG_LEVEL_WARN, "result files expired without being fetched: job=%s",
+		   id_text(attempt.job).s);
+}
+
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
 			      struct outbox *outbox)
 {
@@ -34,12 +41,10 @@ static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		count++;
 	}
-	while (count < EVICTIONS_MAX &&
+	while (count < EVICTIONS_MAX && result_checks_are_unsupported(w) &&
 	       spool_expire_unfetched(&w->spool, cutoff_wall_us, &attempt)) {
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "result files expired without being fetched: job=%s",
-			   id_text(attempt.job).s);
+		output_retention_log_expiry(attempt, outbox);
 		count++;
 	}
 	return count;
@@ -69,7 +74,7 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 
 		if (entry->state != SPOOL_ACKED || entry->write_token != 0 ||
 		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0 ||
-		    entry->results.end > 0)
+		    stored_result_is_promised(&entry->results))
 			continue;
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		entry->disk_bytes = 0;
@@ -104,20 +109,33 @@ static void timestamp_lost_attempts(struct worker *w)
 			w->spool.entries[i]->ended_wall_us = w->wall_us;
 }
 
-void output_retention_turn(struct worker *w, struct outbox *outbox)
+uint64_t output_retention_cutoff_us(const struct worker *w)
 {
 	const uint64_t wall_us = clock_step_expiry_us(&w->clock_step);
-	uint64_t cutoff_wall_us = w->output_keep_us > 0 && wall_us > w->output_keep_us
-					  ? wall_us - w->output_keep_us
-					  : 0;
 
+	return w->output_keep_us > 0 && wall_us > w->output_keep_us ? wall_us - w->output_keep_us
+								    : 0;
+}
+
+/* Results beyond their quota must not displace the output that clients are about to read. */
+static uint64_t size_limit(const struct worker *w)
+{
+	const uint64_t quota = w->spool_max / 100 * RESULTS_TOTAL_PERCENT;
+
+	if (w->spool_max == 0 || spool_retained_bytes(&w->spool) <= w->spool_max)
+		return w->spool_max;
+	return w->spool_max + max_u64(unfetched_bytes(&w->spool), quota) - quota;
+}
+
+void output_retention_turn(struct worker *w, struct outbox *outbox)
+{
 	if (w->now_us < w->next_retention_us)
 		return;
 	timestamp_lost_attempts(w);
-	w->next_retention_us =
-		evict_outputs(w, cutoff_wall_us, w->spool_max, outbox) == EVICTIONS_MAX
-			? w->now_us
-			: w->now_us + RETENTION_INTERVAL_US;
+	const uint32_t count =
+		evict_outputs(w, output_retention_cutoff_us(w), size_limit(w), outbox);
+
+	w->next_retention_us = w->now_us + (count == EVICTIONS_MAX ? 0 : RETENTION_INTERVAL_US);
 }
 
 static bool will_save_results(const struct spool_entry *entry)
@@ -143,9 +161,4 @@ void worker_encode_results(const struct worker *w, struct buffer *out)
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
 		results.running += will_save_results(w->spool.entries[i]);
 	must_ok(held_results_encode(&results, out));
-}
-
-void worker_release_results(struct worker *w, struct outbox *outbox)
-{
-	unfetched_release_oldest(&w->spool, EVICTIONS_MAX, outbox);
 }

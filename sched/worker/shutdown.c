@@ -35,9 +35,9 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (!spool_entry_uses_slot(entry) || entry->unstarted || entry->kill_requested)
+		if (!spool_entry_uses_slot(entry) || entry->unstarted || entry->kill != KILL_NONE)
 			continue;
-		entry->kill_requested = true;
+		entry->kill = KILL_WANTED;
 		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s",
 			 end_reason_wire_text(END_REASON_WORKER_STOPPED));
 	}

@@ -17,6 +17,33 @@
 /* The state stored in a status file. */
 enum { STATUS_UNACKED, STATUS_ACKED, STATUS_LOST };
 
+#define STATE(state) (1u << (state))
+
+static const unsigned allowed_next[] = {
+	/* ENDED, ACKED and LOST are loaded from the disk */
+	[SPOOL_NEW] = STATE(SPOOL_WRITING) | STATE(SPOOL_ACCEPTED) | STATE(SPOOL_REFUSED) |
+		      STATE(SPOOL_ENDED) | STATE(SPOOL_ACKED) | STATE(SPOOL_LOST),
+	[SPOOL_WRITING] = STATE(SPOOL_ACCEPTED) | STATE(SPOOL_REFUSED),
+	/* RUNNING and LOST follow from the keeper's inventory after a restart */
+	[SPOOL_ACCEPTED] = STATE(SPOOL_STARTING) | STATE(SPOOL_RUNNING) | STATE(SPOOL_CLOSING) |
+			   STATE(SPOOL_LOST) | STATE(SPOOL_REFUSED),
+	/* ACCEPTED again if the keeper has not started it */
+	[SPOOL_STARTING] = STATE(SPOOL_ACCEPTED) | STATE(SPOOL_RUNNING) | STATE(SPOOL_CLOSING) |
+			   STATE(SPOOL_LOST) | STATE(SPOOL_REFUSED),
+	[SPOOL_RUNNING] = STATE(SPOOL_CLOSING) | STATE(SPOOL_LOST),
+	[SPOOL_CLOSING] = STATE(SPOOL_ENDED) | STATE(SPOOL_LOST),
+	[SPOOL_ENDED] = STATE(SPOOL_ACKED),
+	[SPOOL_ACKED] = 0,
+	[SPOOL_LOST] = 0,
+	[SPOOL_REFUSED] = 0,
+};
+
+void spool_entry_move(struct spool_entry *entry, enum spool_state next)
+{
+	must(allowed_next[entry->state] & STATE(next));
+	entry->state = next;
+}
+
 void spool_init(struct spool *s)
 {
 	*s = (struct spool){0};
@@ -130,8 +157,7 @@ static bool is_finished(const struct spool_entry *entry)
  * director will resend its assignment, which would then be taken for a new one. */
 static bool may_forget(const struct spool_entry *entry)
 {
-	bool settled =
-		entry->state == SPOOL_ACKED || !entry->assigned_this_boot || entry->loss_settled;
+	const bool settled = entry->state == SPOOL_ACKED || !entry->may_be_resent;
 
 	return settled && entry->write_token == 0 && entry->status_due_us == UINT64_MAX &&
 	       entry->ended_wall_us > 0;
@@ -179,10 +205,11 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 {
 	const bool failed = entry->lost || entry->code != 0 || entry->signal != 0;
 	const bool has_results =
+		entry->results.state != RESULT_NONE ||
 		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
 	struct retained_outputs *queue = failed || has_results ? &s->preferred : &s->retained;
 
-	retained_outputs_add(entry->results.end > 0 ? &s->unfetched : queue,
+	retained_outputs_add(stored_result_is_promised(&entry->results) ? &s->unfetched : queue,
 			     &(struct retained_output){.attempt = entry->attempt,
 						       .ended_wall_us = entry->ended_wall_us,
 						       .size = {entry->out_size, entry->err_size},
@@ -407,9 +434,9 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	if (record.status > STATUS_LOST || record.entry.signal < 0)
 		return ERR_MALFORMED;
 	*entry = record.entry;
-	entry->state = record.status == STATUS_UNACKED ? SPOOL_ENDED
-		       : record.status == STATUS_ACKED ? SPOOL_ACKED
-						       : SPOOL_LOST;
+	spool_entry_move(entry, record.status == STATUS_UNACKED ? SPOOL_ENDED
+				: record.status == STATUS_ACKED ? SPOOL_ACKED
+								: SPOOL_LOST);
 	entry->lost = record.status == STATUS_LOST;
 	buffer_clear(&entry->out_tail);
 	buffer_clear(&entry->err_tail);
@@ -495,9 +522,11 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	if (err == OK)
 		err = spool_status_decode(buffer_bytes(&loader->spool->scratch), entry);
 	count_torn(loader, err);
-	if (entry->results.end > 0 &&
-	    read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
-		entry->results.end = 0;
+	if (entry->results.end == 0)
+		return err;
+	stored_result_move(&entry->results, RESULT_PROMISED);
+	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
+		stored_result_move(&entry->results, RESULT_RELEASED);
 	return err;
 }
 
@@ -542,7 +571,7 @@ static void load_entry(void *context, const char *name)
 	} else if (ended) {
 		entry->next_report_us = 0; /* unacknowledged: report it once attached */
 	} else {
-		entry->state = same_boot ? SPOOL_ACCEPTED : SPOOL_LOST;
+		spool_entry_move(entry, same_boot ? SPOOL_ACCEPTED : SPOOL_LOST);
 		/* unknown without the assignment, so clear it */
 		entry->owns_workdir |= !entry->assignment_written;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",

@@ -37,26 +37,19 @@
 #define SPOOL_RELEASED_FILE "released"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
+/* The quota, and the attempts that were under way when it filled. Further results are refused. */
+#define SPOOL_PROMISED_MAX (UNFETCHED_MAX + 2u * SLOTS_MAX)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX                                                                          \
-	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + UNFETCHED_MAX)
+	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
 /* A full worker of 1,024 slots has about five entries in each. */
 #define SPOOL_BUCKETS 256u
 
-/* Attempt states. Code compares them by order.
- *
- *   WRITING --written--> ACCEPTED --SPAWN--> STARTING --SPAWNED--> RUNNING
- *      |                  |  |  ^              |  |                 |   |
- *      | write failed     |  |  +--not started-+  +-- keeper gone --+   | EXITED
- *      v                  |  |                             |            v
- *   REFUSED <-given back--+  +--killed before start--------|-------> CLOSING
- *                                                          v          |   | tails read
- *                                                        LOST <-lost--+   v
- *                                                  ACKED <--REPORT_ACK-- ENDED
- *
- * An assignment normally enters at ACCEPTED. After an agent restart, unfinished attempts are
- * ACCEPTED until the keeper's inventory arrives. */
+/* Attempt states. Code compares them by order, and spool.c has the transitions. An assignment
+ * normally enters at ACCEPTED. After an agent restart, unfinished attempts are ACCEPTED until the
+ * keeper's inventory arrives. */
 enum spool_state {
+	SPOOL_NEW,      /* only until the caller of spool_add() has decided */
 	SPOOL_WRITING,  /* waiting for the assignment to be written */
 	SPOOL_ACCEPTED, /* not started */
 	SPOOL_STARTING, /* SPAWN was sent */
@@ -68,12 +61,18 @@ enum spool_state {
 	SPOOL_REFUSED, /* will never start; kept in memory until acknowledged */
 };
 
+enum kill_state {
+	KILL_NONE,
+	KILL_WANTED,
+	KILL_SENT, /* to the current keeper */
+};
+
 struct spool_entry {
 	SLIST_ENTRY(spool_entry) bucket_link;
 	/* Scans of the table read these, so they are adjacent. */
 	struct attempt attempt;
-	enum spool_state state;
-	bool kill_requested;
+	enum spool_state state; /* see spool_entry_move() */
+	enum kill_state kill;
 	uint64_t next_report_us; /* UINT64_MAX: not scheduled */
 	uint64_t status_due_us;  /* when to write the status; UINT64_MAX: no write is needed */
 	/* Assignment */
@@ -90,8 +89,7 @@ struct spool_entry {
 	uint64_t err_size;
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
-	struct unfetched_results results;
-	bool results_refused;      /* they are deleted once the director has the failure */
+	struct stored_result results;
 	bool was_shut_down;        /* it ended with END_REASON_WORKER_STOPPED */
 	uint64_t checkpoint_bytes; /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
 	struct buffer out_tail;
@@ -101,8 +99,7 @@ struct spool_entry {
 	bool restart_on_lost;    /* LOST: refuse a resent assignment, to get a new attempt */
 	bool lost;               /* killed by lease expiry or shutdown, or gone with its keeper */
 	bool unstarted;          /* no keeper can have started it */
-	bool assigned_this_boot; /* accepted by this agent process; a director may resend it */
-	bool loss_settled;       /* LOST: the assignment will not be resent any more */
+	bool may_be_resent;      /* a director may still repeat its assignment to this agent */
 	bool in_keeper;          /* the keeper holds it, or was sent SPAWN */
 	bool assignment_written; /* or the write is in flight */
 	bool noop;               /* needs no process */
@@ -111,7 +108,6 @@ struct spool_entry {
 	bool owns_workdir;       /* has a private `work` directory */
 	bool clean;              /* ended and left no files */
 	bool kill_force;
-	bool kill_sent; /* KILL was sent to the keeper */
 	char kill_reason[64];
 	uint64_t timeout_ms;  /* replaces the assignment's, unless it is 0 */
 	uint64_t write_token; /* of the write in flight; 0: none */
@@ -125,6 +121,9 @@ struct spool_entry {
 	uint64_t next_spawn_us;     /* ACCEPTED: earliest retry */
 	uint32_t refusals;          /* by the keeper */
 };
+
+/* The transition must be legal. */
+void spool_entry_move(struct spool_entry *entry, enum spool_state next);
 
 /* Whether the attempt is waiting to start or running. */
 static inline bool spool_entry_uses_slot(const struct spool_entry *entry)
@@ -150,6 +149,7 @@ struct spool {
 	/* Older attempts that have left the table. `preferred` has those that failed or have result
 	 * files, unless those are still `unfetched`. */
 	struct retained_outputs retained, preferred, unfetched;
+	bool results_changed;       /* one has changed its state; cleared by result_checks.c */
 	struct fence highest_fence; /* the value on disk */
 	uint32_t torn_files;        /* damaged files found at startup */
 	struct buffer scratch;

@@ -1,4 +1,4 @@
-/* Admission and release of unfetched result files. */
+/* The states and the quota of result archives. */
 #include "sched/worker/unfetched.h"
 
 #include <sodium.h>
@@ -6,32 +6,104 @@
 #include <string.h>
 
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/held_results.h"
+#include "sched/proto/tar_scanner.h"
 
-/* Shares of spool_max. The rest is left for output, so that clients can still read the latest, and
- * for the results of other owners. */
-#define TOTAL_PERCENT 90u
-#define OWNER_PERCENT 70u
+/* An archive without entries has only its end marker. */
+#define EMPTY_ARCHIVE_SIZE (UINT64_C(2) * TAR_BLOCK_SIZE)
+
+/* --- States --- */
+
+static void change_state(struct spool *s, struct attempt attempt, struct stored_result *result,
+			 enum result_state next, struct outbox *outbox)
+{
+	const bool was_promised = stored_result_is_promised(result);
+
+	stored_result_move(result, next);
+	s->results_changed = true;
+	if (next == RESULT_NONE)
+		outbox_remove_lazy(outbox, spool_path(attempt, RESULTS_FILE).s);
+	if (was_promised && !stored_result_is_promised(result))
+		outbox_put_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
+	else if (!was_promised && stored_result_is_promised(result))
+		outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
+}
+
+static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
+{
+	return min_u64(bytes, output_size + SPOOL_DIRECTORY_OVERHEAD);
+}
+
+/* Remove the attempt from whichever queue has it. */
+static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
+{
+	struct retained_outputs *const queues[] = {&s->unfetched, &s->preferred, &s->retained};
+
+	for (size_t i = 0; i < sizeof(queues) / sizeof(*queues); i++) {
+		const struct retained_output *found = retained_outputs_find(queues[i], attempt);
+
+		if (!found)
+			continue;
+		*out = *found;
+		retained_outputs_remove(queues[i],
+					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
+		return true;
+	}
+	return false;
+}
+
+enum result_state unfetched_state(struct spool *s, struct attempt attempt)
+{
+	const struct spool_entry *entry = spool_find(s, attempt);
+
+	if (entry)
+		return entry->results.state;
+	const struct retained_output *output = spool_find_retained(s, attempt);
+
+	return output ? output->results.state : RESULT_NONE;
+}
+
+void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_state next,
+			 struct outbox *outbox)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+	struct retained_output output;
+
+	if (entry) {
+		change_state(s, attempt, &entry->results, next, outbox);
+		if (next != RESULT_NONE)
+			return;
+		spool_unpark(s, entry); /* the sizes of idle entries are summed */
+		entry->disk_bytes =
+			bytes_without_results(entry->disk_bytes, entry->out_size + entry->err_size +
+									 entry->checkpoint_bytes);
+		return;
+	}
+	const bool is_known = take_retained(s, attempt, &output);
+
+	must(is_known);
+	change_state(s, attempt, &output.results, next, outbox);
+	if (next == RESULT_NONE)
+		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
+									   output.size[STREAM_ERR]);
+	retained_outputs_add(stored_result_is_promised(&output.results) ? &s->unfetched
+									: &s->preferred,
+			     &output);
+}
 
 void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox)
 {
-	held->results->end = 0;
-	outbox_put_lazy(outbox, spool_path(held->attempt, SPOOL_RELEASED_FILE).s, BYTES("\n"), 0);
-	if (held->table_index > 0)
-		return; /* it is in no queue yet */
-	const uint32_t index = held->queue_index - 1;
-	const struct retained_output output = *retained_outputs_at(&s->unfetched, index);
-
-	retained_outputs_remove(&s->unfetched, index);
-	retained_outputs_add(&s->preferred, &output);
+	unfetched_set_state(s, held->attempt, RESULT_RELEASED, outbox);
 }
+
+/* --- Admission --- */
 
 /* Clients fetch only a step's last attempt, and only the last of the steps that share a
  * directory. */
 static bool supersedes(const struct spool_entry *entry, struct attempt other,
-		       struct unfetched_results results, uint64_t ended_wall_us)
+		       struct stored_result results, uint64_t ended_wall_us)
 {
 	if (!id_equal(other.job, entry->attempt.job))
 		return false;
@@ -96,39 +168,41 @@ uint32_t unfetched_hash_owner(const char *name)
 	return get_u32(hash);
 }
 
-struct usage {
-	uint64_t bytes, own_bytes;
-	uint32_t count, own_count;
-};
-
-static void add_usage(struct usage *usage, uint64_t bytes, bool is_own)
+/* Of one owner, or with NULL of all. */
+static struct result_usage count_usage(const struct spool *s, const uint32_t *owner)
 {
-	usage->bytes += bytes;
-	usage->count++;
-	usage->own_bytes += is_own ? bytes : 0;
-	usage->own_count += is_own;
+	struct result_usage usage = {0};
+
+	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+		if (owner && held.results->owner != *owner)
+			continue;
+		usage.bytes += held.disk_bytes;
+		usage.count++;
+	}
+	return usage;
 }
 
-/* The limit that `bytes` more for `owner` would exceed, or NULL. */
+/* The limit that refuses `bytes` more for `owner`, or NULL. */
 static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_t bytes,
-				  uint64_t spool_max)
+				  const uint64_t *spool_max)
 {
-	const uint64_t percent = spool_max ? spool_max / 100 : UINT64_MAX / 100;
-	struct usage usage = {0};
+	struct result_usage total = count_usage(s, NULL);
 
-	add_usage(&usage, bytes, true);
-	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);)
-		add_usage(&usage, held.disk_bytes, held.results->owner == owner);
-	if (usage.own_count > UNFETCHED_PER_OWNER_MAX || usage.own_bytes > OWNER_PERCENT * percent)
+	if (!spool_max)
+		return total.count >= SPOOL_PROMISED_MAX ? "spool_max" : NULL;
+	struct result_usage own = count_usage(s, &owner);
+
+	own.bytes += bytes;
+	total.bytes += bytes;
+	if (result_usage_fills_owner(own, *spool_max))
 		return "your share of spool_max";
-	return usage.count > UNFETCHED_MAX || usage.bytes > TOTAL_PERCENT * percent ? "spool_max"
-										    : NULL;
+	return result_usage_fills_total(total, *spool_max) ? "spool_max" : NULL;
 }
 
 static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
 		   const char *worker_name, struct outbox *outbox)
 {
-	entry->results_refused = true;
+	stored_result_move(&entry->results, RESULT_REFUSED);
 	if (entry->code == 0)
 		entry->code = EXIT_RUN_FAILED;
 	/* The director acts on some reasons, such as a drain. */
@@ -142,7 +216,7 @@ static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
 }
 
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		     uint64_t spool_max, const char *worker_name, struct outbox *outbox)
+		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
 {
 	const uint64_t size = results_archive_size(header);
 
@@ -159,10 +233,106 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 		return;
 	}
 	entry->disk_bytes += size;
-	/* The user still has the files that are as they were uploaded. */
-	if (changed_size > 0 && changed_size <= size && !entry->lost)
-		entry->results.end = RESULTS_HEADER_SIZE + changed_size;
+	if (limit || size <= EMPTY_ARCHIVE_SIZE || changed_size > size || entry->lost)
+		return;
+	/* Of all but the first archive, a client reads only the files that were not uploaded. */
+	entry->results.end = RESULTS_HEADER_SIZE + changed_size;
+	stored_result_move(&entry->results, RESULT_PROMISED);
+	s->results_changed = true;
 }
+
+/* --- The quota --- */
+
+/* Boyer and Moore's vote: if one owner has more than half of the weight, this finds one of their
+ * archives. */
+static struct unfetched_cursor find_majority(const struct spool *s, bool by_size)
+{
+	struct unfetched_cursor leader = {0};
+	uint64_t lead = 0;
+
+	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+		const uint64_t weight = by_size ? held.disk_bytes : 1;
+
+		if (leader.results && leader.results->owner == held.results->owner) {
+			lead += weight;
+		} else if (weight <= lead) {
+			lead -= weight;
+		} else {
+			lead = weight - lead;
+			leader = held;
+		}
+	}
+	return leader;
+}
+
+struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
+{
+	const struct result_usage total = count_usage(s, NULL);
+	struct result_room room = {.spool_max = spool_max,
+				   .is_full = result_usage_fills_total(total, spool_max)};
+
+	if (room.is_full || !result_usage_fills_owner(total, spool_max))
+		return room;
+	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
+		const struct unfetched_cursor leader = find_majority(s, i == 0);
+
+		if (leader.results &&
+		    result_usage_fills_owner(count_usage(s, &leader.results->owner), spool_max))
+			room.full_owners[i] = leader.attempt.job;
+	}
+	return room;
+}
+
+uint64_t unfetched_bytes(const struct spool *s)
+{
+	return count_usage(s, NULL).bytes;
+}
+
+/* --- Reads --- */
+
+/* A director before 0.5.0 lets the worker expire archives, so the age restarts. */
+static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t end,
+			       uint64_t wall_us, struct outbox *outbox)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+	struct retained_output output;
+
+	if (!entry && !take_retained(s, attempt, &output))
+		return;
+	struct stored_result *result = entry ? &entry->results : &output.results;
+
+	if (result->state == RESULT_NONE)
+		result->end = end;
+	if (result->state == RESULT_NONE || result->state == RESULT_RELEASED)
+		change_state(s, attempt, result, RESULT_PROMISED, outbox);
+	if (entry)
+		return;
+	output.ended_wall_us = wall_us;
+	retained_outputs_add(&s->unfetched, &output);
+}
+
+void unfetched_handle_read(struct spool *s, const struct output_request *request, size_t len,
+			   uint64_t wall_us, struct outbox *outbox)
+{
+	const uint64_t offset = request->offset[STREAM_OUT];
+	const bool is_download = request->use == RESULTS_FETCH && !request->keeps_promise;
+	struct unfetched_cursor held;
+
+	if (request->use == RESULTS_KEEP) {
+		keep_for_dependent(s, request->attempt, offset, wall_us, outbox);
+	} else if (request->use == RESULTS_RELEASE && unfetched_find(s, request->attempt, &held)) {
+		unfetched_release(s, &held, outbox);
+	} else if (is_download && unfetched_find(s, request->attempt, &held)) {
+		/* The footer, which a client reads early, lies beyond the end. */
+		const bool has_end =
+			offset <= held.results->end && offset + len >= held.results->end;
+
+		if (has_end && held.results->state == RESULT_PROMISED)
+			change_state(s, held.attempt, held.results, RESULT_SENT, outbox);
+	}
+}
+
+/* --- Iteration --- */
 
 bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out)
 {
@@ -170,64 +340,6 @@ bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetc
 		if (attempt_equal(out->attempt, attempt))
 			return true;
 	return false;
-}
-
-void unfetched_mark_read(struct spool *s, const struct output_request *request, size_t len,
-			 struct outbox *outbox)
-{
-	const uint64_t offset = request->offset[STREAM_OUT];
-	const bool is_plain_read =
-		request->use == RESULTS_COPY && request->copy_wait == COPY_WAIT_NONE;
-	struct unfetched_cursor held;
-
-	if (is_plain_read || !unfetched_find(s, request->attempt, &held))
-		return;
-	struct unfetched_results *results = held.results;
-	const bool is_fetched = request->use == RESULTS_FETCH && offset <= results->end &&
-				offset + len >= results->end;
-
-	results->was_sent |= is_fetched;
-	if (request->use != RESULTS_FETCH) /* what a client knows may be out of date */
-		results->copy_wait_ended = request->copy_wait == COPY_WAIT_ENDED;
-	if (request->use == RESULTS_RELEASE ||
-	    (is_fetched && request->copy_wait == COPY_WAIT_NONE) ||
-	    (results->was_sent && results->copy_wait_ended))
-		unfetched_release(s, &held, outbox);
-}
-
-void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
-		    struct outbox *outbox)
-{
-	struct retained_outputs *const queues[] = {&s->unfetched, &s->preferred};
-	struct spool_entry *entry = spool_find(s, attempt);
-
-	outbox_remove_lazy(outbox, spool_path(attempt, SPOOL_RELEASED_FILE).s);
-	if (entry && entry->results.end == 0)
-		entry->results.end = end;
-	for (size_t i = 0; !entry && i < sizeof(queues) / sizeof(*queues); i++) {
-		const struct retained_output *found = retained_outputs_find(queues[i], attempt);
-
-		if (!found)
-			continue;
-		struct retained_output output = *found;
-
-		retained_outputs_remove(queues[i],
-					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
-		output.ended_wall_us = wall_us;
-		output.results.end = output.results.end > 0 ? output.results.end : end;
-		retained_outputs_add(&s->unfetched, &output);
-		return;
-	}
-}
-
-void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox)
-{
-	for (uint32_t count = 0; count < count_max; count++) {
-		struct unfetched_cursor oldest = {0};
-
-		if (unfetched_next(s, &oldest))
-			unfetched_release(s, &oldest, outbox);
-	}
 }
 
 bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor)
@@ -247,7 +359,7 @@ bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor)
 	while (cursor->table_index < s->count) {
 		struct spool_entry *entry = s->entries[cursor->table_index++];
 
-		if (entry->results.end == 0)
+		if (!stored_result_is_promised(&entry->results))
 			continue;
 		cursor->attempt = entry->attempt;
 		cursor->ended_wall_us = entry->ended_wall_us;

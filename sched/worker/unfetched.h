@@ -1,8 +1,7 @@
-/* Result files that nobody has fetched. Only their age evicts them, so the worker limits them when
- * they are saved.
+/* The result archives in the spool: their states (sched/proto/result_checks.h) and their quota.
  *
- * An attempt is unfetched while its `results.end` is not 0, whether it is in the spool's table or
- * in its `unfetched` queue. Releasing it makes it ordinary output, which the limits may evict. */
+ * An attempt with a promised archive is in the spool's table or in its `unfetched` queue, and no limit
+ * evicts it. Once released it is ordinary output. */
 #pragma once
 
 #include "core/machine/outbox.h"
@@ -10,34 +9,37 @@
 #include "sched/worker/spool.h"
 
 uint32_t unfetched_hash_owner(const char *name);
-/* Protect the results of an attempt that has just ended. If they do not fit below `spool_max` or in their owner's share of it, fail
- * the attempt with a reason that names `worker_name`. `header` is the start of RESULTS_FILE. */
+/* Promise the results of an attempt that has just ended. `header` is the start of RESULTS_FILE. They
+ * may exceed the quota, unless `spool_max` is given for a director that would keep sending jobs. A
+ * refusal fails the attempt, with a reason that names `worker_name`. */
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		     uint64_t spool_max, const char *worker_name, struct outbox *outbox);
-/* Record that `len` bytes were sent. The footer, which a client reads early, is not the end. */
-void unfetched_mark_read(struct spool *s, const struct output_request *request, size_t len,
+		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
+/* Apply the `use` of a request for which `len` bytes were sent. */
+void unfetched_handle_read(struct spool *s, const struct output_request *request, size_t len,
+			   uint64_t wall_us, struct outbox *outbox);
+/* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */
+enum result_state unfetched_state(struct spool *s, struct attempt attempt);
+/* Change that state, and the files with it. The attempt must be known, and the transition legal. */
+void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_state next,
 			 struct outbox *outbox);
-/* Protect the results again until a client reads `end`, and count their age from `wall_us`. */
-void unfetched_keep(struct spool *s, struct attempt attempt, uint64_t end, uint64_t wall_us,
-		    struct outbox *outbox);
-/* Release up to `count_max` attempts, oldest first. */
-void unfetched_release_oldest(struct spool *s, uint32_t count_max, struct outbox *outbox);
+struct result_room unfetched_room(const struct spool *s, uint64_t spool_max);
 
 struct unfetched_cursor {
 	uint32_t queue_index, table_index; /* of the next candidates */
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 	uint64_t disk_bytes;
-	struct unfetched_results *results; /* borrowed from the spool */
+	struct stored_result *results; /* borrowed from the spool */
 };
 
-/* Advance a cursor that starts as zero. Returns false after the last unfetched attempt. None may be
+/* Advance a cursor that starts as zero. Returns false after the last promised archive. None may be
  * added or released in between. */
 bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor);
 bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out);
 void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox);
-/* Returns the disk usage of the unfetched attempts. Appends their job ids to `jobs`. */
+/* Returns the disk usage of the promised archives. Appends their job ids to `jobs`. */
 uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
+uint64_t unfetched_bytes(const struct spool *s);
 
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */

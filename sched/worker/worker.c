@@ -12,6 +12,7 @@
 #include "core/proto/rpc.h"
 #include "sched/state/schema_version.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
 
 struct worker *worker_open(const struct worker_config *config, const struct disk_reader *disk,
 			   uint64_t now_us, char error[200])
@@ -74,6 +75,7 @@ void worker_close(struct worker *w)
 	output_server_fini(&w->output_server);
 	health_check_fini(&w->health_check);
 	workdir_table_fini(&w->workdirs);
+	result_checks_fini(w);
 	spool_fini(&w->spool);
 	held_terms_fini(&w->held_terms);
 	free(w);
@@ -155,6 +157,8 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
+	w->result_checks.room = unfetched_room(&w->spool, w->spool_max);
+	request->result_room = w->result_checks.room;
 	request->lacks_keeper = keeper_client_has_problem(w);
 	if (request->lacks_keeper) {
 		request->self_test.result = SELF_TEST_FAILED;
@@ -349,6 +353,7 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		break;
 	case SESSION_ATTACHED:
 		w->moves.is_supported = response.moves_results;
+		result_checks_attached(w, response.checks_results);
 		if (w->idle.withdrawn_us == 0)
 			w->idle.since_us = w->now_us;
 		adopt_unstarted(w);
@@ -551,6 +556,9 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_MOVE_STATES:
 		moves_handle_states(w, event, outbox);
 		break;
+	case FRAME_RESULT_STATES:
+		result_checks_handle_states(w, event, outbox);
+		break;
 	case FRAME_REQUEST:
 		if (rpc_request_decode(event->frame.body, &request) == OK &&
 		    request.method == RPC_OUTPUT)
@@ -562,6 +570,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_REPORT:
 	case FRAME_LEASE_REQUEST:
 	case FRAME_MOVE_REQUEST:
+	case FRAME_RESULT_CHECKS:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
 	case FRAME_RESPONSE:
@@ -614,6 +623,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	disk_space_turn(w, outbox);
 	health_turn(w, outbox);
 	workdirs_turn(w, outbox);
+	result_checks_turn(w, outbox);
 	moves_turn(w, outbox);
 	output_retention_turn(w, outbox);
 	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
@@ -631,6 +641,7 @@ uint64_t worker_deadline_us(const struct worker *w)
 	due_us = min_u64(due_us, keeper_client_deadline_us(w));
 	due_us = min_u64(due_us, attempts_deadline_us(w));
 	due_us = min_u64(due_us, moves_deadline_us(w));
+	due_us = min_u64(due_us, result_checks_deadline_us(w));
 	due_us = min_u64(due_us, workdirs_deadline_us(w));
 	due_us = min_u64(due_us, w->next_retention_us);
 	return min_u64(due_us, output_server_deadline_us(&w->output_server));

@@ -74,7 +74,7 @@ class Batch:
         check_version(job, status)
         outcomes = []
         try:
-            outcomes = calls.read_outcomes(job.read(runner.RESULT_FILE))
+            outcomes = calls.read_outcomes(job._take(runner.RESULT_FILE))
         except FileNotFoundError:
             pass
         except WitanError:

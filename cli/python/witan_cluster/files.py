@@ -1,6 +1,7 @@
 """Packs and sends uploads, and receives and unpacks results."""
 from __future__ import annotations
 
+import errno
 import hashlib
 import http.client
 import json
@@ -11,7 +12,7 @@ import subprocess
 import tarfile
 import tempfile
 from pathlib import Path, PurePosixPath
-from typing import IO, Any, Iterable, Union
+from typing import IO, Any, Iterable, NamedTuple, Union
 
 from .errors import ApiError, WitanError
 from .transport import Interrupted, Transport, with_query
@@ -124,7 +125,8 @@ def upload_changes(transport: Transport, paths: list[str]) -> str:
     return result.stdout.strip() if result.returncode == 0 else ""
 
 
-def receive(transport: Transport, path: str, out: IO[bytes]) -> None:
+def receive(transport: Transport, path: str, out: IO[bytes]) -> str:
+    """Returns the receipt, if there is one."""
     out.seek(0)
     out.truncate()
     with transport.open("GET", path) as response:
@@ -136,23 +138,29 @@ def receive(transport: Transport, path: str, out: IO[bytes]) -> None:
                 raise WitanError(f"cannot store the results in {tempfile.gettempdir()}: {error}") from None
         if response.length:
             raise http.client.IncompleteRead(b"")
+        receipt = response.headers.get("Witan-Receipt", "")
     out.seek(0)
+    return str(receipt)
 
 
-def download(transport: Transport, path: str, out: IO[bytes]) -> bool:
-    """Store the archive in `out`. Returns whether the server looked for losses, as it does after version 0.3.0."""
-    def receive_with_warnings() -> bool:
-        try:
-            receive(transport, f"{path}?warnings=true", out)
-            return True
-        except ApiError as error:
-            if error.code != "invalid_request":
+class Download(NamedTuple):
+    has_report: bool  # the server looked for losses, as it does after version 0.3.0
+    receipt: str  # for confirming the results; empty if this client cannot
+
+
+def download(transport: Transport, path: str, out: IO[bytes]) -> Download:
+    """Store the archive in `out`. A server before 0.5.0 takes that as a confirmation."""
+    def receive_with_warnings() -> Download:
+        for query in ("warnings=true&confirm=false", "warnings=true"):
+            try:
+                return Download(True, receive(transport, f"{path}?{query}", out))
+            except ApiError as error:
+                if error.code != "invalid_request":
+                    raise
+            except Interrupted:
+                explain_interruption(transport, path)
                 raise
-        except Interrupted:
-            explain_interruption(transport, path)
-            raise
-        receive(transport, path, out)
-        return False
+        return Download(False, receive(transport, path, out))
 
     return transport.retry(receive_with_warnings)
 
@@ -250,4 +258,23 @@ def unpack(archive: tarfile.TarFile, directory: Path, overwrite: bool) -> list[P
         (directory / (name if entry.isdir() else name.parent)).mkdir(parents=True, exist_ok=True)
         if not entry.isdir():
             write_entry(archive, entry, directory / name)
+    if entries:
+        sync_directories(directory, entries)
     return [directory / name for name, entry in entries.items() if not entry.isdir()]
+
+
+def sync_directories(directory: Path, names: Iterable[PurePosixPath]) -> None:
+    """Make the names that unpack() wrote durable, and those of the directories that it may have created."""
+    root = directory.resolve()
+    for path in {root / parent for name in names for parent in name.parents} | {root, *root.parents}:
+        try:
+            fd = os.open(path, os.O_RDONLY)
+        except PermissionError:  # as on Windows, or for a directory that this user did not create
+            continue
+        try:
+            os.fsync(fd)
+        except OSError as error:
+            if error.errno not in (errno.EINVAL, errno.EROFS):  # it has nothing to sync
+                raise
+        finally:
+            os.close(fd)

@@ -14,9 +14,11 @@ from urllib.parse import quote
 
 from . import files, output
 from .errors import ApiError, JobError, WitanError
-from .transport import Transport
+from .transport import Transport, with_query
 
 POLL_S = 10.0
+# The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
+HARMLESS_LOSSES = ("incomplete", "not_run", "dangling_link")
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -88,40 +90,70 @@ class Job:
         return output.follow(self._transport, self._path, self.id)
 
     @contextmanager
-    def _results(self) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]]]]:
+    def _results(self) -> Iterator[tuple[tarfile.TarFile, list[dict[str, str]], str]]:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
-            has_report = files.download(self._transport, f"{self._path}/files", content)
+            has_report, receipt = files.download(self._transport, f"{self._path}/files", content)
             try:
                 with tarfile.open(fileobj=content, mode="r:") as archive:
-                    yield archive, files.list_losses(archive, has_report)
+                    yield archive, files.list_losses(archive, has_report), receipt
             except tarfile.TarError as error:
                 raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
 
-    def _warn(self, loss: dict[str, str]) -> None:
+    def _warn(self, loss: dict[str, str], stacklevel: int = 3) -> None:
         printable = "".join(character if character.isprintable() else "?" for character in loss["message"])
-        warnings.warn(f"job {self.id}: {printable}", stacklevel=3)
+        warnings.warn(f"job {self.id}: {printable}", stacklevel=stacklevel)
+
+    def _confirm(self, receipt: str, losses: list[dict[str, str]]) -> None:
+        """The caller has the results, so a failure only warns."""
+        if not receipt or any(loss["kind"] not in HARMLESS_LOSSES for loss in losses):
+            return
+        try:
+            self._transport.call("POST", with_query(f"{self._path}/files/confirm", {"receipt": receipt}))
+        except WitanError as error:
+            warnings.warn(f"job {self.id}: the cluster keeps the results, as if they were not fetched: {error}",
+                          stacklevel=3)
 
     def fetch(self, to: files.PathName = ".", *, overwrite: bool = False) -> list[Path]:
-        """Copy the results of an ended job into a directory, and return their paths. Warns of what they lack."""
-        with self._results() as (archive, losses):
+        """Copy the results of an ended job into a directory, and return their paths. Warns of what they lack.
+
+        After a complete copy, the cluster need not keep them.
+        """
+        with self._results() as (archive, losses, receipt):
             paths = files.unpack(archive, Path(to), overwrite)
         for loss in losses:
             if loss["kind"] != "dangling_link" or not os.path.exists(Path(to, loss["path"])):
                 self._warn(loss)
         raise_if_lost(losses)
+        self._confirm(receipt, losses)
         return paths
 
+    def _read_entry(self, archive: tarfile.TarFile, losses: list[dict[str, str]], name: str) -> bytes:
+        raise_if_lost(losses)  # that element may have had the last version
+        for loss in losses:
+            if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
+                self._warn(loss, stacklevel=4)
+        entry = files.list_entries(archive).get(PurePosixPath(name))
+        if not entry or not entry.isfile():
+            raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
+        return files.content_of(archive, entry).read()
+
     def read(self, name: str) -> bytes:
-        """The content of one result file."""
-        with self._results() as (archive, losses):
-            raise_if_lost(losses)  # that element may have had the last version
-            for loss in losses:
-                if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
-                    self._warn(loss)
-            entry = files.list_entries(archive).get(PurePosixPath(name))
-            if not entry or not entry.isfile():
-                raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
-            return files.content_of(archive, entry).read()
+        """The content of one result file. The cluster keeps the results."""
+        with self._results() as (archive, losses, _):
+            return self._read_entry(archive, losses, name)
+
+    def _take(self, name: str) -> bytes:
+        """Like read(), but confirms the results if they have no other file."""
+        with self._results() as (archive, losses, receipt):
+            content = self._read_entry(archive, losses, name)
+            is_all = len(files.list_entries(archive)) == 1
+        if is_all:
+            self._confirm(receipt, losses)
+        return content
+
+    def delete_results(self) -> None:
+        """Delete the result files of an ended job, which frees their part of the quota."""
+        self._transport.call("DELETE", f"{self._path}/files")
 
 
 @dataclass(frozen=True)

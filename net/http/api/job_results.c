@@ -1,4 +1,4 @@
-/* The operation that streams the result files of a job or array. */
+/* The operations on the result files of a job or array: download, confirm and delete. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +9,9 @@
 #include "sched/api/results_reader.h"
 
 /* The last entry, if there are losses. The entries of jobs have no owner. */
-#define REPORT_NAME  "witan-warnings.json"
-#define REPORT_OWNER "witan"
+#define REPORT_NAME    "witan-warnings.json"
+#define REPORT_OWNER   "witan"
+#define RECEIPT_HEADER "Witan-Receipt"
 /* Names that a download compares. Few downloads at a time get the large limit, at about 20 MiB. */
 #define NAMES_LARGE         200000u
 #define NAMES_SMALL         4000u
@@ -30,6 +31,7 @@ struct results_call {
 	struct results_text first_lost; /* why an archive that was saved has been skipped */
 	unsigned first_lost_status;
 	bool is_dry_run;
+	uint64_t receipt;             /* of the first page */
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
 	uint32_t names_max;
 	json_t *warnings;
@@ -109,13 +111,16 @@ static void continue_stream(struct exchange *x);
 static bool begin_stream(struct api_call *call)
 {
 	const struct results_call *r = call->state;
-	char disposition[64];
+	char disposition[64], receipt[24];
 
 	if (call->streaming)
 		return true;
 	snprintf(disposition, sizeof(disposition), "attachment; filename=\"%.8s.tar\"",
 		 id_text(r->page.job).s);
 	exchange_add_header(call->x, "Content-Disposition", disposition);
+	snprintf(receipt, sizeof(receipt), "%" PRIu64, r->receipt);
+	if (r->receipt != 0 && !r->is_dry_run)
+		exchange_add_header(call->x, RECEIPT_HEADER, receipt);
 	return api_stream_begin(call);
 }
 
@@ -207,6 +212,8 @@ static void on_page(struct api_call *call, struct bytes body)
 			 "%u elements have left the job history; request the others as ID.INDEX",
 			 r->page.forgotten);
 	} else {
+		if (r->request.cursor == 0)
+			r->receipt = r->page.receipt;
 		if (!r->losses && value_bool(call->input, "warnings"))
 			begin_warnings(r);
 		if (r->losses)
@@ -226,6 +233,42 @@ static void request_page(struct api_call *call)
 		on_page);
 }
 
+static void on_confirmed(struct api_call *call, struct bytes body)
+{
+	(void)body;
+	exchange_stream_end(call->x, true);
+}
+
+/* The client has its files, and the cluster keeps them too. */
+static bool on_confirm_failure(struct api_call *call, const struct rpc_response *response)
+{
+	(void)response;
+	exchange_stream_end(call->x, true);
+	return true;
+}
+
+static void confirm_download(struct exchange *x)
+{
+	struct api_call *call = x->state;
+	const struct results_call *r = call->state;
+	struct results_release_request request = {.receipt = r->receipt};
+
+	id_format(r->page.job, request.prefix);
+	call->node = id_none;
+	call->failed = on_confirm_failure;
+	api_rpc(call, RPC_RESULTS_CONFIRM,
+		results_release_request_encode(&request, api_arguments(call)), on_confirmed);
+}
+
+static bool confirms_download(const struct api_call *call)
+{
+	const struct results_call *r = call->state;
+
+	if (value_has(call->input, "confirm") && !value_bool(call->input, "confirm"))
+		return false;
+	return r->receipt != 0 && !r->is_dry_run && !r->first_lost.s[0];
+}
+
 static void end_stream(struct api_call *call)
 {
 	struct results_call *r = call->state;
@@ -234,6 +277,10 @@ static void end_stream(struct api_call *call)
 		return;
 	if (r->losses)
 		write_report(call->x, r);
+	if (confirms_download(call)) {
+		exchange_stream_write(call->x, results_trailer(), confirm_download);
+		return;
+	}
 	exchange_stream_write(call->x, results_trailer(), NULL);
 	exchange_stream_end(call->x, true);
 }
@@ -270,6 +317,7 @@ static void get_files(struct api_call *call)
 {
 	struct results_call *r = api_state_new(call, sizeof(*r), results_call_fini);
 
+	r->request.confirms = true;
 	r->is_dry_run = value_bool(call->input, "dry_run");
 	if (jobs_read_reference(call, r->request.prefix))
 		request_page(call);
@@ -281,7 +329,11 @@ static API_SCHEMA(
 	      "If the results lack something, end the archive with " REPORT_NAME
 	      ", whose owner is `" REPORT_OWNER "`: a list of {kind, path, message}"),
 	FIELD("dry_run", BOOL,
-	      "Read and check the results, but leave them out. Tells why a transfer broke off"));
+	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
+	FIELD("confirm", BOOL,
+	      "By default, a complete download by the job's owner confirms the results. With "
+	      "false, "
+	      "confirm them once they are stored, with the " RECEIPT_HEADER " header"));
 
 const struct api_operation api_job_files = {
 	.id = "getJobFiles",
@@ -293,4 +345,36 @@ const struct api_operation api_job_files = {
 	.rpc = RPC_JOB_RESULTS,
 	.query = &query_schema,
 	.response_type = "application/x-tar",
+};
+
+static void release_files(struct api_call *call)
+{
+	struct results_release_request request = {.receipt = value_u64(call->input, "receipt", 0)};
+
+	if (jobs_read_reference(call, request.prefix))
+		api_forward(call, results_release_request_encode(&request, api_arguments(call)));
+}
+
+static API_SCHEMA(confirm_schema, NULL, NULL,
+		  FIELD("receipt", INTEGER,
+			"The download's " RECEIPT_HEADER
+			" header. The request then fails if the job "
+			"has run again since"));
+
+const struct api_operation api_job_files_confirm = {
+	.id = "confirmJobFiles",
+	.summary = "Confirm that the job's owner has a complete copy of its result files",
+	.description = "The cluster may then drop them, unless a dependent needs them.",
+	.handler = release_files,
+	.rpc = RPC_RESULTS_CONFIRM,
+	.query = &confirm_schema,
+	.repeatable = true,
+};
+
+const struct api_operation api_job_files_delete = {
+	.id = "deleteJobFiles",
+	.summary = "Delete the result files of an ended job or array",
+	.handler = release_files,
+	.rpc = RPC_RESULTS_DELETE,
+	.repeatable = true,
 };

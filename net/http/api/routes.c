@@ -107,6 +107,8 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/jobs/{id}/output", "jobs", &api_job_output},
 	{"GET", "/v1/jobs/{id}/output/stream", "jobs", &api_job_output_stream},
 	{"GET", "/v1/jobs/{id}/files", "jobs", &api_job_files},
+	{"DELETE", "/v1/jobs/{id}/files", "jobs", &api_job_files_delete},
+	{"POST", "/v1/jobs/{id}/files/confirm", "jobs", &api_job_files_confirm},
 	{"POST", "/v1/uploads", "jobs", &api_upload},
 	{"POST", "/v1/jobs/{id}/cancel", "jobs", &api_job_cancel},
 	{"POST", "/v1/jobs/{id}/stop", "jobs", &api_job_stop},

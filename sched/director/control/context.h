@@ -26,6 +26,8 @@
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/line_records.h"
 #include "sched/director/control/jobs/result_copies.h"
+#include "sched/director/control/jobs/result_quota.h"
+#include "sched/director/control/jobs/result_retention.h"
 #include "sched/director/control/jobs/retention.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/limits/limit_records.h"
@@ -108,6 +110,8 @@ struct director {
 	struct read_fence_state read_fence;
 	struct reports_state reports;
 	struct result_copies_state result_copies;
+	struct result_quota_state result_quota;
+	struct result_retention_state result_retention;
 	struct retention_state retention;
 	struct schema_upgrade_state schema_upgrade;
 	struct share_records_state share_records;

@@ -85,17 +85,22 @@ struct parallel_buffers txn_step_buffers(struct director *d)
 					 .parallel_steps = &d->scratch.parallel_steps};
 }
 
-/* An array's retry covers the elements that ended before it. Returns `job`, or `copy` if a stamp
- * from before a rewind would put a retry and an element's end in the wrong order. */
+/* An array's retry, and the release of its results, cover the elements that ended before. Returns
+ * `job`, or `copy` if a stamp from before a rewind would put those in the wrong order. */
 static const struct job *keep_retry_order(const struct director *d, const struct job_entry *entry,
 					  const struct job *job, struct job *copy)
 {
 	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
-	if (array && !entry->ended && job_state_is_ended(job->state) && job->state != JOB_DONE &&
-	    job->ended_us < array->progress.retried_us) {
+	if (array && !entry->ended && job_state_is_ended(job->state)) {
+		const uint64_t retried_us = job->state == JOB_DONE ? 0 : array->progress.retried_us;
+		const uint64_t released_us =
+			MAX(array->results.confirmed_us, array->results.deleted_us);
+
+		if (job->ended_us >= retried_us && job->ended_us > released_us)
+			return job;
 		*copy = *job;
-		copy->ended_us = array->progress.retried_us;
+		copy->ended_us = MAX(retried_us, released_us + 1);
 		return copy;
 	}
 	array = job_index_as_array(&d->jobs, entry);

@@ -208,6 +208,8 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;
 	array->max_failures = job->spec.max_failures;
+	array->results.confirmed_us = job->results.confirmed_us;
+	array->results.deleted_us = job->results.deleted_us;
 	if (array->next_index < array->progress.next_index)
 		array->next_index = array->progress.next_index;
 }

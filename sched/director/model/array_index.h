@@ -38,6 +38,7 @@ struct array_state {
 	uint32_t max_failures;          /* 0 for no limit */
 	size_t spec_size;               /* every element has a copy of the spec */
 	bool keeps_elements;            /* its successes are in the `kept` history */
+	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
 	uint32_t next_index;            /* lowest index that may not have started */
 	uint32_t pending_writes;        /* elements with an uncommitted change */
 	/* Start no element until pending_writes is 0. Set, for example, when an element was queued

@@ -551,8 +551,10 @@ static void add_private_class(struct fair_queue *queue, struct job_flow *flow)
 
 bool fair_queue_update_class(struct fair_queue *queue, struct job_flow *flow)
 {
-	const bool is_private =
-		flow->submitter->owner->streaks.suspected_count > 0 || flow->whole_worker;
+	const bool is_private = flow->submitter->owner->streaks.suspected_count > 0 ||
+				flow->whole_worker ||
+				(queue->workers->has_full_owner &&
+				 (flow->shared_class->required_capabilities & NEEDS_RESULT_ROOM));
 	struct job_class *old = flow->job_class;
 
 	if (is_private == (old != flow->shared_class))

@@ -19,7 +19,7 @@
  *
  * While a worker is paused for an owner, its flows can be placed differently from the others of their
  * class. Each then gets a private copy of the class when its turn comes. So does a flow whose jobs
- * run alone, if its owner has limits.
+ * run alone, if its owner has limits, and one whose jobs save results, while any owner has no room.
  *
  * The lists are intrusive: adding a job to a flow allocates nothing, and any job can be removed.
  *
@@ -72,6 +72,10 @@ struct class_block {
 	enum avoidance avoidance;
 	bool needs_slot; /* its first job cannot be pre-assigned */
 };
+
+/* Not a worker's capability: the bit in a class's `required_capabilities` for jobs that save
+ * results, and so need room for them. */
+#define NEEDS_RESULT_ROOM (UINT32_C(1) << 31)
 
 struct job_class {
 	struct flow_node node; /* must be first; has the stamp of the first flow in `overflow` */

@@ -4,12 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/model/job_table.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
+
+/* Of a job's record and key, apart from its longer fields. */
+#define RECORD_BASE_SIZE 300u
 
 _Static_assert(offsetof(struct job_entry, queue_node) == 0, "nodes are cast to entries");
 
@@ -341,6 +345,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	entry->array_slot = array_index_find_or_add(&index->arrays,
 						    job_is_array(job) ? job->id : job->array_id);
 	struct array_state *array = index->arrays.slots[entry->array_slot];
+	if (entry->results_keep_s > array->results.keep_s)
+		array->results.keep_s = entry->results_keep_s;
 	if (!job_is_array(job))
 		return;
 	array->entry = entry;
@@ -353,10 +359,12 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 	const struct job_size size = job->is_step_view ? job_size_of(&job->spec, &named)
 						       : job_size_of_whole(&job->spec, &named);
 	const struct owner owner = OWNER_OF(index->workers->map, job);
+	const uint32_t required =
+		job_spec_required_capabilities(&job->spec) |
+		(job->spec.exec_options.files.download.len > 0 ? NEEDS_RESULT_ROOM : 0);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
-				   job_step_constraints(job, job->step),
-				   job_spec_required_capabilities(&job->spec), &size, owner.key,
+				   job_step_constraints(job, job->step), required, &size, owner.key,
 				   job->spec.priority);
 }
 
@@ -420,6 +428,44 @@ static void change_flow(struct job_index *index, struct job_entry *entry, struct
 	fair_queue_unref_flow(&index->fair_queue, old);
 }
 
+static enum results_fate results_fate_of(const struct job *job)
+{
+	const bool saved_nothing =
+		job->attempt == 0 || (job_spec_step_count(&job->spec) == 1 &&
+				      job->results.keep_s > 0 && job->results.bytes == 0);
+
+	if (job->spec.exec_options.files.download.len == 0 || !job_state_is_ended(job->state))
+		return RESULTS_ABSENT;
+	if (job_is_array(job)) {
+		if (job->results.deleted_us >= job->ended_us)
+			return RESULTS_DELETED;
+		return job->results.confirmed_us >= job->ended_us ? RESULTS_CONFIRMED
+								  : RESULTS_UNCLAIMED;
+	}
+	if (job->results.deleted_us > 0)
+		return RESULTS_DELETED;
+	if (job->results.confirmed_us > 0)
+		return RESULTS_CONFIRMED;
+	/* The download of an array needs the records of all its elements. */
+	return saved_nothing && !job_is_element(job) ? RESULTS_ABSENT : RESULTS_UNCLAIMED;
+}
+
+static void copy_results(struct job_entry *entry, const struct job *job)
+{
+	const uint64_t moved_us =
+		max_u64(job->results_kept_until_us, job->ended_us) - job->ended_us;
+	const uint64_t moved_s = min_u64((moved_us + SECOND_US - 1) / SECOND_US, UINT32_MAX);
+
+	entry->results_fate = results_fate_of(job);
+	entry->has_copy = entry->has_copy && entry->ended;
+	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(job->results.keep_s, moved_s) : 0;
+	if (entry->results_fate != RESULTS_ABSENT)
+		entry->record_size =
+			(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +
+				   job->spec.env.len + job->step_results.len + job->history.len +
+				   job->out_tail.len + job->err_tail.len);
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -477,6 +523,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->assigned_us = job->assigned_us;
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
+	copy_results(entry, job);
 	link_to_array(index, entry, job);
 }
 

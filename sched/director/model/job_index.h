@@ -31,6 +31,9 @@
 
 struct pending_submit; /* sched/director/model/pending_submit.h */
 
+/* What the job's own record says about its result files, once it has ended. */
+enum results_fate { RESULTS_ABSENT, RESULTS_UNCLAIMED, RESULTS_CONFIRMED, RESULTS_DELETED };
+
 struct job_entry {
 	struct queue_node queue_node; /* must be first: nodes are cast to entries */
 	struct job_flow *flow;        /* NULL once the job has ended */
@@ -48,6 +51,8 @@ struct job_entry {
 	};
 	uint64_t assigned_us; /* the stamp of the current attempt's assignment */
 	uint64_t ended_us;
+	uint32_t results_keep_s; /* 0 if its workers did not say */
+	uint32_t record_size;    /* estimated, and only if it has results */
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
@@ -76,6 +81,8 @@ struct job_entry {
 	bool resolves_image;            /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited : 1; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
+	unsigned results_fate : 2; /* enum results_fate */
+	bool has_copy : 1;         /* its results have a needed copy record; for result_copies.c */
 	bool copy_queued : 1;      /* for result_copies.c */
 	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */

@@ -138,6 +138,10 @@ struct worker_entry {
 	bool in_lease_queue; /* may stay set after wants_lease is cleared */
 	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* highest version that the worker supports */
+	/* Its quota for results; see sched/proto/result_room.h. */
+	uint64_t spool_max;
+	bool results_are_full;
+	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
 
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;
@@ -184,8 +188,10 @@ struct worker_table {
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
-	uint64_t stamp_us;    /* the director's batch clock, while jobs are queued */
-	bool schedulers_only; /* distributed_execution = no */
+	uint64_t stamp_us;            /* the director's batch clock, while jobs are queued */
+	bool has_full_owner;          /* perhaps; see `full_owners` */
+	bool result_records_are_full; /* no worker gets a job that saves results */
+	bool schedulers_only;         /* distributed_execution = no */
 };
 
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);

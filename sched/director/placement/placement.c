@@ -5,6 +5,7 @@
 
 #include "sched/director/model/constraint.h"
 #include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/result_room.h"
 
 /* --- filtering --- */
 
@@ -21,7 +22,8 @@ enum worker_availability placement_availability(const struct worker_table *table
 static bool has_capabilities(const struct worker_entry *worker,
 			     const struct placement_requirements *req)
 {
-	return !worker->attached || (req->required_capabilities & ~worker->capabilities) == 0;
+	return !worker->attached ||
+	       (req->required_capabilities & ~(worker->capabilities | NEEDS_RESULT_ROOM)) == 0;
 }
 
 enum placement_reject placement_check_attributes(const struct worker_table *table,
@@ -40,6 +42,8 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 		return PLACEMENT_TOO_SMALL;
 	if (req->need.alone && fit_exceeds_limit(worker, req->flow, false))
 		return PLACEMENT_OVER_LIMIT;
+	if (result_room_check(table, worker, req->flow) != SHORTAGE_NONE)
+		return PLACEMENT_NO_RESULT_ROOM;
 	return avoidance_reason(req->flow, req->avoidance, worker) ? PLACEMENT_AVOIDED
 								   : PLACEMENT_OK;
 }

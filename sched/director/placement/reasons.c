@@ -9,6 +9,7 @@
 #include "sched/director/model/constraint.h"
 #include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/placement.h"
+#include "sched/director/placement/result_room.h"
 
 struct reason_buffer {
 	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */
@@ -57,7 +58,8 @@ static const struct job_size *requested_size(const struct placement_requirements
 static const char *missing_feature(const struct worker_entry *worker,
 				   const struct placement_requirements *req)
 {
-	const uint32_t missing = req->required_capabilities & ~worker->capabilities;
+	const uint32_t missing =
+		req->required_capabilities & ~(worker->capabilities | NEEDS_RESULT_ROOM);
 
 	if (missing & EXEC_CAP_FILES)
 		return "lacks witan-files, or runs an older version";
@@ -142,6 +144,10 @@ const char *placement_reject_reason(const struct worker_table *table,
 		break;
 	case PLACEMENT_AVOIDED:
 		append(&text, "%s", avoidance_reason(req->flow, req->avoidance, worker));
+		break;
+	case PLACEMENT_NO_RESULT_ROOM:
+		append(&text, "%s",
+		       result_shortage_text(result_room_check(table, worker, req->flow)));
 		break;
 	case PLACEMENT_NO_ROOM:
 		append(&text, "%s",

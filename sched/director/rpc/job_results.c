@@ -1,4 +1,4 @@
-/* Tells a client where to read a job's result files. */
+/* Tells a client where to read a job's result files, and lets it confirm or delete them. */
 #include "sched/api/files.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
@@ -9,17 +9,20 @@
 /* Indexes examined for one page, which bounds the time that it takes. */
 #define INDEXES_PER_PAGE 2048u
 
-static void add_job(const struct director *d, struct results_page *page, const struct job *job)
+#define ERROR_NOT_ENDED  "the job has not ended; `witan job wait` waits for it"
+
+static void add_job(const struct director *d, struct results_page *page, const struct job *job,
+		    bool confirms)
 {
 	struct result_source *source = &page->sources[page->count];
 
 	for (page->count += result_sources_list(job, source); source < &page->sources[page->count];
 	     source++)
-		result_copies_locate(d, job, source);
+		result_copies_locate(d, job, confirms, source);
 }
 
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,
-			 uint32_t cursor)
+			 uint32_t cursor, bool confirms)
 {
 	const struct job_array *range = &array->spec.array;
 	uint32_t index = job_array_contains(range, cursor) ? cursor : range->first, found = 0;
@@ -31,12 +34,12 @@ static void add_elements(struct director *d, struct results_page *page, const st
 		struct job_entry *entry =
 			job_index_find(&d->jobs, job_array_element_id(array->id, index));
 		const uint32_t earlier_count = page->count;
+		const bool is_deleted = entry && results_fate(d, entry) == RESULTS_DELETED;
 
-		if (entry && txn_read_job(d, entry, &element) == OK) {
-			add_job(d, page, &element);
-			found++;
-		}
-		page->not_run += page->count == earlier_count;
+		if (entry && !is_deleted && txn_read_job(d, entry, &element) == OK)
+			add_job(d, page, &element, confirms);
+		found += entry != NULL;
+		page->not_run += page->count == earlier_count && !is_deleted;
 		index = job_array_next(range, index);
 	}
 	/* The rest of a cancelled array never started. */
@@ -49,18 +52,30 @@ static void add_elements(struct director *d, struct results_page *page, const st
 		page->not_run = 0;
 }
 
-static void send_page(struct director *d, const struct job *job, uint32_t cursor,
+static bool is_owner(const struct director *d, const struct job *job,
+		     const struct reply_target *reply)
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+
+	return owner_is_caller(&owner, &reply->caller);
+}
+
+static void send_page(struct director *d, const struct job *job, const struct results_request *args,
 		      const struct reply_target *reply)
 {
+	/* Until a confirmation can be recorded, a download has to release the results. */
+	const bool confirms = args->confirms && schema_upgrade_reached(d, SCHEMA_RETENTION);
 	struct results_page page = {.job = job->id,
 				    .download = job->spec.exec_options.files.download};
 
 	if (d->wall_us > job->submitted_us)
 		page.age_us = d->wall_us - job->submitted_us;
+	if (confirms && is_owner(d, job, reply))
+		page.receipt = job->ended_us;
 	if (page.download.len > 0 && job_is_array(job))
-		add_elements(d, &page, job, cursor);
+		add_elements(d, &page, job, args->cursor, confirms);
 	else if (page.download.len > 0)
-		add_job(d, &page, job);
+		add_job(d, &page, job, confirms);
 	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), d->outbox);
 }
 
@@ -77,7 +92,100 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 	if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 		return;
 	if (!job_state_is_ended(job.state))
-		reply_conflict(d, reply, "the job has not ended; `witan job wait` waits for it");
+		reply_conflict(d, reply, ERROR_NOT_ENDED);
+	else if (results_fate(d, entry) == RESULTS_DELETED)
+		reply_not_found(d, reply, "the results of job %.8s were deleted",
+				id_text(job.id).s);
 	else
-		send_page(d, &job, args.cursor, reply);
+		send_page(d, &job, &args, reply);
+}
+
+/* --- Confirming and deleting --- */
+
+/* Returns the entry of an ended job that can be changed now, or NULL after responding. */
+static struct job_entry *find_ended(struct director *d, const char *prefix, struct job *job,
+				    const struct reply_target *reply)
+{
+	struct job_entry *entry = job_lookup(d, prefix, reply);
+
+	if (!entry || !authorize_read_own_job(d, entry, job, reply))
+		return NULL;
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
+		reply_conflict(
+			d, reply,
+			"this needs every node to run 0.5.0 or later; see `witan status -o wide`");
+	else if (!job_state_is_ended(job->state))
+		reply_conflict(d, reply, ERROR_NOT_ENDED);
+	else if (!job_entry_is_committed(entry) || !failover_may_commit(d))
+		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
+			    d->outbox);
+	else
+		return entry;
+	return NULL;
+}
+
+void rpc_handle_results_confirm(struct director *d, const struct rpc_request *request,
+				const struct reply_target *reply)
+{
+	struct results_release_request args;
+	struct job job;
+
+	if (!DECODE_OR_REFUSE(d, request, reply, results_release_request_decode, &args))
+		return;
+	struct job_entry *entry = find_ended(d, args.prefix, &job, reply);
+
+	if (!entry)
+		return;
+	if (!is_owner(d, &job, reply))
+		reply_refuse(d, reply, EXIT_DENIED, "only the job's owner can confirm its results");
+	else if (args.receipt != 0 && args.receipt != job.ended_us)
+		reply_conflict(d, reply, "the job has run again since that download");
+	else if (results_fate(d, entry) != RESULTS_UNCLAIMED)
+		reply_ok(reply, d->outbox);
+	else
+		reply_ok_on_commit(result_retention_stage(d, entry, &job, RESULTS_CONFIRMED),
+				   reply);
+}
+
+static bool has_dependents(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (inputs_has_dependents(d, entry))
+		return true;
+	for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+	     entry = job_list_next(entry))
+		if (inputs_has_dependents(d, entry))
+			return true;
+	return false;
+}
+
+void rpc_handle_results_delete(struct director *d, const struct rpc_request *request,
+			       const struct reply_target *reply)
+{
+	struct results_release_request args;
+	struct job job;
+
+	if (!DECODE_OR_REFUSE(d, request, reply, results_release_request_decode, &args))
+		return;
+	struct job_entry *entry = find_ended(d, args.prefix, &job, reply);
+
+	if (!entry)
+		return;
+	if (job.spec.exec_options.files.download.len == 0) {
+		reply_conflict(d, reply, "the job kept no files");
+	} else if (results_fate(d, entry) == RESULTS_DELETED) {
+		reply_ok(reply, d->outbox);
+	} else if (has_dependents(d, entry)) {
+		reply_conflict(d, reply,
+			       "another job has these results as an input; wait until it has "
+			       "succeeded, or cancel or archive it");
+	} else {
+		struct pending_batch *batch =
+			result_retention_stage(d, entry, &job, RESULTS_DELETED);
+
+		reply_ok_on_commit(batch, reply);
+		if (!is_owner(d, &job, reply))
+			txn_audit(d, batch, reply, "job delete-results", id_text(job.id).s);
+	}
 }

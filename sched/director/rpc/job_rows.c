@@ -39,6 +39,25 @@ struct job_row {
 	const struct principal *caller; /* the same */
 };
 
+/* --- Results --- */
+
+static struct listing_cell results_cell(struct buffer *scratch, const struct job_row *row)
+{
+	char text[REASON_TEXT_MAX];
+
+	return cell_optional_text(scratch,
+				  result_retention_describe(row->d, row->entry, row->job, text));
+}
+
+static struct listing_cell results_until_cell(const struct job_row *row)
+{
+	const uint64_t expiry_us = results_expiry_us(row->d, row->entry);
+
+	return cell_if(results_fate(row->d, row->entry) == RESULTS_UNCLAIMED &&
+			       expiry_us != UINT64_MAX,
+		       cell_time(expiry_us));
+}
+
 /* --- Commands and names --- */
 
 /* A row repeats a command and must fit a frame, so a large job shows only the first arguments, and
@@ -458,6 +477,10 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return job_attributes_lines_cell(scratch, spec->exec_options.files.download);
 	case JOB_COLUMN_INPUTS:
 		return job_attributes_lines_cell(scratch, spec->exec_options.files.inputs.text);
+	case JOB_COLUMN_RESULTS:
+		return results_cell(scratch, row);
+	case JOB_COLUMN_RESULTS_UNTIL:
+		return results_until_cell(row);
 	case JOB_COLUMN_REPLICATION:
 		return cell_optional_text(scratch,
 					  result_copies_describe(row->d, row->entry).state);

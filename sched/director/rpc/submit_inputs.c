@@ -51,7 +51,9 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 
 		if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 			return false;
-		const char *problem = check_producer(&job);
+		const char *problem = results_fate(d, entry) == RESULTS_DELETED
+					      ? "has had its results deleted"
+					      : check_producer(&job);
 
 		count += job_is_array(&job) ? job_array_count(&job.spec.array) : 1;
 		if (problem)

@@ -285,8 +285,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	    txn_read_job(d, elements->entry, &array) != OK)
 		return NULL;
 	array.progress.next_index = arrays_first_uncommitted(d, elements);
-	for (struct job_entry *entry = job_list_first(&elements->ended[kind]); entry && count < max;
-	     entry = job_list_next(entry))
+	for (struct job_entry *entry = job_list_first(&elements->ended[kind]);
+	     entry && count < max && !results_await_owner(d, entry); entry = job_list_next(entry))
 		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
 		    (is_purge || !needs_record(&array, &job)) && !inputs_retain_job(d, entry))
 			pruned[count++] = entry;
@@ -340,6 +340,8 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 	     elements = array_history_next(elements, kind), left--) {
 		const struct job_entry *oldest = job_list_first(&elements->ended[kind]);
 
+		if (results_await_owner(d, oldest))
+			continue;
 		while (oldest->attempt == 0 && job_list_next(oldest)) /* see needs_record() */
 			oldest = job_list_next(oldest);
 		const bool expired =

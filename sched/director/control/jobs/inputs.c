@@ -71,6 +71,14 @@ const char *inputs_wait_reason(const struct director *d, const struct job *job,
 	return out;
 }
 
+bool inputs_has_dependents(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	return dependency_index_has_dependents(&d->jobs.inputs, entry->id) ||
+	       (array && dependency_index_has_dependents(&d->jobs.inputs, array->job));
+}
+
 bool inputs_retain_job(const struct director *d, const struct job_entry *entry)
 {
 	struct job job;

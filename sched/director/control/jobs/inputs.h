@@ -18,6 +18,8 @@ void inputs_job_committed(struct director *d, const struct job_entry *entry);
 /* Evaluate the dependents whose inputs have changed. */
 void inputs_turn(struct director *d);
 uint64_t inputs_deadline_us(const struct director *d);
+/* Whether a job that may still run names it, or its array, as an input. */
+bool inputs_has_dependents(const struct director *d, const struct job_entry *entry);
 /* Whether the job, array or element has succeeded and is an input. A failed one may expire. */
 bool inputs_retain_job(const struct director *d, const struct job_entry *entry);
 /* Why a job whose inputs are pending has to wait. Returns `out`. */

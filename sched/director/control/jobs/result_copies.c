@@ -44,32 +44,16 @@ void result_copies_start(struct director *d)
 
 /* --- What is needed --- */
 
-static bool is_input(const struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	return dependency_index_has_dependents(&d->jobs.inputs, entry->id) ||
-	       (array && dependency_index_has_dependents(&d->jobs.inputs, array->job));
-}
-
-static bool was_moved(const struct director *d, const struct job_entry *entry)
-{
-	struct job job;
-
-	return entry->has_moved_results && txn_read_job(d, entry, &job) == OK &&
-	       clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us;
-}
-
-static bool is_needed_after_fetch(const struct director *d, const struct job_entry *entry)
-{
-	return entry->replicate ||
-	       ((entry->state == JOB_DONE || entry->state == JOB_EXECUTED) && is_input(d, entry));
-}
-
+/* The worker may have dropped its archive since, so a copy takes over the promise. */
 static bool is_needed(const struct director *d, const struct job_entry *entry)
 {
-	return entry->ended && !job_index_as_array(&d->jobs, entry) &&
-	       (is_needed_after_fetch(d, entry) || was_moved(d, entry));
+	if (!entry->ended || job_index_as_array(&d->jobs, entry))
+		return false;
+	if (results_await_dependent(d, entry))
+		return true;
+	if (entry->replicate)
+		return results_fate(d, entry) != RESULTS_DELETED;
+	return (entry->has_copy || entry->has_moved_results) && results_await_owner(d, entry);
 }
 
 static void queue_if_needed(struct director *d, struct job_entry *entry)
@@ -127,6 +111,11 @@ void result_copies_queue_checkpoint(struct director *d, const struct job_entry *
 	push(&d->result_copies.fresh, entry->id, ATTEMPT_CHECKPOINT)->attempt = entry->attempt;
 }
 
+void result_copies_sweep_soon(struct director *d)
+{
+	d->result_copies.sweep_us = d->result_copies.next_sweep_us;
+}
+
 void result_copies_audit_soon(struct director *d)
 {
 	struct result_copies_state *state = &d->result_copies;
@@ -159,31 +148,56 @@ static bool replaces_original(const struct director *d, const struct result_copy
 		(!replicate || id_equal(copy->worker, d->config.self)));
 }
 
-/* The response is ignored. A lost release leaves the results unfetched, and each audit repeats the
- * request to keep them. */
+/* A worker that is drained learns this from its move, which needs another scheduler. */
+bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
+				 struct attempt attempt)
+{
+	struct result_copy copy;
+
+	return entry->has_copy && !entry->has_moved_results && is_needed(d, entry) &&
+	       result_copy_find(d->map, attempt, &copy) && copy.needed &&
+	       replaces_original(d, &copy, entry->replicate);
+}
+
+bool result_copies_will_replace(const struct director *d, const struct job_entry *entry,
+				struct attempt attempt)
+{
+	struct result_copy copy;
+
+	return is_needed(d, entry) && (!result_copy_find(d->map, attempt, &copy) || !copy.needed ||
+				       replaces_original(d, &copy, entry->replicate));
+}
+
+/* The response is ignored. A lost release only keeps the archive for longer, and each audit repeats
+ * the request to keep it. */
 static void tell_worker(const struct director *d, const struct result_copy *copy,
-			enum results_use use, enum copy_wait wait)
+			enum results_use use)
 {
 	const struct worker_entry *worker = attached_worker(d, copy->worker);
-	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use,
-					   wait};
+	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use};
 
 	if (worker && copy->blob.size > 0)
 		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
 }
 
-void result_copies_locate(const struct director *d, const struct job *job,
+void result_copies_locate(const struct director *d, const struct job *job, bool will_confirm,
 			  struct result_source *source)
 {
 	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+	const struct worker_entry *worker = attached_worker(d, source->worker);
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(d->map, source->attempt, &copy);
-	source->awaits_copy = lacks_copy(copy.state) && is_needed_after_fetch(d, entry);
+	/* An older worker never asks whether an archive may go, so a download has to release it. */
+	if (worker && worker->schema_version < SCHEMA_RETENTION)
+		source->keeps_promise = lacks_copy(copy.state) &&
+					(entry->replicate || results_await_dependent(d, entry));
+	else
+		source->keeps_promise = will_confirm;
 	if (!copy_state_is_stored(copy.state))
 		return;
 	source->copy_node = d->config.self;
-	if (!attached_worker(d, source->worker) || replaces_original(d, &copy, job->spec.replicate))
+	if (!worker || replaces_original(d, &copy, job->spec.replicate))
 		source->worker = d->config.self;
 }
 
@@ -216,15 +230,13 @@ void result_copies_apply(struct director *d, struct bytes record)
 	if (!entry)
 		return;
 	mark_dependents(d, entry);
+	entry->has_copy = entry->has_copy || (copy.needed && entry->ended);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (!entry->has_moved_results && is_needed(d, entry) &&
-		 replaces_original(d, &copy, entry->replicate))
-		tell_worker(d, &copy, RESULTS_RELEASE, COPY_WAIT_NONE);
-	else if (copy_state_is_stored(copy.state))
-		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
+	else if (result_copies_have_replaced(d, entry, copy.attempt))
+		tell_worker(d, &copy, RESULTS_RELEASE);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -250,9 +262,11 @@ static uint32_t sweep_records(struct director *d)
 	       state_key_kind(key, &name) == STATE_RESULT_COPY;
 	     count++) {
 		const bool is_valid = result_copy_decode(record, &copy) == OK;
-		const struct job_entry *entry =
+		struct job_entry *entry =
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
+		if (entry && entry->ended && copy.needed)
+			entry->has_copy = true; /* the index may have been rebuilt */
 		if (entry && (!copy.needed || is_needed(d, entry))) {
 			count_if_pinned(state, &copy);
 			continue;
@@ -260,8 +274,6 @@ static uint32_t sweep_records(struct director *d)
 		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
 		if (!complete)
 			continue;
-		if (is_valid && copy.needed && !copy_state_is_stored(copy.state))
-			tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
 		if (entry) {
 			struct copy_task *outdated = find_task(state, copy.attempt);
 
@@ -360,10 +372,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
 					 outcome->state, true};
 
-	if (!entry || !is_needed(d, entry)) {
-		tell_worker(d, &copy, RESULTS_COPY, COPY_WAIT_ENDED);
+	if (!entry || !is_needed(d, entry))
 		return;
-	}
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
 		entry->copy_retry = COPY_RETRY_FAILED;
@@ -371,9 +381,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		push(&state->delayed, entry->id, 0);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
-	if (!copy_state_is_stored(copy.state))
-		tell_worker(d, &copy, is_input(d, entry) ? RESULTS_KEEP : RESULTS_COPY,
-			    is_needed_after_fetch(d, entry) ? COPY_WAIT_ACTIVE : COPY_WAIT_ENDED);
+	if (!copy_state_is_stored(copy.state) && inputs_has_dependents(d, entry))
+		tell_worker(d, &copy, RESULTS_KEEP);
 	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 	if (copy.state == task->copy.state && task->copy.needed)
@@ -443,7 +452,7 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 	const bool awaits_audit = state != COPY_PENDING && d->result_copies.audit_us != UINT64_MAX;
 	const uint64_t from_us = awaits_audit ? d->result_copies.audit_us : d->now_us;
 
-	if (entry && is_input(d, entry))
+	if (entry && inputs_has_dependents(d, entry))
 		worker->source_until_us =
 			max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
 }
@@ -542,7 +551,8 @@ struct replication result_copies_describe(const struct director *d, const struct
 {
 	struct replication out = {.state = ""};
 
-	if (!entry->replicate && !entry->has_moved_results && !is_input(d, entry))
+	if (!entry->replicate && !entry->has_moved_results && !entry->has_copy &&
+	    !inputs_has_dependents(d, entry))
 		return out;
 	const struct copy_tally tally = tally_copies(d, entry);
 	enum copy_state worst = COPY_STATE_COUNT - 1;

@@ -1,8 +1,9 @@
 /* Decides which result archives get a copy on the schedulers, and keeps their records
  * (sched/job/result_copy.h) true. The transfer core moves the content.
  *
- * The results of an ended job are needed if it has `replicate`, if a drain has moved them, or while a
- * dependent has it as an input.
+ * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
+ * input. Once a dependent or a drain has asked for a copy, that stays for as long as the results are
+ * promised (result_retention.h).
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #pragma once
@@ -47,6 +48,8 @@ void result_copies_fini(struct director *d);
 void result_copies_start(struct director *d);
 /* Call when a scheduler comes or goes, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
+/* Call when a copy may no longer be needed. */
+void result_copies_sweep_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of the entry's current attempt, which has ended. */
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
@@ -60,8 +63,13 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 /* Also applies to a node that has stopped serving. */
 uint64_t result_copies_deadline_us(const struct director *d);
 
+/* Whether the worker may drop this archive of the job because of its copy: now, or probably soon. */
+bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
+				 struct attempt attempt);
+bool result_copies_will_replace(const struct director *d, const struct job_entry *entry,
+				struct attempt attempt);
 /* Set the nodes from which a client should read the archive, which is listed with its worker. */
-void result_copies_locate(const struct director *d, const struct job *job,
+void result_copies_locate(const struct director *d, const struct job *job, bool will_confirm,
 			  struct result_source *source);
 
 /* The state of all copies of a job or array. */

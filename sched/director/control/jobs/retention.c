@@ -27,13 +27,13 @@ static struct job_entry *entry_of(struct history_node *node)
 }
 
 /* An array goes only after its elements, and a prerequisite only after its dependents are done
- * with it. */
+ * with it. Result files are found through the record, so it stays while they do. */
 static void evict(struct director *d, struct job_entry *entry)
 {
 	if (!job_entry_is_committed(entry))
 		return;
 	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id) ||
-	    inputs_retain_job(d, entry)) {
+	    inputs_retain_job(d, entry) || results_await_owner(d, entry)) {
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
 		return;
 	}
@@ -83,7 +83,7 @@ static struct retention_rule failure_rule(const struct director *d, uint32_t def
 				       SECOND_US * d->config.history_keep_s};
 }
 
-/* Result files are found through the elements' records, so only a lack of space limits them. */
+/* The successes of arrays with --keep or result files. Only a lack of space limits them. */
 static struct retention_rule kept_elements_rule(const struct director *d)
 {
 	return (struct retention_rule){is_nearly_full(d) ? d->config.elements_max : JOBS_MAX,
@@ -187,6 +187,8 @@ void retention_turn(struct director *d)
 	must(d->serving);
 	if (!d->retention.history_token)
 		sweep_history(d);
+	result_retention_turn(d);
+	result_quota_turn(d, is_nearly_full(d));
 	sweep_keys(d);
 	line_records_sweep(d);
 }

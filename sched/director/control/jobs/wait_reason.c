@@ -73,12 +73,15 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		return out;
 	if (entry->pinned && failover_may_assign(d))
 		return pinned_reason(d, entry, out);
+	if (failover_may_assign(d) && result_quota_wait_reason(d, entry->flow, out))
+		return out;
 	if (!failover_may_assign(d)) {
 		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
 	} else {
 		struct wait_reason_cache *cache = d->wait_reason_cache;
 		const struct owner_entry *owner = entry->flow->submitter->owner;
-		const struct owner_entry *avoiding = owner->streaks.suspected_count ? owner : NULL;
+		const struct owner_entry *avoiding =
+			owner->streaks.suspected_count || d->workers.has_full_owner ? owner : NULL;
 
 		if (cache->class_serial != entry->flow->job_class->serial ||
 		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us) {

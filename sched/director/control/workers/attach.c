@@ -40,6 +40,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 					   .serial = serial};
 
 	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
+	response.checks_results = worker && worker->schema_version >= SCHEMA_RETENTION;
 	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
@@ -298,6 +299,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
 		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
+	result_quota_set_room(d, worker, &attach.result_room);
 	if (worker->absence.since_us || worker->admin.draining)
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach);

@@ -45,6 +45,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	if (image_pin_intercept_report(d, entry, &job, report, peer))
 		return;
 	failing_workers_observe(d, entry, &job, report);
+	result_retention_record_report(d, &job, report);
 	reservation_record_end(entry, d->wall_us);
 	if (entry->parent && job_spec_is_gang(&job.spec))
 		gangs_task_ended(d, entry);
@@ -74,6 +75,7 @@ static void record_drained(struct director *d, struct job_entry *entry,
 		 worker_entry_name(entry->worker, name));
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
+	result_retention_record_report(d, &job, report);
 	if (started)
 		job_mark_drained(&job, report, reason, txn_stamp(d), &d->scratch.step_results);
 	else

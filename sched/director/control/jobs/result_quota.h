@@ -1,0 +1,24 @@
+/* Bounds what result_retention.h promises. A job that saves results waits while there is no room for
+ * them (sched/director/placement/result_room.h). Nobody can download an array before it ends, so one
+ * that would wait only for unfinished arrays fails instead. */
+#pragma once
+
+#include "sched/director/control/reply.h"
+#include "sched/director/model/job_index.h"
+
+struct director;
+
+struct result_quota_state {
+	uint64_t next_check_us;
+	bool has_full_worker; /* perhaps */
+};
+
+/* Take what a worker has reported. */
+void result_quota_set_room(struct director *d, struct worker_entry *worker,
+			   const struct result_room *room);
+/* `is_state_nearly_full` lets the records of promised results count against their share. */
+void result_quota_turn(struct director *d, bool is_state_nearly_full);
+uint64_t result_quota_deadline_us(const struct director *d);
+/* Returns false unless the flow's jobs wait for room for their results. */
+bool result_quota_wait_reason(const struct director *d, const struct job_flow *flow,
+			      char out[REASON_TEXT_MAX]);

@@ -1,0 +1,432 @@
+/* The rule for keeping result files, and the workers' questions about it. */
+#include "sched/director/control/jobs/result_retention.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "sched/api/results_reader.h"
+#include "sched/director/control/context.h"
+#include "sched/proto/job_inputs.h"
+#include "sched/proto/result_checks.h"
+
+/* For an array with more elements, every worker checks its archives instead. */
+#define NOTIFIED_ELEMENTS_MAX 64u
+
+/* --- The rule --- */
+
+static uint32_t element_count(const struct array_state *array)
+{
+	return array->ended[ELEMENT_SUCCEEDED].count + array->ended[ELEMENT_FAILED].count;
+}
+
+enum results_fate results_fate(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *own = job_index_as_array(&d->jobs, entry);
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (own && entry->results_fate == RESULTS_UNCLAIMED && element_count(own) == 0)
+		return RESULTS_ABSENT;
+	if (!array || entry->results_fate == RESULTS_ABSENT)
+		return entry->results_fate;
+	if (entry->ended_us <= array->results.deleted_us)
+		return RESULTS_DELETED;
+	if (entry->results_fate == RESULTS_UNCLAIMED &&
+	    entry->ended_us <= array->results.confirmed_us)
+		return RESULTS_CONFIRMED;
+	return entry->results_fate;
+}
+
+/* `default_keep_s` stands in for that of a worker before 0.5.0. */
+static uint64_t expiry_us(const struct director *d, const struct job_entry *entry,
+			  uint64_t default_keep_s)
+{
+	const struct array_state *own = job_index_as_array(&d->jobs, entry);
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+	const uint64_t keep_s = own ? own->results.keep_s : entry->results_keep_s;
+	uint64_t ended_us = entry->ended_us;
+
+	if (array && array->entry && !array->entry->ended)
+		return UINT64_MAX;
+	if (array && array->entry)
+		ended_us = max_u64(ended_us, array->entry->ended_us);
+	return ended_us + (keep_s > 0 ? keep_s : default_keep_s) * SECOND_US;
+}
+
+uint64_t results_expiry_us(const struct director *d, const struct job_entry *entry)
+{
+	return expiry_us(d, entry, d->config.output_keep_s);
+}
+
+static bool has_passed(const struct director *d, uint64_t wall_us)
+{
+	return clock_step_expiry_us(&d->wall_clock.step) > wall_us;
+}
+
+bool results_await_owner(const struct director *d, const struct job_entry *entry)
+{
+	return results_fate(d, entry) == RESULTS_UNCLAIMED &&
+	       !has_passed(d, results_expiry_us(d, entry));
+}
+
+bool results_await_dependent(const struct director *d, const struct job_entry *entry)
+{
+	return (entry->state == JOB_DONE || entry->state == JOB_EXECUTED) &&
+	       inputs_has_dependents(d, entry);
+}
+
+bool results_are_promised(const struct director *d, const struct job_entry *entry)
+{
+	return results_await_owner(d, entry) || results_await_dependent(d, entry);
+}
+
+/* --- Records --- */
+
+void result_retention_record_report(const struct director *d, struct job *job,
+				    const struct attempt_report *report)
+{
+	struct job_results *results = &job->results;
+
+	if (job->spec.exec_options.files.download.len == 0 ||
+	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return;
+	if (job_spec_step_count(&job->spec) == 1) /* only the last attempt counts */
+		*results = (struct job_results){0};
+	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
+	results->bytes = max_u64(results->bytes, report->results_bytes);
+}
+
+struct pending_batch *result_retention_stage(struct director *d, struct job_entry *entry,
+					     struct job *job, enum results_fate fate)
+{
+	must(entry->ended && (fate == RESULTS_CONFIRMED || fate == RESULTS_DELETED));
+	uint64_t *covered_us =
+		fate == RESULTS_DELETED ? &job->results.deleted_us : &job->results.confirmed_us;
+
+	*covered_us = max_u64(*covered_us, job->ended_us);
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,
+							       .subject = job->id});
+	return batch;
+}
+
+static bool may_stage(const struct director *d, const struct job_entry *entry)
+{
+	return job_entry_is_committed(entry) && txn_has_capacity(d) && failover_may_commit(d);
+}
+
+/* --- The workers --- */
+
+/* Returns the number of the job's archives, or 0 if this worker's is not one of them. */
+static uint32_t count_sources_with(const struct job *job, struct attempt attempt, struct id worker)
+{
+	struct result_source sources[STEPS_MAX];
+	const uint32_t count = result_sources_list(job, sources);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (attempt_equal(sources[i].attempt, attempt) &&
+		    id_equal(sources[i].worker, worker))
+			return count;
+	return 0;
+}
+
+/* The state that one of an ended job's archives is to have on its worker. */
+static enum result_state wanted_state(const struct director *d, const struct job_entry *entry,
+				      struct attempt attempt, bool was_sent, uint64_t worker_keep_s)
+{
+	const enum results_fate fate = results_fate(d, entry);
+	const bool has_expired = has_passed(d, expiry_us(d, entry, worker_keep_s));
+	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
+	const bool awaits_copy = entry->replicate && fate != RESULTS_ABSENT;
+
+	if (fate == RESULTS_DELETED)
+		return RESULT_NONE;
+	if (result_copies_have_replaced(d, entry, attempt))
+		return RESULT_RELEASED;
+	if (results_await_dependent(d, entry))
+		return RESULT_PROMISED;
+	if (has_expired)
+		return RESULT_RELEASED;
+	return awaits_copy || (fate == RESULTS_UNCLAIMED && !was_sent) ? RESULT_PROMISED
+								       : RESULT_RELEASED;
+}
+
+/* A download by a client that cannot confirm counts for each archive, and for the record if that is
+ * the only one. Returns the archive's next state. */
+static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
+				       const struct result_check *check, uint32_t worker_keep_s)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	const bool was_sent = check->state == RESULT_SENT;
+	struct job job;
+
+	if (!entry)
+		return RESULT_RELEASED;
+	if (!entry->ended)
+		return check->state;
+	if (results_fate(d, entry) != RESULTS_UNCLAIMED)
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return check->state;
+	const uint32_t source_count = count_sources_with(&job, check->attempt, worker->id);
+
+	if (source_count == 0)
+		return RESULT_RELEASED; /* a later attempt or step has replaced it */
+	if (was_sent && source_count == 1 && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
+		if (!may_stage(d, entry))
+			return check->state;
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	}
+	const enum result_state next =
+		wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+
+	/* Only the worker knows of this download. */
+	return next == RESULT_PROMISED ? check->state : next;
+}
+
+static void send_states(struct director *d, const struct worker_entry *worker,
+			struct result_checks *states)
+{
+	states->fence = d->fence;
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_RESULT_STATES, 0,
+		     ENCODE_BODY(d, result_checks_encode, states));
+}
+
+void result_retention_handle_checks(struct director *d, const struct event *event)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct result_checks checks, answer = {.is_answer = true};
+
+	if (!worker || !worker->accepted || result_checks_decode(event->frame.body, &checks) != OK)
+		return;
+	result_quota_set_room(d, worker, &checks.room);
+	for (uint32_t i = 0; i < checks.count; i++) {
+		const struct result_check *check = &checks.items[i];
+		const enum result_state next = check_archive(d, worker, check, checks.keep_s);
+
+		if (next != check->state)
+			answer.items[answer.count++] = (struct result_check){check->attempt, next};
+	}
+	if (checks.count > 0)
+		send_states(d, worker, &answer);
+}
+
+static void notify_source(struct director *d, const struct job_entry *entry,
+			  const struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+	const enum result_state state = wanted_state(d, entry, source->attempt, false, UINT32_MAX);
+
+	if (!worker || !worker->accepted || state == RESULT_PROMISED)
+		return;
+	if (worker->schema_version >= SCHEMA_RETENTION)
+		send_states(
+			d, worker,
+			&(struct result_checks){.count = 1, .items = {{source->attempt, state}}});
+	else
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_RELEASE},
+			d->outbox);
+}
+
+static void notify_job(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
+		notify_source(d, entry, &sources[i]);
+}
+
+static void notify_all_workers(struct director *d, enum check_scope scope)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker->accepted && worker->schema_version >= SCHEMA_RETENTION)
+			send_states(d, worker, &(struct result_checks){.check_again = scope});
+	}
+}
+
+void result_retention_notify(struct director *d, struct id job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	if (!entry)
+		return;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (array || entry->has_copy || entry->replicate)
+		result_copies_sweep_soon(d);
+	if (!array) {
+		notify_job(d, entry);
+	} else if (element_count(array) > NOTIFIED_ELEMENTS_MAX) {
+		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
+									     : CHECK_PROMISED);
+	} else {
+		for (enum element_outcome kind = 0; kind < ELEMENT_OUTCOME_COUNT; kind++)
+			for (entry = job_list_first(&array->ended[kind]); entry;
+			     entry = job_list_next(entry))
+				notify_job(d, entry);
+	}
+}
+
+/* --- Dependents --- */
+
+void result_retention_job_committed(struct director *d, const struct job_entry *entry)
+{
+	struct result_retention_state *state = &d->result_retention;
+
+	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
+		return;
+	GROW(state->dependents, state->capacity, state->count + 1, 16);
+	state->dependents[state->count++] = entry->id;
+}
+
+static bool took_all_files(const struct job *dependent, const struct job_input *input)
+{
+	return job_succeeded(dependent) && input->path.len == 0 &&
+	       !job_inputs_are_pending(&dependent->spec.exec_options.files.inputs);
+}
+
+/* Returns false if it has to be tried again. */
+static bool release_input(struct director *d, const struct job *dependent,
+			  const struct job_input *input)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, job_input_id(input));
+	struct job job;
+
+	if (!entry || !entry->ended)
+		return true;
+	if (!results_await_owner(d, entry)) {
+		if (!results_await_dependent(d, entry))
+			result_retention_notify(d, entry->id);
+		return true;
+	}
+	if (!took_all_files(dependent, input) || !schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return true;
+	if (!may_stage(d, entry))
+		return false;
+	if (txn_read_job(d, entry, &job) == OK &&
+	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+	return true;
+}
+
+static bool release_inputs(struct director *d, struct id id)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	bool is_done = true;
+	struct job dependent;
+
+	if (!entry || txn_read_job(d, entry, &dependent) != OK)
+		return true;
+	struct bytes text = dependent.spec.exec_options.files.inputs.text;
+
+	for (struct job_input input; job_inputs_next(&text, &input);)
+		is_done = release_input(d, &dependent, &input) && is_done;
+	return is_done;
+}
+
+/* Whatever has to wait does so for a commit, which causes another turn. */
+void result_retention_turn(struct director *d)
+{
+	struct result_retention_state *state = &d->result_retention;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < state->count; i++)
+		if (!release_inputs(d, state->dependents[i]))
+			state->dependents[kept++] = state->dependents[i];
+	state->count = kept;
+}
+
+void result_retention_fini(struct director *d)
+{
+	free(d->result_retention.dependents);
+}
+
+/* --- Reporting --- */
+
+struct places {
+	struct id worker; /* the first */
+	bool has_more_workers;
+	bool has_schedulers;
+};
+
+static void add_archive(const struct director *d, const struct job_entry *entry,
+			struct attempt attempt, struct id worker, struct places *places)
+{
+	struct result_copy copy;
+	const bool has_copy = entry->has_copy && result_copy_find(d->map, attempt, &copy) &&
+			      copy.needed && copy_state_is_stored(copy.state);
+	const bool has_original = !has_copy || (entry->replicate && copy.state != COPY_REPLICATED);
+
+	places->has_schedulers = places->has_schedulers || has_copy;
+	if (!has_original || id_is_none(worker))
+		return;
+	if (id_is_none(places->worker))
+		places->worker = worker;
+	places->has_more_workers = places->has_more_workers || !id_equal(worker, places->worker);
+}
+
+/* The last attempt stands for each element, so that no record has to be read. */
+static struct places find_places(const struct director *d, const struct job_entry *entry,
+				 const struct job *job)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	struct result_source sources[STEPS_MAX];
+	struct places places = {0};
+
+	for (uint32_t i = array ? 0 : result_sources_list(job, sources); i-- > 0;)
+		add_archive(d, entry, sources[i].attempt, sources[i].worker, &places);
+	for (enum element_outcome kind = 0; array && kind < ELEMENT_OUTCOME_COUNT; kind++)
+		for (entry = job_list_first(&array->ended[kind]); entry;
+		     entry = job_list_next(entry))
+			add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, &places);
+	return places;
+}
+
+static const char *describe_term(const struct director *d, const struct job_entry *entry,
+				 bool has_copy)
+{
+	if (results_await_dependent(d, entry))
+		return "; kept while a dependent needs them";
+	if (results_await_owner(d, entry))
+		return "";
+	if (entry->replicate && has_copy)
+		return "; kept while the job is in the history";
+	return results_fate(d, entry) == RESULTS_CONFIRMED ? "; confirmed, and may be gone"
+							   : "; expired, and may be gone";
+}
+
+const char *result_retention_describe(const struct director *d, const struct job_entry *entry,
+				      const struct job *job, char out[REASON_TEXT_MAX])
+{
+	const enum results_fate fate = results_fate(d, entry);
+	char name[NAME_MAX_LEN + 1] = "";
+
+	if (fate == RESULTS_ABSENT || fate == RESULTS_DELETED)
+		return fate == RESULTS_DELETED ? "deleted" : "";
+	const struct places places = find_places(d, entry, job);
+	const struct worker_entry *worker = worker_table_find(&d->workers, places.worker);
+	const bool has_worker = !id_is_none(places.worker);
+
+	if (!has_worker && !places.has_schedulers)
+		return "";
+	if (worker)
+		worker_entry_name(worker, name);
+	else if (has_worker)
+		snprintf(name, sizeof(name), "the removed node %.8s", id_text(places.worker).s);
+	snprintf(out, REASON_TEXT_MAX, "on %s%s%s%s%s",
+		 places.has_schedulers ? "the schedulers" : "",
+		 places.has_schedulers && has_worker ? " and " : "", name,
+		 places.has_more_workers ? " and other workers" : "",
+		 describe_term(d, entry, places.has_schedulers));
+	return out;
+}

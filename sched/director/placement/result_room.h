@@ -1,0 +1,21 @@
+/* Whether a job that saves results has room for them: in its worker's quota
+ * (sched/proto/result_room.h), and for its record in the state. */
+#pragma once
+
+#include "sched/director/model/fair_queue.h"
+
+enum result_shortage {
+	SHORTAGE_NONE,
+	SHORTAGE_OWNER_QUOTA,
+	SHORTAGE_WORKER_QUOTA,
+	SHORTAGE_RECORDS,
+};
+
+/* For a worker's `full_owners`. Never 0. */
+uint32_t result_room_hash_owner(const char *key);
+/* A NULL flow stands for no job in particular, and has no shortage. */
+enum result_shortage result_room_check(const struct worker_table *table,
+				       const struct worker_entry *worker,
+				       const struct job_flow *flow);
+/* As a phrase about the worker. */
+const char *result_shortage_text(enum result_shortage shortage);

@@ -1,0 +1,17 @@
+/* The codec of FRAME_RESULT_CHECKS and FRAME_RESULT_STATES. */
+#include "sched/proto/result_checks.h"
+
+#include "core/base/codec.h"
+#include "sched/proto/protocol_fields.h"
+
+CODEC_TABLE(result_check, result_check,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_ENUM(state, RESULT_STATE_COUNT));
+
+CODEC(result_checks,
+      FIELDS_FENCE(fence),
+      FIELD_LIST(items, count, result_check),
+      FIELDS_RESULT_ROOM(room),
+      FIELD_U32(keep_s),
+      FIELD_BOOL(is_answer),
+      FIELD_ENUM(check_again, CHECK_SCOPE_COUNT));

@@ -1,0 +1,52 @@
+/* How a worker learns which of its result archives it may drop. It never decides that by itself: the
+ * job's record does (sched/director/control/jobs/result_retention.h).
+ *
+ *     worker   --FRAME_RESULT_CHECKS--> director    some archives with their states, and its room
+ *     director --FRAME_RESULT_STATES--> worker      those that are to have another state
+ *
+ * The director also sends states unasked, or has the worker check again. A lost frame only keeps an
+ * archive for longer, because a worker checks all of them whenever it attaches. */
+#pragma once
+
+#include "sched/proto/worker_protocol.h"
+
+#define RESULT_CHECKS_MAX 256u
+
+/* Of an archive on its worker. Wire format. sched/worker/retained_output.c has the transitions. */
+enum result_state {
+	RESULT_NONE,     /* there is none, or its owner has deleted it */
+	RESULT_PROMISED, /* nothing evicts it */
+	RESULT_SENT,     /* likewise, but a client that cannot confirm has read all of it */
+	RESULT_RELEASED, /* it is evicted like output */
+	RESULT_REFUSED,  /* it has failed its attempt, and goes once the director knows that */
+	RESULT_STATE_COUNT,
+};
+
+/* The archives that a worker checks. Each includes those before it. Wire format. */
+enum check_scope {
+	CHECK_NOTHING,
+	CHECK_OVERDUE, /* sent, or older than output_keep_s */
+	CHECK_PROMISED,
+	CHECK_STORED,
+	CHECK_SCOPE_COUNT,
+};
+
+struct result_check {
+	struct attempt attempt;
+	enum result_state state;
+};
+
+struct result_checks {
+	struct fence fence;
+	uint32_t count;
+	struct result_check items[RESULT_CHECKS_MAX];
+	/* From the worker. */
+	struct result_room room;
+	uint32_t keep_s; /* its output_keep_s */
+	/* From the director. */
+	bool is_answer;
+	enum check_scope check_again;
+};
+
+MUST_USE enum err result_checks_encode(const struct result_checks *checks, struct buffer *out);
+MUST_USE enum err result_checks_decode(struct bytes body, struct result_checks *out);

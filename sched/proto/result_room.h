@@ -1,0 +1,45 @@
+/* A worker's quota for the result files that it has promised to keep. While one is full, the director
+ * sends the worker no job that would add to it. */
+#pragma once
+
+#include "core/base/id.h"
+#include "core/base/limits.h"
+
+/* Attempts, for one owner and in all. */
+#define UNFETCHED_PER_OWNER_MAX RETAINED_OUTPUTS_MAX
+#define UNFETCHED_MAX           (UNFETCHED_PER_OWNER_MAX + UNFETCHED_PER_OWNER_MAX / 5)
+/* Shares of spool_max. The rest is left for output, so that clients can still read the latest, and
+ * for the results of other owners. */
+#define RESULTS_OWNER_PERCENT 70u
+#define RESULTS_TOTAL_PERCENT 90u
+
+/* An owner's quota is more than half of the total. Unless that is full too, one owner at most can
+ * have filled theirs by size, and one by number. */
+#define FULL_OWNERS_MAX 2u
+
+struct result_usage {
+	uint64_t bytes;
+	uint32_t count;
+};
+
+struct result_room {
+	uint64_t spool_max;                     /* 0 for no limit */
+	bool is_full;                           /* for all owners */
+	struct id full_owners[FULL_OWNERS_MAX]; /* a job of each, or id_none */
+};
+
+#define FIELDS_RESULT_ROOM(member)                                                                 \
+	FIELD_U64(member.spool_max), FIELD_BOOL(member.is_full), FIELD_ID(member.full_owners[0]),  \
+		FIELD_ID(member.full_owners[1])
+
+static inline bool result_usage_fills_owner(struct result_usage usage, uint64_t spool_max)
+{
+	return usage.count >= UNFETCHED_PER_OWNER_MAX ||
+	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_OWNER_PERCENT);
+}
+
+static inline bool result_usage_fills_total(struct result_usage usage, uint64_t spool_max)
+{
+	return usage.count >= UNFETCHED_MAX ||
+	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_TOTAL_PERCENT);
+}

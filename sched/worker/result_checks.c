@@ -1,0 +1,264 @@
+/* Asks the director which result archives may go, and tells it whether more fit. */
+#include "sched/worker/result_checks.h"
+
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
+
+#define OVERDUE_INTERVAL_US UINT64_C(10000000)
+/* Finds what the director does not announce, such as a retry that has ended on another worker. */
+#define PROMISED_INTERVAL_US UINT64_C(600000000)
+#define ANSWER_TIMEOUT_US    UINT64_C(10000000)
+#define RELEASES_PER_REQUEST 64u
+
+void result_checks_fini(struct worker *w)
+{
+	free(w->result_checks.items);
+}
+
+bool result_checks_are_unsupported(const struct worker *w)
+{
+	return w->session.attached && !w->result_checks.is_supported;
+}
+
+static bool may_ask(const struct worker *w)
+{
+	return w->session.attached && w->result_checks.is_supported;
+}
+
+uint32_t result_checks_keep_s(const struct worker *w)
+{
+	return w->output_keep_us > 0 ? (uint32_t)(w->output_keep_us / SECOND_US) : UINT32_MAX;
+}
+
+static void want_round(struct worker_result_checks *checks, enum check_scope scope)
+{
+	if (scope > checks->wanted)
+		checks->wanted = scope;
+}
+
+static void end_round(struct worker_result_checks *checks)
+{
+	free(checks->items);
+	checks->items = NULL;
+	checks->count = checks->capacity = checks->sent_count = 0;
+	checks->answer_due_us = 0;
+	checks->scope = CHECK_NOTHING;
+}
+
+static void repeat_round(struct worker_result_checks *checks)
+{
+	want_round(checks, checks->scope);
+	end_round(checks);
+}
+
+void result_checks_attached(struct worker *w, bool is_supported)
+{
+	w->result_checks.is_supported = is_supported;
+	w->spool.results_changed = true; /* perhaps since the attach request */
+	w->next_retention_us = 0;
+	repeat_round(&w->result_checks);
+	want_round(&w->result_checks, CHECK_PROMISED);
+}
+
+/* --- Asking --- */
+
+static void send_checks(struct worker *w, struct result_checks *frame, struct outbox *outbox)
+{
+	frame->fence = w->spool.highest_fence;
+	frame->room = w->result_checks.room;
+	frame->keep_s = result_checks_keep_s(w);
+	outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_RESULT_CHECKS, 0,
+		     OUTBOX_ENCODE(outbox, result_checks_encode, frame));
+}
+
+static bool rooms_equal(const struct result_room *a, const struct result_room *b)
+{
+	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
+		if (!id_equal(a->full_owners[i], b->full_owners[i]))
+			return false;
+	return a->is_full == b->is_full;
+}
+
+void result_checks_send_room(struct worker *w, struct outbox *outbox)
+{
+	if (!may_ask(w) || !w->spool.results_changed)
+		return;
+	const struct result_room room = unfetched_room(&w->spool, w->spool_max);
+	const bool is_new = !rooms_equal(&room, &w->result_checks.room);
+
+	w->result_checks.room = room;
+	if (is_new)
+		send_checks(w, &(struct result_checks){0}, outbox);
+}
+
+static void add_to_round(struct worker_result_checks *checks, struct attempt attempt,
+			 enum result_state state)
+{
+	GROW(checks->items, checks->capacity, checks->count + 1, 16);
+	checks->items[checks->count++] = (struct result_check){attempt, state};
+}
+
+static void add_released(struct worker *w)
+{
+	const struct spool *s = &w->spool;
+
+	for (uint32_t i = 0; i < retained_outputs_count(&s->preferred); i++) {
+		const struct retained_output *output = retained_outputs_at(&s->preferred, i);
+
+		if (output->results.state == RESULT_RELEASED)
+			add_to_round(&w->result_checks, output->attempt, RESULT_RELEASED);
+	}
+	for (uint32_t i = 0; i < s->count; i++)
+		if (s->entries[i]->results.state == RESULT_RELEASED)
+			add_to_round(&w->result_checks, s->entries[i]->attempt, RESULT_RELEASED);
+}
+
+/* `finds_expired` is false for the rounds that follow changes: an archive that a dependent keeps
+ * beyond its time would be in each of them. */
+static void begin_round(struct worker *w, enum check_scope scope, bool finds_expired)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+	const uint64_t cutoff_wall_us = finds_expired ? output_retention_cutoff_us(w) : 0;
+
+	checks->scope = scope;
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
+		    held.ended_wall_us < cutoff_wall_us)
+			add_to_round(checks, held.attempt, held.results->state);
+	if (scope >= CHECK_STORED)
+		add_released(w);
+	if (scope >= CHECK_PROMISED)
+		checks->next_promised_us = w->now_us + PROMISED_INTERVAL_US;
+	if (checks->count == 0)
+		end_round(checks);
+}
+
+static void send_next_frame(struct worker *w, struct outbox *outbox)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+	struct result_checks frame = {0};
+
+	while (frame.count < RESULT_CHECKS_MAX && checks->sent_count < checks->count)
+		frame.items[frame.count++] = checks->items[checks->sent_count++];
+	checks->answer_due_us = w->now_us + ANSWER_TIMEOUT_US;
+	send_checks(w, &frame, outbox);
+}
+
+/* Such a director does not learn of downloads, and expects the worker to act on them. */
+static void release_sent(struct worker *w, struct outbox *outbox)
+{
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);) {
+		if (held.results->state != RESULT_SENT)
+			continue;
+		unfetched_release(&w->spool, &held, outbox);
+		held = (struct unfetched_cursor){0}; /* a release invalidates it */
+	}
+}
+
+void result_checks_turn(struct worker *w, struct outbox *outbox)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+
+	if (!w->session.attached)
+		return;
+	if (w->spool.results_changed) {
+		if (!checks->is_supported)
+			release_sent(w, outbox);
+		result_checks_send_room(w, outbox);
+		want_round(checks, CHECK_OVERDUE);
+		w->spool.results_changed = false;
+	}
+	if (!checks->is_supported)
+		return;
+	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us)
+		repeat_round(checks);
+	const bool is_due = w->now_us >= checks->next_overdue_us;
+
+	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
+		want_round(checks,
+			   w->now_us >= checks->next_promised_us ? CHECK_PROMISED : CHECK_OVERDUE);
+		if (is_due)
+			checks->next_overdue_us = w->now_us + OVERDUE_INTERVAL_US;
+		begin_round(w, checks->wanted, is_due);
+		checks->wanted = CHECK_NOTHING;
+	}
+	if (checks->scope != CHECK_NOTHING && checks->answer_due_us == 0)
+		send_next_frame(w, outbox);
+}
+
+/* The periodic rounds need no timer, because lease requests cause turns often enough. */
+uint64_t result_checks_deadline_us(const struct worker *w)
+{
+	if (w->session.attached && w->spool.results_changed)
+		return w->now_us;
+	return may_ask(w) && w->result_checks.answer_due_us != 0 ? w->result_checks.answer_due_us
+								 : UINT64_MAX;
+}
+
+/* --- Answers --- */
+
+static void log_if_expired(const struct worker *w, struct attempt attempt, struct outbox *outbox)
+{
+	struct unfetched_cursor held;
+
+	if (unfetched_find(&w->spool, attempt, &held) && held.results->state == RESULT_PROMISED &&
+	    held.ended_wall_us < output_retention_cutoff_us(w))
+		output_retention_log_expiry(attempt, outbox);
+}
+
+/* The archive may have changed its state since the question. */
+static void apply_state(struct worker *w, const struct result_check *check, struct outbox *outbox)
+{
+	const enum result_state state = unfetched_state(&w->spool, check->attempt);
+	const bool is_promised = state == RESULT_PROMISED || state == RESULT_SENT;
+	const bool releases = check->state == RESULT_RELEASED && is_promised;
+	const bool deletes =
+		check->state == RESULT_NONE && (is_promised || state == RESULT_RELEASED);
+	const bool keeps = check->state == RESULT_PROMISED && state == RESULT_SENT;
+
+	if (releases)
+		log_if_expired(w, check->attempt, outbox);
+	if (releases || deletes || keeps) {
+		unfetched_set_state(&w->spool, check->attempt, check->state, outbox);
+		w->next_retention_us = 0;
+	}
+}
+
+void result_checks_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+	struct result_checks frame;
+
+	if (result_checks_decode(event->frame.body, &frame) != OK ||
+	    !session_is_current(&w->session, &event->frame.peer, frame.fence))
+		return;
+	for (uint32_t i = 0; i < frame.count; i++)
+		apply_state(w, &frame.items[i], outbox);
+	want_round(checks, frame.check_again);
+	if (!frame.is_answer)
+		return;
+	checks->answer_due_us = 0;
+	if (checks->sent_count == checks->count)
+		end_round(checks);
+}
+
+/* The director takes them as downloaded, so that their records promise nothing either. */
+void worker_release_results(struct worker *w, struct outbox *outbox)
+{
+	struct result_checks frame = {0};
+
+	while (frame.count < RELEASES_PER_REQUEST) {
+		struct unfetched_cursor oldest = {0};
+
+		if (!unfetched_next(&w->spool, &oldest))
+			break;
+		frame.items[frame.count++] = (struct result_check){oldest.attempt, RESULT_SENT};
+		unfetched_release(&w->spool, &oldest, outbox);
+	}
+	if (frame.count > 0 && may_ask(w))
+		send_checks(w, &frame, outbox);
+}

@@ -1,0 +1,35 @@
+/* The worker's side of sched/proto/result_checks.h. It asks about its archives in rounds, one frame
+ * at a time. */
+#pragma once
+
+#include "core/machine/outbox.h"
+#include "sched/proto/result_checks.h"
+
+struct worker_result_checks {
+	bool is_supported;       /* by the director */
+	struct result_room room; /* as the director knows it */
+	enum check_scope wanted; /* for the next round */
+	uint64_t next_overdue_us, next_promised_us;
+
+	/* The round in progress. */
+	enum check_scope scope;
+	struct result_check *items;
+	uint32_t count, capacity;
+	uint32_t sent_count;
+	uint64_t answer_due_us; /* 0 unless a frame awaits its answer */
+};
+
+struct worker;
+
+void result_checks_fini(struct worker *w);
+void result_checks_attached(struct worker *w, bool is_supported);
+void result_checks_handle_states(struct worker *w, const struct event *event,
+				 struct outbox *outbox);
+/* Call before reporting the end of an attempt, which lets the director send the next job. */
+void result_checks_send_room(struct worker *w, struct outbox *outbox);
+void result_checks_turn(struct worker *w, struct outbox *outbox);
+uint64_t result_checks_deadline_us(const struct worker *w);
+/* Whether the director is too old to say when archives expire, and to respect the quota. */
+bool result_checks_are_unsupported(const struct worker *w);
+/* output_keep_s, as the director expects it. */
+uint32_t result_checks_keep_s(const struct worker *w);
