@@ -8,6 +8,8 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/job/input_list.h"
+#include "sched/job/launch.h"
+#include "sched/proto/reserved_variables.h"
 
 /* Listing an archive takes a few microseconds. The pause keeps that a small share of the CPU. */
 #define PAUSE_PER_ARCHIVE_US 20u
@@ -95,6 +97,8 @@ struct listing {
 	uint64_t *worker_bytes; /* by the worker's position in the table */
 	uint64_t most_bytes;
 	struct id holder;
+	uint32_t skipped_count; /* of steps */
+	char first_skipped[STEP_LABEL_MAX + 64];
 };
 
 static void add_entry(const struct director *d, struct listing *listing,
@@ -113,6 +117,34 @@ static void add_entry(const struct director *d, struct listing *listing,
 		listing->most_bytes = listing->worker_bytes[after - 1];
 		listing->holder = entry->worker;
 	}
+}
+
+static void add_skipped_steps(struct listing *listing, const struct input_group *group)
+{
+	char index[16] = "";
+
+	if (group->skipped_count > 0 && listing->skipped_count == 0) {
+		if (group->index != INPUT_NO_INDEX)
+			snprintf(index, sizeof(index), ".%u", group->index);
+		snprintf(listing->first_skipped, sizeof(listing->first_skipped),
+			 "step %s of input job %.8s%s", group->first_skipped,
+			 id_text(group->input).s, index);
+	}
+	listing->skipped_count += group->skipped_count;
+}
+
+/* The supervisor of each attempt prints this. The job then borrows from `env`. */
+static void warn_of_skipped_steps(struct job *job, const struct listing *listing,
+				  struct buffer *env)
+{
+	struct launch_variables added = {0};
+	char others[32] = "";
+
+	if (listing->skipped_count > 1)
+		snprintf(others, sizeof(others), ", like %u more", listing->skipped_count - 1);
+	launch_add(&added, SKIPPED_STEPS_VARIABLE "=%s was skipped%s, so files may be missing",
+		   listing->first_skipped, others);
+	job->spec.env = launch_environment(job, &added, env);
 }
 
 static void explain_group(const struct director *d, const struct input_group *group,
@@ -135,7 +167,7 @@ static void explain_group(const struct director *d, const struct input_group *gr
 
 /* Set the job's bundle if every archive can be read. Counts the jobs that it looks at. */
 static enum input_status list_archives(const struct director *d, struct job *job, uint32_t *count,
-				       char reason[JOB_REASON_MAX])
+				       struct buffer *env, char reason[JOB_REASON_MAX])
 {
 	struct job_inputs *inputs = &job->spec.exec_options.files.inputs;
 	struct input_list list = input_list_open(d->map, inputs->text, (struct input_cursor){0});
@@ -154,6 +186,7 @@ static enum input_status list_archives(const struct director *d, struct job *job
 		}
 		for (uint32_t i = 0; status == INPUT_READY && i < group.count; i++)
 			add_entry(d, &listing, &group.entries[i]);
+		add_skipped_steps(&listing, &group);
 		if (listing.size > BLOB_SIZE_MAX) {
 			status = INPUT_GONE;
 			snprintf(reason, JOB_REASON_MAX, "its inputs exceed the limit of 16 TiB");
@@ -162,6 +195,8 @@ static enum input_status list_archives(const struct director *d, struct job *job
 	free(listing.worker_bytes);
 	if (status != INPUT_READY)
 		return status;
+	if (listing.skipped_count > 0)
+		warn_of_skipped_steps(job, &listing, env);
 	inputs->bundle = (struct blob_id){.size = listing.size, .uid = job->uid};
 	inputs->holder = listing.holder;
 	crypto_generichash_final(&listing.hash, inputs->bundle.hash, BLOB_HASH_SIZE);
@@ -170,6 +205,7 @@ static enum input_status list_archives(const struct director *d, struct job *job
 
 static void evaluate_dependent(struct director *d, struct job_entry *entry, uint32_t *count)
 {
+	AUTO_BUFFER env = BUFFER_INIT(JOB_RECORD_MAX);
 	char reason[JOB_REASON_MAX] = "";
 	struct job job;
 
@@ -179,7 +215,7 @@ static void evaluate_dependent(struct director *d, struct job_entry *entry, uint
 	enum input_status status = check_inputs(d, job.spec.exec_options.files.inputs.text, reason);
 
 	if (status == INPUT_READY)
-		status = list_archives(d, &job, count, reason);
+		status = list_archives(d, &job, count, &env, reason);
 	else if (status != INPUT_GONE)
 		return; /* inputs_wait_reason() explains it */
 	if (status == INPUT_GONE)
