@@ -533,10 +533,6 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 		job->ended_us = stamp_us;
 		return false;
 	}
-	/* The keeper reports 0 only if the command exited before it was told to. */
-	if (job->preempted && !job->is_step_view && report->code == 0 &&
-	    job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec))
-		job->preempted = job->requeue = false;
 	if (is_being_requeued(job)) {
 		/* Without any progress, the job need not return to this worker. */
 		if (job->preempted && job_has_shared_workdir(job) &&
