@@ -370,6 +370,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 		}
 		break;
 	case FRAME_MOVE_STATES:
+	case FRAME_RESULT_STATES:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
 	case FRAME_REQUEST: /* to keep or release result files */

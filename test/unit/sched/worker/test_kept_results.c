@@ -26,15 +26,20 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	retained_outputs_add(
 		&s.preferred,
 		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
-	unfetched_keep(&s, kept, END, 1000, outbox);
+	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
+
+	unfetched_handle_read(&s, &keep, 1, 1000, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
 	assert_false(spool_expire_unfetched(&s, 500, &evicted));
 	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
 
-	unfetched_mark_read(&s, &footer, 16, outbox);
+	unfetched_handle_read(&s, &footer, 16, 1000, outbox);
+	assert_int_equal(unfetched_state(&s, kept), RESULT_PROMISED);
+	unfetched_handle_read(&s, &(struct output_request){.attempt = kept}, END, 1000, outbox);
+	assert_int_equal(unfetched_state(&s, kept), RESULT_SENT);
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
-	unfetched_mark_read(&s, &(struct output_request){.attempt = kept}, END, outbox);
+	unfetched_set_state(&s, kept, RESULT_RELEASED, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
 	spool_fini(&s);
 	outbox_close(outbox);

@@ -1,0 +1,20 @@
+/* The messages by which a worker learns which results may go, and a request to release some. */
+#include "core/base/must.h"
+#include "sched/api/files.h"
+#include "sched/proto/result_checks.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct result_checks checks;
+	struct results_release_request request;
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
+
+	if (result_checks_decode(bytes_of(data, size), &checks) == OK)
+		must(checks.count <= RESULT_CHECKS_MAX &&
+		     result_checks_encode(&checks, &out) == OK);
+	if (results_release_request_decode(bytes_of(data, size), &request) == OK)
+		must(results_release_request_encode(&request, &out) == OK);
+	return 0;
+}
