@@ -265,8 +265,10 @@ static void next(struct sim *s)
 	if (l->wish.picky)
 		u->submit.spec.constraints = asked[l->users % 3];
 	if (rng_below(&l->dice, 2)) {
-		plan_write(&l->dice, s->wall_jumps ? 0 : WALL_BASE_US + s->now_us, &u->submit.spec,
-			   &u->steps);
+		const bool has_workers = !(s->host[s->hosts - 1].config.role & ROLE_SCHEDULER);
+
+		plan_write(&l->dice, s->wall_jumps ? 0 : WALL_BASE_US + s->now_us, has_workers,
+			   &u->submit.spec, &u->steps);
 		u->acts = (uint32_t)rng_below(&l->dice, 4);
 		u->retries = (uint32_t)rng_below(&l->dice, 3);
 		u->act = plan_act(&l->dice);

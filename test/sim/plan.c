@@ -10,13 +10,12 @@
 #define STEPS_OF_PLAN 4u
 
 /* `work MS CODE GOOD`: from attempt GOOD on it ends well. Elements of an array do not pause: nobody would resume each. */
-static void write_step(struct rng *dice, uint32_t i, bool pauses, struct job_step *step,
-		       struct buffer *command)
+static void write_step(struct rng *dice, uint32_t i, bool pauses, struct bytes elsewhere,
+		       struct job_step *step, struct buffer *command)
 {
 	char ms[24], number[8], good[8];
 	const char *const words[] = {"work", ms, number, good};
 	static const uint32_t backoff_ms[] = {0, 500, 5000};
-	static const uint8_t elsewhere[] = "\x91\xabrole=worker";
 	bool fails = rng_below(dice, 4) == 0;
 
 	step->pause_before = rng_below(dice, 8) == 0 && pauses;
@@ -30,22 +29,25 @@ static void write_step(struct rng *dice, uint32_t i, bool pauses, struct job_ste
 	step->retries = (uint32_t)rng_below(dice, 4);
 	step->backoff_ms = backoff_ms[rng_below(dice, 3)];
 	if (rng_below(dice, step->with_previous ? 2 : 6) == 0)
-		step->constraints = bytes_of(elsewhere, sizeof(elsewhere) - 1);
+		step->constraints = elsewhere;
 	buffer_clear(command);
 	enum err err = string_array_encode(words, 4, command);
 	must(err == OK);
 	step->command = buffer_bytes(command);
 }
 
-void plan_write(struct rng *dice, uint64_t wall_us, struct job_spec *task, struct buffer *steps)
+void plan_write(struct rng *dice, uint64_t wall_us, bool has_workers, struct job_spec *task,
+		struct buffer *steps)
 {
+	const struct bytes elsewhere =
+		has_workers ? BYTES("\x91\xabrole=worker") : BYTES("\x91\xaerole=scheduler");
 	uint32_t count = (uint32_t)rng_between(dice, 1, STEPS_OF_PLAN);
 	struct buffer command[STEPS_OF_PLAN];
 	struct job_step step[STEPS_OF_PLAN] = {{.name = ""}};
 
 	for (uint32_t i = 0; i < count; i++) {
 		buffer_init(&command[i], 256);
-		write_step(dice, i, task->array.step == 0, &step[i], &command[i]);
+		write_step(dice, i, task->array.step == 0, elsewhere, &step[i], &command[i]);
 	}
 	enum err err = job_steps_encode(step, count, steps);
 	must(err == OK);
