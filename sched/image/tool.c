@@ -135,6 +135,8 @@ static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 
 		if (size > first_size && size >> 20 != last_size >> 20)
 			report("%s: %" PRIu64 " MiB", call->progress, (size - first_size) >> 20);
+		if (size > first_size + (1u << 20))
+			awaits_manifest = false; /* even if a later skopeo rewords its log */
 		idle = size == last_size ? idle : 0;
 		last_size = size;
 	}

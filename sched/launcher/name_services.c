@@ -18,7 +18,7 @@ static struct bytes take_word(struct bytes *line)
 		(void)bytes_split(*line, ']', line);
 		*line = bytes_trim(*line, SEPARATORS);
 	}
-	while (len < line->len && !memchr(SEPARATORS "[", line->data[len], strlen(SEPARATORS "[")))
+	while (len < line->len && !strchr(SEPARATORS "[", line->data[len]))
 		len++;
 	const struct bytes word = bytes_of(line->data, len);
 

@@ -33,7 +33,8 @@ def error(status: int, code: str, message: str, **headers: str) -> Answer:
 
 
 # hangup, reset, garbage and silence replace the answer. truncate, reset-body, unsized and corrupt damage its body.
-Fault = Union[Answer, str]
+# An event delays it.
+Fault = Union[Answer, str, threading.Event]
 
 
 class Image:
@@ -63,6 +64,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, answer: Answer, fault: Optional[Fault] = None) -> None:
         if isinstance(fault, Answer):
             answer = fault
+        if isinstance(fault, threading.Event):
+            fault.wait()
         if fault == "garbage":
             self.wfile.write(b"\0garbage\r\n\r\n")
         elif fault == "silence":
