@@ -20,10 +20,10 @@ FEATURES = {
                                    "stores", "", "sched/store"),
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
-                                    "reattach rerun spool", "outages self_test", "sched/worker"),
+                                    "moved-data* reattach rerun spool", "outages self_test", "sched/worker"),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
-                             "logs-requeued refused-user safe soak "
+                             "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
@@ -40,7 +40,7 @@ FEATURES = {
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "dev hosts reload",
+    "Installation and settings": ("installation", "dev dist-scripts hosts reload",
                                   "dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
