@@ -126,8 +126,10 @@ static void handle_notification(struct director *d, const struct event *event)
 		break;
 	case NOTIFY_MEMBER:
 		liveness_handle_member(d, event);
-		if (notification->member.info->roles & ROLE_SCHEDULER)
+		if (notification->member.info->roles & ROLE_SCHEDULER) {
 			result_copies_audit_soon(d);
+			worker_admin_check_now(d); /* a removed one may have returned */
+		}
 		break;
 	case NOTIFY_GENERATION:
 		failover_handle_generation(d, notification);

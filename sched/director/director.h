@@ -80,6 +80,8 @@ struct director_config {
 	 * whole id may be unknown here: a restart loses the tombstones. Returns EXIT_OK, EXIT_USAGE
 	 * if there is no such node, or EXIT_ERROR with the reason in `error`. */
 	uint8_t (*remove_member)(void *context, const char *name, const char **error);
+	/* Optional: whether this node stores the blob. */
+	bool (*has_blob)(void *context, const struct blob_id *id);
 	void *context;
 
 	/* Retention of ended jobs. */
