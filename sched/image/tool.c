@@ -22,9 +22,11 @@
 #include "sched/image/id_filter.h"
 #include "sched/image/id_range.h"
 #include "sched/proto/job_image.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
 #define TICK_MS          200
+#define ROOM_CHECK_MS    5     /* in which a fast disk takes a third of the reserve */
 #define PROGRESS_TICKS   15u   /* 3 s */
 #define STALL_TICKS      3000u /* 10 min in which nothing was written */
 #define MANIFEST_TICKS   300u  /* 1 min until the first blob is requested */
@@ -110,21 +112,41 @@ static bool keep_awaiting_manifest(int err_fd, uint32_t tick, struct pull_error 
 			      "cannot reach the registry: it has not answered for a minute");
 }
 
+enum tool_state { TOOL_RUNNING, TOOL_EXITED, TOOL_OUT_OF_ROOM };
+
+static enum tool_state wait_one_tick(const struct tool_call *call, int pid_fd)
+{
+	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
+
+	if (!call->progress) /* it writes nothing */
+		return poll(&exited, 1, TICK_MS) > 0 ? TOOL_EXITED : TOOL_RUNNING;
+	for (int waited_ms = 0; waited_ms < TICK_MS; waited_ms += ROOM_CHECK_MS) {
+		const bool has_exited = poll(&exited, 1, ROOM_CHECK_MS) > 0;
+
+		if (!disk_has_room(call->directory, 0))
+			return TOOL_OUT_OF_ROOM;
+		if (has_exited)
+			return TOOL_EXITED;
+	}
+	return TOOL_RUNNING;
+}
+
 /* Returns true once the tool has exited, and false if it has to be killed. */
 static bool watch_tool(const struct tool_call *call, int pid_fd, int err_fd,
 		       struct pull_error *error)
 {
-	struct pollfd exited = {.fd = pid_fd, .events = POLLIN};
 	const uint64_t first_size = call->progress ? tree_size(call->directory) : 0;
 	uint64_t last_size = first_size;
 	bool awaits_manifest = call->uses_registry;
 
 	for (uint32_t tick = 1, idle = 0; idle < STALL_TICKS; tick++, idle++) {
-		const int ready = poll(&exited, 1, TICK_MS);
+		const enum tool_state state = wait_one_tick(call, pid_fd);
 
 		if (is_interrupted())
 			return pull_fail(error, "the pull was interrupted");
-		if (ready > 0)
+		if (state == TOOL_OUT_OF_ROOM)
+			return pull_fail_with(error, PULL_DISK_FULL, DISK_FULL);
+		if (state == TOOL_EXITED)
 			return true;
 		awaits_manifest = awaits_manifest && !log_has(err_fd, LOG_BLOB_REQUEST);
 		if (awaits_manifest && !keep_awaiting_manifest(err_fd, tick, error))
