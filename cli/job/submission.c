@@ -12,6 +12,8 @@
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
+#include "sched/job/launch.h"
+#include "sched/proto/reserved_variables.h"
 
 #define RETRY_MS 100
 /* The status request could delay a submission, so an ordinary failover goes without it. */
@@ -22,9 +24,18 @@
 
 int submission_encode(struct submission *submission, const struct submit_request *request)
 {
-	const char *error = job_spec_validate(&request->spec);
+	struct submit_request sent = *request;
+	AUTO_BUFFER env = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
 
-	if (!error && submit_request_encode(request, &submission->request) != OK)
+	if (submission->rereads && sent.spec.overlay) {
+		struct launch_variables added = {0};
+
+		launch_add(&added, REREAD_VARIABLE "=1");
+		sent.spec.env = launch_environment(&(struct job){.spec = sent.spec}, &added, &env);
+	}
+	const char *error = job_spec_validate(&sent.spec);
+
+	if (!error && submit_request_encode(&sent, &submission->request) != OK)
 		error = ERROR_JOB_TOO_LARGE;
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }

@@ -15,6 +15,7 @@ struct submission {
 	struct buffer request;      /* encoded */
 	char key[JOB_KEY_MAX + 1];  /* the idempotency key in `request` */
 	bool has_explicit_key;      /* from --key, so it must not be altered */
+	bool rereads;               /* --reread, which extends to a worker's copy for --overlay */
 	struct line_file line_file; /* stored before the job, if it has lines */
 	struct job_file_uploads uploads;
 };

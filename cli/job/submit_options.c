@@ -476,7 +476,8 @@ int submit_options_encode(const struct command_line *line, struct submission *ou
 	int code = read_options(line, &job);
 
 	*out = (struct submission){.method = job.source.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
-				   .has_explicit_key = job.request.key[0] != '\0'};
+				   .has_explicit_key = job.request.key[0] != '\0',
+				   .rereads = option_is_set(line, "--reread")};
 	buffer_init(&out->request, JOB_SIZE_MAX);
 	if (code == EXIT_OK &&
 	    dependencies_encode(job.dependencies.items, job.dependencies.count, dependencies) != OK)

@@ -71,14 +71,22 @@ static bool unpack_tree(void)
 	return tree_extract(submitted.tree);
 }
 
+static bool has_tree_content(void)
+{
+	return tree_content_matches(submitted.tree);
+}
+
 static bool unpack_upload(struct submitted_files *files)
 {
 	if (files->is_tree) {
 		files->tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
 		if (!files->tree)
 			return false;
-		const struct overlay_upload upload = {&files->plan->upload_id, files->tree->size,
-						      unpack_tree};
+		const struct overlay_upload upload = {
+			.id = &files->plan->upload_id,
+			.size = files->tree->size,
+			.unpack = unpack_tree,
+			.has_content = files->plan->rereads ? has_tree_content : NULL};
 		const bool ok = files->image->overlays_upload
 					? upload_overlay_create(files->image, &upload)
 					: unpack_tree();

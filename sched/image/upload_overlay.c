@@ -4,16 +4,19 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sodium.h>
+#include <stdio.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
 #include "sched/image/container.h"
 #include "sched/image/files.h"
+#include "sched/image/fingerprint.h"
 #include "sched/image/id_range.h"
 #include "sched/image/joins.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
 #define ENTRY        "entry"    /* in the scratch directory */
@@ -45,9 +48,7 @@ static bool has_overlays(void)
 
 static void make_room(uint64_t size)
 {
-	struct statvfs disk;
-
-	if (fstatvfs(cache.fd, &disk) == 0 && disk.f_bavail * disk.f_frsize < size)
+	if (!disk_has_room(cache.fd, size))
 		(void)cache_trim(&cache, 0);
 }
 
@@ -60,30 +61,67 @@ static bool add_entry(const struct scratch *scratch, const char *key,
 		return false;
 	if (!upload->unpack())
 		return false;
-	entry_fd = cache_add(&cache, scratch, ENTRY, key, upload->size);
+	AUTO_FD unpacked = directory_open(scratch->fd, ENTRY);
+
+	if (fingerprint_store(unpacked))
+		entry_fd = cache_add(&cache, scratch, ENTRY, key, upload->size);
 	if (entry_fd < 0)
 		return report_errno("add the upload to the cache", "");
 	(void)cache_trim(&cache, cache.quota);
 	return true;
 }
 
+/* May change the current directory. */
+static bool entry_is_intact(const struct overlay_upload *upload)
+{
+	if (entry_fd < 0 || !fingerprint_matches(entry_fd))
+		return false;
+	return !upload->has_content ||
+	       (chdir(fd_path(entry_fd, IMAGE_ROOT).s) == 0 && upload->has_content());
+}
+
+/* Running jobs may use the entry, so it gets a key that nobody asks for, and is the next to go. */
+static bool discard_entry(const char *key)
+{
+	const struct timespec oldest[2] = {{0}};
+	uint8_t random[16];
+
+	report("warning: the worker's unpacked copy of the upload has changed, or is from an older "
+	       "version; unpacking it again");
+	randombytes_buf(random, sizeof(random));
+	if (renameat(cache.fd, key, cache.fd, cache_key(bytes_of(random, sizeof(random))).s) != 0)
+		return report_errno("replace the upload in the cache", "");
+	(void)futimens(entry_fd, oldest);
+	close(entry_fd);
+	entry_fd = -1;
+	return true;
+}
+
 /* Of the jobs that start together, one unpacks and the others wait. */
-static bool use_entry(const char *key, const struct overlay_upload *upload)
+static bool renew_entry(const char *key, const struct overlay_upload *upload)
 {
 	struct scratch scratch;
 
-	if (entry_fd >= 0)
-		return true;
+	fd_close(entry_fd);
+	entry_fd = -1;
 	if (!scratch_open(&cache, key, true, &scratch))
 		return report_errno("create a directory in the cache", "");
-	AUTO_FD job_directory = directory_open(AT_FDCWD, ".");
-
 	entry_fd = cache_use(&cache, key);
-	const bool is_cached = entry_fd >= 0 || add_entry(&scratch, key, upload);
+	bool ok = entry_fd < 0 || entry_is_intact(upload) || discard_entry(key);
+
+	if (ok && entry_fd < 0)
+		ok = add_entry(&scratch, key, upload);
+	scratch_remove(&cache, &scratch);
+	return ok;
+}
+
+static bool use_entry(const char *key, const struct overlay_upload *upload)
+{
+	AUTO_FD job_directory = directory_open(AT_FDCWD, ".");
+	const bool is_cached = entry_is_intact(upload) || renew_entry(key, upload);
 	const bool is_back =
 		fchdir(job_directory) == 0 || report_errno("enter the job's directory", "");
 
-	scratch_remove(&cache, &scratch);
 	return is_cached && is_back;
 }
 

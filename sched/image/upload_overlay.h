@@ -7,8 +7,9 @@
 
 struct overlay_upload {
 	const struct blob_id *id;
-	uint64_t size;        /* when unpacked */
-	bool (*unpack)(void); /* into the current directory */
+	uint64_t size;             /* when unpacked */
+	bool (*unpack)(void);      /* into the current directory */
+	bool (*has_content)(void); /* optional: reads a cached copy there */
 };
 
 /* Fill the current directory, which is empty. Without overlays the job gets a copy. This process must

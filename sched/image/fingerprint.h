@@ -1,0 +1,10 @@
+/* Notices changes to the files of a cache entry, without reading them. Whatever writes, removes or adds
+ * a file through the kernel sets a ctime, which no program can set back. */
+#pragma once
+
+#include <stdbool.h>
+
+/* Record the present state of the entry's IMAGE_ROOT. Sets errno on failure. */
+bool fingerprint_store(int entry_fd);
+/* False also for an entry without a record, from a version before 0.5.0. */
+bool fingerprint_matches(int entry_fd);
