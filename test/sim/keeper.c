@@ -12,6 +12,7 @@
 #include "test/sim/checkpoints.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/results.h"
+#include "test/sim/retention_client.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
@@ -149,6 +150,8 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 	uploads_check_spawn(s, h, how->files);
 	if (s->file_checks) {
 		file_checks_spawn(s, h, c->attempt, how->files);
+	} else if (s->checks_retention) {
+		retention_spawn(s, h, c->attempt, how->files);
 	} else {
 		results_spawn(s, h, c->attempt, how->files);
 		checkpoints_spawn(s, h, c->attempt, how->files);

@@ -9,6 +9,7 @@
  * sim --replace N       every machine is replaced N times under load: no job lost, no manual step
  * sim --uploads         the input of jobs, with crashes, lost copies and a small quota
  * sim --results         copies of result files and their dependents, with lost nodes
+ * sim --retention       how long results are kept, compared with a model of the rule
  * sim --checkpoints     checkpoints, and the results of drained workers, with crashes
  * sim --cuts            every single cut link among three schedulers and two workers, and blocked UDP
  * sim --clocks          wall clocks that step by hours and are corrected
@@ -34,6 +35,7 @@
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
 #include "test/sim/results.h"
+#include "test/sim/retention.h"
 #include "test/sim/rights.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
@@ -44,6 +46,7 @@ struct wish {
 	bool keys;
 	bool uploads;
 	bool results;
+	bool retention;
 	bool checkpoints;
 	bool cuts;
 	bool clocks;
@@ -310,7 +313,7 @@ static int calendars(const struct wish *w, uint32_t entries)
 static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
-	    w->results || w->checkpoints || w->clocks || w->refusals) {
+	    w->results || w->retention || w->checkpoints || w->clocks || w->refusals) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -362,6 +365,8 @@ int main(int argc, char **argv)
 			w.uploads = true;
 		else if (!strcmp(word, "--results"))
 			w.results = true;
+		else if (!strcmp(word, "--retention"))
+			w.retention = true;
 		else if (!strcmp(word, "--checkpoints"))
 			w.checkpoints = true;
 		else if (!strcmp(word, "--cuts"))
@@ -441,6 +446,8 @@ int main(int argc, char **argv)
 		return each_seed(&w, uploads_run);
 	if (w.results)
 		return each_seed(&w, results_run);
+	if (w.retention)
+		return !retention_run(w.seed, w.seeds, w.store, w.loud);
 	if (w.checkpoints)
 		return each_seed(&w, checkpoints_run);
 	if (rounds)

@@ -199,6 +199,7 @@ struct sim {
 	struct mix *mix;                   /* NULL without --mix */
 	struct file_clients *file_clients; /* likewise */
 	struct file_checks *file_checks;   /* likewise */
+	bool checks_retention;             /* --retention */
 	struct sim_database *database;     /* NULL with the embedded store */
 	struct reign *reign;               /* [REIGNS], by term */
 

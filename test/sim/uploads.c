@@ -29,6 +29,7 @@
 static struct {
 	struct buffer arguments, body;
 	uint64_t request_id;
+	uint32_t uid;
 	int code;
 } client;
 
@@ -54,7 +55,7 @@ static int call(struct sim *s, const struct host *to, enum rpc_method method, en
 	const struct rpc_request request = {.method = (uint8_t)method,
 					    .node = to->identity.id,
 					    .typed_cells = true,
-					    .uid = USER_UID,
+					    .uid = client.uid,
 					    .arguments = buffer_bytes(&client.arguments)};
 	struct host *from = &s->host[HOSTS - 1];
 
@@ -80,8 +81,14 @@ static int call(struct sim *s, const struct host *to, enum rpc_method method, en
 void uploads_client_open(struct sim *s)
 {
 	s->host[HOSTS - 1].node->links->config.deliver = observe;
+	client.uid = USER_UID;
 	buffer_init(&client.arguments, FRAME_MAX);
 	buffer_init(&client.body, FRAME_MAX);
+}
+
+void uploads_client_set_uid(uint32_t uid)
+{
+	client.uid = uid;
 }
 
 void uploads_client_close(void)

@@ -12,6 +12,7 @@ void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_fil
 
 /* A user on the last of six hosts, which must stay up. A call returns -1 if there is no response. */
 void uploads_client_open(struct sim *s);
+void uploads_client_set_uid(uint32_t uid);
 void uploads_client_close(void);
 int uploads_client_call(struct sim *s, const struct host *to, enum rpc_method method,
 			struct bytes arguments, struct bytes *body);

@@ -1,0 +1,289 @@
+#include "test/sim/retention_client.h"
+
+#include <inttypes.h>
+
+#include "core/base/must.h"
+#include "sched/api/column_reader.h"
+#include "sched/api/job_columns.h"
+#include "sched/api/jobs.h"
+#include "sched/api/results_reader.h"
+#include "sched/api/workers.h"
+#include "sched/proto/job_inputs.h"
+#include "sched/proto/spool_path.h"
+#include "test/sim/result_files.h"
+#include "test/sim/uploads.h"
+
+/* Longer than a failover or a restart. */
+#define PATIENCE_US (60 * SECOND_US)
+#define NO_RESPONSE (-1)
+
+static struct buffer arguments;
+
+/* --- Files --- */
+
+/* Half of the archives have two blocks, so that a download can stop in the middle. */
+static uint64_t draw_size(struct id job)
+{
+	const uint64_t hash = id_hash(job);
+
+	return (hash % 2 ? RESULTS_BLOCK_SIZE : 0) + 4096 + hash / 2 % 32768;
+}
+
+/* Valid until the next call. */
+static struct bytes archive_of(struct attempt attempt)
+{
+	static struct attempt latest;
+	static struct bytes archive;
+	struct rng rng;
+
+	if (archive.len > 0 && attempt_equal(attempt, latest))
+		return archive;
+	rng_init(&rng, id_hash(attempt.job) + attempt.number);
+	archive = result_file_of_size(&rng, draw_size(attempt.job));
+	latest = attempt;
+	return archive;
+}
+
+uint64_t retention_archive_size(struct id job)
+{
+	return draw_size(job);
+}
+
+static bool is_bundle_intact(struct bytes bundle, uint32_t expected_count)
+{
+	struct input_entry entry;
+
+	for (uint32_t i = 0; i < expected_count; i++) {
+		if (bundle.len < INPUT_ENTRY_SIZE || input_entry_decode(bundle.data, &entry) != OK)
+			return false;
+		const struct bytes archive = archive_of(entry.attempt);
+		const size_t size = INPUT_ENTRY_SIZE + archive.len;
+
+		if (bundle.len < size ||
+		    !bytes_equal(bytes_of(bundle.data + INPUT_ENTRY_SIZE, archive.len), archive))
+			return false;
+		bundle = bytes_of(bundle.data + size, bundle.len - size);
+	}
+	return bundle.len == 0;
+}
+
+static void check_input(struct sim *s, struct host *h, struct job_inputs inputs)
+{
+	const struct disk_reader disk = disk_of(h);
+	AUTO_BUFFER bundle = BUFFER_INIT(inputs.bundle.size);
+	struct job_input input;
+	struct job producer;
+
+	must(job_inputs_next(&inputs.text, &input));
+	if (!truth_job(s, job_input_id(&input), &producer) ||
+	    disk.read(disk.self, blob_id_path(&inputs.bundle).s, &bundle) != OK ||
+	    !is_bundle_intact(buffer_bytes(&bundle),
+			      job_is_array(&producer) ? job_array_count(&producer.spec.array) : 1))
+		sim_break(s, "a dependent starts with the results of its input", "job %s",
+			  input.job);
+}
+
+void retention_spawn(struct sim *s, struct host *h, struct attempt attempt,
+		     struct bytes encoded_files)
+{
+	struct job_files files;
+	struct unpack u;
+
+	if (encoded_files.len == 0)
+		return;
+	unpack_init(&u, encoded_files);
+	job_files_decode(&u, &files);
+	if (files.inputs.text.len > 0)
+		check_input(s, h, files.inputs);
+	if (files.download.len > 0)
+		files_put(h->files, spool_path(attempt, RESULTS_FILE).s, archive_of(attempt));
+}
+
+/* --- Requests --- */
+
+void retention_client_open(struct sim *s)
+{
+	uploads_client_open(s);
+	buffer_init(&arguments, FRAME_MAX);
+}
+
+void retention_client_close(void)
+{
+	buffer_fini(&arguments);
+	uploads_client_close();
+}
+
+/* Send `arguments` to `node`, or to the director if that is id_none. */
+static int call(struct sim *s, uint32_t uid, struct id node, enum rpc_method method,
+		struct bytes *body)
+{
+	const uint64_t deadline_us = s->now_us + PATIENCE_US;
+	int code = NO_RESPONSE;
+
+	uploads_client_set_uid(uid);
+	while (s->now_us < deadline_us && !s->broken) {
+		const struct host *to = id_is_none(node) ? check_director(s) : host_of_id(s, node);
+
+		if (!to && !id_is_none(node))
+			break; /* the machine was replaced */
+		if (to)
+			code = uploads_client_call(s, to, method, buffer_bytes(&arguments), body);
+		if (code != NO_RESPONSE && code != EXIT_NO_DIRECTOR && code != EXIT_UNAVAILABLE)
+			break;
+		(void)sim_run(s, s->now_us + SECOND_US / 4);
+	}
+	if (code == NO_RESPONSE && id_is_none(node))
+		sim_break(s, "the director answers", "method %d", method);
+	buffer_clear(&arguments);
+	return code;
+}
+
+static bool ask_director(struct sim *s, uint32_t uid, enum rpc_method method, struct bytes *body)
+{
+	return call(s, uid, id_none, method, body) == EXIT_OK;
+}
+
+struct id retention_client_submit(struct sim *s, uint32_t uid, struct job_spec spec)
+{
+	struct submit_request request = {.spec = spec};
+	struct submit_response response;
+	struct bytes body;
+
+	snprintf(request.key, sizeof(request.key), "at %" PRIu64, s->now_us);
+	must_ok(submit_request_encode(&request, &arguments));
+	if (!ask_director(s, uid, RPC_SUBMIT, &body))
+		return id_none;
+	must_ok(submit_response_decode(body, &response));
+	return response.job;
+}
+
+bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job)
+{
+	struct bytes body;
+
+	must_ok(job_request_encode(id_text(job).s, &arguments));
+	return ask_director(s, uid, RPC_JOB_CANCEL, &body);
+}
+
+static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method method,
+		    uint64_t receipt)
+{
+	struct results_release_request request = {.receipt = receipt};
+	struct bytes body;
+
+	id_format(job, request.prefix);
+	must_ok(results_release_request_encode(&request, &arguments));
+	return ask_director(s, uid, method, &body);
+}
+
+bool retention_client_delete(struct sim *s, uint32_t uid, struct id job)
+{
+	return release(s, uid, job, RPC_RESULTS_DELETE, 0);
+}
+
+bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
+				 bool force)
+{
+	struct worker_admin_request request = {0};
+	struct bytes body;
+
+	(void)force;
+	must(worker_action_parse(action, &request.action));
+	id_format(worker->identity.id, request.node);
+	must_ok(worker_admin_request_encode(&request, &arguments));
+	return ask_director(s, ADMIN_UID, RPC_WORKER_ADMIN, &body);
+}
+
+bool retention_client_is_replicated(struct sim *s, struct id job)
+{
+	struct table table;
+	struct bytes body;
+
+	must_ok(job_request_encode(id_text(job).s, &arguments));
+	if (!ask_director(s, ADMIN_UID, RPC_JOB, &body))
+		return false;
+	must_ok(table_decode(body, &table));
+	const bool is_replicated =
+		bytes_equal(column_read(&table, 0, &job_columns[JOB_COLUMN_REPLICATION]).text,
+			    BYTES("replicated"));
+
+	table_fini(&table);
+	return is_replicated;
+}
+
+/* --- Downloads --- */
+
+static bool is_partial(enum download_kind kind)
+{
+	return kind == DOWNLOAD_PARTIAL || kind == DOWNLOAD_OLD_PARTIAL;
+}
+
+static enum download_result read_blocks(struct sim *s, uint32_t uid, struct results_reader *reader,
+					bool stops_early)
+{
+	struct bytes body, entries;
+
+	while (!results_reader_is_done(reader)) {
+		if (stops_early && reader->offset > 0)
+			return DOWNLOAD_INTERRUPTED;
+		results_reader_encode(reader, &arguments);
+		if (call(s, uid, reader->source.worker, RPC_OUTPUT, &body) != EXIT_OK) {
+			if (results_reader_switch_to_copy(reader))
+				continue;
+			return DOWNLOAD_NO_FILES;
+		}
+		if (results_reader_take(reader, body, &entries) != OK)
+			return DOWNLOAD_NO_FILES;
+		const struct bytes saved = archive_of(reader->source.attempt);
+		const size_t offset = reader->offset - entries.len;
+
+		if (offset + entries.len > saved.len ||
+		    !bytes_equal(entries, bytes_of(saved.data + offset, entries.len)))
+			sim_break(s, "downloaded results are those that were saved", "job %s",
+				  id_text(reader->source.attempt.job).s);
+	}
+	return DOWNLOAD_COMPLETE;
+}
+
+static enum download_result read_archive(struct sim *s, uint32_t uid,
+					 const struct result_source *source, bool stops_early)
+{
+	struct results_reader reader;
+
+	results_reader_init(&reader, source, false);
+	const enum download_result result = read_blocks(s, uid, &reader, stops_early);
+
+	results_reader_fini(&reader);
+	return result;
+}
+
+enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
+					       uint32_t archive_count, enum download_kind kind)
+{
+	const bool is_old = kind == DOWNLOAD_OLD_COMPLETE || kind == DOWNLOAD_OLD_PARTIAL;
+	struct results_request request = {.confirms = !is_old};
+	struct results_page page;
+	struct bytes body;
+
+	id_format(job, request.prefix);
+	must_ok(results_request_encode(&request, &arguments));
+	if (!ask_director(s, uid, RPC_JOB_RESULTS, &body))
+		return DOWNLOAD_NO_JOB;
+	must_ok(results_page_decode(body, &page));
+	if (page.count != archive_count)
+		return DOWNLOAD_NO_FILES;
+	/* Each element is a job, so one that a released client has read whole is confirmed. */
+	if (kind == DOWNLOAD_OLD_PARTIAL && archive_count > 1 &&
+	    draw_size(page.sources[0].attempt.job) < RESULTS_BLOCK_SIZE)
+		return DOWNLOAD_INTERRUPTED;
+	for (uint32_t i = 0; i < page.count; i++) {
+		const enum download_result result =
+			read_archive(s, uid, &page.sources[i], is_partial(kind));
+
+		if (result != DOWNLOAD_COMPLETE)
+			return result;
+	}
+	if (kind == DOWNLOAD_CONFIRMED && page.receipt != 0)
+		(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
+	return DOWNLOAD_COMPLETE;
+}

@@ -1,0 +1,44 @@
+/* The requests of the users in --retention, and the files that their jobs save and receive. Requests
+ * are repeated until a node answers them. */
+#pragma once
+
+#include "test/sim/sim.h"
+
+#define SECOND_US UINT64_C(1000000)
+#define ADMIN_UID 0u
+
+enum download_kind {
+	DOWNLOAD_CONFIRMED,    /* writes everything, and confirms that */
+	DOWNLOAD_FAILED,       /* reads everything, but cannot write it */
+	DOWNLOAD_PARTIAL,      /* reads one block */
+	DOWNLOAD_OLD_COMPLETE, /* a released client, which knows no confirmation */
+	DOWNLOAD_OLD_PARTIAL,
+};
+
+enum download_result {
+	DOWNLOAD_COMPLETE,
+	DOWNLOAD_INTERRUPTED, /* as its kind asks */
+	DOWNLOAD_NO_JOB,
+	DOWNLOAD_NO_FILES,
+};
+
+void retention_client_open(struct sim *s);
+void retention_client_close(void);
+
+/* Returns id_none if the job is refused. */
+struct id retention_client_submit(struct sim *s, uint32_t uid, struct job_spec spec);
+/* These return whether the director agreed. */
+bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job);
+bool retention_client_delete(struct sim *s, uint32_t uid, struct id job);
+bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
+				 bool force);
+bool retention_client_is_replicated(struct sim *s, struct id job);
+/* Compares every byte with what the job saved, which is `archive_count` archives. */
+enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
+					       uint32_t archive_count, enum download_kind kind);
+
+/* The size of what an attempt of this job or element saves. */
+uint64_t retention_archive_size(struct id job);
+/* A process starts: check its inputs, and save its results. */
+void retention_spawn(struct sim *s, struct host *h, struct attempt attempt,
+		     struct bytes encoded_files);

@@ -1,0 +1,38 @@
+/* The rule for keeping result files, as a model that shares no code with witan:
+ *
+ *     A job's result files, and with them its record, stay for output_keep_s after it ends, and
+ *     while a dependent needs them. They can go sooner only once their owner has confirmed a
+ *     complete copy, or deletes them.
+ *
+ * Jobs are numbered from 0 in the order of submission, and times are in seconds. What cannot shorten
+ * the time has no function here: other jobs, quotas, drains, unforced removals, restarts and failovers.
+ * test/lab/combination/retention.py calls these functions too. */
+#pragma once
+
+#include <stdbool.h>
+
+#define MODEL_JOBS_MAX 4096
+#define MODEL_NO_INPUT (-1)
+
+enum model_verdict {
+	MODEL_NOT_ENDED,
+	MODEL_ALIVE,   /* they can be fetched */
+	MODEL_COPIED,  /* they use no quota, but can be fetched as long as the job is listed */
+	MODEL_UNKNOWN, /* nothing is promised, but they may use quota */
+	MODEL_FREED,   /* they use no quota */
+};
+
+enum model_outcome { MODEL_SUCCEEDED, MODEL_FAILED, MODEL_CANCELLED };
+
+/* Forget all jobs. */
+void model_reset(double output_keep_s);
+/* Returns the job's number. */
+int model_submit(int owner, bool replicate, int input, bool takes_all_files);
+void model_end(int job, enum model_outcome outcome, double now);
+/* Complete means written and synced without a loss, or sent whole to a released client. */
+void model_download(int job, int user, bool is_complete);
+void model_delete(int job);
+/* The only disk that held the job's results is gone. */
+void model_lose(int job);
+bool model_is_needed(int job);
+enum model_verdict model_verdict(int job, double now);
