@@ -94,8 +94,8 @@ static int request_removal(struct client *c, struct worker_admin_request request
 	for (int tries = 1; repeats; tries++) {
 		const int64_t started_ms = monotonic_ms();
 
-		if (id_is_none(node))
-			node = node_results_warn_removal(c, &request);
+		if (id_is_none(node) && node_results_check_removal(c, &request, &node) != EXIT_OK)
+			return client_fail(c, EXIT_ERROR, "the node was not removed");
 		if (!id_is_none(node))
 			snprintf(request.node, sizeof(request.node), "%s", id_text(node).s);
 		code = call_worker_admin(c, &request, response);
@@ -124,7 +124,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND)
 		return fail(code,
 			    "%s\nFor a dead member-only node that only other nodes list, give its "
-			    "whole id as member:ID.",
+			    "whole id as member:ID, with --force.",
 			    c->error);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
@@ -134,14 +134,16 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 		     "If it is not powered off, two attempts of them run at once.",
 		     request->node);
 	if (response.removal_is_pending)
-		fail(EXIT_OK,
-		     "warning: the removal of %s is pending, because there is no quorum. The last "
-		     "director has recorded that all stopped schedulers give up their votes.\n"
-		     "To migrate, stop it and run `witan store migrate` there; do not start the "
-		     "others with `store = embedded`, because they can still elect a director.\n"
-		     "Otherwise nothing is scheduled until a majority runs again. Then repeat this "
-		     "command.",
-		     request->node);
+		return fail(
+			request->force ? EXIT_OK : EXIT_NO_DIRECTOR,
+			"%sthe removal of %s is pending, because there is no quorum. The last "
+			"director has recorded that all stopped schedulers give up their votes.\n"
+			"To migrate, stop it and run `witan store migrate` there; do not start the "
+			"others with `store = embedded`, because they can still elect a director.\n"
+			"Otherwise nothing is scheduled until a majority runs again. Then repeat "
+			"this "
+			"command.",
+			request->force ? "warning: " : "", request->node);
 	return EXIT_OK;
 }
 
@@ -161,8 +163,12 @@ static int run_worker_action(struct command_context *ctx)
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
 	option_copy(line, "--reason", request.reason, sizeof(request.reason));
 	request.powered_off = option_is_set(line, "--powered-off");
-	if (action == WORKER_ACTION_REMOVE)
+	const bool force = option_is_set(line, "--force");
+
+	if (action == WORKER_ACTION_REMOVE) {
+		request.force = force;
 		return remove_node(ctx->client, &request);
+	}
 	const uint64_t deadline_us =
 		request.has_deadline ? clock_now_us() + request.deadline_ms * 1000 : UINT64_MAX;
 
@@ -178,7 +184,7 @@ static int run_worker_action(struct command_context *ctx)
 		code = wait_until_drained(ctx->client, &request, &worker);
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
 		if (option_is_set(line, "--wait"))
-			node_results_wait(ctx->client, request.node, deadline_us);
+			return node_results_wait(ctx->client, request.node, deadline_us, force);
 		node_results_warn(ctx->client, request.node);
 	}
 	return code;
@@ -196,21 +202,36 @@ static void wait_for_exit(struct client *c)
 		(void)client_receive(c, REQUEST_TIMEOUT_MS, &request_id, &response);
 }
 
+static const char *describe_consequence(enum rpc_method method, bool force)
+{
+	if (method == RPC_STOP)
+		return "They stay in its data directory, and can be fetched when it runs again. If "
+		       "it will not,\nstart it once more and run `witan node leave`.";
+	if (force)
+		return "The node first tries to move them to the schedulers; --wait and its log "
+		       "name "
+		       "those that it could not move.";
+	return "The node first moves them to the schedulers, and stays if it cannot.";
+}
+
 /* If `warning` is not NULL, the user has to confirm it. */
 static int shut_down(struct command_context *ctx, enum rpc_method method, const char *warning)
 {
 	struct client *c = ctx->client;
 	struct stop_request request = {.hand_over = option_is_set(ctx->line, "--hand-over"),
-				       .has_deadline = option_is_set(ctx->line, "--deadline")};
-	struct stop_response response;
+				       .has_deadline = option_is_set(ctx->line, "--deadline"),
+				       .force = option_is_set(ctx->line, "--force")};
+	const bool waits = option_is_set(ctx->line, "--wait");
+	struct stop_response response = {0};
 	struct bytes body = {0};
 	int code = options_apply(ctx->line, &request.deadline_ms);
 
-	if (code == EXIT_OK && method == RPC_LEAVE) {
+	if (code == EXIT_OK && method != RPC_ABORT) {
 		struct client probe;
 
 		if (client_open(&probe, ctx->config) == EXIT_OK)
-			node_results_warn_local(&probe);
+			node_results_warn_local(&probe,
+						describe_consequence(method, request.force));
 		client_close(&probe);
 	}
 	if (code == EXIT_OK && warning && !option_is_set(ctx->line, "--yes"))
@@ -220,6 +241,7 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	if (code != EXIT_OK)
 		return code;
 
+	const struct id node = method == RPC_LEAVE ? node_results_local_id(c) : id_none;
 	const struct bytes arguments = ARGUMENTS(stop_request_encode, &request);
 	code = client_call(c, method, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
 	if (method == RPC_ABORT && c->fd < 0)
@@ -227,11 +249,16 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 
-	if (option_is_set(ctx->line, "--wait") && method == RPC_LEAVE)
-		node_results_follow_leave(c);
-	if (option_is_set(ctx->line, "--wait"))
+	const bool has_jobs =
+		stop_response_decode(body, &response) == OK && response.running_jobs > 0;
+
+	if (method == RPC_LEAVE && (waits || (!has_jobs && !request.force)))
+		code = node_results_follow_leave(c, node, request.force);
+	if (code != EXIT_OK)
+		return code;
+	if (waits)
 		wait_for_exit(c);
-	else if (stop_response_decode(body, &response) == OK && response.running_jobs > 0)
+	else if (has_jobs)
 		printf("the node stops after its last job: %" PRIu64 " running\n",
 		       response.running_jobs);
 	return EXIT_OK;
@@ -278,17 +305,26 @@ static const struct command_option reason_options[] = {
 static const struct command_option drain_options[] = {
 	{.name = "--wait",
 	 .help = "Wait until the worker has no jobs left, and has moved its results"},
+	{.name = "--force", .help = "With --wait, succeed even if results are left on the worker"},
 	{0},
 };
 
 static const struct command_option remove_options[] = {
 	{.name = "--powered-off",
 	 .help = "Give up a worker's jobs at once; if it still runs them, they run twice"},
+	{.name = "--force",
+	 .help = "Give up the results that only this node has, and accept a removal that cannot be "
+		 "confirmed"},
 	{0},
 };
 
 static const struct command_option shutdown_options[] = {
 	{.name = "--wait", .help = "Wait until the node has exited"},
+	{0},
+};
+
+static const struct command_option leave_options[] = {
+	{.name = "--force", .help = "Leave even if this node has the only copy of results"},
 	{0},
 };
 
@@ -322,7 +358,7 @@ static const struct command subcommands[] = {
 			"The worker gets no new jobs. Running jobs continue until they end "
 			"or the deadline passes. "
 			"`witan node enable` ends the drain. Unfetched result files move to the "
-			"schedulers; a warning names those that have not.",
+			"schedulers; --wait fails and names those that have not.",
 		.arguments = {WORKER_ARGUMENT},
 		.options = {deadline_options, reason_options, drain_options},
 		.examples = {"witan node drain w1 --deadline 10m --wait"},
@@ -352,18 +388,21 @@ static const struct command subcommands[] = {
 	{
 		.name = "remove",
 		.summary = "Forget a node that will not return",
-		.description = "A member-only node must be dead or have left. If the node is a "
-			       "voter, its vote moves at once. "
-			       "Refused while it is connected or the lease of its jobs has "
-			       "not expired. If it does return with jobs still running, decide "
-			       "about them with `witan node restore` or `witan node discard`.",
+		.description =
+			"A member-only node must be dead or have left. If the node is a "
+			"voter, its vote moves at once. "
+			"Refused while it is connected, has the only copy of a result, or the "
+			"lease of its jobs has not expired. If it does return with jobs still "
+			"running, decide "
+			"about them with `witan node restore` or `witan node discard`.",
 		.arguments = {{.name = "NODE",
 			       .help = "Node name or id prefix; see `witan members`",
 			       .kind = VALUE_WORKER,
 			       .max_len = NAME_MAX_LEN}},
 		.options = {remove_options},
-		.examples = {"witan node remove w1", "witan node remove w1 --powered-off",
-			     "witan node remove member:0b3c5f7e-2a41-8d06-9c1f-5e8a7d4b6c20"},
+		.examples =
+			{"witan node remove w1", "witan node remove w1 --powered-off",
+			 "witan node remove member:0b3c5f7e-2a41-8d06-9c1f-5e8a7d4b6c20 --force"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
 	},
@@ -371,9 +410,9 @@ static const struct command subcommands[] = {
 		.name = "results",
 		.summary = "List the jobs whose result files wait on a worker",
 		.description =
-			"Prints the id of each job whose files nobody has fetched, oldest "
-			"first. The worker has the only copy. It keeps them for "
-			"output_keep_s, and refuses new results that do not fit in spool_max.",
+			"Prints the id of each job whose files its owner has not confirmed or "
+			"deleted, oldest first. The worker has the only copy, and they count "
+			"towards its quota.",
 		.arguments = {WORKER_ARGUMENT},
 		.options = {results_options},
 		.examples = {"witan node results w1"},
@@ -430,8 +469,9 @@ static const struct command subcommands[] = {
 		.summary = "Remove the local node from the cluster permanently",
 		.description = "The node moves its unfetched result files to the schedulers, gives "
 			       "up the director role and its vote, is removed from "
-			       "the worker list, and stops. Asks for confirmation.",
-		.options = {deadline_options, shutdown_options, yes_options},
+			       "the worker list, and stops. It stays if it has the only copy of a "
+			       "result. Asks for confirmation.",
+		.options = {deadline_options, shutdown_options, leave_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},
 		.scope = SCOPE_LOCAL,
 		.run = run_leave,

@@ -18,9 +18,19 @@
 #define NAMED_JOBS_MAX     10u /* in a warning */
 #define POLL_MS            100
 /* For a node to learn that it is draining. An older one never moves results. */
-#define MOVE_START_US UINT64_C(1000000)
-/* Even past the deadline: results that the last jobs saved usually move in this time. */
-#define MOVE_WAIT_MIN_US UINT64_C(3000000)
+#define MOVE_START_US (2 * MOVE_REMINDER_US)
+/* With --force, past the deadline: results that the last jobs saved usually move in this time. */
+#define FORCED_WAIT_US UINT64_C(3000000)
+
+#define REMEDIES                                                                                   \
+	"Remove the cause, or have their owners fetch them or run `witan job delete-results`;\n"   \
+	"an input stays until its dependents have ended. Then repeat this command"
+#define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
+#define LEAVE_ADVICE                                                                               \
+	REMEDIES ".\nThe node stays, and takes jobs again. --force gives the results up."
+#define DOWN_ADVICE "The worker does not answer. Start it and repeat this command, or add --force."
+
+static const struct held_results_request list_only = {0};
 
 /* The result borrows from the client until its next request. */
 static int call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
@@ -43,93 +53,134 @@ static int call_director(struct client *c, const char *node, struct held_results
 		    ARGUMENTS(worker_admin_request_encode, &request), out);
 }
 
-static int call_node(struct client *c, struct id node, bool release, struct held_results *out)
+static int call_node(struct client *c, struct id node, struct held_results_request request,
+		     struct held_results *out)
 {
-	return call(c, RPC_NODE_RESULTS, node, ARGUMENTS(held_results_request_encode, release),
+	return call(c, RPC_NODE_RESULTS, node, ARGUMENTS(held_results_request_encode, &request),
 		    out);
 }
 
-static void print_warning(const struct held_results *results, bool from_node)
+static void print_jobs(const struct held_results *results)
 {
 	const size_t count = held_results_count(results);
-	const char *name = results->name;
 
-	if (count > 0 && from_node)
-		fail(EXIT_OK, "warning: %s holds the only copy of %zu unfetched job result(s), %s",
-		     name, count, resources_memory_text(results->bytes).s);
-	else if (count > 0)
-		fail(EXIT_OK,
-		     "warning: %zu job result(s) were saved on %s; any that were not fetched exist "
-		     "only there",
-		     count, name);
-	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++) {
-		const bool has_reason = i < results->move_states.len;
-
+	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
 		fprintf(stderr, "  witan job fetch %s%s%s\n",
-			id_text(held_results_job(results, i)).s, has_reason ? "  # " : "",
-			has_reason ? move_state_reason(results->move_states.data[i]) : "");
-	}
+			id_text(held_results_job(results, i)).s, results->is_moving ? "  # " : "",
+			results->is_moving ? move_state_reason(held_results_state(results, i))
+					   : "");
 	if (count > NAMED_JOBS_MAX)
-		fprintf(stderr, "  and %zu more%s\n", count - NAMED_JOBS_MAX,
-			from_node ? "; see `witan node results` while it runs" : "");
-	if (results->move_states.len > 0)
-		fputs("  inputs and --replicate results stay until copied\n", stderr);
-	if (results->running > 0 && !results->is_moving)
-		fail(EXIT_OK, "warning: %u running job(s) will save result files only on %s",
-		     results->running, name);
+		fprintf(stderr, "  and %zu more; see `witan node results` while it runs\n",
+			count - NAMED_JOBS_MAX);
 }
 
-void node_results_warn(struct client *c, const char *node)
+/* Returns EXIT_ERROR if there are any, unless `advice` is NULL: then it is only a warning. */
+static int report_results(const struct held_results *results, const char *advice)
 {
-	struct held_results results;
+	const size_t count = held_results_count(results);
+	const int code = advice ? EXIT_ERROR : EXIT_OK;
 
-	if (call_director(c, node, &results) != EXIT_OK)
-		return;
-	if (call_node(c, results.worker, false, &results) == EXIT_OK)
-		print_warning(&results, true);
-	else if (c->fd >= 0 && call_director(c, node, &results) == EXIT_OK)
-		print_warning(&results, false);
+	if (count == 0)
+		return EXIT_OK;
+	fail(code, "%s%s holds the only copy of %zu unfetched job result(s)%s%s",
+	     advice ? "" : "warning: ", results->name, count, results->bytes ? ", " : "",
+	     results->bytes ? resources_memory_text(results->bytes).s : "");
+	print_jobs(results);
+	if (advice)
+		fprintf(stderr, "%s\n", advice);
+	return code;
 }
 
-struct id node_results_warn_removal(struct client *c, const struct worker_admin_request *removal)
+/* An older director cannot tell which results were fetched. */
+static int report_recorded(const struct held_results *results, const char *advice)
+{
+	const size_t count = held_results_count(results);
+	const int code = advice ? EXIT_ERROR : EXIT_OK;
+
+	if (results->is_moving || count == 0)
+		return report_results(results, advice);
+	fail(code,
+	     "%s%zu job result(s) were saved on %s; any that were not fetched exist only there%s",
+	     advice ? "" : "warning: ", count, results->name,
+	     advice ? ". Add --force to go on anyway" : "");
+	print_jobs(results);
+	return code;
+}
+
+int node_results_check_removal(struct client *c, const struct worker_admin_request *removal,
+			       struct id *node)
 {
 	const struct bytes arguments = ARGUMENTS(worker_admin_request_encode, removal);
 	struct held_results results;
 
 	if (call(c, RPC_WORKER_RESULTS, id_none, arguments, &results) != EXIT_OK)
-		return id_none;
-	print_warning(&results, false);
-	return results.worker;
+		return EXIT_OK;
+	*node = results.worker;
+	if (removal->force)
+		return report_recorded(&results, NULL);
+	/* A newer director refuses the removal itself. */
+	return results.is_moving ? EXIT_OK : report_recorded(&results, "");
 }
 
-void node_results_wait(struct client *c, const char *node, uint64_t deadline_us)
+/* Poll until no move is under way, or until `end_us`. `results` has the last answer. */
+static int wait_for_moves(struct client *c, struct id worker, uint64_t end_us,
+			  struct held_results *results)
 {
-	struct held_results results;
+	struct held_results_request request = {.retry = end_us > 0};
 	uint64_t moving_us = clock_now_us();
 
-	if (call_director(c, node, &results) != EXIT_OK)
-		return;
-	const struct id worker = results.worker;
-	const uint64_t end_us = max_u64(deadline_us, moving_us + MOVE_WAIT_MIN_US);
-
-	while (call_node(c, worker, false, &results) == EXIT_OK &&
-	       held_results_count(&results) > 0) {
+	for (;; request.retry = false) {
+		const int code = call_node(c, worker, request, results);
 		const uint64_t now_us = clock_now_us();
-		const struct bytes states = results.move_states;
 
-		if (results.is_moving)
+		if (code != EXIT_OK || held_results_count(results) == 0 || now_us >= end_us)
+			return code;
+		if (results->is_moving)
 			moving_us = now_us;
-		if (results.is_moving &&
-		    (states.len == 0 || !memchr(states.data, MOVE_PENDING, states.len)))
-			return;
-		if (now_us >= end_us || now_us >= moving_us + MOVE_START_US)
-			return;
+		if (results->is_moving ? !held_results_are_pending(results)
+				       : now_us >= moving_us + MOVE_START_US)
+			return EXIT_OK;
 		(void)poll(NULL, 0, POLL_MS);
 	}
 }
 
-/* id_none if the node does not answer. */
-static struct id local_node(struct client *c)
+/* Without `must_be_empty`, it only warns. */
+static int check_drain(struct client *c, const char *node, uint64_t end_us, bool must_be_empty)
+{
+	struct held_results results;
+	int code = call_director(c, node, &results);
+	struct id worker = code == EXIT_OK ? results.worker : id_none;
+
+	if (code == EXIT_DENIED) /* in secure mode, a worker may drain and ask only itself */
+		worker = node_results_local_id(c);
+	if (!id_is_none(worker) && wait_for_moves(c, worker, end_us, &results) == EXIT_OK) {
+		if (results.running > 0 && end_us == 0)
+			fail(EXIT_OK, "warning: %u running job(s) will save result files on %s",
+			     results.running, results.name);
+		return report_results(&results, must_be_empty ? DRAIN_ADVICE : NULL);
+	}
+	if (code == EXIT_OK)
+		code = call_director(c, node, &results);
+	if (code == EXIT_OK)
+		return report_recorded(&results, must_be_empty ? DOWN_ADVICE : NULL);
+	if (!must_be_empty)
+		return EXIT_OK;
+	return fail(code, "%s has no jobs, but cannot check its results: %s", node, c->error);
+}
+
+void node_results_warn(struct client *c, const char *node)
+{
+	(void)check_drain(c, node, 0, false);
+}
+
+int node_results_wait(struct client *c, const char *node, uint64_t deadline_us, bool force)
+{
+	const uint64_t earliest_us = clock_now_us() + (force ? FORCED_WAIT_US : MOVE_WAIT_US);
+
+	return check_drain(c, node, max_u64(deadline_us, earliest_us), !force);
+}
+
+struct id node_results_local_id(struct client *c)
 {
 	struct bytes status;
 
@@ -139,34 +190,59 @@ static struct id local_node(struct client *c)
 	return row_id(status, 0, status_columns[STATUS_ID].name);
 }
 
-void node_results_warn_local(struct client *c)
+void node_results_warn_local(struct client *c, const char *consequence)
 {
-	const struct id node = local_node(c);
+	const struct id node = node_results_local_id(c);
 	struct held_results results;
 
-	if (id_is_none(node) || call_node(c, node, false, &results) != EXIT_OK)
+	if (id_is_none(node) || call_node(c, node, list_only, &results) != EXIT_OK)
 		return;
-	print_warning(&results, true);
+	(void)report_results(&results, NULL);
+	if (results.running > 0)
+		fail(EXIT_OK, "warning: %u running job(s) will save result files on %s",
+		     results.running, results.name);
 	if (held_results_count(&results) > 0 || results.running > 0)
-		fprintf(stderr, "The node first tries to move them to the schedulers; --wait and "
-				"its log name those that it could not move.\n");
+		fprintf(stderr, "%s\n", consequence);
 }
 
-void node_results_follow_leave(struct client *c)
+static int report_stay(const struct held_results *results)
 {
-	const struct id node = local_node(c);
-	struct held_results results;
+	if (held_results_count(results) > 0)
+		return report_results(results, LEAVE_ADVICE);
+	return fail(EXIT_ERROR,
+		    "%s has not left: it was told to stop instead, or no director confirmed that "
+		    "other schedulers have its results. See its log, and try again or add --force",
+		    results->name);
+}
+
+int node_results_follow_leave(struct client *c, struct id node, bool force)
+{
+	const struct held_results_request request = {.of_leave = true};
+	struct held_results results = {0};
 	AUTO_BUFFER last = BUFFER_INIT(FRAME_MAX);
 
 	for (; !id_is_none(node) && c->fd >= 0; (void)poll(NULL, 0, POLL_MS)) {
-		if (call_node(c, node, false, &results) != EXIT_OK)
+		const int code = call_node(c, node, request, &results);
+
+		if (code != EXIT_OK && code != EXIT_TIMEOUT)
+			break;
+		if (code != EXIT_OK)
 			continue;
+		if (results.leave == LEAVE_STATE_STAYED)
+			return report_stay(&results);
+		if (results.leave == LEAVE_STATE_GOING)
+			return report_results(&results, NULL);
 		buffer_clear(&last);
 		if (held_results_encode(&results, &last) != OK)
 			break;
 	}
-	if (held_results_decode(buffer_bytes(&last), &results) == OK && results.is_moving)
-		print_warning(&results, true);
+	if (held_results_decode(buffer_bytes(&last), &results) != OK)
+		return EXIT_OK; /* it had nothing to wait for */
+	if (results.leave == LEAVE_STATE_WAITING)
+		return fail(EXIT_ERROR, "%s exited before it had left; see its log", results.name);
+	/* An older node leaves in any case, and lists what it still holds. */
+	return report_results(&results,
+			      force ? NULL : "The node has left. Start it to fetch them.");
 }
 
 static int release_all(struct client *c, struct held_results *results)
@@ -176,7 +252,8 @@ static int release_all(struct client *c, struct held_results *results)
 	/* Ends when a request makes no progress, because jobs may keep saving new results. */
 	for (size_t before = SIZE_MAX; code == EXIT_OK && held_results_count(results) < before;) {
 		before = held_results_count(results);
-		code = call_node(c, results->worker, true, results);
+		code = call_node(c, results->worker, (struct held_results_request){.release = true},
+				 results);
 	}
 	return code;
 }
@@ -192,7 +269,7 @@ int node_results_run(struct command_context *ctx)
 	int code = call_director(c, node, &results);
 
 	if (code == EXIT_OK)
-		code = call_node(c, results.worker, false, &results);
+		code = call_node(c, results.worker, list_only, &results);
 	for (size_t i = 0; code == EXIT_OK && i < held_results_count(&results); i++)
 		puts(id_text(held_results_job(&results, i)).s);
 	if (code == EXIT_OK && option_is_set(ctx->line, "--release"))

@@ -12,6 +12,7 @@ CODEC(events_request, FIELD_U64(after), ALLOW_TRAILING_BYTES);
 CODEC_TABLE(stop_request, stop_request,
 	    FIELDS_OPTIONAL(FIELD_BOOL(hand_over)),
 	    FIELDS_OPTIONAL(FIELD_BOOL(has_deadline), FIELD_U64(deadline_ms)),
+	    FIELDS_IF_SET(FIELD_BOOL(force)),
 	    ALLOW_TRAILING_BYTES);
 CODEC_ENCODER(stop_request, stop_request);
 

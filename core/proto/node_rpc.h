@@ -44,6 +44,7 @@ struct stop_request {
 	bool hand_over; /* transfer the director role instead of holding it */
 	bool has_deadline;
 	uint64_t deadline_ms; /* time from now that running jobs get to finish */
+	bool force;           /* leave even with the only copy of a result */
 };
 
 MUST_USE enum err stop_request_encode(const struct stop_request *request, struct buffer *out);

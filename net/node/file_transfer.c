@@ -39,6 +39,13 @@ static uint64_t stored_files_limit(const void *context, const struct rpc_request
 	return owner_limits_stored_files(store_map(n->store), &owner);
 }
 
+bool node_files_has_blob(void *context, const struct blob_id *id)
+{
+	const struct node *n = context;
+
+	return transfer_has_blob(n->transfer, id);
+}
+
 uint8_t node_files_admit(void *context, uint32_t uid, uint64_t limit, const struct job_files *files,
 			 char error[RPC_ERROR_MAX])
 {

@@ -15,3 +15,5 @@ void node_files_turn(struct node *n);
 /* See transfer_take_download(). */
 bool node_files_take_download(struct node *n, const struct event *event,
 			      const struct rpc_request *request);
+/* See `has_blob` in sched/director/director.h. `context` is the node. */
+bool node_files_has_blob(void *context, const struct blob_id *id);

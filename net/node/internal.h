@@ -7,6 +7,7 @@
 #include "net/node/director_relay.h"
 #include "net/node/enrolment.h"
 #include "net/node/event_history.h"
+#include "net/node/leave_check.h"
 #include "net/node/live_labels.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
@@ -54,7 +55,7 @@ static inline enum component swim_component(enum view view)
  *   RUNNING
  *    | SIGNAL_STOP, RPC_STOP or RPC_LEAVE
  *   STOPPING_WORKER  drain the local jobs, or arrange for them to outlive this agent
- *    | drained, restart granted, or timed out
+ *    | drained, restart granted, or timed out; back to RUNNING if a leave would lose results
  *   HANDING_OVER     hold or transfer the director role
  *    | NOTIFY_STOPPED, or 5 s
  *   RELEASING_VOTE   give up the Raft vote if necessary
@@ -82,6 +83,7 @@ enum lifecycle_state {
 struct shutdown_options {
 	bool hand_over;       /* transfer the director role instead of holding it for our return */
 	bool leave;           /* leave permanently, giving up the vote as well */
+	bool force;           /* leave even with the only copy of a result */
 	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
 	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
 };
@@ -90,8 +92,7 @@ struct lifecycle {
 	enum lifecycle_state state;
 	uint64_t wake_us;
 	uint64_t started_us;
-	bool stop_requested;       /* a stop signal arrived before RUNNING */
-	uint64_t move_deadline_us; /* for the results of a worker that leaves */
+	bool stop_requested; /* a stop signal arrived before RUNNING */
 	/* If the disk is too full for an atomic replace, the boot file is overwritten in place. The
 	 * new number must have the same length, so that a partial write leaves a value no lower
 	 * than the old one. */
@@ -171,6 +172,7 @@ struct node {
 	struct router *router;
 	struct director_relay director_relay;
 	struct planned_stop planned_stop;
+	struct leave_check leave_check;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;

@@ -339,16 +339,29 @@ static void leave_releasing_vote(struct node *n)
 		enter_extending_leases(n);
 }
 
-/* Ask the director to remove this leaving worker. Best effort: if the request is lost, an operator
+/* The director as the worker knows it, or for a scheduler without one, as the store does. */
+static bool find_director(const struct node *n, struct peer *out)
+{
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
+
+	if (n->worker)
+		return worker_director(n->worker, out);
+	if (info)
+		*out = (struct peer){.id = info->id, .addr = info->addr};
+	return n->director && info;
+}
+
+/* Ask the director to remove this leaving node. Best effort: if the request is lost, an operator
  * has to remove it. */
-static void deregister_worker(struct node *n)
+static void deregister(struct node *n)
 {
 	struct worker_admin_request request = {.action = WORKER_ACTION_LEAVE};
 	struct peer director;
 
-	if (!worker_director(n->worker, &director) || worker_running_count(n->worker) > 0)
+	if (!find_director(n, &director) || (n->worker && worker_running_count(n->worker) > 0))
 		return;
-	worker_leave(n->worker);
+	if (n->worker)
+		worker_leave(n->worker);
 	snprintf(request.node, sizeof(request.node), "%s", id_text(n->identity->id).s);
 	send_request(&director, RPC_WORKER_ADMIN,
 		     OUTBOX_ENCODE(n->effects, worker_admin_request_encode, &request), n->effects);
@@ -361,10 +374,8 @@ static void enter_handing_over(struct node *n)
 	n->lifecycle.state = LIFECYCLE_HANDING_OVER;
 	n->lifecycle.phase_deadline_us = n->now_us + HANDOVER_TIMEOUT_US;
 	n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
-	if (n->lifecycle.shutdown.leave && n->worker) {
-		worker_log_unmoved_results(n->worker, n->effects);
-		deregister_worker(n);
-	}
+	if (n->lifecycle.shutdown.leave)
+		deregister(n);
 	notification.stop.hand_over = n->lifecycle.shutdown.hand_over ||
 				      n->lifecycle.shutdown.leave || config_hands_over(n->config);
 	if (n->director)
@@ -386,7 +397,6 @@ static void enter_stopping_worker(struct node *n)
 						 ? UINT64_MAX
 						 : n->now_us + RESTART_GRANT_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	n->lifecycle.move_deadline_us = options->leave ? options->deadline_us : 0;
 	if (options->leave)
 		worker_move_results(n->worker, n->now_us);
 	if (options->drain)
@@ -399,13 +409,39 @@ static void enter_stopping_worker(struct node *n)
 			   "draining: will stop after the last job: running=%u", running);
 }
 
-static bool is_saving_files(const struct node *n)
+static bool is_saving_checkpoint(const struct node *n)
 {
-	if (n->lifecycle.shutdown.drain && worker_holds_checkpoint(n->worker) &&
-	    n->now_us < n->lifecycle.phase_deadline_us + CHECKPOINT_TIMEOUT_US)
-		return true;
-	return n->now_us < n->lifecycle.move_deadline_us &&
-	       worker_is_moving_results(n->worker, n->now_us);
+	return n->lifecycle.shutdown.drain && worker_holds_checkpoint(n->worker) &&
+	       n->now_us < n->lifecycle.phase_deadline_us + CHECKPOINT_TIMEOUT_US;
+}
+
+static void cancel_leave(struct node *n)
+{
+	n->lifecycle.state = LIFECYCLE_RUNNING;
+	n->lifecycle.wake_us = UINT64_MAX;
+	n->lifecycle.shutdown = (struct shutdown_options){0};
+	n->lifecycle.stopped_by_command = false;
+	if (!n->worker)
+		return;
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	worker_cancel_leave(n->worker, n->now_us, n->effects);
+	node_dispatch_effects(n, COMPONENT_WORKER);
+	update_in_process_worker(n);
+}
+
+static void poll_leave_check(struct node *n)
+{
+	switch (n->lifecycle.shutdown.leave ? leave_check_poll(n) : LEAVE_GO) {
+	case LEAVE_WAIT:
+		n->lifecycle.wake_us = n->now_us + SHUTDOWN_POLL_US;
+		break;
+	case LEAVE_GO:
+		enter_handing_over(n);
+		break;
+	case LEAVE_STAY:
+		cancel_leave(n);
+		break;
+	}
 }
 
 /* At the drain deadline, stop the remaining jobs and allow time for them to exit. Results that
@@ -428,8 +464,8 @@ static void poll_worker_shutdown(struct node *n)
 		worker_stop_jobs(n->worker, n->now_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	} else if (worker_done || n->now_us >= n->lifecycle.phase_deadline_us) {
-		if (!is_saving_files(n))
-			enter_handing_over(n);
+		if (!is_saving_checkpoint(n))
+			poll_leave_check(n);
 	} else if (!has_jobs && n->lifecycle.phase_deadline_us == UINT64_MAX) {
 		n->lifecycle.phase_deadline_us = n->now_us + FINAL_REPORT_TIMEOUT_US;
 	}
@@ -454,11 +490,19 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 	/* Always drain when leaving, or when there are no jobs to keep across a restart. */
 	n->lifecycle.shutdown.drain |=
 		options->leave || (n->worker && worker_running_count(n->worker) == 0);
-	if (n->worker &&
-	    (worker_running_count(n->worker) > 0 || worker_director(n->worker, &director)))
+	const bool checks_results = options->leave && leave_check_is_needed(n);
+
+	if (options->leave)
+		leave_check_begin(n, options->deadline_us);
+	if (n->worker && (checks_results || worker_running_count(n->worker) > 0 ||
+			  worker_director(n->worker, &director))) {
 		enter_stopping_worker(n);
-	else
+	} else if (checks_results) {
+		n->lifecycle.state = LIFECYCLE_STOPPING_WORKER;
+		n->lifecycle.wake_us = n->now_us;
+	} else {
 		enter_handing_over(n);
+	}
 }
 
 static bool has_left_all_views(const struct node *n)
@@ -482,7 +526,10 @@ static void advance_shutdown(struct node *n)
 	bool timed_out = n->now_us >= n->lifecycle.phase_deadline_us;
 
 	if (n->lifecycle.state == LIFECYCLE_STOPPING_WORKER) {
-		poll_worker_shutdown(n);
+		if (n->worker)
+			poll_worker_shutdown(n);
+		else
+			poll_leave_check(n);
 		return;
 	}
 	if (n->lifecycle.state == LIFECYCLE_HANDING_OVER && timed_out) {

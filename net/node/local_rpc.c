@@ -254,6 +254,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	 * a drain deadline. */
 	options.drain = args.has_deadline || !n->views[VIEW_SCHEDULERS];
 	options.hand_over = args.hand_over;
+	options.force = args.force;
 	if (args.deadline_ms > DRAIN_MAX_MS)
 		args.deadline_ms = DRAIN_MAX_MS;
 	if (args.has_deadline)
@@ -268,19 +269,26 @@ static void handle_results(struct node *n, const struct event *event,
 			   const struct rpc_request *request)
 {
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX - NODE_RPC_SMALL_MAX);
-	bool release;
+	struct held_results_request args;
 
+	if (held_results_request_decode(request->arguments, &args) != OK) {
+		router_respond_error(event, EXIT_USAGE, "the request could not be read",
+				     n->effects);
+		return;
+	}
+	if (args.of_leave) {
+		leave_check_encode_results(n, &body);
+		router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
+		return;
+	}
 	if (!n->worker) {
 		router_respond_error(event, EXIT_UNAVAILABLE, "no jobs run on that node",
 				     n->effects);
 		return;
 	}
-	if (held_results_request_decode(request->arguments, &release) != OK) {
-		router_respond_error(event, EXIT_USAGE, "the request could not be read",
-				     n->effects);
-		return;
-	}
-	if (release) {
+	if (args.retry)
+		worker_retry_moves(n->worker, n->now_us);
+	if (args.release) {
 		node_dispatch_effects(n, COMPONENT_RPC);
 		worker_release_results(n->worker, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);

@@ -8,9 +8,9 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "net/node/internal.h"
+#include "sched/api/workers.h"
 
 #define REMOVAL_NAME     BYTES("witan.remove")
-#define UNLISTED_PREFIX  "member:"
 #define REMOVAL_SELECTOR BYTES("role=none")
 
 enum err member_removal_decode(struct bytes payload, struct member_removal *out)
@@ -51,10 +51,11 @@ uint8_t member_removal_send(void *context, const char *name, const char **error)
 	struct member_removal removal = {.incarnation = UINT64_MAX};
 	const struct member *member;
 	char text[USER_EVENT_SIZE_MAX];
-	const bool may_be_unlisted = strncmp(name, UNLISTED_PREFIX, strlen(UNLISTED_PREFIX)) == 0;
+	const bool may_be_unlisted =
+		strncmp(name, UNLISTED_MEMBER_PREFIX, strlen(UNLISTED_MEMBER_PREFIX)) == 0;
 
 	if (may_be_unlisted)
-		name += strlen(UNLISTED_PREFIX);
+		name += strlen(UNLISTED_MEMBER_PREFIX);
 	if (name[0] == '\0') /* it would match every member */
 		return EXIT_USAGE;
 	if (swim_find_removable(view, name, &member) > 1) {

@@ -293,6 +293,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.history_max = settings->history_jobs,
 		.failed_max = settings->history_failed_jobs,
 		.history_keep_s = settings->history_keep_s,
+		.output_keep_s = settings->output_keep_s,
 		.preferred = settings->preferred,
 		.uid = options->uid,
 		.credentials = n->credentials,
@@ -300,6 +301,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.salt_seed = n->credential_manager.salt_seed,
 		.store_key = n->keyring->store_key,
 		.admit_files = node_files_admit,
+		.has_blob = node_files_has_blob,
 		.remove_member = member_removal_send,
 		.context = n,
 	};
@@ -448,6 +450,7 @@ void node_close(struct node *n)
 	credential_manager_fini(n);
 	router_close(n->router);
 	udp_checks_fini(&n->udp_checks);
+	buffer_fini(&n->leave_check.results);
 	member_waiters_fini(&n->member_waiters);
 	session_relay_fini(&n->session_relay);
 	event_history_fini(&n->history);

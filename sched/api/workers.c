@@ -73,7 +73,8 @@ CODEC_CHECKED(worker_admin_request, check_admin_request,
 	      FIELD_BOOL(has_deadline),
 	      FIELD_U64(deadline_ms),
 	      FIELDS_IF_SET(FIELD_BOOL(powered_off)),
-	      FIELDS_IF_SET(FIELD_STR(reason)));
+	      FIELDS_IF_SET(FIELD_STR(reason)),
+	      FIELDS_IF_SET(FIELD_BOOL(force)));
 
 CODEC(worker_admin_response,
       FIELD_STR(name),

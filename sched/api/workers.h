@@ -44,6 +44,9 @@ enum worker_action {
 const char *worker_action_name(enum worker_action action);
 bool worker_action_parse(const char *name, enum worker_action *out);
 
+/* Before the id of a member-only node that the director may not know. */
+#define UNLISTED_MEMBER_PREFIX "member:"
+
 struct worker_admin_request {
 	enum worker_action action;
 	char node[NAME_MAX_LEN + 1]; /* name or id prefix; not empty */
@@ -51,6 +54,7 @@ struct worker_admin_request {
 	uint64_t deadline_ms; /* drain deadline from now, at most DRAIN_MAX_MS */
 	bool powered_off;     /* for a removal: the admin knows that its attempts have ended */
 	char reason[WORKER_ADMIN_REASON_MAX + 1]; /* for a drain or disable; may be empty */
+	bool force; /* for a removal: even if results are lost, or the member is unknown */
 };
 
 /* The response body is empty if the worker is no longer known. */

@@ -36,6 +36,7 @@ static const char *const prefixes[] = {
 	[STATE_EVENT] = "event/",
 	[STATE_EVENT_HEAD] = "events",
 	[STATE_CALENDAR_FAILED] = "failed/",
+	[STATE_REMOVAL] = "removed/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)
@@ -59,6 +60,11 @@ struct state_key state_key_job(struct id job)
 struct state_key state_key_worker(struct id worker)
 {
 	return make_key(STATE_WORKER, bytes_of(worker.b, sizeof(worker.b)));
+}
+
+struct state_key state_key_removal(struct id node)
+{
+	return make_key(STATE_REMOVAL, bytes_of(node.b, sizeof(node.b)));
 }
 
 struct state_key state_key_certified(struct id node)
@@ -150,7 +156,8 @@ enum state_kind state_key_kind(struct bytes key, struct bytes *name)
 		if (key.len < len || memcmp(key.data, prefixes[kind], len) != 0)
 			continue;
 		*name = bytes_of(key.data + len, key.len - len);
-		if ((kind == STATE_JOB || kind == STATE_WORKER || kind == STATE_CERTIFIED) &&
+		if ((kind == STATE_JOB || kind == STATE_WORKER || kind == STATE_CERTIFIED ||
+		     kind == STATE_REMOVAL) &&
 		    name->len != sizeof(struct id))
 			break;
 		if ((kind == STATE_AUDIT || kind == STATE_EVENT) && name->len != 8)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/codec.h"
+#include "sched/proto/result_moves.h"
 
 struct id held_results_job(const struct held_results *results, size_t index)
 {
@@ -11,6 +12,18 @@ struct id held_results_job(const struct held_results *results, size_t index)
 
 	memcpy(&job, results->jobs.data + index * sizeof(job), sizeof(job));
 	return job;
+}
+
+uint32_t held_results_state(const struct held_results *results, size_t index)
+{
+	return index < results->move_states.len ? results->move_states.data[index] : MOVE_NOT_BEGUN;
+}
+
+bool held_results_are_pending(const struct held_results *results)
+{
+	const struct bytes states = results->move_states;
+
+	return states.len > 0 && memchr(states.data, MOVE_PENDING, states.len);
 }
 
 static bool is_moving(const void *message)
@@ -24,24 +37,9 @@ CODEC(held_results,
       FIELD_BIN(jobs, FRAME_MAX),
       FIELD_U64(bytes),
       FIELD_U32(running),
-      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, UNFETCHED_MAX)));
+      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, UNFETCHED_MAX)),
+      FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)));
 
-struct request {
-	bool release;
-};
-
-CODEC_TABLE(request, request, FIELD_BOOL(release));
-
-enum err held_results_request_encode(bool release, struct buffer *out)
-{
-	return codec_encode(request_table(), &(struct request){release}, out);
-}
-
-enum err held_results_request_decode(struct bytes body, bool *release)
-{
-	struct request request = {0};
-	const enum err err = codec_decode(request_table(), body, &request);
-
-	*release = request.release;
-	return err;
-}
+CODEC(held_results_request,
+      FIELD_BOOL(release),
+      FIELDS_IF_SET(FIELD_BOOL(retry), FIELD_BOOL(of_leave)));

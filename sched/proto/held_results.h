@@ -1,17 +1,22 @@
 /* The result files that a worker holds, and that would be lost with it.
  *
- *   RPC_NODE_RESULTS:   [release] -> held_results, from the worker: those not fetched yet
- *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's job history,
- *                       which does not record fetches or sizes */
+ *   RPC_NODE_RESULTS:   held_results_request -> held_results, from the worker
+ *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's records. Older
+ *                       directors send no states, and also list results that were fetched. */
 #pragma once
 
 #include "core/base/limits.h"
 #include "core/base/pack.h"
+#include "sched/proto/result_room.h"
 
-/* Attempts with unfetched results on one worker, for one owner and in all. The results of further
- * ones are refused. */
-#define UNFETCHED_PER_OWNER_MAX RETAINED_OUTPUTS_MAX
-#define UNFETCHED_MAX           (UNFETCHED_PER_OWNER_MAX + UNFETCHED_PER_OWNER_MAX / 5)
+/* Wire format. */
+enum leave_state {
+	LEAVE_STATE_NONE, /* it was not asked for, or the node is too old */
+	LEAVE_STATE_WAITING,
+	LEAVE_STATE_GOING,
+	LEAVE_STATE_STAYED,
+	LEAVE_STATE_COUNT,
+};
 
 struct held_results {
 	struct id worker;
@@ -19,9 +24,10 @@ struct held_results {
 	struct bytes jobs; /* borrowed: up to UNFETCHED_MAX ids, oldest first */
 	uint64_t bytes;
 	uint32_t running; /* attempts that have not ended, and may save more */
-	bool is_moving;   /* see result_moves.h */
+	bool is_moving;   /* it has move_states; see result_moves.h */
 	struct bytes
 		move_states; /* borrowed; while it is moving: an enum move_state for each job */
+	enum leave_state leave;
 };
 
 static inline size_t held_results_count(const struct held_results *results)
@@ -30,9 +36,19 @@ static inline size_t held_results_count(const struct held_results *results)
 }
 
 struct id held_results_job(const struct held_results *results, size_t index);
+/* An enum move_state, or a later version's. */
+uint32_t held_results_state(const struct held_results *results, size_t index);
+/* Whether a move is under way. */
+bool held_results_are_pending(const struct held_results *results);
 MUST_USE enum err held_results_encode(const struct held_results *results, struct buffer *out);
 MUST_USE enum err held_results_decode(struct bytes body, struct held_results *out);
 
-/* With `release`, the worker first stops protecting some of its results. Repeat it for the rest. */
-MUST_USE enum err held_results_request_encode(bool release, struct buffer *out);
-MUST_USE enum err held_results_request_decode(struct bytes body, bool *release);
+struct held_results_request {
+	bool release;  /* first stop protecting some of the results; repeat it for the rest */
+	bool retry;    /* first begin a new round of moves, if the worker is draining */
+	bool of_leave; /* list those that the latest leave could not move, and give its state */
+};
+
+MUST_USE enum err held_results_request_encode(const struct held_results_request *request,
+					      struct buffer *out);
+MUST_USE enum err held_results_request_decode(struct bytes body, struct held_results_request *out);

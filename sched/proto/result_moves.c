@@ -12,7 +12,8 @@ CODEC_TABLE(result_move, result_move,
 CODEC(result_moves,
       FIELDS_FENCE(fence),
       FIELD_BOOL(is_leaving),
-      FIELD_LIST(items, count, result_move));
+      FIELD_LIST(items, count, result_move),
+      FIELDS_IF_SET(FIELD_U64(round)));
 
 const char *move_state_reason(uint32_t state)
 {
@@ -25,6 +26,7 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_NO_SCHEDULER] = "no other scheduler is running or has room",
 		[MOVE_UNREADABLE] = "the files are damaged or missing",
 		[MOVE_OLD_SCHEMA] = "the cluster is not fully upgraded",
+		[MOVE_NOT_BEGUN] = "no running scheduler has a copy",
 	};
 
 	return state < MOVE_STATE_COUNT ? reasons[state] : "not moved";

@@ -13,6 +13,9 @@
 /* Between the director's reminders to a draining worker. */
 #define MOVE_REMINDER_US UINT64_C(2000000)
 
+/* A drain or leave waits this long for a silent director, and at least this long for its moves. */
+#define MOVE_WAIT_US UINT64_C(30000000)
+
 /* Wire format. */
 enum move_state {
 	MOVE_PENDING,
@@ -23,6 +26,7 @@ enum move_state {
 	MOVE_NO_SCHEDULER,
 	MOVE_UNREADABLE,
 	MOVE_OLD_SCHEMA,
+	MOVE_NOT_BEGUN, /* only in held_results */
 	MOVE_STATE_COUNT,
 };
 
@@ -42,6 +46,8 @@ struct result_moves {
 	bool is_leaving; /* otherwise the director ignores a worker that is not draining */
 	uint32_t count;
 	struct result_move items[RESULT_MOVES_MAX];
+	/* In each new round, the director retries the moves that lacked room. 0 from older nodes. */
+	uint64_t round;
 };
 
 MUST_USE enum err result_moves_encode(const struct result_moves *moves, struct buffer *out);

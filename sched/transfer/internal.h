@@ -104,7 +104,6 @@ static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 
 /* --- schedulers.c: other schedulers, and requests to them --- */
 void schedulers_handle_member(struct transfer *t, const struct notification *notification);
-void schedulers_handle_batch(struct transfer *t, struct bytes batch);
 void schedulers_handle_removal(struct transfer *t, struct id id);
 bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);

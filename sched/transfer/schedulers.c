@@ -4,7 +4,7 @@
 #include "core/base/grow.h"
 #include "core/machine/respond.h"
 #include "sched/job/state_key.h"
-#include "sched/state/batch.h"
+#include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 
 #define REPLACED_WAIT_US (86400 * SECOND_US)
@@ -22,7 +22,13 @@ static bool has_record(const struct transfer *t, struct id id)
 	return t->config.map && state_find(t->config.map, state_key_worker(id), &(struct bytes){0});
 }
 
-/* Whether it has left, was removed or has expired. Only the record of its worker shows that. */
+static bool was_removed(const struct transfer *t, struct id id)
+{
+	return t->config.map &&
+	       state_find(t->config.map, state_key_removal(id), &(struct bytes){0});
+}
+
+/* Whether the record of its worker has expired. */
 static bool is_unregistered(const struct transfer *t, const struct scheduler_peer *other)
 {
 	return t->config.map && other->has_worker && !has_record(t, other->peer.id);
@@ -31,7 +37,7 @@ static bool is_unregistered(const struct transfer *t, const struct scheduler_pee
 /* Whether it is down, and may return with its blobs. */
 static bool is_awaited(const struct transfer *t, const struct scheduler_peer *other)
 {
-	if (other->live || t->now_us >= other->awaited_until_us)
+	if (other->live || t->now_us >= other->awaited_until_us || was_removed(t, other->peer.id))
 		return false;
 	return t->now_us < other->down_since_us + REPLACED_WAIT_US || !is_unregistered(t, other);
 }
@@ -83,41 +89,19 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	known->has_worker = (info->roles & ROLE_WORKER) || has_record(t, info->id);
 	if (went_down)
 		known->down_since_us = t->now_us;
-	if (went_down && notification->member.state == MEMBER_LEFT && is_unregistered(t, known))
-		known->awaited_until_us = 0; /* `node leave` deletes the record first */
 	known->live = live;
 	if (live)
 		known->awaited_until_us = UINT64_MAX;
 	memcpy(known->name, info->name, sizeof(known->name));
 }
 
+/* Below SCHEMA_REMOVALS, only the director that removes a scheduler learns of that. */
 void schedulers_handle_removal(struct transfer *t, struct id id)
 {
 	struct scheduler_peer *known = find_scheduler(t, id);
 
-	if (known)
+	if (known && (!t->config.map || schema_version_read(t->config.map) < SCHEMA_REMOVALS))
 		known->awaited_until_us = 0;
-}
-
-/* A scheduler without a worker has no record to expire, so only `node remove` deletes its key. */
-void schedulers_handle_batch(struct transfer *t, struct bytes batch)
-{
-	struct batch_reader reader;
-	struct bytes key, value, name;
-	struct id id;
-	bool deleted;
-
-	if (!schedulers_any_awaited(t) || batch_reader_init(batch, &reader) != OK)
-		return;
-	while (batch_reader_next(&reader, &key, &value, &deleted) == OK) {
-		if (!deleted || state_key_kind(key, &name) != STATE_WORKER)
-			continue;
-		memcpy(id.b, name.data, sizeof(id.b));
-		struct scheduler_peer *known = find_scheduler(t, id);
-
-		if (known && !known->live && !known->has_worker)
-			known->awaited_until_us = 0;
-	}
 }
 
 bool schedulers_sent(const struct transfer *t, const struct event *frame)

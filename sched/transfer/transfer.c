@@ -49,6 +49,11 @@ void transfer_close(struct transfer *t)
 	free(t);
 }
 
+bool transfer_has_blob(struct transfer *t, const struct blob_id *id)
+{
+	return blob_table_find(&t->table, id) != NULL;
+}
+
 void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
 {
 	begin_call(t, event->now_us, outbox);
@@ -62,8 +67,6 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 			   event->notification.vote_release.leaving) {
 			schedulers_handle_removal(t, event->notification.vote_release.node);
 		} else if (kind == NOTIFY_APPLIED || kind == NOTIFY_RESTORED) {
-			if (kind == NOTIFY_APPLIED)
-				schedulers_handle_batch(t, event->notification.batch.batch);
 			t->scan.stale = true;
 			t->scan.waiting = false; /* the record at the cursor may have changed */
 		} else if (kind == NOTIFY_LEADER) {

@@ -55,6 +55,8 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 /* Right after that: a message if a file is certainly not coming, otherwise NULL. */
 const char *transfer_lost_input(struct transfer *t);
 
+bool transfer_has_blob(struct transfer *t, const struct blob_id *id);
+
 /* Stored files may grow by this much from now on. */
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes);
 

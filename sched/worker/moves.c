@@ -9,29 +9,46 @@
 #define REQUEST_INTERVAL_US UINT64_C(100000)
 /* Lets the client that began a drain count the results first. */
 #define DRAIN_DELAY_US UINT64_C(1000000)
-/* A node that leaves stops waiting for a director that does not answer. */
-#define SILENCE_MAX_US UINT64_C(30000000)
-/* Lets `witan node leave --wait` read the last states. */
-#define LINGER_US       UINT64_C(500000)
-#define LOGGED_JOBS_MAX 1000u
+
+/* Forget the failures, because their cause may have passed. */
+static void begin_round(struct worker *w, uint64_t delay_us)
+{
+	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+		held.results->move_state = MOVE_PENDING;
+	/* From the wall clock, so that it differs after a restart. */
+	w->moves.round = max_u64(w->moves.round + 1, w->wall_us);
+	w->moves.answered_us = w->now_us;
+	w->moves.next_request_us = w->now_us + delay_us;
+}
 
 void moves_continue(struct worker *w, uint64_t until_us)
 {
-	/* A failure from an earlier drain may have passed. */
-	if (w->now_us >= w->moves.until_us || until_us == UINT64_MAX) {
-		for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
-			held.results->move_state = MOVE_PENDING;
-		w->moves.answered_us = w->now_us;
-		w->moves.next_request_us =
-			w->now_us + (until_us == UINT64_MAX ? 0 : DRAIN_DELAY_US);
-	}
+	if (w->now_us >= w->moves.until_us)
+		begin_round(w, DRAIN_DELAY_US);
 	w->moves.until_us = max_u64(w->moves.until_us, until_us);
 }
 
 void worker_move_results(struct worker *w, uint64_t now_us)
 {
 	w->now_us = now_us;
-	moves_continue(w, UINT64_MAX);
+	w->moves.until_us = UINT64_MAX;
+	begin_round(w, 0);
+}
+
+void worker_retry_moves(struct worker *w, uint64_t now_us)
+{
+	w->now_us = now_us;
+	if (now_us < w->moves.until_us)
+		begin_round(w, 0);
+}
+
+void worker_cancel_leave(struct worker *w, uint64_t now_us, struct outbox *outbox)
+{
+	w->moves.until_us = 0;
+	w->idle.withdrawn_us = 0;
+	w->idle.since_us = now_us;
+	w->stopping = false;
+	worker_set_accepting(w, now_us, true, outbox);
 }
 
 /* Add the pending moves, or otherwise those that have failed. */
@@ -67,7 +84,8 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 	if (w->now_us < moves_deadline_us(w))
 		return;
 	struct result_moves moves = {.fence = w->spool.highest_fence,
-				     .is_leaving = w->moves.until_us == UINT64_MAX};
+				     .is_leaving = w->moves.until_us == UINT64_MAX,
+				     .round = w->moves.round};
 
 	moves.is_leaving |= w->idle.leave_after_us > 0;
 	add_to_request(w, true, &moves);
@@ -94,8 +112,9 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		moves_continue(w, w->now_us + 2 * MOVE_REMINDER_US);
 		return;
 	}
-	if (w->moves.until_us == UINT64_MAX && !moves.is_leaving)
-		return; /* it answers a request from before the leave */
+	if (moves.round ? moves.round != w->moves.round
+			: w->moves.until_us == UINT64_MAX && !moves.is_leaving)
+		return; /* it answers a request of an earlier round */
 	w->moves.answered_us = w->now_us;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
@@ -105,8 +124,6 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 			continue;
 		if (move->state == MOVE_PENDING && move_state_lacks_room(held.results->move_state))
 			continue; /* or requests that overlap would start retries without end */
-		if (held.results->move_state != move->state)
-			w->moves.changed_us = w->now_us;
 		held.results->move_state = (uint8_t)move->state;
 		if (move->state == MOVE_DONE)
 			unfetched_release(&w->spool, &held, outbox);
@@ -123,31 +140,17 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 	return true;
 }
 
-bool worker_is_moving_results(struct worker *w, uint64_t now_us)
+bool worker_holds_results(const struct worker *w)
 {
-	struct result_moves moves = {0};
-
-	if (!w->moves.is_supported || w->moves.until_us != UINT64_MAX)
-		return false;
-	add_to_request(w, true, &moves);
-	if (moves.count > 0 && now_us < w->moves.answered_us + SILENCE_MAX_US) {
-		w->moves.changed_us = now_us;
-		return true;
-	}
-	return w->moves.changed_us > 0 && now_us < w->moves.changed_us + LINGER_US;
+	return unfetched_next(&w->spool, &(struct unfetched_cursor){0});
 }
 
-void worker_log_unmoved_results(const struct worker *w, struct outbox *outbox)
+bool worker_is_moving_results(const struct worker *w, uint64_t now_us)
 {
-	uint32_t count = 0;
-
+	if (!w->moves.is_supported || now_us >= w->moves.answered_us + MOVE_WAIT_US)
+		return false;
 	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
-		if (count++ < LOGGED_JOBS_MAX)
-			outbox_log(outbox, LOG_LEVEL_WARN,
-				   "result files were not moved: job=%s why=\"%s\"",
-				   id_text(held.attempt.job).s,
-				   move_state_reason(held.results->move_state));
-	if (count > LOGGED_JOBS_MAX)
-		outbox_log(outbox, LOG_LEVEL_WARN, "further result files were not moved: jobs=%u",
-			   count - LOGGED_JOBS_MAX);
+		if (held.results->move_state == MOVE_PENDING)
+			return true;
+	return false;
 }

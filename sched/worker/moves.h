@@ -8,7 +8,7 @@ struct worker_moves {
 	uint64_t until_us; /* results are moved before this time */
 	uint64_t next_request_us;
 	uint64_t answered_us; /* of the last list of states, or the start */
-	uint64_t changed_us;  /* of the last new state */
+	uint64_t round;       /* see struct result_moves */
 };
 
 struct worker;

@@ -135,8 +135,12 @@ bool worker_holds_checkpoint(const struct worker *w);
 /* Have the unfetched results copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for that. */
-bool worker_is_moving_results(struct worker *w, uint64_t now_us);
-void worker_log_unmoved_results(const struct worker *w, struct outbox *outbox);
+bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
+bool worker_holds_results(const struct worker *w);
+/* During a drain, try the moves that have failed again. */
+void worker_retry_moves(struct worker *w, uint64_t now_us);
+/* Take jobs again, because the node stays after all. */
+void worker_cancel_leave(struct worker *w, uint64_t now_us, struct outbox *outbox);
 /* Let the limits evict some of the unfetched results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 

@@ -25,18 +25,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct held_results results;
 	struct buffer encoded;
-	bool release, copy = false;
+	struct held_results_request request, copy = {0};
 
 	buffer_init(&encoded, size + 256);
 	if (held_results_decode(bytes_of(data, size), &results) == OK)
 		round_trip(&results, &encoded);
 	buffer_clear(&encoded);
-	if (held_results_request_decode(bytes_of(data, size), &release) == OK) {
-		enum err err = held_results_request_encode(release, &encoded);
+	if (held_results_request_decode(bytes_of(data, size), &request) == OK) {
+		enum err err = held_results_request_encode(&request, &encoded);
 
 		if (err == OK)
 			err = held_results_request_decode(buffer_bytes(&encoded), &copy);
-		must(err == OK && copy == release);
+		must(err == OK && copy.release == request.release && copy.retry == request.retry &&
+		     copy.of_leave == request.of_leave);
 	}
 	buffer_fini(&encoded);
 	return 0;

@@ -207,6 +207,10 @@ spec:
             exec:
               command: [witan, status, --ready]
             timeoutSeconds: 5
+          lifecycle:
+            preStop: # the data directory goes with the pod, so move the results to the schedulers
+              exec:
+                command: [witan, node, leave, --yes, --deadline=0s, --wait]
           resources:
             # Jobs run in this container, and the worker offers them its limits. Keep the requests
             # equal, or the pod is among the first to be evicted.

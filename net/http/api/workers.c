@@ -81,7 +81,8 @@ static API_SCHEMA(disable_schema, "DisableRequest", NULL, REASON_FIELD);
 
 static API_SCHEMA(remove_schema, "RemoveWorkerQuery", NULL,
 		  FIELD("powered_off", BOOL,
-			"Give up its jobs at once. If it still runs them, they run twice"));
+			"Give up its jobs at once. If it still runs them, they run twice"),
+		  FIELD("force", BOOL, "Remove it even if it has the only copy of results"));
 
 static API_SCHEMA(
 	result_schema, "WorkerActionResult", NULL,
@@ -90,8 +91,8 @@ static API_SCHEMA(
 	FIELD("draining", BOOL, "It is being drained", .required = true),
 	FIELD("reason_stored", BOOL, "If a reason was given: false until all nodes are upgraded"),
 	FIELD("unfetched_results", INTEGER,
-	      "After a drain: job results that have yet to move from this worker. If it is "
-	      "unreachable, all that were saved there"));
+	      "After a drain: job results that have yet to move from this worker. Repeat the "
+	      "request until it and `jobs` are 0"));
 
 /* The drain has succeeded, so the response only lacks the exact count. */
 static bool on_count_failure(struct api_call *call, const struct rpc_response *response)
@@ -115,7 +116,8 @@ static void on_count(struct api_call *call, struct bytes body)
 		return;
 	}
 	call->node = results.worker;
-	api_rpc(call, RPC_NODE_RESULTS, held_results_request_encode(false, api_arguments(call)),
+	api_rpc(call, RPC_NODE_RESULTS,
+		held_results_request_encode(&(struct held_results_request){0}, api_arguments(call)),
 		on_count);
 }
 
@@ -161,6 +163,7 @@ static void apply_action(struct api_call *call)
 	struct worker_admin_request request = {
 		.action = (enum worker_action)call->operation->action,
 		.powered_off = value_bool(call->input, "powered_off"),
+		.force = value_bool(call->input, "force"),
 		.has_deadline = value_has(call->input, "deadline_ms"),
 		.deadline_ms = value_u64(call->input, "deadline_ms", 0)};
 

@@ -11,9 +11,13 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/workers/removals.h"
+#include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/job/worker_record.h"
 #include "sched/proto/held_results.h"
+
+#define NAMED_JOBS_MAX 10u /* in a refusal */
 
 /* A worker that was removed can still have jobs with on_lost = hold. */
 static bool is_removable(const struct worker_entry *worker)
@@ -208,6 +212,8 @@ static void audit_action(struct director *d, const struct worker_entry *worker,
 	text_sanitize(text, false); /* it may have been cut within a character */
 	if (args->powered_off)
 		snprintf(text + strlen(text), sizeof(text) - strlen(text), " powered-off");
+	if (args->force)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text), " forced");
 	txn_audit(d, batch, reply, worker_action_name(args->action), text);
 }
 
@@ -216,10 +222,12 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	if (removes_record(args->action))
+	if (removes_record(args->action)) {
 		worker_registry_stage_removal(d, worker, batch);
-	else
+		removals_stage(d, worker, batch);
+	} else {
 		worker_registry_stage(d, worker, batch);
+	}
 	audit_action(d, worker, args, reply, batch);
 	if (args->powered_off) {
 		worker->powered_off = true;
@@ -241,8 +249,11 @@ static void release_vote(const struct director *d, struct id node)
 }
 
 /* Only gossip knows a member-only node. Returns false, without a response, if `name` is not one. */
-static bool remove_member(struct director *d, const char *name, const struct reply_target *reply)
+static bool remove_member(struct director *d, const struct worker_admin_request *args,
+			  const struct reply_target *reply)
 {
+	const size_t prefix_len = strlen(UNLISTED_MEMBER_PREFIX);
+	const char *name = args->node;
 	struct worker_entry *worker;
 	const char *error = NULL;
 
@@ -255,6 +266,9 @@ static bool remove_member(struct director *d, const char *name, const struct rep
 
 	if (!d->config.remove_member || worker_count > 0)
 		return false;
+	/* Nobody confirms the removal of an unlisted member, so that has to be forced. */
+	if (!args->force && strncmp(name, UNLISTED_MEMBER_PREFIX, prefix_len) == 0)
+		name += prefix_len;
 	const char *denial = authorize_worker_action(reply, WORKER_ACTION_REMOVE, id_none);
 	const uint8_t code =
 		denial ? EXIT_DENIED : d->config.remove_member(d->config.context, name, &error);
@@ -272,6 +286,56 @@ static bool remove_member(struct director *d, const char *name, const struct rep
 	return code != EXIT_USAGE;
 }
 
+/* The result borrows from `found`. */
+static struct held_results describe_copies(const struct worker_entry *node,
+					   const struct sole_copies *found)
+{
+	struct held_results results = {.worker = node->id,
+				       .jobs = buffer_bytes(&found->jobs),
+				       .is_moving = true,
+				       .move_states = buffer_bytes(&found->states)};
+
+	worker_entry_name(node, results.name);
+	return results;
+}
+
+static void format_loss(const struct held_results *results, char text[RPC_ERROR_MAX])
+{
+	const size_t count = held_results_count(results);
+
+	snprintf(text, RPC_ERROR_MAX,
+		 "cannot remove %.64s: it has the only copy of %zu job result(s). Start it and run "
+		 "`witan node leave` there, or force the removal to give them up. The jobs:",
+		 results->name, count);
+	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
+		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " %s",
+			 id_text(held_results_job(results, i)).s);
+	if (count > NAMED_JOBS_MAX)
+		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " and %zu more",
+			 count - NAMED_JOBS_MAX);
+}
+
+/* Returns false, without a response, if no promised result would be lost with the node. */
+static bool refuse_loss(struct director *d, const struct worker_entry *node,
+			const struct reply_target *reply)
+{
+	struct sole_copies found = sole_copies_find(d, node, true);
+	const struct held_results results = describe_copies(node, &found);
+	const bool refuses = held_results_count(&results) > 0;
+	char text[RPC_ERROR_MAX];
+
+	if (held_results_are_pending(&results)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the director is checking which schedulers have copies of results; "
+			     "try again");
+	} else if (refuses) {
+		format_loss(&results, text);
+		reply_conflict(d, reply, text);
+	}
+	sole_copies_fini(&found);
+	return refuses;
+}
+
 void rpc_handle_worker_admin(struct director *d, const struct rpc_request *request,
 			     const struct reply_target *reply)
 {
@@ -283,9 +347,9 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
 		return;
 	text_sanitize(args.reason, false);
-	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, args.node, reply))
+	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, &args, reply))
 		return;
-	worker = find_worker(d, &args, args.action == WORKER_ACTION_REMOVE, reply);
+	worker = find_worker(d, &args, removes_record(args.action), reply);
 	if (!worker)
 		return;
 	reason = authorize_worker_action(reply, args.action, worker->id);
@@ -305,8 +369,11 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	}
 	struct worker_admin_state before = worker->admin;
 	reason = apply_action(d, worker, &args, reply->peer.id, text);
-	if (!reason && args.action == WORKER_ACTION_REMOVE)
+	if (!reason && args.action == WORKER_ACTION_REMOVE) {
+		if (!args.force && refuse_loss(d, worker, reply))
+			return;
 		release_vote(d, worker->id);
+	}
 	if (reason)
 		reply_conflict(d, reply, reason);
 	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
@@ -315,24 +382,10 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		stage_action(d, worker, &args, reply);
 }
 
-static bool saved_results_on(const struct job *job, struct id worker)
-{
-	const uint32_t steps = job_spec_step_count(&job->spec);
-	bool ran_there = id_equal(job->worker, worker);
-
-	if (job->spec.exec_options.files.download.len == 0 || job_is_array(job))
-		return false;
-	for (uint32_t i = 0; steps > 1 && i < steps; i++)
-		ran_there |= id_equal(step_results_at(job->step_results, i).worker, worker);
-	return ran_there;
-}
-
 void rpc_handle_worker_results(struct director *d, const struct rpc_request *request,
 			       const struct reply_target *reply)
 {
 	struct worker_admin_request args;
-	AUTO_BUFFER jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
-	struct job job;
 
 	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
 		return;
@@ -340,24 +393,11 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 
 	if (!worker)
 		return;
-	struct held_results results = {.worker = worker->id};
-	const uint32_t end = job_order_rank(&d->jobs.order, UINT64_MAX, id_none);
+	struct sole_copies found = sole_copies_find(d, worker, args.action != WORKER_ACTION_LEAVE);
+	const struct held_results results = describe_copies(worker, &found);
 
-	worker_entry_name(worker, results.name);
-	for (uint32_t i = 0; i < end; i++) {
-		const struct job_entry *entry = d->jobs.order.slots[i].entry;
-
-		if (!entry || !entry->ended || txn_read_job(d, entry, &job) != OK ||
-		    !saved_results_on(&job, worker->id))
-			continue;
-		const struct replication copies = result_copies_describe(d, entry);
-		const bool is_copied = strcmp(copies.state, "copied") == 0 && !worker->is_scheduler;
-
-		if (!copies.is_lost && !is_copied && strcmp(copies.state, "replicated") != 0)
-			(void)!buffer_append(&jobs, bytes_of(&entry->id, sizeof(entry->id)));
-	}
-	results.jobs = buffer_bytes(&jobs);
 	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
+	sole_copies_fini(&found);
 }
 
 void rpc_workers_committed(struct director *d, const struct commit_action *action)

@@ -1,10 +1,10 @@
 // A worker's state, and the actions that take it out of service and back.
-import { send } from '../lib/api.js';
+import { apiUrl, send, sendTo } from '../lib/api.js';
 import { duration, plural } from '../lib/format.js';
 import { href } from '../lib/router.js';
 import { button } from './button.js';
 import { confirmAction } from './dialog.js';
-import { field, input } from './form.js';
+import { checkbox, field, input } from './form.js';
 import { toast } from './toast.js';
 /** @import { Worker } from '../lib/cluster.js' */
 
@@ -50,11 +50,12 @@ function drain(worker) {
 function remove(worker) {
   confirmAction({
     title: `Remove ${worker.name}?`,
-    text: 'Remove a worker only if it will not return. Its remaining jobs and unfetched result files are lost.',
+    text: 'Remove a worker only if it will not return. Its remaining jobs are lost.',
+    fields: [checkbox('Remove it even if it has the only copy of job results', { name: 'force' })],
     label: 'Remove worker',
     danger: true,
-    async submit() {
-      await send('DELETE', ['workers', worker.id]);
+    async submit({ force }) {
+      await sendTo('DELETE', apiUrl(['workers', worker.id], force ? { force: 'true' } : {}));
       toast('ok', `Worker ${worker.name} was removed`);
       location.hash = href('workers');
     },

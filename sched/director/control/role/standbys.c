@@ -41,6 +41,11 @@ const struct standby *standbys_find(const struct director *d, struct id id)
 	return NULL;
 }
 
+bool standbys_is_scheduler(const struct director *d, const struct worker_entry *node)
+{
+	return node->is_scheduler || node->is_working_scheduler || standbys_find(d, node->id);
+}
+
 bool standbys_is_ready(const struct standby *standby)
 {
 	return standby && standby->is_voter && standby->reachable && standby->caught_up;

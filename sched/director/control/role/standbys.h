@@ -7,6 +7,7 @@
 #include "core/machine/notification.h"
 
 struct director;
+struct worker_entry;
 
 struct standbys_state {
 	struct standby items[STORE_REPLICAS_MAX];
@@ -26,6 +27,9 @@ void standbys_add_entries(struct director *d);
 
 /* Returns NULL if the node is not a standby. */
 const struct standby *standbys_find(const struct director *d, struct id id);
+
+/* Also for one that has been down since before this node started. */
+bool standbys_is_scheduler(const struct director *d, const struct worker_entry *node);
 
 /* Whether the standby could take over now. False for NULL. */
 bool standbys_is_ready(const struct standby *standby);

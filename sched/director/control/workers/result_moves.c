@@ -2,6 +2,7 @@
 #include "sched/director/control/workers/result_moves.h"
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/result_moves.h"
 
@@ -46,7 +47,7 @@ static enum move_state state_of_copy(const struct director *d, struct attempt at
 		       : states[copy.state];
 }
 
-/* A worker forgets its failures when it begins to leave. There may be room by now. */
+/* A worker forgets its failures when it begins a round. There may be room by now. */
 static enum move_state current_state(struct director *d, struct job_entry *entry,
 				     const struct result_move *move)
 {
@@ -58,6 +59,12 @@ static enum move_state current_state(struct director *d, struct job_entry *entry
 		return MOVE_PENDING;
 	entry->copy_retry = COPY_RETRY_NONE;
 	return state;
+}
+
+static bool needs_copy(const struct director *d, const struct job_entry *entry)
+{
+	return results_are_promised(d, entry) ||
+	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 
 static enum move_state advance(struct director *d, const struct result_move *move,
@@ -78,26 +85,46 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 		return MOVE_DONE;
 	if (!entry->ended)
 		return MOVE_PENDING; /* its report is on the way */
+	if (!needs_copy(d, entry))
+		return MOVE_DONE;
 	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
 		return worker->schema_version >= SCHEMA_MOVE_RETRIES
 			       ? current_state(d, entry, move)
 			       : state_of_copy(d, move->attempt);
-	if (txn_has_capacity(d) && failover_may_commit(d)) {
+	if (txn_has_capacity(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
 	}
 	return MOVE_PENDING;
 }
 
+/* The outcome of a retry in an earlier round must not pass for that of a new one. */
+static void forget_retries(struct director *d)
+{
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (entry && entry->copy_retry != COPY_RETRY_NONE)
+			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
+	}
+}
+
 void result_moves_handle_request(struct director *d, const struct event *event)
 {
-	const struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
 	struct result_moves moves;
 
 	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0)
 		return;
 	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
+	/* Answering that the moves are pending would make a leave wait for ever. */
+	if (!txn_has_capacity(d) || txn_is_blocked(d) || !failover_may_commit(d))
+		return;
+	if (moves.round != worker->move_round) {
+		worker->move_round = moves.round;
+		forget_retries(d);
+	}
 	for (uint32_t i = 0; i < moves.count; i++)
 		moves.items[i].state = advance(d, &moves.items[i], worker);
 	send_states(d, &event->frame.peer, &moves);

@@ -3,6 +3,7 @@
 #include "sched/director/control/workers/worker_admin.h"
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/removals.h"
 #include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_expiry.h"
@@ -84,6 +85,7 @@ void worker_admin_turn(struct director *d)
 		if (worker->admin.restart_grace_ms > 0 && worker->registered &&
 		    worker->pending_writes == 0)
 			expire_restart_grace(d, worker);
+		removals_check_return(d, worker);
 		const uint64_t delay_us = worker_expiry_check(d, worker);
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);

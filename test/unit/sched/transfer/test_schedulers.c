@@ -8,7 +8,6 @@
 #include <cmocka.h>
 
 #include "sched/job/state_key.h"
-#include "sched/state/batch.h"
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)
@@ -73,37 +72,23 @@ static void removed_scheduler_is_not_awaited(void **state)
 	free(t.schedulers);
 }
 
-static void apply_deletion(struct transfer *t, uint8_t node)
+static void recorded_removal_ends_the_wait_on_every_scheduler(void **state)
 {
-	const struct state_key key = state_key_worker((struct id){{node}});
-	struct event applied = {.kind = EVENT_NOTIFICATION, .notification.kind = NOTIFY_APPLIED};
-	struct buffer encoded;
-	struct batch batch;
-
-	batch_init(&batch);
-	buffer_init(&encoded, 1024);
-	assert_int_equal(batch_delete(&batch, state_key_bytes(&key)), OK);
-	assert_int_equal(batch_encode(&batch, 1, &encoded), OK);
-	applied.notification.batch.batch = buffer_bytes(&encoded);
-	transfer_step(t, &applied, NULL);
-	buffer_fini(&encoded);
-	batch_fini(&batch);
-}
-
-static void standby_learns_that_a_dedicated_scheduler_was_removed(void **state)
-{
+	const struct state_key key = state_key_removal((struct id){{1}});
 	struct transfer t = with_first_of_two_down();
+	struct kv *map = kv_open(1u << 20);
 
 	(void)state;
-	report(&t, DEDICATED, MEMBER_ALIVE);
-	apply_deletion(&t, DEDICATED); /* an old entry of the log */
-	apply_deletion(&t, 1);         /* it may only have expired */
+	t.config.map = map;
 	assert_true(schedulers_any_awaited(&t));
-	report(&t, 1, MEMBER_ALIVE);
-	report(&t, DEDICATED, MEMBER_DEAD);
-	assert_true(schedulers_any_awaited(&t));
-	apply_deletion(&t, DEDICATED);
+	assert_int_equal(kv_put(map, state_key_bytes(&key), BYTES("record")), OK);
 	assert_false(schedulers_any_awaited(&t));
+
+	report(&t, 1, MEMBER_ALIVE);
+	kv_delete(map, state_key_bytes(&key));
+	report(&t, 1, MEMBER_DEAD);
+	assert_true(schedulers_any_awaited(&t));
+	kv_close(map);
 	free(t.schedulers);
 }
 
@@ -118,7 +103,6 @@ static void expiry_of_a_former_worker_is_not_a_removal(void **state)
 	report(&t, DEDICATED, MEMBER_ALIVE);
 	report(&t, DEDICATED, MEMBER_DEAD);
 	kv_delete(map, state_key_bytes(&key));
-	apply_deletion(&t, DEDICATED);
 	assert_true(schedulers_any_awaited(&t));
 	t.now_us += ONE_DAY_US;
 	assert_false(schedulers_any_awaited(&t));
@@ -126,7 +110,7 @@ static void expiry_of_a_former_worker_is_not_a_removal(void **state)
 	free(t.schedulers);
 }
 
-static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **state)
+static void unregistered_scheduler_is_awaited_for_a_day(void **state)
 {
 	struct transfer t = with_first_of_two_down();
 	const struct state_key first = state_key_worker((struct id){{1}});
@@ -135,8 +119,8 @@ static void unregistered_scheduler_is_awaited_for_a_day_unless_it_left(void **st
 	(void)state;
 	t.config.map = map;
 	assert_true(schedulers_any_awaited(&t));
-	t.now_us += ONE_DAY_US;
 	report(&t, 2, MEMBER_LEFT);
+	t.now_us += ONE_DAY_US;
 	assert_false(schedulers_any_awaited(&t));
 
 	report(&t, DEDICATED, MEMBER_ALIVE);
@@ -183,9 +167,9 @@ int main(void)
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
-		cmocka_unit_test(standby_learns_that_a_dedicated_scheduler_was_removed),
+		cmocka_unit_test(recorded_removal_ends_the_wait_on_every_scheduler),
 		cmocka_unit_test(expiry_of_a_former_worker_is_not_a_removal),
-		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day_unless_it_left),
+		cmocka_unit_test(unregistered_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(rounds_alternate_between_the_live_schedulers_of_a_full_table),
 	};
 

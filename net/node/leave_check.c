@@ -1,0 +1,194 @@
+/* Keeps a node that leaves until its results are safe, or makes it stay. */
+#include "net/node/leave_check.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "core/machine/respond.h"
+#include "gossip/swim.h"
+#include "net/node/internal.h"
+#include "sched/api/workers.h"
+#include "sched/job/result_copy.h"
+#include "sched/proto/held_results.h"
+#include "sched/proto/result_moves.h"
+#include "sched/store/store.h"
+#include "sched/worker/worker.h"
+
+#define REQUEST_INTERVAL_US UINT64_C(300000)
+#define CLIENT_WAIT_US      UINT64_C(5000000)
+/* Other modules count their requests upwards, and never reach this. */
+#define REQUEST_ID      UINT64_MAX
+#define LOGGED_JOBS_MAX 1000u
+
+void leave_check_begin(struct node *n, uint64_t deadline_us)
+{
+	buffer_fini(&n->leave_check.results);
+	n->leave_check =
+		(struct leave_check){.deadline_us = deadline_us, .results = BUFFER_INIT(FRAME_MAX)};
+}
+
+static bool worker_has_results(const struct node *n)
+{
+	return n->worker && worker_holds_results(n->worker);
+}
+
+static bool schedulers_keep_copies(const struct node *n)
+{
+	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
+	struct result_copy copy;
+
+	if (!n->director)
+		return false;
+	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
+	       state_key_kind(key, &name) == STATE_RESULT_COPY)
+		if (result_copy_decode(record, &copy) == OK && result_copy_is_pinned(&copy))
+			return true;
+	return false;
+}
+
+bool leave_check_is_needed(const struct node *n)
+{
+	return worker_has_results(n) || schedulers_keep_copies(n);
+}
+
+/* Has no jobs if the director has not answered. */
+static struct held_results kept_results(const struct node *n)
+{
+	struct held_results results;
+
+	if (held_results_decode(buffer_bytes(&n->leave_check.results), &results) == OK)
+		return results;
+	results = (struct held_results){.worker = n->identity->id};
+	memcpy(results.name, n->info.name, sizeof(results.name));
+	return results;
+}
+
+static void log_results(struct node *n, const struct held_results *results)
+{
+	const size_t count = held_results_count(results);
+
+	for (size_t i = 0; i < count && i < LOGGED_JOBS_MAX; i++)
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "result files were not moved: job=%s why=\"%s\"",
+			   id_text(held_results_job(results, i)).s,
+			   move_state_reason(held_results_state(results, i)));
+	if (count > LOGGED_JOBS_MAX)
+		outbox_log(n->effects, LOG_LEVEL_WARN,
+			   "further result files were not moved: jobs=%zu",
+			   count - LOGGED_JOBS_MAX);
+}
+
+static enum leave_verdict stop_waiting(struct node *n)
+{
+	const struct held_results results = kept_results(n);
+
+	log_results(n, &results);
+	if (n->lifecycle.shutdown.force)
+		return LEAVE_GO;
+	outbox_log(n->effects, LOG_LEVEL_WARN,
+		   "not leaving: %s; `witan node leave --force` gives them up",
+		   held_results_count(&results) > 0
+			   ? "this node has the only copy of results"
+			   : "no director confirms that other schedulers have this node's results");
+	return LEAVE_STAY;
+}
+
+static void ask_director(struct node *n)
+{
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
+	struct worker_admin_request args = {.action = WORKER_ACTION_LEAVE};
+
+	if (!info || n->now_us < n->leave_check.next_request_us)
+		return;
+	n->leave_check.next_request_us = n->now_us + REQUEST_INTERVAL_US;
+	snprintf(args.node, sizeof(args.node), "%s", id_text(n->identity->id).s);
+	const struct rpc_request request = {
+		.method = RPC_WORKER_RESULTS,
+		.hops = 1,
+		.arguments = OUTBOX_ENCODE(n->effects, worker_admin_request_encode, &args)};
+
+	outbox_send_request(n->effects, &(struct peer){.id = info->id, .addr = info->addr},
+			    PURPOSE_RPC, REQUEST_ID, &request);
+}
+
+static enum leave_verdict decide(struct node *n)
+{
+	struct leave_check *check = &n->leave_check;
+	const bool force = n->lifecycle.shutdown.force;
+
+	if (check->drained_us == 0)
+		check->drained_us = n->now_us;
+	const bool is_late = n->now_us >= check->deadline_us &&
+			     (force || n->now_us >= check->drained_us + MOVE_WAIT_US);
+
+	if (worker_has_results(n)) {
+		if (!is_late && worker_is_moving_results(n->worker, n->now_us))
+			return LEAVE_WAIT;
+		buffer_clear(&check->results);
+		worker_encode_results(n->worker, &check->results);
+		return stop_waiting(n);
+	}
+	if (check->verdict == LEAVE_GO || !schedulers_keep_copies(n)) {
+		buffer_clear(&check->results);
+		return LEAVE_GO;
+	}
+	if (check->next_request_us == 0)
+		check->answered_us = n->now_us;
+	if (check->verdict == LEAVE_STAY || is_late ||
+	    n->now_us >= check->answered_us + MOVE_WAIT_US)
+		return stop_waiting(n);
+	check->next_request_us = max_u64(check->next_request_us, n->now_us);
+	ask_director(n);
+	return LEAVE_WAIT;
+}
+
+enum leave_verdict leave_check_poll(struct node *n)
+{
+	struct leave_check *check = &n->leave_check;
+	const enum leave_verdict verdict = check->is_going ? LEAVE_GO : decide(n);
+
+	check->is_going = verdict == LEAVE_GO;
+	return check->is_going && n->now_us < check->client_until_us ? LEAVE_WAIT : verdict;
+}
+
+bool leave_check_take_response(struct node *n, const struct event *event)
+{
+	struct leave_check *check = &n->leave_check;
+	struct rpc_response response;
+	struct held_results results;
+
+	if (event->frame.request_id != REQUEST_ID)
+		return false;
+	if (n->lifecycle.state != LIFECYCLE_STOPPING_WORKER || check->next_request_us == 0 ||
+	    check->is_going || !id_equal(event->frame.peer.id, n->lifecycle.leader) ||
+	    rpc_response_decode(event->frame.body, &response) != OK || response.code != EXIT_OK ||
+	    held_results_decode(response.body, &results) != OK)
+		return true;
+	check->answered_us = n->now_us;
+	buffer_clear(&check->results);
+	/* An older director lists what the worker has saved, and knows nothing of sole copies. */
+	if (!results.is_moving || held_results_count(&results) == 0) {
+		check->verdict = LEAVE_GO;
+		return true;
+	}
+	must_ok(buffer_append(&check->results, response.body));
+	check->verdict = held_results_are_pending(&results) ? LEAVE_WAIT : LEAVE_STAY;
+	return true;
+}
+
+void leave_check_encode_results(struct node *n, struct buffer *out)
+{
+	struct held_results results = kept_results(n);
+
+	if (n->lifecycle.state == LIFECYCLE_RUNNING || !n->lifecycle.shutdown.leave)
+		results.leave = LEAVE_STATE_STAYED;
+	else if (n->lifecycle.state == LIFECYCLE_STOPPING_WORKER && !n->leave_check.is_going)
+		results.leave = LEAVE_STATE_WAITING;
+	else
+		results.leave = LEAVE_STATE_GOING;
+	n->leave_check.client_until_us =
+		results.leave == LEAVE_STATE_WAITING ? n->now_us + CLIENT_WAIT_US : 0;
+	must_ok(held_results_encode(&results, out));
+}

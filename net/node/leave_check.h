@@ -1,0 +1,33 @@
+/* Decides whether a node that leaves may go. Unless it is forced, it stays while it has the only copy
+ * of a promised result.
+ *
+ * Its worker knows the results that were saved here. A scheduler then asks the director, with
+ * RPC_WORKER_RESULTS, for the copies that no other scheduler has. */
+#pragma once
+
+#include "core/machine/event.h"
+
+struct node;
+
+enum leave_verdict { LEAVE_WAIT, LEAVE_GO, LEAVE_STAY };
+
+struct leave_check {
+	uint64_t deadline_us;
+	uint64_t drained_us; /* when the last job had ended, or 0 */
+	uint64_t next_request_us;
+	uint64_t answered_us;       /* by the director, or 0 */
+	enum leave_verdict verdict; /* from its last answer */
+	bool is_going;              /* it only waits to tell a client so */
+	uint64_t client_until_us;   /* a client that follows the leave may ask again until then */
+	struct buffer results;      /* encoded held_results: what keeps, or has kept, the node */
+};
+
+void leave_check_begin(struct node *n, uint64_t deadline_us);
+/* Whether the node may have results at all. */
+bool leave_check_is_needed(const struct node *n);
+/* Call repeatedly once the node's jobs have ended. Logs the reason for LEAVE_STAY. */
+enum leave_verdict leave_check_poll(struct node *n);
+/* Returns false if the FRAME_RESPONSE is for another module. */
+bool leave_check_take_response(struct node *n, const struct event *event);
+/* Append the response to RPC_NODE_RESULTS for a client that follows a leave. */
+void leave_check_encode_results(struct node *n, struct buffer *out);
