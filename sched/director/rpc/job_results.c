@@ -137,7 +137,7 @@ void rpc_handle_results_confirm(struct director *d, const struct rpc_request *re
 	if (!entry)
 		return;
 	if (!is_owner(d, &job, reply))
-		reply_refuse(d, reply, EXIT_DENIED, "only the job's owner can confirm its results");
+		reply_conflict(d, reply, "only the job's owner can confirm its results");
 	else if (args.receipt != 0 && args.receipt != job.ended_us)
 		reply_conflict(d, reply, "the job has run again since that download");
 	else if (results_fate(d, entry) != RESULTS_UNCLAIMED)

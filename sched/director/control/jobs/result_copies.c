@@ -148,6 +148,14 @@ static bool replaces_original(const struct director *d, const struct result_copy
 		(!replicate || id_equal(copy->worker, d->config.self)));
 }
 
+bool result_copies_has_stored(const struct director *d, struct attempt attempt)
+{
+	struct result_copy copy;
+
+	return result_copy_find(d->map, attempt, &copy) && copy.needed &&
+	       copy_state_is_stored(copy.state);
+}
+
 /* A worker that is drained learns this from its move, which needs another scheduler. */
 bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
 				 struct attempt attempt)
@@ -237,6 +245,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
 	else if (result_copies_have_replaced(d, entry, copy.attempt))
 		tell_worker(d, &copy, RESULTS_RELEASE);
+	else if (copy_state_is_stored(copy.state) && results_fate(d, entry) == RESULTS_CONFIRMED)
+		result_retention_notify(d, entry->id);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)

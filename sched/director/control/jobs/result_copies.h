@@ -63,6 +63,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 /* Also applies to a node that has stopped serving. */
 uint64_t result_copies_deadline_us(const struct director *d);
 
+/* Whether a scheduler has a copy that it must keep. */
+bool result_copies_has_stored(const struct director *d, struct attempt attempt);
 /* Whether the worker may drop this archive of the job because of its copy: now, or probably soon. */
 bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
 				 struct attempt attempt);

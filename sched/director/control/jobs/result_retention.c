@@ -139,7 +139,8 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const enum results_fate fate = results_fate(d, entry);
 	const bool has_expired = has_passed(d, expiry_us(d, entry, worker_keep_s));
 	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
-	const bool awaits_copy = entry->replicate && fate != RESULTS_ABSENT;
+	const bool awaits_copy =
+		entry->replicate && fate != RESULTS_ABSENT && !result_copies_has_stored(d, attempt);
 
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
