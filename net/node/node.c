@@ -129,6 +129,8 @@ static void route_response(struct node *n, const struct event *event)
 {
 	struct released_request released;
 
+	if (leave_check_take_response(n, event))
+		return;
 	if (credential_manager_owns_response(n, event)) {
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		return;
