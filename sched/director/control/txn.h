@@ -24,6 +24,7 @@ struct txn_state {
 	uint64_t time_us;          /* the last result of txn_time() that was not a timestamp */
 	uint64_t last_sent_us;     /* when the last batch was proposed */
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
+	bool last_commit_failed;
 	uint64_t holder_token;     /* the last batch to change a job that may have a reservation */
 	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
 	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
