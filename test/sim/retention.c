@@ -38,6 +38,7 @@
 	X(REPLICATING, "... with replicate")                                                       \
 	X(ARRAY, "... arrays")                                                                     \
 	X(FAILED, "... that failed")                                                               \
+	X(RETRIED, "... and were retried") \
 	X(CONFIRMED, "confirmed downloads")                                                        \
 	X(FOREIGN, "complete downloads by an administrator")                                       \
 	X(UNWRITTEN, "downloads that were not written")                                            \
@@ -91,6 +92,7 @@ struct user_job {
 	struct id workers[ELEMENTS]; /* of its archives */
 	bool may_be_copied;          /* to the schedulers, which frees its worker's quota */
 	bool is_reported_replicated;
+	bool is_neglected; /* nobody uses it any more, so the checks follow it until it expires */
 	bool is_lost, has_waited, is_counted_as_gone;
 	char story[200];
 };
@@ -415,7 +417,7 @@ static int pick_alive(struct sim *s)
 
 	for (int number = 0; number < run.job_count; number++)
 		if (run.jobs[number].archive_count > 0 && verdict(s, number) == MODEL_ALIVE &&
-		    one_in(++count))
+		    !run.jobs[number].is_neglected && one_in(++count))
 			picked = number;
 	return picked;
 }
@@ -481,6 +483,7 @@ static void submit_dependent(struct sim *s, struct user_job job)
 	job.uid = one_in(6) ? ADMIN_UID : run.jobs[job.input].uid;
 	job.archive_count = 1;
 	run.jobs[job.input].may_be_copied = true;
+	run.jobs[job.input].is_neglected = one_in(3);
 	submit(s, job);
 }
 
@@ -500,6 +503,29 @@ static void take_files_late(struct sim *s)
 
 	submit_dependent(s, (struct user_job){.takes_all_files = true,
 					      .not_before_us = s->now_us + delay_s * SECOND_US});
+}
+
+/* Also of jobs whose results are confirmed or deleted. */
+static void retry_failed_job(struct sim *s)
+{
+	struct job before, after;
+
+	for (int number = run.job_count; number-- > 0;) {
+		struct user_job *job = &run.jobs[number];
+
+		if (!job->fails || !job->has_ended || job->input != MODEL_NO_INPUT ||
+		    !truth_job(s, job->id, &before) || one_in(2))
+			continue;
+		(void)retention_client_retry(s, job->uid, job->id);
+		if (!truth_job(s, job->id, &after) ||
+		    (after.state == JOB_FAILED && after.attempt == before.attempt))
+			return;
+		job->has_ended = job->is_lost = job->has_waited = false;
+		model_retry(number);
+		seen[SEEN_RETRIED]++;
+		note(s, number, "retried");
+		return;
+	}
 }
 
 static void cancel(struct sim *s, int number)
@@ -782,6 +808,7 @@ static const struct action {
 	{take_some_files, 3, true},
 	{take_files_late, 1, true},
 	{hold_or_cancel_dependent, 3, true},
+	{retry_failed_job, 2, true},
 	{fill_history, 2, true},
 	{drain_worker, 1, true},
 	{make_worker_leave, 1, true},

@@ -165,6 +165,14 @@ bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job)
 	return ask_director(s, uid, RPC_JOB_CANCEL, &body);
 }
 
+bool retention_client_retry(struct sim *s, uint32_t uid, struct id job)
+{
+	struct bytes body;
+
+	must_ok(job_action_encode(JOB_ACTION_RETRY, id_text(job).s, &arguments));
+	return ask_director(s, uid, job_action_method(JOB_ACTION_RETRY), &body);
+}
+
 static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method method,
 		    uint64_t receipt)
 {
@@ -184,10 +192,9 @@ bool retention_client_delete(struct sim *s, uint32_t uid, struct id job)
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
 				 bool force)
 {
-	struct worker_admin_request request = {0};
+	struct worker_admin_request request = {.force = force};
 	struct bytes body;
 
-	(void)force;
 	must(worker_action_parse(action, &request.action));
 	id_format(worker->identity.id, request.node);
 	must_ok(worker_admin_request_encode(&request, &arguments));

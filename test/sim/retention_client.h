@@ -29,6 +29,7 @@ void retention_client_close(void);
 struct id retention_client_submit(struct sim *s, uint32_t uid, struct job_spec spec);
 /* These return whether the director agreed. */
 bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job);
+bool retention_client_retry(struct sim *s, uint32_t uid, struct id job);
 bool retention_client_delete(struct sim *s, uint32_t uid, struct id job);
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
 				 bool force);

@@ -51,6 +51,12 @@ void model_end(int job, enum model_outcome outcome, double now)
 		model_download(ended->input, ended->owner, ended->takes_all_files);
 }
 
+void model_retry(int job)
+{
+	jobs[job].has_ended = jobs[job].is_confirmed = jobs[job].is_deleted = false;
+	jobs[job].is_lost = false;
+}
+
 void model_delete(int job)
 {
 	jobs[job].is_deleted = true;

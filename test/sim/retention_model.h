@@ -31,6 +31,8 @@ int model_submit(int owner, bool replicate, int input, bool takes_all_files);
 void model_end(int job, enum model_outcome outcome, double now);
 /* Complete means written and synced without a loss, or sent whole to a released client. */
 void model_download(int job, int user, bool is_complete);
+/* The next attempt replaces the results, and nothing that was said of them applies to it. */
+void model_retry(int job);
 void model_delete(int job);
 /* The only disk that held the job's results is gone. */
 void model_lose(int job);
