@@ -324,6 +324,7 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = min_u64(deadline_us, pinned_jobs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, result_quota_deadline_us(d));
+		deadline_us = min_u64(deadline_us, retention_deadline_us(d));
 		deadline_us = min_u64(deadline_us, assign_deadline_us(d));
 	}
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));

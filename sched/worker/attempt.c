@@ -452,6 +452,23 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 		    entry->results_token);
 }
 
+void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+{
+	must(entry->state == SPOOL_LOST);
+	entry->results_token = ++w->last_token;
+	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, 0, RESULTS_HEADER_SIZE,
+		    entry->results_token);
+}
+
+static void take_recovered_results(struct worker *w, struct spool_entry *entry, struct bytes header)
+{
+	entry->results_token = 0;
+	if (entry->results.state != RESULT_NONE || results_archive_size(header) == 0)
+		return;
+	unfetched_promise(&w->spool, entry, header);
+	entry->status_due_us = w->now_us;
+}
+
 /* As for the results, an attempt without an assignment may have one. */
 static void read_checkpoint_size(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
@@ -542,6 +559,11 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		struct spool_entry *entry = w->spool.entries[i];
 		bool is_stdout = entry->out_token == event->read.token;
 
+		if (entry->state == SPOOL_LOST && entry->results_token != 0 &&
+		    entry->results_token == event->read.token) {
+			take_recovered_results(w, entry, event->read.body);
+			return;
+		}
 		if (entry->state == SPOOL_CLOSING && entry->checkpoint_token == event->read.token) {
 			take_checkpoint_size(entry, event, outbox);
 			finish_if_tails_read(w, entry, outbox);
@@ -580,7 +602,8 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
  * due. */
 static bool can_write_status(const struct spool_entry *entry)
 {
-	return entry->state >= SPOOL_ENDED && entry->state <= SPOOL_LOST && entry->write_token == 0;
+	return entry->state >= SPOOL_ENDED && entry->state <= SPOOL_LOST &&
+	       entry->write_token == 0 && entry->results_token == 0;
 }
 
 void attempts_inventory_accepted(struct worker *w)
@@ -624,6 +647,11 @@ static bool needs_disk_space(const struct worker *w, const struct spool_entry *e
 static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			    struct outbox *outbox)
 {
+	/* It was lost in a reboot. Its output ages from when that was noticed. */
+	if (entry->state == SPOOL_LOST && entry->ended_wall_us == 0) {
+		entry->ended_wall_us = wall_us;
+		attempt_recover_results(w, entry, outbox);
+	}
 	if (entry->state == SPOOL_ACCEPTED && worker_epoch_is_synced(w)) {
 		if (needs_disk_space(w, entry) && !disk_space_is_known(w, outbox))
 			return;

@@ -153,6 +153,12 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
 }
 
+/* Whether the director is too old to say when results expire, and to respect their quota. */
+static inline bool result_checks_are_unsupported(const struct worker *w)
+{
+	return w->session.attached && !w->result_checks.is_supported;
+}
+
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
 
@@ -182,6 +188,9 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 		     uint64_t started_wall_us, struct outbox *outbox);
 /* Read the output tails, then report the result. The caller has set the result fields. */
 void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
+/* Look for the results of a LOST attempt that has no status. The status is not synced, so a power
+ * failure can lose it after the director has recorded a success. */
+void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Empty the private workdir of an attempt that is no longer running. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
 

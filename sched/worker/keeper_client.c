@@ -486,6 +486,8 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 	entry->lost = true;
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
+	if (!ran)
+		attempt_recover_results(w, entry, outbox);
 	snprintf(entry->reason, sizeof(entry->reason), "%s",
 		 ran ? END_TEXT_LOST "when the keeper exited" : END_TEXT_NO_STATUS);
 	buffer_clear(&entry->assignment);

@@ -19,11 +19,6 @@ void result_checks_fini(struct worker *w)
 	free(w->result_checks.items);
 }
 
-bool result_checks_are_unsupported(const struct worker *w)
-{
-	return w->session.attached && !w->result_checks.is_supported;
-}
-
 static bool may_ask(const struct worker *w)
 {
 	return w->session.attached && w->result_checks.is_supported;
@@ -129,6 +124,8 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
 		    held.ended_wall_us < cutoff_wall_us)
 			add_to_round(checks, held.attempt, held.results->state);
+	if (!unfetched_next(&w->spool, &(struct unfetched_cursor){0}))
+		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
 		add_released(w);
 	if (scope >= CHECK_PROMISED)
@@ -170,6 +167,8 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 			release_sent(w, outbox);
 		result_checks_send_room(w, outbox);
 		want_round(checks, CHECK_OVERDUE);
+		checks->next_overdue_us =
+			min_u64(checks->next_overdue_us, w->now_us + OVERDUE_INTERVAL_US);
 		w->spool.results_changed = false;
 	}
 	if (!checks->is_supported)
@@ -190,13 +189,15 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 		send_next_frame(w, outbox);
 }
 
-/* The periodic rounds need no timer, because lease requests cause turns often enough. */
 uint64_t result_checks_deadline_us(const struct worker *w)
 {
+	const struct worker_result_checks *checks = &w->result_checks;
+
 	if (w->session.attached && w->spool.results_changed)
 		return w->now_us;
-	return may_ask(w) && w->result_checks.answer_due_us != 0 ? w->result_checks.answer_due_us
-								 : UINT64_MAX;
+	if (!may_ask(w))
+		return UINT64_MAX;
+	return checks->answer_due_us != 0 ? checks->answer_due_us : checks->next_overdue_us;
 }
 
 /* --- Answers --- */

@@ -29,7 +29,5 @@ void result_checks_handle_states(struct worker *w, const struct event *event,
 void result_checks_send_room(struct worker *w, struct outbox *outbox);
 void result_checks_turn(struct worker *w, struct outbox *outbox);
 uint64_t result_checks_deadline_us(const struct worker *w);
-/* Whether the director is too old to say when archives expire, and to respect the quota. */
-bool result_checks_are_unsupported(const struct worker *w);
 /* output_keep_s, as the director expects it. */
 uint32_t result_checks_keep_s(const struct worker *w);

@@ -100,15 +100,6 @@ void output_retention_handle_free_space(struct worker *w, uint64_t free_bytes,
 		(void)free_space(w, min - free_bytes, "nearly full", outbox);
 }
 
-/* A lost attempt has no end time. Age its output from when the loss was noticed. */
-static void timestamp_lost_attempts(struct worker *w)
-{
-	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
-		if (w->spool.entries[i]->state == SPOOL_LOST &&
-		    w->spool.entries[i]->ended_wall_us == 0)
-			w->spool.entries[i]->ended_wall_us = w->wall_us;
-}
-
 uint64_t output_retention_cutoff_us(const struct worker *w)
 {
 	const uint64_t wall_us = clock_step_expiry_us(&w->clock_step);
@@ -131,7 +122,6 @@ void output_retention_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->now_us < w->next_retention_us)
 		return;
-	timestamp_lost_attempts(w);
 	const uint32_t count =
 		evict_outputs(w, output_retention_cutoff_us(w), size_limit(w), outbox);
 

@@ -159,8 +159,8 @@ static bool may_forget(const struct spool_entry *entry)
 {
 	const bool settled = entry->state == SPOOL_ACKED || !entry->may_be_resent;
 
-	return settled && entry->write_token == 0 && entry->status_due_us == UINT64_MAX &&
-	       entry->ended_wall_us > 0;
+	return settled && entry->write_token == 0 && entry->results_token == 0 &&
+	       entry->status_due_us == UINT64_MAX && entry->ended_wall_us > 0;
 }
 
 void spool_park_idle(struct spool *s)

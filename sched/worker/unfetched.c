@@ -215,6 +215,20 @@ static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
 		   id_text(entry->attempt.job).s, text_size(size).s);
 }
 
+void unfetched_promise(struct spool *s, struct spool_entry *entry, struct bytes header)
+{
+	const uint64_t size = results_archive_size(header);
+
+	entry->disk_bytes += size;
+	if (size <= EMPTY_ARCHIVE_SIZE)
+		return;
+	/* Of all but the first archive, a client reads only the files that were not uploaded. */
+	entry->results.end =
+		RESULTS_HEADER_SIZE + min_u64(get_u64(header.data + RESULTS_CHANGED_OFFSET), size);
+	stored_result_move(&entry->results, RESULT_PROMISED);
+	s->results_changed = true;
+}
+
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
 {
@@ -232,13 +246,10 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 		refuse(entry, size, limit, worker_name, outbox);
 		return;
 	}
-	entry->disk_bytes += size;
-	if (limit || size <= EMPTY_ARCHIVE_SIZE || changed_size > size || entry->lost)
-		return;
-	/* Of all but the first archive, a client reads only the files that were not uploaded. */
-	entry->results.end = RESULTS_HEADER_SIZE + changed_size;
-	stored_result_move(&entry->results, RESULT_PROMISED);
-	s->results_changed = true;
+	if (limit)
+		entry->disk_bytes += size;
+	else
+		unfetched_promise(s, entry, header);
 }
 
 /* --- The quota --- */

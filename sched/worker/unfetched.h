@@ -14,6 +14,8 @@ uint32_t unfetched_hash_owner(const char *name);
  * refusal fails the attempt, with a reason that names `worker_name`. */
 void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
+/* The same without any limit, for an archive that is found after its status was lost. */
+void unfetched_promise(struct spool *s, struct spool_entry *entry, struct bytes header);
 /* Apply the `use` of a request for which `len` bytes were sent. */
 void unfetched_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			   uint64_t wall_us, struct outbox *outbox);

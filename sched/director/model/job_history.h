@@ -12,7 +12,8 @@ enum history_class {
 	HISTORY_ARCHIVED, /* done or cancelled */
 	HISTORY_FAILED,   /* failed or aborted */
 	HISTORY_KEPT,     /* succeeded with `keep` */
-	HISTORY_AWAITED, /* due for deletion, but a job depends on it, or its results are promised */
+	HISTORY_AWAITED,  /* due for deletion, but another job depends on it */
+	HISTORY_PROMISED, /* due for deletion, but its results wait for their owner */
 	HISTORY_CLASS_COUNT,
 };
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/auth/records.h"
 #include "sched/director/control/context.h"
@@ -18,6 +19,9 @@
 #define NEARLY_FULL_KEEP_S 60u
 /* Few, because they are checked again and again. */
 #define AWAITED_PER_TURN 16u
+/* Between two searches for expired results. It grows with the number of their jobs. */
+#define PROMISED_PAUSE_US         UINT64_C(10000000)
+#define PROMISED_PAUSE_PER_JOB_US UINT64_C(100)
 
 /* --- Jobs --- */
 
@@ -33,8 +37,12 @@ static void evict(struct director *d, struct job_entry *entry)
 	if (!job_entry_is_committed(entry))
 		return;
 	if (dependency_index_has_dependents(&d->jobs.dependencies, entry->id) ||
-	    inputs_retain_job(d, entry) || results_await_owner(d, entry)) {
+	    inputs_retain_job(d, entry)) {
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
+		return;
+	}
+	if (results_await_owner(d, entry)) {
+		job_history_move(&d->jobs.history, &entry->history, HISTORY_PROMISED);
 		return;
 	}
 	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
@@ -90,6 +98,25 @@ static struct retention_rule kept_elements_rule(const struct director *d)
 				       SECOND_US * d->config.history_keep_s};
 }
 
+/* A confirmation changes the record, which returns it to its class. This finds those that expire. */
+static void sweep_promised(struct director *d)
+{
+	struct retention_state *state = &d->retention;
+	const uint32_t count = d->jobs.history.counts[HISTORY_PROMISED];
+
+	if (count == 0 || d->now_us < state->promised_scan_us)
+		return;
+	if (state->promised_left == 0)
+		state->promised_left = count;
+	const uint32_t budget = (uint32_t)min_u64(state->promised_left, SWEEP_PER_TURN);
+
+	sweep_class(d, HISTORY_PROMISED, (struct retention_rule){0}, budget);
+	state->promised_left -= budget;
+	if (state->promised_left == 0)
+		state->promised_scan_us =
+			d->now_us + PROMISED_PAUSE_US + count * PROMISED_PAUSE_PER_JOB_US;
+}
+
 static void sweep_history(struct director *d)
 {
 	const struct retention_rule by_age = {UINT32_MAX, SECOND_US * d->config.history_keep_s};
@@ -101,6 +128,7 @@ static void sweep_history(struct director *d)
 	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max), SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_AWAITED, (struct retention_rule){0}, AWAITED_PER_TURN);
+	sweep_promised(d);
 	if (!d->retention.history_token)
 		d->retention.history_token = arrays_sweep(d, for_elements, kept_elements_rule(d));
 }
@@ -191,6 +219,14 @@ void retention_turn(struct director *d)
 	result_quota_turn(d, is_nearly_full(d));
 	sweep_keys(d);
 	line_records_sweep(d);
+}
+
+uint64_t retention_deadline_us(const struct director *d)
+{
+	const bool may_scan =
+		d->jobs.history.counts[HISTORY_PROMISED] > 0 && !d->retention.history_token;
+
+	return may_scan ? d->retention.promised_scan_us : UINT64_MAX;
 }
 
 void retention_batch_done(struct director *d, uint64_t token)

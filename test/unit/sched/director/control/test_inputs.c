@@ -1,4 +1,5 @@
 /* Inputs and the copies of their results: retention, failover and the schema gate. */
+#include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/job/result_copy.h"
 #include "test/unit/sched/director_talk.h"
@@ -43,7 +44,8 @@ static int open_world(void **state)
 					       .boot = 1,
 					       .lease_ms = LEASE_MS,
 					       .history_max = HISTORY,
-					       .history_keep_s = 600};
+					       .history_keep_s = 600,
+					       .output_keep_s = 600};
 
 	director_close(w->director[1]);
 	w->director[1] = director_open(&config, w->kv);
@@ -91,6 +93,18 @@ static struct id submit_dependent(struct world *w, struct id input)
 	snprintf(text, sizeof(text), "%s\n", id_text(input).s);
 	return submit_spec(w, (struct job_spec){.constraints = BYTES("\x91\xa3k=v"),
 						.exec_options.files.inputs.text = bytes_str(text)});
+}
+
+/* After this, only a dependent keeps the job's copies. */
+static void confirm_results(struct world *w, struct id job)
+{
+	struct results_release_request request = {0};
+	struct buffer b;
+
+	id_format(job, request.prefix);
+	buffer_init(&b, FILE_MESSAGE_MAX);
+	(void)ask(w, RPC_RESULTS_CONFIRM, 1000, results_release_request_encode(&request, &b), &b);
+	assert_int_not_equal(look(w, job).results.confirmed_us, 0);
 }
 
 static uint32_t count_rows(const struct world *w, enum state_kind kind)
@@ -328,6 +342,7 @@ static void an_input_that_is_needed_again_during_an_audit_is_recorded(void **sta
 
 	end_job(w, 0, job, 0);
 	settle(w);
+	confirm_results(w, job);
 	next_outcome = COPY_PENDING;
 	result_copies_audit_soon(w->director[1]);
 	settle(w);
@@ -348,7 +363,6 @@ static struct copy_outcome copy_only_first_step(void *context, const struct copy
 	return copy_at_once(context, task);
 }
 
-/* Only the end of its task tells the second step's worker that no copy is awaited. */
 static void releasing_one_step_keeps_the_task_of_another(void **state)
 {
 	struct world *w = *state;
@@ -369,6 +383,7 @@ static void releasing_one_step_keeps_the_task_of_another(void **state)
 	end_job(w, 1, job, 0);
 	settle(w);
 	assert_int_equal(w->director[1]->result_copies.task_count, 1);
+	confirm_results(w, job);
 	cancel(w, dependent);
 	settle(w);
 	assert_true(result_copy_find(w->kv, (struct attempt){job, 0, 1}, &copy) && !copy.needed);
