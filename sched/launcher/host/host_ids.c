@@ -39,6 +39,14 @@ static void add_id(struct id_table *table, uint32_t id)
 	table->real_ids[table->real_count++] = id;
 }
 
+/* Call when fgetpwent() or fgetgrent() has returned NULL. A partial list would hide accounts. */
+static void close_account_file(struct host_ids *host, FILE *file, const char *path)
+{
+	if (!feof(file))
+		fail_to_read(host, path);
+	fclose(file);
+}
+
 /* These two return whether a line begins with +, by which `compat` includes a directory's entries. */
 static bool read_user_file(struct host_ids *host)
 {
@@ -54,7 +62,7 @@ static bool read_user_file(struct host_ids *host)
 		add_id(&host->users, user->pw_uid);
 		add_id(&host->groups, user->pw_gid); /* it needs no entry of its own */
 	}
-	fclose(file);
+	close_account_file(host, file, "/etc/passwd");
 	return includes_directory;
 }
 
@@ -71,19 +79,27 @@ static bool read_group_file(struct host_ids *host)
 		includes_directory |= group->gr_name[0] == '+';
 		add_id(&host->groups, group->gr_gid);
 	}
-	fclose(file);
+	close_account_file(host, file, "/etc/group");
 	return includes_directory;
 }
 
-/* Its list cannot prove this, because it ends without an error if one of its services is down. */
+static int stop_unless_missing(const char *path, int error)
+{
+	(void)path;
+	return error != ENOENT && error != ENOTDIR;
+}
+
+/* Its list cannot prove this, because it ends without an error if one of its services is down. A
+ * directory that cannot be read may have accounts. */
 static bool systemd_has_accounts(void)
 {
 	bool has_accounts = false;
 	glob_t paths;
+	const int result = glob("{" SYSTEMD_RECORDS "," SYSTEMD_HOMES "," SYSTEMD_SOCKETS "*}",
+				GLOB_BRACE, stop_unless_missing, &paths);
 
-	if (glob("{" SYSTEMD_RECORDS "," SYSTEMD_HOMES "," SYSTEMD_SOCKETS "*}", GLOB_BRACE, NULL,
-		 &paths) != 0)
-		return false;
+	if (result != 0)
+		return result != GLOB_NOMATCH;
 	for (size_t i = 0; i < paths.gl_pathc; i++)
 		has_accounts |= !text_has_prefix(paths.gl_pathv[i], SYSTEMD_SOCKETS "io.systemd.");
 	globfree(&paths);
@@ -136,10 +152,11 @@ void host_ids_init(struct host_ids *host, struct reserved_ids reserved)
 	struct job_namespace isolated;
 
 	job_namespace_init(&isolated);
-	*host = (struct host_ids){.users = {"/etc/subuid", BUFFER_INIT(ID_FILE_MAX)},
-				  .groups = {"/etc/subgid", BUFFER_INIT(ID_FILE_MAX)},
-				  .reserved = reserved,
-				  .isolated = {isolated.first_uid, isolated.uid_count}};
+	*host = (struct host_ids){
+		.users = {.path = "/etc/subuid", .ranges = BUFFER_INIT(ID_FILE_MAX)},
+		.groups = {.path = "/etc/subgid", .ranges = BUFFER_INIT(ID_FILE_MAX)},
+		.reserved = reserved,
+		.isolated = {isolated.first_uid, isolated.uid_count}};
 	if (reserved.kind == RESERVED_IDS_NONE)
 		return;
 	if (!read_nsswitch(&nsswitch)) {
