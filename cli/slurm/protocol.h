@@ -56,7 +56,6 @@ enum slurm_mpi_event {
 	SLURM_MPI_UNSUPPORTED,
 };
 
-/* Without --mpi, a step has SLURM_MPI_PMIX but not SLURM_MPI_NEEDS_PMIX. */
 enum slurm_mpi_servers { SLURM_MPI_PMI = 1, SLURM_MPI_PMIX = 2, SLURM_MPI_NEEDS_PMIX = 4 };
 
 #define SLURM_GATHER_MAX (256u << 20)

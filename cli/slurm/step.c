@@ -505,18 +505,20 @@ static void set_step_variables(const struct step *s)
 		slurm_set_number("SLURM_CPUS_PER_TASK", s->layout.cpus_per_task);
 }
 
-/* Without --mpi, a single task gets no PMI-1 socket; see pmi_port.h. */
+/* Scripts name the protocol of their last site's library. Under the other one alone, each rank would
+ * be a world of its own and exit with 0. A single task gets no PMI-1 socket; see pmi_port.h. */
 static uint32_t choose_mpi_servers(const struct step *s)
 {
 	const char *type = slurm_option(s->options, "mpi");
+	uint32_t servers = SLURM_MPI_PMIX;
 
 	if (s->layout.has_older_node || (type && strcmp(type, "none") == 0))
 		return 0;
-	if (type && strcmp(type, "pmi2") == 0)
-		return SLURM_MPI_PMI;
+	if (s->layout.task_count > 1)
+		servers |= SLURM_MPI_PMI;
 	if (type && strstr(type, "pmix"))
-		return SLURM_MPI_PMIX | SLURM_MPI_NEEDS_PMIX;
-	return s->layout.task_count > 1 ? SLURM_MPI_PMI | SLURM_MPI_PMIX : SLURM_MPI_PMIX;
+		servers |= SLURM_MPI_NEEDS_PMIX;
+	return servers;
 }
 
 static int start_tasks(struct step *s)

@@ -56,8 +56,7 @@ const char *task_mpi_start(struct task_mpi *mpi)
 	mpi->requests = slurm_allocate(step->task_count, sizeof(*mpi->requests));
 	buffer_init(&mpi->gathered, SLURM_GATHER_MAX);
 	/* The other tasks of a shell have no input, and end at once. */
-	mpi->runs_alone = is_interactive_shell(step) ||
-			  (step->total_tasks == 1 && step->mpi == SLURM_MPI_PMIX);
+	mpi->runs_alone = step->total_tasks == 1 || is_interactive_shell(step);
 	mpi->has_pmi = (step->mpi & SLURM_MPI_PMI) && !mpi->runs_alone;
 	if (mpi->has_pmi)
 		pmi_init(&mpi->pmi, step);
@@ -70,9 +69,8 @@ const char *task_mpi_start(struct task_mpi *mpi)
 			       ? slurm_printf("no PMIx on %s: %s", node, error)
 			       : NULL;
 	mpi->has_pmix = true;
-	if (mpi->has_pmi ||
-	    mpi->runs_alone) /* MPICH 5 aborts rather than choose between two servers */
-		setenv("MPIR_CVAR_PMI_VERSION", "1", false);
+	/* MPICH 5 aborts rather than choose between two servers. */
+	setenv("MPIR_CVAR_PMI_VERSION", "1", false);
 	if (!mpi->runs_alone)
 		return NULL;
 	mpi->pmi_port = pmi_port_start();
