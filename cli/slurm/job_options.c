@@ -6,12 +6,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/slurm/placement.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
+#include "sched/keeper/os/interpreter.h"
 
 /* Each of these returns NULL or an error message. */
 
@@ -127,14 +131,50 @@ static void warn_of_ignored_options(const struct slurm_options *options)
 	}
 }
 
-/* Slurm starts another component of the job at a colon. sbatch passes a script's arguments on. */
-static bool has_components(const struct slurm_options *options)
+static bool is_program(const char *name)
+{
+	const char *rest = getenv("PATH") ? getenv("PATH") : "/bin:/usr/bin";
+	char buffer[PATH_MAX];
+	struct stat info;
+
+	for (const char *path; (path = search_path_next(&rest, name, buffer));)
+		if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && access(path, X_OK) == 0)
+			return true;
+	return false;
+}
+
+/* Whether these words are options of srun and a program. */
+static bool is_component(const char *const *words, uint32_t count)
+{
+	struct slurm_options parsed = {
+		.table = slurm_job_options, .command = "srun", .stops_at_argument = true};
+
+	return !slurm_options_parse(&parsed, words, count) && parsed.arguments.count > 0 &&
+	       is_program(parsed.arguments.items[0]);
+}
+
+/* Slurm starts another component of the job at a colon, except among the arguments of a script.
+ * It does so in `srun cut -d : -f 1` too, where the colon can only be meant for the program. */
+static const char *check_colons(const struct slurm_options *options)
 {
 	const struct words *arguments = &options->arguments;
+	const bool is_srun = strcmp(options->command, "srun") == 0;
 
-	if (strcmp(options->command, "srun") == 0)
-		return words_contain(arguments, ":");
-	return arguments->count > 0 && strcmp(arguments->items[0], ":") == 0;
+	for (uint32_t i = 0; i < arguments->count; i++) {
+		if (strcmp(arguments->items[i], ":") != 0)
+			continue;
+		if (i == 0 ||
+		    (is_srun && is_component(arguments->items + i + 1, arguments->count - i - 1)))
+			return "heterogeneous jobs, with `:` between their parts, are not "
+			       "supported; "
+			       "to pass a colon to a program, start it with sh -c";
+	}
+	if (is_srun && words_contain(arguments, ":"))
+		slurm_warn(options,
+			   slurm_printf("passing `:` and what follows to %s; heterogeneous "
+					"jobs are not supported",
+					arguments->items[0]));
+	return NULL;
 }
 
 int slurm_prepare_options(struct slurm_options *options, struct slurm_request *out)
@@ -148,10 +188,8 @@ int slurm_prepare_options(struct slurm_options *options, struct slurm_request *o
 	rewrite_open_mode(options);
 	if (!error)
 		error = rewrite_kill_choice(options);
-	if (!error && has_components(options))
-		error = "heterogeneous jobs, with `:` between their parts, are not supported; to "
-			"pass "
-			"a colon to a program, start it with sh -c";
+	if (!error)
+		error = check_colons(options);
 	if (!error)
 		error = slurm_request_read(options, out);
 	if (error) {
