@@ -14,6 +14,7 @@
 #include "cli/slurm/job_options.h"
 #include "cli/slurm/job_variables.h"
 #include "cli/slurm/jobs.h"
+#include "cli/slurm/placement.h"
 #include "cli/slurm/script.h"
 #include "cli/slurm/submit.h"
 #include "core/base/bytes_ops.h"
@@ -74,15 +75,18 @@ static int wait_for_job(struct id id, uint32_t number)
 }
 
 /* Slurm would translate these. */
-static void warn_of_directives(struct bytes script, const char *prefix)
+static void warn_of_directives(const struct slurm_options *options, struct bytes script,
+			       const char *prefix)
 {
 	for (struct bytes rest = script; rest.len > 0;) {
 		struct bytes line = bytes_split(rest, '\n', &rest);
 
 		if (bytes_strip_prefix(&line, bytes_str(prefix)) && line.len > 0 &&
 		    isblank(line.data[0])) {
-			fail(0, "warning: ignoring the script's %s lines; write them as #SBATCH",
-			     prefix);
+			slurm_warn(options,
+				   slurm_printf(
+					   "ignoring the script's %s lines; write them as #SBATCH",
+					   prefix));
 			return;
 		}
 	}
@@ -117,8 +121,8 @@ int sbatch_run(struct slurm_options *line)
 	if (code != 0)
 		return code;
 	if (!slurm_option(&options, "ignore-pbs")) {
-		warn_of_directives(payload.script, "#PBS");
-		warn_of_directives(payload.script, "#BSUB");
+		warn_of_directives(&options, payload.script, "#PBS");
+		warn_of_directives(&options, payload.script, "#BSUB");
 	}
 	options.arguments = line->arguments;
 	if (options.arguments.count == 0)

@@ -83,11 +83,12 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 	return code;
 }
 
-/* The job has applied the options that are reset here. Variables would set them again. */
+/* The job has applied the options that are reset here. Variables would set them again.
+ * The outer srun has printed the warnings. */
 static struct words inner_command(const struct slurm_options *options)
 {
 	const struct words given = slurm_options_words(options);
-	struct words command = words_after("srun", &given);
+	struct words command = words_after("srun --quiet", &given);
 	const struct words rest = words_after(
 		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --",
 		&options->arguments);
@@ -139,6 +140,7 @@ static int run_in_other_job(const struct slurm_options *options, const struct wo
 
 	slurm_list_srun_variables(&command);
 	words_add(&command, "srun");
+	words_add(&command, "--quiet"); /* this srun has printed the warnings */
 	for (uint32_t i = 0; i < words->count; i++)
 		words_add(&command, words->items[i]);
 	command.items[2] =
