@@ -6,6 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cli/base/fail.h"
+#include "cli/client/failover.h"
+#include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/query_options.h"
@@ -79,6 +82,15 @@ static struct words known_accounts(const struct words *users)
 	add_new(&accounts, getenv("SLURM_WITAN_ACCOUNTS"));
 	if (accounts.count == 0)
 		words_add(&accounts, "default");
+	/* In Slurm, this command works without the controller. */
+	const struct rpc_response probe =
+		slurm_try(FAILOVER_PROBE, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
+
+	if (probe.code != EXIT_OK) {
+		fail(0, "warning: leaving out the accounts of earlier jobs: %s",
+		     slurm_copy(probe.error));
+		return accounts;
+	}
 	(void)slurm_jobs_read(&jobs);
 	for (uint32_t i = 0; i < jobs.count; i++)
 		add_new(&accounts, slurm_option(jobs.items[i]->options, "account"));
