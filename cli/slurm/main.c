@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "cli/slurm/attached.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/request.h"
@@ -51,14 +52,15 @@ static int run_command(const struct slurm_command *command, const struct words *
 		puts("This is " SLURM_PROGRAM " " WITAN_VERSION "; see witan-slurm(1).");
 		return 0;
 	}
-	if (command->run != sbatch_run) /* that first reads the script */
-		slurm_options_read_variables(&options);
 	const char *error = slurm_options_parse(&options, words->items, words->count);
 
 	if (error) {
 		slurm_fail("%s", error);
 		return starts_jobs ? SLURM_EXIT_BAD_OPTION : 1;
 	}
+	if (options.replaced_filters.count > 0)
+		fail(0, "warning: ignoring %s: of a repeated option, only the last counts",
+		     words_join(&options.replaced_filters, " "));
 	return command->run ? command->run(&options) : srun_run(&options, words);
 }
 

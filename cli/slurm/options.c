@@ -50,6 +50,8 @@ static void store(struct slurm_options *options, const struct slurm_option *opti
 	const char *name = option->same_as ? option->same_as : option->name;
 	const char *previous = slurm_option(options, name);
 
+	if (option->is_filter && previous && strcmp(previous, value) != 0)
+		words_add(&options->replaced_filters, slurm_printf("--%s=%s", name, previous));
 	if (option->type == SLURM_FLAG)
 		value = option->same_as ? "no" : "";
 	else if (option->type == SLURM_LIST && previous)
@@ -174,16 +176,6 @@ void slurm_option_set_from_variable(struct slurm_options *options, const char *n
 	if (option->type == SLURM_FLAG ? !means_off(value)
 				       : value[0] || option->type == SLURM_OPTIONAL)
 		store(options, option, value);
-}
-
-void slurm_options_read_variables(struct slurm_options *options)
-{
-	for (const struct slurm_option *option = options->table; option->name; option++) {
-		const char *value = option->variable ? getenv(option->variable) : NULL;
-
-		if (value && value[0])
-			slurm_option_set_from_variable(options, option->name, value);
-	}
 }
 
 struct words slurm_options_words(const struct slurm_options *options)

@@ -16,10 +16,10 @@ struct slurm_option {
 	const char *name; /* NULL ends a table */
 	char letter;
 	enum slurm_option_type type;
-	const char *only;     /* the one command that has it; NULL for all that use the table */
-	const char *variable; /* that sets it */
-	const char *same_as;  /* the option that it sets instead; as a flag, to "no" */
+	const char *only;    /* the one command that has it; NULL for all that use the table */
+	const char *same_as; /* the option that it sets instead; as a flag, to "no" */
 	bool has_no_effect;
+	bool is_filter;       /* a user may expect repeated values to add up */
 	const char *warns_if; /* a pattern, with FNM_EXTMATCH, for the values that need a warning */
 	/* Unknown to 0.3.0. It takes no abbreviation from an older option, and stays out of the job's
 	 * command, which older programs parse. */
@@ -34,6 +34,7 @@ struct slurm_options {
 	const char *values[SLURM_OPTIONS_MAX];
 	uint32_t order[SLURM_OPTIONS_MAX], given; /* when each value was set, and the last such */
 	struct words arguments;
+	struct words replaced_filters; /* each as `--NAME=VALUE` */
 };
 
 /* Later values replace earlier ones. Returns NULL or an error message. */
@@ -43,7 +44,6 @@ const char *slurm_options_parse(struct slurm_options *options, const char *const
  * Slurm, an empty value sets an option that needs none. */
 void slurm_option_set_from_variable(struct slurm_options *options, const char *name,
 				    const char *value);
-void slurm_options_read_variables(struct slurm_options *options);
 /* NULL if it is not set. The name must be in the table. */
 const char *slurm_option(const struct slurm_options *options, const char *name);
 /* Whether `name` is set, and `other` is not or came earlier. */
