@@ -1,8 +1,10 @@
 /* Root writes the maps, so a job needs neither newuidmap nor the right to gain privileges. */
 #include "sched/launcher/os/image_range.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 
@@ -15,21 +17,26 @@
 
 /* The keeper's unit can move the ids of isolated jobs. A keeper that lies about them gains nothing,
  * because it can already act as those jobs. */
-static void find_isolated_ids(pid_t keeper_pid, struct id_span *isolated)
+static void find_isolated_ids(pid_t keeper_pid, struct host_ids *host)
 {
 	AUTO_BUFFER environment = BUFFER_INIT(ENVIRONMENT_MAX);
 	char path[32], value[32];
 	struct job_namespace ns;
 
 	snprintf(path, sizeof(path), "/proc/%d/environ", (int)keeper_pid);
-	(void)file_read_at(AT_FDCWD, path, &environment);
+	if (!file_read_at(AT_FDCWD, path, &environment)) {
+		snprintf(host->problem, sizeof(host->problem),
+			 "the launcher cannot read the keeper's " JOB_UIDS_VARIABLE " in %s: %s",
+			 path, strerror(errno));
+		return;
+	}
 	for (struct bytes rest = buffer_bytes(&environment); rest.len > 0;) {
 		struct bytes entry = bytes_split(rest, '\0', &rest);
 
 		if (bytes_strip_prefix(&entry, BYTES(JOB_UIDS_VARIABLE "=")) &&
 		    bytes_to_string(entry, value, sizeof(value)) &&
 		    job_namespace_parse_uids(value, &ns))
-			*isolated = (struct id_span){ns.first_uid, ns.uid_count};
+			host->isolated = (struct id_span){ns.first_uid, ns.uid_count};
 	}
 }
 
@@ -68,7 +75,7 @@ struct image_range image_range_open(const struct job_user *user, struct reserved
 	struct host_ids host;
 
 	host_ids_init(&host, reserved);
-	find_isolated_ids(keeper_pid, &host.isolated);
+	find_isolated_ids(keeper_pid, &host);
 	const enum range_verdict verdict =
 		host_ids_find_range(&host, user->name, user->uid, &range);
 
