@@ -4,6 +4,7 @@ Each entry of CASES has a value, and a function that describes it with built-in 
 """
 import abc
 import collections
+import copyreg
 import dataclasses
 import datetime
 import enum
@@ -352,6 +353,60 @@ class Csv(Plugin, key="csv"):
 def subclass_hook(plugin):
     later = type("Later", (Plugin,), {"NAME": "later"}, key="later")
     return plugin.title, Plugin.registry["csv"] is type(plugin), later.title, sorted(Plugin.registry)
+
+
+class Reducible:
+    def __init_subclass__(cls, is_base=True):
+        copyreg.pickle(cls, cls.reduce)
+        if is_base:
+            cls.is_base = True
+
+    def reduce(self):
+        return str, ("reduced",)
+
+
+class Reduced(Reducible, is_base=False):
+    pass
+
+
+class Registering(type):
+    def __init__(cls, *arguments):
+        super().__init__(*arguments)
+        copyreg.pickle(cls, repr)
+
+
+class Registered(metaclass=Registering):
+    pass
+
+
+@case((Reduced, Registered))
+def hooks_that_record_in_a_module(classes):
+    return [cls in copyreg.dispatch_table for cls in classes], hasattr(Reduced, "is_base")
+
+
+class Listing:
+    children = []
+
+    def __init_subclass__(cls):
+        cls.children.append(sys.intern(cls.__name__))
+
+
+class Listed(Listing):
+    pass
+
+
+class Checking:
+    def __init_subclass__(cls):
+        cls.title = sys.intern(cls.NAME)
+
+
+class Checked(Checking):
+    NAME = "checked"
+
+
+@case((Listed, Checked))
+def hooks_that_cannot_run_again(classes):
+    return Listed.children, Checked.title, [cls.__name__ for cls in Checking.__subclasses__()]
 
 
 class Field:

@@ -2,8 +2,8 @@
 
 cloudpickle rebuilds such a class by running its metaclass and `__init_subclass__` on an empty body. That fails, or
 gives another class, for named tuples, enums and others, depending on its version. Here a class is copied: an empty one
-is made, and then gets the original's attributes. The script's own hooks do not run again, because their effects are
-among what is copied. Those of installed modules do, because they may record the class in their module.
+is made, and then gets the original's attributes. A hook runs again only if it may record the class in an installed
+module. One that uses the script's variables does not, because its effects are among what is copied.
 """
 from __future__ import annotations
 
@@ -11,12 +11,14 @@ import abc
 import copyreg
 import enum
 import functools
+import gc
 import sys
 import typing
 import weakref
+from contextlib import suppress
 from importlib import import_module
-from types import BuiltinFunctionType, FunctionType, GetSetDescriptorType, MemberDescriptorType
-from typing import Any, Callable
+from types import BuiltinFunctionType, CodeType, FunctionType, GetSetDescriptorType, MemberDescriptorType, ModuleType
+from typing import Any, Callable, Iterator
 
 import cloudpickle
 
@@ -28,6 +30,7 @@ HEAP_TYPE = 1 << 9  # in __flags__
 CACHED_FUNCTION = type(functools.lru_cache(abs))
 NEEDED_AT_CREATION = "__module__", "__slots__", "__orig_bases__"
 NEEDED_BY_INSTANCES = "__new__", "__setstate__", "__hash__", "__eq__"
+METACLASS_HOOKS = "__prepare__", "__new__", "__init__"
 LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
 
 
@@ -36,7 +39,7 @@ def is_copied(cls: type) -> bool:
 
 
 def is_importable(value: Any) -> bool:
-    module = sys.modules.get(value.__module__)
+    module = sys.modules.get(getattr(value, "__module__", ""))
     if module is None or value.__module__ == "__main__" or not internals._should_pickle_by_reference(module):
         return False
     found: Any = module
@@ -59,6 +62,73 @@ def read_annotations(value: Any) -> Any:
         return library.get_annotations(value, format=library.Format.STRING)
 
 
+# --- the script's metaclasses and __init_subclass__ methods ---
+
+
+def names_in(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from names_in(constant)
+
+
+def values_named_by(function: FunctionType, owners: list[type]) -> Iterator[Any]:
+    """Its variables, and the attributes of `owners` that it may use."""
+    for name in names_in(function.__code__):
+        if not name.endswith("__"):
+            yield from (scope[name] for scope in (function.__globals__, *map(vars, owners)) if name in scope)
+    for cell in function.__closure__ or ():
+        with suppress(ValueError):  # it is empty
+            yield cell.cell_contents
+
+
+def is_installed(value: Any) -> bool:
+    return isinstance(value, ModuleType) or (callable(value) and hasattr(value, "__name__") and is_importable(value))
+
+
+def hooks_use_only_modules(cls: type) -> bool:
+    """Whether the script's hooks for this class use an installed module, and none of the script's data."""
+    bases = [base for base in cls.__mro__[1:] if is_copied(base)]
+    metaclass: type = type(cls)
+    metaclasses = [base for base in metaclass.__mro__ if is_copied(base)]
+    pending = [vars(base)["__init_subclass__"] for base in bases if "__init_subclass__" in vars(base)]
+    pending += [vars(base)[name] for base in metaclasses for name in METACLASS_HOOKS if name in vars(base)]
+    owners = [*bases, *metaclasses]
+    seen = set(map(id, owners))
+    uses_module = False
+    while pending:
+        value = pending.pop()
+        if isinstance(value, (classmethod, staticmethod)):
+            value = value.__func__
+        if id(value) in seen:
+            continue
+        seen.add(id(value))
+        if is_installed(value):
+            uses_module = True
+        elif type(value) is FunctionType:
+            pending.extend(values_named_by(value, owners))
+        else:
+            return False
+    return uses_module
+
+
+def make_with_hooks(metaclass: Any, name: str, bases: tuple[type, ...], body: dict[str, Any],
+                    attribute_names: list[str]) -> Any:
+    """Returns None if a hook rejects the empty class. Removes the attributes that the original lacks."""
+    try:
+        namespace = metaclass.__prepare__(name, bases)
+        namespace.update(body)
+        cls = metaclass(name, bases, namespace)
+    except Exception:
+        cls = None
+    if cls is None:
+        gc.collect()  # or the rejected class stays in __subclasses__()
+        return None
+    for extra in vars(cls).keys() - attribute_names:
+        native_base(metaclass).__delattr__(cls, extra)
+    return cls
+
+
 # --- classes ---
 
 
@@ -68,8 +138,15 @@ def find_class(class_id: str) -> Any:
 
 
 def witan_make_class(class_id: str, metaclass: Any, creator: Any, name: str, bases: tuple[type, ...],
-                     body: dict[str, Any], copied_bases: list[type]) -> Any:
-    """`creator` is the base of the metaclass whose code runs. The caller holds a lock."""
+                     body: dict[str, Any], copied_bases: list[type], attribute_names: list[str] | None) -> Any:
+    """`creator` is the base of the metaclass whose code runs. With `attribute_names`, the script's hooks run too.
+
+    The caller holds a lock.
+    """
+    if attribute_names is not None:
+        cls = make_with_hooks(metaclass, name, bases, body, attribute_names)
+        if cls is not None:
+            return internals._lookup_class_or_track(class_id, cls)
     hooks = {base: vars(base)["__init_subclass__"] for base in copied_bases if "__init_subclass__" in vars(base)}
     try:
         for base in hooks:
@@ -111,9 +188,13 @@ def take_methods(cls: type, attributes: dict[str, Any]) -> list[EarlyAttribute]:
     return [EarlyAttribute(cls, name, attributes.pop(name)) for name in names]
 
 
-def find_creator(cls: Any) -> Any:
+def is_made_from_body(cls: type) -> bool:
     """The metaclasses of Enum and TypedDict only turn a body into attributes, and reject what they have produced."""
-    if isinstance(cls, enum.EnumMeta) or type(cls).__name__ == "_TypedDictMeta":
+    return isinstance(cls, enum.EnumMeta) or type(cls).__name__ == "_TypedDictMeta"
+
+
+def find_creator(cls: Any) -> Any:
+    if is_made_from_body(cls):
         return type
     return next(base for base in type(cls).__mro__ if issubclass(base, type) and not is_copied(base))
 
@@ -122,7 +203,7 @@ def is_slot(cls: type, name: str, value: Any) -> bool:
     """Whether Python adds the attribute when it creates the class."""
     if type(value) is GetSetDescriptorType:
         return name in ("__dict__", "__weakref__")
-    return type(value) is MemberDescriptorType and value.__objclass__ is cls
+    return type(value) is MemberDescriptorType and value.__objclass__ is cls and value.__name__ == name
 
 
 def reduce_class(cls: Any) -> Reduction:
@@ -139,8 +220,9 @@ def reduce_class(cls: Any) -> Reduction:
     if attributes.pop("_abc_impl", None) is not None:
         virtual_subclasses = [reference() for reference in getattr(abc, "_get_dump")(cls)[0]]
     copied_bases = [base for base in cls.__mro__[1:] if is_copied(base)]
+    runs_hooks = not is_made_from_body(cls) and hooks_use_only_modules(cls)
     arguments = (internals._get_or_create_tracker_id(cls), type(cls), find_creator(cls), cls.__name__, cls.__bases__,
-                 body, copied_bases)
+                 body, copied_bases, list(vars(cls)) if runs_hooks else None)
     methods = take_methods(cls, attributes)
     return witan_make_class, arguments, (methods, attributes, virtual_subclasses), None, None, witan_fill_class
 
