@@ -194,6 +194,7 @@ void commit_handle_result(struct director *d, const struct notification *notific
 
 	if (!batch)
 		return;
+	d->txn.last_commit_failed = notification->batch.err != OK;
 	if (notification->batch.err == OK) {
 		complete_batch(d, batch, notification->batch.position);
 	} else {
