@@ -1,4 +1,4 @@
-/* Follows a job: tracks its status, and selects which attempt's output to print. */
+/* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
 #include "cli/job/follow.h"
 
 #include <poll.h>
@@ -11,14 +11,12 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
-#include "cli/job/output_locate.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
+#include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/api/job_steps.h"
-#include "sched/api/output_merge.h"
-#include "sched/job/parallel_steps.h"
+#include "sched/api/job_output.h"
 
 #define LONG_POLL_MS        20000u
 #define RESPONSE_TIMEOUT_MS 60000
@@ -27,16 +25,18 @@
 #define SHORT_POLL_MS  250u
 #define RETRY_MS       100
 #define FIRST_RETRY_MS 4 /* an attempt may be just about to start; doubles up to RETRY_MS */
-/* Reads of a running attempt may fail for about a second before that is reported. */
-#define SILENT_REFUSALS 14u
-#define READS_MAX       (MERGE_WINDOW + 1)
+/* Requests for output may fail for this long before that is reported. */
+#define SILENT_FAILURES_MS 1000
+/* In flight for one follower. Only a search for a worker needs more than TASK_REQUESTS_MAX. */
+#define REQUESTS_MAX      32u
+#define TASK_REQUESTS_MAX (MERGE_WINDOW + 1)
 /* --tail reads at least this much, and eight times more each time it finds too few lines. */
 #define TAIL_BYTES_MIN          (64u << 10)
 #define BYTES_PER_LINE_ESTIMATE 128u
 
-struct pending_read {
+struct pending_request {
 	uint64_t request_id; /* 0 if the slot is free */
-	struct output_request request;
+	struct job_output_request request;
 };
 
 struct follower {
@@ -48,27 +48,27 @@ struct follower {
 	bool job_ended;
 	bool needs_task_followers;  /* the job is a gang, so this follower prints nothing */
 	uint64_t status_request_id; /* 0 if none is outstanding */
-	/* The attempt whose output is being printed. */
-	uint32_t step;
-	struct id worker; /* id_none if unassigned */
-	uint32_t attempt; /* 0 before the first */
-	bool attempt_ended;
-	struct output_merge merge;
-	struct pending_read reads[READS_MAX];
+	struct output_selection selection;
+	struct job_output reader;    /* once there is a status */
+	enum output_refusal refusal; /* of the selection */
+	bool reader_ended;
+	struct pending_request requests[REQUESTS_MAX];
+	struct output_position announced; /* the last attempt that began */
 	struct printer printer;
 	uint64_t tail_bytes; /* how far before the end reading started */
-	bool drained;        /* all available output has been printed */
 	bool output_lost;    /* some output was unavailable */
 	bool output_cut;
-	int64_t unreachable_since_ms; /* when output requests began to fail, or 0 */
-	bool idle;                    /* no attempt has output to print at the moment */
-	bool step_not_found;
+	bool delay_reported; /* of the current series of failed requests */
 	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
 	bool director_lost;
-	uint32_t refusals; /* consecutive failed reads of a running attempt */
 	bool requeue_reported;
 	struct job_progress progress;
 };
+
+static uint64_t now_us(void)
+{
+	return (uint64_t)monotonic_ms() * 1000;
+}
 
 static void request_status(struct follower *f)
 {
@@ -81,200 +81,155 @@ static void request_status(struct follower *f)
 	f->status_request_id = client_send(f->client, RPC_JOB_WAIT, id_none, arguments);
 }
 
-static void request_output(struct follower *f)
-{
-	/* --tail first collects only what has been written so far. */
-	bool long_poll = f->options->until_end && !f->attempt_ended && !f->printer.buffering;
-
-	const uint32_t poll_ms = f->status.is_gang && f->status.step_count > LONG_POLLS_MAX
-					 ? SHORT_POLL_MS
-					 : LONG_POLL_MS;
-
-	for (uint32_t i = 0; i < READS_MAX; i++) {
-		struct pending_read *pending = &f->reads[i];
-
-		if (pending->request_id != 0)
-			continue;
-		if (!merge_next_request(&f->merge, long_poll ? poll_ms : 0, &pending->request))
-			return;
-		const struct bytes arguments = ARGUMENTS(output_request_encode, &pending->request);
-		pending->request_id = client_send(f->client, RPC_OUTPUT, f->worker, arguments);
-		if (pending->request_id == 0)
-			return; /* connection lost */
-	}
-}
-
 static void notify_user(const struct follower *f, const char *text)
 {
 	if (!f->options->quiet && text[0])
 		fprintf(stderr, "witan: %s\n", text);
 }
 
-/* --- selecting the attempt --- */
+/* --- printing --- */
 
-/* Start reading the selected attempt. Responses to earlier reads will be ignored. */
-static void restart_merge(struct follower *f)
+static void announce_attempt(struct follower *f)
 {
-	const struct attempt attempt = {
-		.job = f->options->job, .step = f->step, .number = f->attempt};
-	const struct merge_start from = {.since_us = f->options->since_us,
-					 .tail_bytes = f->tail_bytes};
-
-	memset(f->reads, 0, sizeof(f->reads));
-	merge_fini(&f->merge);
-	merge_init(&f->merge, attempt, &from, !f->options->skip_stream[STREAM_OUT],
-		   !f->options->skip_stream[STREAM_ERR]);
-	f->drained = false;
-}
-
-static void switch_to_attempt(struct follower *f, uint32_t step, const struct step_result *result)
-{
+	const struct output_position at = f->reader.attempts.at;
+	const bool has_steps = f->status.step_count > 1;
 	char text[160], name[NAME_MAX_LEN + 1];
 
-	if (f->attempt > 0 && step <= f->step) {
+	if (f->announced.attempt > 0 && at.step <= f->announced.step) {
+		const bool only_step =
+			at.step == f->announced.step && has_steps && !f->status.is_gang;
+
 		snprintf(text, sizeof(text), "retrying %s: attempt %u",
-			 step == f->step && f->status.step_count > 1 && !f->status.is_gang
-				 ? "the step"
-				 : "the job",
-			 result->attempt);
+			 only_step ? "the step" : "the job", at.attempt);
 		notify_user(f, text);
 	}
-	if (f->status.step_count > 1 && isatty(STDERR_FILENO) && !f->options->step[0]) {
-		job_status_step_name(&f->status, step, name);
-		snprintf(text, sizeof(text), "step %u of %u%s%s", step + 1, f->status.step_count,
+	if (has_steps && isatty(STDERR_FILENO) && !f->options->step[0]) {
+		job_status_step_name(&f->status, at.step, name);
+		snprintf(text, sizeof(text), "step %u of %u%s%s", at.step + 1, f->status.step_count,
 			 name[0] ? ": " : "", name);
 		notify_user(f, text);
 	}
-	f->step = step;
-	f->attempt = result->attempt;
-	restart_merge(f);
+	f->announced = at;
 }
 
-static bool wants_earlier_attempt(const struct follower *f)
+static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	return f->options->attempt > 0 &&
-	       f->options->attempt != job_status_last_attempt(&f->status, f->step).attempt;
+	struct follower *f = context;
+
+	printer_write(&f->printer, stream, wall_us, data);
 }
 
-/* Handle --attempt for a superseded attempt, which may have run on another worker. Returns false if
- * no such attempt was requested. */
-static bool select_earlier_attempt(struct follower *f)
+static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
-	struct step_result result = job_status_last_attempt(&f->status, f->step);
+	struct follower *f = context;
 
-	if (!wants_earlier_attempt(f))
-		return false;
-	result.attempt = f->options->attempt;
-	if (f->attempt == 0) {
-		const struct attempt attempt = {
-			.job = f->options->job, .step = f->step, .number = result.attempt};
-
-		switch_to_attempt(f, f->step, &result);
-		f->worker = result.worker;
-		/* On failure, the read that follows reports that the output is missing. */
-		(void)output_locate(f->client, attempt, &f->worker);
-	}
-	f->attempt_ended = true;
-	f->idle = f->drained || id_is_none(f->worker);
-	return true;
+	f->output_cut = true;
+	printer_gap(&f->printer, stream, bytes);
 }
 
-/* Stay on the current attempt until it is drained, then move to the next step that has started. */
-static void select_attempt(struct follower *f)
-{
-	uint32_t step = f->step;
-	struct parallel_step parallel;
-
-	if (select_earlier_attempt(f))
-		return;
-	f->idle = false;
-	if (!f->options->step[0] && f->status.step < step && !f->job_ended &&
-	    !parallel_steps_find(f->status.parallel_steps, step, &parallel))
-		step = f->status.step; /* the job restarted at an earlier step */
-	for (; step < f->status.step_count; step++) {
-		struct step_result result = job_status_last_attempt(&f->status, step);
-
-		if (result.attempt > 0 && (step != f->step || result.attempt != f->attempt))
-			switch_to_attempt(f, step, &result);
-		if (result.attempt > 0 && !f->drained) {
-			f->worker = result.worker;
-			f->attempt_ended = result.state != STEP_PENDING || f->job_ended;
-			return;
-		}
-		if (f->options->step[0] || (job_status_parallel_step_is_active(&f->status, step) &&
-					    !f->job_ended && f->options->until_end))
-			break;
-	}
-	f->idle = true;
-}
-
-/* --- output tails from the job status --- */
-
-/* Whether the tails in the job status belong to the selected attempt. That is unknown if the job
- * ended in a parallel block. */
-static bool is_final_attempt(const struct follower *f)
-{
-	return f->job_ended && f->status.parallel_steps.len == 0 && f->step == f->status.step &&
-	       f->attempt == f->status.attempt;
-}
-
-static uint64_t unprinted_bytes(const struct follower *f, uint32_t stream)
-{
-	uint64_t size = stream == STREAM_OUT ? f->status.out_size : f->status.err_size;
-
-	if (f->options->skip_stream[stream] || size <= f->merge.printed[stream])
-		return 0;
-	return size - f->merge.printed[stream];
-}
-
-static struct bytes tail_of(const struct follower *f, uint32_t stream)
-{
-	return stream == STREAM_OUT ? f->status.out_tail : f->status.err_tail;
-}
-
-static void print_tail(struct follower *f, uint32_t stream)
-{
-	struct bytes tail = tail_of(f, stream);
-	uint64_t missing = unprinted_bytes(f, stream);
-
-	if (missing < tail.len)
-		tail = bytes_of(tail.data + tail.len - missing, (size_t)missing);
-	printer_write(&f->printer, stream, 0, tail);
-	f->merge.printed[stream] += missing;
-}
-
-/* Whether the tails in the job status make a request to the worker unnecessary. Only the worker
- * knows the timestamps and how the two streams interleave. */
-static bool tails_suffice(const struct follower *f)
-{
-	uint64_t out = unprinted_bytes(f, STREAM_OUT), err = unprinted_bytes(f, STREAM_ERR);
-
-	return is_final_attempt(f) && !job_status_lacks_output(&f->status) &&
-	       !f->options->timestamps && f->options->since_us == 0 &&
-	       out <= f->status.out_tail.len && err <= f->status.err_tail.len &&
-	       (out == 0 || err == 0);
-}
-
-/* The worker or its spool is gone: print the tails and report what is missing. */
-static void fall_back_to_tails(struct follower *f, struct bytes reason)
+static void on_loss(void *context, const struct output_loss *loss)
 {
 	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
-	const bool sizes_known = is_final_attempt(f) && !job_status_lacks_output(&f->status);
+	struct follower *f = context;
 
-	f->output_lost = f->output_lost || !sizes_known;
-	if (!sizes_known)
-		fprintf(stderr, "witan: … output unavailable: %.*s …\n", BYTES_ARG(reason));
-	for (uint32_t stream = 0; stream < STREAM_COUNT && sizes_known; stream++) {
-		uint64_t missing = unprinted_bytes(f, stream);
+	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
+	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
+		f->output_lost = true;
+	if (loss->stream == STREAM_COUNT)
+		fprintf(stderr, "witan: … output unavailable: %.*s …\n", BYTES_ARG(loss->reason));
+	else
+		fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
+			(unsigned long long)loss->bytes, name[loss->stream],
+			BYTES_ARG(loss->reason));
+}
 
-		f->output_lost = f->output_lost || missing > tail_of(f, stream).len;
-		if (missing > tail_of(f, stream).len)
-			fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
-				(unsigned long long)(missing - tail_of(f, stream).len),
-				name[stream], BYTES_ARG(reason));
-		print_tail(f, stream);
+/* --tail has reached the end: print the last lines, or read again from further back if too few were
+ * found. */
+static void finish_tail(struct follower *f)
+{
+	const uint64_t *start = f->reader.merge.start_offset;
+	const bool has_earlier_output =
+		start[STREAM_OUT] + start[STREAM_ERR] > 0 && !f->output_lost;
+
+	if (has_earlier_output && printer_buffered_lines(&f->printer) < f->options->tail_lines &&
+	    f->tail_bytes < PRINTER_BUFFER_MAX / 8) {
+		f->tail_bytes *= 8;
+		printer_restart(&f->printer);
+		job_output_rewind(&f->reader, f->tail_bytes);
+		return;
 	}
-	f->drained = true;
+	printer_flush_tail(&f->printer, f->options->tail_lines);
+}
+
+/* --- driving the reader --- */
+
+static struct pending_request *find_free_slot(struct follower *f)
+{
+	const uint32_t limit = f->status.is_gang ? TASK_REQUESTS_MAX : REQUESTS_MAX;
+
+	for (struct pending_request *slot = f->requests; slot < f->requests + limit; slot++)
+		if (slot->request_id == 0 || job_output_is_obsolete(&f->reader, &slot->request))
+			return slot;
+	return NULL;
+}
+
+static uint32_t poll_ms(const struct follower *f)
+{
+	if (f->printer.buffering) /* --tail first collects only what has been written so far */
+		return 0;
+	return f->status.is_gang && f->status.step_count > LONG_POLLS_MAX ? SHORT_POLL_MS
+									  : LONG_POLL_MS;
+}
+
+/* Carry out the reader's actions until it has to wait. */
+static void drive_reader(struct follower *f)
+{
+	if (!f->has_status || f->reader_ended)
+		return;
+	if (f->printer.buffering && f->reader.state == OUTPUT_READING &&
+	    merge_is_caught_up(&f->reader.merge))
+		finish_tail(f);
+	while (!f->printer.closed) {
+		struct pending_request *slot = find_free_slot(f);
+		struct job_output_request request;
+
+		switch (job_output_next(&f->reader, now_us(), poll_ms(f), slot ? &request : NULL)) {
+		case OUTPUT_SEND:
+			must(slot != NULL);
+			slot->request = request;
+			slot->request_id =
+				client_send(f->client, request.method, request.node,
+					    ARGUMENTS(job_output_encode, &f->reader, &request));
+			if (slot->request_id == 0)
+				return; /* connection lost */
+			break;
+		case OUTPUT_PAUSE:
+			poll(NULL, 0, RETRY_MS);
+			break;
+		case OUTPUT_ATTEMPT_BEGAN:
+			announce_attempt(f);
+			break;
+		case OUTPUT_ATTEMPT_ENDED:
+			if (f->printer.buffering)
+				finish_tail(f);
+			break;
+		case OUTPUT_END:
+			f->reader_ended = true;
+			return;
+		case OUTPUT_WAIT:
+		case OUTPUT_WAIT_FOR_JOB:
+			return;
+		}
+	}
+}
+
+static void start_reader(struct follower *f)
+{
+	const struct output_sink sink = {{f, on_data, on_gap}, on_loss};
+
+	if (!f->status.is_array)
+		f->refusal = job_output_init(&f->reader, &f->selection, &f->status, sink);
+	f->reader_ended = f->status.is_array || f->refusal != OUTPUT_ACCEPTED;
 }
 
 /* --- responses --- */
@@ -330,83 +285,41 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 	f->has_status = true;
 	f->job_ended = job_state_is_ended(status.state);
 	keep_status(f, response->body);
-	if (first && f->options->step[0])
-		f->step_not_found = !job_status_find_step(&f->status, f->options->step, &f->step);
-	else if (first && (f->options->tail || f->options->attempt > 0))
-		f->step = job_status_last_started_step(&f->status);
-	/* advance() searches for it. Here that would overwrite the other followers' response. */
-	if (wants_earlier_attempt(f))
+	if (first)
+		start_reader(f);
+}
+
+static void report_delay(struct follower *f, const struct rpc_response *response)
+{
+	const uint64_t since_us = f->reader.failing_since_us;
+
+	if (since_us == 0) {
+		f->delay_reported = false;
 		return;
-	select_attempt(f);
-	if (!f->idle && tails_suffice(f)) {
-		print_tail(f, STREAM_OUT);
-		print_tail(f, STREAM_ERR);
-		f->drained = true;
 	}
-}
-
-static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
-{
-	struct follower *f = context;
-
-	printer_write(&f->printer, stream, wall_us, data);
-}
-
-static void on_gap(void *context, uint32_t stream, uint64_t bytes)
-{
-	struct follower *f = context;
-
-	f->output_cut = true;
-	printer_gap(&f->printer, stream, bytes);
-}
-
-static void report_output_delay(const struct rpc_response *response)
-{
+	if (f->delay_reported || !client_is_retryable(response->code) ||
+	    now_us() - since_us < SILENT_FAILURES_MS * UINT64_C(1000))
+		return;
+	/* The status has a message of its own for this, and only one task's follower prints it. */
+	if (f->options->until_end && output_attempts_is_live(&f->reader.attempts) &&
+	    (f->status.unknown || f->options->quiet))
+		return;
+	f->delay_reported = true;
 	fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
 		BYTES_ARG(response->error));
 }
 
-/* Output survives a restart of the worker's agent, so keep retrying for a while. */
-static bool should_retry_output(struct follower *f, const struct rpc_response *response)
-{
-	if (!client_is_retryable(response->code))
-		return false;
-	if (f->status.worker_is_removed && id_equal(f->worker, f->status.worker))
-		return false;
-	if (f->unreachable_since_ms == 0) {
-		f->unreachable_since_ms = monotonic_ms();
-		report_output_delay(response);
-	}
-	return monotonic_ms() - f->unreachable_since_ms < AGENT_RESTART_TIMEOUT_MS;
-}
-
-static void handle_output(struct follower *f, struct pending_read *pending,
+/* Returns true if the next request should wait a moment. */
+static bool handle_output(struct follower *f, struct pending_request *slot,
 			  const struct rpc_response *response)
 {
-	const struct merge_sink sink = {f, on_data, on_gap};
-	struct output_chunk chunk;
-	bool was_seeking = f->merge.seeking;
+	slot->request_id = 0;
+	const bool should_pause =
+		job_output_handle_response(&f->reader, now_us(), &slot->request, response);
 
-	pending->request_id = 0;
-	if (response->code != EXIT_OK ||
-	    output_chunk_decode(response->body, &pending->request, &chunk) != OK) {
-		merge_handle_failure(&f->merge, &pending->request);
-		if (!f->attempt_ended && f->options->until_end) {
-			if (client_is_retryable(response->code) &&
-			    f->refusals++ == SILENT_REFUSALS && !f->options->quiet)
-				report_output_delay(response);
-		} else if (!f->drained && !should_retry_output(f, response)) {
-			fall_back_to_tails(f, response->error);
-		}
-		return;
-	}
-	f->refusals = 0;
-	f->unreachable_since_ms = 0;
-	merge_handle_response(&f->merge, &pending->request, &chunk, &sink);
-	f->drained =
-		f->merge.eof || (!was_seeking && !f->options->until_end &&
-				 pending->request.index_offset > 0 && f->merge.in_flight == 0 &&
-				 chunk.body[STREAM_OUT].len + chunk.body[STREAM_ERR].len == 0);
+	if (f->reader.state != OUTPUT_DRAINED && f->reader.state != OUTPUT_BETWEEN_ATTEMPTS)
+		report_delay(f, response);
+	return should_pause;
 }
 
 static void give_up(struct follower *f, int code, const struct rpc_response *response)
@@ -454,54 +367,22 @@ static void handle_response(struct follower *f, uint64_t request_id,
 		*back_off = true;
 		return;
 	}
-	for (uint32_t i = 0; i < READS_MAX; i++)
-		if (f->reads[i].request_id == request_id) {
-			handle_output(f, &f->reads[i], response);
-			*back_off = *back_off || response->code != EXIT_OK;
+	for (struct pending_request *slot = f->requests; slot < f->requests + REQUESTS_MAX; slot++)
+		if (slot->request_id == request_id) {
+			*back_off |= handle_output(f, slot, response);
 			return;
 		}
 }
 
 /* --- main loop --- */
 
-/* --tail has reached the end: print the last lines, or read again from further back if too few were
- * found. */
-static void finish_tail(struct follower *f)
-{
-	bool from_start =
-		f->merge.start_offset[STREAM_OUT] + f->merge.start_offset[STREAM_ERR] == 0;
-
-	if (!from_start && printer_buffered_lines(&f->printer) < f->options->tail_lines &&
-	    f->tail_bytes < PRINTER_BUFFER_MAX / 8) {
-		f->tail_bytes *= 8;
-		printer_restart(&f->printer);
-		restart_merge(f);
-		return;
-	}
-	printer_flush_tail(&f->printer, f->options->tail_lines);
-	f->tail_bytes = UINT64_MAX;
-}
-
-static void advance(struct follower *f)
-{
-	if (f->drained && f->options->until_end && is_final_attempt(f) &&
-	    unprinted_bytes(f, STREAM_OUT) + unprinted_bytes(f, STREAM_ERR) > 0)
-		f->output_cut = true;
-	if (f->printer.buffering && f->attempt > 0 && (f->drained || merge_is_caught_up(&f->merge)))
-		finish_tail(f);
-	if (f->has_status && !f->step_not_found)
-		select_attempt(f);
-}
-
 static bool is_finished(const struct follower *f)
 {
-	if (f->printer.closed || f->needs_task_followers)
+	if (f->needs_task_followers || f->refusal != OUTPUT_ACCEPTED)
 		return true;
-	if (f->failure_code != EXIT_OK ||
-	    (f->has_status && f->status.is_array && !f->options->wait_for_array))
+	if (f->has_status && f->status.is_array && !f->options->wait_for_array)
 		return true;
-	return f->step_not_found ||
-	       (f->has_status && f->idle && (f->job_ended || !f->options->until_end));
+	return f->reader_ended && (f->job_ended || !f->options->until_end);
 }
 
 /* The job is unaffected by the loss of the node that we talk to, so resume where the output stopped. */
@@ -509,8 +390,8 @@ static bool reconnect(struct follower *all, uint32_t count)
 {
 	for (struct follower *f = all; f < all + count; f++) {
 		f->status_request_id = 0;
-		memset(f->reads, 0, sizeof(f->reads));
-		merge_reset_requests(&f->merge);
+		memset(f->requests, 0, sizeof(f->requests));
+		job_output_reset_requests(&f->reader);
 	}
 	return (all->options->until_end || all->client->remote ||
 		all->client->wait == WAIT_ALWAYS) &&
@@ -539,16 +420,24 @@ static bool all_are_finished(const struct follower *all, uint32_t count)
 }
 
 /* The followers share the first one's requests for the job's status. */
-static void send_requests(struct follower *all, uint32_t count)
+static void share_status_request(struct follower *all, uint32_t count)
 {
 	if (!all->status_request_id && !all->job_ended &&
 	    (all->options->until_end || !all->has_status))
 		request_status(all);
-	for (struct follower *f = all; f < all + count; f++) {
+	for (struct follower *f = all; f < all + count; f++)
 		f->status_request_id = all->status_request_id;
-		if (f->has_status && !f->idle && !id_is_none(f->worker))
-			request_output(f);
+}
+
+static int report_refusal(struct follower *f)
+{
+	if (f->refusal == OUTPUT_NO_SUCH_STEP)
+		return fail(EXIT_USAGE, "the job has no step `%s`", f->options->step);
+	if (f->refusal == OUTPUT_NO_SUCH_ATTEMPT) {
+		fprintf(stderr, "witan: the job has no attempt %u\n", f->options->attempt);
+		f->output_lost = true;
 	}
+	return EXIT_OK;
 }
 
 static int follow_loop(struct follower *all, uint32_t count)
@@ -557,14 +446,14 @@ static int follow_loop(struct follower *all, uint32_t count)
 	const int timeout_ms = options->report_progress || options->report_waiting
 				       ? PROGRESS_DELAY_MS
 				       : RESPONSE_TIMEOUT_MS;
-	int retry_ms = FIRST_RETRY_MS;
+	uint32_t retry_ms = 0;
 
 	while (!all_are_finished(all, count)) {
 		struct rpc_response response;
 		uint64_t request_id = 0;
 		bool back_off = false;
 
-		send_requests(all, count);
+		share_status_request(all, count);
 		if (!all->job_ended) /* the final message follows the output */
 			report_progress(all);
 		const bool received =
@@ -576,18 +465,17 @@ static int follow_loop(struct follower *all, uint32_t count)
 			return EXIT_UNAVAILABLE;
 		if (options->interrupted && *options->interrupted)
 			return EXIT_INTERRUPTED;
-		for (uint32_t i = 0; i < count; i++)
-			advance(&all[i]);
 		if (back_off) {
-			poll(NULL, 0, retry_ms);
-			retry_ms = 2 * retry_ms < RETRY_MS ? 2 * retry_ms : RETRY_MS;
+			retry_ms = backoff_next(retry_ms, FIRST_RETRY_MS, RETRY_MS);
+			poll(NULL, 0, (int)retry_ms);
 		}
+		for (uint32_t i = 0; i < count; i++)
+			drive_reader(&all[i]);
 	}
 	if (all->failure_code != EXIT_OK)
 		return all->failure_code;
 	report_progress(all);
-	return all->step_not_found ? fail(EXIT_USAGE, "the job has no step `%s`", options->step)
-				   : EXIT_OK;
+	return report_refusal(all);
 }
 
 static void follower_init(struct follower *f, struct client *c,
@@ -599,10 +487,17 @@ static void follower_init(struct follower *f, struct client *c,
 
 	*f = (struct follower){.options = options,
 			       .client = c,
-			       .tail_bytes = UINT64_MAX,
+			       .tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN,
 			       .progress.brief = !options->report_progress};
-	if (options->tail)
-		f->tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN;
+	f->selection = (struct output_selection){
+		.step = options->step,
+		.attempt = options->attempt,
+		.follow = options->until_end,
+		.skip_stream = {options->skip_stream[STREAM_OUT], options->skip_stream[STREAM_ERR]},
+		.needs_times = options->timestamps,
+		.tail = options->tail,
+		.tail_bytes = f->tail_bytes,
+		.since_us = options->since_us};
 	printer_init(&f->printer, options->timestamps, options->tail);
 	f->printer.label = options->label;
 	buffer_init(&f->status_body, FRAME_MAX);
@@ -640,7 +535,7 @@ static void describe_failed_step(const struct follower *f, char reason[JOB_REASO
 
 static void follower_fini(struct follower *f)
 {
-	merge_fini(&f->merge);
+	job_output_fini(&f->reader);
 	printer_fini(&f->printer);
 	buffer_fini(&f->status_body);
 }
@@ -657,7 +552,7 @@ static void suggest_earlier_attempt(const struct follower *f)
 			return;
 	if (f->status.step_count > 1 && !f->status.is_gang)
 		fprintf(stderr,
-			"witan: for the job's earlier output, add a --step and an --attempt from "
+			"witan: for the job's earlier output, add an --attempt from "
 			"`witan job attempts %s`\n",
 			job.s);
 	else

@@ -1,7 +1,7 @@
 /* Streams a job's output to stdout and stderr and waits for its result.
  *
  * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
- * see sched/api/output_merge.h). Following continues across a change of director. */
+ * see sched/api/job_output.h). Following continues across a change of director. */
 #pragma once
 
 #include <signal.h>

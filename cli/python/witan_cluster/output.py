@@ -9,7 +9,7 @@ from typing import Any, Iterator
 from .errors import ApiError, IncompleteOutputError
 from .transport import Interrupted, Transport, with_query
 
-RAW_TIMEOUT_S = 3.0  # so that the scheduler's 10 s of waiting for a lost worker do not pass twice
+RAW_TIMEOUT_S = 3.0  # so that the scheduler's 15 s of waiting for a lost worker do not pass twice
 
 
 def events(transport: Transport, job_path: str, **selection: Any) -> Iterator[tuple[str, dict[str, Any]]]:

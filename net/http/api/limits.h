@@ -17,8 +17,6 @@
  * event, binary data grows sevenfold. */
 #define API_OUTPUT_RAW_CHUNK   (32u << 10)
 #define API_OUTPUT_EVENT_CHUNK (8u << 10)
-/* How long a reader waits for the worker of an ended attempt: enough for an agent restart. */
-#define API_OUTPUT_PATIENCE_MS 10000u
 /* Rows per page: about two screens by default, and at most a megabyte or so of JSON. */
 #define API_PAGE_DEFAULT 100u
 #define API_PAGE_MAX     1000u

@@ -126,10 +126,9 @@ static size_t partial_character_len(struct bytes data)
 	return 0;
 }
 
-static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
+void output_writer_data(struct output_writer *writer, uint32_t stream, uint64_t wall_us,
+			struct bytes data)
 {
-	struct output_writer *writer = context;
-
 	if (!writer->call->operation->events) {
 		exchange_stream_write(writer->call->x, data, NULL);
 		return;
@@ -145,16 +144,6 @@ static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct byt
 	memcpy(writer->partial[stream], joined + len - held, held);
 	writer->partial_len[stream] = held;
 	free(joined);
-}
-
-static void on_gap(void *context, uint32_t stream, uint64_t bytes)
-{
-	output_writer_gap(context, stream, bytes, BYTES("the output exceeded its limit"));
-}
-
-struct merge_sink output_writer_sink(struct output_writer *writer)
-{
-	return (struct merge_sink){writer, on_data, on_gap};
 }
 
 void output_writer_attempt(struct output_writer *writer, const char *step_name)

@@ -2,14 +2,8 @@
 #pragma once
 
 #include "net/http/api/call.h"
+#include "sched/api/output_attempts.h"
 #include "sched/api/output_merge.h"
-
-/* What an event id stands for. It holds nothing about a scheduler, so any of them can resume. */
-struct output_position {
-	uint32_t step; /* from 0 */
-	uint32_t attempt;
-	uint64_t offset[STREAM_COUNT];
-};
 
 struct output_writer {
 	struct api_call *call;
@@ -22,10 +16,12 @@ struct output_writer {
 
 extern const struct api_event output_events[];
 
+/* Read an event's id. */
 bool output_position_parse(const char *id, struct output_position *out);
 
 /* The stream must have begun. Raw output contains only the data. */
-struct merge_sink output_writer_sink(struct output_writer *writer);
+void output_writer_data(struct output_writer *writer, uint32_t stream, uint64_t wall_us,
+			struct bytes data);
 /* Announce the merge's attempt. */
 void output_writer_attempt(struct output_writer *writer, const char *step_name);
 /* `bytes` are missing from a stream, or with STREAM_COUNT, an unknown amount from both. */

@@ -10,6 +10,7 @@
 #include "net/http/api/value.h"
 #include "sched/api/groups.h"
 #include "sched/api/jobs.h"
+#include "sched/api/job_output.h"
 #include "sched/proto/output_protocol.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
@@ -235,7 +236,7 @@ static void stream_reports_a_lost_attempt_and_follows_the_next(void **state)
 	(void)state;
 	open_stream("GET /v1/jobs/01/output/stream", JOB_EXECUTING, 1);
 	while (f.rpc.method != RPC_OUTPUT || f.rpc.node.b[0] != 2) {
-		assert_true(f.x.now_us / 2000 < API_OUTPUT_PATIENCE_MS);
+		assert_true(f.x.now_us / 2000 < OUTPUT_PATIENCE_MS);
 		if (f.rpc.method == RPC_OUTPUT)
 			fake_answer(&f, (struct rpc_response){.code = EXIT_UNAVAILABLE});
 		else

@@ -1,0 +1,502 @@
+/* The reader of a job's output. */
+#include "sched/api/job_output.h"
+
+#include <string.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+
+#define STATE(state) (1u << (state))
+/* As merge_start.tail_bytes: seek, which finds the current size, and then start at the beginning. */
+#define SEEK_TO_BEGINNING (UINT64_MAX - 1)
+
+static const unsigned allowed_next[] = {
+	[OUTPUT_BETWEEN_ATTEMPTS] =
+		STATE(OUTPUT_AWAITS_HISTORY) | STATE(OUTPUT_SEARCHING) | STATE(OUTPUT_READING),
+	[OUTPUT_AWAITS_HISTORY] = STATE(OUTPUT_BETWEEN_ATTEMPTS),
+	/* A search and a read can start again. */
+	[OUTPUT_SEARCHING] =
+		STATE(OUTPUT_SEARCHING) | STATE(OUTPUT_READING) | STATE(OUTPUT_DRAINED),
+	[OUTPUT_READING] = STATE(OUTPUT_READING) | STATE(OUTPUT_DRAINED),
+	[OUTPUT_DRAINED] = STATE(OUTPUT_BETWEEN_ATTEMPTS),
+};
+
+static void move_to(struct job_output *r, enum job_output_state next)
+{
+	must(allowed_next[r->state] & STATE(next));
+	r->state = next;
+	r->generation++;
+}
+
+static bool is_temporary(const struct rpc_response *response)
+{
+	return response->code == EXIT_NO_DIRECTOR || response->code == EXIT_TIMEOUT ||
+	       response->code == EXIT_UNAVAILABLE;
+}
+
+static bool has_patience(const struct job_output *r, uint64_t now_us)
+{
+	return now_us - r->failing_since_us < OUTPUT_PATIENCE_MS * UINT64_C(1000);
+}
+
+static void note_failure(struct job_output *r, uint64_t now_us)
+{
+	if (r->failing_since_us == 0)
+		r->failing_since_us = max_u64(now_us, 1);
+}
+
+/* --- opening an attempt --- */
+
+static void start_merge(struct job_output *r, struct merge_start start)
+{
+	const struct output_selection *selection = r->attempts.selection;
+	const struct attempt attempt = {.job = r->attempts.status->job,
+					.step = r->attempts.at.step,
+					.number = r->attempts.at.attempt};
+
+	/* A reader that does not follow stops at the size that a running attempt has now. */
+	if (start.tail_bytes == UINT64_MAX && !selection->follow &&
+	    output_attempts_is_live(&r->attempts))
+		start.tail_bytes = SEEK_TO_BEGINNING;
+	merge_fini(&r->merge);
+	merge_init(&r->merge, attempt, &start, !selection->skip_stream[STREAM_OUT],
+		   !selection->skip_stream[STREAM_ERR]);
+}
+
+static struct id last_worker(const struct job_output *r)
+{
+	return job_status_last_attempt(r->attempts.status, r->attempts.at.step).worker;
+}
+
+static void start_search(struct job_output *r)
+{
+	output_search_start(&r->search, last_worker(r));
+	move_to(r, OUTPUT_SEARCHING);
+}
+
+static void open_attempt(struct job_output *r, struct merge_start start)
+{
+	const struct id worker =
+		output_attempts_is_superseded(&r->attempts) ? id_none : last_worker(r);
+
+	start_merge(r, start);
+	r->sighting = SIGHTING_NONE;
+	/* A worker's patience is not renewed for each of its steps. */
+	if (id_is_none(worker) || !id_equal(worker, r->worker))
+		r->failing_since_us = 0;
+	r->worker = worker;
+	if (id_is_none(worker))
+		start_search(r);
+	else
+		move_to(r, OUTPUT_READING);
+}
+
+static void open_next_attempt(struct job_output *r)
+{
+	const struct output_selection *selection = r->attempts.selection;
+	const uint32_t attempt = r->attempts.at.attempt;
+	const bool is_first = r->tail_attempt == 0;
+	struct merge_start start = {.since_us = selection->since_us, .tail_bytes = UINT64_MAX};
+
+	if (is_first)
+		r->tail_attempt = attempt;
+	if (selection->tail &&
+	    (is_first || (r->attempts.status->is_gang && attempt == r->tail_attempt)))
+		start.tail_bytes = selection->tail_bytes;
+	open_attempt(r, start);
+}
+
+/* The selection's tail and time chose the position, so they do not apply to its attempt again. */
+static void resume_attempt(struct job_output *r)
+{
+	const struct output_position *at = &r->attempts.at;
+
+	r->tail_attempt = at->attempt;
+	open_attempt(r, (struct merge_start){
+				.tail_bytes = UINT64_MAX,
+				.offset = {at->offset[STREAM_OUT], at->offset[STREAM_ERR]}});
+}
+
+enum output_refusal job_output_init(struct job_output *r, const struct output_selection *selection,
+				    const struct job_status *status, struct output_sink sink)
+{
+	*r = (struct job_output){.sink = sink, .state = OUTPUT_BETWEEN_ATTEMPTS};
+	const enum output_refusal refusal = output_attempts_init(&r->attempts, selection, status);
+
+	if (refusal == OUTPUT_ACCEPTED && selection->resume.attempt > 0)
+		resume_attempt(r);
+	return refusal;
+}
+
+void job_output_fini(struct job_output *r)
+{
+	merge_fini(&r->merge);
+	output_search_fini(&r->search);
+}
+
+/* --- the tails in the job's record --- */
+
+/* The record keeps the sizes and ends of the final attempt's streams, unless that attempt was lost.
+ * Which attempt that was is unknown if the job ended in a parallel block. */
+static bool is_recorded(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+
+	return job_state_is_ended(status->state) && status->parallel_steps.len == 0 &&
+	       r->attempts.at.step == status->step && r->attempts.at.attempt == status->attempt &&
+	       !job_status_lacks_output(status);
+}
+
+static uint64_t recorded_size(const struct job_output *r, uint32_t stream)
+{
+	if (!r->merge.selected[stream])
+		return 0;
+	return stream == STREAM_OUT ? r->attempts.status->out_size : r->attempts.status->err_size;
+}
+
+static struct bytes recorded_tail(const struct job_output *r, uint32_t stream)
+{
+	return stream == STREAM_OUT ? r->attempts.status->out_tail : r->attempts.status->err_tail;
+}
+
+/* The bytes of a stream that are still to be delivered. Without a worker to seek in, stderr counts
+ * as written after stdout. */
+static uint64_t remaining_bytes(const struct job_output *r, uint32_t stream)
+{
+	const struct output_merge *m = &r->merge;
+	const uint64_t size = recorded_size(r, stream);
+	const uint64_t later = stream == STREAM_OUT ? recorded_size(r, STREAM_ERR) : 0;
+
+	if (!m->seeking)
+		return size - min_u64(size, m->printed[stream]);
+	return min_u64(size - min_u64(size, m->start.offset[stream]),
+		       m->start.tail_bytes - min_u64(m->start.tail_bytes, later));
+}
+
+static bool record_has_the_rest(const struct job_output *r)
+{
+	return is_recorded(r) &&
+	       remaining_bytes(r, STREAM_OUT) <= recorded_tail(r, STREAM_OUT).len &&
+	       remaining_bytes(r, STREAM_ERR) <= recorded_tail(r, STREAM_ERR).len;
+}
+
+/* Only the worker knows the times, and how the two streams interleave. */
+static bool record_replaces_worker(const struct job_output *r)
+{
+	if (!record_has_the_rest(r) || r->attempts.selection->needs_times ||
+	    r->merge.start.since_us > 0)
+		return false;
+	return recorded_size(r, STREAM_OUT) <= r->merge.printed[STREAM_OUT] ||
+	       recorded_size(r, STREAM_ERR) <= r->merge.printed[STREAM_ERR];
+}
+
+/* `cause` explains what the tails lack. */
+static void deliver_recorded_tails(struct job_output *r, struct output_loss cause)
+{
+	const struct merge_sink *sink = &r->sink.merge;
+	uint64_t *printed = r->merge.printed;
+
+	for (uint32_t stream = 0; stream < STREAM_COUNT && r->merge.seeking; stream++)
+		printed[stream] = recorded_size(r, stream) - remaining_bytes(r, stream);
+	r->merge.seeking = false;
+	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
+		const struct bytes tail = recorded_tail(r, stream);
+		const uint64_t remaining = remaining_bytes(r, stream);
+		const size_t len = (size_t)min_u64(remaining, tail.len);
+
+		cause.stream = stream;
+		cause.bytes = remaining - len;
+		if (cause.bytes > 0)
+			r->sink.on_loss(sink->context, &cause);
+		printed[stream] += cause.bytes;
+		if (len > 0)
+			sink->on_data(sink->context, stream, 0,
+				      bytes_of(tail.data + tail.len - len, len));
+		printed[stream] += len;
+	}
+}
+
+/* The job wrote more than its worker has, for example because the disk was full. */
+static void report_dropped_end(struct job_output *r)
+{
+	for (uint32_t stream = 0; stream < STREAM_COUNT && is_recorded(r); stream++) {
+		const uint64_t dropped = remaining_bytes(r, stream);
+
+		if (dropped > 0)
+			r->sink.merge.on_gap(r->sink.merge.context, stream, dropped);
+		r->merge.printed[stream] += dropped;
+	}
+}
+
+/* --- failures --- */
+
+static void give_up(struct job_output *r, struct bytes reason, bool may_return)
+{
+	const struct output_loss loss = {
+		.stream = STREAM_COUNT, .reason = reason, .is_temporary = may_return};
+
+	if (is_recorded(r))
+		deliver_recorded_tails(r, loss);
+	else
+		r->sink.on_loss(r->sink.merge.context, &loss);
+	move_to(r, OUTPUT_DRAINED);
+}
+
+static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
+{
+	const struct job_status *status = r->attempts.status;
+
+	if (status->worker_is_removed && id_equal(r->worker, status->worker))
+		return false;
+	return !record_has_the_rest(r) && has_patience(r, now_us);
+}
+
+/* The worker does not know an attempt whose assignment is on its way, or that it has refused. */
+static bool has_not_started(const struct job_output *r)
+{
+	if (r->merge.printed[STREAM_OUT] + r->merge.printed[STREAM_ERR] > 0)
+		return false;
+	if (output_attempts_is_live(&r->attempts))
+		return true;
+	return r->sighting == SIGHTING_LIVE && output_attempts_is_superseded(&r->attempts);
+}
+
+/* Returns true if the read will be repeated. */
+static bool handle_read_failure(struct job_output *r, uint64_t now_us,
+				const struct rpc_response *response)
+{
+	const bool may_return = is_temporary(response);
+
+	if (may_return)
+		note_failure(r, now_us);
+	if (r->attempts.selection->follow && output_attempts_is_live(&r->attempts))
+		return true;
+	if (may_return && is_worth_waiting_for(r, now_us))
+		return true;
+	if (!may_return && has_not_started(r))
+		move_to(r, OUTPUT_DRAINED);
+	else
+		give_up(r, response->error, may_return);
+	return false;
+}
+
+/* --- the next action --- */
+
+/* End the attempt if the status alone decides it. */
+static void apply_status(struct job_output *r)
+{
+	const struct output_attempts *attempts = &r->attempts;
+
+	if (attempts->selection->follow && output_attempts_is_live(attempts))
+		r->sighting = attempts->status->unknown ? SIGHTING_UNREACHABLE : SIGHTING_LIVE;
+	else if (record_replaces_worker(r))
+		give_up(r, BYTES(""), false); /* nothing is lost */
+	else if (r->sighting == SIGHTING_UNREACHABLE && output_attempts_is_superseded(attempts))
+		give_up(r, BYTES("the attempt was lost with its worker"), true);
+}
+
+static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,
+					 struct job_output_request *request)
+{
+	switch (output_search_next(&r->search, &request->node)) {
+	case SEARCH_PROBE:
+		request->read.attempt = r->merge.attempt; /* a read of no bytes */
+		return OUTPUT_SEND;
+	case SEARCH_LIST:
+		request->method = RPC_WORKERS;
+		return OUTPUT_SEND;
+	case SEARCH_WAIT:
+		return OUTPUT_WAIT;
+	case SEARCH_EXHAUSTED:
+		break;
+	}
+	if (r->search.is_incomplete)
+		note_failure(r, now_us);
+	if (r->search.is_incomplete && is_worth_waiting_for(r, now_us)) {
+		start_search(r);
+		return OUTPUT_PAUSE;
+	}
+	give_up(r, BYTES("no connected worker has it; it may have expired"),
+		r->search.is_incomplete);
+	move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
+	return OUTPUT_ATTEMPT_ENDED;
+}
+
+static enum job_output_action next_request(struct job_output *r, uint64_t now_us, uint32_t wait_ms,
+					   struct job_output_request *request)
+{
+	*request = (struct job_output_request){.method = RPC_OUTPUT, .generation = r->generation};
+	if (r->state == OUTPUT_BETWEEN_ATTEMPTS) {
+		move_to(r, OUTPUT_AWAITS_HISTORY);
+		request->method = RPC_JOB_ATTEMPTS;
+		request->generation = r->generation;
+		return OUTPUT_SEND;
+	}
+	if (r->state == OUTPUT_SEARCHING)
+		return next_probe(r, now_us, request);
+	request->node = r->worker;
+	if (!r->attempts.selection->follow)
+		wait_ms = 0;
+	return merge_next_request(&r->merge, wait_ms, &request->read) ? OUTPUT_SEND : OUTPUT_WAIT;
+}
+
+static enum job_output_action next_attempt(struct job_output *r)
+{
+	if (output_attempts_advance(&r->attempts)) {
+		open_next_attempt(r);
+		return OUTPUT_ATTEMPT_BEGAN;
+	}
+	if (output_attempts_expects_more(&r->attempts))
+		return OUTPUT_WAIT_FOR_JOB;
+	if (r->merge.eof)
+		report_dropped_end(r);
+	return OUTPUT_END;
+}
+
+enum job_output_action job_output_next(struct job_output *r, uint64_t now_us, uint32_t wait_ms,
+				       struct job_output_request *request)
+{
+	if (r->state == OUTPUT_READING || r->state == OUTPUT_SEARCHING)
+		apply_status(r);
+	if (r->state == OUTPUT_DRAINED) {
+		move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
+		return OUTPUT_ATTEMPT_ENDED;
+	}
+	if (r->state == OUTPUT_BETWEEN_ATTEMPTS && !output_attempts_needs_history(&r->attempts))
+		return next_attempt(r);
+	if (request == NULL || r->state == OUTPUT_AWAITS_HISTORY)
+		return OUTPUT_WAIT;
+	return next_request(r, now_us, wait_ms, request);
+}
+
+enum err job_output_encode(const struct job_output *r, const struct job_output_request *request,
+			   struct buffer *out)
+{
+	struct listing_query query = {0};
+
+	if (request->method == RPC_OUTPUT)
+		return output_request_encode(&request->read, out);
+	if (request->method == RPC_JOB_ATTEMPTS)
+		return job_request_encode(id_text(r->attempts.status->job).s, out);
+	memcpy(query.cursor, r->search.cursor, sizeof(query.cursor));
+	return listing_query_encode(RPC_WORKERS, RPC_NO_ARGUMENTS, &query, out);
+}
+
+/* --- responses --- */
+
+/* Returns true if the request will be repeated. Without a history, the reader goes by the status. */
+static bool handle_history(struct job_output *r, uint64_t now_us,
+			   const struct rpc_response *response)
+{
+	move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
+	if (is_temporary(response)) {
+		note_failure(r, now_us);
+		if (has_patience(r, now_us))
+			return true;
+	}
+	r->failing_since_us = 0;
+	output_attempts_add_history(&r->attempts,
+				    response->code == EXIT_OK ? response->body : BYTES(""));
+	return false;
+}
+
+static void handle_search_response(struct job_output *r, const struct job_output_request *request,
+				   const struct rpc_response *response)
+{
+	const struct job_status *status = r->attempts.status;
+	const bool is_removed =
+		status->worker_is_removed && id_equal(request->node, status->worker);
+
+	if (response->code != EXIT_OK) {
+		output_search_handle_failure(&r->search, is_temporary(response) && !is_removed);
+	} else if (request->method == RPC_WORKERS) {
+		output_search_handle_page(&r->search, response->body);
+	} else {
+		r->worker = request->node;
+		r->failing_since_us = 0;
+		move_to(r, OUTPUT_READING);
+	}
+}
+
+/* Returns true if the worker had nothing new. */
+static bool merge_chunk(struct job_output *r, const struct output_request *read,
+			const struct output_chunk *chunk)
+{
+	struct output_merge *m = &r->merge;
+	const bool was_poll = !m->seeking && read->index_offset > 0;
+
+	merge_handle_response(m, read, chunk, &r->sink.merge);
+	return was_poll && m->in_flight == 0 && !m->needs_resync &&
+	       chunk->index.len < OUTPUT_INDEX_CHUNK_MAX &&
+	       chunk->body[STREAM_OUT].len + chunk->body[STREAM_ERR].len == 0;
+}
+
+/* For a reader that does not follow. Until an attempt has an index, the seek finds no size. */
+static bool has_all_output_so_far(const struct job_output *r, bool is_idle)
+{
+	const bool knows_size = output_attempts_is_live(&r->attempts) && r->merge.entry_count > 0;
+
+	return merge_is_caught_up(&r->merge) && (is_idle || knows_size);
+}
+
+static bool handle_read(struct job_output *r, uint64_t now_us, const struct output_request *read,
+			const struct rpc_response *response)
+{
+	struct rpc_response undecodable = {
+		.code = EXIT_ERROR,
+		.error = BYTES("cannot decode the worker's response; check that the nodes' "
+			       "versions match")};
+	struct output_chunk chunk;
+
+	if (response->code == EXIT_OK && output_chunk_decode(response->body, read, &chunk) != OK)
+		response = &undecodable;
+	if (response->code != EXIT_OK) {
+		merge_handle_failure(&r->merge, read);
+		return handle_read_failure(r, now_us, response);
+	}
+	r->failing_since_us = 0;
+	const bool is_idle = merge_chunk(r, read, &chunk);
+
+	if (r->merge.eof || (!r->attempts.selection->follow && has_all_output_so_far(r, is_idle))) {
+		move_to(r, OUTPUT_DRAINED);
+		return false;
+	}
+	return is_idle && read->wait_ms == 0;
+}
+
+bool job_output_is_obsolete(const struct job_output *r, const struct job_output_request *request)
+{
+	return request->generation != r->generation;
+}
+
+bool job_output_handle_response(struct job_output *r, uint64_t now_us,
+				const struct job_output_request *request,
+				const struct rpc_response *response)
+{
+	if (job_output_is_obsolete(r, request))
+		return false;
+	if (r->state == OUTPUT_AWAITS_HISTORY)
+		return handle_history(r, now_us, response);
+	if (r->state == OUTPUT_READING)
+		return handle_read(r, now_us, &request->read, response);
+	handle_search_response(r, request, response);
+	return false;
+}
+
+void job_output_reset_requests(struct job_output *r)
+{
+	if (r->state == OUTPUT_AWAITS_HISTORY) {
+		move_to(r, OUTPUT_BETWEEN_ATTEMPTS);
+	} else if (r->state == OUTPUT_SEARCHING && r->search.in_flight > 0) {
+		start_search(r);
+	} else if (r->state == OUTPUT_READING) {
+		merge_reset_requests(&r->merge);
+		move_to(r, OUTPUT_READING);
+	}
+}
+
+void job_output_rewind(struct job_output *r, uint64_t tail_bytes)
+{
+	start_merge(r, (struct merge_start){.tail_bytes = tail_bytes});
+	move_to(r, OUTPUT_READING);
+}

@@ -1,0 +1,61 @@
+/* Decides which attempt of which step a reader of a job's output takes next.
+ *
+ * By default that is the last attempt of every step, in the order of the steps. With an attempt's
+ * number, it is every step that ran in that attempt: consecutive steps can share a number, and the
+ * tasks of a multi-node job always do. Steps count from 0. */
+#pragma once
+
+#include "sched/api/job_steps.h"
+#include "sched/proto/output_index.h"
+
+/* Where a reader is. It holds nothing about a scheduler, so a reader can resume through any. */
+struct output_position {
+	uint32_t step;
+	uint32_t attempt; /* 0 before the first */
+	uint64_t offset[STREAM_COUNT];
+};
+
+struct output_selection {
+	const char *step; /* the name or number of the only step to read; "" for all */
+	uint32_t attempt; /* 0 for the last of each step */
+	bool follow;      /* wait for output that is not written yet */
+	bool skip_stream[STREAM_COUNT];
+	bool needs_times;              /* only a worker knows when the output was written */
+	bool tail;                     /* start in the last started step, or in each task */
+	uint64_t tail_bytes;           /* with `tail`: this far before its end */
+	uint64_t since_us;             /* skip output before this wall-clock time */
+	struct output_position resume; /* continue here, unless its attempt is 0 */
+};
+
+struct output_attempts {
+	const struct output_selection *selection;
+	const struct job_status *status;
+	struct output_position at;
+	bool has_history;
+	bool ran_in_attempt[STEPS_MAX]; /* from the job's history, for selection->attempt */
+};
+
+enum output_refusal {
+	OUTPUT_ACCEPTED,
+	OUTPUT_NO_SUCH_ATTEMPT,
+	OUTPUT_NO_SUCH_STEP,
+	OUTPUT_NO_SUCH_POSITION, /* to resume at */
+};
+
+/* Borrows `selection` and `status`, which the caller keeps up to date. */
+enum output_refusal output_attempts_init(struct output_attempts *a,
+					 const struct output_selection *selection,
+					 const struct job_status *status);
+/* Whether the status cannot tell the steps of the selected attempt, because it has only the last
+ * attempt of each. */
+bool output_attempts_needs_history(const struct output_attempts *a);
+/* Takes the response to RPC_JOB_ATTEMPTS, or no bytes if there is none. */
+void output_attempts_add_history(struct output_attempts *a, struct bytes listing);
+/* Move `at` to the next attempt that has started. Returns false if there is none yet. */
+bool output_attempts_advance(struct output_attempts *a);
+/* Whether a later status can have an attempt to advance to. */
+bool output_attempts_expects_more(const struct output_attempts *a);
+/* Whether the attempt at `at` is assigned to a worker and has no result yet. */
+bool output_attempts_is_live(const struct output_attempts *a);
+/* Whether the job has moved on from the attempt at `at`: its step will run, or has run, again. */
+bool output_attempts_is_superseded(const struct output_attempts *a);
