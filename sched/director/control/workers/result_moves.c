@@ -91,7 +91,7 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 		return worker->schema_version >= SCHEMA_MOVE_RETRIES
 			       ? current_state(d, entry, move)
 			       : state_of_copy(d, move->attempt);
-	if (txn_has_capacity(d)) {
+	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
 	}
@@ -109,6 +109,11 @@ static void forget_retries(struct director *d)
 	}
 }
 
+static bool can_commit(const struct director *d)
+{
+	return !d->txn.last_commit_failed && txn_has_capacity(d) && failover_may_commit(d);
+}
+
 void result_moves_handle_request(struct director *d, const struct event *event)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
@@ -118,14 +123,17 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 		return;
 	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
 		return;
-	/* Answering that the moves are pending would make a leave wait for ever. */
-	if (!txn_has_capacity(d) || txn_is_blocked(d) || !failover_may_commit(d))
-		return;
 	if (moves.round != worker->move_round) {
 		worker->move_round = moves.round;
 		forget_retries(d);
 	}
-	for (uint32_t i = 0; i < moves.count; i++)
+	bool is_pending = false;
+
+	for (uint32_t i = 0; i < moves.count; i++) {
 		moves.items[i].state = advance(d, &moves.items[i], worker);
-	send_states(d, &event->frame.peer, &moves);
+		is_pending |= moves.items[i].state == MOVE_PENDING;
+	}
+	/* A leave waits for as long as it hears that moves are pending. */
+	if (!is_pending || can_commit(d))
+		send_states(d, &event->frame.peer, &moves);
 }
