@@ -9,7 +9,8 @@
 #include "sched/worker/unfetched.h"
 
 #define OVERDUE_INTERVAL_US UINT64_C(10000000)
-/* Finds what the director does not announce, such as a retry that has ended on another worker. */
+/* Finds what the director does not announce, such as a retry that has ended on another worker. While
+ * a quota is full, every periodic round does that. */
 #define PROMISED_INTERVAL_US UINT64_C(600000000)
 #define ANSWER_TIMEOUT_US    UINT64_C(10000000)
 #define RELEASES_PER_REQUEST 64u
@@ -156,6 +157,11 @@ static void release_sent(struct worker *w, struct outbox *outbox)
 	}
 }
 
+static bool is_blocking_jobs(const struct result_room *room)
+{
+	return !rooms_equal(room, &(struct result_room){0});
+}
+
 void result_checks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
@@ -178,8 +184,10 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 	const bool is_due = w->now_us >= checks->next_overdue_us;
 
 	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
-		want_round(checks,
-			   w->now_us >= checks->next_promised_us ? CHECK_PROMISED : CHECK_OVERDUE);
+		const bool checks_all = w->now_us >= checks->next_promised_us ||
+					(is_due && is_blocking_jobs(&checks->room));
+
+		want_round(checks, checks_all ? CHECK_PROMISED : CHECK_OVERDUE);
 		if (is_due)
 			checks->next_overdue_us = w->now_us + OVERDUE_INTERVAL_US;
 		begin_round(w, checks->wanted, is_due);

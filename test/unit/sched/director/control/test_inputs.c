@@ -104,7 +104,8 @@ static void confirm_results(struct world *w, struct id job)
 	id_format(job, request.prefix);
 	buffer_init(&b, FILE_MESSAGE_MAX);
 	(void)ask(w, RPC_RESULTS_CONFIRM, 1000, results_release_request_encode(&request, &b), &b);
-	assert_int_not_equal(look(w, job).results.confirmed_us, 0);
+	assert_int_equal(job_index_find(&w->director[1]->jobs, job)->results_fate,
+			 RESULTS_CONFIRMED);
 }
 
 static uint32_t count_rows(const struct world *w, enum state_kind kind)

@@ -1,0 +1,126 @@
+/* The records of promised results stay in a state that is nearly full, and make new jobs wait. */
+#include "sched/api/files.h"
+#include "sched/director/control/context.h"
+#include "sched/job/result_copy.h"
+#include "test/unit/sched/director_talk.h"
+
+#define STATE_SIZE (256u << 10)
+#define JOBS_TRIED 400u
+
+static int open_world(void **state)
+{
+	struct world *w = *state = world_open(1000);
+	const struct director_config config = {
+		.self = world_id(0xd1), .boot = 1, .lease_ms = LEASE_MS, .state_max = STATE_SIZE};
+
+	director_close(w->director[1]);
+	w->director[1] = director_open(&config, w->kv);
+	w->level = SCHEMA_LATEST;
+	world_lead(w, 1);
+	w->worker[0].can_hold = EXEC_CAP_FILES;
+	world_connect(w, 0);
+	return 0;
+}
+
+static int close_world(void **state)
+{
+	world_close(*state);
+	return 0;
+}
+
+static void pass_seconds(struct world *w, uint32_t seconds)
+{
+	for (uint32_t i = 0; i < seconds; i++) {
+		w->now_us += SECOND;
+		w->wall_us += SECOND;
+		world_pump(w);
+	}
+}
+
+/* Its record has about 2 KiB. */
+static struct id submit_job(struct world *w, struct bytes download, uint32_t elements)
+{
+	char argument[2000];
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct buffer b;
+
+	memset(argument, 'x', sizeof(argument) - 1);
+	argument[sizeof(argument) - 1] = '\0';
+	assert_null(job_command_encode((const char *const[]){"true", argument}, 2, &command));
+	const struct submit_request request = {
+		.spec = {.command = buffer_bytes(&command),
+			 .exec_options.files.download = download,
+			 .array = {elements > 0, elements, elements > 0, elements > 0, {0}}}};
+
+	buffer_init(&b, JOB_SIZE_MAX);
+	return submitted_id(w, ask(w, RPC_SUBMIT, 1000, submit_request_encode(&request, &b), &b));
+}
+
+static void delete_results(struct world *w, struct id job)
+{
+	struct results_release_request request = {0};
+	struct buffer b;
+
+	id_format(job, request.prefix);
+	buffer_init(&b, FILE_MESSAGE_MAX);
+	(void)ask(w, RPC_RESULTS_DELETE, 1000, results_release_request_encode(&request, &b), &b);
+}
+
+static void jobs_with_results_wait_for_room_for_their_records(void **state)
+{
+	struct world *w = *state;
+	struct id jobs[JOBS_TRIED];
+	char reason[REASON_TEXT_MAX];
+	uint32_t count = 0;
+
+	for (;; count++) {
+		assert_true(count < JOBS_TRIED);
+		jobs[count] = submit_job(w, BYTES("f\n"), 0);
+		if (look(w, jobs[count]).state == JOB_QUEUED)
+			break;
+		end_job(w, 0, jobs[count], 0);
+		pass_seconds(w, 2);
+	}
+	const struct director *d = w->director[1];
+
+	wait_reason_queued(d, job_index_find(&d->jobs, jobs[count]), reason);
+	assert_non_null(strstr(reason, "the cluster state has no room"));
+	end_job(w, 0, submit_job(w, (struct bytes){0}, 0), 0);
+	pass_seconds(w, 120);
+	world_connect(w, 0); /* its lease has expired */
+	assert_int_equal(look(w, jobs[count]).state, JOB_QUEUED);
+	for (uint32_t i = 0; i < count; i++) {
+		assert_int_equal(look(w, jobs[i]).state, JOB_DONE);
+		delete_results(w, jobs[i]);
+	}
+	pass_seconds(w, 2);
+	assert_int_equal(look(w, jobs[count]).state, JOB_EXECUTING);
+}
+
+static void an_array_whose_records_fill_the_state_fails(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_job(w, BYTES("f\n"), JOBS_TRIED);
+	uint32_t index = 1;
+
+	for (; job_index_find(&w->director[1]->jobs, job_array_element_id(array, index)); index++) {
+		end_job(w, 0, job_array_element_id(array, index), 0);
+		pass_seconds(w, 2);
+	}
+	assert_in_range(index, 2, JOBS_TRIED - 1);
+	pass_seconds(w, 120);
+	assert_int_equal(look(w, array).state, JOB_FAILED);
+	assert_non_null(strstr(look(w, array).reason, "its results fill the quota"));
+	assert_int_equal(w->director[1]->jobs.count, index); /* no element was pruned */
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(jobs_with_results_wait_for_room_for_their_records,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_the_state_fails,
+						open_world, close_world)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
