@@ -409,7 +409,8 @@ static bool may_stage(const struct director *d)
 
 bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt)
 {
-	if (entry->copy_retry == COPY_RETRY_NONE) {
+	/* A task that is under way may have begun before there was room. */
+	if (entry->copy_retry == COPY_RETRY_NONE && !find_task(&d->result_copies, attempt)) {
 		entry->copy_retry = COPY_RETRY_QUEUED;
 		queue_if_needed(d, entry);
 	}
