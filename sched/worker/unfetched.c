@@ -308,6 +308,8 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 	struct spool_entry *entry = spool_find(s, attempt);
 	struct retained_output output;
 
+	if (entry && entry->state <= SPOOL_CLOSING)
+		return; /* a restarted agent has yet to learn its end, and promises it then */
 	if (!entry && !take_retained(s, attempt, &output))
 		return;
 	struct stored_result *result = entry ? &entry->results : &output.results;
