@@ -286,12 +286,15 @@ bool keeper_let_save(struct keeper *k, int32_t pid)
 {
 	struct slot *slot = find_process(k, pid);
 
-	/* Saving counts towards the timeout. */
 	if (slot == NULL || slot->state != SLOT_TERMINATING ||
-	    strcmp(slot->reason, END_TEXT_TIMEOUT) == 0)
+	    strcmp(slot->reason, END_TEXT_CANCELLED) == 0)
 		return false;
+	uint64_t deadline_us = slot->kill_deadline_us + SAVE_GRACE_US;
+
+	if (slot->run_deadline_us != UINT64_MAX)
+		deadline_us = min_u64(deadline_us, slot->run_deadline_us + grace_period_us(slot));
+	slot->kill_deadline_us = max_u64(slot->kill_deadline_us, deadline_us);
 	slot->is_saving = true;
-	slot->kill_deadline_us += SAVE_GRACE_US;
 	return true;
 }
 

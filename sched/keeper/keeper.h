@@ -48,8 +48,9 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 uint64_t keeper_deadline_us(const struct keeper *k);
 
 /* Call this before a SIGTERM is sent, if that attempt's command has already ended by itself, and only
- * its results are being saved. If it returns true, the signal must not be sent. The attempt then gets
- * more time, though not beyond its lease, and ends with the command's own status. */
+ * its results are being saved. If it returns true, the signal must not be sent. The attempt then ends
+ * with the command's own status. It gets more time, but its lease and its timeout bring SIGKILL no
+ * later than otherwise. A cancelled attempt gets nothing of this. */
 bool keeper_let_save(struct keeper *k, int32_t pid);
 
 /* Set what later inventories say about witan-launcher. */

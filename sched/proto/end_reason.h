@@ -15,6 +15,9 @@
 #define END_TEXT_LOST          "lost " /* this and the next decide; see end_text_is_loss() */
 #define END_TEXT_NO_STATUS     "the worker restarted with no recorded exit status"
 
+/* From the director to the keeper, which compares it in keeper_let_save(). Do not reword. */
+#define END_TEXT_CANCELLED "cancelled"
+
 /* How the reason begins if a job can no longer meet its dependencies. Do not reword. */
 #define END_TEXT_PREREQUISITE         "prerequisite job "
 #define END_TEXT_PREREQUISITE_GONE    "the result of prerequisite "

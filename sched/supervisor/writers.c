@@ -167,8 +167,7 @@ static void end_tree(struct scan *scan, pid_t root, int status)
 		process->is_writing = false;
 		if (WIFSIGNALED(status))
 			report("warning: %s (pid %d) was killed by signal %d, so its results may "
-			       "be "
-			       "incomplete",
+			       "be incomplete",
 			       process->name, (int)process->pid, WTERMSIG(status));
 	}
 }
@@ -209,13 +208,11 @@ static void name_remaining(const struct scan *scan)
 			continue;
 		if (process->is_writing)
 			report("warning: %s (pid %d) is still writing after kill_after, so the "
-			       "results "
-			       "may be incomplete; end or wait for it in the job",
+			       "results may be incomplete; end or wait for it in the job",
 			       process->name, (int)process->pid);
 		else
 			report("warning: %s (pid %d) is still running, and what it writes later is "
-			       "not "
-			       "saved; end or wait for it in the job",
+			       "not saved; end or wait for it in the job",
 			       process->name, (int)process->pid);
 	}
 	if (count > NAMED_MAX)

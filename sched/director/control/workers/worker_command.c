@@ -263,7 +263,7 @@ void worker_command_cancel(struct director *d, const struct job_entry *entry)
 {
 	if (entry->worker && (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING))
 		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
-				    entry->state == JOB_ABORTING ? "aborted" : "cancelled");
+				    entry->state == JOB_ABORTING ? "aborted" : END_TEXT_CANCELLED);
 }
 
 void worker_command_drain(struct director *d, const struct job_entry *entry)

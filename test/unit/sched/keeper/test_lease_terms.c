@@ -167,8 +167,6 @@ static void result_outlasts_the_outage_without_an_agent(void **state)
 	assert_true(keeper_deadline_us(world.keeper) > START_US + 3600 * SECOND_US);
 }
 
-#define keeper_test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
 static void kill_during_save(bool force)
 {
 	send_message(&(struct keeper_message){.type = KEEPER_KILL,
@@ -206,6 +204,28 @@ static void saving_does_not_delay_a_forced_kill(void **state)
 	kill_during_save(true);
 }
 
+static void saving_does_not_delay_a_cancel(void **state)
+{
+	(void)state;
+	send_message(&(struct keeper_message){
+		.type = KEEPER_KILL, .attempt = attempt(1), .kill.reason = "cancelled"});
+	assert_false(keeper_let_save(world.keeper, 1001));
+	assert_int_equal(keeper_deadline_us(world.keeper), START_US + KILL_AFTER_S * SECOND_US);
+}
+
+static void saving_ends_with_the_timeout(void **state)
+{
+	(void)state;
+	grant(500, 0, 0);
+	send_message(&(struct keeper_message){
+		.type = KEEPER_TIMEOUT, .attempt = attempt(1), .timeout_ms = 5000});
+	kill_during_save(false);
+	assert_int_equal(keeper_deadline_us(world.keeper),
+			 START_US + (5 + KILL_AFTER_S) * SECOND_US);
+}
+
+#define keeper_test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -214,6 +234,8 @@ int main(void)
 		keeper_test(terms_let_nothing_start),
 		keeper_test(saving_gets_a_bounded_time),
 		keeper_test(saving_ends_with_the_lease),
+		keeper_test(saving_ends_with_the_timeout),
+		keeper_test(saving_does_not_delay_a_cancel),
 		keeper_test(saving_does_not_delay_a_forced_kill),
 		keeper_test(extension_lasts_until_it_is_ended),
 		keeper_test(result_outlasts_the_outage_without_an_agent),
