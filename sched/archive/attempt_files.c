@@ -196,15 +196,24 @@ static ssize_t read_stdin(const void **data)
 	return verified_file_read(submitted.input, data);
 }
 
+static uint64_t kill_time_us(void)
+{
+	const uint64_t sigterm_us = command_sigterm_us();
+
+	return sigterm_us == 0 ? UINT64_MAX : sigterm_us + submitted.plan->kill_after_ms * 1000;
+}
+
 static void save_checkpoint(void)
 {
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
+	const struct checkpoint_results results = {
+		.download = plan->download, .uploaded = &uploaded, .kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);
 	if (plan->download.len > 0) /* after a failure, unchanged files are saved too */
 		(void)compare_files(&submitted, plan->download, &uploaded);
-	checkpoint_save(FILES_SAVE_FD, plan->checkpoint, plan->download, &uploaded);
+	checkpoint_save(FILES_SAVE_FD, plan->checkpoint, &results);
 	uploaded_files_fini(&uploaded);
 }
 

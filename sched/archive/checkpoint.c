@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
+#include "core/os/clock.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/verified_file.h"
@@ -17,7 +19,10 @@
 
 #define TAR_END_SIZE 1024u
 
-enum save_outcome { SAVED, STATE_FAILED, REST_FAILED };
+struct time_limit {
+	uint64_t (*kill_time_us)(void);
+	uint64_t deadline_us; /* 0 until the job has had SIGTERM */
+};
 
 /* The value of CHECKPOINT_VARIABLE. */
 struct checkpoint_plan {
@@ -86,8 +91,7 @@ static bool restore_results(struct verified_file *file, struct bytes download)
 		return extract_at(file, offset,
 				  (struct extract_source){.patterns = download, .replaces = true});
 	report("warning: the checkpoint lacks the result files of earlier attempts; they could not "
-	       "be "
-	       "saved, or their worker has an older version");
+	       "be saved, or their worker has an older version");
 	return true;
 }
 
@@ -133,42 +137,59 @@ static bool add_state(struct results_writer *writer, const struct checkpoint_pla
 	return *size > 0 || report("the job left no file for %s", plan->path);
 }
 
-static enum save_outcome write_file(int fd, const struct checkpoint_plan *plan,
-				    struct bytes download, const struct uploaded_files *uploaded)
+/* The results get half of the time that is left, so that syncing the file still fits. */
+static bool has_time_for_results(void *context)
 {
-	const struct bytes patterns = buffer_bytes(&plan->patterns);
-	struct results_writer *writer = results_writer_open(fd);
-	enum save_outcome outcome = SAVED;
-	uint64_t size = 0;
+	struct time_limit *limit = context;
+	const uint64_t now_us = clock_now_us();
 
-	if (!add_state(writer, plan, &size)) {
-		outcome = STATE_FAILED;
-	} else if (download.len > 0 &&
-		   !create_changed_results(writer, download, uploaded, patterns)) {
-		outcome = REST_FAILED;
-	} else if (!results_writer_finish(writer, size, patterns)) {
-		report("cannot write the checkpoint: %s", strerror(errno));
-		outcome = REST_FAILED;
+	if (limit->deadline_us == 0) {
+		const uint64_t kill_us = limit->kill_time_us();
+
+		if (kill_us == UINT64_MAX)
+			return true;
+		limit->deadline_us = now_us + (max_u64(kill_us, now_us) - now_us) / 2;
 	}
-	results_writer_close(writer);
-	if (outcome != SAVED)
-		(void)!ftruncate(fd, 0);
-	return outcome;
+	return now_us < limit->deadline_us;
 }
 
-void checkpoint_save(int fd, const char *text, struct bytes download,
-		     const struct uploaded_files *uploaded)
+static bool write_failed(void)
 {
-	struct checkpoint_plan plan;
-	enum save_outcome outcome =
-		parse_plan(text, &plan) ? write_file(fd, &plan, download, uploaded) : STATE_FAILED;
+	return report("cannot write the checkpoint: %s", strerror(errno));
+}
 
-	if (outcome == REST_FAILED && download.len > 0) {
+static bool write_file(struct results_writer *writer, const struct checkpoint_plan *plan,
+		       const struct checkpoint_results *results)
+{
+	const struct bytes patterns = buffer_bytes(&plan->patterns);
+	struct time_limit limit = {.kill_time_us = results->kill_time_us};
+	uint64_t size = 0;
+
+	if (!add_state(writer, plan, &size))
+		return false;
+	if (results->download.len > 0) {
+		results_writer_begin_optional(writer, has_time_for_results, &limit);
+		if (create_changed_results(writer, results->download, results->uploaded,
+					   patterns) &&
+		    results_writer_finish(writer, size, patterns))
+			return true;
 		report("saving the checkpoint without the result files");
-		outcome = write_file(fd, &plan, (struct bytes){0}, uploaded);
+		if (!results_writer_roll_back(writer))
+			return write_failed();
 	}
-	if (outcome != SAVED)
+	return results_writer_finish(writer, size, patterns) || write_failed();
+}
+
+void checkpoint_save(int fd, const char *text, const struct checkpoint_results *results)
+{
+	struct results_writer *writer = results_writer_open(fd);
+	struct checkpoint_plan plan;
+
+	if (!parse_plan(text, &plan) || !write_file(writer, &plan, results)) {
+		(void)!ftruncate(fd, 0);
 		report("no checkpoint was saved%s",
 		       plan.blob.size == 0 ? "" : "; the previous one is kept");
+	}
 	buffer_fini(&plan.patterns);
+	results_writer_close(writer);
 }

@@ -4,10 +4,15 @@
 
 #include "sched/archive/uploaded.h"
 
+struct checkpoint_results {
+	struct bytes download;
+	const struct uploaded_files *uploaded;
+	uint64_t (*kill_time_us)(void); /* when SIGKILL is due; UINT64_MAX before SIGTERM */
+};
+
 /* Replaces whatever matches the checkpoint's path, and adds the results of the earlier attempts. The
  * last worker chose the content, so an entry outside that path or `download` is an error. */
 bool checkpoint_restore(int fd, const char *plan, struct bytes download);
 /* Leaves the file empty unless all of the path could be read and written. If that fails only for the
- * results, they are left out, and checkpoint_restore() warns. */
-void checkpoint_save(int fd, const char *plan, struct bytes download,
-		     const struct uploaded_files *uploaded);
+ * results, or they take too long, they are left out, and checkpoint_restore() warns. */
+void checkpoint_save(int fd, const char *plan, const struct checkpoint_results *results);

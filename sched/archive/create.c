@@ -37,6 +37,7 @@ struct creator {
 	const char *filter;    /* a download pattern that names must match, or NULL */
 	bool names_inputs;     /* the current pattern asks for them */
 	struct bytes excluded; /* download patterns that names must not match */
+	bool skips_empty_directories;
 	void (*result_visitor)(void *context, const struct stat *st); /* instead of the archive */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
 	upload_visitor *visitor;
@@ -255,11 +256,28 @@ static bool may_enter(const char *pattern, const char *directory)
 	return !has_hidden_component(directory) || has_hidden_component(pattern);
 }
 
+/* Whether it has nothing but directories. */
+static bool is_empty_tree(char *path)
+{
+	FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
+	bool is_empty = true;
+
+	if (!walk)
+		return false;
+	for (const FTSENT *file; is_empty && (file = fts_read(walk));)
+		is_empty = file->fts_info == FTS_D || file->fts_info == FTS_DP;
+	fts_close(walk);
+	return is_empty;
+}
+
 static bool is_wanted_result(const struct creator *c, const FTSENT *file, const char *name)
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
 
 	if (download_patterns_match(c->excluded, name))
+		return false;
+	if (c->skips_empty_directories && file->fts_info == FTS_D &&
+	    is_empty_tree(file->fts_accpath))
 		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
@@ -510,6 +528,7 @@ bool create_changed_results(struct results_writer *writer, struct bytes patterns
 	const bool is_open = begin_results(&c, writer, uploaded);
 
 	c.excluded = excluded;
+	c.skips_empty_directories = true;
 	const bool ok = is_open && add_results(&c, patterns);
 
 	return creator_finish(&c, ok) && !c.incomplete;

@@ -25,7 +25,8 @@ bool check_upload(char *const *paths, struct upload_check *check, upload_visitor
  * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
 bool create_results(struct results_writer *writer, struct bytes patterns,
 		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete);
-/* The same without the unchanged files, and without those that match `excluded`. */
+/* For a checkpoint: the same without the unchanged files, and without those that match `excluded`.
+ * Empty directories are left out too, so that the next attempt's `mkdir` succeeds. */
 bool create_changed_results(struct results_writer *writer, struct bytes patterns,
 			    const struct uploaded_files *uploaded, struct bytes excluded);
 /* Pass the files that match the patterns to `visitor`. Prints no errors. */

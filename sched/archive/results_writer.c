@@ -23,6 +23,9 @@ struct results_writer {
 	uint32_t *checksums; /* little-endian */
 	size_t checksum_count, checksum_capacity;
 	uint8_t first[RESULTS_BLOCK_SIZE], later[RESULTS_BLOCK_SIZE];
+	struct results_writer *saved; /* the state to roll back to; it owns nothing */
+	bool (*has_time)(void *context);
+	void *context;
 };
 
 static struct {
@@ -63,8 +66,30 @@ struct results_writer *results_writer_open(int fd)
 
 void results_writer_close(struct results_writer *w)
 {
+	free(w->saved);
 	free(w->checksums);
 	free(w);
+}
+
+void results_writer_begin_optional(struct results_writer *w, bool (*has_time)(void *context),
+				   void *context)
+{
+	w->saved = must_calloc(1, sizeof(*w));
+	*w->saved = *w;
+	w->has_time = has_time;
+	w->context = context;
+}
+
+bool results_writer_roll_back(struct results_writer *w)
+{
+	w->written = w->saved->written;
+	w->len = w->saved->len;
+	w->checksum_count = w->saved->checksum_count;
+	memcpy(w->first, w->saved->first, sizeof(w->first));
+	memcpy(w->later, w->saved->later, sizeof(w->later));
+	w->has_time = NULL;
+	return ftruncate(w->fd, (off_t)w->written) == 0 &&
+	       lseek(w->fd, (off_t)w->written, SEEK_SET) >= 0;
 }
 
 static uint8_t *current_block(struct results_writer *w)
@@ -98,6 +123,10 @@ la_ssize_t results_writer_append(struct archive *archive, void *writer, const vo
 {
 	struct results_writer *w = writer;
 
+	if (w->has_time && !w->has_time(w->context)) {
+		archive_set_error(archive, 0, "the job's kill_after is too short");
+		return -1;
+	}
 	for (size_t done = 0; done < len;) {
 		if (w->len == RESULTS_BLOCK_SIZE && !write_block(w)) {
 			archive_set_error(archive, errno, "write error");

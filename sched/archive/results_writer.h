@@ -13,6 +13,11 @@ void results_writer_on_full_disk(void (*make_room)(void *context), void *context
 /* `fd` is an empty file. */
 struct results_writer *results_writer_open(int fd);
 void results_writer_close(struct results_writer *writer);
+/* What is appended from now on can be rolled back. Appending fails once `has_time` returns false. */
+void results_writer_begin_optional(struct results_writer *writer, bool (*has_time)(void *context),
+				   void *context);
+/* Also after a failed results_writer_finish(). Sets errno on failure. */
+bool results_writer_roll_back(struct results_writer *writer);
 /* An archive_write_callback. */
 la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
 				 size_t len);

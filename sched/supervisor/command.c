@@ -42,6 +42,8 @@ struct command {
 	struct bytes unwritten;
 };
 
+static uint64_t sigterm_us; /* a process has one attempt */
+
 /* --- The command's process --- */
 
 void command_exec_program(char *const *argv, bool is_in_image)
@@ -164,8 +166,24 @@ static void read_signals(struct command *c)
 	struct signalfd_siginfo info;
 
 	while (read(c->signal_fd, &info, sizeof(info)) > 0)
-		if (info.ssi_signo == SIGTERM && is_ancestor((pid_t)info.ssi_pid))
+		if (info.ssi_signo == SIGTERM && !c->was_terminated &&
+		    is_ancestor((pid_t)info.ssi_pid)) {
 			c->was_terminated = true;
+			sigterm_us = clock_now_us();
+		}
+}
+
+uint64_t command_sigterm_us(void)
+{
+	siginfo_t info;
+	sigset_t sigterm;
+
+	sigemptyset(&sigterm);
+	sigaddset(&sigterm, SIGTERM);
+	if (sigterm_us == 0 && sigtimedwait(&sigterm, &info, &(struct timespec){0}) == SIGTERM &&
+	    is_ancestor(info.si_pid))
+		sigterm_us = clock_now_us();
+	return sigterm_us;
 }
 
 static void reap(struct command *c)

@@ -28,3 +28,5 @@ _Noreturn void command_exec(const struct job_plan *plan, struct attempt_image *i
  * subreaper and all signals are blocked. */
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
 			       stdin_reader *read_stdin);
+/* After command_run(): when this process first noticed the job's SIGTERM, or 0. */
+uint64_t command_sigterm_us(void);
