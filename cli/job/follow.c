@@ -289,6 +289,12 @@ static void handle_status(struct follower *f, const struct rpc_response *respons
 		start_reader(f);
 }
 
+static void give_up(struct follower *f, int code, const struct rpc_response *response)
+{
+	f->failure_code = code;
+	client_fail_response(f->client, response);
+}
+
 static void report_delay(struct follower *f, const struct rpc_response *response)
 {
 	const uint64_t since_us = f->reader.failing_since_us;
@@ -314,18 +320,17 @@ static bool handle_output(struct follower *f, struct pending_request *slot,
 			  const struct rpc_response *response)
 {
 	slot->request_id = 0;
+	/* The token has expired, or the job is someone else's. */
+	if (response->code == EXIT_DENIED && slot->request.method == RPC_OUTPUT) {
+		give_up(f, EXIT_DENIED, response);
+		return false;
+	}
 	const bool should_pause =
 		job_output_handle_response(&f->reader, now_us(), &slot->request, response);
 
 	if (f->reader.state != OUTPUT_DRAINED && f->reader.state != OUTPUT_BETWEEN_ATTEMPTS)
 		report_delay(f, response);
 	return should_pause;
-}
-
-static void give_up(struct follower *f, int code, const struct rpc_response *response)
-{
-	f->failure_code = code;
-	client_fail_response(f->client, response);
 }
 
 /* Without --follow, the wait has the same limit as any other command's. */
@@ -339,11 +344,6 @@ static void wait_for_director(struct follower *f, const struct rpc_response *res
 static void handle_response(struct follower *f, uint64_t request_id,
 			    const struct rpc_response *response, bool *back_off)
 {
-	/* The token has expired, or the job is someone else's. */
-	if (response->code == EXIT_DENIED) {
-		give_up(f, EXIT_DENIED, response);
-		return;
-	}
 	if (request_id == f->status_request_id) {
 		f->status_request_id = 0;
 		if (response->code == EXIT_OK) {
@@ -351,9 +351,10 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			handle_status(f, response);
 			return;
 		}
-		/* The job has been evicted from the history. */
+		/* The token has expired, or the job has been evicted from the history. */
 		if (!client_is_retryable(response->code)) {
-			give_up(f, EXIT_ERROR, response);
+			give_up(f, response->code == EXIT_DENIED ? EXIT_DENIED : EXIT_ERROR,
+				response);
 			return;
 		}
 		if (!f->options->until_end) {

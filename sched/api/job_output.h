@@ -88,7 +88,7 @@ enum job_output_action job_output_next(struct job_output *r, uint64_t now_us, ui
 MUST_USE enum err job_output_encode(const struct job_output *r,
 				    const struct job_output_request *request, struct buffer *out);
 /* May call the sink. Returns true if the driver should pause before its next request. The driver
- * handles EXIT_DENIED itself. */
+ * handles a read that is denied itself. */
 bool job_output_handle_response(struct job_output *r, uint64_t now_us,
 				const struct job_output_request *request,
 				const struct rpc_response *response);

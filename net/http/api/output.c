@@ -205,7 +205,7 @@ static void on_success(struct api_call *call, struct bytes body)
 
 static bool on_failure(struct api_call *call, const struct rpc_response *response)
 {
-	if (response->code == EXIT_DENIED)
+	if (response->code == EXIT_DENIED && call->method == RPC_OUTPUT)
 		return false;
 	handle_response(call->state, response);
 	return true;

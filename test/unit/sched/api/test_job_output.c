@@ -470,6 +470,56 @@ static void worker_is_waited_for_only_if_that_can_help(void **state)
 	}
 }
 
+/* Follow a job whose first attempt fails, until a read is in flight and the second has started. */
+static void follow_first_attempt(struct world *w, bool is_gone)
+{
+	const struct output_sink sink = {{w, on_data, on_gap}, on_loss};
+
+	*w = (struct world){
+		.now_us = 1,
+		.runs = {{.attempt = 1, .fails = true, .size = {10}}, {.attempt = 2, .worker = 1}},
+		.run_count = 2,
+		.step_count = 1,
+		.is_gone = {is_gone},
+		.window = 2,
+		.selection = {.step = "", .follow = true}};
+	rng_init(&w->rng, 1);
+	refresh_status(w);
+	w->status.unknown = is_gone;
+	assert_int_equal(job_output_init(&w->reader, &w->selection, &w->status, sink),
+			 OUTPUT_ACCEPTED);
+	while (w->in_flight_count == 0)
+		assert_true(take_action(w));
+	w->ended_runs = 1;
+	refresh_status(w);
+}
+
+static void lost_attempt_does_not_delay_the_next(void **state)
+{
+	struct world w;
+
+	(void)state;
+	follow_first_attempt(&w, true);
+	while (!w.runs[1].was_opened)
+		assert_true(take_action(&w));
+	assert_true(w.runs[0].has_unknown_loss);
+	assert_int_equal(w.now_us, 1);
+	job_output_fini(&w.reader);
+}
+
+static void refused_attempt_has_no_output_to_lose(void **state)
+{
+	struct world w;
+
+	(void)state;
+	follow_first_attempt(&w, false);
+	w.runs[0].worker = 2; /* so that the assigned one does not know it */
+	while (!w.runs[1].was_opened)
+		assert_true(take_action(&w));
+	assert_false(w.runs[0].has_loss);
+	job_output_fini(&w.reader);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -478,6 +528,8 @@ int main(void)
 		cmocka_unit_test(reader_that_does_not_follow_gets_the_output_so_far),
 		cmocka_unit_test(resumed_reader_continues_at_the_next_byte),
 		cmocka_unit_test(worker_is_waited_for_only_if_that_can_help),
+		cmocka_unit_test(lost_attempt_does_not_delay_the_next),
+		cmocka_unit_test(refused_attempt_has_no_output_to_lose),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
