@@ -424,7 +424,8 @@ static void cancel_leave(struct node *n)
 	if (!n->worker)
 		return;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
-	worker_cancel_leave(n->worker, n->now_us, n->effects);
+	worker_cancel_leave(n->worker, n->now_us);
+	worker_set_accepting(n->worker, n->now_us, true, n->effects);
 	node_dispatch_effects(n, COMPONENT_WORKER);
 	update_in_process_worker(n);
 }

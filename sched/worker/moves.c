@@ -42,13 +42,12 @@ void worker_retry_moves(struct worker *w, uint64_t now_us)
 		begin_round(w, 0);
 }
 
-void worker_cancel_leave(struct worker *w, uint64_t now_us, struct outbox *outbox)
+void worker_cancel_leave(struct worker *w, uint64_t now_us)
 {
 	w->moves.until_us = 0;
 	w->idle.withdrawn_us = 0;
 	w->idle.since_us = now_us;
 	w->stopping = false;
-	worker_set_accepting(w, now_us, true, outbox);
 }
 
 /* Add the pending moves, or otherwise those that have failed. */

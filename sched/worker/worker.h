@@ -139,8 +139,8 @@ bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
 bool worker_holds_results(const struct worker *w);
 /* During a drain, try the moves that have failed again. */
 void worker_retry_moves(struct worker *w, uint64_t now_us);
-/* Take jobs again, because the node stays after all. */
-void worker_cancel_leave(struct worker *w, uint64_t now_us, struct outbox *outbox);
+/* The node stays after all. Call before the worker accepts jobs again. */
+void worker_cancel_leave(struct worker *w, uint64_t now_us);
 /* Let the limits evict some of the unfetched results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 
