@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/job/array.h"
 #include "sched/proto/results_footer.h"
@@ -38,7 +39,7 @@
 	X(REPLICATING, "... with replicate")                                                       \
 	X(ARRAY, "... arrays")                                                                     \
 	X(FAILED, "... that failed")                                                               \
-	X(RETRIED, "... and were retried") \
+	X(RETRIED, "... and were retried")                                                         \
 	X(CONFIRMED, "confirmed downloads")                                                        \
 	X(FOREIGN, "complete downloads by an administrator")                                       \
 	X(UNWRITTEN, "downloads that were not written")                                            \
@@ -82,7 +83,7 @@ static uint64_t seen[SEEN_COUNT];
 struct user_job {
 	struct id id;
 	uint32_t uid;
-	uint32_t archive_count; /* 0 without results */
+	uint32_t archive_count;
 	int input;
 	bool takes_all_files, replicate, fails;
 	uint64_t not_before_us; /* in simulated time */
@@ -103,6 +104,7 @@ static struct {
 	uint32_t enabled_actions; /* a bit for each */
 	bool has_small_store;     /* the schedulers have no room for copies */
 	bool has_short_history;
+	uint64_t watched_position; /* in the log */
 	struct rng rng;
 } run;
 
@@ -185,7 +187,7 @@ static void record_end(struct sim *s, int number, const struct job *record)
 	for (uint32_t i = 0; i < job->archive_count; i++)
 		if (truth_job(s, archive_job(job, i), &element))
 			job->workers[i] = element.worker;
-	seen[SEEN_FAILED] += job->fails && job->archive_count > 0;
+	seen[SEEN_FAILED] += job->fails;
 	seen[SEEN_RESUMED] += job->has_waited;
 	if (job->input != MODEL_NO_INPUT)
 		count_dependent(s, job);
@@ -211,13 +213,16 @@ static void watch_jobs(struct sim *s)
 {
 	struct job record;
 
+	if (run.watched_position == truth_position(s))
+		return;
+	run.watched_position = truth_position(s);
 	for (int number = 0; number < run.job_count; number++) {
 		struct user_job *job = &run.jobs[number];
 
 		if (job->has_ended)
 			continue;
 		if (!truth_job(s, job->id, &record)) {
-			/* The history can drop it between two looks, if it has no results. */
+			/* Only a dependent that has lost its input may go this soon. */
 			record = (struct job){.ended_us = WALL_BASE_US + s->now_us};
 			record_end(s, number, &record);
 		} else if (job_state_is_ended(record.state) || record.state == JOB_FAILED) {
@@ -230,11 +235,10 @@ static void pass_time(struct sim *s, uint64_t duration_us)
 {
 	const uint64_t end_us = s->now_us + duration_us;
 
-	do {
-		(void)sim_run(s, s->now_us + duration_us % SECOND_US / 2 + SECOND_US / 100);
+	while (s->now_us < end_us && !s->broken) {
+		(void)sim_run(s, min_u64(end_us, s->now_us + SECOND_US / 2));
 		watch_jobs(s);
-		duration_us = SECOND_US - 1;
-	} while (s->now_us < end_us && !s->broken);
+	}
 }
 
 /* --- Checks --- */
@@ -244,8 +248,6 @@ static bool must_be_fetchable(const struct sim *s, int number)
 	const struct user_job *job = &run.jobs[number];
 	struct job record;
 
-	if (job->archive_count == 0)
-		return false;
 	if (verdict(s, number) == MODEL_COPIED)
 		return truth_job(s, job->id, &record);
 	return verdict(s, number) == MODEL_ALIVE;
@@ -289,7 +291,7 @@ static void check_alive_results(struct sim *s)
 		const struct user_job *job = &run.jobs[number];
 		const bool is_copy = verdict(s, number) == MODEL_COPIED;
 
-		if (job->archive_count > 0 && verdict(s, number) == MODEL_FREED)
+		if (verdict(s, number) == MODEL_FREED)
 			count_freed(s, number);
 		if (!must_be_fetchable(s, number))
 			continue;
@@ -372,10 +374,15 @@ static bool is_ready(const struct sim *s, const struct user_job *job)
 /* The first job that could start, or -1. */
 static int find_startable(struct sim *s)
 {
+	const bool admin_has_quota = has_quota(s, ADMIN_UID);
+	const bool owner_has_quota[OWNERS] = {has_quota(s, FIRST_UID), has_quota(s, FIRST_UID + 1)};
+
 	for (int number = 0; number < run.job_count; number++) {
 		const struct user_job *job = &run.jobs[number];
 
-		if (is_ready(s, job) && (job->archive_count == 0 || has_quota(s, job->uid)))
+		if (is_ready(s, job) &&
+		    (job->uid == ADMIN_UID ? admin_has_quota
+					   : owner_has_quota[job->uid - FIRST_UID]))
 			return number;
 	}
 	return -1;
@@ -416,8 +423,8 @@ static int pick_alive(struct sim *s)
 	uint64_t count = 0;
 
 	for (int number = 0; number < run.job_count; number++)
-		if (run.jobs[number].archive_count > 0 && verdict(s, number) == MODEL_ALIVE &&
-		    !run.jobs[number].is_neglected && one_in(++count))
+		if (verdict(s, number) == MODEL_ALIVE && !run.jobs[number].is_neglected &&
+		    one_in(++count))
 			picked = number;
 	return picked;
 }
@@ -435,8 +442,7 @@ static void submit(struct sim *s, struct user_job job)
 					 "200");
 	if (job.not_before_us > 0)
 		spec.not_before_us = WALL_BASE_US + job.not_before_us;
-	if (job.archive_count > 0)
-		spec.exec_options.files.download = BYTES("f\n");
+	spec.exec_options.files.download = BYTES("f\n");
 	if (job.archive_count > 1)
 		spec.array = (struct job_array){.first = 1, .last = job.archive_count, .step = 1};
 	if (job.input != MODEL_NO_INPUT) {
@@ -447,6 +453,7 @@ static void submit(struct sim *s, struct user_job job)
 	job.may_be_copied = job.replicate;
 	job.id = retention_client_submit(s, job.uid, spec);
 	watch_jobs(s);
+	run.watched_position = 0; /* the new job may have ended already */
 	if (id_is_none(job.id)) {
 		if (job.input == MODEL_NO_INPUT || verdict(s, job.input) == MODEL_ALIVE)
 			sim_break(s, "a job is accepted", "%s",
@@ -455,7 +462,7 @@ static void submit(struct sim *s, struct user_job job)
 	}
 	run.job_count++;
 	run.jobs[model_submit((int)job.uid, job.replicate, job.input, job.takes_all_files)] = job;
-	seen[SEEN_SUBMITTED] += job.archive_count > 0;
+	seen[SEEN_SUBMITTED]++;
 	seen[SEEN_REPLICATING] += job.replicate;
 	seen[SEEN_ARRAY] += job.archive_count > 1;
 }
@@ -522,6 +529,7 @@ static void retry_failed_job(struct sim *s)
 			return;
 		job->has_ended = job->is_lost = job->has_waited = false;
 		model_retry(number);
+		run.watched_position = 0;
 		seen[SEEN_RETRIED]++;
 		note(s, number, "retried");
 		return;
@@ -889,6 +897,7 @@ static bool run_seed(uint64_t seed, const char *store, bool loud)
 	model_reset(KEEP_S);
 	rng_init(&run.rng, ~seed);
 	run.job_count = 0;
+	run.watched_position = 0;
 	run.has_small_store = one_in(4);
 	run.has_short_history = !one_in(4);
 	run.enabled_actions = 0;

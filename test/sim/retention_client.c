@@ -22,7 +22,7 @@ static struct buffer arguments;
 /* --- Files --- */
 
 /* Half of the archives have two blocks, so that a download can stop in the middle. */
-static uint64_t draw_size(struct id job)
+uint64_t retention_archive_size(struct id job)
 {
 	const uint64_t hash = id_hash(job);
 
@@ -39,14 +39,9 @@ static struct bytes archive_of(struct attempt attempt)
 	if (archive.len > 0 && attempt_equal(attempt, latest))
 		return archive;
 	rng_init(&rng, id_hash(attempt.job) + attempt.number);
-	archive = result_file_of_size(&rng, draw_size(attempt.job));
+	archive = result_file_of_size(&rng, retention_archive_size(attempt.job));
 	latest = attempt;
 	return archive;
-}
-
-uint64_t retention_archive_size(struct id job)
-{
-	return draw_size(job);
 }
 
 static bool is_bundle_intact(struct bytes bundle, uint32_t expected_count)
@@ -281,7 +276,7 @@ enum download_result retention_client_download(struct sim *s, uint32_t uid, stru
 		return DOWNLOAD_NO_FILES;
 	/* Each element is a job, so one that a released client has read whole is confirmed. */
 	if (kind == DOWNLOAD_OLD_PARTIAL && archive_count > 1 &&
-	    draw_size(page.sources[0].attempt.job) < RESULTS_BLOCK_SIZE)
+	    retention_archive_size(page.sources[0].attempt.job) < RESULTS_BLOCK_SIZE)
 		return DOWNLOAD_INTERRUPTED;
 	for (uint32_t i = 0; i < page.count; i++) {
 		const enum download_result result =
