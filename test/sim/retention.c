@@ -97,10 +97,10 @@ static void submit_dependent(struct sim *s, struct user_job job)
 		return;
 	if (history.has_small_store)
 		job.not_before_us = NEVER_US;
-	job.uid = one_in(6) ? ADMIN_UID : history.jobs[job.input].uid;
+	job.uid = one_in(3) ? ADMIN_UID : history.jobs[job.input].uid;
 	job.archive_count = 1;
 	history.jobs[job.input].may_be_copied = true;
-	history.jobs[job.input].is_neglected = one_in(3);
+	history.jobs[job.input].is_neglected = one_in(job.uid == ADMIN_UID ? 2 : 3);
 	submit(s, job);
 }
 
