@@ -27,6 +27,8 @@
 struct file_checks {
 	struct id *jobs;
 	uint32_t job_count, job_capacity;
+	struct id *confirmed; /* jobs and arrays whose files a dependent of their owner took */
+	uint32_t confirmed_count, confirmed_capacity;
 	struct id *first_ids; /* of the hosts; one that differs has lost its disk */
 	/* By term: its director saw no other scheduler, and may still commit what it accepted then. */
 	uint64_t degraded_until_us[RECENT_TERMS];
@@ -50,6 +52,7 @@ void file_checks_close(struct sim *s)
 	buffer_fini(&s->file_checks->file);
 	free(s->file_checks->first_ids);
 	free(s->file_checks->jobs);
+	free(s->file_checks->confirmed);
 	free(s->file_checks);
 }
 
@@ -294,6 +297,23 @@ static void check_new_bundle(struct sim *s, const struct job *job)
 				  "job %s does not wait for %s", id_text(job->id).s, input.job);
 }
 
+static void record_confirmations(struct sim *s, const struct job *dependent)
+{
+	struct file_checks *checks = s->file_checks;
+	struct bytes text = dependent->spec.exec_options.files.inputs.text;
+	struct job_input input;
+	struct job producer;
+
+	while (job_inputs_next(&text, &input)) {
+		if (input.path.len > 0 || !truth_job(s, job_input_id(&input), &producer) ||
+		    producer.uid != dependent->uid)
+			continue;
+		GROW(checks->confirmed, checks->confirmed_capacity, checks->confirmed_count + 1,
+		     64);
+		checks->confirmed[checks->confirmed_count++] = producer.id;
+	}
+}
+
 static void check_checkpoint(struct sim *s, const struct job *before, const struct job *after)
 {
 	static const char invariant[] = "15: a saved checkpoint is stored before the next attempt";
@@ -357,6 +377,8 @@ void file_checks_record(struct sim *s, uint64_t term, const struct kv *state, st
 	if (job_inputs_are_pending(&before.spec.exec_options.files.inputs) &&
 	    after.spec.exec_options.files.inputs.bundle.size > 0)
 		check_new_bundle(s, &after);
+	if (!job_is_element(&after) && job_succeeded(&after) && !job_succeeded(&before))
+		record_confirmations(s, &after);
 	if (after.spec.checkpoint[0])
 		check_checkpoint(s, &before, &after);
 }
@@ -403,7 +425,18 @@ static bool has_unrecorded_results(const struct host *h, const struct job *job)
 	return false;
 }
 
-/* No user downloads anything, so only a copy or newer results allow a worker to release these. */
+static bool is_confirmed(const struct sim *s, const struct job *job)
+{
+	const struct id id = job_is_element(job) ? job->array_id : job->id;
+
+	for (uint32_t i = 0; i < s->file_checks->confirmed_count; i++)
+		if (id_equal(s->file_checks->confirmed[i], id))
+			return true;
+	return false;
+}
+
+/* No user downloads anything, so only a copy, newer results or a dependent's confirmation allow a
+ * worker to release these. With `replicate`, the copy outlives a confirmation. */
 static void check_release(struct sim *s, const struct job *job, const struct result_source *source)
 {
 	const struct host *h = file_checks_find_host(s, source->worker);
@@ -411,6 +444,8 @@ static void check_release(struct sim *s, const struct job *job, const struct res
 	if (!h || !files_have(h->files, spool_path(source->attempt, SPOOL_RELEASED_FILE).s))
 		return;
 	if (!has_original(s, source->worker, source->attempt) || has_unrecorded_results(h, job))
+		return;
+	if (is_confirmed(s, job) && !job->spec.replicate)
 		return;
 	const struct blob_id blob = file_checks_blob_id(archive_of(source->attempt), job->uid);
 
