@@ -270,6 +270,7 @@ static bool take_action(struct world *w)
 		job_output_reset_requests(&w->reader);
 	switch (job_output_next(&w->reader, w->now_us, 1000, slot)) {
 	case OUTPUT_SEND:
+		must(slot != NULL);
 		for (uint32_t stream = 0; stream < STREAM_COUNT && w->window == 1; stream++)
 			slot->read.len[stream] = MIN(slot->read.len[stream], 50);
 		w->in_flight_count++;
