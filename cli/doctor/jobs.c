@@ -112,11 +112,11 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	}
 	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,
 		       sizeof(isolation));
+	check_health(d, status);
+	if (isolation[0] == '\0')
+		return; /* a node knows this and the rest only from its keeper */
 	if (!doctor_check_launcher(d, status))
 		check_isolation(d, isolation);
-	if (strcmp(result, SELF_TEST_PENDING) == 0)
-		return;
-	check_health(d, status);
 	check_images(d, status);
 	const bool has_old_keeper = check_keeper(d, status);
 	char job_rlimits[64] = "";
