@@ -110,6 +110,13 @@ static struct numbered_job match_number(const struct director *d, uint32_t numbe
 	return found;
 }
 
+static const char *why_element_is_missing(const struct array_state *array, bool may_start)
+{
+	if (!may_start)
+		return "has ended and is no longer in the job history";
+	return array->entry->ended ? "did not start before the array ended" : "has not started yet";
+}
+
 /* Resolve ID.INDEX. An element can be found only while it has a record. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
 				      uint32_t *unstarted, const struct reply_target *reply)
@@ -141,8 +148,7 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 			return elements->entry;
 		}
 		snprintf(reason, sizeof(reason), "element %s of array %.8s %s", dot + 1, array,
-			 may_start ? "has not started yet"
-				   : "has ended and is no longer in the job history");
+			 why_element_is_missing(elements, may_start));
 	}
 	if (may_start) /* a successor cannot change the other answers */
 		reply_not_found(d, reply, "%s", reason);
