@@ -24,6 +24,7 @@
 #define OVERLOADED STATUS "(408|5[0-9][0-9])|" RATE_LIMIT
 #define NO_SPACE   "no space left on device|disk quota exceeded"
 #define NO_VARIANT "no image found in (manifest list|image index)"
+#define DAMAGED    "Digest did not match|Manifest does not match provided manifest digest"
 /* skopeo shows an answer's status only if its body has no error code. */
 #define REFUSAL STATUS "4[0-9][0-9]|(reading manifest [^ ]+ in [^ ]+|fetching blob): "
 #define WORKER_CONFIGURATION                                                                       \
@@ -62,6 +63,7 @@ static const struct rule registry_rules[] = {
 	 PULL_REFUSED, NO_LOGIN, QUOTE_NOTHING},
 	{REFUSAL, PULL_REFUSED, "the registry refused the request: ", QUOTE_MESSAGE},
 	{"unsupported .*(operation|type)", PULL_REFUSED, "skopeo: ", QUOTE_MESSAGE},
+	{DAMAGED, PULL_OUTAGE, "the download is damaged: ", QUOTE_FROM_MATCH},
 	{"dial tcp", PULL_OUTAGE, "cannot reach the registry: ", QUOTE_FROM_MATCH},
 	{0},
 };
