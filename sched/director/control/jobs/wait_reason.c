@@ -164,7 +164,11 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 		return reason;
 	}
 	worker_entry_name(entry->worker, name);
-	uint64_t expiry_us = leases_attempt_expiry_us(d, entry);
+	const uint64_t expiry_us = leases_attempt_expiry_us(d, entry);
+	const char *problem = entry->worker->keeper_problem && worker_entry_is_live(entry->worker)
+				      ? "cannot reach its keeper (see `witan workers`)"
+				      : "is unreachable";
+
 	if (job_entry_is_stale(entry))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "worker %.64s was removed and came back with this job; run `witan node "
@@ -172,13 +176,12 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 			 name);
 	else if (entry->on_lost == ON_LOST_HOLD || expiry_us <= d->now_us)
 		snprintf(reason, REASON_TEXT_MAX,
-			 "worker %.64s is unreachable; the job's state is unknown until it returns",
-			 name);
+			 "worker %.64s %s; the job's state is unknown until it returns", name,
+			 problem);
 	else
 		snprintf(reason, REASON_TEXT_MAX,
-			 "worker %.64s is unreachable; the job will be marked lost in %" PRIu64
-			 " s",
-			 name, (expiry_us - d->now_us) / 1000000 + 1);
+			 "worker %.64s %s; the job will be marked lost in %" PRIu64 " s", name,
+			 problem, (expiry_us - d->now_us) / 1000000 + 1);
 	return reason;
 }
 
