@@ -14,6 +14,7 @@
 #include "sched/image/tool.h"
 
 #define RESPONSE_MAX (1u << 20)
+#define DOCKER_HUB   "registry-1.docker.io"
 #define CHALLENGE    "^www-authenticate: *bearer .*"
 /* In skopeo's log, HOST/PATH:TAG follows. */
 #define LOCATION_PREFIX "msg=\"Trying to access "
@@ -145,10 +146,21 @@ static void repeat_with_login(struct registry *r, const char *login)
 		send_request(r, ARGV("--head", "--url", r->url), "Bearer", token);
 }
 
+/* Whether skopeo may have a login for `host`. It knows more kinds than find_login(). */
+static bool has_entry_for(json_t *logins, const char *host)
+{
+	const char *name = strcmp(host, DOCKER_HUB) == 0 ? "docker.io" : host;
+
+	for (void *at = json_object_iter(logins); at; at = json_object_iter_next(logins, at))
+		if (strstr(json_object_iter_key(at), name))
+			return true;
+	return false;
+}
+
 /* Returns USER:PASSWORD in base64, or NULL. */
 static const char *find_login(const json_t *logins, const char *host)
 {
-	const bool is_docker_hub = strcmp(host, "registry-1.docker.io") == 0;
+	const bool is_docker_hub = strcmp(host, DOCKER_HUB) == 0;
 	const json_t *entry = json_object_get(logins, is_docker_hub ? "docker.io" : host);
 	char url[TAG_URL_MAX + 8];
 
@@ -176,7 +188,7 @@ enum tag_state tag_check(const struct tag_query *query, struct tag_record *tag)
 	struct registry r = {.url = url, .directory = query->directory};
 	const struct match host = find_last(bytes_str(url), "^https?://([^/]+)");
 	json_auto_t *config = json_load_file(fd_path(query->login_fd, "").s, 0, NULL);
-	const json_t *logins = json_object_get(config, "auths");
+	json_t *logins = json_object_get(config, "auths");
 	const char *login = find_login(logins, host.s);
 
 	snprintf(r.ca_file, sizeof(r.ca_file), "/etc/containers/certs.d/%s/ca.crt", host.s);
@@ -187,9 +199,9 @@ enum tag_state tag_check(const struct tag_query *query, struct tag_record *tag)
 	const enum tag_state state = read_answer(&r, tag->digest);
 
 	buffer_fini(&r.response);
-	/* skopeo knows more kinds of login. */
-	return state == TAG_REFUSED && !login && json_object_size(logins) > 0 ? TAG_UNCONFIRMED
-									      : state;
+	if (state == TAG_REFUSED && !login && has_entry_for(logins, host.s))
+		return TAG_UNCONFIRMED;
+	return state;
 }
 
 /* `log` has what skopeo says about one mirror or registry. It tries HTTP only where that is allowed. */

@@ -2,6 +2,7 @@
 
 A real registry cannot be made to answer in most of these ways.
 """
+import base64
 import http.server
 import json
 import select
@@ -92,6 +93,8 @@ class RegistryHandler(Handler):
 
     def route(self) -> tuple[str, Answer]:
         image, name = self.server.image, self.path.rsplit("/", 1)[1]
+        if self.headers.get("Authorization", "").startswith("Basic "):
+            self.server.logins.add(base64.b64decode(self.headers["Authorization"].split()[1]).decode())
         if self.path.startswith("/token"):
             return "token", Answer(200, b'{"token": "granted"}')
         if self.headers["Authorization"] != "Bearer granted":
@@ -150,6 +153,7 @@ class Registry(Server):
 
     def __init__(self, host: str, image: Image, tls: Optional[ssl.SSLContext]):
         self.image, self.tls, self.scheme = image, tls, "https" if tls else "http"
+        self.logins: set[str] = set()  # each USER:PASSWORD that it has been sent
         super().__init__(host, RegistryHandler)
 
     def finish_request(self, request: Any, client_address: Any) -> None:
