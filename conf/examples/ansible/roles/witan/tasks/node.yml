@@ -19,9 +19,9 @@
     msg: A node needs Linux 5.9 or later.
   when: "'old-kernel' in witan_state"
 
-- name: Refuse an old systemd
-  ansible.builtin.fail:
-    msg: A node needs systemd 247 or later.
+- name: Warn of an old systemd
+  ansible.builtin.debug:
+    msg: "WARNING: the units need systemd 247 or later. An older one ignores some of their settings."
   when: "'old-systemd' in witan_state"
 
 - name: Refuse a node that was set up differently
