@@ -264,6 +264,8 @@ void job_assign(struct job *job, struct id worker, uint64_t worker_boot, uint64_
 	must(!id_is_none(worker));
 	job_transition(job, JOB_EXECUTING);
 	job->attempt = next_attempt_number(job);
+	if (job_spec_step_count(&job->spec) == 1) /* only the last attempt's results count */
+		job->results = (struct job_results){0};
 	job->worker = worker;
 	job->worker_boot = worker_boot;
 	job->assigned_us = stamp_us;

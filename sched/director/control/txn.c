@@ -85,6 +85,19 @@ struct parallel_buffers txn_step_buffers(struct director *d)
 					 .parallel_steps = &d->scratch.parallel_steps};
 }
 
+/* A confirmation or deletion of an array's results covers the elements up to the array's end. So
+ * that must follow theirs and an earlier release, even after a rewind. */
+static uint64_t earliest_array_end_us(const struct array_state *array)
+{
+	uint64_t end_us = MAX(array->results.confirmed_us, array->results.deleted_us) + 1;
+	const struct job_entry *element;
+
+	for (enum element_outcome kind = 0; kind < ELEMENT_OUTCOME_COUNT; kind++)
+		TAILQ_FOREACH (element, &array->ended[kind].entries, link)
+			end_us = MAX(end_us, element->ended_us);
+	return end_us;
+}
+
 /* An array's retry, and the release of its results, cover the elements that ended before. Returns
  * `job`, or `copy` if a stamp from before a rewind would put those in the wrong order. */
 static const struct job *keep_retry_order(const struct director *d, const struct job_entry *entry,
@@ -104,6 +117,12 @@ static const struct job *keep_retry_order(const struct director *d, const struct
 		return copy;
 	}
 	array = job_index_as_array(&d->jobs, entry);
+	if (array && job_state_is_ended(job->state) && job->ended_us != entry->ended_us &&
+	    job->spec.exec_options.files.download.len > 0) {
+		*copy = *job;
+		copy->ended_us = MAX(job->ended_us, earliest_array_end_us(array));
+		return copy;
+	}
 	if (!array || job->progress.retried_us == array->progress.retried_us)
 		return job;
 	*copy = *job;

@@ -74,7 +74,7 @@ struct class_block {
 };
 
 /* Not a worker's capability: the bit in a class's `required_capabilities` for jobs that save
- * results, and so need room for them. */
+ * results and have not started, and so need room for them. */
 #define NEEDS_RESULT_ROOM (UINT32_C(1) << 31)
 
 struct job_class {

@@ -353,15 +353,24 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	update_array(index, array, job);
 }
 
+/* A job that has started must be able to end: until then, nobody can fetch or delete the results of
+ * its earlier attempts and steps. An element's steps were admitted with the element. */
+static bool needs_result_room(const struct job *job)
+{
+	const bool has_started =
+		job->is_step_view ? job->last_attempt > 0 || job_is_element(job) : job->attempt > 0;
+
+	return job->spec.exec_options.files.download.len > 0 && !has_started;
+}
+
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
 	const struct job_size size = job->is_step_view ? job_size_of(&job->spec, &named)
 						       : job_size_of_whole(&job->spec, &named);
 	const struct owner owner = OWNER_OF(index->workers->map, job);
-	const uint32_t required =
-		job_spec_required_capabilities(&job->spec) |
-		(job->spec.exec_options.files.download.len > 0 ? NEEDS_RESULT_ROOM : 0);
+	const uint32_t required = job_spec_required_capabilities(&job->spec) |
+				  (needs_result_room(job) ? NEEDS_RESULT_ROOM : 0);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
 				   job_step_constraints(job, job->step), required, &size, owner.key,
@@ -466,6 +475,19 @@ static void copy_results(struct job_entry *entry, const struct job *job)
 				   job->out_tail.len + job->err_tail.len);
 }
 
+/* After `witan job set`, or when a job that saves results is queued again. */
+static bool has_outdated_flow(const struct job_entry *entry, const struct job *job)
+{
+	const struct job_class *job_class = entry->flow->job_class;
+
+	if (entry->priority != job->spec.priority ||
+	    job_class->size.duration_us != job_size_duration_us(&job->spec))
+		return true;
+	return job->state == JOB_QUEUED &&
+	       needs_result_room(job) !=
+		       ((job_class->required_capabilities & NEEDS_RESULT_ROOM) != 0);
+}
+
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			     const struct job *job)
 {
@@ -476,10 +498,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	if (!entry->flow && !job_state_is_ended(job->state)) {
 		entry->own_placement = job_step_has_own_placement(job, job->step);
 		entry->flow = job_index_ref_flow(index, job);
-	} else if (entry->flow &&
-		   (entry->priority != job->spec.priority ||
-		    entry->flow->job_class->size.duration_us != job_size_duration_us(&job->spec))) {
-		change_flow(index, entry, job_index_ref_flow(index, job)); /* `witan job set` */
+	} else if (entry->flow && has_outdated_flow(entry, job)) {
+		change_flow(index, entry, job_index_ref_flow(index, job));
 	}
 	if (entry->attempt != job->attempt)
 		entry->retry_wait_ended = false;

@@ -15,6 +15,8 @@
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
 
+#define REMEDY           "`witan job fetch` or `witan job delete-results` on earlier jobs makes room"
+
 /* --- The workers --- */
 
 static uint32_t hash_owner_of(const struct director *d, struct id id)
@@ -126,11 +128,12 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 		return false;
 	const enum result_shortage shortage = result_room_check(&d->workers, worker, flow);
 
-	snprintf(out, REASON_TEXT_MAX,
-		 "%s%s%.40s; `witan job fetch` or `witan job delete-results` on earlier jobs makes "
-		 "room",
-		 result_shortage_text(shortage), shortage == SHORTAGE_RECORDS ? "" : " on ",
-		 shortage == SHORTAGE_RECORDS ? "" : worker_entry_name(worker, name));
+	if (shortage == SHORTAGE_RECORDS)
+		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
+	else /* neither command frees the input of a job that waits */
+		snprintf(out, REASON_TEXT_MAX,
+			 "%s on %.40s; " REMEDY ", as does a larger spool_max",
+			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	return true;
 }
 

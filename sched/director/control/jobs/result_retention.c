@@ -91,8 +91,6 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	if (job->spec.exec_options.files.download.len == 0 ||
 	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return;
-	if (job_spec_step_count(&job->spec) == 1) /* only the last attempt counts */
-		*results = (struct job_results){0};
 	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
 	results->bytes = max_u64(results->bytes, report->results_bytes);
 }
@@ -167,7 +165,9 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		return RESULT_RELEASED;
 	if (!entry->ended)
 		return check->state;
-	if (results_fate(d, entry) != RESULTS_UNCLAIMED)
+	/* Most checks are about a job's last attempt, and need not read its record. */
+	if (results_fate(d, entry) != RESULTS_UNCLAIMED ||
+	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return check->state;
@@ -290,9 +290,18 @@ void result_retention_job_committed(struct director *d, const struct job_entry *
 	state->dependents[state->count++] = entry->id;
 }
 
+/* A job also succeeds if its steps are skipped, perhaps because it could not unpack its inputs. */
+static bool has_succeeded_by_itself(const struct job *job)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++)
+		if (step_results_at(job->step_results, i).state != STEP_SKIPPED)
+			return job_succeeded(job);
+	return false;
+}
+
 static bool took_all_files(const struct job *dependent, const struct job_input *input)
 {
-	return job_succeeded(dependent) && input->path.len == 0 &&
+	return has_succeeded_by_itself(dependent) && input->path.len == 0 &&
 	       !job_inputs_are_pending(&dependent->spec.exec_options.files.inputs);
 }
 

@@ -1,0 +1,196 @@
+/* The rule for keeping results, in jobs that run more than once. */
+#include "sched/api/files.h"
+#include "sched/director/control/context.h"
+#include "sched/proto/result_checks.h"
+#include "test/unit/sched/director_talk.h"
+
+#define HOUR (UINT64_C(3600) * SECOND)
+
+static int open_world(void **state)
+{
+	struct world *w = *state = world_open(1000);
+
+	w->level = SCHEMA_LATEST;
+	world_lead(w, 1);
+	w->worker[0].can_hold = EXEC_CAP_FILES | EXEC_CAP_INPUTS;
+	world_connect(w, 0);
+	return 0;
+}
+
+static int close_world(void **state)
+{
+	world_close(*state);
+	return 0;
+}
+
+static struct copy_outcome copy_at_once(void *context, const struct copy_task *task)
+{
+	(void)context;
+	return (struct copy_outcome){.state = COPY_REPLICATED,
+				     .blob = {.size = 2000, .uid = task->uid}};
+}
+
+static void pass_seconds(struct world *w, uint32_t seconds)
+{
+	struct outbox *outbox = outbox_open();
+
+	for (uint32_t i = 0; i < seconds; i++) {
+		director_copy_results(w->director[1], w->now_us, w->wall_us, copy_at_once, NULL,
+				      outbox);
+		w->now_us += SECOND;
+		w->wall_us += SECOND;
+		world_pump(w);
+	}
+	outbox_close(outbox);
+}
+
+static struct id submit_spec(struct world *w, struct job_spec spec)
+{
+	struct buffer b;
+
+	if (spec.steps.len == 0)
+		spec.command = BYTES("\x91\xa4true");
+	spec.exec_options.files.download = BYTES("f\n");
+	buffer_init(&b, JOB_SIZE_MAX);
+	return submitted_id(
+		w, ask(w, RPC_SUBMIT, 1000,
+		       submit_request_encode(&(struct submit_request){.spec = spec}, &b), &b));
+}
+
+static void act_on(struct world *w, struct id job, enum job_action action)
+{
+	struct job_action_request request = {.action = action};
+	struct buffer b;
+
+	id_format(job, request.prefix);
+	buffer_init(&b, FILE_MESSAGE_MAX);
+	(void)ask(w, RPC_JOB_ACTION, 1000, job_action_request_encode(&request, &b), &b);
+}
+
+static void delete_results(struct world *w, struct id job)
+{
+	struct results_release_request request = {0};
+	struct buffer b;
+
+	id_format(job, request.prefix);
+	buffer_init(&b, FILE_MESSAGE_MAX);
+	(void)ask(w, RPC_RESULTS_DELETE, 1000, results_release_request_encode(&request, &b), &b);
+}
+
+static void fill_quota(struct world *w)
+{
+	const struct result_checks checks = {.room = {.spool_max = 1u << 20, .is_full = true}};
+	struct buffer b;
+
+	buffer_init(&b, FRAME_MAX);
+	fake_say(w, &w->worker[0], FRAME_RESULT_CHECKS, result_checks_encode(&checks, &b), &b);
+	world_pump(w);
+}
+
+static enum results_fate fate_of(const struct world *w, struct id job)
+{
+	const struct director *d = w->director[1];
+
+	return results_fate(d, job_index_find(&d->jobs, job));
+}
+
+/* Nobody could make room: the results of a job that has not ended cannot be fetched or deleted. */
+static void a_retry_does_not_wait_for_the_quota_that_its_job_fills(void **state)
+{
+	struct world *w = *state;
+	const struct job_step step = {.name = "a", .command = BYTES("\x91\xa4true"), .retries = 1};
+	AUTO_BUFFER steps = BUFFER_INIT(JOB_SIZE_MAX);
+
+	assert_int_equal(job_steps_encode(&step, 1, &steps), OK);
+	const struct id job = submit_spec(w, (struct job_spec){.steps = buffer_bytes(&steps)});
+
+	fill_quota(w);
+	const struct id new_job = submit_spec(w, (struct job_spec){0});
+
+	end_job(w, 0, job, 1);
+	pass_seconds(w, 1);
+	assert_int_equal(look(w, job).state, JOB_EXECUTING);
+	end_job(w, 0, job, 1);
+	assert_int_equal(look(w, job).state, JOB_FAILED);
+	act_on(w, job, JOB_ACTION_RETRY);
+	assert_int_equal(look(w, job).state, JOB_EXECUTING);
+	end_job(w, 0, job, 0);
+	assert_int_equal(look(w, new_job).state, JOB_QUEUED);
+}
+
+static void a_skipped_dependent_confirms_nothing(void **state)
+{
+	struct world *w = *state;
+	const struct id input = submit_spec(w, (struct job_spec){0});
+	char text[ID_TEXT_LEN + 2];
+
+	snprintf(text, sizeof(text), "%s\n", id_text(input).s);
+	const struct job_spec dependent = {.exec_options.files.inputs.text = bytes_str(text)};
+	const struct id skipped = submit_spec(w, dependent);
+
+	end_job(w, 0, input, 0);
+	pass_seconds(w, 4);
+	end_job(w, 0, skipped, EXIT_RUN_FAILED);
+	act_on(w, skipped, JOB_ACTION_SKIP);
+	pass_seconds(w, 1);
+	assert_int_equal(look(w, skipped).state, JOB_DONE);
+	assert_int_equal(fate_of(w, input), RESULTS_UNCLAIMED);
+	const struct id succeeding = submit_spec(w, dependent);
+
+	pass_seconds(w, 4);
+	end_job(w, 0, succeeding, 0);
+	pass_seconds(w, 1);
+	assert_int_equal(fate_of(w, input), RESULTS_CONFIRMED);
+}
+
+static void a_deletion_covers_the_right_elements_if_the_clock_is_set_back(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_spec(w, (struct job_spec){.array = {1, 2, 1, 1, {0}}});
+	const struct id first = job_array_element_id(array, 1);
+	const struct id second = job_array_element_id(array, 2);
+
+	end_job(w, 0, first, 0);
+	w->wall_us -= 48 * HOUR;
+	pass_seconds(w, 2);
+	end_job(w, 0, second, 1);
+	delete_results(w, array);
+	assert_int_equal(fate_of(w, first), RESULTS_DELETED);
+	assert_int_equal(fate_of(w, second), RESULTS_DELETED);
+	w->wall_us -= 48 * HOUR;
+	pass_seconds(w, 2);
+	act_on(w, array, JOB_ACTION_RETRY);
+	end_job(w, 0, second, 0);
+	assert_int_equal(look(w, array).state, JOB_DONE);
+	assert_int_equal(fate_of(w, second), RESULTS_UNCLAIMED);
+	assert_int_equal(fate_of(w, array), RESULTS_UNCLAIMED);
+}
+
+/* If it is lost, no report will correct that. */
+static void an_attempt_does_not_inherit_the_report_of_the_last(void **state)
+{
+	struct job job = {.state = JOB_QUEUED,
+			  .attempt = 1,
+			  .spec.command = BYTES("\x91\xa4true"),
+			  .results = {.keep_s = 600, .bytes = 0}};
+
+	(void)state;
+	job_assign(&job, world_id(1), 1, SECOND);
+	assert_int_equal(job.results.keep_s, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			a_retry_does_not_wait_for_the_quota_that_its_job_fills, open_world,
+			close_world),
+		cmocka_unit_test_setup_teardown(a_skipped_dependent_confirms_nothing, open_world,
+						close_world),
+		cmocka_unit_test_setup_teardown(
+			a_deletion_covers_the_right_elements_if_the_clock_is_set_back, open_world,
+			close_world),
+		cmocka_unit_test(an_attempt_does_not_inherit_the_report_of_the_last)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
