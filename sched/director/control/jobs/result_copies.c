@@ -257,6 +257,19 @@ static void count_if_pinned(struct result_copies_state *state, const struct resu
 	}
 }
 
+/* A retry does not repeat the steps that have succeeded, so their archives stay part of the results. */
+static bool outlasts_retry(const struct director *d, const struct job_entry *entry,
+			   struct attempt attempt)
+{
+	struct job job;
+
+	if (entry->ended || txn_read_job(d, entry, &job) != OK)
+		return false;
+	const struct step_result result = step_results_at(job.step_results, attempt.step);
+
+	return result.state == STEP_SUCCEEDED && result.attempt == attempt.number;
+}
+
 /* Delete the records of jobs that are gone, and release the copies that are no longer needed.
  * Returns the number of records. */
 static uint32_t sweep_records(struct director *d)
@@ -277,7 +290,8 @@ static uint32_t sweep_records(struct director *d)
 
 		if (entry && entry->ended && copy.needed)
 			entry->has_copy = true; /* the index may have been rebuilt */
-		if (entry && (!copy.needed || is_needed(d, entry))) {
+		if (entry && (!copy.needed || is_needed(d, entry) ||
+			      outlasts_retry(d, entry, copy.attempt))) {
 			count_if_pinned(state, &copy);
 			continue;
 		}

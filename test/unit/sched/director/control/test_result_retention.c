@@ -1,6 +1,7 @@
 /* The rule for keeping results, in jobs that run more than once. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
+#include "sched/job/result_copy.h"
 #include "sched/proto/result_checks.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -166,6 +167,38 @@ static void a_deletion_covers_the_right_elements_if_the_clock_is_set_back(void *
 	assert_int_equal(fate_of(w, array), RESULTS_UNCLAIMED);
 }
 
+/* Its worker may have dropped the archive, or be gone. */
+static void a_retry_keeps_the_copy_of_a_step_that_has_succeeded(void **state)
+{
+	struct world *w = *state;
+	const struct job_step list[] = {
+		{.name = "a", .command = BYTES("\x91\xa4true")},
+		{.name = "b", .command = BYTES("\x91\xa4true"), .with_previous = true}};
+	AUTO_BUFFER steps = BUFFER_INIT(JOB_SIZE_MAX);
+	struct result_copy copy;
+
+	assert_int_equal(job_steps_encode(list, 2, &steps), OK);
+	const struct id job =
+		submit_spec(w, (struct job_spec){.steps = buffer_bytes(&steps), .replicate = true});
+	const struct attempt succeeded = {job, 0, 1}, failed = {job, 1, 2};
+
+	fake_report(w, &w->worker[0], failed, REPORT_ENDED, 1);
+	pass_seconds(w, 1);
+	fake_report(w, &w->worker[0], succeeded, REPORT_ENDED, 0);
+	pass_seconds(w, 2);
+	world_cut(w, 0);
+	act_on(w, job, JOB_ACTION_RETRY);
+	pass_seconds(w, 120);
+	assert_false(job_state_is_ended(look(w, job).state));
+	assert_true(result_copy_find(w->kv, succeeded, &copy));
+	assert_true(copy.needed);
+	cancel(w, job);
+	delete_results(w, job);
+	pass_seconds(w, 4);
+	assert_true(result_copy_find(w->kv, succeeded, &copy));
+	assert_false(copy.needed);
+}
+
 /* If it is lost, no report will correct that. */
 static void an_attempt_does_not_inherit_the_report_of_the_last(void **state)
 {
@@ -190,6 +223,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_deletion_covers_the_right_elements_if_the_clock_is_set_back, open_world,
 			close_world),
+		cmocka_unit_test_setup_teardown(a_retry_keeps_the_copy_of_a_step_that_has_succeeded,
+						open_world, close_world),
 		cmocka_unit_test(an_attempt_does_not_inherit_the_report_of_the_last)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
