@@ -137,7 +137,7 @@ static void retry_failed_job(struct sim *s)
 		if (!truth_job(s, job->id, &after) ||
 		    (after.state == JOB_FAILED && after.attempt == before.attempt))
 			return;
-		job->has_ended = job->is_lost = job->has_waited = false;
+		job->has_ended = job->is_lost = job->has_waited = job->is_seen_freed = false;
 		model_retry(number);
 		history.watched_position = 0;
 		events_seen[SEEN_RETRIED]++;

@@ -183,14 +183,38 @@ static void count_freed(struct sim *s, int number)
 			!files_have(worker->files, spool_path(first, RESULTS_FILE).s);
 }
 
+/* The record of an evicted job no longer tells the worker anything. Its results then count until the
+ * quota is full, which check_jobs_start() covers. */
+static void check_quota_is_freed(struct sim *s, int number)
+{
+	struct user_job *job = &history.jobs[number];
+	const struct host *worker = host_of_id(s, job->workers[0]);
+	const uint64_t deadline_us = s->now_us + GRACE_US;
+	struct job record;
+
+	if (!worker || job->is_seen_freed)
+		return;
+	while (!s->broken && truth_job(s, job->id, &record) &&
+	       retention_client_is_held(worker, archive_job(job, 0))) {
+		if (s->now_us > deadline_us)
+			history_fail(s, "freed results use no quota", number,
+				     "they are still listed");
+		history_pass_time(s, 5 * SECOND_US);
+	}
+	job->is_seen_freed = true;
+	events_seen[SEEN_FREED]++;
+}
+
 static void check_alive_results(struct sim *s)
 {
 	for (int number = 0; number < history.job_count && !s->broken; number++) {
 		const struct user_job *job = &history.jobs[number];
 		const bool is_copy = history_verdict(s, number) == MODEL_COPIED;
 
-		if (history_verdict(s, number) == MODEL_FREED)
+		if (history_verdict(s, number) == MODEL_FREED) {
+			check_quota_is_freed(s, number);
 			count_freed(s, number);
+		}
 		if (!must_be_fetchable(s, number))
 			continue;
 		const enum download_result result =

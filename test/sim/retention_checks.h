@@ -57,6 +57,7 @@
 	X(FETCHED, "checks: alive results fetched")                                                \
 	X(FETCHED_LATE, "... after output_keep_s, for a dependent")                                \
 	X(FETCHED_MOVED, "... after their worker was gone")                                        \
+	X(FREED, "checks: freed results that use no quota")                                        \
 	X(FETCHED_COPY, "checks: confirmed copies fetched")
 
 #define EVENT_NAME(name, text) SEEN_##name,
@@ -78,7 +79,7 @@ struct user_job {
 	bool may_be_copied;          /* to the schedulers, which frees its worker's quota */
 	bool is_reported_replicated;
 	bool is_neglected; /* nobody uses it any more, so the checks follow it until it expires */
-	bool is_lost, has_waited, is_counted_as_gone;
+	bool is_lost, has_waited, is_seen_freed, is_counted_as_gone;
 	char story[200];
 };
 

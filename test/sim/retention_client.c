@@ -3,13 +3,16 @@
 #include <inttypes.h>
 
 #include "core/base/must.h"
+#include "net/node/internal.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/api/results_reader.h"
 #include "sched/api/workers.h"
+#include "sched/proto/held_results.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/spool_path.h"
+#include "sched/worker/worker.h"
 #include "test/sim/result_files.h"
 #include "test/sim/uploads.h"
 
@@ -211,6 +214,19 @@ bool retention_client_is_replicated(struct sim *s, struct id job)
 
 	table_fini(&table);
 	return is_replicated;
+}
+
+bool retention_client_is_held(const struct host *worker, struct id job)
+{
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	struct held_results held;
+
+	worker_encode_results(worker->node->worker, &encoded);
+	must_ok(held_results_decode(buffer_bytes(&encoded), &held));
+	for (size_t i = 0; i < held_results_count(&held); i++)
+		if (id_equal(held_results_job(&held, i), job))
+			return true;
+	return false;
 }
 
 /* --- Downloads --- */

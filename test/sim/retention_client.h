@@ -34,6 +34,8 @@ bool retention_client_delete(struct sim *s, uint32_t uid, struct id job);
 bool retention_client_administer(struct sim *s, const struct host *worker, const char *action,
 				 bool force);
 bool retention_client_is_replicated(struct sim *s, struct id job);
+/* Whether `witan node results` lists this job or element. */
+bool retention_client_is_held(const struct host *worker, struct id job);
 /* Compares every byte with what the job saved, which is `archive_count` archives. */
 enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
 					       uint32_t archive_count, enum download_kind kind);
