@@ -22,7 +22,7 @@ FEATURES = {
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
                                     "moved-data* reattach rerun spool", "outages self_test", "sched/worker"),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
-    "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output overlapping-endings "
+    "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
@@ -31,7 +31,7 @@ FEATURES = {
                                       "gpus host", ""),
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
-                                         "self-build upload-*", "", "sched/transfer"),
+                                         "*retention saving self-build stranded-* unpacking upload-*", "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
     "Accounts and isolation": ("accounts", "*accounts* isolation launcher-*", "accounts isolation", "sched/launcher"),
