@@ -39,7 +39,8 @@ struct downloader {
 	int64_t failing_since_ms;  /* 0 after progress */
 	uint64_t submitted_us;     /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
-	bool is_single; /* there is one archive, so its size is the total */
+	uint32_t released; /* archives that the owner has given up, and that are gone */
+	bool is_single;    /* there is one archive, so its size is the total */
 	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
@@ -213,6 +214,7 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 /* Ask again where the archive is, because its node may have failed since. */
 static void locate_again(struct downloader *d, struct result_source *source)
 {
+	const bool was_confirmed = source->was_confirmed; /* only the array's page tells */
 	struct results_request request = {.confirms = true};
 	struct results_page page;
 	char error[sizeof(d->c->error)];
@@ -228,7 +230,14 @@ static void locate_again(struct downloader *d, struct result_source *source)
 		for (uint32_t i = 0; i < page.count; i++)
 			if (attempt_equal(page.sources[i].attempt, source->attempt))
 				*source = page.sources[i];
+	source->was_confirmed = was_confirmed;
 	memcpy(d->c->error, error, sizeof(error));
+}
+
+static void count_released(struct downloader *d, uint32_t count)
+{
+	d->released += count;
+	result_losses_add_released(d->losses, count);
 }
 
 /* An archive that is missing as a whole is counted, and the download continues. */
@@ -239,7 +248,10 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
 		locate_again(d, source);
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE) {
-		d->missing++;
+		if (source->was_confirmed)
+			count_released(d, 1);
+		else
+			d->missing++;
 		return EXIT_OK;
 	}
 	d->failing_since_ms = 0;
@@ -258,6 +270,10 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 		(void)!id_map_add(&d->unreachable, source->worker, 0);
 	const bool fatal = reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0;
 
+	if (!fatal && source->was_confirmed) {
+		count_released(d, 1);
+		return EXIT_OK;
+	}
 	transfer_meter_end(&d->meter, NULL);
 	if (d->missing++ < REPORTS_MAX || fatal)
 		fail(code, "%s", results_reader_failure(reader, bytes_str(d->c->error)).s);
@@ -326,6 +342,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 						       .report = report_loss,
 						       .context = d});
 	result_losses_add_not_run(d->losses, page->not_run);
+	count_released(d, page->deleted);
 	if (page->count > 0)
 		d->is_array = !id_equal(page->sources[0].attempt.job, page->job);
 	return EXIT_OK;
@@ -387,6 +404,10 @@ static int copy_all(struct downloader *d, const char *job)
 	if (d->missing > 1)
 		return fail(EXIT_ERROR, "the files of %u elements or steps are missing",
 			    d->missing);
+	if (d->missing == 0 && !has_archives && d->released > 0)
+		return fail(
+			EXIT_ERROR,
+			"there are no files to download: they were fetched earlier, or deleted");
 	if (d->missing == 0 && !has_archives)
 		return fail(EXIT_ERROR, "there are no files to download: the job did not run");
 	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;

@@ -94,7 +94,8 @@ CODEC_TABLE(result_source, result_source,
 	    FIELDS_OPTIONAL(FIELD_U32(index)),
 	    FIELDS_IF_SET(FIELD_ID(copy_node)),
 	    FIELDS_IF_SET(FIELD_BOOL(was_lost)),
-	    FIELDS_IF_SET(FIELD_BOOL(keeps_promise)));
+	    FIELDS_IF_SET(FIELD_BOOL(keeps_promise)),
+	    FIELDS_IF_SET(FIELD_BOOL(was_confirmed)));
 
 CODEC(results_page,
       FIELD_ID(job),
@@ -104,7 +105,8 @@ CODEC(results_page,
       FIELD_LIST(sources, count, result_source),
       FIELDS_OPTIONAL(FIELD_U64(age_us)),
       FIELDS_IF_SET(FIELD_U32(not_run)),
-      FIELDS_IF_SET(FIELD_U64(receipt)));
+      FIELDS_IF_SET(FIELD_U64(receipt)),
+      FIELDS_IF_SET(FIELD_U32(deleted)));
 
 CODEC(results_release_request,
       FIELD_STR(prefix),

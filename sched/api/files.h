@@ -120,6 +120,7 @@ struct results_page {
 	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
 	uint32_t not_run;      /* elements from this page to the next; 0 from older directors */
 	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
+	uint32_t deleted;      /* elements from this page to the next whose results are deleted */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
 };

@@ -12,6 +12,8 @@ struct result_source {
 	struct id copy_node; /* serves a copy, if the director knows of one */
 	bool was_lost;       /* set only for one of several steps or tasks */
 	bool keeps_promise;  /* reading it must not count as a confirmation */
+	/* Confirmed before the rest of its array. If it is gone, the rest can still be confirmed. */
+	bool was_confirmed;
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.

@@ -34,6 +34,7 @@ struct result_losses {
 	struct result_losses_config config;
 	uint64_t changed_size;
 	uint64_t not_run_count;
+	uint64_t released_count;
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -51,6 +52,7 @@ const char *loss_kind_name(enum loss_kind kind)
 		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
 		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
 		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
+		[LOSS_RELEASED] = "released",
 	};
 
 	return names[kind];
@@ -280,8 +282,18 @@ void result_losses_add_not_run(struct result_losses *l, uint32_t element_count)
 	l->not_run_count += element_count;
 }
 
+void result_losses_add_released(struct result_losses *l, uint32_t archive_count)
+{
+	l->released_count += archive_count;
+}
+
 void result_losses_finish(struct result_losses *l)
 {
+	if (l->released_count > 0)
+		report(l, LOSS_RELEASED, "",
+		       "the files of %" PRIu64 " of the array's elements or steps are left out: "
+		       "they were fetched earlier, or deleted",
+		       l->released_count);
 	if (l->not_run_count > 0)
 		report(l, LOSS_NOT_RUN, "", "%" PRIu64 " of the array's elements did not run",
 		       l->not_run_count);
@@ -295,6 +307,8 @@ void result_losses_finish(struct result_losses *l)
 			       name);
 		at += sizeof(target) + strlen(name) + 1;
 	}
+	if (l->released_count > 0) /* those archives may have had the only matches */
+		return;
 	for (uint32_t i = 0; i < l->pattern_count; i++)
 		if (!l->patterns[i].matched)
 			report(l, LOSS_UNMATCHED, l->patterns[i].text,

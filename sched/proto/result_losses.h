@@ -12,6 +12,7 @@ enum loss_kind {
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
 	LOSS_INCOMPLETE, /* one element has none */
 	LOSS_NOT_RUN,    /* some elements never started */
+	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */
 	LOSS_LINK,       /* the link's target is not in the results; it may exist where they go */
 	LOSS_UNCHECKED,  /* further losses may go unreported */
@@ -50,5 +51,6 @@ void result_losses_scan(struct result_losses *losses, struct bytes data);
 /* After the archives of each element of an array. */
 void result_losses_end_element(struct result_losses *losses, const char *element);
 void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
+void result_losses_add_released(struct result_losses *losses, uint32_t archive_count);
 /* After the last archive. */
 void result_losses_finish(struct result_losses *losses);

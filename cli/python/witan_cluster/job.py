@@ -18,7 +18,7 @@ from .transport import Transport, with_query
 
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
-HARMLESS_LOSSES = ("incomplete", "not_run", "dangling_link")
+HARMLESS_LOSSES = ("incomplete", "not_run", "released", "dangling_link")
 
 
 def describe_failure(status: dict[str, Any]) -> str:

@@ -150,10 +150,14 @@ static void fail_source(struct api_call *call, struct bytes why)
 		api_fail(call, status, NULL, "%s", text.s);
 		return;
 	}
-	if (r->losses)
+	const bool is_released = r->losses && r->reader.source.was_confirmed;
+
+	if (is_released)
+		result_losses_add_released(r->losses, 1);
+	else if (r->losses)
 		add_warning(r,
 			    &(struct result_loss){is_lost ? LOSS_LOST : LOSS_MISSING, "", text.s});
-	if (is_lost && !r->first_lost.s[0]) {
+	if (is_lost && !is_released && !r->first_lost.s[0]) {
 		r->first_lost = text;
 		r->first_lost_status = status;
 	}
@@ -216,8 +220,10 @@ static void on_page(struct api_call *call, struct bytes body)
 			r->receipt = r->page.receipt;
 		if (!r->losses && value_bool(call->input, "warnings"))
 			begin_warnings(r);
-		if (r->losses)
+		if (r->losses) {
 			result_losses_add_not_run(r->losses, r->page.not_run);
+			result_losses_add_released(r->losses, r->page.deleted);
+		}
 		begin_source(call, 0);
 		continue_stream(call->x);
 	}

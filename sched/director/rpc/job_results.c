@@ -24,6 +24,8 @@ static void add_job(const struct director *d, struct results_page *page, const s
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,
 			 uint32_t cursor, bool confirms)
 {
+	const bool is_unclaimed =
+		results_fate(d, job_index_find(&d->jobs, array->id)) == RESULTS_UNCLAIMED;
 	const struct job_array *range = &array->spec.array;
 	uint32_t index = job_array_contains(range, cursor) ? cursor : range->first, found = 0;
 	struct job element;
@@ -34,11 +36,15 @@ static void add_elements(struct director *d, struct results_page *page, const st
 		struct job_entry *entry =
 			job_index_find(&d->jobs, job_array_element_id(array->id, index));
 		const uint32_t earlier_count = page->count;
-		const bool is_deleted = entry && results_fate(d, entry) == RESULTS_DELETED;
+		const enum results_fate fate = entry ? results_fate(d, entry) : RESULTS_ABSENT;
+		const bool is_deleted = fate == RESULTS_DELETED;
 
 		if (entry && !is_deleted && txn_read_job(d, entry, &element) == OK)
 			add_job(d, page, &element, confirms);
+		for (uint32_t i = earlier_count; i < page->count; i++)
+			page->sources[i].was_confirmed = is_unclaimed && fate == RESULTS_CONFIRMED;
 		found += entry != NULL;
+		page->deleted += is_deleted;
 		page->not_run += page->count == earlier_count && !is_deleted;
 		index = job_array_next(range, index);
 	}
