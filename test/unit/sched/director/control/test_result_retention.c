@@ -171,20 +171,21 @@ static void a_deletion_covers_the_right_elements_if_the_clock_is_set_back(void *
 static void a_retry_keeps_the_copy_of_a_step_that_has_succeeded(void **state)
 {
 	struct world *w = *state;
-	const struct job_step list[] = {
-		{.name = "a", .command = BYTES("\x91\xa4true")},
-		{.name = "b", .command = BYTES("\x91\xa4true"), .with_previous = true}};
+	const struct bytes command = BYTES("\x91\xa4true"), anywhere = BYTES("\x91\xa4k!=v");
+	const struct job_step list[] = {{.name = "a", .command = command, .constraints = anywhere},
+					{.name = "b", .command = command, .constraints = anywhere}};
 	AUTO_BUFFER steps = BUFFER_INIT(JOB_SIZE_MAX);
 	struct result_copy copy;
 
 	assert_int_equal(job_steps_encode(list, 2, &steps), OK);
+	world_member(w, 0, MEMBER_ALIVE);
 	const struct id job =
 		submit_spec(w, (struct job_spec){.steps = buffer_bytes(&steps), .replicate = true});
-	const struct attempt succeeded = {job, 0, 1}, failed = {job, 1, 2};
+	const struct attempt succeeded = {job, 0, 1};
 
-	fake_report(w, &w->worker[0], failed, REPORT_ENDED, 1);
-	pass_seconds(w, 1);
-	fake_report(w, &w->worker[0], succeeded, REPORT_ENDED, 0);
+	end_job(w, 0, job, 0);
+	end_job(w, 0, job, 1);
+	assert_int_equal(look(w, job).state, JOB_FAILED);
 	pass_seconds(w, 2);
 	world_cut(w, 0);
 	act_on(w, job, JOB_ACTION_RETRY);
