@@ -62,6 +62,31 @@ static void count_dependent(struct sim *s, const struct user_job *job)
 	}
 }
 
+/* Results that are alive now were so at the assignment too, if their job had ended by then. */
+static void check_had_quota(struct sim *s, int number, const struct job *record)
+{
+	uint64_t own = 0, total = 0;
+
+	for (int other = 0; other < history.job_count; other++) {
+		const struct user_job *job = &history.jobs[other];
+
+		if (history_verdict(s, other) != MODEL_ALIVE || job->may_be_copied ||
+		    WALL_BASE_US + job->ended_us + SECOND_US > record->assigned_us)
+			continue;
+		for (uint32_t i = 0; i < job->archive_count; i++) {
+			const uint64_t size = retention_archive_size(archive_job(job, i));
+
+			if (!id_equal(job->workers[i], record->worker))
+				continue;
+			total += size;
+			own += job->uid == history.jobs[number].uid ? size : 0;
+		}
+	}
+	if (own >= OWNER_QUOTA || total >= TOTAL_QUOTA)
+		history_fail(s, "new jobs wait while the quota is full", number,
+			     own >= OWNER_QUOTA ? "its owner's was" : "its worker's was");
+}
+
 static void record_end(struct sim *s, int number, const struct job *record)
 {
 	struct user_job *job = &history.jobs[number];
@@ -84,6 +109,8 @@ static void record_end(struct sim *s, int number, const struct job *record)
 	for (uint32_t i = 0; i < job->archive_count; i++)
 		if (truth_job(s, archive_job(job, i), &element))
 			job->workers[i] = element.worker;
+	if (job->archive_count == 1 && record->attempt == 1) /* a job that has started may finish */
+		check_had_quota(s, number, record);
 	events_seen[SEEN_FAILED] += job->fails;
 	events_seen[SEEN_RESUMED] += job->has_waited;
 	if (job->input != MODEL_NO_INPUT)
@@ -254,14 +281,13 @@ static struct held_bytes count_held_bytes(struct sim *s, const struct host *work
 			    !id_equal(record.worker, worker->identity.id))
 				continue;
 			held.max += record.attempt * (retention_archive_size(id) + OVERHEAD);
-			if (state == MODEL_ALIVE && !job->may_be_copied)
+			if (state == MODEL_ALIVE && !job->may_be_copied && record.attempt == 1)
 				held.min += retention_archive_size(id);
 		}
 	}
 	return held;
 }
 
-/* An owner may fill 70% of a worker's spool, and all owners 90%. */
 bool history_has_quota(struct sim *s, uint32_t uid)
 {
 	for (uint32_t i = 0; i < WORKERS; i++) {
@@ -269,7 +295,7 @@ bool history_has_quota(struct sim *s, uint32_t uid)
 		const uint64_t own = count_held_bytes(s, worker, uid, true).max;
 		const uint64_t others = count_held_bytes(s, worker, uid, false).max;
 
-		if (own < SPOOL_MAX * 70 / 100 && own + others < SPOOL_MAX * 90 / 100)
+		if (own < OWNER_QUOTA && own + others < TOTAL_QUOTA)
 			return true;
 	}
 	return false;
@@ -282,7 +308,7 @@ static void check_promise_is_bounded(struct sim *s)
 		const struct host *worker = &s->host[SCHEDULERS + i / OWNERS];
 		const uint64_t own = count_held_bytes(s, worker, FIRST_UID + i % OWNERS, true).min;
 
-		if (own > SPOOL_MAX * 70 / 100 + SLOTS * ATTEMPT_MAX)
+		if (own > OWNER_QUOTA + SLOTS * ATTEMPT_MAX)
 			sim_break(s, "new jobs wait while their owner's quota is full",
 				  "host %u holds %" PRIu64 " bytes", worker->index, own);
 	}

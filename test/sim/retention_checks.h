@@ -5,15 +5,17 @@
 #include "test/sim/retention_client.h"
 #include "test/sim/retention_model.h"
 
-#define HOSTS      6u /* the last is the client, and never fails */
-#define SCHEDULERS 3u
-#define WORKERS    2u
-#define SLOTS      2u
-#define FIRST_UID  1000u
-#define OWNERS     2u
-#define KEEP_S     400u
-#define SPOOL_MAX  (UINT64_C(2) << 20)
-#define ELEMENTS   2u
+#define HOSTS       6u /* the last is the client, and never fails */
+#define SCHEDULERS  3u
+#define WORKERS     2u
+#define SLOTS       2u
+#define FIRST_UID   1000u
+#define OWNERS      2u
+#define KEEP_S      400u
+#define SPOOL_MAX   (UINT64_C(2) << 20)
+#define OWNER_QUOTA (SPOOL_MAX * 70 / 100) /* on each worker */
+#define TOTAL_QUOTA (SPOOL_MAX * 90 / 100)
+#define ELEMENTS    2u
 /* The most that one attempt leaves in the spool. */
 #define OVERHEAD    (UINT64_C(20) << 10)
 #define ATTEMPT_MAX (RESULTS_BLOCK_SIZE + (40u << 10) + OVERHEAD)
