@@ -21,6 +21,20 @@ static const char *check_producer(const struct job *job)
 	return NULL;
 }
 
+/* An element that has failed runs again before a dependent starts, so its results do not count. */
+static bool has_deleted_results(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (results_fate(d, entry) == RESULTS_DELETED)
+		return true;
+	for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+	     entry = job_list_next(entry))
+		if (results_fate(d, entry) == RESULTS_DELETED)
+			return true;
+	return false;
+}
+
 static bool append_input(struct buffer *text, struct id job, struct bytes path)
 {
 	return buffer_append(text, bytes_str(id_text(job).s)) == OK &&
@@ -51,9 +65,8 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 
 		if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 			return false;
-		const char *problem = results_fate(d, entry) == RESULTS_DELETED
-					      ? "has had its results deleted"
-					      : check_producer(&job);
+		const char *problem = has_deleted_results(d, entry) ? "has had its results deleted"
+								    : check_producer(&job);
 
 		count += job_is_array(&job) ? job_array_count(&job.spec.array) : 1;
 		if (problem)
