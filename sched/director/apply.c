@@ -182,8 +182,10 @@ void apply_batch(struct director *d, const struct notification *notification)
 			calendar_records_apply(d, kind, name, deleted ? none : value);
 			break;
 		case STATE_RESULT_COPY:
-			if (!deleted)
-				result_copies_apply(d, value);
+			if (deleted)
+				break;
+			result_copies_apply(d, value);
+			result_retention_copy_applied(d, value);
 			break;
 		case STATE_OTHER:
 			if (!deleted)

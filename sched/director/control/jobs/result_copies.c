@@ -245,8 +245,6 @@ void result_copies_apply(struct director *d, struct bytes record)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
 	else if (result_copies_have_replaced(d, entry, copy.attempt))
 		tell_worker(d, &copy, RESULTS_RELEASE);
-	else if (copy_state_is_stored(copy.state) && results_fate(d, entry) == RESULTS_CONFIRMED)
-		result_retention_notify(d, entry->id);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)

@@ -3,7 +3,7 @@
  *
  * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
  * input. Once a dependent or a drain has asked for a copy, that stays for as long as the results are
- * promised (result_retention.h).
+ * promised (result_rule.h).
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #pragma once

@@ -61,7 +61,6 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 		return;
 	find_full_workers(d);
 	d->workers.version++;
-	wait_reason_invalidate(d);
 }
 
 /* --- The state --- */
@@ -272,7 +271,6 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 	if (is_full != d->workers.result_records_are_full) {
 		d->workers.result_records_are_full = is_full;
 		d->workers.version++;
-		wait_reason_invalidate(d);
 	}
 	find_full_workers(d); /* one may have been removed */
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++)

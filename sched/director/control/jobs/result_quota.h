@@ -1,4 +1,4 @@
-/* Bounds what result_retention.h promises. A job that saves results waits while there is no room for
+/* Bounds what result_rule.h promises. A job that saves results waits while there is no room for
  * them (sched/director/placement/result_room.h). Nobody can download an array before it ends, so one
  * that would wait only for unfinished arrays fails instead. */
 #pragma once

@@ -1,4 +1,4 @@
-/* The rule for keeping result files, and the workers' questions about it. */
+/* Confirmations and deletions of result files, and the workers' questions about them. */
 #include "sched/director/control/jobs/result_retention.h"
 
 #include <stdio.h>
@@ -13,73 +13,6 @@
 
 /* For an array with more elements, every worker checks its archives instead. */
 #define NOTIFIED_ELEMENTS_MAX 64u
-
-/* --- The rule --- */
-
-static uint32_t element_count(const struct array_state *array)
-{
-	return array->ended[ELEMENT_SUCCEEDED].count + array->ended[ELEMENT_FAILED].count;
-}
-
-enum results_fate results_fate(const struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *own = job_index_as_array(&d->jobs, entry);
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	if (own && entry->results_fate == RESULTS_UNCLAIMED && element_count(own) == 0)
-		return RESULTS_ABSENT;
-	if (!array || entry->results_fate == RESULTS_ABSENT)
-		return entry->results_fate;
-	if (entry->ended_us <= array->results.deleted_us)
-		return RESULTS_DELETED;
-	if (entry->results_fate == RESULTS_UNCLAIMED &&
-	    entry->ended_us <= array->results.confirmed_us)
-		return RESULTS_CONFIRMED;
-	return entry->results_fate;
-}
-
-/* `default_keep_s` stands in for that of a worker before 0.5.0. */
-static uint64_t expiry_us(const struct director *d, const struct job_entry *entry,
-			  uint64_t default_keep_s)
-{
-	const struct array_state *own = job_index_as_array(&d->jobs, entry);
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-	const uint64_t keep_s = own ? own->results.keep_s : entry->results_keep_s;
-	uint64_t ended_us = entry->ended_us;
-
-	if (array && array->entry && !array->entry->ended)
-		return UINT64_MAX;
-	if (array && array->entry)
-		ended_us = max_u64(ended_us, array->entry->ended_us);
-	return ended_us + (keep_s > 0 ? keep_s : default_keep_s) * SECOND_US;
-}
-
-uint64_t results_expiry_us(const struct director *d, const struct job_entry *entry)
-{
-	return expiry_us(d, entry, d->config.output_keep_s);
-}
-
-static bool has_passed(const struct director *d, uint64_t wall_us)
-{
-	return clock_step_expiry_us(&d->wall_clock.step) > wall_us;
-}
-
-bool results_await_owner(const struct director *d, const struct job_entry *entry)
-{
-	return results_fate(d, entry) == RESULTS_UNCLAIMED &&
-	       !has_passed(d, results_expiry_us(d, entry));
-}
-
-bool results_await_dependent(const struct director *d, const struct job_entry *entry)
-{
-	return (entry->state == JOB_DONE || entry->state == JOB_EXECUTED) &&
-	       inputs_has_dependents(d, entry);
-}
-
-bool results_are_promised(const struct director *d, const struct job_entry *entry)
-{
-	return results_await_owner(d, entry) || results_await_dependent(d, entry);
-}
 
 /* --- Records --- */
 
@@ -135,7 +68,7 @@ static enum result_state wanted_state(const struct director *d, const struct job
 				      struct attempt attempt, bool was_sent, uint64_t worker_keep_s)
 {
 	const enum results_fate fate = results_fate(d, entry);
-	const bool has_expired = has_passed(d, expiry_us(d, entry, worker_keep_s));
+	const bool has_expired = results_have_expired(d, entry, worker_keep_s);
 	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
 	const bool awaits_copy =
 		entry->replicate && fate != RESULTS_ABSENT && !result_copies_has_stored(d, attempt);
@@ -267,7 +200,7 @@ void result_retention_notify(struct director *d, struct id job)
 		result_copies_sweep_soon(d);
 	if (!array) {
 		notify_job(d, entry);
-	} else if (element_count(array) > NOTIFIED_ELEMENTS_MAX) {
+	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX) {
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
 									     : CHECK_PROMISED);
 	} else {
@@ -276,6 +209,20 @@ void result_retention_notify(struct director *d, struct id job)
 			     entry = job_list_next(entry))
 				notify_job(d, entry);
 	}
+}
+
+void result_retention_copy_applied(struct director *d, struct bytes record)
+{
+	struct result_copy copy;
+
+	if (!d->serving || result_copy_decode(record, &copy) != OK || !copy.needed ||
+	    !copy_state_is_stored(copy.state))
+		return;
+	const struct job_entry *entry = job_index_find(&d->jobs, copy.attempt.job);
+
+	if (entry && results_fate(d, entry) == RESULTS_CONFIRMED &&
+	    !result_copies_have_replaced(d, entry, copy.attempt))
+		result_retention_notify(d, entry->id);
 }
 
 /* --- Dependents --- */

@@ -84,7 +84,8 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 			owner->streaks.suspected_count || d->workers.has_full_owner ? owner : NULL;
 
 		if (cache->class_serial != entry->flow->job_class->serial ||
-		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us) {
+		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us ||
+		    cache->workers_version != d->workers.version) {
 			requirements = placement_flow_requirements(&d->workers, entry->flow);
 			if (entry->flow->job_class->size.nodes > 0)
 				gang_pending_reason(&d->workers, &requirements, cache->reason);
@@ -94,6 +95,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		cache->class_serial = entry->flow->job_class->serial;
 		cache->avoiding_owner = avoiding;
 		cache->computed_us = d->now_us;
+		cache->workers_version = d->workers.version;
 		memcpy(out, cache->reason, sizeof(cache->reason));
 	}
 	return out;

@@ -18,6 +18,7 @@ struct wait_reason_cache {
 	uint64_t class_serial;                    /* 0 if empty */
 	const struct owner_entry *avoiding_owner; /* if the reason is only that owner's */
 	uint64_t computed_us;
+	uint64_t workers_version;
 	char reason[REASON_TEXT_MAX];
 
 	struct forecast forecast;
