@@ -36,7 +36,9 @@ static bool is_temporary(const struct rpc_response *response)
 
 static bool has_patience(const struct job_output *r, uint64_t now_us)
 {
-	return now_us - r->failing_since_us < OUTPUT_PATIENCE_MS * UINT64_C(1000);
+	const uint64_t since_us = max_u64(r->failing_since_us, r->failed_while_live_us);
+
+	return now_us - since_us < OUTPUT_PATIENCE_MS * UINT64_C(1000);
 }
 
 static void note_failure(struct job_output *r, uint64_t now_us)
@@ -147,6 +149,16 @@ static bool is_recorded(const struct job_output *r)
 	       !job_status_lacks_output(status);
 }
 
+/* A job can be cancelled, aborted, archived or skipped without a report from its last attempt. Its
+ * record then has no sizes, or those of an earlier one, and is only a last resort. */
+static bool is_record_reliable(const struct job_output *r)
+{
+	const struct job_status *status = r->attempts.status;
+
+	return is_recorded(r) && (job_status_succeeded(status) || status->state == JOB_FAILED) &&
+	       step_results_at(status->step_results, status->step).state != STEP_SKIPPED;
+}
+
 static uint64_t recorded_size(const struct job_output *r, uint32_t stream)
 {
 	if (!r->merge.selected[stream])
@@ -183,8 +195,8 @@ static bool record_has_the_rest(const struct job_output *r)
 /* Only the worker knows the times, and how the two streams interleave. */
 static bool record_replaces_worker(const struct job_output *r)
 {
-	if (!record_has_the_rest(r) || r->attempts.selection->needs_times ||
-	    r->merge.start.since_us > 0)
+	if (!is_record_reliable(r) || !record_has_the_rest(r) ||
+	    r->attempts.selection->needs_times || r->merge.start.since_us > 0)
 		return false;
 	return recorded_size(r, STREAM_OUT) <= r->merge.printed[STREAM_OUT] ||
 	       recorded_size(r, STREAM_ERR) <= r->merge.printed[STREAM_ERR];
@@ -219,7 +231,7 @@ static void deliver_recorded_tails(struct job_output *r, struct output_loss caus
 /* The job wrote more than its worker has, for example because the disk was full. */
 static void report_dropped_end(struct job_output *r)
 {
-	for (uint32_t stream = 0; stream < STREAM_COUNT && is_recorded(r); stream++) {
+	for (uint32_t stream = 0; stream < STREAM_COUNT && is_record_reliable(r); stream++) {
 		const uint64_t dropped = remaining_bytes(r, stream);
 
 		if (dropped > 0)
@@ -248,6 +260,8 @@ static bool is_worth_waiting_for(const struct job_output *r, uint64_t now_us)
 
 	if (status->worker_is_removed && id_equal(r->worker, status->worker))
 		return false;
+	if (r->sighting == SIGHTING_ABANDONED)
+		return false;
 	return !record_has_the_rest(r) && has_patience(r, now_us);
 }
 
@@ -269,8 +283,10 @@ static bool handle_read_failure(struct job_output *r, uint64_t now_us,
 
 	if (may_return)
 		note_failure(r, now_us);
-	if (r->attempts.selection->follow && output_attempts_is_live(&r->attempts))
+	if (r->attempts.selection->follow && output_attempts_is_live(&r->attempts)) {
+		r->failed_while_live_us = now_us;
 		return true;
+	}
 	if (may_return && is_worth_waiting_for(r, now_us))
 		return true;
 	if (!may_return && has_not_started(r))
@@ -282,6 +298,15 @@ static bool handle_read_failure(struct job_output *r, uint64_t now_us,
 
 /* --- the next action --- */
 
+/* The job runs again, and a pending read to a frozen worker would delay that output. Without one,
+ * the worker is asked once more: it may have returned to report a failure. */
+static void abandon_attempt(struct job_output *r)
+{
+	r->sighting = SIGHTING_ABANDONED;
+	if (r->merge.in_flight > 0)
+		give_up(r, BYTES("the attempt's worker became unreachable"), true);
+}
+
 /* End the attempt if the status alone decides it. */
 static void apply_status(struct job_output *r)
 {
@@ -292,7 +317,7 @@ static void apply_status(struct job_output *r)
 	else if (record_replaces_worker(r))
 		give_up(r, BYTES(""), false); /* nothing is lost */
 	else if (r->sighting == SIGHTING_UNREACHABLE && output_attempts_is_superseded(attempts))
-		give_up(r, BYTES("the attempt was lost with its worker"), true);
+		abandon_attempt(r);
 }
 
 static enum job_output_action next_probe(struct job_output *r, uint64_t now_us,

@@ -3,7 +3,8 @@
  *
  * The rule: every selected byte of an attempt is delivered once and in order, or reported as
  * missing. While a followed attempt runs, its worker is waited for. Otherwise an unreachable worker
- * gets OUTPUT_PATIENCE_MS, unless it was removed or the job's record has the rest of the output.
+ * gets OUTPUT_PATIENCE_MS, unless it was removed, the job has lost it and runs again, or the job's
+ * record has the rest of the output.
  *
  * The module does no I/O. Its driver keeps the job's status up to date, calls job_output_next()
  * until it has to wait, and passes the responses back. It may have any number of requests in flight. */
@@ -49,6 +50,7 @@ enum attempt_sighting {
 	SIGHTING_NONE,
 	SIGHTING_LIVE,
 	SIGHTING_UNREACHABLE, /* it was live, but the director had lost its worker */
+	SIGHTING_ABANDONED,   /* and then the job moved on from it */
 };
 
 struct job_output {
@@ -61,7 +63,8 @@ struct job_output {
 	struct id worker;
 	struct output_search search;
 	struct output_merge merge;
-	uint64_t failing_since_us; /* of a series of temporary failures; 0 after a success */
+	uint64_t failing_since_us;     /* of a series of temporary failures; 0 after a success */
+	uint64_t failed_while_live_us; /* the latest such failure, which used up no patience */
 };
 
 enum job_output_action {

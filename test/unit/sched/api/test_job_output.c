@@ -503,6 +503,7 @@ static void lost_attempt_does_not_delay_the_next(void **state)
 	follow_first_attempt(&w, true);
 	while (!w.runs[1].was_opened)
 		assert_true(take_action(&w));
+	assert_int_equal(w.in_flight_count, 1); /* a frozen worker would never answer it */
 	assert_true(w.runs[0].has_unknown_loss);
 	assert_int_equal(w.now_us, 1);
 	job_output_fini(&w.reader);
@@ -521,6 +522,87 @@ static void refused_attempt_has_no_output_to_lose(void **state)
 	job_output_fini(&w.reader);
 }
 
+/* Its agent restarted, and then reported the failure. */
+static void worker_that_returns_delivers_its_failed_attempt(void **state)
+{
+	struct world w;
+
+	(void)state;
+	follow_first_attempt(&w, true);
+	w.in_flight_count = 0;
+	job_output_reset_requests(&w.reader);
+	w.is_gone[0] = false;
+	while (!w.runs[1].was_opened)
+		assert_true(take_action(&w));
+	assert_accounted_for(&w, &w.runs[0]);
+	job_output_fini(&w.reader);
+}
+
+/* A job with one run, whose output does not fit in the record. */
+static void begin_single_run(struct world *w, bool follow)
+{
+	const struct output_sink sink = {{w, on_data, on_gap}, on_loss};
+
+	*w = (struct world){.now_us = 1,
+			    .runs = {{.attempt = 1, .size = {SIZE_LIMIT}}},
+			    .run_count = 1,
+			    .step_count = 1,
+			    .ended_runs = !follow,
+			    .window = 1,
+			    .selection = {.step = "", .follow = follow}};
+	rng_init(&w->rng, 1);
+	refresh_status(w);
+	assert_int_equal(job_output_init(&w->reader, &w->selection, &w->status, sink),
+			 OUTPUT_ACCEPTED);
+}
+
+static void pass_time(struct world *w, uint64_t duration_ms)
+{
+	const uint64_t end_us = w->now_us + duration_ms * 1000;
+
+	while (w->now_us < end_us)
+		assert_true(take_action(w));
+}
+
+static void finish_single_run(struct world *w)
+{
+	while (take_action(w))
+		continue;
+	assert_accounted_for(w, &w->runs[0]);
+	job_output_fini(&w->reader);
+}
+
+static void patience_begins_when_the_attempt_ends(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin_single_run(&w, true);
+	w.is_gone[0] = true;
+	pass_time(&w, 2 * OUTPUT_PATIENCE_MS);
+	w.ended_runs = 1;
+	refresh_status(&w);
+	pass_time(&w, OUTPUT_PATIENCE_MS / 2);
+	w.is_gone[0] = false;
+	finish_single_run(&w);
+}
+
+/* The record then has no sizes, or those of an earlier attempt. */
+static void attempt_that_ended_without_a_report_is_read_from_its_worker(void **state)
+{
+	static const enum job_state endings[] = {JOB_CANCELLED, JOB_ABORTED, JOB_DONE};
+	struct world w;
+
+	(void)state;
+	for (size_t i = 0; i < 2 * sizeof(endings) / sizeof(*endings); i++) {
+		begin_single_run(&w, false);
+		w.status.state = endings[i / 2];
+		w.status.archived_unsuccessful = w.status.state == JOB_DONE;
+		w.status.out_size = i % 2 ? 2 * SIZE_LIMIT : 0;
+		finish_single_run(&w);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -531,6 +613,9 @@ int main(void)
 		cmocka_unit_test(worker_is_waited_for_only_if_that_can_help),
 		cmocka_unit_test(lost_attempt_does_not_delay_the_next),
 		cmocka_unit_test(refused_attempt_has_no_output_to_lose),
+		cmocka_unit_test(worker_that_returns_delivers_its_failed_attempt),
+		cmocka_unit_test(patience_begins_when_the_attempt_ends),
+		cmocka_unit_test(attempt_that_ended_without_a_report_is_read_from_its_worker),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
