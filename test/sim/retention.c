@@ -230,7 +230,8 @@ static void delete_results(struct sim *s)
 	events_seen[SEEN_DELETED] += is_deleted;
 	events_seen[SEEN_DELETE_REFUSED] += !is_deleted && was_needed;
 	history_note(s, number, is_deleted ? "deleted" : "not deleted");
-	if (!is_deleted && !job->may_be_copied && history_verdict(s, number) == MODEL_ALIVE)
+	if (!is_deleted && !was_needed && !job->has_failed_dependent &&
+	    history_verdict(s, number) == MODEL_ALIVE)
 		history_fail(s, "an owner can delete results", number, "refused");
 }
 
@@ -350,12 +351,14 @@ static void lose_disk(struct sim *s)
 
 	if (!one_in(3))
 		return;
-	for (int number = 0; number < history.job_count; number++)
-		if (history.jobs[number].may_be_copied && history_verdict(s, number) == MODEL_ALIVE)
-			history.jobs[number].is_reported_replicated =
-				retention_client_is_replicated(s, history.jobs[number].id);
-		else
-			history.jobs[number].is_reported_replicated = false;
+	for (int number = 0; number < history.job_count; number++) {
+		struct user_job *job = &history.jobs[number];
+		const enum model_verdict verdict = history_verdict(s, number);
+
+		job->is_reported_replicated = job->may_be_copied &&
+					      (verdict == MODEL_ALIVE || verdict == MODEL_COPIED) &&
+					      retention_client_is_replicated(s, job->id);
+	}
 	host_power(s, h);
 	for (uint32_t i = 0; i < 20; i++) {
 		(void)sim_run(s, s->now_us + SECOND_US);

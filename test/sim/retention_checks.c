@@ -49,6 +49,7 @@ static void count_dependent(struct sim *s, const struct user_job *job)
 	const bool is_foreign = job->uid != history.jobs[job->input].uid;
 
 	if (!job->has_succeeded) {
+		history.jobs[job->input].has_failed_dependent = true;
 		events_seen[SEEN_DEPENDENT_FAILED]++;
 		history_note(s, job->input, "a dependent failed");
 	} else if (is_foreign) {

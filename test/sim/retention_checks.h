@@ -79,6 +79,7 @@ struct user_job {
 	uint64_t ended_us;
 	struct id workers[ELEMENTS]; /* of its archives */
 	bool may_be_copied;          /* to the schedulers, which frees its worker's quota */
+	bool has_failed_dependent;
 	bool is_reported_replicated;
 	bool is_neglected; /* nobody uses it any more, so the checks follow it until it expires */
 	bool is_lost, has_waited, is_seen_freed, is_counted_as_gone;
