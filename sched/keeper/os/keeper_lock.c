@@ -255,8 +255,9 @@ bool keeper_lock_proves_exit(const char *data_dir, char problem[SELF_TEST_DETAIL
 		return check_pid_file(data_dir, problem);
 	const struct record own = describe_self(fd);
 
+	/* The lock decides even then: in a container, the agent may see the host's boot id. */
 	if (!is_same(keeper.boot, own.boot))
-		return check_other_boot(&keeper, &own, problem);
+		return check_other_boot(&keeper, &own, problem) && check_original(fd, problem);
 	if (is_same(keeper.inode, own.inode))
 		return check_original(fd, problem);
 	return check_copy(&keeper, &own, problem);

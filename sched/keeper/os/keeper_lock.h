@@ -5,8 +5,8 @@
  * inode, and holds a lock on it while it may have jobs. It has exited if
  *  - the file is the original, and is not locked;
  *  - the file is a copy, and the process no longer exists in this PID namespace; or
- *  - the file is the original from another boot, and either the machine is the same or the keeper has
- *    recorded its exit. In a copy that record may be outdated. */
+ *  - the file is the original from another boot, is not locked, and either the machine is the same or
+ *    the keeper has recorded its exit. In a copy that record may be outdated. */
 #pragma once
 
 #include <stdbool.h>

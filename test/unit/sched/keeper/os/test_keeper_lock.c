@@ -162,6 +162,17 @@ static void reboot_is_proof_only_with_the_original(void **state)
 	expect_problem("on another machine");
 }
 
+/* In a systemd-nspawn container, ProtectProc= shows the agent the host's boot id. */
+static void held_lock_outweighs_another_boot(void **state)
+{
+	const pid_t keeper = start_process(take_lock);
+
+	(void)state;
+	change_word(WORD_BOOT);
+	expect_problem("still runs");
+	kill_process(keeper);
+}
+
 static void recorded_exit_needs_no_machine_id(void **state)
 {
 	(void)state;
@@ -192,6 +203,7 @@ int main(void)
 		TEST(copy_is_proof_once_the_process_is_gone),
 		TEST(reader_is_not_taken_for_a_keeper),
 		TEST(reboot_is_proof_only_with_the_original),
+		TEST(held_lock_outweighs_another_boot),
 		TEST(recorded_exit_needs_no_machine_id),
 		TEST(next_keeper_erases_the_recorded_exit),
 	};
