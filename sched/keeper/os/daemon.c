@@ -605,13 +605,17 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 			killed);
 	if (!daemon_init(&d, options, &cgroup))
 		return 78;
-	const int lock_fd = keeper_lock_take(options->data_dir);
+	int lock_fd = keeper_lock_take(options->data_dir);
 
 	if (lock_fd < 0)
 		fprintf(stderr, "witan keeper: cannot write keeper.lock: %s\n", strerror(errno));
 	update_pid_file(options->socket, true);
-	while (!d.exiting)
+	while (!d.exiting) {
 		poll_once(&d);
+		/* A full disk gets jobs again once it has room, and they need the record. */
+		if (lock_fd < 0 && owns_socket(&d))
+			lock_fd = keeper_lock_take(options->data_dir);
+	}
 	flush_to_agent(&d);
 	/* Before the socket goes, so that the agent finds the proof at once. */
 	if (lock_fd >= 0 && !keeper_lock_release(lock_fd))
