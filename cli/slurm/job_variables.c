@@ -109,6 +109,7 @@ static const struct variable srun_variables[] = {
 	{"SLURM_MEM_PER_NODE", .option = "mem", .scope = UNLESS_FROM_JOB},
 	{"SLURM_MPI_TYPE", .option = "mpi"},
 	{"SLURM_NETWORK", .option = "network"},
+	{"SLURM_NPROCS", .option = "ntasks", .scope = OUTSIDE_JOBS},
 	{"SLURM_NTASKS", .option = "ntasks", .scope = OUTSIDE_JOBS},
 	{"SLURM_NTASKS_PER_GPU", .option = "ntasks-per-gpu", .scope = UNLESS_FROM_JOB},
 	{"SLURM_NTASKS_PER_NODE", .option = "ntasks-per-node", .scope = OUTSIDE_JOBS},
@@ -194,7 +195,7 @@ static void read_table(const struct variable *table, const char *prefix,
 		if (!value || !is_in_scope(name, variable->scope))
 			continue;
 		if (variable->option)
-			slurm_option_set_from_variable(out, variable->option, value);
+			slurm_option_set_from_variable(out, variable->option, name, value);
 		else if (value[0])
 			slurm_warn(line, slurm_printf("ignoring the variable %s", name));
 	}
@@ -222,8 +223,6 @@ const char *slurm_apply_variables(struct slurm_options *line)
 	const bool is_srun = strcmp(line->command, "srun") == 0;
 
 	read_table(common_variables, "", line, &options);
-	if (is_srun && getenv("SLURM_NPROCS")) /* its older name; layout.c reads it too */
-		(void)setenv("SLURM_NTASKS", getenv("SLURM_NPROCS"), 0);
 	if (is_srun)
 		read_table(srun_variables, "", line, &options);
 	else
@@ -232,6 +231,8 @@ const char *slurm_apply_variables(struct slurm_options *line)
 			   &options);
 	if (is_srun && getenv(SLURM_ALLOCATION_VARIABLE))
 		read_table(step_variables, "", line, &options);
+	if (is_srun && getenv("SLURM_NPROCS")) /* layout.c reads only the newer name */
+		(void)setenv("SLURM_NTASKS", getenv("SLURM_NPROCS"), 0);
 	slurm_request_override(&options, line);
 	options.arguments = line->arguments;
 	*line = options;

@@ -167,15 +167,24 @@ static bool means_off(const char *value)
 }
 
 void slurm_option_set_from_variable(struct slurm_options *options, const char *name,
-				    const char *value)
+				    const char *variable, const char *value)
 {
 	const struct slurm_option *option = find_name(options, name, strlen(name));
 
 	if (!option || strcmp(option->name, name) != 0)
 		return;
 	if (option->type == SLURM_FLAG ? !means_off(value)
-				       : value[0] || option->type == SLURM_OPTIONAL)
+				       : value[0] || option->type == SLURM_OPTIONAL) {
 		store(options, option, value);
+		options->variables[position_of(options, name)] = variable;
+	}
+}
+
+const char *slurm_option_source(const struct slurm_options *options, const char *name)
+{
+	const char *variable = options->variables[position_of(options, name)];
+
+	return variable ? variable : slurm_printf("--%s", name);
 }
 
 struct words slurm_options_words(const struct slurm_options *options)

@@ -32,6 +32,7 @@ struct slurm_options {
 	const char *command;
 	bool stops_at_argument; /* later options belong to that program */
 	const char *values[SLURM_OPTIONS_MAX];
+	const char *variables[SLURM_OPTIONS_MAX]; /* the one that gave each value, or NULL */
 	uint32_t order[SLURM_OPTIONS_MAX], given; /* when each value was set, and the last such */
 	struct words arguments;
 	struct words replaced_filters; /* each as `--NAME=VALUE` */
@@ -43,7 +44,9 @@ const char *slurm_options_parse(struct slurm_options *options, const char *const
 /* Does nothing if the command lacks the option, or the value is empty or turns a flag off. As in
  * Slurm, an empty value sets an option that needs none. */
 void slurm_option_set_from_variable(struct slurm_options *options, const char *name,
-				    const char *value);
+				    const char *variable, const char *value);
+/* For messages about a value: the variable that gave it, or else `--NAME`. */
+const char *slurm_option_source(const struct slurm_options *options, const char *name);
 /* NULL if it is not set. The name must be in the table. */
 const char *slurm_option(const struct slurm_options *options, const char *name);
 /* Whether `name` is set, and `other` is not or came earlier. */

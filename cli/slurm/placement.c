@@ -206,7 +206,9 @@ static const char *set_constraints(struct placement *p)
 	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
 
 	if (!add_features(slurm_option(&p->options, "constraint"), &constraints))
-		return "--constraint takes labels as in a&b, a|b, [a|b] or a&(b|c), without counts";
+		return slurm_printf(
+			"%s takes labels as in a&b, a|b, [a|b] or a&(b|c), without counts",
+			slurm_option_source(&p->options, "constraint"));
 	if (p->request.gpu_type)
 		words_add(&constraints, slurm_printf(SELECTOR_GPU_TYPE "=%s", p->request.gpu_type));
 	const char *error = add_nodes(p, &constraints);

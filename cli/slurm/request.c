@@ -127,7 +127,8 @@ struct reader {
 static void reject(struct reader *r, const char *name, const char *expected)
 {
 	if (!r->error)
-		r->error = slurm_printf("--%s takes %s, not `%.100s`", name, expected,
+		r->error = slurm_printf("%s takes %s, not `%.100s`",
+					slurm_option_source(r->options, name), expected,
 					slurm_option(r->options, name));
 }
 
@@ -346,9 +347,12 @@ void slurm_request_override(struct slurm_options *options, const struct slurm_op
 		slurm_option_set(options, "mem-per-cpu", NULL);
 		slurm_option_set(options, "mem-per-gpu", NULL);
 	}
-	for (size_t i = 0; i < SLURM_OPTIONS_MAX; i++)
-		if (later->values[i])
-			options->values[i] = later->values[i];
+	for (size_t i = 0; i < SLURM_OPTIONS_MAX; i++) {
+		if (!later->values[i])
+			continue;
+		options->values[i] = later->values[i];
+		options->variables[i] = later->variables[i];
+	}
 }
 
 uint32_t slurm_tasks_on_node(uint32_t tasks, uint32_t nodes, uint32_t node)

@@ -143,7 +143,10 @@ static const char *set_array(struct builder *b)
 				       : NULL;
 
 	slurm_option_set(b->options, "array", indexes);
-	return expected ? slurm_printf("--array takes %s, not `%.100s`", expected, indexes) : NULL;
+	if (!expected)
+		return NULL;
+	return slurm_printf("%s takes %s, not `%.100s`", slurm_option_source(b->options, "array"),
+			    expected, indexes);
 }
 
 /* Mail is never a reason to refuse a job. */
