@@ -9,7 +9,7 @@ from random import Random
 FUNCTIONS = r"""
 try() {
     j=$(sbatch --parsable "$@" 2>.errors) || { rm .errors; echo refused; exit; }
-    trap "scancel $j 2>/dev/null" EXIT
+    cancel_at_exit
     if grep -q '^witan: warning' .errors; then echo warned; exit; fi
     rm .errors
 }
