@@ -30,7 +30,7 @@ struct slurm_request {
 	const char *gpu_type; /* or NULL */
 	bool declines_gpus;
 	bool has_two_gpu_counts; /* for each node */
-	bool has_bad_count; /* the error is in a number of nodes, tasks or CPUs */
+	bool has_bad_count;      /* the error is in a number of nodes, tasks or CPUs */
 };
 
 /* What a job reserves. Every node gets enough for the one with the most tasks. */

@@ -9,8 +9,8 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
 #include "sched/api/groups.h"
-#include "sched/api/jobs.h"
 #include "sched/api/job_output.h"
+#include "sched/api/jobs.h"
 #include "sched/proto/output_protocol.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
