@@ -10,8 +10,8 @@
 #define DOCTOR_CANDIDATES_MAX 16u
 /* A restart of the keeper's own unit would kill its jobs. */
 #define DOCTOR_REPLACE_KEEPER                                                                      \
-	"replace the keeper: `witan node drain NAME --wait`, restart the node, `witan node "       \
-	"enable NAME`"
+	"replace the keeper: `witan node drain NAME --wait --force`, restart the node, `witan "    \
+	"node enable NAME`"
 
 struct doctor {
 	struct config *config;

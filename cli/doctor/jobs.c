@@ -72,7 +72,7 @@ static bool check_keeper(struct doctor *d, struct bytes status)
 			&d->findings, "keeper",
 			"the keeper of an earlier release still runs, so jobs here lack newer "
 			"features. It is replaced once the worker is idle; to get there, run "
-			"`witan node drain NAME --wait`, then `witan node enable NAME`");
+			"`witan node drain NAME --wait --force`, then `witan node enable NAME`");
 	return is_old;
 }
 
