@@ -35,6 +35,30 @@ static uint64_t mark_absent(struct director *d, struct worker_entry *worker)
 	return UINT64_MAX;
 }
 
+/* Reads no records, because many workers can expire at once. So it misses earlier steps. */
+static void warn_of_results(struct director *d, const struct worker_entry *worker, const char *name)
+{
+	struct id first = id_none;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (!entry || !entry->ended || !id_equal(entry->worker_id, worker->id) ||
+		    !results_are_promised(d, entry) ||
+		    result_copies_has_stored(d, job_entry_attempt(entry)))
+			continue;
+		if (count++ == 0)
+			first = entry->id;
+	}
+	if (count > 0)
+		outbox_log(
+			d->outbox, LOG_LEVEL_WARN,
+			"an expired worker has the only copy of results; start it to fetch them: "
+			"name=%s jobs=%u oldest=%s",
+			name, count, id_text(first).s);
+}
+
 static uint64_t expire(struct director *d, struct worker_entry *worker)
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
@@ -52,6 +76,7 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 	outbox_log(d->outbox, LOG_LEVEL_INFO,
 		   "removing expired worker: id=%s name=%s absent_since=%s", id_text(worker->id).s,
 		   name, text_time(worker->absence.since_us).s);
+	warn_of_results(d, worker, name);
 	return UINT64_MAX;
 }
 
