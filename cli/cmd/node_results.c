@@ -209,6 +209,11 @@ static int report_stay(const struct held_results *results)
 {
 	if (held_results_count(results) > 0)
 		return report_results(results, LEAVE_ADVICE);
+	if (results->running > 0)
+		return fail(EXIT_ERROR,
+			    "%s has not left: %u job(s) are still saving their results; see `witan "
+			    "jobs`. Repeat this command when they have ended, or add --force",
+			    results->name, results->running);
 	return fail(EXIT_ERROR,
 		    "%s has not left: it was told to stop instead, or no director confirmed that "
 		    "other schedulers have its results. See its log, and try again or add --force",

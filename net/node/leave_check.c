@@ -34,6 +34,12 @@ static bool worker_has_results(const struct node *n)
 	return n->worker && worker_holds_results(n->worker);
 }
 
+/* The keeper lets a job save its results for longer than a drain waits for it to exit. */
+static bool worker_is_saving(const struct node *n)
+{
+	return n->worker && worker_will_save_results(n->worker);
+}
+
 static bool schedulers_keep_copies(const struct node *n)
 {
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
@@ -80,6 +86,15 @@ static void log_results(struct node *n, const struct held_results *results)
 			   count - LOGGED_JOBS_MAX);
 }
 
+static const char *describe_obstacle(const struct held_results *results)
+{
+	if (held_results_count(results) > 0)
+		return "this node has the only copy of results";
+	if (results->running > 0)
+		return "jobs are still saving their results";
+	return "no director confirms that other schedulers have this node's results";
+}
+
 static enum leave_verdict stop_waiting(struct node *n)
 {
 	const struct held_results results = kept_results(n);
@@ -89,9 +104,7 @@ static enum leave_verdict stop_waiting(struct node *n)
 		return LEAVE_GO;
 	outbox_log(n->effects, LOG_LEVEL_WARN,
 		   "not leaving: %s; `witan node leave --force` gives them up",
-		   held_results_count(&results) > 0
-			   ? "this node has the only copy of results"
-			   : "no director confirms that other schedulers have this node's results");
+		   describe_obstacle(&results));
 	return LEAVE_STAY;
 }
 
@@ -117,14 +130,17 @@ static enum leave_verdict decide(struct node *n)
 {
 	struct leave_check *check = &n->leave_check;
 	const bool force = n->lifecycle.shutdown.force;
+	const bool is_saving = worker_is_saving(n);
 
+	if (check->drained_us == 0 && is_saving)
+		outbox_log(n->effects, LOG_LEVEL_INFO, "waiting for jobs that save results");
 	if (check->drained_us == 0)
 		check->drained_us = n->now_us;
 	const bool is_late = n->now_us >= check->deadline_us &&
 			     (force || n->now_us >= check->drained_us + MOVE_WAIT_US);
 
-	if (worker_has_results(n)) {
-		if (!is_late && worker_is_moving_results(n->worker, n->now_us))
+	if (is_saving || worker_has_results(n)) {
+		if (!is_late && (is_saving || worker_is_moving_results(n->worker, n->now_us)))
 			return LEAVE_WAIT;
 		buffer_clear(&check->results);
 		worker_encode_results(n->worker, &check->results);

@@ -13,7 +13,7 @@ enum leave_verdict { LEAVE_WAIT, LEAVE_GO, LEAVE_STAY };
 
 struct leave_check {
 	uint64_t deadline_us;
-	uint64_t drained_us; /* when the last job had ended, or 0 */
+	uint64_t drained_us; /* when the drain ended, or 0 */
 	uint64_t next_request_us;
 	uint64_t answered_us;       /* by the director, or 0 */
 	enum leave_verdict verdict; /* from its last answer */

@@ -137,6 +137,14 @@ static bool will_save_results(const struct spool_entry *entry)
 	       assignment.options.files.download.len > 0;
 }
 
+bool worker_will_save_results(const struct worker *w)
+{
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		if (will_save_results(w->spool.entries[i]))
+			return true;
+	return false;
+}
+
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self};

@@ -137,6 +137,8 @@ void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for that. */
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
 bool worker_holds_results(const struct worker *w);
+/* Whether an attempt with result files has yet to end. */
+bool worker_will_save_results(const struct worker *w);
 /* During a drain, try the moves that have failed again. */
 void worker_retry_moves(struct worker *w, uint64_t now_us);
 /* The node stays after all. Call before the worker accepts jobs again. */
