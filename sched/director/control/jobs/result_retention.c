@@ -98,8 +98,10 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		return RESULT_RELEASED;
 	if (!entry->ended)
 		return check->state;
+	const enum results_fate fate = results_fate(d, entry);
+
 	/* Most checks are about a job's last attempt, and need not read its record. */
-	if (results_fate(d, entry) != RESULTS_UNCLAIMED ||
+	if (fate == RESULTS_DELETED ||
 	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
@@ -108,6 +110,8 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 
 	if (source_count == 0)
 		return RESULT_RELEASED; /* a later attempt or step has replaced it */
+	if (fate != RESULTS_UNCLAIMED)
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
 	if (was_sent && source_count == 1 && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
 		if (!may_stage(d, entry))
 			return check->state;
