@@ -206,9 +206,9 @@ static void fields_from_newer_versions_are_skipped(void **state)
 	struct role_change change;
 
 	(void)state;
-	assert_int_equal(
-		worker_admin_request_decode(BYTES("\227\244look\241w\302\000\302\240\220"), &admin),
-		OK);
+	assert_int_equal(worker_admin_request_decode(
+				 BYTES("\230\244look\241w\302\000\302\240\302\220"), &admin),
+			 OK);
 	assert_int_equal(switchover_request_decode(BYTES("\225\240\302\302\302\220"), &switchover),
 			 OK);
 	assert_int_equal(group_set_request_decode(BYTES("\224\241g\304\000\001\220"), &set), OK);
