@@ -2,6 +2,8 @@
  * like the compressor in `cmd > >(gzip >out.gz)`. The wait covers its whole tree, whose script may go
  * on to rename the file.
  *
+ * A process that the command has only just started, as in `cmd >out &`, first gets to open its files.
+ *
  * Any other process could still open a result later. It is named without a wait, unless it has
  * started its own session, as a daemon does. No process is stopped, because it may serve the file
  * system that has the results. */
@@ -23,7 +25,8 @@
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
-#define NAMED_MAX 10u
+#define NAMED_MAX     10u
+#define START_POLL_MS 1
 
 struct descendant {
 	pid_t pid;
@@ -103,6 +106,31 @@ static void scan_descriptors(struct scan *scan, size_t index)
 	for (const struct dirent *entry; (entry = readdir(directory));)
 		scan_descriptor(scan, index, dirfd(directory), entry->d_name);
 	closedir(directory);
+}
+
+/* It has not yet gone to sleep, nor used a clock tick of CPU time. */
+static bool is_starting(pid_t pid)
+{
+	struct procfs_process process;
+
+	return procfs_read_process(pid, &process) && process.is_active && process.cpu_us == 0;
+}
+
+/* Covers only those that exist now, so that a loop that starts processes causes no wait. */
+static void await_starts(uint64_t deadline_us)
+{
+	struct procfs_snapshot all;
+
+	if (!descendants_remain())
+		return;
+	procfs_snapshot_init(&all);
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (find_root(&all, &all.items[i]) == 0)
+			continue;
+		while (is_starting(all.items[i].pid) && clock_now_us() < deadline_us)
+			(void)poll(NULL, 0, START_POLL_MS);
+	}
+	procfs_snapshot_fini(&all);
 }
 
 static void scan_processes(struct scan *scan)
@@ -225,6 +253,7 @@ void writers_await(struct bytes patterns, result_lister *list_results, uint64_t 
 	bool has_time = true;
 	struct scan scan;
 
+	await_starts(deadline_us);
 	scan_init(&scan, patterns, list_results);
 	while (has_time && has_writer(&scan)) {
 		has_time = await_trees(&scan, deadline_us);

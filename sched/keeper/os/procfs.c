@@ -53,6 +53,7 @@ bool procfs_read_process(int32_t pid, struct procfs_process *out)
 				       .session = (int32_t)fields[STAT_SESSION],
 				       .thread_count = (uint32_t)fields[STAT_THREADS],
 				       .is_zombie = state == 'Z' && fields[STAT_THREADS] <= 1,
+				       .is_active = state == 'R' || state == 'D',
 				       .may_be_stopped = state == 'T' || state == 'Z',
 				       .cpu_us = (ticks[0] + ticks[1] + ticks[2] + ticks[3]) *
 						 1000000 / (uint64_t)sysconf(_SC_CLK_TCK),

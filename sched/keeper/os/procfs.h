@@ -11,6 +11,7 @@ struct procfs_process {
 	int32_t session;
 	uint32_t thread_count;
 	bool is_zombie;
+	bool is_active;       /* runnable, or in an uninterruptible wait */
 	bool may_be_stopped;  /* a signal stopped it, or its main thread has exited */
 	uint64_t cpu_us;      /* including the children that it has waited for */
 	uint64_t resident;    /* bytes */
