@@ -416,6 +416,14 @@ static int copy_all(struct downloader *d, const char *job)
 /* The files are here, so a failure only warns. */
 static void confirm(struct downloader *d)
 {
+	if (d->may_lack_versions) {
+		fail(EXIT_OK,
+		     "warning: this copy may lack some files, so the results are not confirmed, "
+		     "and "
+		     "stay in the quota; `witan job delete-results %.8s` deletes them",
+		     d->confirmation.prefix);
+		return;
+	}
 	buffer_clear(&d->arguments);
 	must_ok(results_release_request_encode(&d->confirmation, &d->arguments));
 	if (client_call(d->c, RPC_RESULTS_CONFIRM, id_none, buffer_bytes(&d->arguments),
@@ -442,7 +450,7 @@ int download_results(struct client *c, const char *job, const char *directory)
 	if (!files_child_finish(&d.unpacker) && code == EXIT_OK)
 		code = EXIT_ERROR;
 	transfer_meter_end(&d.meter, code == EXIT_OK ? "downloaded" : NULL);
-	if (code == EXIT_OK && d.confirmation.receipt != 0 && !d.may_lack_versions)
+	if (code == EXIT_OK && d.confirmation.receipt != 0)
 		confirm(&d);
 	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_fini(&d.reads[i].response);

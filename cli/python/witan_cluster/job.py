@@ -105,7 +105,11 @@ class Job:
 
     def _confirm(self, receipt: str, losses: list[dict[str, str]]) -> None:
         """The caller has the results, so a failure only warns."""
-        if not receipt or any(loss["kind"] not in HARMLESS_LOSSES for loss in losses):
+        if not receipt:
+            return
+        if any(loss["kind"] not in HARMLESS_LOSSES for loss in losses):
+            warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and stay "
+                          "in the quota; delete_results() deletes them", stacklevel=3)
             return
         try:
             self._transport.call("POST", with_query(f"{self._path}/files/confirm", {"receipt": receipt}))
