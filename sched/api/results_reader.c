@@ -166,6 +166,7 @@ static enum err take_block(struct results_reader *reader, const struct output_ch
 	const struct bytes data = chunk->body[STREAM_OUT];
 	const bool is_first = reader->offset == 0;
 
+	reader->has_vanished = !is_first && data.len == 0;
 	if (is_first && (reader->source.succeeded ? data.len == 0 : results_are_incomplete(data)))
 		return results_reader_switch_to_copy(reader) ? OK : ERR_NOT_FOUND;
 	if (is_first && !take_header(reader, data))
@@ -215,7 +216,12 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 
 	if (reader->damaged_count == DAMAGED_READS_MAX)
 		why = BYTES("no intact copy was found; run the job again");
-	if (reader->damaged_count > 0)
+	if (reader->has_vanished)
+		snprintf(text.s, sizeof(text.s),
+			 "cannot download the files of job %.8s: they were removed during the "
+			 "download; see `witan job show %.8s`",
+			 id_text(source->attempt.job).s, id_text(source->attempt.job).s);
+	else if (reader->damaged_count > 0)
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s: %s is damaged after byte %" PRIu64
 			 ": %.*s",
@@ -226,6 +232,12 @@ struct results_text results_reader_failure(const struct results_reader *reader, 
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s, step %u: its attempt was lost",
 			 id_text(source->attempt.job).s, source->attempt.step + 1);
+	else if (source->worker_is_removed)
+		snprintf(
+			text.s, sizeof(text.s),
+			"cannot download the files of job %.8s: they are on the removed node %.8s; "
+			"start that node, or run the job again",
+			id_text(source->attempt.job).s, id_text(source->worker).s);
 	else
 		snprintf(text.s, sizeof(text.s),
 			 "cannot download the files of job %.8s from worker %.8s: %.*s",

@@ -32,6 +32,7 @@ struct results_reader {
 	uint32_t checksum_count;
 	uint8_t checksums[READER_CHECKSUMS_MAX * CHECKSUM_SIZE];
 	uint32_t damaged_count; /* of reads of the next block */
+	bool has_vanished;      /* the last read found nothing, after earlier blocks had arrived */
 };
 
 #define RESULTS_NOT_SAVED                                                                          \
@@ -88,9 +89,10 @@ struct results_chunk {
 void results_request_chunk(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
 			   struct results_chunk chunk, struct outbox *outbox);
 
-/* Whether an unreachable worker is not worth waiting for: that of a lost attempt may never return. */
+/* Whether an unreachable worker is not worth waiting for: a removed one, or that of a lost attempt,
+ * may never return. */
 static inline bool results_reader_gives_up(const struct results_reader *reader)
 {
-	return reader->source.was_lost && reader->offset == 0 &&
-	       id_is_none(reader->source.copy_node);
+	return (reader->source.was_lost || reader->source.worker_is_removed) &&
+	       reader->offset == 0 && id_is_none(reader->source.copy_node);
 }

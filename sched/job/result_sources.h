@@ -14,6 +14,7 @@ struct result_source {
 	bool keeps_promise;  /* reading it must not count as a confirmation */
 	/* Confirmed before the rest of its array. If it is gone, the rest can still be confirmed. */
 	bool was_confirmed;
+	bool worker_is_removed; /* and the director knows of no copy */
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.

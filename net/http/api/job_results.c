@@ -169,7 +169,9 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 {
 	struct results_call *r = call->state;
 	const bool is_not_found = response->kind == RPC_ERROR_NOT_FOUND;
-	const bool is_worker_lost = api_is_transient(response) && r->reader.source.was_lost;
+	const bool is_worker_lost =
+		api_is_transient(response) &&
+		(r->reader.source.was_lost || r->reader.source.worker_is_removed);
 
 	if (!is_not_found && !is_worker_lost)
 		return false;

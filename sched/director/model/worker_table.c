@@ -71,6 +71,13 @@ static void evict_if_full(struct worker_table *table)
 		worker_table_remove_if_unused(table, table->entries[i]);
 }
 
+bool worker_table_is_removed(const struct worker_table *table, struct id id)
+{
+	const struct worker_entry *worker = worker_table_find(table, id);
+
+	return !worker || (!worker->registered && !worker->attached);
+}
+
 struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
 {
 	struct worker_entry *worker = worker_table_find(table, id);

@@ -198,6 +198,8 @@ struct worker_table {
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);
 void worker_table_fini(struct worker_table *table);
 struct worker_entry *worker_table_find(const struct worker_table *table, struct id id);
+/* Whether a worker that once had a job is neither registered nor attached. */
+bool worker_table_is_removed(const struct worker_table *table, struct id id);
 /* Find or create an entry. Returns NULL if all WORKER_TABLE_MAX entries are in use. */
 struct worker_entry *worker_table_add(struct worker_table *table, struct id id);
 /* Free the entry unless the worker is registered, connected, alive in gossip or still

@@ -17,8 +17,11 @@ static void add_job(const struct director *d, struct results_page *page, const s
 	struct result_source *source = &page->sources[page->count];
 
 	for (page->count += result_sources_list(job, source); source < &page->sources[page->count];
-	     source++)
+	     source++) {
 		result_copies_locate(d, job, confirms, source);
+		source->worker_is_removed = id_is_none(source->copy_node) &&
+					    worker_table_is_removed(&d->workers, source->worker);
+	}
 }
 
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,

@@ -89,9 +89,7 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	status.is_gang = job_spec_is_gang(&job.spec) && !job_is_array(&job);
 	status.is_array = job_is_array(&job);
 	if (!id_is_none(job.worker)) {
-		const struct worker_entry *worker = worker_table_find(&d->workers, job.worker);
-
-		status.worker_is_removed = !worker || (!worker->registered && !worker->attached);
+		status.worker_is_removed = worker_table_is_removed(&d->workers, job.worker);
 		failover_node_name(d, job.worker, status.worker_name);
 	}
 	memcpy(status.reason, job.reason, sizeof(status.reason));
