@@ -54,7 +54,8 @@ static struct listing_cell results_until_cell(const struct job_row *row)
 	const uint64_t expiry_us = results_expiry_us(row->d, row->entry);
 
 	return cell_if(results_fate(row->d, row->entry) == RESULTS_UNCLAIMED &&
-			       expiry_us != UINT64_MAX,
+			       expiry_us != UINT64_MAX &&
+			       result_retention_has_place(row->d, row->entry, row->job),
 		       cell_time(expiry_us));
 }
 

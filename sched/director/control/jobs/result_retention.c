@@ -318,6 +318,7 @@ struct places {
 	struct id worker; /* the first */
 	bool has_more_workers;
 	bool has_schedulers;
+	bool has_remaining_worker; /* one that is not removed */
 };
 
 static void add_archive(const struct director *d, const struct job_entry *entry,
@@ -333,6 +334,8 @@ static void add_archive(const struct director *d, const struct job_entry *entry,
 		return;
 	if (id_is_none(places->worker))
 		places->worker = worker;
+	if (!worker_table_is_removed(&d->workers, worker))
+		places->has_remaining_worker = true;
 	places->has_more_workers = places->has_more_workers || !id_equal(worker, places->worker);
 }
 
@@ -351,6 +354,14 @@ static struct places find_places(const struct director *d, const struct job_entr
 		     entry = job_list_next(entry))
 			add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, &places);
 	return places;
+}
+
+bool result_retention_has_place(const struct director *d, const struct job_entry *entry,
+				const struct job *job)
+{
+	const struct places places = find_places(d, entry, job);
+
+	return places.has_schedulers || places.has_remaining_worker;
 }
 
 static const char *describe_term(const struct director *d, const struct job_entry *entry,
@@ -380,7 +391,7 @@ const char *result_retention_describe(const struct director *d, const struct job
 
 	if (!has_worker && !places.has_schedulers)
 		return "";
-	if (worker)
+	if (!worker_table_is_removed(&d->workers, places.worker))
 		worker_entry_name(worker, name);
 	else if (has_worker)
 		snprintf(name, sizeof(name), "the removed node %.8s", id_text(places.worker).s);

@@ -31,6 +31,9 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 void result_retention_turn(struct director *d);
 void result_retention_fini(struct director *d);
 
+/* Whether any of the results are on a node that has not been removed. */
+bool result_retention_has_place(const struct director *d, const struct job_entry *entry,
+				const struct job *job);
 /* For users: where the results are, or what has become of them. Empty if there are none. */
 const char *result_retention_describe(const struct director *d, const struct job_entry *entry,
 				      const struct job *job, char out[REASON_TEXT_MAX]);
