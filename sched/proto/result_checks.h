@@ -25,7 +25,7 @@ enum result_state {
 /* The archives that a worker checks. Each includes those before it. Wire format. */
 enum check_scope {
 	CHECK_NOTHING,
-	CHECK_OVERDUE, /* sent, or older than output_keep_s */
+	CHECK_OVERDUE, /* sent, older than output_keep_s, or of an unknown owner */
 	CHECK_PROMISED,
 	CHECK_STORED,
 	CHECK_SCOPE_COUNT,
@@ -34,6 +34,9 @@ enum check_scope {
 struct result_check {
 	struct attempt attempt;
 	enum result_state state;
+	/* A hash, or 0 if it is unknown. A worker that recovers an attempt has no assignment to name
+	 * the owner, so the director's answer does. */
+	uint32_t owner;
 };
 
 struct result_checks {
@@ -48,5 +51,7 @@ struct result_checks {
 	enum check_scope check_again;
 };
 
+/* `name` is the `owner` of an assignment. */
+uint32_t result_checks_hash_owner(const char *name);
 MUST_USE enum err result_checks_encode(const struct result_checks *checks, struct buffer *out);
 MUST_USE enum err result_checks_decode(struct bytes body, struct result_checks *out);

@@ -445,7 +445,7 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 		if (assignment.options.files.download.len == 0)
 			return;
 		entry->results.shared = assignment.run != 0;
-		entry->results.owner = unfetched_hash_owner(assignment.owner);
+		entry->results.owner = result_checks_hash_owner(assignment.owner);
 	}
 	entry->results_token = ++w->last_token;
 	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, 0, RESULTS_HEADER_SIZE,

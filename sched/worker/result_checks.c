@@ -92,10 +92,11 @@ void result_checks_send_room(struct worker *w, struct outbox *outbox)
 }
 
 static void add_to_round(struct worker_result_checks *checks, struct attempt attempt,
-			 enum result_state state)
+			 const struct stored_result *result)
 {
 	GROW(checks->items, checks->capacity, checks->count + 1, 16);
-	checks->items[checks->count++] = (struct result_check){attempt, state};
+	checks->items[checks->count++] =
+		(struct result_check){attempt, result->state, result->owner};
 }
 
 static void add_released(struct worker *w)
@@ -106,11 +107,12 @@ static void add_released(struct worker *w)
 		const struct retained_output *output = retained_outputs_at(&s->preferred, i);
 
 		if (output->results.state == RESULT_RELEASED)
-			add_to_round(&w->result_checks, output->attempt, RESULT_RELEASED);
+			add_to_round(&w->result_checks, output->attempt, &output->results);
 	}
 	for (uint32_t i = 0; i < s->count; i++)
 		if (s->entries[i]->results.state == RESULT_RELEASED)
-			add_to_round(&w->result_checks, s->entries[i]->attempt, RESULT_RELEASED);
+			add_to_round(&w->result_checks, s->entries[i]->attempt,
+				     &s->entries[i]->results);
 }
 
 /* `finds_expired` is false for the rounds that follow changes: an archive that a dependent keeps
@@ -123,8 +125,8 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 	checks->scope = scope;
 	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
 		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
-		    held.ended_wall_us < cutoff_wall_us)
-			add_to_round(checks, held.attempt, held.results->state);
+		    held.results->owner == 0 || held.ended_wall_us < cutoff_wall_us)
+			add_to_round(checks, held.attempt, held.results);
 	if (!unfetched_next(&w->spool, &(struct unfetched_cursor){0}))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
@@ -219,6 +221,16 @@ static void log_if_expired(const struct worker *w, struct attempt attempt, struc
 		output_retention_log_expiry(attempt, outbox);
 }
 
+static void learn_owner(struct worker *w, const struct result_check *check)
+{
+	struct unfetched_cursor held;
+
+	if (check->owner == 0 || !unfetched_find(&w->spool, check->attempt, &held))
+		return;
+	held.results->owner = check->owner;
+	w->spool.results_changed = true;
+}
+
 /* The archive may have changed its state since the question. */
 static void apply_state(struct worker *w, const struct result_check *check, struct outbox *outbox)
 {
@@ -227,7 +239,9 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 	const bool releases = check->state == RESULT_RELEASED && is_promised;
 	const bool deletes =
 		check->state == RESULT_NONE && (is_promised || state == RESULT_RELEASED);
-	const bool keeps = check->state == RESULT_PROMISED && state == RESULT_SENT;
+	/* An answer that names the owner may only repeat the question. A sent archive is checked again. */
+	const bool keeps =
+		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
 
 	if (releases)
 		log_if_expired(w, check->attempt, outbox);
@@ -245,8 +259,10 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 	if (result_checks_decode(event->frame.body, &frame) != OK ||
 	    !session_is_current(&w->session, &event->frame.peer, frame.fence))
 		return;
-	for (uint32_t i = 0; i < frame.count; i++)
+	for (uint32_t i = 0; i < frame.count; i++) {
+		learn_owner(w, &frame.items[i]);
 		apply_state(w, &frame.items[i], outbox);
+	}
 	want_round(checks, frame.check_again);
 	if (!frame.is_answer)
 		return;
@@ -265,7 +281,8 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 
 		if (!unfetched_next(&w->spool, &oldest))
 			break;
-		frame.items[frame.count++] = (struct result_check){oldest.attempt, RESULT_SENT};
+		frame.items[frame.count++] =
+			(struct result_check){oldest.attempt, RESULT_SENT, oldest.results->owner};
 		unfetched_release(&w->spool, &oldest, outbox);
 	}
 	if (frame.count > 0 && may_ask(w))

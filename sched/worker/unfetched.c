@@ -1,7 +1,6 @@
 /* The states and the quota of result archives. */
 #include "sched/worker/unfetched.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -158,14 +157,6 @@ void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint
 				break; /* they are sorted by it */
 			move_behind(entry, other->attempt, other->ended_wall_us);
 		}
-}
-
-uint32_t unfetched_hash_owner(const char *name)
-{
-	uint8_t hash[crypto_generichash_BYTES_MIN];
-
-	crypto_generichash(hash, sizeof(hash), (const uint8_t *)name, strlen(name), NULL, 0);
-	return get_u32(hash);
 }
 
 /* Of one owner, or with NULL of all. */

@@ -8,7 +8,6 @@
 #include "sched/proto/output_protocol.h"
 #include "sched/worker/spool.h"
 
-uint32_t unfetched_hash_owner(const char *name);
 /* Promise the results of an attempt that has just ended. `header` is the start of RESULTS_FILE. They
  * may exceed the quota, unless `spool_max` is given for a director that would keep sending jobs. A
  * refusal fails the attempt, with a reason that names `worker_name`. */

@@ -8,6 +8,7 @@
 #include "core/base/minmax.h"
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/worker_command.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/result_checks.h"
 
@@ -133,6 +134,16 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 		     ENCODE_BODY(d, result_checks_encode, states));
 }
 
+static uint32_t find_owner(const struct director *d, struct id id)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	struct job job;
+
+	if (!entry || txn_read_job(d, entry, &job) != OK)
+		return 0;
+	return result_checks_hash_owner(worker_command_owner(&job).s);
+}
+
 void result_retention_handle_checks(struct director *d, const struct event *event)
 {
 	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
@@ -144,9 +155,11 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		const enum result_state next = check_archive(d, worker, check, checks.keep_s);
+		const uint32_t owner = check->owner == 0 ? find_owner(d, check->attempt.job) : 0;
 
-		if (next != check->state)
-			answer.items[answer.count++] = (struct result_check){check->attempt, next};
+		if (next != check->state || owner != 0)
+			answer.items[answer.count++] =
+				(struct result_check){check->attempt, next, owner};
 	}
 	if (checks.count > 0)
 		send_states(d, worker, &answer);
@@ -161,9 +174,10 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 	if (!worker || !worker->accepted || state == RESULT_PROMISED)
 		return;
 	if (worker->schema_version >= SCHEMA_RETENTION)
-		send_states(
-			d, worker,
-			&(struct result_checks){.count = 1, .items = {{source->attempt, state}}});
+		send_states(d, worker,
+			    &(struct result_checks){
+				    .count = 1,
+				    .items = {{.attempt = source->attempt, .state = state}}});
 	else
 		results_request_chunk(
 			&worker->peer, PURPOSE_RPC, 0,

@@ -87,12 +87,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	if (job_step_has_own_placement(job, job->step) || job->spec.noop)
 		assignment->run = 0; /* use a private workdir */
 	device_masks_apply(&job->devices, job->spec.resources, &assignment->resources);
-	/* This selects the isolated uid. A login that is or was linked goes by its uid. */
-	snprintf(assignment->owner, sizeof(assignment->owner), "%s",
-		 principal_text(job->uid, job->owner[0] && job->uid == principal_uid(job->owner)
-						  ? job->owner
-						  : "")
-			 .s);
+	snprintf(assignment->owner, sizeof(assignment->owner), "%s", worker_command_owner(job).s);
 	memcpy(assignment->user, job->spec.user, sizeof(assignment->user));
 	memcpy(assignment->directory, job->spec.directory, sizeof(assignment->directory));
 	if (id_parse(job->spec.terminal, &assignment->options.session.id) == OK)
@@ -271,4 +266,12 @@ void worker_command_drain(struct director *d, const struct job_entry *entry)
 	if (entry->worker && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
 				    end_reason_wire_text(END_REASON_DRAINED));
+}
+
+/* A login that is or was linked goes by its uid. */
+struct principal_text worker_command_owner(const struct job *job)
+{
+	const bool is_named = job->owner[0] && job->uid == principal_uid(job->owner);
+
+	return principal_text(job->uid, is_named ? job->owner : "");
 }

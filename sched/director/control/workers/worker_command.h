@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "sched/auth/principal.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
 #include "sched/proto/session_protocol.h"
@@ -15,6 +16,9 @@ struct director;
 /* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
  * capability that the job needs, stage a refusal instead, or a loss if the attempt `may_have_run`. */
 void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run);
+
+/* The name by which workers know a job's owner. It selects the isolated uid, and the quota for results. */
+struct principal_text worker_command_owner(const struct job *job);
 
 /* Have the worker start a session in the entry's attempt. Returns false if that is too large. */
 bool worker_command_session(struct director *d, const struct job_entry *entry,
