@@ -463,6 +463,7 @@ void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct
 static void take_recovered_results(struct worker *w, struct spool_entry *entry, struct bytes header)
 {
 	entry->results_token = 0;
+	w->spool.results_changed = true; /* the room is known now */
 	if (entry->results.state != RESULT_NONE || results_archive_size(header) == 0)
 		return;
 	unfetched_promise(&w->spool, entry, header);

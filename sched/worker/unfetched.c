@@ -267,8 +267,32 @@ static struct unfetched_cursor find_majority(const struct spool *s, bool by_size
 	return leader;
 }
 
+/* An attempt that has lost its status may have an archive; see attempt_recover_results(). */
+static bool is_recovering(const struct spool *s)
+{
+	for (uint32_t i = s->idle_count; i < s->count; i++) {
+		const struct spool_entry *entry = s->entries[i];
+
+		if (entry->state == SPOOL_LOST &&
+		    (entry->ended_wall_us == 0 || entry->results_token != 0))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the archives of unknown owners could fill somebody's quota. */
+static bool may_hide_full_owner(const struct spool *s, uint64_t spool_max)
+{
+	const uint32_t unknown = 0;
+
+	return count_usage(s, &unknown).count > 0 &&
+	       result_usage_fills_owner(count_usage(s, NULL), spool_max);
+}
+
 struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
 {
+	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
+		return (struct result_room){.spool_max = spool_max, .is_full = true};
 	const struct result_usage total = count_usage(s, NULL);
 	struct result_room room = {.spool_max = spool_max,
 				   .is_full = result_usage_fills_total(total, spool_max)};

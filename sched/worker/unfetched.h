@@ -23,6 +23,7 @@ enum result_state unfetched_state(struct spool *s, struct attempt attempt);
 /* Change that state, and the files with it. The attempt must be known, and the transition legal. */
 void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_state next,
 			 struct outbox *outbox);
+/* It is full for as long as a recovery leaves that in doubt. */
 struct result_room unfetched_room(const struct spool *s, uint64_t spool_max);
 
 struct unfetched_cursor {
