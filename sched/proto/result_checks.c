@@ -10,7 +10,8 @@
 CODEC_TABLE(result_check, result_check,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_ENUM(state, RESULT_STATE_COUNT),
-	    FIELD_U32(owner));
+	    FIELD_U32(owner),
+	    FIELD_BOOL(is_input));
 
 CODEC(result_checks,
       FIELDS_FENCE(fence),

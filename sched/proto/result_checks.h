@@ -37,6 +37,7 @@ struct result_check {
 	/* A hash, or 0 if it is unknown. A worker that recovers an attempt has no assignment to name
 	 * the owner, so the director's answer does. */
 	uint32_t owner;
+	bool is_input; /* a dependent needs it; in an answer, valid only with an owner */
 };
 
 struct result_checks {

@@ -1,5 +1,8 @@
 /* A worker's quota for the result files that it has promised to keep. While one is full, the director
- * sends the worker no job that would add to it. */
+ * sends the worker no job that would add to it.
+ *
+ * Nothing frees an input before its dependents have run. So for a job with inputs, the results that
+ * dependents need do not count. */
 #pragma once
 
 #include "core/base/id.h"
@@ -26,11 +29,20 @@ struct result_room {
 	uint64_t spool_max;                     /* 0 for no limit */
 	bool is_full;                           /* for all owners */
 	struct id full_owners[FULL_OWNERS_MAX]; /* a job of each, or id_none */
+	bool admits_dependents; /* a quota is full, but none would be without the inputs */
 };
 
 #define FIELDS_RESULT_ROOM(member)                                                                 \
 	FIELD_U64(member.spool_max), FIELD_BOOL(member.is_full), FIELD_ID(member.full_owners[0]),  \
-		FIELD_ID(member.full_owners[1])
+		FIELD_ID(member.full_owners[1]), FIELD_BOOL(member.admits_dependents)
+
+static inline bool result_room_blocks_jobs(struct result_room room)
+{
+	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
+		if (!id_is_none(room.full_owners[i]))
+			return true;
+	return room.is_full;
+}
 
 static inline bool result_usage_fills_owner(struct result_usage usage, uint64_t spool_max)
 {

@@ -76,7 +76,7 @@ static bool rooms_equal(const struct result_room *a, const struct result_room *b
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
 		if (!id_equal(a->full_owners[i], b->full_owners[i]))
 			return false;
-	return a->is_full == b->is_full;
+	return a->is_full == b->is_full && a->admits_dependents == b->admits_dependents;
 }
 
 void result_checks_send_room(struct worker *w, struct outbox *outbox)
@@ -96,7 +96,7 @@ static void add_to_round(struct worker_result_checks *checks, struct attempt att
 {
 	GROW(checks->items, checks->capacity, checks->count + 1, 16);
 	checks->items[checks->count++] =
-		(struct result_check){attempt, result->state, result->owner};
+		(struct result_check){attempt, result->state, result->owner, result->is_input};
 }
 
 static void add_released(struct worker *w)
@@ -159,11 +159,6 @@ static void release_sent(struct worker *w, struct outbox *outbox)
 	}
 }
 
-static bool is_blocking_jobs(const struct result_room *room)
-{
-	return !rooms_equal(room, &(struct result_room){0});
-}
-
 void result_checks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
@@ -187,7 +182,7 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 
 	if (checks->scope == CHECK_NOTHING && (is_due || checks->wanted != CHECK_NOTHING)) {
 		const bool checks_all = w->now_us >= checks->next_promised_us ||
-					(is_due && is_blocking_jobs(&checks->room));
+					(is_due && result_room_blocks_jobs(checks->room));
 
 		want_round(checks, checks_all ? CHECK_PROMISED : CHECK_OVERDUE);
 		if (is_due)
@@ -221,13 +216,14 @@ static void log_if_expired(const struct worker *w, struct attempt attempt, struc
 		output_retention_log_expiry(attempt, outbox);
 }
 
-static void learn_owner(struct worker *w, const struct result_check *check)
+static void learn_details(struct worker *w, const struct result_check *check)
 {
 	struct unfetched_cursor held;
 
 	if (check->owner == 0 || !unfetched_find(&w->spool, check->attempt, &held))
 		return;
 	held.results->owner = check->owner;
+	held.results->is_input = check->is_input;
 	w->spool.results_changed = true;
 }
 
@@ -260,7 +256,7 @@ void result_checks_handle_states(struct worker *w, const struct event *event, st
 	    !session_is_current(&w->session, &event->frame.peer, frame.fence))
 		return;
 	for (uint32_t i = 0; i < frame.count; i++) {
-		learn_owner(w, &frame.items[i]);
+		learn_details(w, &frame.items[i]);
 		apply_state(w, &frame.items[i], outbox);
 	}
 	want_round(checks, frame.check_again);
@@ -282,7 +278,8 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 		if (!unfetched_next(&w->spool, &oldest))
 			break;
 		frame.items[frame.count++] =
-			(struct result_check){oldest.attempt, RESULT_SENT, oldest.results->owner};
+			(struct result_check){oldest.attempt, RESULT_SENT, oldest.results->owner,
+					      oldest.results->is_input};
 		unfetched_release(&w->spool, &oldest, outbox);
 	}
 	if (frame.count > 0 && may_ask(w))

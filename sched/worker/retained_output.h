@@ -14,6 +14,7 @@ struct stored_result {
 	uint8_t state;      /* enum result_state; see stored_result_move() */
 	uint8_t move_state; /* enum move_state */
 	bool shared;        /* other steps of the job use the same directory */
+	bool is_input;      /* see struct result_check; it is not stored */
 };
 
 /* The transition must be legal. */

@@ -159,12 +159,23 @@ void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint
 		}
 }
 
+enum counted { COUNT_ALL, COUNT_WITHOUT_INPUTS };
+
+static bool next_counted(const struct spool *s, enum counted counted, struct unfetched_cursor *held)
+{
+	while (unfetched_next(s, held))
+		if (counted == COUNT_ALL || !held->results->is_input)
+			return true;
+	return false;
+}
+
 /* Of one owner, or with NULL of all. */
-static struct result_usage count_usage(const struct spool *s, const uint32_t *owner)
+static struct result_usage count_usage(const struct spool *s, enum counted counted,
+				       const uint32_t *owner)
 {
 	struct result_usage usage = {0};
 
-	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+	for (struct unfetched_cursor held = {0}; next_counted(s, counted, &held);) {
 		if (owner && held.results->owner != *owner)
 			continue;
 		usage.bytes += held.disk_bytes;
@@ -177,11 +188,11 @@ static struct result_usage count_usage(const struct spool *s, const uint32_t *ow
 static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_t bytes,
 				  const uint64_t *spool_max)
 {
-	struct result_usage total = count_usage(s, NULL);
+	struct result_usage total = count_usage(s, COUNT_ALL, NULL);
 
 	if (!spool_max)
 		return total.count >= SPOOL_PROMISED_MAX ? "spool_max" : NULL;
-	struct result_usage own = count_usage(s, &owner);
+	struct result_usage own = count_usage(s, COUNT_ALL, &owner);
 
 	own.bytes += bytes;
 	total.bytes += bytes;
@@ -247,12 +258,13 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 
 /* Boyer and Moore's vote: if one owner has more than half of the weight, this finds one of their
  * archives. */
-static struct unfetched_cursor find_majority(const struct spool *s, bool by_size)
+static struct unfetched_cursor find_majority(const struct spool *s, enum counted counted,
+					     bool by_size)
 {
 	struct unfetched_cursor leader = {0};
 	uint64_t lead = 0;
 
-	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+	for (struct unfetched_cursor held = {0}; next_counted(s, counted, &held);) {
 		const uint64_t weight = by_size ? held.disk_bytes : 1;
 
 		if (leader.results && leader.results->owner == held.results->owner) {
@@ -285,33 +297,44 @@ static bool may_hide_full_owner(const struct spool *s, uint64_t spool_max)
 {
 	const uint32_t unknown = 0;
 
-	return count_usage(s, &unknown).count > 0 &&
-	       result_usage_fills_owner(count_usage(s, NULL), spool_max);
+	return count_usage(s, COUNT_ALL, &unknown).count > 0 &&
+	       result_usage_fills_owner(count_usage(s, COUNT_ALL, NULL), spool_max);
 }
 
-struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
+static struct result_room find_room(const struct spool *s, enum counted counted, uint64_t spool_max)
 {
-	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
-		return (struct result_room){.spool_max = spool_max, .is_full = true};
-	const struct result_usage total = count_usage(s, NULL);
+	const struct result_usage total = count_usage(s, counted, NULL);
 	struct result_room room = {.spool_max = spool_max,
 				   .is_full = result_usage_fills_total(total, spool_max)};
 
 	if (room.is_full || !result_usage_fills_owner(total, spool_max))
 		return room;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const struct unfetched_cursor leader = find_majority(s, i == 0);
+		const struct unfetched_cursor leader = find_majority(s, counted, i == 0);
 
 		if (leader.results &&
-		    result_usage_fills_owner(count_usage(s, &leader.results->owner), spool_max))
+		    result_usage_fills_owner(count_usage(s, counted, &leader.results->owner),
+					     spool_max))
 			room.full_owners[i] = leader.attempt.job;
 	}
 	return room;
 }
 
+struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
+{
+	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
+		return (struct result_room){.spool_max = spool_max, .is_full = true};
+	struct result_room room = find_room(s, COUNT_ALL, spool_max);
+
+	if (result_room_blocks_jobs(room))
+		room.admits_dependents =
+			!result_room_blocks_jobs(find_room(s, COUNT_WITHOUT_INPUTS, spool_max));
+	return room;
+}
+
 uint64_t unfetched_bytes(const struct spool *s)
 {
-	return count_usage(s, NULL).bytes;
+	return count_usage(s, COUNT_ALL, NULL).bytes;
 }
 
 /* --- Reads --- */

@@ -76,6 +76,9 @@ struct class_block {
 /* Not a worker's capability: the bit in a class's `required_capabilities` for jobs that save
  * results and have not started, and so need room for them. */
 #define NEEDS_RESULT_ROOM (UINT32_C(1) << 31)
+/* Likewise, for those of them that have inputs. */
+#define NEEDS_ROOM_AS_DEPENDENT (UINT32_C(1) << 30)
+#define RESULT_ROOM_BITS        (NEEDS_RESULT_ROOM | NEEDS_ROOM_AS_DEPENDENT)
 
 struct job_class {
 	struct flow_node node; /* must be first; has the stamp of the first flow in `overflow` */

@@ -363,14 +363,23 @@ static bool needs_result_room(const struct job *job)
 	return job->spec.exec_options.files.download.len > 0 && !has_started;
 }
 
+static uint32_t result_room_bits(const struct job *job)
+{
+	if (!needs_result_room(job))
+		return 0;
+	if (job->spec.exec_options.files.inputs.text.len > 0)
+		return NEEDS_RESULT_ROOM | NEEDS_ROOM_AS_DEPENDENT;
+	return NEEDS_RESULT_ROOM;
+}
+
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
 	const struct job_size size = job->is_step_view ? job_size_of(&job->spec, &named)
 						       : job_size_of_whole(&job->spec, &named);
 	const struct owner owner = OWNER_OF(index->workers->map, job);
-	const uint32_t required = job_spec_required_capabilities(&job->spec) |
-				  (needs_result_room(job) ? NEEDS_RESULT_ROOM : 0);
+	const uint32_t required =
+		job_spec_required_capabilities(&job->spec) | result_room_bits(job);
 
 	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
 				   job_step_constraints(job, job->step), required, &size, owner.key,

@@ -142,6 +142,7 @@ struct worker_entry {
 	/* Its quota for results; see sched/proto/result_room.h. */
 	uint64_t spool_max;
 	bool results_are_full;
+	bool admits_dependents;
 	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
 
 	/* Assigned jobs, maintained by the job index. */

@@ -23,7 +23,7 @@ static bool has_capabilities(const struct worker_entry *worker,
 			     const struct placement_requirements *req)
 {
 	return !worker->attached ||
-	       (req->required_capabilities & ~(worker->capabilities | NEEDS_RESULT_ROOM)) == 0;
+	       (req->required_capabilities & ~(worker->capabilities | RESULT_ROOM_BITS)) == 0;
 }
 
 enum placement_reject placement_check_attributes(const struct worker_table *table,

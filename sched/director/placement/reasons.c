@@ -59,7 +59,7 @@ static const char *missing_feature(const struct worker_entry *worker,
 				   const struct placement_requirements *req)
 {
 	const uint32_t missing =
-		req->required_capabilities & ~(worker->capabilities | NEEDS_RESULT_ROOM);
+		req->required_capabilities & ~(worker->capabilities | RESULT_ROOM_BITS);
 
 	if (missing & EXEC_CAP_FILES)
 		return "lacks witan-files, or runs an older version";

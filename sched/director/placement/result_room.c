@@ -16,6 +16,9 @@ enum result_shortage result_room_check(const struct worker_table *table,
 		return SHORTAGE_NONE;
 	if (table->result_records_are_full)
 		return SHORTAGE_RECORDS;
+	if (worker->admits_dependents &&
+	    (flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT))
+		return SHORTAGE_NONE;
 	if (worker->results_are_full)
 		return SHORTAGE_WORKER_QUOTA;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)

@@ -47,10 +47,12 @@ static void find_full_workers(struct director *d)
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room)
 {
-	bool has_changed = worker->results_are_full != room->is_full;
+	bool has_changed = worker->results_are_full != room->is_full ||
+			   worker->admits_dependents != room->admits_dependents;
 
 	worker->spool_max = room->spool_max;
 	worker->results_are_full = room->is_full;
+	worker->admits_dependents = room->admits_dependents;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
 		const uint32_t hash = hash_owner_of(d, room->full_owners[i]);
 

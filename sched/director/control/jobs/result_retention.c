@@ -134,14 +134,20 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 		     ENCODE_BODY(d, result_checks_encode, states));
 }
 
-static uint32_t find_owner(const struct director *d, struct id id)
+/* Fill in the answer's owner and `is_input`, unless the worker has both right. */
+static void add_details(const struct director *d, const struct result_check *check,
+			struct result_check *answer)
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 	struct job job;
 
-	if (!entry || txn_read_job(d, entry, &job) != OK)
-		return 0;
-	return result_checks_hash_owner(worker_command_owner(&job).s);
+	if (!entry)
+		return;
+	answer->is_input = results_await_dependent(d, entry);
+	if (check->owner == 0 && txn_read_job(d, entry, &job) == OK)
+		answer->owner = result_checks_hash_owner(worker_command_owner(&job).s);
+	else if (answer->is_input != check->is_input)
+		answer->owner = check->owner;
 }
 
 void result_retention_handle_checks(struct director *d, const struct event *event)
@@ -154,12 +160,13 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	result_quota_set_room(d, worker, &checks.room);
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
-		const enum result_state next = check_archive(d, worker, check, checks.keep_s);
-		const uint32_t owner = check->owner == 0 ? find_owner(d, check->attempt.job) : 0;
+		struct result_check next = {.attempt = check->attempt,
+					    .state =
+						    check_archive(d, worker, check, checks.keep_s)};
 
-		if (next != check->state || owner != 0)
-			answer.items[answer.count++] =
-				(struct result_check){check->attempt, next, owner};
+		add_details(d, check, &next);
+		if (next.state != check->state || next.owner != 0)
+			answer.items[answer.count++] = next;
 	}
 	if (checks.count > 0)
 		send_states(d, worker, &answer);
