@@ -156,15 +156,19 @@ bool result_copies_has_stored(const struct director *d, struct attempt attempt)
 	       copy_state_is_stored(copy.state);
 }
 
-/* A worker that is drained learns this from its move, which needs another scheduler. */
 bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
 				 struct attempt attempt)
 {
 	struct result_copy copy;
 
-	return entry->has_copy && !entry->has_moved_results && is_needed(d, entry) &&
-	       result_copy_find(d->map, attempt, &copy) && copy.needed &&
-	       replaces_original(d, &copy, entry->replicate);
+	if (!entry->has_copy || !is_needed(d, entry) || !result_copy_find(d->map, attempt, &copy) ||
+	    !copy.needed)
+		return false;
+	/* A copy on the node that is drained moves nothing. */
+	if (entry->has_moved_results && copy.state == COPY_SINGLE &&
+	    id_equal(copy.worker, d->config.self))
+		return false;
+	return replaces_original(d, &copy, entry->replicate);
 }
 
 bool result_copies_will_replace(const struct director *d, const struct job_entry *entry,
