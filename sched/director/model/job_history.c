@@ -22,6 +22,8 @@ static enum history_class class_for_state(enum job_state state)
 void job_history_update(struct job_history *history, struct history_node *node,
 			enum job_state state)
 {
+	if (node->history_class == HISTORY_PURGING && class_for_state(state) != HISTORY_NONE)
+		return;
 	if (node->history_class != class_for_state(state))
 		job_history_move(history, node, class_for_state(state));
 }

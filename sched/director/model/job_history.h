@@ -14,6 +14,7 @@ enum history_class {
 	HISTORY_KEPT,     /* succeeded with `keep` */
 	HISTORY_AWAITED,  /* due for deletion, but another job depends on it */
 	HISTORY_PROMISED, /* due for deletion, but its results wait for their owner */
+	HISTORY_PURGING,  /* an array whose elements are being deleted, which changes its record */
 	HISTORY_CLASS_COUNT,
 };
 
@@ -28,7 +29,8 @@ struct job_history {
 };
 
 void job_history_init(struct job_history *history);
-/* Put a node into the class for its job's state, unless it is there. JOB_NONE removes it. */
+/* Put a node into the class for its job's state, unless it is there. JOB_NONE removes it. A node stays
+ * in HISTORY_PURGING for as long as its job has ended. */
 void job_history_update(struct job_history *history, struct history_node *node,
 			enum job_state state);
 /* Make a node the newest of a class. */

@@ -45,8 +45,10 @@ static void evict(struct director *d, struct job_entry *entry)
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_PROMISED);
 		return;
 	}
-	if (!arrays_purge_elements(d, entry, &d->retention.history_token))
+	if (!arrays_purge_elements(d, entry, &d->retention.history_token)) {
+		job_history_move(&d->jobs.history, &entry->history, HISTORY_PURGING);
 		return;
+	}
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	stage_delete(d, batch, state_key_job(entry->id));
 	pending_batch_add_job(batch, entry->id);
@@ -124,6 +126,7 @@ static void sweep_history(struct director *d)
 		[ELEMENT_SUCCEEDED] = success_rule(d, d->config.elements_max),
 		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max)};
 
+	sweep_class(d, HISTORY_PURGING, (struct retention_rule){0}, SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max), SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max), SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
