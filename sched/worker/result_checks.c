@@ -54,6 +54,7 @@ static void repeat_round(struct worker_result_checks *checks)
 void result_checks_attached(struct worker *w, bool is_supported)
 {
 	w->result_checks.is_supported = is_supported;
+	w->spool.director_expires_results = is_supported;
 	w->spool.results_changed = true; /* perhaps since the attach request */
 	w->next_retention_us = 0;
 	repeat_round(&w->result_checks);

@@ -149,9 +149,10 @@ struct spool {
 	/* Older attempts that have left the table. `preferred` has those that failed or have result
 	 * files, unless those are still `unfetched`. */
 	struct retained_outputs retained, preferred, unfetched;
-	bool results_changed;       /* one has changed its state; cleared by result_checks.c */
-	struct fence highest_fence; /* the value on disk */
-	uint32_t torn_files;        /* damaged files found at startup */
+	bool results_changed;          /* one has changed its state; cleared by result_checks.c */
+	bool director_expires_results; /* as the last one that the worker attached to did */
+	struct fence highest_fence;    /* the value on disk */
+	uint32_t torn_files;           /* damaged files found at startup */
 	struct buffer scratch;
 };
 

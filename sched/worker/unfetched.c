@@ -339,7 +339,7 @@ uint64_t unfetched_bytes(const struct spool *s)
 
 /* --- Reads --- */
 
-/* A director before 0.5.0 lets the worker expire archives, so the age restarts. */
+/* A director before 0.5.0 lets the worker expire archives, so for it the age restarts. */
 static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t end,
 			       uint64_t wall_us, struct outbox *outbox)
 {
@@ -358,7 +358,8 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		change_state(s, attempt, result, RESULT_PROMISED, outbox);
 	if (entry)
 		return;
-	output.ended_wall_us = wall_us;
+	if (!s->director_expires_results)
+		output.ended_wall_us = wall_us;
 	retained_outputs_add(&s->unfetched, &output);
 }
 
