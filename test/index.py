@@ -31,7 +31,7 @@ FEATURES = {
                                       "gpus host", ""),
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
-                                         "*retention saving self-build stranded-* unpacking upload-*",
+                                         "*retention* saving* self-build stranded-* unpacking upload-*",
                                          "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),

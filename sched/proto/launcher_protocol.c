@@ -15,7 +15,8 @@ CODEC(launch_order,
       FIELD_U64(epoch.term),
       FIELD_STR(node_name),
       FIELD_BOOL(has_gpus),
-      FIELD_U64(image_cache_max));
+      FIELD_U64(image_cache_max),
+      FIELDS_IF_SET(FIELD_BOOL(has_kill_after), FIELD_U32(kill_after_ms)));
 
 CODEC(launcher_request,
       FIELD_ENUM(type, LAUNCHER_SIGNAL + 1),

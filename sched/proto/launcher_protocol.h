@@ -30,6 +30,8 @@ struct launch_order {
 	char node_name[NAME_MAX_LEN + 1];
 	bool has_gpus;
 	uint64_t image_cache_max;
+	bool has_kill_after; /* not from an agent before 0.5.0 */
+	uint32_t kill_after_ms;
 };
 
 /* The values of both enums are wire format. */

@@ -9,6 +9,8 @@
 
 /* From the worker, for a job with results: its kill_after. */
 #define KILL_AFTER_VARIABLE "WITAN_FILES_KILL_AFTER_MS"
+/* Agents and launchers before 0.5.0 do not pass the job's own. */
+#define DEFAULT_KILL_AFTER_MS 10000u
 /* From the director: names the skipped steps of the job's inputs. */
 #define SKIPPED_STEPS_VARIABLE "WITAN_INPUTS_SKIPPED"
 /* From the CLI: the content of a cached overlay has to be compared with the upload. */

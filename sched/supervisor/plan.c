@@ -10,9 +10,6 @@
 #include "sched/proto/reserved_variables.h"
 #include "sched/report/report.h"
 
-/* Agents and launchers before 0.5.0 do not pass the job's own. */
-#define DEFAULT_KILL_AFTER_MS 10000u
-
 bool plan_has_later_steps(const struct job_plan *plan)
 {
 	return plan->image.reference || plan->image.overlays_upload || plan->files.has_stdin ||

@@ -11,6 +11,7 @@ struct job_host {
 	const char *name;
 	const char *path, *home, *lang; /* defaults; without a home, the job's directory */
 	uint64_t image_cache_max;
+	uint32_t kill_after_ms; /* that applies to the job here; a launcher's assignment lacks it */
 	bool has_gpus;
 	const struct gpu_list *gpus; /* NULL unless they were detected */
 };

@@ -184,17 +184,19 @@ void keeper_client_change_timeout(struct worker *w, const struct event *event,
 
 /* --- Spawning --- */
 
-static struct job_host host_of(const struct worker *w)
+static struct job_host host_of(const struct worker *w, const struct assignment *assignment)
 {
-	return (struct job_host){.node = w->self,
-				 .name = w->name,
-				 .path = "/usr/local/bin:/usr/bin:/bin",
-				 .home = "",
-				 .lang = "C.UTF-8",
-				 .image_cache_max = w->image_cache_max,
-				 .gpus = w->gpus,
-				 .has_gpus = resource_set_find(&w->capacity.named, RESOURCE_GPU) !=
-					     NULL};
+	return (struct job_host){
+		.node = w->self,
+		.name = w->name,
+		.path = "/usr/local/bin:/usr/bin:/bin",
+		.home = "",
+		.lang = "C.UTF-8",
+		.image_cache_max = w->image_cache_max,
+		.kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
+							       : w->kill_after_ms,
+		.gpus = w->gpus,
+		.has_gpus = resource_set_find(&w->capacity.named, RESOURCE_GPU) != NULL};
 }
 
 struct path {
@@ -241,7 +243,9 @@ static void apply_launch_order(const struct job_host *host, const struct assignm
 	struct launch_order order = {.ticket = assignment->ticket,
 				     .epoch = epoch,
 				     .has_gpus = host->has_gpus,
-				     .image_cache_max = host->image_cache_max};
+				     .image_cache_max = host->image_cache_max,
+				     .has_kill_after = true,
+				     .kill_after_ms = host->kill_after_ms};
 	AUTO_BUFFER description = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	if (assignment->ticket.len == 0)
@@ -271,7 +275,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 	const char *directory =
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
-	const struct job_host host = host_of(w);
+	const struct job_host host = host_of(w, assignment);
 	AUTO_BUFFER env = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	job_environment_build(&host, assignment, entry->epoch, directory, &env);
@@ -279,8 +283,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		.type = KEEPER_SPAWN,
 		.attempt = entry->attempt,
 		.spawn = {.on_lost = assignment->on_lost,
-			  .kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
-									 : w->kill_after_ms,
+			  .kill_after_ms = host.kill_after_ms,
 			  .timeout_ms =
 				  entry->timeout_ms ? entry->timeout_ms : assignment->timeout_ms,
 			  .max_output = assignment->max_output > 0 ? assignment->max_output

@@ -22,6 +22,7 @@
 #include "sched/launcher/os/descriptors.h"
 #include "sched/launcher/os/image_range.h"
 #include "sched/proto/exec_strings.h"
+#include "sched/proto/reserved_variables.h"
 #include "sched/worker/job_environment.h"
 
 /* In memory, like the boot id that each ticket names. */
@@ -187,6 +188,9 @@ static const char **build_environment(const struct job_starter *s,
 				      .home = user->home,
 				      .lang = "C.UTF-8",
 				      .image_cache_max = launch->order.image_cache_max,
+				      .kill_after_ms = launch->order.has_kill_after
+							       ? launch->order.kill_after_ms
+							       : DEFAULT_KILL_AFTER_MS,
 				      .has_gpus = launch->order.has_gpus};
 	AUTO_BUFFER packed = BUFFER_INIT(KEEPER_FRAME_MAX);
 
