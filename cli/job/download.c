@@ -177,6 +177,21 @@ static void forget_reads(struct downloader *d)
 		d->reads[i].request_id = 0;
 }
 
+/* After a read that found nothing. Returns whether another is worthwhile. */
+static bool find_copy(struct downloader *d, struct results_reader *reader)
+{
+	struct bytes body;
+
+	if (results_reader_switch_to_copy(reader))
+		return true;
+	if (!results_reader_ask_for_copy(reader, &d->arguments))
+		return false;
+	if (client_try(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments), READ_TIMEOUT_MS,
+		       &body) == EXIT_OK)
+		results_reader_take_copy(reader, body);
+	return true;
+}
+
 /* Continues at the reader's offset. */
 static int read_archive(struct downloader *d, struct results_reader *reader)
 {
@@ -190,7 +205,7 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 		d->was_not_found = false;
 		int code = read_next(d, reader, &requested, &body);
 
-		if (d->was_not_found && results_reader_switch_to_copy(reader)) {
+		if (d->was_not_found && find_copy(d, reader)) {
 			forget_reads(d);
 			requested = 0;
 			continue;

@@ -100,6 +100,30 @@ bool results_reader_switch_to_copy(struct results_reader *reader)
 	return true;
 }
 
+bool results_reader_ask_for_copy(struct results_reader *reader, struct buffer *out)
+{
+	struct results_request request = {.confirms = true};
+
+	if (reader->has_asked_for_copy || !id_is_none(reader->source.copy_node))
+		return false;
+	reader->has_asked_for_copy = true;
+	id_format(reader->source.attempt.job, request.prefix);
+	buffer_clear(out);
+	must_ok(results_request_encode(&request, out));
+	return true;
+}
+
+void results_reader_take_copy(struct results_reader *reader, struct bytes response)
+{
+	struct results_page page;
+
+	if (results_page_decode(response, &page) != OK)
+		return;
+	for (uint32_t i = 0; i < page.count; i++)
+		if (attempt_equal(page.sources[i].attempt, reader->source.attempt))
+			reader->source.copy_node = page.sources[i].copy_node;
+}
+
 /* Returns false if the header is invalid. */
 static bool take_header(struct results_reader *reader, struct bytes block)
 {

@@ -33,6 +33,7 @@ struct results_reader {
 	uint8_t checksums[READER_CHECKSUMS_MAX * CHECKSUM_SIZE];
 	uint32_t damaged_count; /* of reads of the next block */
 	bool has_vanished;      /* the last read found nothing, after earlier blocks had arrived */
+	bool has_asked_for_copy;
 };
 
 #define RESULTS_NOT_SAVED                                                                          \
@@ -61,6 +62,11 @@ MUST_USE enum err results_reader_take(struct results_reader *reader, struct byte
 				      struct bytes *entries);
 /* Call after RPC_ERROR_NOT_FOUND. Returns whether the next request goes to another node. */
 bool results_reader_switch_to_copy(struct results_reader *reader);
+/* Call if that fails: a copy may have replaced the archive since its source was listed. If this
+ * returns true, which it does once, send `out` to the director as RPC_JOB_RESULTS, pass any response
+ * to results_reader_take_copy(), and repeat the read. */
+bool results_reader_ask_for_copy(struct results_reader *reader, struct buffer *out);
+void results_reader_take_copy(struct results_reader *reader, struct bytes response);
 
 struct results_text {
 	char s[2 * RPC_ERROR_MAX];

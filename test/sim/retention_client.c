@@ -248,7 +248,11 @@ static enum download_result read_blocks(struct sim *s, uint32_t uid, struct resu
 		if (call(s, uid, reader->source.worker, RPC_OUTPUT, &body) != EXIT_OK) {
 			if (results_reader_switch_to_copy(reader))
 				continue;
-			return DOWNLOAD_NO_FILES;
+			if (!results_reader_ask_for_copy(reader, &arguments))
+				return DOWNLOAD_NO_FILES;
+			if (ask_director(s, uid, RPC_JOB_RESULTS, &body))
+				results_reader_take_copy(reader, body);
+			continue;
 		}
 		if (results_reader_take(reader, body, &entries) != OK)
 			return DOWNLOAD_NO_FILES;

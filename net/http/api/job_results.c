@@ -165,6 +165,29 @@ static void fail_source(struct api_call *call, struct bytes why)
 	continue_stream(call->x);
 }
 
+static void on_copy_located(struct api_call *call, struct bytes body)
+{
+	struct results_call *r = call->state;
+
+	results_reader_take_copy(&r->reader, body);
+	continue_stream(call->x);
+}
+
+/* The repeated read reports the cause. */
+static bool on_locate_failure(struct api_call *call, const struct rpc_response *response)
+{
+	(void)response;
+	continue_stream(call->x);
+	return true;
+}
+
+static void locate_copy(struct api_call *call)
+{
+	call->node = id_none;
+	call->failed = on_locate_failure;
+	api_rpc(call, RPC_JOB_RESULTS, OK, on_copy_located);
+}
+
 static bool on_read_failure(struct api_call *call, const struct rpc_response *response)
 {
 	struct results_call *r = call->state;
@@ -177,6 +200,8 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 		return false;
 	if (results_reader_switch_to_copy(&r->reader))
 		continue_stream(call->x);
+	else if (is_not_found && results_reader_ask_for_copy(&r->reader, api_arguments(call)))
+		locate_copy(call);
 	else if (is_not_found || results_reader_gives_up(&r->reader))
 		fail_source(call, response->error);
 	else
