@@ -133,17 +133,16 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 		     "warning: if %s had jobs, they count as lost now, and may restart elsewhere. "
 		     "If it is not powered off, two attempts of them run at once.",
 		     request->node);
+	/* The released migration procedure relies on the exit code 0. */
 	if (response.removal_is_pending)
-		return fail(
-			request->force ? EXIT_OK : EXIT_NO_DIRECTOR,
-			"%sthe removal of %s is pending, because there is no quorum. The last "
-			"director has recorded that all stopped schedulers give up their votes.\n"
-			"To migrate, stop it and run `witan store migrate` there; do not start the "
-			"others with `store = embedded`, because they can still elect a director.\n"
-			"Otherwise nothing is scheduled until a majority runs again. Then repeat "
-			"this "
-			"command.",
-			request->force ? "warning: " : "", request->node);
+		fail(EXIT_OK,
+		     "warning: the removal of %s is pending, because there is no quorum. The last "
+		     "director has recorded that all stopped schedulers give up their votes.\n"
+		     "To migrate, stop it and run `witan store migrate` there; do not start the "
+		     "others with `store = embedded`, because they can still elect a director.\n"
+		     "Otherwise nothing is scheduled until a majority runs again. Then repeat this "
+		     "command.",
+		     request->node);
 	return EXIT_OK;
 }
 
