@@ -303,8 +303,12 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 {
 	for (uint32_t i = 0; i < table->count; i++) {
 		const struct worker_entry *worker = table->entries[i];
-		bool expected = !worker->attached && worker->has_node_info && worker->is_worker &&
-				worker->member_state == MEMBER_ALIVE;
+		/* A director that has just started has not heard of the registered workers yet. */
+		const bool may_be_alive =
+			worker->has_node_info
+				? worker->is_worker && worker->member_state == MEMBER_ALIVE
+				: worker->registered;
+		const bool expected = !worker->attached && may_be_alive;
 
 		if ((worker->attached && worker->schema_version < schema_version) ||
 		    (require_all_attached && expected))
