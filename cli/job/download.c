@@ -434,8 +434,8 @@ static void confirm(struct downloader *d)
 	if (d->may_lack_versions) {
 		fail(EXIT_OK,
 		     "warning: this copy may lack some files, so the results are not confirmed, "
-		     "and "
-		     "stay in the quota; `witan job delete-results %.8s` deletes them",
+		     "and stay in the quota. Fetch an array's elements singly, as ID.INDEX; once "
+		     "you have what you need, `witan job delete-results %.8s` deletes the rest",
 		     d->confirmation.prefix);
 		return;
 	}

@@ -109,7 +109,8 @@ class Job:
             return
         if any(loss["kind"] not in HARMLESS_LOSSES for loss in losses):
             warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and stay "
-                          "in the quota; delete_results() deletes them", stacklevel=3)
+                          "in the quota. Fetch an array's elements singly; once you have what you need, "
+                          "delete_results() deletes the rest", stacklevel=3)
             return
         try:
             self._transport.call("POST", with_query(f"{self._path}/files/confirm", {"receipt": receipt}))

@@ -142,7 +142,10 @@ static void fail_source(struct api_call *call, struct bytes why)
 	struct results_call *r = call->state;
 	const struct results_text text = results_reader_failure(&r->reader, why);
 	const bool is_damaged = r->reader.damaged_count > 0;
-	const bool is_lost = is_damaged || r->reader.source.succeeded;
+	/* A removed worker can return with what a failed attempt has saved. */
+	const bool is_out_of_reach =
+		r->reader.source.worker_is_removed && !r->reader.source.was_lost;
+	const bool is_lost = is_damaged || r->reader.source.succeeded || is_out_of_reach;
 	const unsigned status = is_damaged ? 409 : 404;
 	const bool can_warn = r->losses && !results_page_is_single(&r->page, r->request.cursor);
 
