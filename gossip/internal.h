@@ -5,11 +5,13 @@
 #pragma once
 
 #include "core/base/limits.h"
+#include "gossip/admission.h"
 #include "gossip/broadcast_queue.h"
 #include "gossip/health.h"
 #include "gossip/member.h"
 #include "gossip/member_log.h"
 #include "gossip/message.h"
+#include "gossip/overload.h"
 #include "gossip/pending_member.h"
 #include "gossip/persist_codec.h"
 #include "gossip/query_responses.h"
@@ -36,6 +38,7 @@ enum swim_timer {
 	TIMER_PROBE_TIMEOUT,  /* a probe or relay has reached a deadline */
 	TIMER_SWEEP,          /* armed during a sweep */
 	TIMER_GOSSIP,         /* armed while broadcasts are queued */
+	TIMER_OVERLOAD,       /* this node's overload ends */
 	TIMER_SUSPICION,      /* the earliest suspicion expires */
 	TIMER_INFO_REQUEST,   /* repeat unanswered node info requests */
 	TIMER_SYNC,           /* start anti-entropy, or time out a sync */
@@ -170,6 +173,7 @@ struct swim {
 	struct pending_leave pending_leaves[PENDING_LEAVES_MAX];
 	struct broadcast_queue broadcasts;
 	struct local_health health;
+	struct overload overload;
 	struct rtt_estimator rtt;
 	struct vivaldi vivaldi;
 	uint64_t last_received_us; /* last valid packet from any peer */
@@ -188,6 +192,8 @@ struct swim {
 	struct probe probes[PROBES_MAX];
 	struct probe_relay *relays; /* RELAYS_MAX entries, allocated on first use */
 	struct sync_session syncs[SYNCS_MAX];
+	struct admission admission;
+	bool is_referred;         /* by a busy seed, and still without the member list */
 	uint64_t last_request_id; /* numbers sync sessions */
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
@@ -255,6 +261,16 @@ static inline bool has_feature(const struct swim *s, enum swim_feature feature)
 static inline uint64_t probe_interval_us(const struct swim *s)
 {
 	return s->probe_interval_ms * UINT64_C(1000);
+}
+
+static inline bool is_overloaded(const struct swim *s)
+{
+	return overload_is_active(&s->overload, s->now_us);
+}
+
+static inline uint32_t slowdown(const struct swim *s)
+{
+	return overload_slowdown(&s->overload, s->now_us);
 }
 
 /* Make `timer` fire no later than `deadline_us`. */
