@@ -160,6 +160,7 @@ struct swim {
 	uint32_t probe_timeout_ms;
 	uint32_t gossip_interval_ms;
 	uint32_t suspicion_mult, suspicion_max_mult;
+	uint32_t tolerated_pause_ms;
 	uint32_t disabled_features;
 	uint32_t body_max;
 	uint32_t dead_retention_ms;
@@ -372,6 +373,8 @@ bool transition_is_below_floor(const struct swim *s, const struct member_update 
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member);
 /* Mark all other members dead because this node is isolated. */
 void transition_all_to_dead(struct swim *s);
+/* When this node counts as isolated, unless it receives something first. */
+uint64_t transition_isolation_deadline_us(const struct swim *s);
 /* Suspicion timeouts for the current view size. */
 struct suspicion_params transition_suspicion_params(const struct swim *s);
 void transition_expire_suspicions(struct swim *s);

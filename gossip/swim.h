@@ -81,9 +81,10 @@ struct swim_config {
 	uint32_t suspicion_mult;
 	uint32_t suspicion_max_mult;
 	uint32_t log_members_max;
-	uint32_t body_max;          /* bytes per datagram body, at most DATAGRAM_BODY_MAX */
-	uint32_t dead_retention_ms; /* how long dead members stay in the table */
-	uint32_t disabled_features; /* bit mask of enum swim_feature */
+	uint32_t body_max;           /* bytes per datagram body, at most DATAGRAM_BODY_MAX */
+	uint32_t dead_retention_ms;  /* how long dead members stay in the table */
+	uint32_t tolerated_pause_ms; /* no member is declared dead for a pause of this length */
+	uint32_t disabled_features;  /* bit mask of enum swim_feature */
 	/* Shared by a node's views, and must outlive them. NULL creates a private cache. */
 	struct node_info_cache *info_cache;
 };

@@ -16,6 +16,7 @@ static const char *const choices_discovery[] = {"multicast", "static", "none",  
 						"gcp",       "azure",  "kubernetes", "exec",
 						"dns",       "file",   "store",      NULL};
 static const char *const choices_store[] = {"embedded", "etcd", "dynamodb", NULL};
+static const char *const choices_failure_detection[] = {"default", "fast", NULL};
 static const char *const choices_on_stop[] = {"auto", "hold", "hand-over", NULL};
 static const char *const choices_in_process_worker[] = {"auto", "yes", "no", NULL};
 static const char *const choices_job_isolation[] = {"auto", "yes", "no", NULL};

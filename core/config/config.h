@@ -181,6 +181,10 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(discovery, TEXT, kubernetes_ca_file,                                                     \
 	  "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt", 0, CONFIG_PATH_MAX, PLAIN,       \
 	  "CA certificate for verifying the API server; empty: the system's trusted CAs")          \
+	X(gossip, CHOICE, failure_detection, "default", 0, 0, PLAIN,                               \
+	  "Timing profile: default, or fast, which probes and gossips four times as often")        \
+	X(gossip, NUMBER, tolerated_pause_ms, "0", 0, 600000, PLAIN,                               \
+	  "Never report a member as failed for a pause of up to this long; delays detection")      \
 	X(gossip, NUMBER, probe_every_ms, "1000", 10, 60000, SHARED,                               \
 	  "Interval between the failure detection probes that a healthy node sends")               \
 	X(gossip, NUMBER, probe_timeout_ms, "500", 5, 60000, SHARED,                               \
@@ -340,6 +344,7 @@ enum config_discovery {
 #define DISCOVER_CLOUDS (DISCOVER_AWS | DISCOVER_GCP | DISCOVER_AZURE | DISCOVER_KUBERNETES)
 
 enum config_store { CONFIG_STORE_EMBEDDED, CONFIG_STORE_ETCD, CONFIG_STORE_DYNAMODB };
+enum config_failure_detection { FAILURE_DETECTION_DEFAULT, FAILURE_DETECTION_FAST };
 enum config_on_stop { ON_STOP_AUTO, ON_STOP_HOLD, ON_STOP_HAND_OVER };
 enum config_in_process { IN_PROCESS_AUTO, IN_PROCESS_YES, IN_PROCESS_NO };
 enum config_job_account { JOB_ACCOUNT_DEFAULT, JOB_ACCOUNT_SUBMITTER };

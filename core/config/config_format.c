@@ -108,11 +108,19 @@ void config_show(const struct config *c, struct listing_builder *listing)
 }
 
 /* Workers do not depend on the store, so they need neither its settings nor a change after a
- * migration. `store` still appears, with its default, because older nodes include it. */
+ * migration. `store` still appears, with its default, because older nodes include it.
+ *
+ * The timings of a failure_detection profile also appear as the defaults, so that workers keep
+ * getting jobs while a rolling restart changes the profile. */
 static const char *shared_value(const struct config *c, enum setting_id id,
 				struct value_storage *storage)
 {
-	return id == SETTING_store ? config_setting(id)->default_value : value_text(c, id, storage);
+	const bool is_from_profile = c->failure_detection != FAILURE_DETECTION_DEFAULT &&
+				     c->origin[id] == ORIGIN_DEFAULT;
+
+	if (id == SETTING_store || is_from_profile)
+		return config_setting(id)->default_value;
+	return value_text(c, id, storage);
 }
 
 void config_format_shared(const struct config *c, char out[SHARED_SETTINGS_MAX])

@@ -301,6 +301,27 @@ static enum err error_duplicate(const struct config *c, const struct setting *se
 	return config_error(error, source->location, "%s is given twice", setting->name);
 }
 
+/* A profile changes only defaults, so a value from any source takes precedence. */
+static void apply_detection_profile(struct config *c)
+{
+	static const struct {
+		enum setting_id id;
+		const char *fast;
+	} timings[] = {{SETTING_probe_every_ms, "250"},
+		       {SETTING_probe_timeout_ms, "125"},
+		       {SETTING_gossip_every_ms, "50"}};
+	const struct config_source source = {.origin = ORIGIN_DEFAULT, .location = "default"};
+	const bool is_fast = c->failure_detection == FAILURE_DETECTION_FAST;
+	char error[CONFIG_ERROR_MAX];
+
+	for (size_t i = 0; i < sizeof(timings) / sizeof(timings[0]); i++) {
+		const struct setting *setting = config_setting(timings[i].id);
+
+		must_ok(config_apply(c, setting, is_fast ? timings[i].fast : setting->default_value,
+				     &source, error));
+	}
+}
+
 enum err config_apply(struct config *c, const struct setting *setting, const char *value,
 		      const struct config_source *source, char error[CONFIG_ERROR_MAX])
 {
@@ -331,6 +352,8 @@ enum err config_apply(struct config *c, const struct setting *setting, const cha
 	memcpy(field, f.data, setting->size);
 	c->origin[id] = (uint8_t)source->origin;
 	c->line[id] = source->line;
+	if (id == SETTING_failure_detection)
+		apply_detection_profile(c);
 	return OK;
 }
 
