@@ -22,7 +22,6 @@
 #define RING_STRIDE              1000003u
 #define SWEEP_TICKS_PER_INTERVAL 10u
 #define SWEEP_PINGS_PER_TICK     10u
-#define BACKOFF_FAILURES         4u /* failed probes that are blamed on a mass start */
 /* An ack is late if its ping was among this many up to the last failed probe. */
 #define LATE_SEQ_RANGE 256u
 
@@ -72,10 +71,11 @@ static struct probe *find_unused_probe(struct swim *s)
 
 static uint64_t scaled_us(const struct swim *s, uint32_t ms)
 {
-	if (swim_is_backing_off(s))
-		return ms * UINT64_C(1000) * HEALTH_SCORE_MAX;
-	return has_feature(s, SWIM_LHA_PROBE) ? health_scale_us(&s->health, ms)
-					      : ms * UINT64_C(1000);
+	const uint64_t slowed_us = ms * UINT64_C(1000) * slowdown(s);
+
+	if (!has_feature(s, SWIM_LHA_PROBE))
+		return slowed_us;
+	return max_u64(health_scale_us(&s->health, ms), slowed_us);
 }
 
 /* A recheck uses the full timeout, which limits repeated probes to one per interval. */
@@ -318,7 +318,7 @@ void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
 		return;
 	}
 	probe = start_probe(s, slot, false);
-	if (probe == NULL || (swim_is_backing_off(s) && !refused))
+	if (probe == NULL || (is_overloaded(s) && !refused))
 		return;
 	probe->indirect_us = s->now_us + timeout_us / 5;
 	probe->deadline_us = s->now_us + timeout_us;
@@ -334,9 +334,8 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
 	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 || probe->nack_mask != 0)
 		return true;
-	if (!swim_is_backing_off(s) &&
-	    s->now_us - s->last_received_us >=
-		    transition_suspicion_params(s).max_ms * UINT64_C(1000))
+	if (!is_overloaded(s) && s->now_us - s->last_received_us >=
+					 transition_suspicion_params(s).max_ms * UINT64_C(1000))
 		transition_all_to_dead(s);
 	return false;
 }
@@ -364,10 +363,10 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 			sweep_extend(s);
 	}
 	probe->seq = 0;
-	const uint32_t tolerated = transition_tolerated_failures(s, member) +
-				   (swim_is_backing_off(s) ? BACKOFF_FAILURES : 0);
+	const bool is_silent =
+		!is_overloaded(s) && failures > transition_tolerated_failures(s, member);
 
-	if (check_connectivity(s, probe) && (probe->port_closed || failures > tolerated))
+	if (check_connectivity(s, probe) && (probe->port_closed || is_silent))
 		transition_to_suspect(s, slot, &accusation);
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
 
@@ -470,8 +469,6 @@ static void handle_unmatched_ack(struct swim *s, uint32_t seq)
 	} else if (is_late) {
 		transition_postpone_deaths(s, 2 * probe_interval_us(s));
 		s->failed_seq = 0;
-		if (backoff_is_mass_start(s))
-			backoff_record_delay(s, probe_interval_us(s));
 	}
 }
 

@@ -15,7 +15,7 @@ void sweep_extend(struct swim *s)
 {
 	/* In a smaller view, every member is a helper of every probe. */
 	if (!has_feature(s, SWIM_SWEEP) || s->members.live.count <= INDIRECT_PROBES_MAX + 1 ||
-	    s->now_us < max_u64(s->deaths_postponed_us, s->backoff_until_us))
+	    s->now_us < max_u64(s->deaths_postponed_us, s->overload.until_us))
 		return;
 	if (s->sweep.credit == 0) {
 		s->sweep.cursor = (uint32_t)rng_below(&s->rng, s->members.live.count);

@@ -51,8 +51,6 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	if (s->timers[TIMER_PROBE] == NEVER)
 		s->timers[TIMER_PROBE] = s->now_us + rng_below(&s->rng, probe_interval_us(s));
 	swim_broadcast_join(s, slot, quiet);
-	if (s->timers[TIMER_BULK_SYNC] != NEVER && backoff_is_mass_start(s))
-		transition_postpone_deaths(s, probe_interval_us(s)); /* until any delays show */
 }
 
 void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
@@ -134,8 +132,6 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 		params.min_ms = params.max_ms;
 	else
 		member->revived = false;
-	if ((member->info->roles & ROLE_SCHEDULER) && backoff_expects_busy_schedulers(s))
-		params.min_ms = params.max_ms;
 	if (was_alive && transition_tolerated_failures(s, member) == 0)
 		member->tolerated_failures = 0;
 	if (!was_alive)
@@ -404,8 +400,6 @@ void transition_admit(struct swim *s, const struct member_update *update,
 		node_info_cache_release(s->info_cache, cached);
 		return;
 	}
-	if (slot == SLOT_NONE ? !quiet : cached->boot > member_table_at(&s->members, slot)->boot)
-		backoff_record_start(s);
 	if (slot != SLOT_NONE) {
 		const struct member *member = member_table_at(&s->members, slot);
 
@@ -450,16 +444,19 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
-/* A closed port cannot be due to overload. Only a backoff extends a suspicion beyond its maximum. */
+/* A closed port cannot be due to overload. Only an overload of this node extends a suspicion beyond
+ * its maximum; the suspect then gets one more probe interval to refute it. */
 static uint64_t postponed_deadline_us(const struct swim *s, const struct suspicion *suspicion)
 {
-	const uint64_t max_us = suspicion->port_closed ? 0 : suspicion->max_ms * UINT64_C(1000);
-	const uint64_t postponed_us =
-		min_u64(s->deaths_postponed_us, suspicion->started_us + max_us);
-	const uint64_t backoff_us =
-		min_u64(s->backoff_until_us, suspicion->started_us + 2 * max_us);
+	const uint64_t deadline_us = suspicion_deadline_us(suspicion);
+	const uint64_t postponed_us = min_u64(
+		s->deaths_postponed_us, suspicion->started_us + suspicion->max_ms * UINT64_C(1000));
+	const uint64_t recovered_us =
+		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
 
-	return max_u64(suspicion_deadline_us(suspicion), max_u64(postponed_us, backoff_us));
+	if (suspicion->port_closed)
+		return deadline_us;
+	return max_u64(deadline_us, max_u64(postponed_us, recovered_us));
 }
 
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */

@@ -402,11 +402,12 @@ void update_retry_info_requests(struct swim *s)
 		if (pending->verify_token != 0)
 			continue;
 		waiting = true;
-		if (s->now_us - pending->requested_us <
-		    (pending->sender.stream ? STREAM_INFO_TIMEOUT_US : INFO_RETRY_US))
+		const uint64_t timeout_us = pending->sender.stream
+						    ? STREAM_INFO_TIMEOUT_US * (uint64_t)slowdown(s)
+						    : INFO_RETRY_US;
+
+		if (s->now_us - pending->requested_us < timeout_us)
 			continue;
-		if (pending->sender.stream && s->peer_view_size > 0)
-			backoff_record_delay(s, STREAM_INFO_TIMEOUT_US);
 		pending->requested_us = s->now_us;
 		pending->retries++;
 		if (pending->sender.stream || pending->retries == INFO_ATTEMPTS_MAX) {
