@@ -156,6 +156,11 @@ static bool is_locked(const char *data_dir)
 	return flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
+static void record_path(const char *data_dir, char out[PATH_MAX])
+{
+	snprintf(out, PATH_MAX, "%s/node.address", data_dir);
+}
+
 static void read_record(const char *path, char out[RECORD_MAX])
 {
 	AUTO_BUFFER file = BUFFER_INIT(RECORD_MAX - 1);
@@ -182,7 +187,7 @@ bool clone_check_passes(const struct loop_options *agent)
 	char path[PATH_MAX], recorded[RECORD_MAX], current[RECORD_MAX];
 	struct addr previous, original = {0};
 
-	snprintf(path, sizeof(path), "%s/node.address", agent->root);
+	record_path(agent->root, path);
 	/* Both addresses count, because a clone inherits advertise_ip. */
 	snprintf(current, sizeof(current), "%s %s\n",
 		 addr_text(config_advertised(agent->config, agent->addr)).s,
@@ -200,4 +205,21 @@ bool clone_check_passes(const struct loop_options *agent)
 	/* A node must start on a full disk. If this fails, the next start tries again. */
 	(void)!file_write(path, bytes_str(current), 0600, (gid_t)-1);
 	return true;
+}
+
+struct last_start clone_check_last_start(const char *data_dir)
+{
+	char path[PATH_MAX], recorded[RECORD_MAX];
+	struct saved_view saved = read_saved_view(data_dir);
+	struct last_start last = {.had_peers = saved.peer_count > 0};
+
+	saved_view_fini(&saved);
+	record_path(data_dir, path);
+	read_record(path, recorded);
+	recorded[strcspn(recorded, "\n")] = '\0';
+	const char *space = strchr(recorded, ' ');
+
+	if (!space || addr_parse(space + 1, 0, &last.addr) != OK)
+		return (struct last_start){0};
+	return last;
 }

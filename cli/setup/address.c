@@ -1,43 +1,178 @@
-/* Applies private_ip_selector to this machine's interfaces. */
+/* Gathers the input of net/os/private_address.h from the configuration and from this machine. */
 #include "cli/setup/address.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/client/clone_check.h"
+#include "cli/client/remote.h"
+#include "cli/setup/invite_text.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "net/os/interfaces.h"
 
-static enum err select_interface(const struct config *c, const struct interface *lost,
-				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
-{
-	struct interface *interfaces;
-	const uint32_t interface_count = interfaces_list(&interfaces);
+#define RESOLVE_BUDGET_MS  1000 /* no further name is looked up after this time */
+#define NAME_ADDRESSES_MAX 4u
+
+struct selection {
+	struct private_address_input input;
 	struct cidr ranges[CIDRS_MAX];
-	struct private_address_input selection = {.interfaces = interfaces,
-						  .ranges = ranges,
-						  .lost = lost,
-						  .interface_count = interface_count};
+	struct addr peer;         /* where input.routed leads */
+	int64_t resolve_until_ms; /* 0 if names must not be looked up */
+};
+
+static void parse_ranges(const struct config *c, struct selection *s)
+{
 	struct bytes item;
 
+	s->input.ranges = s->ranges;
 	for (const char *cursor = c->private_ip_selector;
-	     config_next_item(&cursor, &item) && selection.range_count < CIDRS_MAX;) {
-		char range_text[ADDR_TEXT_LEN];
-		snprintf(range_text, sizeof(range_text), "%.*s", BYTES_ARG(item));
-		if (cidr_parse(range_text, &ranges[selection.range_count]) == OK)
-			selection.range_count++;
+	     config_next_item(&cursor, &item) && s->input.range_count < CIDRS_MAX;) {
+		char text[ADDR_TEXT_LEN];
+
+		snprintf(text, sizeof(text), "%.*s", BYTES_ARG(item));
+		if (cidr_parse(text, &s->ranges[s->input.range_count]) == OK)
+			s->input.range_count++;
 	}
-	enum err err = private_address_select(&selection, out, text);
+}
+
+static const struct interface *find_interface(const struct selection *s, struct addr addr)
+{
+	for (uint32_t i = 0; i < s->input.interface_count; i++)
+		if (addr_ip_equal(s->input.interfaces[i].addr, addr))
+			return &s->input.interfaces[i];
+	return NULL;
+}
+
+/* Returns true if no later peer can be a better guide. Loopback is none: Debian resolves a machine's
+ * own name to 127.0.1.1. A seed in one of this machine's containers counts if there is no other. */
+static bool follow_route(struct selection *s, struct addr peer)
+{
+	const struct interface *source = find_interface(s, interfaces_route_source(peer));
+
+	if (!source || addr_is_loopback(source->addr))
+		return false;
+	s->peer = peer;
+	s->input.routed = source->addr;
+	return !interface_is_container_network(source);
+}
+
+static bool follow_route_to_any(struct selection *s, const char *hosts)
+{
+	char host[CONFIG_HOST_MAX + 1];
+	struct addr addrs[NAME_ADDRESSES_MAX];
+
+	for (struct bytes item; config_next_item(&hosts, &item);) {
+		uint32_t count = 0;
+
+		if (!bytes_to_string(item, host, sizeof(host)))
+			continue;
+		if (addr_parse(host, INVITE_DEFAULT_PORT, &addrs[0]) == OK)
+			count = 1;
+		else if (monotonic_ms() < s->resolve_until_ms)
+			count = remote_resolve(host, INVITE_DEFAULT_PORT, addrs,
+					       NAME_ADDRESSES_MAX);
+		for (uint32_t i = 0; i < count; i++)
+			if (follow_route(s, addrs[i]))
+				return true;
+	}
+	return false;
+}
+
+/* Whether the machine is on more than one network. Otherwise no lookup could change the choice. */
+static bool has_several_interfaces(const struct selection *s)
+{
+	const char *name = NULL;
+
+	for (uint32_t i = 0; i < s->input.interface_count; i++) {
+		const struct interface *interface = &s->input.interfaces[i];
+
+		if (addr_is_loopback(interface->addr))
+			continue;
+		if (name && strcmp(name, interface->name) != 0)
+			return true;
+		name = interface->name;
+	}
+	return false;
+}
+
+static void follow_route_to_seeds(struct selection *s, const struct config *c)
+{
+	const bool is_settled = s->input.was_member && find_interface(s, s->input.previous);
+	char error[CONFIG_ERROR_MAX];
+	struct invite invite;
+
+	/* A lost address is replaced from the event loop, which must not block. */
+	if (!s->input.lost && !is_settled && has_several_interfaces(s))
+		s->resolve_until_ms = monotonic_ms() + RESOLVE_BUDGET_MS;
+	if (follow_route_to_any(s, c->seeds) || follow_route_to_any(s, c->dns_names))
+		return;
+	if (c->invite_file[0] && invite_text_load(c->invite_file, &invite, error) == EXIT_OK)
+		(void)follow_route_to_any(s, invite.address);
+	sodium_memzero(&invite, sizeof(invite));
+}
+
+/* The peer's replies go to the chosen address, and often take another path or none. */
+static void warn_if_unrouted(const struct selection *s, const struct interface *chosen,
+			     char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	const struct interface *routed = find_interface(s, s->input.routed);
+
+	if (!routed || strcmp(routed->name, chosen->name) == 0 || s->input.range_count > 0)
+		return;
+	text_append(
+		text, PRIVATE_ADDRESS_TEXT_MAX,
+		"this node uses %s (%s), but the route to %s is through %s; if the nodes cannot "
+		"reach each other, " PRIVATE_ADDRESS_FIX "%s",
+		addr_ip_text(chosen->addr).s, chosen->name, addr_ip_text(s->peer).s, routed->name,
+		addr_ip_text(routed->addr).s);
+}
+
+static enum err select_interface(const struct config *c, const struct interface *lost,
+				 struct addr peer, struct interface *out,
+				 char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	char data_dir[CONFIG_PATH_MAX + 1];
+	struct interface *interfaces;
+	struct selection s = {.input = {.lost = lost}};
+
+	s.input.interface_count = interfaces_list(&interfaces);
+	s.input.interfaces = interfaces;
+	parse_ranges(c, &s);
+	config_data_dir(c, data_dir);
+	const struct last_start last = clone_check_last_start(data_dir);
+
+	s.input.previous = last.addr;
+	s.input.was_member = last.had_peers;
+	if (addr_is_none(peer))
+		follow_route_to_seeds(&s, c);
+	else
+		(void)follow_route(&s, peer);
+	const enum err err = private_address_select(&s.input, out, text);
+
+	if (err == OK)
+		warn_if_unrouted(&s, out, text);
 	free(interfaces);
 	out->addr.port = (uint16_t)c->private_port;
 	return err;
+}
+
+enum err address_select_for_peer(const struct config *c, struct addr peer, struct interface *out,
+				 char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	return select_interface(c, NULL, peer, out, text);
 }
 
 enum err address_select(const struct config *c, struct addr *out,
 			char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	struct interface selected = {0};
-	enum err err = select_interface(c, NULL, &selected, text);
+	enum err err = select_interface(c, NULL, (struct addr){0}, &selected, text);
 
 	*out = selected.addr;
 	return err;
@@ -46,7 +181,7 @@ enum err address_select(const struct config *c, struct addr *out,
 enum err address_select_bindable(const struct config *c, const struct interface *lost,
 				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	enum err err = select_interface(c, lost, out, text);
+	enum err err = select_interface(c, lost, (struct addr){0}, out, text);
 
 	if (err != OK || interfaces_have_addr(out->addr))
 		return err;

@@ -9,6 +9,10 @@
  * or "". */
 MUST_USE enum err address_select(const struct config *c, struct addr *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX]);
+/* Like address_select(), but follows the route to `peer` instead of that to the seeds. */
+MUST_USE enum err address_select_for_peer(const struct config *c, struct addr peer,
+					  struct interface *out,
+					  char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Like address_select(), but ERR_NOT_FOUND until the address can be bound. `lost` is NULL, or the
  * address to replace. */
 MUST_USE enum err address_select_bindable(const struct config *c, const struct interface *lost,

@@ -30,21 +30,42 @@ static void mark_default_route(struct interface *interfaces, uint32_t count, con
 			interfaces[i].default_route = true;
 }
 
+/* VirtualBox and QEMU give every VM the address 10.0.2.15, and the gateway 10.0.2.2. */
+static void mark_vm_nat(struct interface *interfaces, uint32_t count, const char *name,
+			struct addr gateway)
+{
+	bool is_nat = false;
+
+	if (!addr_ip_equal(gateway, addr_v4(10, 0, 2, 2, 0)))
+		return;
+	for (uint32_t i = 0; i < count; i++)
+		if (addr_ip_equal(interfaces[i].addr, addr_v4(10, 0, 2, 15, 0)))
+			is_nat |= strcmp(interfaces[i].name, name) == 0;
+	for (uint32_t i = 0; i < count && is_nat; i++)
+		interfaces[i].vm_nat |= strcmp(interfaces[i].name, name) == 0;
+}
+
 /* Line format: `Iface Destination Gateway Flags RefCnt Use Metric Mask ...`, addresses in hex. */
 static void read_routes_v4(struct interface *interfaces, uint32_t count)
 {
 	FILE *file = fopen("/proc/net/route", "re");
 	char line[256];
 	char name[INTERFACE_NAME_MAX];
-	unsigned int destination, mask;
+	unsigned int destination, gateway, mask;
 
 	if (file == NULL)
 		return;
-	while (fgets(line, sizeof line, file) != NULL)
-		if (sscanf(line, "%15s %x %*x %*x %*d %*d %*d %x", name, &destination, &mask) ==
-			    3 &&
-		    destination == 0 && mask == 0)
-			mark_default_route(interfaces, count, name, ADDR_V4);
+	while (fgets(line, sizeof line, file) != NULL) {
+		struct addr via = {.family = ADDR_V4};
+
+		if (sscanf(line, "%15s %x %x %*x %*d %*d %*d %x", name, &destination, &gateway,
+			   &mask) != 4 ||
+		    destination != 0 || mask != 0)
+			continue;
+		memcpy(via.ip, &gateway, 4);
+		mark_default_route(interfaces, count, name, ADDR_V4);
+		mark_vm_nat(interfaces, count, name, via);
+	}
 	fclose(file);
 }
 
@@ -92,6 +113,16 @@ static void mark_temporary(struct interface *interfaces, uint32_t count)
 	fclose(file);
 }
 
+static uint8_t prefix_len(const struct sockaddr *netmask)
+{
+	const struct addr mask = sockaddr_to_addr(netmask);
+	int len = 0;
+
+	for (size_t i = 0; i < sizeof(mask.ip); i++)
+		len += __builtin_popcount(mask.ip[i]);
+	return (uint8_t)len;
+}
+
 uint32_t interfaces_list(struct interface **out)
 {
 	struct ifaddrs *ifaddrs;
@@ -107,7 +138,9 @@ uint32_t interfaces_list(struct interface **out)
 		if (addr.family == ADDR_NONE || is_link_local(addr))
 			continue;
 		GROW(interfaces, capacity, count + 1, 16);
-		interfaces[count] = (struct interface){.addr = addr, .up = ifa->ifa_flags & IFF_UP};
+		interfaces[count] = (struct interface){.addr = addr,
+						       .up = ifa->ifa_flags & IFF_UP,
+						       .prefix_len = prefix_len(ifa->ifa_netmask)};
 		snprintf(interfaces[count].name, sizeof interfaces[count].name, "%s",
 			 ifa->ifa_name);
 		/* Strip an alias suffix, as in `eth0:1`. */
@@ -131,4 +164,16 @@ bool interfaces_have_addr(struct addr addr)
 
 	must(len > 0);
 	return !missing;
+}
+
+struct addr interfaces_route_source(struct addr to)
+{
+	union sockaddr_any sa;
+	socklen_t len = sockaddr_from_addr(to, &sa);
+	AUTO_FD fd = socket(sa.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	/* Connecting a UDP socket looks up the route, and sends nothing. */
+	if (fd < 0 || connect(fd, &sa.any, len) < 0 || getsockname(fd, &sa.any, &len) < 0)
+		return (struct addr){0};
+	return addr_with_port(sockaddr_to_addr(&sa.any), 0);
 }

@@ -8,3 +8,5 @@
 uint32_t interfaces_list(struct interface **out);
 /* Returns false only if the kernel confirms that `addr` is not a local address. */
 bool interfaces_have_addr(struct addr addr);
+/* The source address of this machine's route to `to`, or none if there is no route. */
+struct addr interfaces_route_source(struct addr to);

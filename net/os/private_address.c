@@ -18,7 +18,7 @@ static bool in_ranges(const struct private_address_input *input, struct addr add
 }
 
 /* Recognized by name, because the machine's real address may be on a bridge too (br0, vmbr0). */
-static bool is_container_network(const struct interface *interface)
+bool interface_is_container_network(const struct interface *interface)
 {
 	static const char *const patterns[] = {"docker*",  "podman*",  "nerdctl*",    "cni*",
 					       "cbr0",     "nomad",    "lxcbr*",      "lxdbr*",
@@ -41,23 +41,25 @@ static bool can_replace_lost(const struct private_address_input *input,
 {
 	return interface->addr.family == input->lost->addr.family &&
 	       (strcmp(interface->name, input->lost->name) == 0 || interface->default_route ||
-		(input->range_count > 0 && !is_container_network(interface) &&
+		(input->range_count > 0 && !interface_is_container_network(interface) &&
 		 !addr_is_loopback(interface->addr)));
 }
 
 static bool is_usable_private(const struct interface *interface)
 {
 	return interface->up && addr_is_private(interface->addr) &&
-	       !addr_is_loopback(interface->addr) && !is_container_network(interface);
+	       !addr_is_loopback(interface->addr) && !interface_is_container_network(interface);
 }
 
 enum address_filter {
+	FILTER_CANDIDATE,
 	FILTER_SELECTED,
 	FILTER_SELECTED_NON_CONTAINER,
 	FILTER_DEFAULT_ROUTE,
 	FILTER_EXTERNAL,
 	FILTER_PRIVATE_DEFAULT_ROUTE,
 	FILTER_PRIVATE,
+	FILTER_VM_NAT,
 	FILTER_NON_LOOPBACK
 };
 
@@ -67,19 +69,28 @@ static bool qualifies(const struct private_address_input *input, enum address_fi
 	if (input->lost && !can_replace_lost(input, interface))
 		return false;
 	switch (filter) {
+	case FILTER_CANDIDATE:
+		if (input->range_count > 0)
+			return interface->up && in_ranges(input, interface->addr);
+		return interface->up && addr_is_private(interface->addr);
 	case FILTER_SELECTED:
 		return interface->up && in_ranges(input, interface->addr);
 	case FILTER_SELECTED_NON_CONTAINER:
 		return interface->up && in_ranges(input, interface->addr) &&
-		       !is_container_network(interface);
+		       !interface_is_container_network(interface);
 	case FILTER_DEFAULT_ROUTE:
 		return interface->up && interface->default_route;
 	case FILTER_EXTERNAL:
-		return !addr_is_loopback(interface->addr) && !is_container_network(interface);
+		return !addr_is_loopback(interface->addr) &&
+		       !interface_is_container_network(interface);
 	case FILTER_PRIVATE_DEFAULT_ROUTE:
-		return is_usable_private(interface) && interface->default_route;
+		return is_usable_private(interface) && !interface->vm_nat &&
+		       interface->default_route;
 	case FILTER_PRIVATE:
-		return is_usable_private(interface);
+		return is_usable_private(interface) && !interface->vm_nat;
+	case FILTER_VM_NAT:
+		return is_usable_private(interface) && interface->vm_nat &&
+		       interface->addr.family == ADDR_V4;
 	case FILTER_NON_LOOPBACK:
 		return !addr_is_loopback(interface->addr);
 	}
@@ -148,6 +159,19 @@ static enum err use_address(const struct interface *interface, struct interface 
 	return OK;
 }
 
+static const struct interface *find_candidate(const struct private_address_input *input,
+					      struct addr addr)
+{
+	for (uint32_t i = 0; i < input->interface_count; i++) {
+		const struct interface *interface = &input->interfaces[i];
+
+		if (addr_ip_equal(interface->addr, addr) &&
+		    matches_filter(input, FILTER_CANDIDATE, interface))
+			return interface;
+	}
+	return NULL;
+}
+
 static enum err select_by_ranges(const struct private_address_input *input, struct interface *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
@@ -186,17 +210,10 @@ static enum err fail_with_candidates(const struct private_address_input *input,
 	return filter == FILTER_EXTERNAL ? ERR_UNREACHABLE : ERR_REFUSED;
 }
 
-enum err private_address_select(const struct private_address_input *input, struct interface *out,
-				char text[PRIVATE_ADDRESS_TEXT_MAX])
+static enum err select_by_default_route(const struct private_address_input *input,
+					struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	const struct interface *first = NULL;
-
-	must(input->interfaces || input->interface_count == 0);
-	must(input->ranges || input->range_count == 0);
-
-	text[0] = '\0';
-	if (input->range_count > 0)
-		return select_by_ranges(input, out, text);
 	uint32_t n = count_matches(input, FILTER_PRIVATE_DEFAULT_ROUTE, &first);
 	if (n == 1)
 		return use_address(first, out);
@@ -210,6 +227,8 @@ enum err private_address_select(const struct private_address_input *input, struc
 	if (n > 1)
 		return fail_with_candidates(input, FILTER_PRIVATE, first,
 					    "several private addresses", text);
+	if (count_matches(input, FILTER_VM_NAT, &first) > 0)
+		return use_address(first, out);
 	if (count_matches(input, FILTER_EXTERNAL, &first) > 0)
 		return fail_with_candidates(
 			input, FILTER_EXTERNAL, first,
@@ -221,4 +240,28 @@ enum err private_address_select(const struct private_address_input *input, struc
 		    count_matches(input, FILTER_NON_LOOPBACK, NULL) > 0 ? " and container networks"
 									: "");
 	return ERR_NOT_FOUND;
+}
+
+enum err private_address_select(const struct private_address_input *input, struct interface *out,
+				char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
+	must(input->interfaces || input->interface_count == 0);
+	must(input->ranges || input->range_count == 0);
+
+	const struct interface *previous = find_candidate(input, input->previous);
+	const struct interface *routed = find_candidate(input, input->routed);
+
+	text[0] = '\0';
+	if (previous && input->was_member)
+		return use_address(previous, out);
+	if (routed)
+		return use_address(routed, out);
+	const enum err err = input->range_count > 0 ? select_by_ranges(input, out, text)
+						    : select_by_default_route(input, out, text);
+	const bool is_ambiguous = text[0] != '\0';
+
+	if (!is_ambiguous || !previous || interface_is_container_network(previous))
+		return err;
+	text[0] = '\0';
+	return use_address(previous, out);
 }

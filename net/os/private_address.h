@@ -1,14 +1,19 @@
 /* Selects the node's private address from a list of interfaces. Does no I/O.
  *
- * With --private_ip_selector, the first match in interface order wins. Several matches produce a
- * warning; no match is an error that lists the machine's addresses.
+ * The candidates are the addresses that match private_ip_selector or, without one, the private
+ * addresses. The first of these that is a candidate is chosen:
  *
- * Without a selector, the choice is the only private address on the default route's interface, or
- * else the only private address. If there are several or none, the error suggests a selector.
+ *   1. the address with which the node was a member when it last ran
+ *   2. the source address of the route to a seed
+ *   3. the only candidate on the default route's interface, or else the only candidate
+ *   4. the address of the last start
  *
- * The address of a container or VM bridge is local to the machine. It is used only if a selector
- * matches nothing else. A temporary IPv6 address is used only if no stable one on its interface
- * qualifies. */
+ * If none is, a selector takes its first match, with a warning, and otherwise the error suggests a
+ * selector.
+ *
+ * Rule 3 avoids addresses that other machines cannot reach: it takes that of a container or VM
+ * bridge only if a selector matches nothing else, and that of a hypervisor's NAT only if there is no
+ * other. A temporary IPv6 address is used only if no stable one on its interface qualifies. */
 #pragma once
 
 #include <stdbool.h>
@@ -30,6 +35,8 @@ struct interface {
 	bool up;
 	bool default_route; /* a default route uses this interface */
 	bool temporary;     /* an IPv6 privacy address (RFC 8981), which expires */
+	bool vm_nat;        /* the NAT of VirtualBox or QEMU, where every VM has the same address */
+	uint8_t prefix_len;
 };
 
 struct private_address_input {
@@ -41,6 +48,9 @@ struct private_address_input {
 	 * is on the same interface, on the default route, or selected. A short outage therefore does
 	 * not move the node to an unrelated network. */
 	const struct interface *lost;
+	struct addr previous; /* of the last start, or none */
+	bool was_member;      /* the node has had peers */
+	struct addr routed;   /* the source address of the route to a seed, or none */
 };
 
 /* Store the selected address, with port 0, in `out`. On success `text` is empty or a warning. Otherwise
@@ -52,3 +62,5 @@ struct private_address_input {
 MUST_USE enum err private_address_select(const struct private_address_input *input,
 					 struct interface *out,
 					 char text[PRIVATE_ADDRESS_TEXT_MAX]);
+/* Whether `interface` is a bridge to this machine's own containers or VMs. */
+bool interface_is_container_network(const struct interface *interface);

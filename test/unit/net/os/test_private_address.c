@@ -14,6 +14,8 @@ static uint32_t seen_count;
 static struct cidr ranges[4];
 static uint32_t range_count;
 static const struct interface *lost;
+static struct addr last_addr, route_source;
+static bool was_member;
 static char text[PRIVATE_ADDRESS_TEXT_MAX];
 
 static int fresh(void **state)
@@ -22,6 +24,8 @@ static int fresh(void **state)
 	memset(seen, 0, sizeof(seen));
 	seen_count = range_count = 0;
 	lost = NULL;
+	last_addr = route_source = (struct addr){0};
+	was_member = false;
 	return 0;
 }
 
@@ -46,7 +50,10 @@ static enum err pick(struct interface *out)
 					  .interface_count = seen_count,
 					  .ranges = ranges,
 					  .range_count = range_count,
-					  .lost = lost};
+					  .lost = lost,
+					  .previous = last_addr,
+					  .was_member = was_member,
+					  .routed = route_source};
 
 	return private_address_select(&s, out, text);
 }
@@ -229,6 +236,72 @@ static void lost_address_is_not_replaced_from_another_network(void **state)
 	taken("10.0.0.2", "");
 }
 
+static void member_keeps_its_address_beside_a_floating_one(void **state)
+{
+	(void)state;
+	see("eth0", "10.0.0.100", true, true);
+	see("eth0", "10.0.0.2", true, true);
+	route_source = seen[0].addr;
+	last_addr = seen[1].addr;
+	was_member = true;
+	taken("10.0.0.2", "");
+	range("10.0.0.0/8");
+	taken("10.0.0.2", "");
+}
+
+static void selector_overrides_the_previous_address_and_the_route(void **state)
+{
+	(void)state;
+	see("eth0", "10.0.0.2", true, true);
+	see("wg0", "10.8.0.2", true, false);
+	last_addr = route_source = seen[0].addr;
+	was_member = true;
+	range("10.8.0.0/24");
+	taken("10.8.0.2", "");
+}
+
+static void node_that_stayed_alone_follows_the_route_to_its_seed(void **state)
+{
+	(void)state;
+	see("eth0", "192.168.1.5", true, true);
+	see("tailscale0", "100.64.0.2", true, false);
+	last_addr = seen[0].addr;
+	route_source = seen[1].addr;
+	taken("100.64.0.2", "");
+}
+
+static void previous_address_decides_between_equals(void **state)
+{
+	(void)state;
+	see("eth0", "10.0.0.100", true, true);
+	see("eth0", "10.0.0.2", true, true);
+	last_addr = seen[1].addr;
+	taken("10.0.0.2", "");
+}
+
+static void public_and_loopback_addresses_always_need_a_selector(void **state)
+{
+	(void)state;
+	see("lo", "127.0.0.1", true, false);
+	see("eth0", "203.0.113.5", true, true);
+	see("eth1", "10.0.0.2", true, false);
+	last_addr = seen[0].addr;
+	route_source = seen[1].addr;
+	was_member = true;
+	taken("10.0.0.2", "");
+}
+
+static void nat_of_a_vm_is_used_last(void **state)
+{
+	(void)state;
+	see("eth0", "10.0.2.15", true, true);
+	see("eth0", "fd00::15", true, true);
+	seen[0].vm_nat = seen[1].vm_nat = true;
+	taken("10.0.2.15", "");
+	see("eth1", "192.168.56.11", true, false);
+	taken("192.168.56.11", "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -249,6 +322,13 @@ int main(void)
 		cmocka_unit_test_setup(container_networks_are_not_selected_automatically, fresh),
 		cmocka_unit_test_setup(selector_uses_a_container_network_last, fresh),
 		cmocka_unit_test_setup(lost_address_is_not_replaced_from_another_network, fresh),
+		cmocka_unit_test_setup(member_keeps_its_address_beside_a_floating_one, fresh),
+		cmocka_unit_test_setup(selector_overrides_the_previous_address_and_the_route,
+				       fresh),
+		cmocka_unit_test_setup(node_that_stayed_alone_follows_the_route_to_its_seed, fresh),
+		cmocka_unit_test_setup(previous_address_decides_between_equals, fresh),
+		cmocka_unit_test_setup(public_and_loopback_addresses_always_need_a_selector, fresh),
+		cmocka_unit_test_setup(nat_of_a_vm_is_used_last, fresh),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
