@@ -144,6 +144,7 @@ struct sweep {
 	uint32_t credit;                /* probes left */
 	uint32_t cursor;                /* position of the next target in members.live */
 	uint32_t first_seq, ping_count; /* the pings of the last tick */
+	bool was_refused;               /* a connection, which shows that the network works */
 	struct responder {
 		struct id id;
 		uint64_t expires_us;
