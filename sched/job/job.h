@@ -105,8 +105,9 @@ struct job {
 	/* The workdir is lost: restart the job once no step is assigned. Encoded as part of
 	 * parallel_steps. */
 	bool restart_pending;
-	bool is_step_view;     /* set by parallel_view_step; never stored */
-	bool was_drained;      /* not stored: job_mark_drained() has just ended its attempt */
+	bool is_step_view; /* set by parallel_view_step; never stored */
+	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
+	bool ended_first;  /* not stored: this task's command ended before the job was stopped */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
 
 	bool archived_unsuccessful;     /* JOB_DONE, but did not succeed */

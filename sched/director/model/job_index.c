@@ -522,6 +522,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 	if (!is_same_attempt)
 		entry->acknowledged = entry->undelivered = entry->has_pulled = false;
+	entry->command_ended &= keeps_running;
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;

@@ -88,6 +88,8 @@ struct job_entry {
 	bool retry_wait_ended : 1; /* for this attempt number */
 	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;
+	/* Its worker reported the command's end before this director asked it to stop. */
+	bool command_ended : 1;
 	bool had_reservation : 1; /* before its latest change */
 	unsigned name_hash : 7;
 	bool counts_as_queued; /* in its owner's `queued` */
