@@ -78,7 +78,8 @@ static enum err replace_unknown_state(struct blob_status *status)
 CODEC_CHECKED(blob_status, replace_unknown_state,
 	      FIELD_U32(state),
 	      FIELD_CUSTOM(id, blob_id),
-	      FIELD_BOOL(degraded));
+	      FIELD_BOOL(degraded),
+	      FIELDS_IF_SET(FIELD_BOOL(is_leaving)));
 
 CODEC(results_request,
       FIELD_STR(prefix),

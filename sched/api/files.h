@@ -92,7 +92,8 @@ struct rpc_response blob_state_error(enum blob_state state);
 struct blob_status {
 	enum blob_state state;
 	struct blob_id id;
-	bool degraded; /* there is one copy, because all other schedulers are down */
+	bool degraded;   /* there is one copy, because all other schedulers are down */
+	bool is_leaving; /* the scheduler that answers RPC_BLOB_COPY is about to leave */
 };
 
 MUST_USE enum err blob_status_encode(const struct blob_status *status, struct buffer *out);

@@ -540,6 +540,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->is_retry = job->failed_tries > 0;
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
+	entry->has_steps = job_spec_step_count(&job->spec) > 1;
 	entry->has_moved_results = job->results_kept_until_us > 0;
 	entry->has_inputs = job->spec.exec_options.files.inputs.text.len > 0;
 	entry->worker_boot = job->worker_boot;

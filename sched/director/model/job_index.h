@@ -90,6 +90,7 @@ struct job_entry {
 	bool is_preempted : 1;
 	/* Its worker reported the command's end before this director asked it to stop. */
 	bool command_ended : 1;
+	bool has_steps : 1;       /* more than one */
 	bool had_reservation : 1; /* before its latest change */
 	unsigned name_hash : 7;
 	bool counts_as_queued; /* in its owner's `queued` */

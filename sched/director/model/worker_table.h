@@ -131,6 +131,8 @@ struct worker_entry {
 	bool powered_off; /* an admin has told this director so, and it has not attached since */
 	uint64_t source_until_us;           /* a result that only it has is needed */
 	uint64_t move_round;                /* see sched/proto/result_moves.h */
+	uint64_t leave_round;               /* see struct worker_admin_request */
+	uint32_t sole_copy_keep_s;          /* see sole_copies_mark_workers() */
 	uint64_t lease_requested_us;        /* by the worker's clock */
 	uint32_t load;                      /* in thousandths, from the last lease request */
 	uint32_t cpu_sample, memory_sample; /* as in that request */
