@@ -12,18 +12,19 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "gossip/duplicate_names.h"
 
 #define BATCH_US 100000u
 /* A burst of changes is batched for at most BURST_BASE_US, plus BURST_PER_CHANGE_US for each. */
 #define BURST_BASE_US       500000u
 #define BURST_PER_CHANGE_US 5000u
 /* Longest batch after a failure while two or more other members are still suspect. */
-#define MASS_FAILURE_US    4000000u
-#define BURST_THRESHOLD    8u /* a batch with more changes is a burst */
-#define VERSION_DELAY_US   1000000u
-#define FULL_LIST_DELAY_US 10000000u
-#define SAVE_ATTEMPTS_MAX  16u
-#define LINE_MAX           160u
+#define MASS_FAILURE_US   4000000u
+#define BURST_THRESHOLD   8u /* a batch with more changes is a burst */
+#define VERSION_DELAY_US  1000000u
+#define DROPPED_DELAY_US  10000000u
+#define SAVE_ATTEMPTS_MAX 16u
+#define LINE_MAX          160u
 
 /* The journal's MESSAGE_ID for all member blocks, for use in journalctl filters. */
 #define MESSAGE_ID "3b9e1d5c0f6a4c0e8f7d2a61c4b5e890"
@@ -53,7 +54,7 @@ void member_log_init(struct member_log *log, enum view view, uint32_t members_ma
 		.flush_us = now_us,
 		.batch_started_us = now_us,
 		.version_due_us = UINT64_MAX,
-		.full_list_due_us = UINT64_MAX,
+		.dropped_due_us = UINT64_MAX,
 		.saved_version = saved_version,
 	};
 	snprintf(log->cause, sizeof(log->cause), "started");
@@ -88,30 +89,76 @@ static bool charge_entry(struct member_log *log, uint32_t cost, uint32_t cost_ma
 	return true;
 }
 
+/* Whether an entry of this cost may be logged. If the rate limit drops it, that is reported later. */
+static bool admit_entry(struct member_log *log, uint32_t cost, uint32_t cost_max, uint64_t now_us)
+{
+	if (log->view != VIEW_ALL)
+		return false;
+	if (charge_entry(log, cost, cost_max, now_us))
+		return true;
+	log->dropped_count++;
+	/* The next block reports the loss, but a label change alone causes none. */
+	if (log->dropped_due_us == UINT64_MAX)
+		log->dropped_due_us = now_us + DROPPED_DELAY_US;
+	return false;
+}
+
+static void log_labels(struct member_log *log, const struct node_info *info, uint64_t now_us,
+		       struct outbox *outbox)
+{
+	const uint32_t cost = 1 + (uint32_t)strlen(info->labels) / LABEL_BYTES_PER_COST;
+
+	if (admit_entry(log, cost, EVENT_COST_MAX, now_us))
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(info),
+				 "member updated: name=%s zone=\"%s\" labels=\"%s\"", info->name,
+				 info->zone, info->labels);
+}
+
 void member_log_event(struct member_log *log, enum log_event event, const struct node_info *info,
 		      uint64_t now_us, struct outbox *outbox)
 {
-	const bool labels = event == LOG_EVENT_LABELS;
-	const uint32_t cost =
-		1 + (labels ? (uint32_t)strlen(info->labels) / LABEL_BYTES_PER_COST : 0);
+	const bool is_join = event == LOG_EVENT_JOINED;
 
-	if (log->view != VIEW_ALL)
+	if (event == LOG_EVENT_LABELS) {
+		log_labels(log, info, now_us, outbox);
 		return;
-	if (!charge_entry(log, cost, event == LOG_EVENT_JOINED ? JOIN_COST_MAX : EVENT_COST_MAX,
-			  now_us)) {
-		log->dropped_count++;
-		/* The next block reports the loss, and a label change alone causes none. */
-		if (log->full_list_due_us == UINT64_MAX)
-			log->full_list_due_us = now_us + FULL_LIST_DELAY_US;
-	} else if (labels) {
-		outbox_log_event(outbox, LOG_LEVEL_INFO, event, log_subject_of(info),
-				 "member updated: name=%s zone=\"%s\" labels=\"%s\"", info->name,
-				 info->zone, info->labels);
-	} else {
-		outbox_log_event(outbox, LOG_LEVEL_INFO, event, log_subject_of(info),
-				 "member %s: name=%s id=%s addr=%s", log_event_name(event),
-				 info->name, id_text(info->id).s, addr_text(info->addr).s);
 	}
+	if (is_join && log->first_sync_left > 0)
+		return;
+	if (admit_entry(log, 1, is_join ? JOIN_COST_MAX : EVENT_COST_MAX, now_us))
+		outbox_log_event(outbox,
+				 event == LOG_EVENT_UNREACHABLE ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
+				 event, log_subject_of(info), "member %s: name=%s id=%s addr=%s",
+				 log_event_name(event), info->name, id_text(info->id).s,
+				 addr_text(info->addr).s);
+}
+
+void member_log_returned(struct member_log *log, const struct node_info *info, bool restarted,
+			 uint64_t absent_us, uint64_t now_us, struct outbox *outbox)
+{
+	if (admit_entry(log, 1, EVENT_COST_MAX, now_us))
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_RETURNED, log_subject_of(info),
+				 "member returned: name=%s id=%s addr=%s after_s=%" PRIu64
+				 " restarted=%s",
+				 info->name, id_text(info->id).s, addr_text(info->addr).s,
+				 absent_us / 1000000, restarted ? "yes" : "no");
+}
+
+void member_log_info_changed(struct member_log *log, const struct node_info *previous,
+			     const struct node_info *info, uint64_t now_us, struct outbox *outbox)
+{
+	/* One entry for the history of each name. */
+	if (strcmp(previous->name, info->name) != 0 &&
+	    admit_entry(log, 2, EVENT_COST_MAX, now_us)) {
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_RENAMED,
+				 log_subject_of(previous), "member renamed: name=%s to=%s id=%s",
+				 previous->name, info->name, id_text(info->id).s);
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_RENAMED, log_subject_of(info),
+				 "member renamed: name=%s from=%s id=%s", info->name,
+				 previous->name, id_text(info->id).s);
+	}
+	if (strcmp(previous->labels, info->labels) != 0 || strcmp(previous->zone, info->zone) != 0)
+		log_labels(log, info, now_us, outbox);
 }
 
 static void report_dropped(struct member_log *log, struct outbox *outbox)
@@ -122,6 +169,7 @@ static void report_dropped(struct member_log *log, struct outbox *outbox)
 			 "too many member changes to log each one: dropped=%u",
 			 (unsigned)log->dropped_count);
 	log->dropped_count = 0;
+	log->dropped_due_us = UINT64_MAX;
 }
 
 /* --- recording changes --- */
@@ -163,8 +211,6 @@ static void count_change(struct member_log *log, uint64_t now_us)
 		extend_batch(log, BURST_BASE_US + log->change_count * BURST_PER_CHANGE_US, now_us);
 	if (log->version_due_us != UINT64_MAX)
 		log->version_due_us = now_us + VERSION_DELAY_US;
-	if (log->full_list_due_us != UINT64_MAX)
-		log->full_list_due_us = now_us + FULL_LIST_DELAY_US;
 }
 
 static void set_cause(struct member_log *log, const struct node_info *info, const char *verb)
@@ -184,7 +230,10 @@ void member_log_joined(struct member_log *log, const struct node_info *info, uin
 	count_change(log, now_us);
 	log->joined_count++;
 	set_cause(log, info, "joined");
-	list_change(log, info, false);
+	if (log->first_sync_left > 0)
+		log->first_sync_left--;
+	else
+		list_change(log, info, false);
 }
 
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us)
@@ -205,62 +254,93 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 	list_change(log, info, true);
 }
 
-/* If more than half of the view fails at once, this node is probably the one cut off, so log a
- * single warning. `failing_count` includes suspects, which are likely to fail next. */
-static void log_failure(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
-			uint32_t accuser_count, uint32_t failing_count, uint64_t now_us,
-			struct outbox *outbox)
+/* Warn once if at least three members, and more than half of the view, fail at once and none is left.
+ * Suspects count, because they are likely to fail next. Returns whether that is so. */
+static bool check_isolation(struct member_log *log, const struct member_failure *failure,
+			    struct outbox *outbox)
 {
-	if (failing_count < 3 || 2 * failing_count <= log->size_before_loss) {
-		/* A failure is never dropped. */
-		(void)charge_entry(log, 1, EVENT_COST_MAX, now_us);
-		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_FAILED, log_subject_of(info),
-				 "member failed: id=%s view=%s addr=%s after_ms=%u accusers=%u",
-				 id_text(info->id).s, view_name(log->view), addr_text(info->addr).s,
-				 (unsigned)suspected_ms, (unsigned)accuser_count);
-		return;
-	}
-	if (!log->isolated) {
-		log->isolated = true;
+	const uint32_t failing_count = log->lost_count + failure->suspect_count;
+	/* The view had this node and the failed member too. */
+	const bool has_alive_peer = failure->size_before > failure->suspect_count + 2;
+
+	if (has_alive_peer || failing_count < 3 || 2 * failing_count <= log->size_before_loss)
+		return false;
+	if (!log->isolated)
 		outbox_log_event(
 			outbox, LOG_LEVEL_WARN, LOG_EVENT_ISOLATED, (struct log_subject){0},
 			"isolated: view=%s lost=%u of=%u; lost contact with more than half "
 			"of the members at once, trying to reconnect",
 			view_name(log->view), (unsigned)failing_count,
 			(unsigned)log->size_before_loss);
+	log->isolated = true;
+	return true;
+}
+
+void member_log_failure(struct member_log *log, const struct node_info *info,
+			const struct member_failure *failure, uint64_t now_us,
+			struct outbox *outbox)
+{
+	const unsigned suspected_ms = failure->suspected_ms;
+
+	must(failure->size_before > 0);
+
+	count_change(log, now_us);
+	log->gone_count++;
+	snprintf(log->cause, sizeof(log->cause), "%s failed after %u.%u s, accused by %u",
+		 addr_ip_text(info->addr).s, suspected_ms / 1000, suspected_ms % 1000 / 100,
+		 (unsigned)failure->accuser_count);
+	list_change(log, info, true);
+
+	if (failure->size_before > log->size_before_loss || log->lost_count == 0 ||
+	    now_us - log->loss_started_us > failure->window_us) {
+		log->loss_started_us = now_us;
+		log->lost_count = 0;
+		log->size_before_loss = failure->size_before;
+		log->isolated = false;
 	}
-	member_log_event(log, LOG_EVENT_UNREACHABLE, info, now_us, outbox);
+	log->lost_count++;
+	if (failure->suspect_count >= 2)
+		extend_batch(log, MASS_FAILURE_US, now_us);
+
+	/* A refused connection shows that the fault is not in the network. */
+	if (check_isolation(log, failure, outbox) && !failure->port_closed) {
+		member_log_event(log, LOG_EVENT_UNREACHABLE, info, now_us, outbox);
+		return;
+	}
+	(void)charge_entry(log, 1, EVENT_COST_MAX, now_us); /* a failure is never dropped */
+	outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_FAILED, log_subject_of(info),
+			 "member failed: id=%s view=%s addr=%s after_ms=%u accusers=%u name=%s "
+			 "why=\"%s\"",
+			 id_text(info->id).s, view_name(log->view), addr_text(info->addr).s,
+			 suspected_ms, (unsigned)failure->accuser_count, info->name,
+			 failure->port_closed ? "port closed" : "no answer");
 }
 
 void member_log_failed(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
 		       uint32_t accuser_count, uint32_t size_before, uint32_t suspect_count,
 		       uint64_t window_us, uint64_t now_us, struct outbox *outbox)
 {
-	must(size_before > 0);
+	const struct member_failure failure = {.suspected_ms = suspected_ms,
+					       .accuser_count = accuser_count,
+					       .size_before = size_before,
+					       .suspect_count = suspect_count,
+					       .window_us = window_us};
 
-	count_change(log, now_us);
-	log->gone_count++;
-	snprintf(log->cause, sizeof(log->cause), "%s failed after %u.%u s, accused by %u",
-		 addr_ip_text(info->addr).s, (unsigned)(suspected_ms / 1000),
-		 (unsigned)(suspected_ms % 1000 / 100), (unsigned)accuser_count);
-	list_change(log, info, true);
+	member_log_failure(log, info, &failure, now_us, outbox);
+}
 
-	if (size_before > log->size_before_loss || log->lost_count == 0 ||
-	    now_us - log->loss_started_us > window_us) {
-		log->loss_started_us = now_us;
-		log->lost_count = 0;
-		log->size_before_loss = size_before;
-		log->isolated = false;
-	}
-	log->lost_count++;
-	if (suspect_count >= 2)
-		extend_batch(log, MASS_FAILURE_US, now_us);
-	log_failure(log, info, suspected_ms, accuser_count, log->lost_count + suspect_count, now_us,
-		    outbox);
+void member_log_peer_size(struct member_log *log, uint32_t size)
+{
+	if (log->has_found_cluster || size <= 1)
+		return;
+	log->has_found_cluster = true;
+	if (size > log->members_max)
+		log->first_sync_left = size;
 }
 
 void member_log_adopt_version(struct member_log *log, uint64_t version, uint64_t now_us)
 {
+	log->first_sync_left = 0;
 	if (version <= log->version || version > INCARNATION_MAX)
 		return;
 	log->version = version;
@@ -292,7 +372,7 @@ uint64_t member_log_deadline_us(const struct member_log *log)
 	/* The pending batch goes first; the other deadlines can wait for it. */
 	if (log->flush_us != UINT64_MAX)
 		return block_due_us(log);
-	return min_u64(log->version_due_us, log->full_list_due_us);
+	return min_u64(log->version_due_us, log->dropped_due_us);
 }
 
 bool member_log_begin_flush(struct member_log *log, uint64_t now_us)
@@ -397,12 +477,10 @@ void member_log_print_all(struct member_log *log, const char *cause,
 	free(rows);
 }
 
-static void format_cause(const struct member_log *log, bool full_list,
-			 char out[MEMBER_LOG_CAUSE_MAX])
+static void format_cause(const struct member_log *log, char out[MEMBER_LOG_CAUSE_MAX])
 {
 	if (log->change_count == 0)
-		snprintf(out, MEMBER_LOG_CAUSE_MAX,
-			 full_list ? "the whole list" : "version agreed");
+		snprintf(out, MEMBER_LOG_CAUSE_MAX, "version agreed");
 	else if (log->change_count == 1)
 		memcpy(out, log->cause, MEMBER_LOG_CAUSE_MAX);
 	else if (log->gone_count == 0)
@@ -414,13 +492,34 @@ static void format_cause(const struct member_log *log, bool full_list,
 			 (unsigned)log->gone_count);
 }
 
+/* Without a change, a block only shows an agreed version, which a large view leaves out. */
+static void print_batch(struct member_log *log, const struct member_table *table, struct id self,
+			uint64_t now_us, struct outbox *outbox)
+{
+	const bool large = view_size(table) > log->members_max;
+	char cause[MEMBER_LOG_CAUSE_MAX];
+
+	if (log->change_count == 0 && (large || log->version == log->printed_version))
+		return;
+	format_cause(log, cause);
+	if (large)
+		print_block(log, cause, log->listed, log->listed_count, true, view_size(table),
+			    self, outbox);
+	else
+		member_log_print_all(log, cause, table, self, outbox);
+	if (log->view == VIEW_ALL && log->joined_count > 0)
+		duplicate_names_warn(table, log->printed_us, outbox);
+	log->printed_version = log->version;
+	log->printed_us = now_us;
+	log->spacing_us =
+		min_u64((uint64_t)view_size(table) * SPACING_PER_MEMBER_US, SPACING_MAX_US);
+}
+
 /* If the version keeps overtaking the saved one, each attempt saves exponentially further ahead, so
  * that the block is eventually printed. */
 bool member_log_flush(struct member_log *log, const struct member_table *table, struct id self,
 		      uint64_t now_us, struct outbox *outbox)
 {
-	char cause[MEMBER_LOG_CAUSE_MAX];
-
 	must(log->saving);
 	/* A burst extended the batch during the save. Print when it ends. */
 	if (log->change_count > BURST_THRESHOLD && log->flush_us > now_us) {
@@ -431,23 +530,8 @@ bool member_log_flush(struct member_log *log, const struct member_table *table, 
 		log->saved_version = log->version + (UINT64_C(1) << log->save_attempts++) - 1;
 		return false;
 	}
-	bool large = view_size(table) > log->members_max;
-	bool full_list = log->change_count == 0 && now_us >= log->full_list_due_us;
 	report_dropped(log, outbox);
-	format_cause(log, full_list, cause);
-	if (!large || full_list) {
-		log->full_list_due_us = UINT64_MAX;
-		member_log_print_all(log, cause, table, self, outbox);
-	} else {
-		if (log->change_count > 0)
-			log->full_list_due_us = now_us + FULL_LIST_DELAY_US;
-		print_block(log, cause, log->listed, log->listed_count, true, view_size(table),
-			    self, outbox);
-	}
-	log->printed_version = log->version;
-	log->printed_us = now_us;
-	log->spacing_us =
-		min_u64((uint64_t)view_size(table) * SPACING_PER_MEMBER_US, SPACING_MAX_US);
+	print_batch(log, table, self, now_us, outbox);
 	log->joined_count = log->gone_count = log->change_count = log->listed_count = 0;
 	log->flush_us = UINT64_MAX;
 	log->version_due_us = UINT64_MAX;

@@ -19,8 +19,8 @@
  * While changes continue, larger views print less often, so that a hundred nodes starting within
  * ten seconds do not produce a hundred long blocks.
  *
- * Above log_members_max members, a block lists only the changes. The full list follows after 10 s
- * without a change.
+ * Above log_members_max members, a block lists only the changes, and the members that this node
+ * finds in its first sync are only counted.
  *
  * Each change in the view `all` also gets an entry of its own, with the member in journal fields.
  * These are rate-limited, and the next block is preceded by the number that was dropped. */
@@ -59,10 +59,12 @@ struct member_log {
 	uint64_t flush_us; /* when BATCHING ends; UINT64_MAX: no pending change */
 	uint64_t batch_started_us;
 	uint64_t version_due_us; /* when ADOPTED ends */
-	uint64_t full_list_due_us;
 	bool saving;
 	uint32_t save_attempts; /* repeated saves for this block */
 	uint64_t saved_version; /* on disk or being written */
+
+	bool has_found_cluster;
+	uint32_t first_sync_left; /* joins still expected from the first sync with a large view */
 
 	/* Failures within one suspicion timeout, for detecting isolation. */
 	uint64_t loss_started_us;
@@ -72,7 +74,16 @@ struct member_log {
 	/* The rate limit of entries about single members. */
 	uint64_t window_end_us;
 	uint32_t window_cost;
-	uint32_t dropped_count; /* since the last block */
+	uint32_t dropped_count;  /* since the last block */
+	uint64_t dropped_due_us; /* when they are reported if no block comes */
+};
+
+struct member_failure {
+	uint32_t suspected_ms, accuser_count;
+	bool port_closed;
+	uint32_t size_before;   /* of the view */
+	uint32_t suspect_count; /* members that are still suspect */
+	uint64_t window_us;     /* failures within this time count as simultaneous */
 };
 
 /* `saved_version` comes from the previous boot, or is 0. This node's start counts as a join. */
@@ -88,16 +99,27 @@ struct addr view_addr(enum view view, struct addr node);
 /* Log an entry about one member at once, unless the rate limit drops it. */
 void member_log_event(struct member_log *log, enum log_event event, const struct node_info *info,
 		      uint64_t now_us, struct outbox *outbox);
+/* Likewise for a member that had failed or left `absent_us` ago. */
+void member_log_returned(struct member_log *log, const struct node_info *info, bool restarted,
+			 uint64_t absent_us, uint64_t now_us, struct outbox *outbox);
+/* Likewise for a new name, zone or labels, if there are any. */
+void member_log_info_changed(struct member_log *log, const struct node_info *previous,
+			     const struct node_info *info, uint64_t now_us, struct outbox *outbox);
 
 void member_log_joined(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_left(struct member_log *log, const struct node_info *info, uint64_t now_us);
-/* Record a failure. Logs `member failed`, or one `isolated` warning if most of the view fails
- * within `window_us`. `suspect_count` is the number of members still suspect. */
+/* Record and log a failure. A node that loses all its peers at once logs `isolated`, and calls the
+ * silent ones unreachable instead of failed. */
+void member_log_failure(struct member_log *log, const struct node_info *info,
+			const struct member_failure *failure, uint64_t now_us,
+			struct outbox *outbox);
 void member_log_failed(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
 		       uint32_t accuser_count, uint32_t size_before, uint32_t suspect_count,
 		       uint64_t window_us, uint64_t now_us, struct outbox *outbox);
-/* Adopt the version of a peer with the same digest, if it is higher. */
+/* A peer's view has `size` members. The first that is not alone tells the size of the first sync. */
+void member_log_peer_size(struct member_log *log, uint32_t size);
+/* A peer has the same digest. That ends the first sync, and its version is adopted if higher. */
 void member_log_adopt_version(struct member_log *log, uint64_t version, uint64_t now_us);
 
 /* A peer's digest differs. During a burst this means that more changes are coming, so the batch is

@@ -27,6 +27,9 @@ static const struct {
 	[LOG_EVENT_DIRECTOR] = {"director", "6cb4b86c9aa64b91aadfdb046ad953f8"},
 	[LOG_EVENT_STEPPED_DOWN] = {"stepped-down", "3a1f197fb8c543d6b5c0bb0817bccb41"},
 	[LOG_EVENT_DIRECTOR_STATE] = {"director-state", "8bffd97233a54097a87d21d9a30382a1"},
+	[LOG_EVENT_RENAMED] = {"renamed", "5d0c7e91b6a24f3e9a47c1d8e2f06b35"},
+	[LOG_EVENT_DUPLICATE_NAME] = {"duplicate-name", "e47a2b08c95d4e61b3f8907d6a1c52fe"},
+	[LOG_EVENT_OTHER] = {"other", NULL},
 };
 
 struct log_subject log_subject_of(const struct node_info *info)
@@ -47,15 +50,15 @@ static void add_field(char fields[FIELDS_MAX], const char *name, const char *val
 	text_append(fields, FIELDS_MAX, "%s=%.*s\n", name, (int)strcspn(value, "\n"), value);
 }
 
-void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_event event,
-		      struct log_subject subject, const char *format, ...)
+void outbox_log_event_text(struct outbox *outbox, enum log_level level, enum log_event event,
+			   struct log_subject subject, const char *text)
 {
-	char line[LOG_LINE_MAX], fields[FIELDS_MAX];
-	va_list args;
+	char fields[FIELDS_MAX];
 
 	fields[0] = '\0';
 	add_field(fields, "WITAN_KIND", log_event_name(event));
-	add_field(fields, "MESSAGE_ID", events[event].message_id);
+	if (events[event].message_id != NULL)
+		add_field(fields, "MESSAGE_ID", events[event].message_id);
 	if (subject.name != NULL && subject.name[0] != '\0')
 		add_field(fields, "WITAN_MEMBER", subject.name);
 	if (!id_is_none(subject.id))
@@ -64,8 +67,17 @@ void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_even
 		add_field(fields, "WITAN_MEMBER_ADDRESS", addr_ip_text(subject.addr).s);
 	if (event == LOG_EVENT_LABELS)
 		add_field(fields, "WITAN_LABELS", subject.labels);
+	outbox_log_entry(outbox, level, fields, text);
+}
+
+void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_event event,
+		      struct log_subject subject, const char *format, ...)
+{
+	char line[LOG_LINE_MAX];
+	va_list args;
+
 	va_start(args, format);
 	log_vformat(line, sizeof(line), format, args);
 	va_end(args);
-	outbox_log_entry(outbox, level, fields, line);
+	outbox_log_event_text(outbox, level, event, subject, line);
 }

@@ -1,5 +1,8 @@
 /* Log entries about members and the director. Each carries a MESSAGE_ID, which conf/witan.catalog
- * explains, and names its member in journal fields, for `journalctl WITAN_MEMBER=NAME`. */
+ * explains, and names its member in journal fields, for `journalctl WITAN_MEMBER=NAME`.
+ *
+ * A core that has only a member's id logs it as `key=ID` with outbox_log(). The node then adds the
+ * name and the fields (net/node/log_names.h). */
 #pragma once
 
 #include "core/machine/outbox.h"
@@ -20,6 +23,9 @@ enum log_event {
 	LOG_EVENT_DIRECTOR,
 	LOG_EVENT_STEPPED_DOWN,
 	LOG_EVENT_DIRECTOR_STATE,
+	LOG_EVENT_RENAMED,
+	LOG_EVENT_DUPLICATE_NAME,
+	LOG_EVENT_OTHER, /* has no MESSAGE_ID */
 	LOG_EVENT_COUNT,
 };
 
@@ -34,6 +40,9 @@ struct log_subject {
 struct log_subject log_subject_of(const struct node_info *info);
 /* The value of the field WITAN_KIND. */
 const char *log_event_name(enum log_event event);
+/* Like outbox_log_entry(), with the fields of `event` and `subject`. */
+void outbox_log_event_text(struct outbox *outbox, enum log_level level, enum log_event event,
+			   struct log_subject subject, const char *text);
 /* Like outbox_log(), with the fields of `event` and `subject`. */
 void outbox_log_event(struct outbox *outbox, enum log_level level, enum log_event event,
 		      struct log_subject subject, const char *format, ...)

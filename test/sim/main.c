@@ -213,7 +213,7 @@ static bool speak_little(struct sim *s, uint64_t until_us)
 	return most <= 3;
 }
 
-/* Those who start together are logged together; above log_members_max the whole list comes once, when all is quiet. */
+/* Those who start together are logged together. The last block lists all, or counts them above log_members_max. */
 static bool few_blocks(struct sim *s)
 {
 	uint32_t most = 0, whole = 0;
@@ -226,7 +226,7 @@ static bool few_blocks(struct sim *s)
 	}
 	printf("figure bootstrap.%u.blocks %u blocks\n", s->hosts, most);
 	if (whole < s->hosts)
-		printf("only %u of %u logged the whole list in the end\n", whole, s->hosts);
+		printf("only %u of %u logged all members in the end\n", whole, s->hosts);
 	return whole == s->hosts && most <= BLOCKS_MAX;
 }
 

@@ -163,6 +163,10 @@ static void count_block(struct host *h, const char *text)
 		return;
 	h->blocks++;
 	h->listed = 0;
+	if (strstr(line, "only changes are listed")) {
+		h->listed = (uint32_t)strtoul(line + strlen("\nMembers {size:"), NULL, 10);
+		return;
+	}
 	while ((line = strstr(line + 1, "\n        Member ")))
 		h->listed++;
 }

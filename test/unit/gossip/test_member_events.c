@@ -93,7 +93,8 @@ static void a_failure_is_logged_beyond_the_limit(void **state)
 
 	assert_int_equal(log_events(w, LOG_EVENT_LEFT, 5000), 4000);
 	outbox_clear(w->outbox);
-	member_log_failed(&w->log, &w->info, 1000, 2, 100, 0, SECOND, w->now_us, w->outbox);
+	member_log_failure(&w->log, &w->info, &(struct member_failure){.size_before = 100},
+			   w->now_us, w->outbox);
 	assert_non_null(strstr(outbox_at(w->outbox, 0)->log.fields, "\nWITAN_MEMBER=h3\n"));
 }
 

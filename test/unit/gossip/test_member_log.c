@@ -88,8 +88,9 @@ static void begins(const char *text, const char *with)
 static void fails(uint32_t n, uint32_t before, uint32_t doubted)
 {
 	struct node_info f = some_facts(n);
+	const struct member_failure failure = {2345, 3, false, before, doubted, 1000 * MS};
 
-	member_log_failed(&v, &f, 2345, 3, before, doubted, 1000 * MS, now, out);
+	member_log_failure(&v, &f, &failure, now, out);
 }
 
 static void nothing_is_shown_before_the_disk_holds_it(void **state)
@@ -213,7 +214,7 @@ static void a_larger_version_is_shown_once_more_after_a_quiet_second(void **stat
 	close_log();
 }
 
-static void above_the_limit_only_changes_are_listed_and_the_whole_follows_when_quiet(void **state)
+static void above_the_limit_only_changes_are_listed(void **state)
 {
 	(void)state;
 	open_log(3, 0);
@@ -225,11 +226,6 @@ static void above_the_limit_only_changes_are_listed_and_the_whole_follows_when_q
 	begins(text, "all: +5\nMembers {size:6, ver:6} [\n");
 	assert_non_null(strstr(text, "only changes are listed"));
 	assert_null(strstr(text, " this"));
-	assert_null(logged(began + 10099 * MS));
-	text = logged(began + 10100 * MS);
-	begins(text, "all: the whole list\nMembers {size:6, ver:6} [\n");
-	assert_non_null(strstr(text, " this"));
-	assert_null(strstr(text, "only changes"));
 	assert_true(member_log_deadline_us(&v) == UINT64_MAX);
 	close_log();
 }
@@ -284,8 +280,7 @@ int main(void)
 		cmocka_unit_test(the_block_is_of_exactly_this_form),
 		cmocka_unit_test(a_name_can_not_break_the_line),
 		cmocka_unit_test(a_larger_version_is_shown_once_more_after_a_quiet_second),
-		cmocka_unit_test(
-			above_the_limit_only_changes_are_listed_and_the_whole_follows_when_quiet),
+		cmocka_unit_test(above_the_limit_only_changes_are_listed),
 		cmocka_unit_test(one_of_many_that_fails_is_named_with_time_and_accusers),
 		cmocka_unit_test(who_loses_most_of_its_view_at_once_says_isolated_once),
 	};

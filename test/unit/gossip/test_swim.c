@@ -363,7 +363,8 @@ static void a_partition_heals_by_itself(void **state)
 		world_run(w, 90 * SECOND);
 		assert_int_equal(swim_size(w->node[0].swim), 3);
 		assert_int_equal(swim_size(w->node[7].swim), 5);
-		assert_int_equal(w->node[0].isolated, 1);
+		assert_int_equal(w->node[0].isolated, 0); /* it still has peers */
+		assert_int_equal(w->node[0].failures, 5);
 		assert_int_equal(w->node[7].isolated, 0);
 		world_split(w, 3, false);
 		uint64_t ms = world_settle(w, 60 * SECOND);
@@ -571,7 +572,7 @@ static void what_is_said_of_an_earlier_life_does_not_touch_the_next(void **state
 	world_close(w);
 }
 
-static void a_large_view_lists_changes_and_then_the_whole(void **state)
+static void a_large_view_lists_only_changes(void **state)
 {
 	struct world *w = world_open(12, 23);
 	(void)state;
@@ -583,9 +584,10 @@ static void a_large_view_lists_changes_and_then_the_whole(void **state)
 	}
 	assert_true(world_settle(w, 5 * SECOND) != UINT64_MAX);
 	world_run(w, 30 * SECOND);
-	all_print_alike(w, "Members {size:12, ver:12} [\n");
-	for (uint32_t i = 0; i < 12; i++)
-		assert_memory_equal(w->node[i].block, "all: the whole list\n", 20);
+	for (uint32_t i = 0; i < 12; i++) {
+		assert_non_null(strstr(w->node[i].block, "Members {size:12, "));
+		assert_non_null(strstr(w->node[i].block, "only changes are listed"));
+	}
 	world_close(w);
 }
 
@@ -745,7 +747,7 @@ int main(void)
 		cmocka_unit_test(a_broken_stream_makes_them_ask_at_once),
 		cmocka_unit_test(a_damaged_file_is_told_and_left_out),
 		cmocka_unit_test(what_is_said_of_an_earlier_life_does_not_touch_the_next),
-		cmocka_unit_test(a_large_view_lists_changes_and_then_the_whole),
+		cmocka_unit_test(a_large_view_lists_only_changes),
 		cmocka_unit_test(who_goes_on_from_one_member_to_the_next_meets_all_but_itself),
 		cmocka_unit_test(thirty_two_nodes_all_print_the_same_block),
 		cmocka_unit_test(the_same_seed_gives_the_same_life),
