@@ -3,6 +3,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "net/node/log_names.h"
 #include "sched/director/director.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
@@ -148,10 +149,12 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		log_unhandled_events(&n->user_events, n->outbox);
 		outbox_add(n->outbox, effect);
 		break;
+	case EFFECT_LOG:
+		log_names_forward(n->views[VIEW_ALL], effect, n->outbox);
+		break;
 	case EFFECT_APPEND:
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_KEEPER:
-	case EFFECT_LOG:
 	case EFFECT_READY:
 	case EFFECT_PACKET:
 	case EFFECT_DIAL:
