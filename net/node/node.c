@@ -560,6 +560,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 {
 	begin_step(n, now_us, wall_us, outbox);
 	if (n->lifecycle.state >= LIFECYCLE_RUNNING) {
+		reject_log_set_has_peers(&n->reject_log, swim_size(n->views[VIEW_ALL]) > 1);
 		node_files_turn(n);
 		drain_queues(n);
 		if (n->director) {

@@ -6,9 +6,22 @@
 #include "core/base/must.h"
 #include "net/transport/channel.h"
 
+#define FORGET_US (3600 * UINT64_C(1000000))
+
 void reject_log_init(struct reject_log *r)
 {
 	memset(r, 0, sizeof(*r));
+}
+
+void reject_log_set_has_peers(struct reject_log *r, bool has_peers)
+{
+	if (r->has_peers != has_peers)
+		*r = (struct reject_log){.has_peers = has_peers};
+}
+
+static enum log_level foreign_level(const struct reject_log *r)
+{
+	return r->has_peers ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN;
 }
 
 /* The text that follows the address in the warning, or NULL if this error is not logged. */
@@ -23,20 +36,15 @@ static const char *reason_text(enum err err)
 	return NULL;
 }
 
-/* True if the entry is unused or its suppression interval has passed. */
+/* True if the entry is unused or its source has been silent for long. */
 static bool is_expired(const struct reject_log_entry *entry, uint64_t now_us)
 {
-	uint64_t interval_us = (entry->version_mismatch ? REJECT_LOG_VERSION_INTERVAL_MS
-							: REJECT_LOG_INTERVAL_MS) *
-			       UINT64_C(1000);
-
-	return addr_is_none(entry->from) || now_us - entry->logged_us >= interval_us;
+	return addr_is_none(entry->from) || now_us - entry->seen_us >= FORGET_US;
 }
 
-/* Record that a warning is being logged. Returns NULL if it must be suppressed, because it is a
+/* Record that a warning is being logged. Returns false if it must be suppressed, because it is a
  * repeat or the table is full. */
-static struct reject_log_entry *claim_entry(struct reject_log *r, uint64_t now_us, struct addr from,
-					    enum err err)
+static bool claim_entry(struct reject_log *r, uint64_t now_us, struct addr from, enum err err)
 {
 	struct reject_log_entry *free_entry = NULL;
 
@@ -47,14 +55,15 @@ static struct reject_log_entry *claim_entry(struct reject_log *r, uint64_t now_u
 			if (free_entry == NULL)
 				free_entry = entry;
 		} else if (entry->err == err && addr_ip_equal(entry->from, from)) {
-			return NULL;
+			entry->seen_us = now_us;
+			return false;
 		}
 	}
 	if (free_entry == NULL)
-		return NULL;
-	*free_entry = (struct reject_log_entry){.from = from, .err = err, .logged_us = now_us};
+		return false;
+	*free_entry = (struct reject_log_entry){.from = from, .err = err, .seen_us = now_us};
 	must(!is_expired(free_entry, now_us));
-	return free_entry;
+	return true;
 }
 
 bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
@@ -62,9 +71,9 @@ bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, 
 {
 	const char *text = reason_text(err);
 
-	if (text == NULL || addr_is_none(from) || claim_entry(r, now_us, from, err) == NULL)
+	if (text == NULL || addr_is_none(from) || !claim_entry(r, now_us, from, err))
 		return false;
-	outbox_log(outbox, LOG_LEVEL_WARN, "%s %s", addr_ip_text(from).s, text);
+	outbox_log(outbox, foreign_level(r), "%s %s", addr_ip_text(from).s, text);
 	return true;
 }
 
@@ -72,13 +81,9 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox)
 {
-	struct reject_log_entry *entry =
-		addr_is_none(from) ? NULL : claim_entry(r, now_us, from, ERR_VERSION);
-
-	if (entry == NULL)
+	if (addr_is_none(from) || !claim_entry(r, now_us, from, ERR_VERSION))
 		return false;
-	entry->version_mismatch = true;
-	outbox_log(outbox, LOG_LEVEL_WARN,
+	outbox_log(outbox, foreign_level(r),
 		   "%s speaks versions %u to %u of the protocol, this program %u to %u: cannot "
 		   "communicate; upgrade the older one",
 		   addr_ip_text(from).s, peer_hello->version_min, peer_hello->version_max,
@@ -89,7 +94,7 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
 			  enum trust_verdict verdict, struct outbox *outbox)
 {
-	if (!addr_is_none(from) && claim_entry(r, now_us, from, ERR_DENIED) != NULL)
+	if (!addr_is_none(from) && claim_entry(r, now_us, from, ERR_DENIED))
 		outbox_log(outbox, LOG_LEVEL_WARN, "refused a node: id=%s addr=%s why=\"%s\"",
 			   id_text(node).s, addr_ip_text(from).s, trust_verdict_text(verdict));
 }

@@ -1,9 +1,10 @@
-/* Rate-limited warnings about rejected datagrams and connections: one per minute for each source IP
- * and reason.
+/* Warnings about rejected datagrams and connections.
  *
- * Source addresses can be forged, so the table size also caps the total at REJECT_LOG_MAX warnings
- * per minute. Further ones are only counted. A member without a common protocol version is logged
- * once an hour, because that condition lasts until an operator upgrades it. */
+ * Another cluster's traffic matters only to a node that is alone, because it may be the reason. A node
+ * that has peers logs it at the debug level.
+ *
+ * Each source IP and reason is logged once, and again only after an hour without it. Source addresses
+ * can be forged, so the table size also caps the total at REJECT_LOG_MAX entries an hour. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,18 +19,20 @@
 struct reject_log_entry {
 	struct addr from; /* the port is ignored; none marks a free slot */
 	enum err err;
-	uint64_t logged_us;
-	bool version_mismatch; /* use the one-hour interval */
+	uint64_t seen_us;
 };
 
 struct reject_log {
 	struct reject_log_entry entries[REJECT_LOG_MAX];
+	bool has_peers;
 };
 
 struct channel_self;
 struct hello;
 
 void reject_log_init(struct reject_log *r);
+/* Set whether this node's view has other members. A change forgets what has been logged. */
+void reject_log_set_has_peers(struct reject_log *r, bool has_peers);
 /* Warn about ERR_WRONG_CLUSTER, ERR_WRONG_KEY or ERR_VERSION, unless rate-limited. Other errors
  * reveal nothing about the sender and are ignored. Returns true if it logged. */
 bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
@@ -38,6 +41,7 @@ bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, 
 bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox);
-/* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. */
+/* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. That
+ * is always a warning. */
 void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
 			  enum trust_verdict verdict, struct outbox *outbox);

@@ -85,7 +85,7 @@ static void noise_on_the_line_is_hung_up_at_once(void **state)
 	assert_int_equal(links_stats(a->links).streams, 0);
 }
 
-static void a_foreign_cluster_is_named_once_a_minute(void **state)
+static void a_foreign_cluster_is_named_again_only_after_an_hour(void **state)
 {
 	struct world *w = *state;
 	struct side *a = &w->side[0], *b = &w->side[1];
@@ -99,7 +99,7 @@ static void a_foreign_cluster_is_named_once_a_minute(void **state)
 	assert_int_equal(b->count, 0);
 	assert_int_equal(a->count, 3);
 	assert_false(a->seen[2].up);
-	w->now_us += 60 * SECOND;
+	w->now_us += 3600 * SECOND;
 	post(a, peer_of(b), PURPOSE_GOSSIP, FRAME_GOSSIP, 1);
 	pump(w);
 	assert_string_equal(b->log, "10.0.0.1 belongs to another cluster\n"
@@ -235,7 +235,7 @@ int main(void)
 		T(a_slow_stranger_is_hung_up_and_nobody_hears_of_it),
 		T(the_oldest_stranger_makes_room_for_the_newest),
 		T(noise_on_the_line_is_hung_up_at_once),
-		T(a_foreign_cluster_is_named_once_a_minute),
+		T(a_foreign_cluster_is_named_again_only_after_an_hour),
 		T(another_key_of_our_cluster_is_told_to_join_again),
 		T(two_that_share_no_version_both_say_so_once),
 		T(two_that_share_a_version_speak_the_highest),

@@ -44,20 +44,33 @@ static void a_datagram_that_does_not_open_says_nothing_of_its_sender(void **stat
 	assert_int_equal(outbox_count(((struct world *)*state)->outbox), 0);
 }
 
-static void one_stranger_has_one_line_a_minute(void **state)
+static void one_stranger_has_one_line_until_it_is_silent_for_an_hour(void **state)
 {
 	struct world *w = *state;
 
 	assert_true(met(w, 5, 7, ERR_WRONG_CLUSTER));
-	assert_false(met(w, 5 + MINUTE - 1, 7, ERR_WRONG_CLUSTER));
-	assert_true(met(w, 5 + MINUTE, 7, ERR_WRONG_CLUSTER));
-	assert_true(met(w, 6, 8, ERR_WRONG_KEY));
+	assert_false(met(w, UINT64_C(59) * MINUTE, 7, ERR_WRONG_CLUSTER));
+	assert_false(met(w, UINT64_C(118) * MINUTE, 7, ERR_WRONG_CLUSTER));
+	assert_true(met(w, UINT64_C(178) * MINUTE, 7, ERR_WRONG_CLUSTER));
+	assert_true(met(w, UINT64_C(178) * MINUTE, 8, ERR_WRONG_KEY));
 	assert_int_equal(outbox_count(w->outbox), 3);
 	assert_string_equal(outbox_at(w->outbox, 0)->log.text,
 			    "10.0.0.7 belongs to another cluster");
 	assert_string_equal(outbox_at(w->outbox, 2)->log.text,
 			    "10.0.0.8 is of our cluster with another key: join it again");
 	assert_int_equal(outbox_at(w->outbox, 0)->log.level, LOG_LEVEL_WARN);
+}
+
+static void a_node_warns_of_another_key_once_it_has_lost_its_peers(void **state)
+{
+	struct world *w = *state;
+
+	reject_log_set_has_peers(&w->strangers, true);
+	assert_true(met(w, 5, 7, ERR_WRONG_KEY));
+	assert_int_equal(outbox_at(w->outbox, 0)->log.level, LOG_LEVEL_DEBUG);
+	reject_log_set_has_peers(&w->strangers, false);
+	assert_true(met(w, 6, 7, ERR_WRONG_KEY));
+	assert_int_equal(outbox_at(w->outbox, 1)->log.level, LOG_LEVEL_WARN);
 }
 
 static void another_port_is_the_same_stranger(void **state)
@@ -89,7 +102,8 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		T(a_datagram_that_does_not_open_says_nothing_of_its_sender),
-		T(one_stranger_has_one_line_a_minute),
+		T(one_stranger_has_one_line_until_it_is_silent_for_an_hour),
+		T(a_node_warns_of_another_key_once_it_has_lost_its_peers),
 		T(another_port_is_the_same_stranger),
 		T(made_up_addresses_do_not_fill_the_log),
 	};
