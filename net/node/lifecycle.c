@@ -13,6 +13,7 @@
 #include "net/node/reload.h"
 #include "sched/api/role.h"
 #include "sched/api/workers.h"
+#include "sched/store/embedded/embedded.h"
 #include "sched/store/external/external.h"
 #include "sched/store/store.h"
 #include "sched/worker/worker.h"
@@ -512,13 +513,20 @@ static bool has_left_all_views(const struct node *n)
 	       (!n->views[VIEW_SCHEDULERS] || swim_has_left(n->views[VIEW_SCHEDULERS]));
 }
 
+static bool has_become_worker(const struct node *n)
+{
+	return n->embedded && embedded_has_become_worker(n->embedded);
+}
+
 static void enter_stopped(struct node *n)
 {
 	n->lifecycle.state = LIFECYCLE_STOPPED;
 	n->lifecycle.wake_us = UINT64_MAX;
 	outbox_log(n->effects, LOG_LEVEL_INFO, "stopped: after_s=%llu",
 		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
-	outbox_exit(n->effects, EXIT_OK);
+	const bool restarts = has_become_worker(n) && !n->lifecycle.stopped_by_command;
+
+	outbox_exit(n->effects, restarts ? EXIT_RESTART : EXIT_OK);
 }
 
 /* Move to the next shutdown state if the current one has finished or timed out. */
@@ -697,6 +705,8 @@ void lifecycle_turn(struct node *n)
 	}
 	if (!n->director)
 		return;
+	if (n->lifecycle.state == LIFECYCLE_RUNNING && has_become_worker(n))
+		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX});
 	if (n->external)
 		external_observe_gossip(n->external, swim_size(n->views[VIEW_ALL]),
 					n->metrics->values[METRIC_PACKETS_RECEIVED]);

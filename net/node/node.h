@@ -43,7 +43,9 @@ struct node_options {
 	const struct https_status *https; /* kept current by the driver; may be NULL */
 	uint32_t schema_version;          /* highest supported; 0 for SCHEMA_LATEST */
 	bool self_restarted;              /* the previous boot ended with EXIT_RESTART */
-	bool is_container_main;           /* the processes that the agent starts end with it */
+	bool automatic_role;              /* these two are as in struct embedded_config */
+	uint32_t expected_machines;
+	bool is_container_main; /* the processes that the agent starts end with it */
 };
 
 /* Create a node and load its persistent state. On failure nothing stays allocated and `error` holds

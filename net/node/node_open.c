@@ -181,6 +181,8 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.self = options->identity->id,
 		.roles = n->info.roles,
 		.bootstrap_expect = may_create ? settings->bootstrap_expect : 0,
+		.automatic_role = options->automatic_role,
+		.expected_machines = may_create ? options->expected_machines : 0,
 		.founder = may_create && has_marker_file(options, "founder"),
 		.on_damage =
 			settings->store == CONFIG_STORE_EMBEDDED ? DAMAGE_REJOIN : DAMAGE_REFUSE,

@@ -391,6 +391,8 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.root = options->root,
 		.addr = options->addr,
 		.self_restarted = options->self_restarted,
+		.automatic_role = options->automatic_role,
+		.expected_machines = options->expected_machines,
 		.is_container_main = container_ends_with_this_process(),
 		.metrics = &loop->metrics,
 		.https = &loop->https.status,

@@ -39,6 +39,8 @@ struct loop_options {
 	uint8_t roles;       /* ROLE_* bits */
 	bool self_restarted; /* the previous run, at this address, returned EXIT_RESTART */
 	bool serve_https;    /* run witan-http on public_port */
+	bool automatic_role; /* these two are as in struct embedded_config */
+	uint32_t expected_machines;
 	void *log_context;
 	/* Write one log entry. `fields` is "NAME=value\n..." or "". */
 	void (*log)(void *context, enum log_level level, uint64_t wall_us, const char *fields,

@@ -1,4 +1,5 @@
-/* Store bootstrap. N is bootstrap_expect. The INVITED path is in join.c.
+/* Store bootstrap. N is bootstrap_expect, or the size of a majority (majority.c). The INVITED path
+ * is in join.c.
  *
  *      EMPTY    --is the founder---------------------------------> ACTIVE
  *      EMPTY    --lowest id of N empty schedulers: proposes------> PROPOSED
@@ -20,18 +21,20 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/store/embedded/internal.h"
 #include "sched/store/raft/replicate.h"
 
-#define FOUNDED_FILE         "store-born"
-#define HELLO_MAX_AGE_US     (4u * HELLO_INTERVAL_US)
 #define WAIT_LOG_INTERVAL_US 60000000u
 /* Acceptors wait this long for the proposer before they ask each other. */
 #define PROPOSER_TIMEOUT_US 3000000u
 /* A proposal may be pending this long before a warning names the missing nodes. */
 #define STALL_LOG_DELAY_US 10000000u
+/* The first voters of a store that a majority founds. Not the `voters` setting, because all nodes
+ * must write the same first entry. */
+#define MAJORITY_VOTERS_MAX 3u
 
 static bool is_proposer(const struct embedded_store *s)
 {
@@ -84,11 +87,33 @@ static void write_first_entry(struct embedded_store *s, const struct voters *ini
 	raft_reset_election_timer(&s->raft);
 }
 
-void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
+static void read_marker(struct embedded_store *s, const struct disk_reader *disk, const char *name)
 {
 	AUTO_BUFFER contents = BUFFER_INIT(4096);
+	struct id_text text;
+	struct id store;
 
-	s->bootstrap.founded = disk->read(disk->self, FOUNDED_FILE, &contents) != ERR_NOT_FOUND;
+	if (disk->read(disk->self, name, &contents) == ERR_NOT_FOUND)
+		return;
+	s->bootstrap.founded = true;
+	if (s->cfg.automatic_role &&
+	    bytes_to_string(buffer_bytes(&contents), text.s, sizeof(text.s)) &&
+	    id_parse(text.s, &store) == OK)
+		s->bootstrap.marked_store = store;
+}
+
+uint32_t bootstrap_size(const struct embedded_store *s)
+{
+	const uint32_t machines = majority_machines(s);
+
+	return machines > 0 ? majority_of(machines) : s->cfg.bootstrap_expect;
+}
+
+void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk)
+{
+	read_marker(s, disk, FOUNDED_MARKER_FILE);
+	if (s->cfg.automatic_role)
+		read_marker(s, disk, WORKER_MARKER_FILE);
 	s->bootstrap.stall_deadline_us = s->now_us + PROPOSER_TIMEOUT_US;
 	/* An acceptor stores the proposer's voter id as its vote in term 1, which no election
 	 * uses. */
@@ -163,7 +188,7 @@ static bool may_accept(const struct embedded_store *s, const struct peer *from,
 		named |= id_equal(msg->propose.nodes[i], s->cfg.self);
 	return named && embedded_is_scheduler(s) && embedded_is_empty(s) &&
 	       !id_is_none(msg->store) && id_equal(msg->propose.nodes[0], from->id) &&
-	       msg->propose.count == s->cfg.bootstrap_expect &&
+	       msg->propose.count == bootstrap_size(s) &&
 	       (msg->propose.nonce == s->raft.nonce || msg->propose.nonce == UINT64_MAX);
 }
 
@@ -215,6 +240,10 @@ void bootstrap_step(struct embedded_store *s, const struct peer *from,
 {
 	bool ours = !embedded_is_empty(s) && id_equal(msg->store, s->wal.store);
 
+	/* We may have accepted this proposal in a WAL that is gone. That answer must not change. */
+	if (!(ours && s->wal.proposal_count > 0) && !id_is_none(msg->store) &&
+	    id_equal(msg->store, s->bootstrap.marked_store))
+		return;
 	if (msg->kind == RAFT_BOOTSTRAP_PROPOSE)
 		handle_propose(s, from, msg, outbox);
 	else if (msg->kind == RAFT_BOOTSTRAP_ACCEPT && ours)
@@ -250,27 +279,37 @@ static bool select_initial_nodes(const struct embedded_store *s, struct id out[S
 	return count == s->cfg.bootstrap_expect;
 }
 
-/* Poll the selected nodes, and propose once all have recently reported being empty. */
-static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
+/* Poll the selected nodes. Returns true once all have recently reported being empty. */
+static bool poll_expected(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX],
+			  struct outbox *outbox)
 {
-	struct id nodes[STORE_REPLICAS_MAX];
 	uint32_t n = s->cfg.bootstrap_expect;
 	bool all_empty = true;
 
 	if (n == 0 || n > STORE_REPLICAS_MAX || !embedded_is_scheduler(s) ||
 	    !select_initial_nodes(s, nodes))
-		return;
+		return false;
 	for (uint32_t i = 1; i < n; i++) {
 		struct known_node *known = known_nodes_find(&s->known_nodes, nodes[i]);
 
-		if (!known->empty || known->hello_response_us == 0 ||
-		    known->hello_response_us + HELLO_MAX_AGE_US <= s->now_us)
+		if (!known->empty || !hello_has_recent_response(s, known))
 			all_empty = false;
-		s->bootstrap.empty_nonce[i] = known->nonce;
 		hello_send(s, known, outbox);
 	}
-	if (all_empty)
-		persist_proposal(s, id_random(&s->rng), nodes, n);
+	return all_empty;
+}
+
+static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
+{
+	struct id nodes[STORE_REPLICAS_MAX];
+	const bool is_ready = majority_machines(s) > 0 ? majority_poll(s, nodes, outbox)
+						       : poll_expected(s, nodes, outbox);
+
+	if (!is_ready)
+		return;
+	for (uint32_t i = 1; i < bootstrap_size(s); i++)
+		s->bootstrap.empty_nonce[i] = known_nodes_find(&s->known_nodes, nodes[i])->nonce;
+	persist_proposal(s, id_random(&s->rng), nodes, bootstrap_size(s));
 }
 
 static void withdraw_proposal(struct embedded_store *s, struct outbox *outbox)
@@ -318,11 +357,15 @@ static void finish_if_all_accepted(struct embedded_store *s)
 
 		if (!self && !s->bootstrap.accepted[i])
 			return;
+		if (s->cfg.automatic_role && i >= MAJORITY_VOTERS_MAX)
+			continue;
 		voters_add(
 			&initial,
 			initial_voter(self ? s->wal.voter : s->bootstrap.accepted_voter[i], node));
 	}
-	write_first_entry(s, &initial);
+	/* The other acceptors wait for the leader to give them a role. */
+	if (voters_find_node(&initial, s->cfg.self) != VOTERS_NONE)
+		write_first_entry(s, &initial);
 }
 
 /* ---- stalled bootstrap ---- */
@@ -377,12 +420,14 @@ void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 	s->bootstrap.next_log_us = s->now_us + WAIT_LOG_INTERVAL_US;
 	if (bootstrap_is_stalled(s))
 		log_stalled(s, outbox);
-	else
+	else if (majority_machines(s) == 0) /* otherwise majority_poll reports */
 		outbox_log(outbox, LOG_LEVEL_INFO, "waiting for a director: no store here");
 }
 
 void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 {
+	if (role_choice_is_changing(s))
+		return;
 	if (embedded_is_empty(s)) {
 		try_begin_proposal(s, outbox);
 	} else if (embedded_has_proposal(s) && s->boot_synced) {
@@ -395,20 +440,31 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
+/* Keeps a node that could create a store from creating another after it loses store/. */
+static void write_marker(struct embedded_store *s, struct outbox *outbox)
+{
+	if (s->bootstrap.founded || !(s->cfg.founder || s->cfg.automatic_role))
+		return;
+	const struct id_text text = id_text(s->wal.store);
+
+	outbox_put(outbox, FOUNDED_MARKER_FILE, bytes_str(text.s), 0);
+	s->bootstrap.founded = true;
+	if (s->cfg.automatic_role)
+		s->bootstrap.marked_store = s->wal.store;
+}
+
 void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	/* Drop an invitation from an earlier boot that never brought any entries. */
 	if (embedded_is_blank(s) && !embedded_has_proposal(s) && s->wal.state.boot > 1)
 		bootstrap_discard_wal(s, outbox);
+	/* A node that has become a worker keeps its acceptance in WORKER_MARKER_FILE. */
+	if (embedded_has_proposal(s) && s->cfg.automatic_role && !embedded_is_scheduler(s))
+		bootstrap_discard_wal(s, outbox);
 	if (embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded)
 		bootstrap_alone(s);
-	if (!embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded && s->boot_synced &&
-	    !embedded_is_blank(s)) {
-		struct id_text text = id_text(s->wal.store);
-
-		outbox_put(outbox, FOUNDED_FILE, bytes_str(text.s), 0);
-		s->bootstrap.founded = true;
-	}
+	if (!embedded_is_empty(s) && !embedded_is_blank(s) && s->boot_synced)
+		write_marker(s, outbox);
 	if (s->bootstrap.withdraw_due && is_proposer(s))
 		withdraw_proposal(s, outbox);
 	if (embedded_has_proposal(s) && s->boot_synced)

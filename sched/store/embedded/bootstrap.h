@@ -1,4 +1,4 @@
-/* Creates a new store, on the founder alone or on bootstrap_expect schedulers together. */
+/* Creates a new store, on the founder alone or on several schedulers together. */
 #pragma once
 
 #include "sched/store/embedded/embedded.h"
@@ -6,7 +6,8 @@
 
 /* The arrays are indexed like wal.proposal, where slot 0 is the proposer. */
 struct bootstrap_state {
-	bool founded; /* the marker file exists: never found a store again */
+	bool founded;           /* a marker file exists: never found a store again */
+	struct id marked_store; /* with an automatic role: the store in that file */
 	bool accepted[STORE_REPLICAS_MAX];
 	struct id accepted_voter[STORE_REPLICAS_MAX];
 	bool rejected[STORE_REPLICAS_MAX];
@@ -19,6 +20,8 @@ struct bootstrap_state {
 
 /* Call after the WAL is loaded. */
 void bootstrap_init(struct embedded_store *s, const struct disk_reader *disk);
+/* The number of nodes in a proposal that this node makes or accepts; 0 if it does neither. */
+uint32_t bootstrap_size(const struct embedded_store *s);
 /* Handle a RAFT_BOOTSTRAP_* message. */
 void bootstrap_step(struct embedded_store *s, const struct peer *from,
 		    const struct raft_message *msg, struct outbox *outbox);

@@ -59,6 +59,7 @@ enum err damage_handle(struct embedded_store *s, char error[200])
 		quarantine_forget_replica(s);
 		s->cfg.founder = false;
 		s->cfg.bootstrap_expect = 0;
+		s->cfg.expected_machines = 0;
 	}
 	return OK;
 }

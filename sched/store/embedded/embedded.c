@@ -174,7 +174,8 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 	const struct peer *from = &event->frame.peer;
 	struct raft_message msg;
 
-	if (event->frame.type != FRAME_STORE || id_equal(from->id, s->cfg.self))
+	if (event->frame.type != FRAME_STORE || id_equal(from->id, s->cfg.self) ||
+	    role_choice_is_changing(s))
 		return;
 	if (raft_message_decode(event->frame.body, &msg) != OK) {
 		s->malformed++;
@@ -281,6 +282,8 @@ static void handle_disk(struct embedded_store *s, const struct event *event, str
 		generation_sync_handle_write(s, event->disk.err, outbox);
 	} else if (event->disk.token == s->quarantine.rename_token) {
 		quarantine_handle_rename(s, event->disk.err, outbox);
+	} else if (event->disk.token == s->role_choice.write_token) {
+		role_choice_handle_write(s, event->disk.err, outbox);
 	} else if (event->disk.token == s->wal_token) {
 		handle_wal_sync(s, event->disk.err, outbox);
 	} else if (event->disk.err == OK) {

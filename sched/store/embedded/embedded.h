@@ -11,12 +11,19 @@
  *   6. Term, vote, commit index and boot count never regress. The commit index is not persisted;
  *      for the others this also holds across crashes.
  *   7. No vote or acknowledgement is sent before the state it promises is synced.
- *   8. Only the founder, or a complete set of bootstrap_expect schedulers, creates a store. */
+ *   8. Only the founder, a complete set of bootstrap_expect schedulers, or a majority of
+ *      expected_machines creates a store. */
 #pragma once
 
 #include "core/machine/disk.h"
 #include "core/proto/identity.h"
 #include "sched/store/store.h"
+
+#define EXPECTED_MACHINES_MAX 31u
+/* Files in the data directory that hold the store id. The first says that a node which could create a
+ * store has had a replica, and the second that its automatic role has become worker. */
+#define FOUNDED_MARKER_FILE "store-born"
+#define WORKER_MARKER_FILE  "store-worker"
 
 struct credentials;
 struct embedded_store;
@@ -35,6 +42,9 @@ struct embedded_config {
 	bool founder; /* may create a single-voter store, once */
 	/* This many empty schedulers create a store together. 0 disables that. */
 	uint32_t bootstrap_expect;
+	bool automatic_role; /* see role_choice.c */
+	/* With an automatic role: a majority of this many creates a store. 0: only join one. */
+	uint32_t expected_machines;
 	uint8_t machine[16]; /* hash of the machine id */
 	char zone[NAME_MAX_LEN + 1];
 	bool spread;         /* never put two voters on one machine */
@@ -72,6 +82,9 @@ bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node);
 /* Without a quorum, on a director whose standbys have all stopped and include `name`: propose that
  * they lose their votes. True once the proposal is on disk, so repeat the call until then. */
 bool embedded_remove_stopped(struct embedded_store *s, const char *name, struct outbox *outbox);
+
+/* True if this scheduler with an automatic role must now restart as a worker. */
+bool embedded_has_become_worker(const struct embedded_store *s);
 
 /* Why this node does not use its replica; "" if that is not damaged. */
 const char *embedded_damage(const struct embedded_store *s);

@@ -4,6 +4,7 @@
 #include "sched/store/embedded/internal.h"
 
 #define KEEPALIVE_INTERVAL_US 5000000u
+#define RESPONSE_MAX_AGE_US   (4u * HELLO_INTERVAL_US)
 
 static struct raft_message make_hello(const struct embedded_store *s, enum raft_message_kind kind)
 {
@@ -19,6 +20,7 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 	msg.hello.current_schema = schema_version_read(s->kv);
 	msg.hello.commit_index = r->commit_index;
 	msg.hello.commit_term = log_term(&r->log, r->commit_index);
+	msg.hello.expected_machines = majority_machines(s);
 	return msg;
 }
 
@@ -29,12 +31,20 @@ bool hello_may_offer(const struct embedded_store *s, const struct known_node *kn
 	       known->schema_version >= schema_version_read(s->kv);
 }
 
+bool hello_has_recent_response(const struct embedded_store *s, const struct known_node *known)
+{
+	return known->hello_response_us != 0 &&
+	       known->hello_response_us + RESPONSE_MAX_AGE_US > s->now_us;
+}
+
 void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox)
 {
 	struct raft_message msg = make_hello(s, RAFT_HELLO);
 	struct peer to = raft_peer(&s->raft, known->node);
 
 	msg.hello.is_leader = msg.hello.is_leader && hello_may_offer(s, known);
+	if (msg.hello.is_leader)
+		msg.hello.offer = role_choice_offer(s, known);
 	embedded_send(s, &to, &msg, outbox);
 }
 

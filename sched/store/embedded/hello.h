@@ -17,6 +17,8 @@ struct hello_sender {
 /* A leader's hello offers a replica, and a worker that has one exits if the schema is too new for
  * it. Such a worker may still be able to run jobs, so the offer waits until its version is known. */
 bool hello_may_offer(const struct embedded_store *s, const struct known_node *known);
+/* True if the node's last response is recent enough to base a bootstrap proposal on. */
+bool hello_has_recent_response(const struct embedded_store *s, const struct known_node *known);
 void hello_send(struct embedded_store *s, struct known_node *known, struct outbox *outbox);
 void hello_send_response(struct embedded_store *s, const struct peer *to, struct outbox *outbox);
 /* Keep the connections between voters open, so that an election need not dial first. */

@@ -15,9 +15,11 @@
 #include "sched/store/embedded/join.h"
 #include "sched/store/embedded/leadership.h"
 #include "sched/store/embedded/leave.h"
+#include "sched/store/embedded/majority.h"
 #include "sched/store/embedded/membership.h"
 #include "sched/store/embedded/quarantine.h"
 #include "sched/store/embedded/quorum_recovery.h"
+#include "sched/store/embedded/role_choice.h"
 #include "sched/store/embedded/snapshot_transfer.h"
 #include "sched/store/embedded/standby.h"
 #include "sched/store/embedded/status.h"
@@ -63,6 +65,8 @@ struct embedded_store {
 	enum err fault; /* once set, the store ignores all events */
 
 	struct bootstrap_state bootstrap;
+	struct majority_state majority;
+	struct role_choice role_choice;
 	struct hello_sender hello;
 	struct join_state join;
 	struct membership_state membership;

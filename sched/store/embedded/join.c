@@ -85,6 +85,8 @@ static void handle_hello(struct embedded_store *s, const struct peer *from,
 		}
 		bootstrap_discard_wal(s, outbox);
 	}
+	if (offered && role_choice_declines(s, msg, outbox))
+		return;
 	if (offered && embedded_is_empty(s)) {
 		if (!join_offered_store(s, from, msg, outbox))
 			return;
@@ -108,6 +110,7 @@ static void handle_hello_response(struct embedded_store *s, const struct peer *f
 	known->hello_response_us = s->now_us;
 	known->empty = msg->hello.replica == REPLICA_EMPTY;
 	known->nonce = msg->nonce;
+	known->expected_machines = msg->hello.expected_machines;
 	known->schema_version = msg->hello.supported_schema;
 	if (offer_withheld && raft_is_established_leader(&s->raft) && hello_may_offer(s, known))
 		hello_send(s, known, outbox);
@@ -186,7 +189,7 @@ void join_turn(struct embedded_store *s, struct outbox *outbox)
 uint64_t join_deadline_us(const struct embedded_store *s)
 {
 	bool empty = (embedded_is_empty(s) || embedded_is_blank(s)) && embedded_is_scheduler(s);
-	bool sends = (empty && s->cfg.bootstrap_expect > 0) || embedded_has_proposal(s) ||
+	bool sends = (empty && bootstrap_size(s) > 0) || embedded_has_proposal(s) ||
 		     raft_is_leader(&s->raft);
 	uint64_t deadline_us = empty ? s->bootstrap.next_log_us : UINT64_MAX;
 

@@ -19,10 +19,11 @@ struct known_node {
 	bool stopping; /* announced in this boot that it stops temporarily */
 	bool seen[VIEW_COUNT];
 	enum member_state state[VIEW_COUNT];
-	uint64_t down_since_us; /* when it was marked dead or left; 0 while alive */
-	struct id voter;        /* from its hello response; none until then */
-	bool empty;             /* it reported having no replica */
-	uint64_t nonce;         /* its boot nonce in that report */
+	uint64_t down_since_us;     /* when it was marked dead or left; 0 while alive */
+	struct id voter;            /* from its hello response; none until then */
+	bool empty;                 /* it reported having no replica */
+	uint64_t nonce;             /* its boot nonce in that report */
+	uint32_t expected_machines; /* likewise; see embedded/majority.h */
 	/* The highest schema version it supports; 0 until it reports one in this boot. */
 	uint32_t schema_version;
 	uint64_t boot;                    /* gossip boot count */

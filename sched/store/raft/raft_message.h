@@ -54,6 +54,13 @@ enum raft_replica_state {
 	REPLICA_PRESENT,  /* belongs to the store named in the header */
 };
 
+/* What a leader tells a scheduler whose role is automatic. Other nodes ignore it. */
+enum raft_role_offer {
+	OFFER_SCHEDULER,
+	OFFER_UNDECIDED, /* others have been invited; a later hello decides */
+	OFFER_WORKER,
+};
+
 /* Trailing fields of PreVote, RequestVote, AppendEntries and their responses; see timing.h. All are
  * zero if an older sender omits them. */
 struct raft_message_timing {
@@ -133,6 +140,8 @@ struct raft_message {
 			/* The sender's last committed entry; 0 if none or omitted. */
 			uint64_t commit_index;
 			uint64_t commit_term;
+			uint32_t expected_machines; /* see embedded/majority.h; 0 if omitted */
+			enum raft_role_offer offer;
 		} hello;
 		struct {
 			uint32_t count;

@@ -1,0 +1,21 @@
+/* The founding rule of `witan agent`: which machines may create the store, and when. */
+#pragma once
+
+#include "sched/store/embedded/embedded.h"
+
+#define MAJORITY_STATUS_MAX 320u
+
+struct majority_state {
+	uint32_t seen;       /* live machines at the last poll, including this one */
+	uint64_t settled_us; /* no proposal before this time */
+	char logged[MAJORITY_STATUS_MAX];
+};
+
+/* The number of machines that this node expects, or 0 if it takes no part in founding. */
+uint32_t majority_machines(const struct embedded_store *s);
+/* How many of `machines` must accept a proposal. */
+uint32_t majority_of(uint32_t machines);
+/* Ask the other machines for their state, and log what this one waits for. Returns true if it should
+ * now propose `nodes`, of which it is the first. Call every HELLO_INTERVAL_US while empty. */
+bool majority_poll(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX],
+		   struct outbox *outbox);
