@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "cli/base/options.h"
@@ -53,19 +54,52 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 	return code;
 }
 
-static int load_sources(struct config *c, const struct command *command, int argc, char **argv,
-			struct word_list *rest, char error[CONFIG_ERROR_MAX])
+static int apply_overrides(struct config *c, const struct command *command, int argc, char **argv,
+			   struct word_list *rest, char error[CONFIG_ERROR_MAX])
 {
-	config_init(c);
-	int code = load_file(c, config_path_from_args(argc, argv),
-			     command->settings == SETTINGS_SETUP, error);
-	if (code != EXIT_OK)
-		return code;
 	if (config_parse_env(c, (const char *const *)environ, error) != OK ||
 	    config_parse_flags(c, argc, argv, rest->words, &rest->count, error) != OK ||
 	    (command->role && config_set(c, "role", command->role, ORIGIN_FLAG, error) != OK))
 		return EXIT_CONFIG;
 	return EXIT_OK;
+}
+
+static bool starts_node(const struct command *command)
+{
+	return command->lists_settings || command->settings == SETTINGS_SETUP ||
+	       command->settings == SETTINGS_AGENT;
+}
+
+/* Returns true, and replaces `c` with the settings for it, if the command goes to the user's agent. */
+static bool select_agent(struct config *c, const struct command *command, int argc, char **argv,
+			 struct word_list *rest)
+{
+	char data_dir[AGENT_DIR_MAX], error[CONFIG_ERROR_MAX];
+
+	if (starts_node(command) || c->origin[SETTING_socket] > ORIGIN_FILE ||
+	    c->origin[SETTING_data_dir] > ORIGIN_FILE || !agent_dir_select(c, data_dir))
+		return false;
+	config_init(c);
+	must(apply_overrides(c, command, argc, argv, rest, error) == EXIT_OK);
+	return config_set(c, "data_dir", data_dir, ORIGIN_ENVIRONMENT, error) == OK;
+}
+
+static int load_sources(struct config *c, const struct command *command, int argc, char **argv,
+			struct word_list *rest, char error[CONFIG_ERROR_MAX])
+{
+	const char *path = config_path_from_args(argc, argv);
+	char override_error[CONFIG_ERROR_MAX];
+	int code = EXIT_OK;
+
+	config_init(c);
+	if (path || command->settings != SETTINGS_AGENT)
+		code = load_file(c, path, command->settings == SETTINGS_SETUP, error);
+	/* A user with an agent need not be able to read the system's file. */
+	if (code != EXIT_OK && (path || code != EXIT_DENIED))
+		return code;
+	if (apply_overrides(c, command, argc, argv, rest, override_error) != EXIT_OK)
+		return code != EXIT_OK ? code : fail_into(error, EXIT_CONFIG, "%s", override_error);
+	return !path && select_agent(c, command, argc, argv, rest) ? EXIT_OK : code;
 }
 
 static struct word_list word_list_with_capacity(int capacity)

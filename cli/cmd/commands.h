@@ -4,6 +4,7 @@
 
 #include "cli/base/command.h"
 
+extern const struct command agent_command;
 extern const struct command audit_command;
 extern const struct command calendar_command;
 extern const struct command certificate_command;
@@ -27,6 +28,7 @@ extern const struct command jobs_command;
 extern const struct command join_command;
 extern const struct command keeper_command;
 extern const struct command session_command;
+extern const struct command keygen_command;
 extern const struct command keys_command;
 extern const struct command label_command;
 extern const struct command login_command;

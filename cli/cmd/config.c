@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/settings.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -90,6 +91,10 @@ static int run_set(struct command_context *ctx)
 		has_flag = true;
 		needs_restart |= !(config_setting(id)->flags & RELOAD);
 	}
+	if (agent_dir_is_selected(config))
+		return fail(EXIT_USAGE,
+			    "`witan agent` saves no settings; start it again with these "
+			    "flags, or name a file with --config");
 	if (!has_flag)
 		return fail(EXIT_USAGE, "give the settings to save as flags, such as --slots=8");
 	if (config->origin[SETTING_role] == ORIGIN_FLAG)

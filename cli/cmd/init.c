@@ -23,38 +23,23 @@
 
 #define DIRECTOR_WAIT_MS 20000
 
-static void generate_cluster_name(char out[CLUSTER_ID_MAX_LEN + 1])
-{
-	char host[NAME_MAX_LEN + 1] = "";
-
-	if (gethostname(host, sizeof(host) - 1) != 0 || !host[0])
-		strcpy(host, "witan");
-	host[strcspn(host, ".")] = '\0';
-	snprintf(out, CLUSTER_ID_MAX_LEN + 1, "%.48s-%04x", host, randombytes_uniform(0x10000));
-}
-
 static int generate_keys(const struct install *install, const char *cluster, bool secure,
 			 struct credentials *out)
 {
-	char generated[CLUSTER_ID_MAX_LEN + 1];
 	struct identity identity = {0};
 	struct keyring keyring;
-	uint8_t secret[32];
 	const int code = secure ? install_create_identity(install, &identity) : EXIT_OK;
 
 	if (code != EXIT_OK)
 		return code;
-	generate_cluster_name(generated);
-	cluster = cluster ? cluster : generated;
-	randombytes_buf(secret, sizeof(secret));
-	must_ok(secure ? credentials_create(out, cluster, secret, identity.public_key,
-					    clock_wall_us() / 1000000)
-		       : keyring_init(&keyring, cluster, secret));
-	if (!secure)
+	key_files_generate_keyring(cluster, &keyring);
+	if (secure)
+		must_ok(credentials_create(out, keyring.cluster, keyring.keys[0].secret,
+					   identity.public_key, clock_wall_us() / 1000000));
+	else
 		credentials_from_keyring(out, &keyring);
 	keyring_wipe(&keyring);
 	identity_wipe(&identity);
-	sodium_memzero(secret, sizeof(secret));
 	return EXIT_OK;
 }
 
@@ -189,10 +174,8 @@ static int run_init(struct command_context *ctx)
 	struct install install;
 	bool changed = false, trust_changed = false;
 
-	if (cluster && !keyring_is_valid_cluster_id(cluster))
-		return fail(EXIT_USAGE,
-			    "--cluster must be 1 to %u bytes long, without `/` or a leading `.`",
-			    CLUSTER_ID_MAX_LEN);
+	if (key_files_check_cluster_name(cluster) != EXIT_OK)
+		return EXIT_USAGE;
 	int code = install_locate(&install, config, role);
 	if (code != EXIT_OK)
 		return code;

@@ -1,5 +1,7 @@
 /* `witan start`, and its fixed-role forms `witan scheduler`, `worker` and `member`: load the keys,
  * select the private address and run the agent's event loop. */
+#include "cli/cmd/start.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
@@ -34,6 +36,7 @@ struct agent {
 	struct config *config;
 	struct gpu_list *gpus;             /* found at the start with `resources = auto`, or NULL */
 	const struct command_context *ctx; /* a reload applies the same flags again */
+	const struct start_options *start;
 };
 
 static void write_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
@@ -63,6 +66,12 @@ static void offer_gpus(struct agent *agent, struct config *config)
 		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "", problem);
 }
 
+static void configure(const struct agent *agent, struct config *config)
+{
+	if (agent->start->configure)
+		agent->start->configure(agent->start->context, config);
+}
+
 static bool reload(void *context, uint64_t wall_us)
 {
 	struct agent *agent = context;
@@ -75,6 +84,7 @@ static bool reload(void *context, uint64_t wall_us)
 	log_queue_reopen(agent->log);
 	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,
 			    error)) {
+		configure(agent, loaded);
 		set_default_name(loaded);
 		unattended_default_seeds(loaded);
 		offer_gpus(agent, loaded);
@@ -197,6 +207,14 @@ static bool replace_address(void *context)
 	return true;
 }
 
+static void set_role(struct loop_options *options)
+{
+	const struct config *config = options->config;
+
+	options->roles = (uint8_t)config->role;
+	options->serve_https = (config->role & ROLE_SCHEDULER) && config->public_port != 0;
+}
+
 static int run_with_restarts(struct agent *agent, struct loop_options *options)
 {
 	char text[2 * ADDR_TEXT_LEN + 64];
@@ -208,6 +226,8 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 		int code = loop_run(options);
 		if (code != EXIT_RESTART)
 			return code;
+		configure(agent, agent->config);
+		set_role(options);
 		options->self_restarted = addr_equal(options->addr, agent->interface.addr);
 		if (options->self_restarted)
 			continue;
@@ -238,10 +258,10 @@ static int enrol_and_run(struct agent *agent, struct loop_options *options, bool
 	return run_with_restarts(agent, options);
 }
 
-static int run_start(struct command_context *ctx)
+int start_node(struct command_context *ctx, const struct start_options *start)
 {
 	struct config *config = ctx->config;
-	struct agent agent = {.config = config, .ctx = ctx};
+	struct agent agent = {.config = config, .ctx = ctx, .start = start};
 	char error[CONFIG_ERROR_MAX] = "";
 	char root[PATH_MAX], data_dir[CONFIG_PATH_MAX + 1], socket[CONFIG_SOCKET_MAX + 1];
 	static struct credentials credentials; /* large, and mostly untouched */
@@ -288,14 +308,15 @@ static int run_start(struct command_context *ctx)
 		.keyring = &credentials.keyring,
 		.root = root,
 		.socket = socket,
-		.roles = (uint8_t)config->role,
-		.serve_https = (config->role & ROLE_SCHEDULER) && config->public_port != 0,
+		.automatic_role = start->automatic_role,
+		.expected_machines = start->expected_machines,
 		.log_context = &agent,
 		.log = write_log,
 		.reload = reload,
 		.replace_address = replace_address,
 		.log_queue = agent.log,
 	};
+	set_role(&options);
 	if (address_wait(config, agent.log, &agent.interface, &code))
 		code = enrol_and_run(&agent, &options, must_enrol);
 	log_queue_close(agent.log, LOG_QUEUE_STALL_MS);
@@ -303,6 +324,11 @@ static int run_start(struct command_context *ctx)
 	credentials_wipe(&credentials);
 	sodium_memzero(&identity, sizeof(identity));
 	return code;
+}
+
+static int run_start(struct command_context *ctx)
+{
+	return start_node(ctx, &(struct start_options){0});
 }
 
 const struct command scheduler_command = {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
@@ -189,15 +190,55 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 	return code;
 }
 
-int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group)
+static int write_keyring(const char *path, const struct keyring *ring, mode_t mode, gid_t group)
 {
 	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 
 	enum err err = keyring_encode(ring, &text);
 	if (!err)
-		err = file_write(path, buffer_bytes(&text), 0640, (gid_t)group);
+		err = file_write(path, buffer_bytes(&text), mode, group);
 	credentials_buffer_fini(&text);
 	return err ? fail(EXIT_CONFIG, "%s: %s", path, err_text(err)) : EXIT_OK;
+}
+
+int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group)
+{
+	return write_keyring(path, ring, 0640, (gid_t)group);
+}
+
+int key_files_write_private_keyring(const char *path, const struct keyring *ring)
+{
+	return write_keyring(path, ring, 0600, (gid_t)-1);
+}
+
+int key_files_check_cluster_name(const char *cluster)
+{
+	if (!cluster || keyring_is_valid_cluster_id(cluster))
+		return EXIT_OK;
+	return fail(EXIT_USAGE,
+		    "--cluster must be 1 to %u bytes long, without `/` or a leading `.`",
+		    CLUSTER_ID_MAX_LEN);
+}
+
+static void generate_cluster_name(char out[CLUSTER_ID_MAX_LEN + 1])
+{
+	char host[NAME_MAX_LEN + 1] = "";
+
+	if (gethostname(host, sizeof(host) - 1) != 0 || !host[0])
+		strcpy(host, "witan");
+	host[strcspn(host, ".")] = '\0';
+	snprintf(out, CLUSTER_ID_MAX_LEN + 1, "%.48s-%04x", host, randombytes_uniform(0x10000));
+}
+
+void key_files_generate_keyring(const char *cluster, struct keyring *out)
+{
+	char generated[CLUSTER_ID_MAX_LEN + 1];
+	uint8_t secret[32];
+
+	generate_cluster_name(generated);
+	randombytes_buf(secret, sizeof(secret));
+	must_ok(keyring_init(out, cluster ? cluster : generated, secret));
+	sodium_memzero(secret, sizeof(secret));
 }
 
 int key_files_write_credentials(const char *data_dir, const struct credentials *credentials)

@@ -30,6 +30,12 @@ int key_files_refuse_demotion(const struct credentials *credentials, uint32_t ro
 int key_files_load_identity(const char *data_dir, struct identity *identity);
 /* Write the keyring with mode 0640. A `group` of -1 keeps the process's group. */
 int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group);
+/* The same with mode 0600. */
+int key_files_write_private_keyring(const char *path, const struct keyring *ring);
+/* Check the value of --cluster, which may be NULL. */
+int key_files_check_cluster_name(const char *cluster);
+/* Make a random key. A NULL `cluster` becomes the host name with a random suffix. */
+void key_files_generate_keyring(const char *cluster, struct keyring *out);
 int key_files_write_credentials(const char *data_dir, const struct credentials *credentials);
 
 typedef void key_files_report(void *context, const char *problem, const char *fix);

@@ -1,0 +1,102 @@
+/* Finds the data directory of this user's `witan agent`. */
+#include "cli/base/agent_dir.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/files.h"
+#include "core/os/fd.h"
+
+static const char *const roles[] = {"scheduler", "member", "worker"};
+
+bool agent_dir_link(char out[AGENT_DIR_MAX])
+{
+	const char *state = getenv("XDG_STATE_HOME");
+	const bool has_state = state && state[0] == '/';
+	const char *base = has_state ? state : getenv("HOME");
+	char host[HOST_NAME_MAX + 1] = "";
+
+	if (!base || base[0] != '/' || gethostname(host, sizeof(host) - 1) != 0)
+		return false;
+	const int len = snprintf(out, AGENT_DIR_MAX, "%s%s/witan/%s", base,
+				 has_state ? "" : "/.local/state", host);
+
+	return len < (int)AGENT_DIR_MAX;
+}
+
+bool agent_dir_is_running(const char *data_dir)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	AUTO_FD fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const int len = snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket", data_dir);
+
+	if (fd < 0 || len >= (int)sizeof(address.sun_path))
+		return false;
+	return connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0;
+}
+
+static bool has_own_paths(const struct config *system)
+{
+	return system->data_dir[0] || system->socket[0];
+}
+
+static bool find_system_socket(const struct config *system, char out[CONFIG_SOCKET_MAX + 1])
+{
+	if (has_own_paths(system)) {
+		config_socket(system, out);
+		return file_exists(out);
+	}
+	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles); i++) {
+		snprintf(out, CONFIG_SOCKET_MAX + 1, "/run/witan/%s.sock", roles[i]);
+		if (file_exists(out))
+			return true;
+	}
+	return false;
+}
+
+/* Commands such as `store restore` are meant for a service while it is stopped. */
+static bool has_system_data(const struct config *system)
+{
+	char path[64];
+
+	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles); i++) {
+		snprintf(path, sizeof(path), "/var/lib/witan/%s", roles[i]);
+		if (file_exists(path))
+			return true;
+	}
+	return has_own_paths(system) || file_exists("/etc/witan/keyring");
+}
+
+bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
+{
+	char socket[CONFIG_SOCKET_MAX + 1];
+	struct stat link;
+
+	/* Under sudo, HOME can be another user's. */
+	if (!agent_dir_link(out) || lstat(out, &link) != 0 || link.st_uid != geteuid())
+		return false;
+	const bool system_runs = find_system_socket(system, socket);
+
+	if (!system_runs && !has_system_data(system))
+		return true;
+	if (!agent_dir_is_running(out))
+		return false;
+	if (system_runs)
+		fail(0, "using your `witan agent`; for this machine's other node, add --socket=%s",
+		     socket);
+	return true;
+}
+
+bool agent_dir_is_selected(const struct config *c)
+{
+	char link[AGENT_DIR_MAX];
+
+	return agent_dir_link(link) && strcmp(c->data_dir, link) == 0;
+}

@@ -1,0 +1,22 @@
+/* Where `witan agent` keeps its state, and how the other commands find it.
+ *
+ *     STATE/witan/HOST.KEY/    the data directory for one key
+ *     STATE/witan/HOST         a link to the one that was started last
+ *
+ * STATE is $XDG_STATE_HOME or ~/.local/state. HOST keeps machines apart that share a home. */
+#pragma once
+
+#include "core/config/config.h"
+
+#define AGENT_DIR_MAX (CONFIG_PATH_MAX + 1)
+
+/* The path of the link. Returns false without a home directory, or if the path is too long. */
+bool agent_dir_link(char out[AGENT_DIR_MAX]);
+/* True if a node listens on the socket in this data directory. */
+bool agent_dir_is_running(const char *data_dir);
+/* Whether a command that names no node goes to this user's agent, whose directory is put in `out`.
+ * It does if the agent runs, or if the machine has no other node. `system` is the configuration that
+ * would apply otherwise. If both run, this says so on stderr. */
+bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX]);
+/* True if `c` names the agent's directory, as after agent_dir_select(). */
+bool agent_dir_is_selected(const struct config *c);

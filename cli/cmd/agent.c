@@ -1,0 +1,325 @@
+/* `witan agent`: a node that needs neither root nor a configuration file. This file prepares its data
+ * directory and defaults. The store founds the cluster (majority.c) and chooses the role
+ * (role_choice.c). */
+#include <errno.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/base/agent_dir.h"
+#include "cli/base/files.h"
+#include "cli/cmd/commands.h"
+#include "cli/cmd/start.h"
+#include "cli/setup/address.h"
+#include "cli/setup/invite_text.h"
+#include "cli/setup/key_files.h"
+#include "cli/setup/ports.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/base/text_file.h"
+#include "sched/store/embedded/embedded.h"
+
+#define KEY_FILE_MAX (8 * INVITE_TEXT_MAX)
+
+struct setup {
+	char data_dir[AGENT_DIR_MAX];
+	char link[AGENT_DIR_MAX]; /* "" with an explicit data_dir */
+	bool has_key;
+	struct invite key; /* only the address is kept while the node runs */
+	uint32_t machines;
+};
+
+static bool has_file(const struct setup *setup, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", setup->data_dir, name);
+	return file_exists(path);
+}
+
+/* --- options --- */
+
+static int read_machines(const char *text, uint32_t *out)
+{
+	if (!text || (text_to_u32(text, out) == OK && *out >= 1 && *out <= EXPECTED_MACHINES_MAX))
+		return EXIT_OK;
+	return fail(EXIT_USAGE,
+		    "--expect takes a number of machines from 1 to %u, not `%s`; for more, give "
+		    "--expect 3 to three machines, and no --expect to the rest",
+		    EXPECTED_MACHINES_MAX, text);
+}
+
+static int check_settings(const struct config *config)
+{
+	static const enum setting_id unusable[] = {SETTING_role, SETTING_bootstrap_expect,
+						   SETTING_store, SETTING_invite_file};
+
+	for (size_t i = 0; i < sizeof(unusable) / sizeof(*unusable); i++)
+		if (config->origin[unusable[i]] != ORIGIN_DEFAULT)
+			return fail(
+				EXIT_USAGE,
+				"`witan agent` does not take the setting `%s`; leave it out, or "
+				"use `witan start`",
+				config_setting(unusable[i])->name);
+	return EXIT_OK;
+}
+
+/* The message must not repeat the text, which may be most of a key. */
+static int parse_key(const char *path, struct buffer *text, struct invite *out)
+{
+	char error[CONFIG_ERROR_MAX];
+
+	if (text_file_normalize(text) ||
+	    invite_text_parse(buffer_bytes(text), out, error) != EXIT_OK)
+		return fail(
+			EXIT_CONFIG,
+			"--key-file %s: this is not a key, or it is incomplete or mistyped; copy "
+			"the one from `witan keygen` again",
+			path);
+	if (out->is_secure)
+		return fail(
+			EXIT_CONFIG,
+			"--key-file %s: this is an invite to a secure cluster; use `witan join`",
+			path);
+	return EXIT_OK;
+}
+
+static int read_key(const char *path, struct invite *out)
+{
+	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
+	const bool is_stdin = strcmp(path, "-") == 0;
+	struct stat info;
+
+	if (text_has_prefix(path, "wi1-") && !file_exists(path))
+		return fail(EXIT_USAGE,
+			    "--key-file takes a file, or `-` for standard input, and not "
+			    "the key itself, which `ps` would show to all users");
+	if (is_stdin && isatty(STDIN_FILENO))
+		fputs("Paste the key, then press Enter and Ctrl-D.\n", stderr);
+	const enum err err = file_read(is_stdin ? "/dev/stdin" : path, &text);
+	const int code = err ? fail(EXIT_CONFIG, "--key-file %s: %s", path, err_text(err))
+			     : parse_key(path, &text, out);
+
+	credentials_buffer_fini(&text);
+	if (code == EXIT_OK && !is_stdin && stat(path, &info) == 0 && S_ISREG(info.st_mode) &&
+	    (info.st_mode & (S_IROTH | S_IWOTH)))
+		fail(0, "warning: all users can read or change the key; run: chmod 600 %s", path);
+	return code;
+}
+
+/* --- the data directory --- */
+
+static int choose_directory(struct setup *setup, const struct config *config)
+{
+	char suffix[16] = "";
+
+	if (config->data_dir[0]) {
+		snprintf(setup->data_dir, sizeof(setup->data_dir), "%s", config->data_dir);
+		return EXIT_OK;
+	}
+	if (!agent_dir_link(setup->link))
+		return fail(EXIT_CONFIG, "HOME does not name a directory; set it, or --data_dir");
+	if (agent_dir_is_running(setup->link))
+		return fail(EXIT_CONFIG,
+			    "you already run an agent on this machine; stop it with `witan node "
+			    "stop`, or give this one its own --data_dir and --private_port");
+	if (setup->has_key)
+		snprintf(suffix, sizeof(suffix), ".%08x", setup->key.ring.keys[0].id);
+	if (strlen(setup->link) + strlen(suffix) + strlen("/socket") > CONFIG_SOCKET_MAX)
+		return fail(EXIT_CONFIG,
+			    "%s is too long for a socket path; set a shorter --data_dir",
+			    setup->link);
+	snprintf(setup->data_dir, sizeof(setup->data_dir), "%.*s%s", (int)CONFIG_SOCKET_MAX,
+		 setup->link, suffix);
+	return EXIT_OK;
+}
+
+static int check_saved_key(const struct setup *setup, const struct config *config)
+{
+	struct credentials saved;
+	int code = key_files_load_credentials_or_report(config, setup->data_dir, &saved);
+
+	if (code != EXIT_OK)
+		return code;
+	/* `witan secure` replaces the key. */
+	if (setup->has_key && !trust_has_ca(&saved.trust) &&
+	    !keyring_find(&saved.keyring, setup->key.ring.keys[0].id))
+		code = fail(EXIT_CONFIG,
+			    "%s belongs to cluster %s, which has another key; give that key, or "
+			    "choose another --data_dir",
+			    setup->data_dir, saved.keyring.cluster);
+	else
+		fprintf(stderr, "Resuming the node of cluster %s in %s.\n", saved.keyring.cluster,
+			setup->data_dir);
+	credentials_wipe(&saved);
+	return code;
+}
+
+static int prepare_directory(const struct setup *setup, const struct config *config)
+{
+	char path[PATH_MAX];
+
+	if (has_file(setup, FOUNDER_FILE))
+		return fail(EXIT_CONFIG, "%s is from `witan init`; run it with `witan scheduler`",
+			    setup->data_dir);
+	if (has_file(setup, "keyring") || key_files_has_credentials(setup->data_dir))
+		return check_saved_key(setup, config);
+	if (!setup->has_key)
+		return fail(EXIT_USAGE,
+			    "the first start needs --key-file; `witan keygen FILE` makes "
+			    "the key of a new cluster");
+	if (has_file(setup, NODE_KEY_FILE))
+		return fail(EXIT_CONFIG, "%s belongs to another node; choose another --data_dir",
+			    setup->data_dir);
+	if (directory_create(setup->data_dir, 0700) != OK)
+		return fail(EXIT_CONFIG, "cannot create %s: %s; choose another --data_dir",
+			    setup->data_dir, strerror(errno));
+	snprintf(path, sizeof(path), "%s/keyring", setup->data_dir);
+	const int code = key_files_write_private_keyring(path, &setup->key.ring);
+
+	if (code == EXIT_OK)
+		fprintf(stderr, "Starting a new node of cluster %s in %s.\n",
+			setup->key.ring.cluster, setup->data_dir);
+	return code;
+}
+
+/* Let the other commands find this node. */
+static int publish_directory(const struct setup *setup)
+{
+	if (!setup->link[0]) {
+		fprintf(stderr, "Other commands need --data_dir=%s to find this node.\n",
+			setup->data_dir);
+		return EXIT_OK;
+	}
+	if (!setup->has_key) /* the directory is the link */
+		return EXIT_OK;
+	(void)unlink(setup->link);
+	if (symlink(strrchr(setup->data_dir, '/') + 1, setup->link) != 0)
+		return fail(EXIT_CONFIG, "cannot create the link %s: %s", setup->link,
+			    strerror(errno));
+	return EXIT_OK;
+}
+
+/* --- settings --- */
+
+static void set_default(struct config *config, enum setting_id id, const char *value)
+{
+	char error[CONFIG_ERROR_MAX];
+
+	if (config->origin[id] == ORIGIN_DEFAULT &&
+	    config_set(config, config_setting(id)->name, value, ORIGIN_ENVIRONMENT, error) != OK)
+		fail(0, "warning: %s", error);
+}
+
+static void configure(const void *context, struct config *config)
+{
+	const struct setup *setup = context;
+
+	config->role = has_file(setup, WORKER_MARKER_FILE) ? ROLE_WORKER : ROLE_SCHEDULER;
+	set_default(config, SETTING_data_dir, setup->data_dir);
+	set_default(config, SETTING_in_process_worker, "yes");
+	/* Ctrl-C does not promise that the director will be back. */
+	set_default(config, SETTING_on_stop, "hand-over");
+	/* The dashboard has no user yet, and its usual port is often taken. */
+	set_default(config, SETTING_public_port, "0");
+	if (geteuid() == 0) /* user witan could not enter the data directory */
+		set_default(config, SETTING_job_user, "root");
+	if (setup->key.address[0])
+		set_default(config, SETTING_seeds, setup->key.address);
+}
+
+/* The node would report this too, but without the causes that are usual here. */
+static int check_port(const struct config *config)
+{
+	char unused[PRIVATE_ADDRESS_TEXT_MAX];
+	struct interface interface;
+
+	if (address_select_bindable(config, NULL, &interface, unused) != OK ||
+	    port_is_free(SOCK_STREAM, interface.addr))
+		return EXIT_OK;
+	return fail(EXIT_CONFIG,
+		    "cannot listen on %s: a witan service, another agent or another program has "
+		    "that port; to run beside it, add --private_port=%u",
+		    addr_text(interface.addr).s, config->private_port + 10);
+}
+
+static int prepare(struct setup *setup, const struct command_context *ctx)
+{
+	const char *key_file = option_value(ctx->line, "--key-file");
+	int code = check_settings(ctx->config);
+
+	key_files_forbid_core_dumps();
+	setup->has_key = key_file != NULL;
+	if (code == EXIT_OK)
+		code = read_machines(option_value(ctx->line, "--expect"), &setup->machines);
+	if (code == EXIT_OK && key_file)
+		code = read_key(key_file, &setup->key);
+	if (code == EXIT_OK)
+		code = choose_directory(setup, ctx->config);
+	if (code != EXIT_OK)
+		return code;
+	configure(setup, ctx->config);
+	char error[CONFIG_ERROR_MAX];
+
+	if (config_check(ctx->config, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
+	code = check_port(ctx->config);
+	if (code == EXIT_OK)
+		code = prepare_directory(setup, ctx->config);
+	return code == EXIT_OK ? publish_directory(setup) : code;
+}
+
+static int run_agent(struct command_context *ctx)
+{
+	struct setup setup = {0};
+	const int code = prepare(&setup, ctx);
+
+	keyring_wipe(&setup.key.ring);
+	if (code != EXIT_OK)
+		return code;
+	if (setup.machines == 0 && !has_file(&setup, FOUNDED_MARKER_FILE) &&
+	    !has_file(&setup, WORKER_MARKER_FILE))
+		fputs("Without --expect, it waits for a cluster that other machines have "
+		      "founded.\n",
+		      stderr);
+	return start_node(ctx, &(struct start_options){.automatic_role = true,
+						       .expected_machines = setup.machines,
+						       .configure = configure,
+						       .context = &setup});
+}
+
+static const struct command_option options[] = {
+	{.name = "--key-file",
+	 .value = "FILE",
+	 .help = "The key from `witan keygen`, or - for standard input (default: the last one)",
+	 .kind = VALUE_FILE},
+	{.name = "--expect",
+	 .value = "N",
+	 .help = "Number of machines that start the cluster; leave it out on those added later"},
+	{0},
+};
+
+const struct command agent_command = {
+	.name = "agent",
+	.summary = "Form or join a cluster in the foreground, without root",
+	.description =
+		"Run the same command on every machine, in any order. They find each other by "
+		"multicast or through --seeds, and more than half of --expect found the cluster. "
+		"Three become schedulers, the rest workers, and all run jobs. The same command "
+		"resumes the node later. Your other commands find it by themselves.\n"
+		"The key grants everything: whoever has it can run any command as this user on "
+		"every machine.\n"
+		"State is kept in ~/.local/state/witan, and /etc/witan is not read. These defaults "
+		"differ: in_process_worker=yes, on_stop=hand-over, public_port=0. To install a "
+		"service instead, use `witan init` and `witan join`.",
+	.options = {options},
+	.examples = {"witan agent --key-file cluster.key --expect 3",
+		     "witan agent --key-file cluster.key --expect 3 --seeds=10.0.0.1,10.0.0.2"},
+	.settings = SETTINGS_AGENT,
+	.lists_settings = true,
+	.run = run_agent,
+};

@@ -1,0 +1,15 @@
+/* Runs a node in the foreground, for the commands in start.c and for `witan agent`. */
+#pragma once
+
+#include "cli/cmd/common.h"
+
+struct start_options {
+	bool automatic_role; /* these two are as in struct embedded_config */
+	uint32_t expected_machines;
+	/* May be NULL. Completes the settings after a reload, and before the node restarts. */
+	void (*configure)(const void *context, struct config *config);
+	const void *context;
+};
+
+/* Returns the exit code when the node has stopped. */
+int start_node(struct command_context *ctx, const struct start_options *options);
