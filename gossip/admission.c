@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 
-void admission_fini(struct admission *admission)
+void join_admission_fini(struct admission *admission)
 {
 	free(admission->joins);
 }
@@ -28,8 +28,8 @@ static struct admitted_join *find_free_place(struct admission *admission, uint64
 	return NULL;
 }
 
-bool admission_admit(struct admission *admission, struct id id, uint64_t now_us,
-		     uint64_t expires_us)
+bool join_admission_admit(struct admission *admission, struct id id, uint64_t now_us,
+			  uint64_t expires_us)
 {
 	struct admitted_join *join = find_join(admission, id);
 
@@ -42,7 +42,7 @@ bool admission_admit(struct admission *admission, struct id id, uint64_t now_us,
 	return true;
 }
 
-void admission_record_last_part(struct admission *admission, struct id id)
+void join_admission_record_last_part(struct admission *admission, struct id id)
 {
 	struct admitted_join *join = find_join(admission, id);
 
@@ -50,7 +50,7 @@ void admission_record_last_part(struct admission *admission, struct id id)
 		join->has_last_part = true;
 }
 
-void admission_record_node_info(struct admission *admission, struct id id)
+void join_admission_record_node_info(struct admission *admission, struct id id)
 {
 	struct admitted_join *join = find_join(admission, id);
 

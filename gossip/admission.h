@@ -17,12 +17,12 @@ struct admission {
 	} * joins;                  /* ADMITTED_JOINS_MAX entries, allocated on first use */
 };
 
-void admission_fini(struct admission *admission);
+void join_admission_fini(struct admission *admission);
 /* Give `id` a place until `expires_us`. One that it already has keeps its expiry. Returns false if
  * all places are taken. */
-bool admission_admit(struct admission *admission, struct id id, uint64_t now_us,
-		     uint64_t expires_us);
+bool join_admission_admit(struct admission *admission, struct id id, uint64_t now_us,
+			  uint64_t expires_us);
 /* Call when `id` has been sent the last part of a summary. */
-void admission_record_last_part(struct admission *admission, struct id id);
+void join_admission_record_last_part(struct admission *admission, struct id id);
 /* Call when `id` has been sent node info. After the last part, that ends its join. */
-void admission_record_node_info(struct admission *admission, struct id id);
+void join_admission_record_node_info(struct admission *admission, struct id id);
