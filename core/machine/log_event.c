@@ -37,6 +37,11 @@ struct log_subject log_subject_of(const struct node_info *info)
 	return (struct log_subject){info->name, info->id, info->addr, info->labels};
 }
 
+struct log_subject log_subject_named(struct id id, const char *name)
+{
+	return (struct log_subject){.name = name, .id = id};
+}
+
 const char *log_event_name(enum log_event event)
 {
 	must(event < LOG_EVENT_COUNT);

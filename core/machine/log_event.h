@@ -38,6 +38,7 @@ struct log_subject {
 };
 
 struct log_subject log_subject_of(const struct node_info *info);
+struct log_subject log_subject_named(struct id id, const char *name);
 /* The value of the field WITAN_KIND. */
 const char *log_event_name(enum log_event event);
 /* Like outbox_log_entry(), with the fields of `event` and `subject`. */

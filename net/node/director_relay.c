@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/machine/log_event.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "net/transport/link.h"
@@ -137,15 +138,20 @@ static void relayed_link_turn(struct node *n)
 
 	if (!id_equal(link.relay, r->logged_relay)) {
 		if (id_is_none(link.relay))
-			outbox_log(n->effects, LOG_LEVEL_INFO,
-				   "relayed connection to the director ended: relay=%s",
-				   member_name(n, r->logged_relay).s);
+			outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_OTHER,
+					 log_subject_named(r->logged_relay,
+							   member_name(n, r->logged_relay).s),
+					 "relayed connection to the director ended: relay=%s",
+					 member_name(n, r->logged_relay).s);
 		else
-			outbox_log(n->effects, LOG_LEVEL_WARN,
-				   "cannot reach the director directly, another scheduler relays: "
-				   "director=%s addr=%s relay=%s",
-				   member_name(n, link.director.id).s,
-				   addr_text(link.director.addr).s, member_name(n, link.relay).s);
+			outbox_log_event(
+				n->effects, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+				log_subject_named(link.director.id,
+						  member_name(n, link.director.id).s),
+				"cannot reach the director directly, another scheduler relays: "
+				"director=%s addr=%s relay=%s",
+				member_name(n, link.director.id).s, addr_text(link.director.addr).s,
+				member_name(n, link.relay).s);
 		r->logged_relay = link.relay;
 		r->next_direct_dial_us = n->now_us + DIRECT_DIAL_US;
 	}

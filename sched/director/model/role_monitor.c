@@ -314,8 +314,9 @@ static void log_held_reminder(struct role_monitor *monitor, const struct role_ob
 		monitor->next_reminder_us = 0;
 	} else if (monitor->next_reminder_us <= observed->now_us) {
 		monitor->next_reminder_us = observed->now_us + REMINDER_INTERVAL_US;
-		outbox_log(outbox, LOG_LEVEL_WARN, "role is kept: %s",
-			   role_held_text(&monitor->held, text));
+		outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+				 log_subject_named(monitor->held.node, monitor->held.name),
+				 "role is kept: %s", role_held_text(&monitor->held, text));
 	}
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "core/base/text.h"
+#include "core/machine/log_event.h"
 #include "sched/api/invites.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/login_nodes.h"
@@ -113,7 +114,8 @@ bool invites_redeem(struct director *d, struct invite_hash hash, struct id node,
 	/* A retry writes the record again, because the first write may still fail. */
 	if (invite_record_has_node(&invite, node))
 		return invites_put(d, &invite, reply);
-	outbox_log(d->outbox, LOG_LEVEL_INFO, "enrolling a node: id=%s invite=%s", id_text(node).s,
-		   invite_id_of(&hash).s);
+	outbox_log_event(d->outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER, log_subject_named(node, NULL),
+			 "enrolling a node: id=%s invite=%s", id_text(node).s,
+			 invite_id_of(&hash).s);
 	return put_use(d, invite, node, reply);
 }

@@ -8,6 +8,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/machine/log_event.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
@@ -202,8 +203,10 @@ void failover_start(struct director *d)
 	if (f->shutting_down)
 		return; /* re-elected during shutdown: leave the records alone */
 	if (f->holding) {
-		outbox_log(d->outbox, LOG_LEVEL_WARN, "role is kept for another node: %s",
-			   role_held_text(&f->held, text));
+		outbox_log_event(d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+				 log_subject_named(f->held.node, f->held.name),
+				 "role is kept for another node: %s",
+				 role_held_text(&f->held, text));
 	} else if (f->has_held && f->has_role && !ours) {
 		assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->role.node, f->held.by_operator);
 	} else if (f->has_held) {
@@ -281,9 +284,11 @@ static void complete_handover(struct director *d)
 	struct handover *handover = &d->failover.handover;
 	uint64_t took_us = d->now_us - handover->started_us;
 	char name[NAME_MAX_LEN + 1];
+	const char *target = failover_node_name(d, handover->target, name);
 
-	outbox_log(d->outbox, LOG_LEVEL_INFO, "role handed over: to=%s took_ms=%" PRIu64,
-		   failover_node_name(d, handover->target, name), took_us / 1000);
+	outbox_log_event(d->outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER,
+			 log_subject_named(handover->target, target),
+			 "role handed over: to=%s took_ms=%" PRIu64, target, took_us / 1000);
 	if (handover->reply_pending)
 		send_role_change(d, &handover->reply, failover_node_name(d, d->config.self, name),
 				 handover->target, took_us);
@@ -373,8 +378,9 @@ static void abandon_handover(struct director *d)
 	snprintf(reason, sizeof(reason),
 		 "%.64s did not take over as director in time; nothing has changed",
 		 f->handover.marker.name);
-	outbox_log(d->outbox, LOG_LEVEL_WARN, "role was not handed over: to=%s",
-		   f->handover.marker.name);
+	outbox_log_event(d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+			 log_subject_named(f->handover.marker.node, f->handover.marker.name),
+			 "role was not handed over: to=%s", f->handover.marker.name);
 	if (ours)
 		f->next_role = f->role;
 	else /* this node was holding, and the operator's request has ended that */
@@ -435,11 +441,13 @@ void failover_committed(struct director *d, const struct commit_action *action)
 			start_transfer(d);
 		return;
 	}
-	outbox_log(d->outbox, LOG_LEVEL_INFO,
-		   "role assumed: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64 " took_ms=%" PRIu64,
-		   role_record_cause(&f->role),
-		   f->role.previous_name[0] ? f->role.previous_name : "nobody",
-		   f->role.epoch.generation, f->role.epoch.term, f->role.outage_ms);
+	outbox_log_event(d->outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER,
+			 log_subject_named(f->role.node, f->role.name),
+			 "role assumed: how=%s from=%s epoch=%" PRIu64 ".%" PRIu64
+			 " took_ms=%" PRIu64,
+			 role_record_cause(&f->role),
+			 f->role.previous_name[0] ? f->role.previous_name : "nobody",
+			 f->role.epoch.generation, f->role.epoch.term, f->role.outage_ms);
 	if (!f->override_pending)
 		return;
 	f->override_pending = false;
@@ -597,8 +605,9 @@ static void end_hold(struct director *d, const char *reason, bool by_operator)
 {
 	struct failover_state *f = &d->failover;
 
-	outbox_log(d->outbox, LOG_LEVEL_WARN, "role is kept no longer: for=%s why=\"%s\"",
-		   f->held.name, reason);
+	outbox_log_event(d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+			 log_subject_named(f->held.node, f->held.name),
+			 "role is kept no longer: for=%s why=\"%s\"", f->held.name, reason);
 	assume_role(d, ROLE_CAUSE_SWITCHED_OVER, f->has_role ? f->role.node : f->held.node,
 		    by_operator);
 }
@@ -630,8 +639,9 @@ static void check_hold(struct director *d)
 						    .leader = {.node_id = f->held.node}};
 
 		f->hand_back_us = d->now_us + TRANSFER_RETRY_US;
-		outbox_log(d->outbox, LOG_LEVEL_INFO, "role is being handed back: to=%s",
-			   f->held.name);
+		outbox_log_event(d->outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER,
+				 log_subject_named(f->held.node, f->held.name),
+				 "role is being handed back: to=%s", f->held.name);
 		outbox_notify(d->outbox, &notification);
 	}
 }
