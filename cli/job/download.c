@@ -357,7 +357,7 @@ static int read_page(struct downloader *d, const struct results_request *request
 						       .report = report_loss,
 						       .context = d});
 	result_losses_add_not_run(d->losses, page->not_run);
-	count_released(d, page->deleted);
+	count_released(d, page->released);
 	if (page->count > 0)
 		d->is_array = !id_equal(page->sources[0].attempt.job, page->job);
 	return EXIT_OK;

@@ -108,7 +108,7 @@ CODEC(results_page,
       FIELDS_OPTIONAL(FIELD_U64(age_us)),
       FIELDS_IF_SET(FIELD_U32(not_run)),
       FIELDS_IF_SET(FIELD_U64(receipt)),
-      FIELDS_IF_SET(FIELD_U32(deleted)));
+      FIELDS_IF_SET(FIELD_U32(released)));
 
 CODEC(results_release_request,
       FIELD_STR(prefix),

@@ -117,11 +117,11 @@ struct results_page {
 	struct id job;
 	struct bytes download; /* the job's patterns; empty if it has none */
 	uint32_t cursor;       /* 0 on the last page */
-	uint32_t forgotten;    /* elements of the whole array that have left the history */
+	uint32_t forgotten;    /* elements of the whole array that are lost with their records */
 	uint64_t age_us;       /* since the job was submitted; 0 from older directors */
 	uint32_t not_run;      /* elements from this page to the next; 0 from older directors */
 	uint64_t receipt;      /* for RPC_RESULTS_CONFIRM; 0 if this caller cannot confirm */
-	uint32_t deleted;      /* elements from this page to the next whose results are deleted */
+	uint32_t released;     /* elements from this page to the next that the owner has given up */
 	uint32_t count;
 	struct result_source sources[RESULT_SOURCES_MAX]; /* later ones override earlier ones */
 };

@@ -158,7 +158,8 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_U32(results.keep_s),
 			  FIELD_U64(results.bytes),
 			  FIELD_U64(results.confirmed_us),
-			  FIELD_U64(results.deleted_us)));
+			  FIELD_U64(results.deleted_us)),
+	    FIELDS_IF_SET(FIELD_U32(results.released_count)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

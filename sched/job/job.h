@@ -48,6 +48,8 @@ struct job_results {
 	/* The job's `ended_us` when its owner confirmed or deleted them, or 0. An array's also
 	 * cover the elements that had ended by then, and so outlast a retry. */
 	uint64_t confirmed_us, deleted_us;
+	/* The array's elements that have left the history, and are confirmed or deleted. */
+	uint32_t released_count;
 };
 
 struct job {

@@ -30,6 +30,7 @@ struct results_call {
 	bool has_archives;              /* one has been read */
 	struct results_text first_lost; /* why an archive that was saved has been skipped */
 	unsigned first_lost_status;
+	bool must_not_confirm; /* a skipped archive was saved, or may have been */
 	bool is_dry_run;
 	uint64_t receipt;             /* of the first page */
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
@@ -135,34 +136,51 @@ static void begin_source(struct api_call *call, uint32_t source)
 	r->reader.is_dry_run = r->is_dry_run;
 }
 
-/* An attempt that was killed may have saved nothing. That must not withhold the others' files. Nor
- * does an archive that is lost as a whole, if the client can be told. */
-static void fail_source(struct api_call *call, struct bytes why)
+/* Confirmed or deleted elements may be left out for the owner, who has given them up, and for a
+ * client that can be told. */
+static bool may_omit_released(const struct results_call *r)
+{
+	return r->losses || r->receipt != 0;
+}
+
+static void record_loss(struct results_call *r, enum loss_kind kind,
+			const struct results_text *text, unsigned status)
+{
+	if (r->losses)
+		add_warning(r, &(struct result_loss){kind, "", text->s});
+	if (kind == LOSS_LOST && !r->first_lost.s[0]) {
+		r->first_lost = *text;
+		r->first_lost_status = status;
+	}
+}
+
+/* Skip an archive that cannot be read, or end the download.
+ *
+ * An attempt that did not succeed may have saved nothing, so its archive never withholds the others.
+ * One that is damaged, or that a successful attempt saved, is skipped only if the client can be told.
+ * `is_out_of_reach` means that its worker was removed or lost, and may yet return with the archive. */
+static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_reach)
 {
 	struct results_call *r = call->state;
+	const struct result_source *source = &r->reader.source;
 	const struct results_text text = results_reader_failure(&r->reader, why);
 	const bool is_damaged = r->reader.damaged_count > 0;
-	/* A removed worker can return with what a failed attempt has saved. */
-	const bool is_out_of_reach =
-		r->reader.source.worker_is_removed && !r->reader.source.was_lost;
-	const bool is_lost = is_damaged || r->reader.source.succeeded || is_out_of_reach;
+	const bool was_saved = is_damaged || source->succeeded;
+	const bool is_released = source->was_confirmed && may_omit_released(r);
 	const unsigned status = is_damaged ? 409 : 404;
 	const bool can_warn = r->losses && !results_page_is_single(&r->page, r->request.cursor);
 
-	if (r->reader.offset > 0 || (is_lost && !can_warn)) {
+	if (r->reader.offset > 0 || (was_saved && !is_released && !can_warn)) {
 		api_fail(call, status, NULL, "%s", text.s);
 		return;
 	}
-	const bool is_released = r->losses && r->reader.source.was_confirmed;
+	if (!is_released) {
+		const bool is_lost = was_saved || (is_out_of_reach && !source->was_lost);
 
-	if (is_released)
+		record_loss(r, is_lost ? LOSS_LOST : LOSS_MISSING, &text, status);
+		r->must_not_confirm = r->must_not_confirm || was_saved || is_out_of_reach;
+	} else if (r->losses) {
 		result_losses_add_released(r->losses, 1);
-	else if (r->losses)
-		add_warning(r,
-			    &(struct result_loss){is_lost ? LOSS_LOST : LOSS_MISSING, "", text.s});
-	if (is_lost && !is_released && !r->first_lost.s[0]) {
-		r->first_lost = text;
-		r->first_lost_status = status;
 	}
 	begin_source(call, r->source + 1);
 	continue_stream(call->x);
@@ -206,7 +224,7 @@ static bool on_read_failure(struct api_call *call, const struct rpc_response *re
 	else if (is_not_found && results_reader_ask_for_copy(&r->reader, api_arguments(call)))
 		locate_copy(call);
 	else if (is_not_found || results_reader_gives_up(&r->reader))
-		fail_source(call, response->error);
+		fail_source(call, response->error, !is_not_found);
 	else
 		return false;
 	return true;
@@ -219,7 +237,7 @@ static void on_chunk(struct api_call *call, struct bytes body)
 	struct bytes entries;
 
 	if (results_reader_take(&r->reader, body, &entries) != OK) {
-		fail_source(call, BYTES(RESULTS_NOT_SAVED));
+		fail_source(call, BYTES(RESULTS_NOT_SAVED), false);
 		return;
 	}
 	const bool has_entries = r->reader.offset > offset;
@@ -233,30 +251,42 @@ static void on_chunk(struct api_call *call, struct bytes body)
 		exchange_stream_write(call->x, entries, continue_stream);
 }
 
+static void begin_page(struct api_call *call)
+{
+	struct results_call *r = call->state;
+
+	if (r->request.cursor == 0)
+		r->receipt = r->page.receipt;
+	if (!r->losses && value_bool(call->input, "warnings"))
+		begin_warnings(r);
+	if (r->page.released > 0 && !may_omit_released(r)) {
+		api_fail(call, 409, NULL,
+			 "some elements were fetched earlier, or deleted; add warnings=true to get "
+			 "the others");
+		return;
+	}
+	if (r->losses) {
+		result_losses_add_not_run(r->losses, r->page.not_run);
+		result_losses_add_released(r->losses, r->page.released);
+	}
+	begin_source(call, 0);
+	continue_stream(call->x);
+}
+
 static void on_page(struct api_call *call, struct bytes body)
 {
 	struct results_call *r = call->state;
 
-	if (results_page_decode(body, &r->page) != OK) {
+	if (results_page_decode(body, &r->page) != OK)
 		api_fail_bad_response(call);
-	} else if (r->page.download.len == 0) {
+	else if (r->page.download.len == 0)
 		api_fail(call, 404, NULL, "the job kept no files; submit it with `download`");
-	} else if (r->page.forgotten > 0) {
+	else if (r->page.forgotten > 0)
 		api_fail(call, 409, NULL,
 			 "%u elements have left the job history; request the others as ID.INDEX",
 			 r->page.forgotten);
-	} else {
-		if (r->request.cursor == 0)
-			r->receipt = r->page.receipt;
-		if (!r->losses && value_bool(call->input, "warnings"))
-			begin_warnings(r);
-		if (r->losses) {
-			result_losses_add_not_run(r->losses, r->page.not_run);
-			result_losses_add_released(r->losses, r->page.deleted);
-		}
-		begin_source(call, 0);
-		continue_stream(call->x);
-	}
+	else
+		begin_page(call);
 }
 
 static void request_page(struct api_call *call)
@@ -302,7 +332,7 @@ static bool confirms_download(const struct api_call *call)
 
 	if (value_has(call->input, "confirm") && !value_bool(call->input, "confirm"))
 		return false;
-	return r->receipt != 0 && !r->is_dry_run && !r->first_lost.s[0];
+	return r->receipt != 0 && !r->is_dry_run && !r->must_not_confirm;
 }
 
 static void end_stream(struct api_call *call)

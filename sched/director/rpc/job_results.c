@@ -24,6 +24,8 @@ static void add_job(const struct director *d, struct results_page *page, const s
 	}
 }
 
+/* An array can be fetched in rounds: while some of its results await their owner, those that the
+ * owner has released may be absent. A client that does not confirm cannot be told of them. */
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,
 			 uint32_t cursor, bool confirms)
 {
@@ -40,15 +42,18 @@ static void add_elements(struct director *d, struct results_page *page, const st
 			job_index_find(&d->jobs, job_array_element_id(array->id, index));
 		const uint32_t earlier_count = page->count;
 		const enum results_fate fate = entry ? results_fate(d, entry) : RESULTS_ABSENT;
-		const bool is_deleted = fate == RESULTS_DELETED;
+		const bool is_pruned = !entry && index < array->progress.next_index;
+		const bool is_deleted = confirms && fate == RESULTS_DELETED;
 
 		if (entry && !is_deleted && txn_read_job(d, entry, &element) == OK)
 			add_job(d, page, &element, confirms);
 		for (uint32_t i = earlier_count; i < page->count; i++)
 			page->sources[i].was_confirmed = is_unclaimed && fate == RESULTS_CONFIRMED;
 		found += entry != NULL;
-		page->deleted += is_deleted;
-		page->not_run += page->count == earlier_count && !is_deleted;
+		if (is_pruned || is_deleted)
+			page->released++;
+		else if (page->count == earlier_count)
+			page->not_run++;
 		index = job_array_next(range, index);
 	}
 	/* The rest of a cancelled array never started. */
@@ -57,8 +62,10 @@ static void add_elements(struct director *d, struct results_page *page, const st
 	else if (index <= range->last)
 		page->not_run += job_array_count(range) - job_array_position(range, index);
 	page->forgotten = array->progress.succeeded + array->progress.failed;
+	if (confirms && is_unclaimed)
+		page->forgotten -= array->results.released_count;
 	if (page->forgotten > 0) /* they cannot be told apart, and the download fails anyway */
-		page->not_run = 0;
+		page->not_run = page->released = 0;
 }
 
 static bool is_owner(const struct director *d, const struct job *job,

@@ -295,6 +295,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	if (is_purge && array_state_count_cancelled_early(elements) > 0)
 		array.progress.cancelled = true; /* or a last-minute retry would run them */
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
+	for (uint32_t i = 0; i < count; i++)
+		array.results.released_count += results_are_released(d, pruned[i]);
 	const uint64_t holder_token = d->txn.holder_token;
 
 	struct pending_batch *batch = txn_stage_job(d, elements->entry, &array);

@@ -37,6 +37,7 @@ struct pending_batch *result_retention_stage(struct director *d, struct job_entr
 		fate == RESULTS_DELETED ? &job->results.deleted_us : &job->results.confirmed_us;
 
 	*covered_us = max_u64(*covered_us, job->ended_us);
+	job->results.released_count = job->progress.succeeded + job->progress.failed;
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,

@@ -26,6 +26,13 @@ enum results_fate results_fate(const struct director *d, const struct job_entry 
 	return entry->results_fate;
 }
 
+bool results_are_released(const struct director *d, const struct job_entry *entry)
+{
+	const enum results_fate fate = results_fate(d, entry);
+
+	return fate == RESULTS_CONFIRMED || fate == RESULTS_DELETED;
+}
+
 /* `default_keep_s` stands in for that of a worker before 0.5.0. */
 static uint64_t expiry_us(const struct director *d, const struct job_entry *entry,
 			  uint64_t default_keep_s)

@@ -20,6 +20,8 @@ uint32_t results_element_count(const struct array_state *array);
 
 /* That of its own record, or of its array's. */
 enum results_fate results_fate(const struct director *d, const struct job_entry *entry);
+/* They are confirmed or deleted. */
+bool results_are_released(const struct director *d, const struct job_entry *entry);
 /* When they expire, by the wall clock. UINT64_MAX for an element whose array has not ended. */
 uint64_t results_expiry_us(const struct director *d, const struct job_entry *entry);
 /* `default_keep_s` applies if the job's worker has not reported its own. */
