@@ -255,6 +255,26 @@ static void count_released(struct downloader *d, uint32_t count)
 	result_losses_add_released(d->losses, count);
 }
 
+/* Count an archive of which nothing has arrived. Returns false if it is released: confirmed, and gone
+ * or on a worker that may never return. */
+static bool count_absent(struct downloader *d, const struct results_reader *reader, int code)
+{
+	const bool may_return = client_is_retryable(code) && !results_reader_gives_up(reader);
+
+	if (reader->source.was_confirmed && !may_return) {
+		count_released(d, 1);
+		return false;
+	}
+	d->missing++;
+	return true;
+}
+
+static int report_failure(struct downloader *d, const struct results_reader *reader, int code)
+{
+	transfer_meter_end(&d->meter, NULL);
+	return fail(code, "%s", results_reader_failure(reader, bytes_str(d->c->error)).s);
+}
+
 /* An archive that is missing as a whole is counted, and the download continues. */
 static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
@@ -263,10 +283,10 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
 		locate_again(d, source);
 	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE) {
-		if (source->was_confirmed)
-			count_released(d, 1);
-		else
-			d->missing++;
+		const int code = client_fail(d->c, EXIT_UNAVAILABLE, "it does not answer");
+
+		if (count_absent(d, reader, code) && d->missing == 1)
+			report_failure(d, reader, code);
 		return EXIT_OK;
 	}
 	d->failing_since_ms = 0;
@@ -283,16 +303,11 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 		return code;
 	if (client_is_retryable(code) && (!gives_up || code == EXIT_TIMEOUT))
 		(void)!id_map_add(&d->unreachable, source->worker, 0);
-	const bool fatal = reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0;
-
-	if (!fatal && source->was_confirmed) {
-		count_released(d, 1);
-		return EXIT_OK;
-	}
-	transfer_meter_end(&d->meter, NULL);
-	if (d->missing++ < REPORTS_MAX || fatal)
-		fail(code, "%s", results_reader_failure(reader, bytes_str(d->c->error)).s);
-	return fatal ? code : EXIT_OK;
+	if (reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0)
+		return report_failure(d, reader, code);
+	if (count_absent(d, reader, code) && d->missing <= REPORTS_MAX)
+		report_failure(d, reader, code);
+	return EXIT_OK;
 }
 
 static bool exists_locally(const struct downloader *d, const char *name)
@@ -462,8 +477,7 @@ int download_results(struct client *c, const char *job, const char *directory)
 	int code = copy_all(&d, job);
 
 	c->interrupted = NULL;
-	if (!files_child_finish(&d.unpacker) && code == EXIT_OK)
-		code = EXIT_ERROR;
+	files_child_abandon(&d.unpacker); /* it has finished, unless `code` is a failure */
 	transfer_meter_end(&d.meter, code == EXIT_OK ? "downloaded" : NULL);
 	if (code == EXIT_OK && d.confirmation.receipt != 0)
 		confirm(&d);

@@ -87,6 +87,14 @@ bool files_child_finish(struct files_child *child)
 	return status == 0;
 }
 
+/* The child has SIGINT blocked, and looks for it when its input ends early. */
+void files_child_abandon(struct files_child *child)
+{
+	if (child->pid != 0)
+		kill(child->pid, SIGINT);
+	(void)files_child_finish(child);
+}
+
 void files_child_kill(struct files_child *child)
 {
 	if (child->pid != 0)

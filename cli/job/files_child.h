@@ -19,5 +19,8 @@ bool files_child_start(struct files_child *child, const char *verb, const char *
 		       struct bytes arguments, int child_fd);
 /* Close the pipe and wait. Returns whether it succeeded, or was not running. */
 bool files_child_finish(struct files_child *child);
+/* The same for an unpacker whose stream breaks off for a reason that the user knows. It does not
+ * report the truncation. */
+void files_child_abandon(struct files_child *child);
 /* End a child that only reads files. */
 void files_child_kill(struct files_child *child);
