@@ -41,6 +41,8 @@ int job_filter_parse(struct command_context *ctx, struct pages *pages)
 
 const struct command_option job_list_options[] = {
 	{.name = "--all", .alias = "-a", .help = "Include jobs that have ended"},
+	{.name = "--results",
+	 .help = "Select jobs, also ended ones, whose result files count towards a quota"},
 	{.name = "--failed", .help = "Select jobs that have failed"},
 	{.name = "--state",
 	 .value = "STATES",

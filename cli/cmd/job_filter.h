@@ -7,9 +7,9 @@
 	"pending, scheduled, queued, executing, stopping, stopped, failing, failed, aborting, "    \
 	"aborted, executed, done, cancelling, cancelled"
 
-/* --all, followed by the filters. */
+/* Two options for listings, followed by the filters. */
 extern const struct command_option job_list_options[];
-#define JOB_FILTER_OPTIONS (job_list_options + 1)
+#define JOB_FILTER_OPTIONS (job_list_options + 2)
 
 /* Apply these and history_filter_options. Prints any error and returns the exit code. */
 int job_filter_parse(struct command_context *ctx, struct pages *pages);

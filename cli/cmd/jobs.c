@@ -93,6 +93,7 @@ static int run_jobs(struct command_context *ctx)
 
 	if (code != EXIT_OK)
 		return code;
+	pages.query.uses_result_quota = option_is_set(ctx->line, "--results");
 	pages.arguments = ARGUMENTS(job_list_request_encode, &request);
 	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
 	    !listing_query_has_filter(&pages.query))

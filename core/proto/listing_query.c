@@ -7,7 +7,7 @@
 
 /* The first field. It tells a query from the method's own last argument. */
 #define QUERY_TAG        "query"
-#define QUERY_FIELDS_MAX 14u
+#define QUERY_FIELDS_MAX 15u
 /* A shorter prefix of an id could be another worker's name. */
 #define ID_PREFIX_MIN 8u
 
@@ -29,7 +29,9 @@ CODEC_TABLE(query, listing_query,
 	    FIELD_U32(uid),
 	    FIELD_U64(since_us),
 	    FIELD_U64(until_us),
-	    FIELDS_IF_SET(FIELD_STR(kind))); /* older nodes refuse a query with this field */
+	    /* Older nodes refuse a query with these fields. */
+	    FIELDS_IF_SET(FIELD_STR(kind)),
+	    FIELDS_IF_SET(FIELD_BOOL(uses_result_quota)));
 
 enum err listing_query_encode(uint8_t method, struct bytes arguments,
 			      const struct listing_query *query, struct buffer *out)
@@ -94,7 +96,7 @@ bool listing_query_has_filter(const struct listing_query *query)
 {
 	return query->states || query->name[0] || query->search[0] || query->worker[0] ||
 	       query->array[0] || query->kind[0] || query->user[0] || query->since_us ||
-	       query->until_us;
+	       query->until_us || query->uses_result_quota;
 }
 
 bool listing_query_matches_user(const struct listing_query *query, const char *principal,

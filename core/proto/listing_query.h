@@ -22,6 +22,7 @@ struct listing_query {
 	char worker[NAME_MAX_LEN + 1]; /* jobs, workers, members: a name, or an id prefix of 8+ */
 	char kind[NAME_MAX_LEN + 1];   /* jobs */
 	char array[NAME_MAX_LEN + 1];  /* jobs: list the elements of this array */
+	bool uses_result_quota;        /* jobs */
 
 	/* Jobs and audit. */
 	char user[NAME_MAX_LEN + 1]; /* a principal, or the decimal uid of a local user */

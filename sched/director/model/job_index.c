@@ -468,7 +468,8 @@ static enum results_fate results_fate_of(const struct job *job)
 	return saved_nothing && !job_is_element(job) ? RESULTS_ABSENT : RESULTS_UNCLAIMED;
 }
 
-static void copy_results(struct job_entry *entry, const struct job *job)
+static void copy_results(const struct job_index *index, struct job_entry *entry,
+			 const struct job *job)
 {
 	const uint64_t moved_us =
 		max_u64(job->results_kept_until_us, job->ended_us) - job->ended_us;
@@ -477,11 +478,13 @@ static void copy_results(struct job_entry *entry, const struct job *job)
 	entry->results_fate = results_fate_of(job);
 	entry->has_copy = entry->has_copy && entry->ended;
 	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(job->results.keep_s, moved_s) : 0;
-	if (entry->results_fate != RESULTS_ABSENT)
-		entry->record_size =
-			(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +
-				   job->spec.env.len + job->step_results.len + job->history.len +
-				   job->out_tail.len + job->err_tail.len);
+	if (entry->results_fate == RESULTS_ABSENT)
+		return;
+	entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
+	entry->record_size =
+		(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +
+			   job->spec.env.len + job->step_results.len + job->history.len +
+			   job->out_tail.len + job->err_tail.len);
 }
 
 /* After `witan job set`, or when a job that saves results is queued again. */
@@ -554,7 +557,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->assigned_us = job->assigned_us;
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
-	copy_results(entry, job);
+	copy_results(index, entry, job);
 	link_to_array(index, entry, job);
 }
 

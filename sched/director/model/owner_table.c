@@ -5,9 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/crc.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+
+uint32_t owner_key_hash(const char *key)
+{
+	return crc32c(0, bytes_str(key)) | 1;
+}
 
 static void free_owner(struct owner_entry *owner)
 {

@@ -51,6 +51,9 @@ struct limit_excess {
 	uint64_t limit, used, needed;
 };
 
+/* Stands for an owner where there is no room for the key. Never 0. */
+uint32_t owner_key_hash(const char *key);
+
 void owner_table_fini(struct owner_table *table);
 /* NULL if there is no such entry. */
 struct owner_entry *owner_table_find(const struct owner_table *table, const char *key);

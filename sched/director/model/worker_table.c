@@ -42,6 +42,7 @@ void worker_table_fini(struct worker_table *table)
 	for (uint32_t i = 0; i < table->count; i++)
 		free_entry(table->entries[i]);
 	free(table->entries);
+	free(table->full_records);
 	*table = (struct worker_table){0};
 }
 

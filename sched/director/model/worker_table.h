@@ -177,6 +177,12 @@ struct worker_entry {
 	uint64_t gang_wait_us; /* see gangs_task_ended(); 0 if it does not wait */
 };
 
+/* The records of one owner's promised results. */
+struct owner_records {
+	uint32_t owner_hash;
+	uint64_t bytes, bytes_max;
+};
+
 struct worker_table {
 	const struct kv *map;          /* has the certified labels of new entries; may be NULL */
 	struct worker_entry **entries; /* sorted by id */
@@ -192,10 +198,12 @@ struct worker_table {
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
-	uint64_t stamp_us;            /* the director's batch clock, while jobs are queued */
-	bool has_full_owner;          /* perhaps; see `full_owners` */
-	bool result_records_are_full; /* no worker gets a job that saves results */
-	bool schedulers_only;         /* distributed_execution = no */
+	uint64_t stamp_us; /* the director's batch clock, while jobs are queued */
+	/* Owners whose jobs get no worker if they save results. Sorted by hash. */
+	struct owner_records *full_records;
+	uint32_t full_record_count;
+	bool has_full_owner;  /* perhaps; see `full_owners` and `full_records` */
+	bool schedulers_only; /* distributed_execution = no */
 };
 
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);

@@ -1,11 +1,17 @@
 /* Compares a flow with what the workers have reported about their quotas for results. */
 #include "sched/director/placement/result_room.h"
 
-#include "core/base/crc.h"
-
-uint32_t result_room_hash_owner(const char *key)
+const struct owner_records *result_room_find_full_records(const struct worker_table *table,
+							  const struct job_flow *flow)
 {
-	return crc32c(0, bytes_str(key)) | 1;
+	if (table->full_record_count == 0)
+		return NULL;
+	const uint32_t hash = owner_key_hash(flow->submitter->owner->key);
+
+	for (uint32_t i = 0; i < table->full_record_count; i++)
+		if (table->full_records[i].owner_hash == hash)
+			return &table->full_records[i];
+	return NULL;
 }
 
 enum result_shortage result_room_check(const struct worker_table *table,
@@ -14,7 +20,7 @@ enum result_shortage result_room_check(const struct worker_table *table,
 {
 	if (!flow || !(flow->job_class->required_capabilities & NEEDS_RESULT_ROOM))
 		return SHORTAGE_NONE;
-	if (table->result_records_are_full)
+	if (result_room_find_full_records(table, flow))
 		return SHORTAGE_RECORDS;
 	if (worker->admits_dependents &&
 	    (flow->job_class->required_capabilities & NEEDS_ROOM_AS_DEPENDENT))
@@ -23,7 +29,7 @@ enum result_shortage result_room_check(const struct worker_table *table,
 		return SHORTAGE_WORKER_QUOTA;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
 		if (worker->full_owners[i] != 0 &&
-		    worker->full_owners[i] == result_room_hash_owner(flow->submitter->owner->key))
+		    worker->full_owners[i] == owner_key_hash(flow->submitter->owner->key))
 			return SHORTAGE_OWNER_QUOTA;
 	return SHORTAGE_NONE;
 }
@@ -34,7 +40,8 @@ const char *result_shortage_text(enum result_shortage shortage)
 		[SHORTAGE_NONE] = "",
 		[SHORTAGE_OWNER_QUOTA] = "the owner's quota for results is full",
 		[SHORTAGE_WORKER_QUOTA] = "the quota for all results is full",
-		[SHORTAGE_RECORDS] = "the cluster state has no room for more jobs with results",
+		[SHORTAGE_RECORDS] =
+			"the owner's jobs with results fill their share of the cluster state",
 	};
 
 	return texts[shortage];

@@ -11,8 +11,9 @@ enum result_shortage {
 	SHORTAGE_RECORDS,
 };
 
-/* For a worker's `full_owners`. Never 0. */
-uint32_t result_room_hash_owner(const char *key);
+/* NULL unless the flow's owner has filled the quota for records. */
+const struct owner_records *result_room_find_full_records(const struct worker_table *table,
+							  const struct job_flow *flow);
 /* A NULL flow stands for no job in particular, and has no shortage. */
 enum result_shortage result_room_check(const struct worker_table *table,
 				       const struct worker_entry *worker,

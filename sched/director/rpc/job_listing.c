@@ -38,14 +38,15 @@ static struct job_key invert(struct job_key key)
 	return key;
 }
 
-static uint32_t default_states(const struct job_list_request *args)
+static uint32_t default_states(const struct job_list_request *args,
+			       const struct listing_query *query)
 {
 	uint32_t states = 0;
 
 	if (args->failed_only)
 		return 1u << JOB_FAILED | 1u << JOB_ABORTED;
 	for (enum job_state state = 0; state < JOB_STATE_COUNT; state++)
-		if (args->all || !job_state_is_ended(state))
+		if (args->all || query->uses_result_quota || !job_state_is_ended(state))
 			states |= 1u << state;
 	return states;
 }
@@ -102,12 +103,28 @@ static bool matches_search(const struct director *d, const struct job *job, cons
 	       strcasestr(id_text(job->id).s, search);
 }
 
+static bool matches_results(struct scan *scan, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&scan->d->jobs, entry);
+
+	if (!array)
+		return result_retention_uses_quota(scan->d, entry);
+	for (enum element_outcome kind = 0; kind < ELEMENT_OUTCOME_COUNT; kind++)
+		for (entry = job_list_last(&array->ended[kind]); entry;
+		     entry = job_list_prev(entry), scan->cost++)
+			if (result_retention_uses_quota(scan->d, entry))
+				return true;
+	return false;
+}
+
 /* Returns true, with the record in `job`, if it passes the filters. */
 static bool read_if_matching(struct scan *scan, const struct job_entry *entry, struct job *job)
 {
 	const struct listing_query *query = &scan->page->query;
 
-	if (!may_match(scan, entry) || txn_read_job(scan->d, entry, job) != OK)
+	if (!may_match(scan, entry) ||
+	    (query->uses_result_quota && !matches_results(scan, entry)) ||
+	    txn_read_job(scan->d, entry, job) != OK)
 		return false;
 	scan->cost += RECORD_COST + job_spec_size(&job->spec) / BYTES_PER_COST;
 	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
@@ -141,7 +158,7 @@ bool job_listing_fill_page(struct director *d, struct listing_page *page,
 	struct scan scan = {.d = d,
 			    .page = page,
 			    .array = array,
-			    .states = query->states ? query->states : default_states(args)};
+			    .states = query->states ? query->states : default_states(args, query)};
 	struct job_key after = {0};
 
 	if (cursor.len != 0 && cursor.len != sizeof(after))

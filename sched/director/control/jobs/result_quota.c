@@ -3,19 +3,23 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
 
-/* The records of promised results may take this part of a state that is nearly full. The others
- * leave the history by themselves, or belong to jobs that must be able to run. */
-#define STATE_PER_RESULT_RECORDS 4u
+/* In a state that is nearly full, the records of an owner's promised results may take a quarter of
+ * the room that those of other owners leave. So they never fill it, and every owner has some room.
+ * Other records leave the history by themselves, or belong to jobs that must be able to run. */
+#define ROOM_PER_OWNER 4u
 /* The pause grows with the number of jobs, so that the checks' share of the CPU does not. */
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
 
-#define REMEDY           "`witan job fetch` or `witan job delete-results` on earlier jobs makes room"
+#define REMEDY           "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
 
 /* --- The workers --- */
 
@@ -26,12 +30,12 @@ static uint32_t hash_owner_of(const struct director *d, struct id id)
 
 	if (!entry || txn_read_job(d, entry, &job) != OK)
 		return 0;
-	return result_room_hash_owner(OWNER_OF(d->map, &job).key);
+	return owner_key_hash(OWNER_OF(d->map, &job).key);
 }
 
-static void find_full_workers(struct director *d)
+static void find_shortages(struct director *d)
 {
-	bool has_full_owner = false, has_full_worker = false;
+	bool has_full_owner = d->workers.full_record_count > 0, has_full_worker = false;
 
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
@@ -41,7 +45,7 @@ static void find_full_workers(struct director *d)
 		has_full_worker = has_full_worker || worker->results_are_full;
 	}
 	d->workers.has_full_owner = has_full_owner;
-	d->result_quota.has_full_worker = has_full_worker || has_full_owner;
+	d->result_quota.has_shortage = has_full_worker || has_full_owner;
 }
 
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
@@ -61,36 +65,89 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 	}
 	if (!has_changed)
 		return;
-	find_full_workers(d);
+	find_shortages(d);
 	d->workers.version++;
 }
 
 /* --- The state --- */
 
-static uint64_t records_max(const struct director *d)
+/* Sorted by hash. */
+struct record_tally {
+	struct owner_records *owners;
+	uint32_t count, capacity;
+	uint64_t bytes;
+};
+
+static void add_record(struct record_tally *tally, const struct job_entry *entry)
 {
-	return d->config.state_max / STATE_PER_RESULT_RECORDS;
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, tally->count, tally->owners[i].owner_hash < entry->owner_hash);
+	if (i == tally->count || tally->owners[i].owner_hash != entry->owner_hash) {
+		const struct owner_records first = {.owner_hash = entry->owner_hash};
+
+		GROW(tally->owners, tally->capacity, tally->count + 1, 8);
+		INSERT_AT(tally->owners, tally->count, i, first);
+	}
+	tally->owners[i].bytes += entry->record_size;
+	tally->bytes += entry->record_size;
 }
 
-static uint64_t count_promised_records(const struct director *d)
+/* The caller frees `owners`. */
+static struct record_tally count_promised_records(const struct director *d)
 {
 	const struct job_order *order = &d->jobs.order;
-	uint64_t bytes = 0;
+	struct record_tally tally = {0};
 
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
 		if (entry && results_await_owner(d, entry))
-			bytes += entry->record_size;
+			add_record(&tally, entry);
 	}
-	return bytes;
+	return tally;
+}
+
+static void keep_full_owners(const struct director *d, struct record_tally *tally)
+{
+	const uint64_t state_max = d->config.state_max;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < tally->count; i++) {
+		struct owner_records owner = tally->owners[i];
+		const uint64_t others_bytes = min_u64(tally->bytes - owner.bytes, state_max);
+
+		owner.bytes_max = (state_max - others_bytes) / ROOM_PER_OWNER;
+		if (owner.bytes >= owner.bytes_max)
+			tally->owners[kept++] = owner;
+	}
+	tally->count = kept;
+}
+
+static void find_full_records(struct director *d, bool is_state_nearly_full)
+{
+	struct worker_table *table = &d->workers;
+	struct record_tally full = {0};
+
+	if (is_state_nearly_full)
+		full = count_promised_records(d);
+	keep_full_owners(d, &full);
+	bool has_changed = full.count != table->full_record_count;
+
+	for (uint32_t i = 0; i < full.count && !has_changed; i++)
+		has_changed = full.owners[i].owner_hash != table->full_records[i].owner_hash;
+	free(table->full_records);
+	table->full_records = full.owners;
+	table->full_record_count = full.count;
+	if (has_changed)
+		table->version++;
 }
 
 /* --- Waiting --- */
 
 static bool has_shortage(const struct director *d)
 {
-	return d->result_quota.has_full_worker || d->workers.result_records_are_full;
+	return d->result_quota.has_shortage;
 }
 
 /* A worker that has no room for the flow, if too few others are in service. Otherwise NULL. */
@@ -133,7 +190,7 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
 	else /* neither command frees the input of a job that waits */
 		snprintf(out, REASON_TEXT_MAX,
-			 "%s on %.40s; " REMEDY ", as does a larger spool_max",
+			 "%s on %.36s; " REMEDY ", as does a larger spool_max",
 			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	return true;
 }
@@ -193,12 +250,14 @@ static struct result_usage count_unfinished(const struct director *d,
 	return usage;
 }
 
-/* Whether a download of every ended job would still leave no room there. */
+/* Whether downloading the ended jobs would still leave no room there. */
 static bool is_filled_by_arrays(const struct director *d, const struct worker_entry *worker,
 				const struct job_flow *flow)
 {
-	if (d->workers.result_records_are_full &&
-	    count_unfinished(d, NULL, NULL).bytes >= records_max(d))
+	const struct owner_records *records = result_room_find_full_records(&d->workers, flow);
+
+	if (records &&
+	    count_unfinished(d, flow->submitter->owner, NULL).bytes >= records->bytes_max)
 		return true;
 	if (!worker->results_are_full && !worker->full_owners[0] && !worker->full_owners[1])
 		return false;
@@ -267,14 +326,9 @@ void result_quota_turn(struct director *d, bool is_state_nearly_full)
 {
 	if (d->now_us < d->result_quota.next_check_us || !(is_state_nearly_full || has_shortage(d)))
 		return;
-	const bool is_full = is_state_nearly_full && count_promised_records(d) >= records_max(d);
-
 	d->result_quota.next_check_us = d->now_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
-	if (is_full != d->workers.result_records_are_full) {
-		d->workers.result_records_are_full = is_full;
-		d->workers.version++;
-	}
-	find_full_workers(d); /* one may have been removed */
+	find_full_records(d, is_state_nearly_full);
+	find_shortages(d); /* a full worker may have been removed */
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity && txn_has_capacity(d); i++)
 		fail_if_blocked(d, d->jobs.arrays.slots[i]);
 }

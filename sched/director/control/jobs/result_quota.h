@@ -10,13 +10,13 @@ struct director;
 
 struct result_quota_state {
 	uint64_t next_check_us;
-	bool has_full_worker; /* perhaps */
+	bool has_shortage; /* perhaps */
 };
 
 /* Take what a worker has reported. */
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room);
-/* `is_state_nearly_full` lets the records of promised results count against their share. */
+/* `is_state_nearly_full` lets the records of promised results count against their owners' quotas. */
 void result_quota_turn(struct director *d, bool is_state_nearly_full);
 uint64_t result_quota_deadline_us(const struct director *d);
 /* Returns false unless the flow's jobs wait for room for their results. */

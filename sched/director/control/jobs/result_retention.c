@@ -336,6 +336,15 @@ void result_retention_fini(struct director *d)
 
 /* --- Reporting --- */
 
+bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
+{
+	if (results_fate(d, entry) == RESULTS_ABSENT)
+		return false;
+	return results_await_owner(d, entry) ||
+	       wanted_state(d, entry, job_entry_attempt(entry), false, d->config.output_keep_s) ==
+		       RESULT_PROMISED;
+}
+
 struct places {
 	struct id worker; /* the first */
 	bool has_more_workers;

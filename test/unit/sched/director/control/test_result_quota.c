@@ -38,7 +38,7 @@ static void pass_seconds(struct world *w, uint32_t seconds)
 }
 
 /* Its record has about 2 KiB. */
-static struct id submit_job(struct world *w, struct bytes download, uint32_t elements)
+static struct id submit_as(struct world *w, uint32_t uid, struct bytes download, uint32_t elements)
 {
 	char argument[2000];
 	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
@@ -53,7 +53,12 @@ static struct id submit_job(struct world *w, struct bytes download, uint32_t ele
 			 .array = {elements > 0, elements, elements > 0, elements > 0, {0}}}};
 
 	buffer_init(&b, JOB_SIZE_MAX);
-	return submitted_id(w, ask(w, RPC_SUBMIT, 1000, submit_request_encode(&request, &b), &b));
+	return submitted_id(w, ask(w, RPC_SUBMIT, uid, submit_request_encode(&request, &b), &b));
+}
+
+static struct id submit_job(struct world *w, struct bytes download, uint32_t elements)
+{
+	return submit_as(w, 1000, download, elements);
 }
 
 static void delete_results(struct world *w, struct id job)
@@ -84,7 +89,8 @@ static void jobs_with_results_wait_for_room_for_their_records(void **state)
 	const struct director *d = w->director[1];
 
 	wait_reason_queued(d, job_index_find(&d->jobs, jobs[count]), reason);
-	assert_non_null(strstr(reason, "the cluster state has no room"));
+	assert_non_null(strstr(reason, "their share of the cluster state"));
+	assert_non_null(strstr(reason, "`witan jobs --results` makes room"));
 	end_job(w, 0, submit_job(w, (struct bytes){0}, 0), 0);
 	pass_seconds(w, 120);
 	world_connect(w, 0); /* its lease has expired */
@@ -95,6 +101,30 @@ static void jobs_with_results_wait_for_room_for_their_records(void **state)
 	}
 	pass_seconds(w, 2);
 	assert_int_equal(look(w, jobs[count]).state, JOB_EXECUTING);
+}
+
+/* Returns how many of the owner's jobs run before one has to wait. */
+static uint32_t fill_share(struct world *w, uint32_t uid)
+{
+	for (uint32_t count = 0;; count++) {
+		const struct id job = submit_as(w, uid, BYTES("f\n"), 0);
+
+		assert_true(count < JOBS_TRIED);
+		if (look(w, job).state == JOB_QUEUED)
+			return count;
+		end_job(w, 0, job, 0);
+		pass_seconds(w, 2);
+	}
+}
+
+static void each_owner_has_a_share_of_what_the_others_leave(void **state)
+{
+	struct world *w = *state;
+	const uint32_t first = fill_share(w, 1000), second = fill_share(w, 1001);
+
+	assert_in_range(second, 2, first / 4);
+	assert_in_range(fill_share(w, 1002), 1, second);
+	assert_true(kv_size(w->director[1]->map) < STATE_SIZE);
 }
 
 static void an_array_whose_records_fill_the_state_fails(void **state)
@@ -118,6 +148,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(jobs_with_results_wait_for_room_for_their_records,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(each_owner_has_a_share_of_what_the_others_leave,
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_the_state_fails,
 						open_world, close_world)};
