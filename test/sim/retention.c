@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "test/sim/database.h"
 #include "test/sim/retention_checks.h"
+#include "test/sim/retention_rounds.h"
 
 #define HISTORY_JOBS           6u
 #define ROUNDS                 4u
@@ -485,7 +486,18 @@ static void start_cluster(struct sim *s)
 			(void)retention_client_administer(s, &s->host[i], "disable", false);
 }
 
-static bool run_seed(uint64_t seed, const char *store, bool loud)
+static void run_random_history(struct sim *s)
+{
+	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++) {
+		for (uint32_t i = 0; i < ROUND_ACTIONS && !s->broken; i++)
+			apply_any_action(s);
+		fill_spools(s);
+		history_check_cluster(s);
+	}
+	let_results_expire(s);
+}
+
+static bool run_seed(void (*scenario)(struct sim *s), uint64_t seed, const char *store, bool loud)
 {
 	struct sim *s = sim_open(seed, HOSTS, SCHEDULERS);
 
@@ -504,13 +516,7 @@ static bool run_seed(uint64_t seed, const char *store, bool loud)
 		if (!actions[i].is_optional || one_in(2))
 			history.enabled_actions |= 1u << i;
 	start_cluster(s);
-	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++) {
-		for (uint32_t i = 0; i < ROUND_ACTIONS && !s->broken; i++)
-			apply_any_action(s);
-		fill_spools(s);
-		history_check_cluster(s);
-	}
-	let_results_expire(s);
+	scenario(s);
 	retention_client_close();
 
 	const bool passed = !s->broken;
@@ -528,7 +534,8 @@ bool retention_run(uint64_t first_seed, uint64_t seed_count, const char *store, 
 	bool lacks_events = false;
 
 	for (uint64_t i = 0; i < seed_count; i++)
-		failed += !run_seed(first_seed + i, store, loud);
+		failed += !run_seed(retention_rounds_run, first_seed + i, store, loud) ||
+			  !run_seed(run_random_history, first_seed + i, store, loud);
 	for (uint32_t i = 0; i < SEEN_COUNT && seed_count > 1; i++) {
 		printf("%8" PRIu64 " %s\n", events_seen[i], event_texts[i]);
 		lacks_events |= events_seen[i] == 0 && seed_count >= 10;

@@ -46,7 +46,7 @@
 	X(EVICTED, "freed results evicted before their time")                                      \
 	X(WAITED, "jobs that waited for a quota")                                                  \
 	X(RESUMED, "... and started later")                                                        \
-	X(EXPIRED, "results that expired unfetched")                                               \
+	X(EXPIRED, "results that expired unconfirmed")                                             \
 	X(DRAINED, "drains")                                                                       \
 	X(LEFT, "workers that left")                                                               \
 	X(STAYED, "workers that stayed when asked to leave")                                       \
@@ -56,6 +56,9 @@
 	X(POWER_CUT, "power cuts")                                                                 \
 	X(FAILOVER, "killed directors")                                                            \
 	X(DISK_LOST, "lost disks")                                                                 \
+	X(ROUND, "rounds of an array that exceeds the quota")                                      \
+	X(ROUND_FILLED_STATE, "... by its records")                                                \
+	X(ROUND_AFTER_PRUNING, "... fetched after elements had left the history")                  \
 	X(FETCHED, "checks: alive results fetched")                                                \
 	X(FETCHED_LATE, "... after output_keep_s, for a dependent")                                \
 	X(FETCHED_MOVED, "... after their worker was gone")                                        \

@@ -309,3 +309,35 @@ enum download_result retention_client_download(struct sim *s, uint32_t uid, stru
 		(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
 	return DOWNLOAD_COMPLETE;
 }
+
+enum download_result retention_client_download_array(struct sim *s, uint32_t uid, struct id job,
+						     struct array_download *out)
+{
+	struct results_request request = {.confirms = true};
+	struct results_page page;
+	struct bytes body;
+
+	id_format(job, request.prefix);
+	do {
+		must_ok(results_request_encode(&request, &arguments));
+		if (!ask_director(s, uid, RPC_JOB_RESULTS, &body))
+			return DOWNLOAD_NO_JOB;
+		must_ok(results_page_decode(body, &page));
+		if (page.forgotten > 0)
+			return DOWNLOAD_NO_FILES;
+		out->released_count += page.released;
+		for (uint32_t i = 0; i < page.count; i++) {
+			if (read_archive(s, uid, &page.sources[i], false) == DOWNLOAD_COMPLETE) {
+				out->fetched_indexes |= UINT64_C(1) << page.sources[i].index;
+				out->fetched_count++;
+			} else if (page.sources[i].was_confirmed) {
+				out->released_count++;
+			} else {
+				return DOWNLOAD_NO_FILES;
+			}
+		}
+		request.cursor = page.cursor;
+	} while (request.cursor != 0);
+	(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
+	return DOWNLOAD_COMPLETE;
+}

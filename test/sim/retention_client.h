@@ -22,6 +22,11 @@ enum download_result {
 	DOWNLOAD_NO_FILES,
 };
 
+struct array_download {
+	uint64_t fetched_indexes; /* a bit for each */
+	uint32_t fetched_count, released_count;
+};
+
 void retention_client_open(struct sim *s);
 void retention_client_close(void);
 
@@ -39,6 +44,9 @@ bool retention_client_is_held(const struct host *worker, struct id job);
 /* Compares every byte with what the job saved, which is `archive_count` archives. */
 enum download_result retention_client_download(struct sim *s, uint32_t uid, struct id job,
 					       uint32_t archive_count, enum download_kind kind);
+/* The same for whatever an array still has. It confirms, unless an element is lost. */
+enum download_result retention_client_download_array(struct sim *s, uint32_t uid, struct id job,
+						     struct array_download *out);
 
 /* The size of what an attempt of this job or element saves. */
 uint64_t retention_archive_size(struct id job);
