@@ -20,7 +20,7 @@
 /* Windows for MULTICAST_EMIT_MAX, before and after the first join. */
 #define WINDOW_ALONE_US 1000000u
 #define WINDOW_US       10000000u
-#define HINT_DELAY_US   30000000u /* suggest seeds after this long without a beacon */
+#define HINT_DELAY_US   15000000u /* suggest seeds after this long without a beacon */
 /* A snooping switch without a querier forgets group members after about four minutes. The kernel
  * sends a new membership report only after every socket on the host has left the group, so all
  * nodes on a host rejoin at the same multiples of this interval. */
@@ -120,8 +120,10 @@ static void log_hint_if_silent(struct multicast *m, uint64_t now_us, struct outb
 		return;
 	m->hint_logged = true;
 	outbox_log(outbox, LOG_LEVEL_INFO,
-		   "nobody heard by multicast yet. If other nodes are up, the network does not "
-		   "carry it: name one of them with --seeds=ADDRESS");
+		   "nobody heard by multicast yet. If other nodes are up, the network of %s does "
+		   "not carry it, as with VPNs, clouds and NAT, or a firewall blocks UDP port %u: "
+		   "name one of them with --seeds=ADDRESS",
+		   addr_ip_text(m->config->self).s, m->config->groups[0].port);
 }
 
 static void rejoin_if_silent(struct multicast *m, uint64_t now_us, struct outbox *outbox)

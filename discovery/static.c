@@ -214,7 +214,7 @@ static bool seed_is_self(const struct seed_list *s, const struct seed *seed)
 	return seed->addr_count > 0;
 }
 
-/* No warning is logged if the list contains only this node, as on the first node of a cluster. */
+/* A scheduler whose list contains only itself may be the first node of a cluster. */
 static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *outbox)
 {
 	const struct seed *other = NULL;
@@ -237,6 +237,11 @@ static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *o
 			"no node found yet, trying on: mechanism=%s asked=%u first=%s; to see what "
 			"keeps it apart: witan doctor",
 			s->mechanism, others, host_spec_text(&other->host).s);
+	else if (s->count > 0 && !(s->config->roles & ROLE_SCHEDULER))
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "no node to join: the seed %s is this node itself, at %s; name another "
+			   "machine, by an address or name that this one does not have too",
+			   host_spec_text(&s->seeds[0].host).s, addr_text(s->config->self).s);
 }
 
 void seed_list_wake(struct seed_list *s, uint64_t now_us, struct outbox *outbox)

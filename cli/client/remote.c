@@ -215,7 +215,8 @@ static enum connect_result dial(struct remote *r, uint8_t purpose, struct addr f
 	if (result == CONNECT_OK &&
 	    (!send_hello(r, purpose, deadline_ms) ||
 	     read_channel(r, &frame, deadline_ms, &timed_out) != CHANNEL_HANDSHAKE_DONE))
-		result = timed_out ? CONNECT_HANDSHAKE_TIMEOUT : CONNECT_HANDSHAKE_REJECTED;
+		result = timed_out ? CONNECT_HANDSHAKE_TIMEOUT
+				   : connect_result_of_handshake(r->channel.err);
 	if (result != CONNECT_OK)
 		remote_close(r);
 	return result;

@@ -11,18 +11,7 @@
 #include "core/proto/invite.h"
 #include "core/proto/rpc.h"
 #include "net/transport/channel.h"
-
-/* How far a connection attempt got. Each result calls for different advice. */
-enum connect_result {
-	CONNECT_OK,
-	CONNECT_UNKNOWN_HOST, /* the name does not resolve */
-	CONNECT_NO_ROUTE,
-	CONNECT_HOST_UNREACHABLE,   /* the host is down, or a firewall rejects */
-	CONNECT_REFUSED,            /* nothing listens, or a firewall rejects */
-	CONNECT_TIMEOUT,            /* the host is down, or a firewall drops */
-	CONNECT_HANDSHAKE_TIMEOUT,  /* connected, but the peer sent nothing */
-	CONNECT_HANDSHAKE_REJECTED, /* the peer does not accept our key */
-};
+#include "net/transport/connect_hint.h"
 
 struct remote {
 	int fd;

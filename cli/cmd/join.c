@@ -13,8 +13,7 @@
 #include "cli/client/remote.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/doctor/hints.h"
-#include "cli/doctor/port_check.h"
+#include "cli/doctor/join_check.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
 #include "cli/setup/cluster_store.h"
@@ -23,32 +22,36 @@
 #include "cli/setup/install.h"
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
-#include "cli/setup/lan_discovery.h"
 #include "cli/setup/launcher_trust.h"
 #include "cli/setup/member_check.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "core/proto/invite.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 #include "core/proto/status_values.h"
-#include "net/uv/discovery_check.h"
 
-#define CONNECT_TIMEOUT_MS 5000  /* connection and handshake, per address */
-#define BEACON_TIMEOUT_MS  20000 /* a joined node sends beacons up to 15 s apart */
-#define JOIN_TIMEOUT_MS    20000 /* until both sides count the new member */
-#define RETRY_PAUSE_MS     250
-#define ADDRESSES_MAX      8u
+#define CONNECT_TIMEOUT_MS  5000
+#define DISCOVERY_ONLY_MS   20000u /* a joined node sends beacons up to 15 s apart */
+#define ELECTION_TIMEOUT_MS 20000
+#define SEARCH_PAUSE_MS     1000
+#define RETRY_PAUSE_MS      250
 /* New machines become schedulers until there are this many, enough to survive the loss of one. */
 #define SCHEDULERS_WANTED 3u
 
 struct join {
 	struct config *config;
 	struct invite invite; /* after enrolment, its ring is the cluster's */
-	struct enrol enrol;   /* secure mode only */
+	int64_t wait_ms;      /* for the cluster, after the first search */
+	struct contact_search search;
+	struct enrol enrol; /* secure mode only */
 	struct install install;
 	struct addr contact;       /* with its RPC port */
 	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
+	struct addr own_addr;      /* the node's private address, or none */
+	struct addr source;        /* that address as the contact sees it, or none */
 	uint64_t schedulers;
 	uint32_t failover_schedulers; /* how many a failover needs */
 	const char *role;
@@ -131,139 +134,161 @@ static int check_existing_keyring(struct join *join)
 
 /* --- finding a contact --- */
 
-static int fail_unreachable(const struct join *join, const char *host, struct addr addr,
-			    enum connect_result result)
+/* Shared-key mode: any member will do. Gets its RPC port and role, and the number of schedulers. */
+static bool accept_member(void *context, struct addr addr)
 {
-	must(result != CONNECT_OK);
-	if (result == CONNECT_UNKNOWN_HOST)
-		return fail(EXIT_UNAVAILABLE, "%s: no such host", host);
-	if (result == CONNECT_HANDSHAKE_REJECTED)
-		return fail(
-			EXIT_UNAVAILABLE,
-			"%s does not know the invite's key: it is not a member of cluster \"%s\", "
-			"or the key has changed; get a new invite",
-			addr_text(addr).s, join->invite.ring.cluster);
-	struct connect_hint hint = hint_for_connect_error(result, addr);
-	return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
-}
-
-/* Get the contact's RPC port and role, and the number of schedulers. */
-static int read_contact_status(struct join *join, struct remote *remote)
-{
-	char text[ADDR_TEXT_LEN];
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	int code = remote_call(remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-			       &body);
-
-	if (code != EXIT_OK) {
-		fail(code, "cannot get the status of %s: %s", addr_text(remote->addr).s,
-		     remote->error);
-	} else {
-		struct bytes listing = buffer_bytes(&body);
-		/* The connection may be to a gossip port; RPCs need the private_port. */
-		join->contact = remote->addr;
-		if (row_text(listing, 0, status_columns[STATUS_ADDRESS].name, text, sizeof(text)) &&
-		    addr_parse(text, remote->addr.port, &remote->addr) == OK)
-			join->contact.port = remote->addr.port;
-		join->contact_is_scheduler = row_text(listing, 0, status_columns[STATUS_ROLE].name,
-						      text, sizeof(text)) &&
-					     !strcmp(text, ROLE_TEXT_SCHEDULER);
-		join->schedulers = row_number(listing, 0, status_columns[STATUS_SCHEDULERS].name);
-	}
-	return code;
-}
-
-static int try_addresses(struct join *join, const char *host, const struct addr *addrs,
-			 uint32_t count)
-{
-	enum connect_result result = CONNECT_UNKNOWN_HOST;
+	struct join *join = context;
+	char role[32] = "";
 	struct remote remote;
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
-	for (uint32_t i = 0; i < count; i++) {
-		result = remote_open(&remote, &join->invite.ring, (struct addr){0}, addrs[i],
-				     CONNECT_TIMEOUT_MS);
-		if (result != CONNECT_OK)
-			continue;
-		int code = read_contact_status(join, &remote);
-		remote_close(&remote);
-		return code;
+	if (!contact_open(&join->search, NULL, addr, &remote))
+		return false;
+	const int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
+				     CONNECT_TIMEOUT_MS, &body);
+	const struct bytes status = buffer_bytes(&body);
+
+	/* A seed may name a gossip port. */
+	join->contact = addr_with_port(addr, remote.channel.peer_hello.port);
+	join->source = remote.channel.peer_hello.source;
+	if (code != EXIT_OK)
+		contact_set_error(&join->search, "cannot get the status of %s: %s",
+				  addr_text(addr).s, remote.error);
+	remote_close(&remote);
+	if (code != EXIT_OK)
+		return false;
+	(void)row_text(status, 0, status_columns[STATUS_ROLE].name, role, sizeof(role));
+	join->contact_is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
+	join->schedulers = row_number(status, 0, status_columns[STATUS_SCHEDULERS].name);
+	/* Such a node would make us count no schedulers. */
+	if (join->search.used_discovery && !join->contact_is_scheduler &&
+	    row_number(status, 0, status_columns[STATUS_MEMBERS].name) < 2) {
+		contact_set_error(&join->search, "the node at %s has not joined the cluster itself",
+				  addr_text(addr).s);
+		return false;
 	}
-	return fail_unreachable(join, host, count ? addrs[count - 1] : (struct addr){0}, result);
+	return true;
 }
 
-/* The database has the current addresses; the invite's may be that of a replaced scheduler. */
-static int find_contact_in_store(struct join *join)
+static bool search_once(struct join *join)
 {
-	struct discovery_check_options options = {
-		.config = join->config, .keyring = &join->invite.ring, .wait_ms = JOIN_TIMEOUT_MS};
-	struct discovery_check_result result;
-	const int code = address_select_or_report(join->config, &options.addr);
+	const uint32_t discovery_ms =
+		join->invite.address[0] ? CONTACT_DISCOVERY_MS : DISCOVERY_ONLY_MS;
 
-	if (code != EXIT_OK)
-		return code;
-	options.addr.port = (uint16_t)join->config->private_port;
-	const enum err err = discovery_check_run(&options, &result);
-
-	buffer_fini(&result.listing);
-	if (err != OK || result.candidate_count == 0)
-		return fail(EXIT_UNAVAILABLE, "cannot find the cluster through the database: %s",
-			    result.warning[0] ? result.warning
-					      : "no other node is registered; the schedulers need "
-						"discovery = store too");
-	join->invite.address[0] = '\0'; /* not needed as a seed */
-	return try_addresses(join, "the registered node", result.candidates,
-			     result.candidate_count);
-}
-
-static int fail_enrolment(const struct join *join, int code)
-{
-	const struct enrol *e = &join->enrol;
-
-	return e->failed_result == CONNECT_OK
-		       ? fail(code, "%s", e->error)
-		       : fail_unreachable(join, "", e->failed_addr, e->failed_result);
-}
-
-static int find_secure_contact(struct join *join)
-{
-	struct enrol *e = &join->enrol;
-
-	*e = (struct enrol){.config = join->config, .invite = &join->invite};
-	int code = address_select_or_report(join->config, &e->local_addr);
-
-	if (code != EXIT_OK)
-		return code;
-	code = enrol_find_scheduler(e);
-	if (code != EXIT_OK)
-		return fail_enrolment(join, code);
-	join->contact = e->scheduler;
+	if (!join->invite.is_secure)
+		return contact_search_run(&join->search, discovery_ms, accept_member, join);
+	if (!enrol_find_scheduler(&join->enrol, discovery_ms))
+		return false;
+	join->contact = join->enrol.scheduler;
+	join->source = join->enrol.source;
 	join->contact_is_scheduler = true;
-	join->schedulers = e->info.scheduler_count;
-	if (e->used_discovery || config_discovery(join->config) == DISCOVER_STORE)
-		join->invite.address[0] = '\0'; /* not needed as a seed */
-	return EXIT_OK;
+	join->schedulers = join->enrol.info.scheduler_count;
+	return true;
 }
 
 static int find_contact(struct join *join)
 {
-	struct addr addrs[ADDRESSES_MAX], own_addr;
+	const struct retry retry = retry_begin(join->wait_ms, SEARCH_PAUSE_MS);
+	char reported[LOG_LINE_MAX] = "";
 
-	if (join->invite.is_secure)
-		return find_secure_contact(join);
-	if (config_discovery(join->config) == DISCOVER_STORE)
-		return find_contact_in_store(join);
-	if (join->invite.address[0]) {
-		uint32_t count = remote_resolve(join->invite.address, INVITE_DEFAULT_PORT, addrs,
-						ADDRESSES_MAX);
-		return try_addresses(join, join->invite.address, addrs, count);
+	join->search = (struct contact_search){.config = join->config, .invite = &join->invite};
+	join->enrol.search = &join->search;
+	while (!search_once(join)) {
+		if (!retry_wait(&retry))
+			return fail(EXIT_UNAVAILABLE, "%s", join->search.error);
+		if (strcmp(reported, join->search.error) != 0)
+			fprintf(stderr, "waiting for the cluster: %s\n", join->search.error);
+		memcpy(reported, join->search.error, sizeof(reported));
 	}
-	int code = address_select_or_report(join->config, &own_addr);
-	if (code != EXIT_OK)
-		return code;
-	fprintf(stderr, "listening for the cluster…\n");
-	code = lan_discovery_find_node(join->config, &join->invite.ring, own_addr,
-				       BEACON_TIMEOUT_MS, &addrs[0]);
-	return code == EXIT_OK ? try_addresses(join, "the discovered node", addrs, 1) : code;
+	return EXIT_OK;
+}
+
+/* --- the settings with which the node reaches the contact --- */
+
+/* Like a flag, so that install_configure() saves it. */
+static int override_setting(struct config *config, enum setting_id id, const char *value)
+{
+	char error[CONFIG_ERROR_MAX];
+
+	config->origin[id] = ORIGIN_DEFAULT; /* a repeated flag would append */
+	if (config_set(config, config_setting(id)->name, value, ORIGIN_FLAG, error) != OK ||
+	    config_check(config, error) != OK)
+		return fail(EXIT_CONFIG, "%s", error);
+	return EXIT_OK;
+}
+
+static bool list_has_item(const char *list, struct bytes wanted)
+{
+	for (struct bytes item; config_next_item(&list, &item);)
+		if (bytes_equal(item, wanted))
+			return true;
+	return false;
+}
+
+/* The invite's addresses become seeds, after those that the user has set. A store has the current
+ * addresses, and the founder would get itself. */
+static int add_invite_seeds(struct join *join)
+{
+	char seeds[sizeof(join->config->seeds)];
+	const char *hosts = join->invite.address;
+	uint32_t count = 0;
+
+	if (join->search.used_discovery || config_discovery(join->config) == DISCOVER_STORE ||
+	    file_exists(join->install.founder_path))
+		return EXIT_OK;
+	memcpy(seeds, join->config->seeds, sizeof(seeds));
+	const char *cursor = seeds;
+
+	for (struct bytes item; config_next_item(&cursor, &item);)
+		count++;
+	for (struct bytes item; count < SEEDS_MAX && config_next_item(&hosts, &item);) {
+		if (list_has_item(seeds, item) || strlen(seeds) + item.len + 1 >= sizeof(seeds))
+			continue;
+		text_append(seeds, sizeof(seeds), "%s%.*s", seeds[0] ? "," : "", BYTES_ARG(item));
+		count++;
+	}
+	if (strcmp(seeds, join->config->seeds) == 0)
+		return EXIT_OK;
+	return override_setting(join->config, SETTING_seeds, seeds);
+}
+
+static struct addr_text subnet_text(const struct interface *interface)
+{
+	struct addr_text text = addr_ip_text(interface->addr);
+	struct cidr subnet;
+
+	text_append(text.s, sizeof(text.s), "/%u", interface->prefix_len);
+	must_ok(cidr_parse(text.s, &subnet));
+	text = addr_ip_text(subnet.base);
+	text_append(text.s, sizeof(text.s), "/%u", subnet.prefix_len);
+	return text;
+}
+
+/* If the contact is not on the default route's network, save a selector. The node then needs no seed
+ * to choose its address, and waits for a VPN that comes up after it. */
+static int choose_address(struct join *join, bool start)
+{
+	char text[PRIVATE_ADDRESS_TEXT_MAX];
+	struct interface own, by_default;
+
+	if (address_select_for_peer(join->config, join->contact, &own, text) != OK) {
+		if (start)
+			return fail(EXIT_CONFIG, "%s", text);
+		fprintf(stderr, "witan: the node cannot start yet: %s\n", text);
+		return EXIT_OK;
+	}
+	join->own_addr = own.addr;
+	if (text[0])
+		fprintf(stderr, "witan: %s\n", text);
+	if (!join->config->advertise_ip[0] && hint_is_translated(own.addr, join->source))
+		fprintf(stderr, "witan: %s\n",
+			hint_describe_nat(join->contact, own.addr, join->source).s);
+	if (join->config->private_ip_selector[0])
+		return EXIT_OK;
+	if (address_select_for_peer(join->config, (struct addr){0}, &by_default, text) == OK &&
+	    addr_equal(by_default.addr, own.addr))
+		return EXIT_OK;
+	return override_setting(join->config, SETTING_private_ip_selector, subnet_text(&own).s);
 }
 
 /* --- installation --- */
@@ -321,7 +346,7 @@ static int choose_role(struct join *join)
 /* Waits out an election. */
 static int request_credentials(struct join *join, struct credentials *out)
 {
-	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, RETRY_PAUSE_MS);
+	const struct retry retry = retry_begin(ELECTION_TIMEOUT_MS, RETRY_PAUSE_MS);
 	struct identity identity;
 	int code = install_create_identity(&join->install, &identity);
 
@@ -331,7 +356,7 @@ static int request_credentials(struct join *join, struct credentials *out)
 		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
 	while (client_is_retryable(code) && retry_wait(&retry));
 	identity_wipe(&identity);
-	return code == EXIT_OK ? code : fail_enrolment(join, code);
+	return code == EXIT_OK ? code : fail(code, "%s", join->search.error);
 }
 
 /* True if this machine has credentials for its role, and the cluster still uses their key. */
@@ -344,7 +369,7 @@ static bool load_current_credentials(const struct join *join, struct credentials
 	if (key_files_load_credentials(join->config, join->install.data_dir, out, error, &fix) !=
 		    EXIT_OK ||
 	    !trust_grants_roles(&out->trust.certificate, join->config->role) ||
-	    remote_open(&remote, &out->keyring, join->enrol.local_addr, join->contact,
+	    remote_open(&remote, &out->keyring, join->own_addr, join->contact,
 			CONNECT_TIMEOUT_MS) != CONNECT_OK)
 		return false;
 	remote_close(&remote);
@@ -378,7 +403,6 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 
 static int install_node(struct join *join, bool start)
 {
-	const char *seeds = join->invite.address[0] ? join->invite.address : NULL;
 	char error[CONFIG_ERROR_MAX];
 	bool changed = false, enrolled = false;
 
@@ -386,160 +410,49 @@ static int install_node(struct join *join, bool start)
 		return fail(EXIT_CONFIG, "%s", error);
 	int code = install_locate(&join->install, join->config, join->role);
 	if (code == EXIT_OK)
+		code = add_invite_seeds(join);
+	if (code == EXIT_OK)
+		code = choose_address(join, start);
+	if (code == EXIT_OK)
 		code = launcher_trust_check_mode(join->config, join->invite.is_secure);
 	if (code == EXIT_OK)
 		code = install_keys(join, start, &enrolled);
 	if (code == EXIT_OK)
 		code = launcher_trust_install(&join->install, join->config, join->invite.ca_key,
 					      &enrolled);
-	/* The founder would get itself as its seed. */
-	if (code == EXIT_OK && file_exists(join->install.founder_path))
-		seeds = NULL;
 	if (code == EXIT_OK)
-		code = install_configure(&join->install, join->config, join->role, seeds, &changed);
+		code = install_configure(&join->install, join->config, join->role, NULL, &changed);
 	if (code == EXIT_OK && start)
 		code = install_start(&join->install, join->config, join->role, changed || enrolled);
 	return code;
 }
 
-/* --- verification --- */
-
-struct join_progress {
-	const struct join *join;
-	struct id id; /* of this node */
-	uint64_t members;
-	uint64_t schedulers;
-	char tolerance[128]; /* the SURVIVES cell of the director status */
-};
-
-static void read_tolerance(struct join_progress *progress)
-{
-	struct client client;
-	struct bytes status = {0};
-	int code = client_open(&client, progress->join->config);
-
-	progress->tolerance[0] = '\0';
-	if (code == EXIT_OK)
-		code = client_call(&client, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS,
-				   CONNECT_TIMEOUT_MS, &status);
-	if (code == EXIT_OK)
-		(void)row_text(status, 0, director_columns[DIRECTOR_FAULT_TOLERANCE].name,
-			       progress->tolerance, sizeof(progress->tolerance));
-	client_close(&client);
-}
-
-/* Returns 0 on failure. When both nodes report the same count, the contact has seen this one. */
-static uint64_t contact_member_count(const struct join *join)
-{
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-
-	if (remote_call_once(&join->invite.ring, join->contact, RPC_STATUS, RPC_NO_ARGUMENTS,
-			     CONNECT_TIMEOUT_MS, &body))
-		return row_number(buffer_bytes(&body), 0, status_columns[STATUS_MEMBERS].name);
-	return 0;
-}
-
-static bool is_joined(void *context, struct bytes status)
-{
-	struct join_progress *progress = context;
-	const struct join *join = progress->join;
-
-	progress->id = row_id(status, 0, status_columns[STATUS_ID].name);
-	progress->members = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
-	progress->schedulers = row_number(status, 0, status_columns[STATUS_SCHEDULERS].name);
-	if (progress->members < 2 || progress->members != contact_member_count(join))
-		return false;
-	read_tolerance(progress);
-	/* The third scheduler becomes a voter shortly after it has joined. */
-	return join->config->role == ROLE_MEMBER ||
-	       progress->schedulers < join->failover_schedulers ||
-	       fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT;
-}
-
-/* Check one gossip port. Prints `9081 udp tcp ok`, or an error with a hint. */
-static int check_view(const struct join *join, const struct port_check_local *local,
-		      struct remote *remote, struct id contact, enum view view)
-{
-	struct port_check check = port_check_run(local, remote, contact, join->contact, view);
-	struct connect_hint hint;
-
-	if (port_check_failure(&check, 0, &hint)) {
-		printf(", %u blocked\n", check.peer_addr.port);
-		fflush(stdout);
-		return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(check.peer_addr).s,
-			    hint.problem, hint.fix);
-	}
-	printf(", %u %stcp ok", check.peer_addr.port, check.udp_checked ? "udp " : "");
-	return EXIT_OK;
-}
-
-/* Check each of the contact's ports that this node needs. */
-static int check_ports(const struct join *join, struct port_check_local *local)
-{
-	bool both_schedulers = join->contact_is_scheduler && !strcmp(join->role, "scheduler");
-	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
-	struct remote remote;
-
-	enum connect_result result =
-		remote_open(&remote, local->ring, local->addr, join->contact, CONNECT_TIMEOUT_MS);
-	if (result != CONNECT_OK)
-		return fail_unreachable(join, "", join->contact, result);
-	printf("checked both ways: %u tcp ok", join->contact.port);
-	int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
-			       &status);
-	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
-	if (code != EXIT_OK)
-		fail(code, "cannot get the status of %s: %s", addr_text(join->contact).s,
-		     remote.error);
-	if (code == EXIT_OK && both_schedulers)
-		code = check_view(join, local, &remote, contact, VIEW_SCHEDULERS);
-	if (code == EXIT_OK)
-		code = check_view(join, local, &remote, contact, VIEW_ALL);
-	remote_close(&remote);
-	return code;
-}
-
-static void print_tolerance(const struct join_progress *progress)
-{
-	printf(" %llu of %llu; ", (unsigned long long)progress->members,
-	       (unsigned long long)progress->members);
-	if (fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT)
-		printf("survives %s\n", progress->tolerance + strlen(SURVIVES_PREFIX_TOLERATES));
-	else if (progress->schedulers < progress->join->failover_schedulers)
-		printf("no fail-over yet (needs %u)\n", progress->join->failover_schedulers);
-	else
-		printf("%s\n", progress->tolerance[0] ? progress->tolerance : "no director yet");
-}
+/* --- the command --- */
 
 static int verify_join(const struct join *join)
 {
-	struct join_progress progress = {.join = join};
-	struct port_check_local local = {.ring = &join->invite.ring};
-	struct client client;
-	int code = install_wait_for_status(join->config, is_joined, &progress, JOIN_TIMEOUT_MS);
+	const struct join_check check = {.config = join->config,
+					 .ring = &join->invite.ring,
+					 .is_secure = join->invite.is_secure,
+					 .contact = join->contact,
+					 .contact_is_scheduler = join->contact_is_scheduler,
+					 .failover_schedulers = join->failover_schedulers};
 
-	if (code != EXIT_OK && code != EXIT_TIMEOUT)
-		return code;
-	code = address_select_or_report(join->config, &local.addr);
-	if (code == EXIT_OK && (code = client_open(&client, join->config)) != EXIT_OK)
-		fail(code, "%s", client.error);
-	if (code != EXIT_OK)
-		return code;
-	local.node = &client;
-	local.id = progress.id;
-	code = check_ports(join, &local);
-	client_close(&client);
-	if (code != EXIT_OK)
-		return code;
-	printf(".");
-	if (progress.members < 2) {
-		printf("\n");
-		return fail(EXIT_UNAVAILABLE,
-			    "the node has not joined after %d s and keeps trying; see `witan "
-			    "doctor` and `journalctl -u %s`",
-			    JOIN_TIMEOUT_MS / 1000, join->role);
-	}
-	print_tolerance(&progress);
+	if (join->install.has_systemd)
+		return join_check_running_node(&check);
+	join_check_before_start(&check);
+	return EXIT_OK;
+}
+
+static int parse_wait(const char *text, int64_t *wait_ms)
+{
+	uint64_t wait_us = 0;
+
+	if (text && !strcmp(text, "unlimited"))
+		wait_us = UINT64_MAX;
+	else if (text && text_to_duration(text, &wait_us) != OK)
+		return fail(EXIT_USAGE, "--wait: expected a duration such as 10m, or unlimited");
+	*wait_ms = (int64_t)(wait_us / 1000);
 	return EXIT_OK;
 }
 
@@ -561,6 +474,8 @@ static int run_join(struct command_context *ctx)
 	int code = read_invite(writable_argument(ctx), &join.invite);
 
 	if (code == EXIT_OK)
+		code = parse_wait(option_value(ctx->line, "--wait"), &join.wait_ms);
+	if (code == EXIT_OK)
 		code = check_existing_keyring(&join);
 	if (code == EXIT_OK)
 		code = find_contact(&join);
@@ -568,7 +483,7 @@ static int run_join(struct command_context *ctx)
 		code = choose_role(&join);
 	if (code == EXIT_OK)
 		code = install_node(&join, start);
-	if (code == EXIT_OK && start && join.install.has_systemd)
+	if (code == EXIT_OK && start)
 		code = verify_join(&join);
 	if (code == EXIT_OK && !strcmp(join.role, "worker"))
 		explain_worker_role(&join);
@@ -584,6 +499,9 @@ static const struct command_option options[] = {
 	 .value = "ROLE",
 	 .help = "Override the automatic choice of role",
 	 .choices = role_names},
+	{.name = "--wait",
+	 .value = "DURATION",
+	 .help = "Keep searching this long for a cluster that is not up yet, or `unlimited`"},
 	{.name = "--no-start",
 	 .help = "Write the keys and configuration, but do not start the node"},
 	{0},
@@ -599,11 +517,12 @@ const struct command join_command = {
 		"for one role. With --role member, the machine runs no jobs and never votes. "
 		"With an external "
 		"store, only a machine that is given its settings can become a scheduler.",
-	.arguments = {{.name = "INVITE",
-		       .help = "As printed by `witan init` or `witan invite`, or - to read it from "
-			       "stdin, which keeps it out of logs; on the same LAN, the "
-			       "@ADDRESS part can be left out",
-		       .kind = VALUE_FILE}},
+	.arguments =
+		{{.name = "INVITE",
+		  .help = "As printed by `witan init` or `witan invite`, or - to read it from "
+			  "stdin, which keeps it out of logs; with --seeds or on the same LAN, the "
+			  "@ADDRESS part can be left out",
+		  .kind = VALUE_FILE}},
 	.options = {options},
 	.examples = {"sudo witan join -",
 		     "sudo witan join wi2-...@10.0.0.1 --role worker --labels=disk=ssd"},

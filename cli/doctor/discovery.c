@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/doctor/hints.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/bytes_ops.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
+#include "net/transport/connect_hint.h"
 #include "net/uv/discovery_check.h"
 
 #define LIST_TIMEOUT_MS 1000 /* pending DNS lookups extend it */

@@ -6,7 +6,6 @@
 
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
-#include "cli/doctor/hints.h"
 #include "cli/doctor/internal.h"
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
@@ -16,6 +15,7 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
+#include "net/transport/connect_hint.h"
 
 #define PEERS_MAX         4u /* a local problem already shows with the first few */
 #define CLOCK_SKEW_MAX_MS 5000
@@ -102,22 +102,14 @@ static bool check_gossip_port(struct doctor *d, struct checked_peer *peer, enum 
 	return faults == 0 && result.udp_checked;
 }
 
-/* Check that the peer can connect to the local node, by making it forward a request. Even a
- * rejection proves that the request arrived. */
 static bool check_inbound_tcp(struct doctor *d, struct checked_peer *peer, const char *check)
 {
-	char fix[160];
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+	struct connect_hint hint;
 
-	if (!d->node_responds || id_is_none(d->id))
+	if (!d->node_responds || id_is_none(d->id) ||
+	    port_check_inbound_tcp(&peer->remote, d->id, d->advertised_addr, d->is_secure, &hint))
 		return true;
-	int code = remote_call(&peer->remote, d->is_secure ? RPC_COORDINATE : RPC_OUTPUT, d->id,
-			       RPC_NO_ARGUMENTS, DOCTOR_TIMEOUT_MS, &body);
-	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
-		return true;
-	snprintf(fix, sizeof(fix), "Here: %s", hint_open_port(d->local_addr.port, "tcp").s);
-	finding_failed(&d->findings, check, fix, "tcp from %s to %s is blocked",
-		       addr_ip_text(peer->addr).s, addr_text(d->advertised_addr).s);
+	finding_failed(&d->findings, check, hint.fix, "%s", hint.problem);
 	return false;
 }
 

@@ -207,3 +207,19 @@ bool port_check_failure(const struct port_check *result, uint32_t i, struct conn
 		return false;
 	return true;
 }
+
+/* Makes the peer forward a request. Even a rejection proves that the request arrived. */
+bool port_check_inbound_tcp(struct remote *remote, struct id id, struct addr addr, bool is_secure,
+			    struct connect_hint *hint)
+{
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+	const int code = remote_call(remote, is_secure ? RPC_COORDINATE : RPC_OUTPUT, id,
+				     RPC_NO_ARGUMENTS, REQUEST_TIMEOUT_MS, &body);
+
+	if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
+		return true;
+	snprintf(hint->problem, sizeof(hint->problem), "tcp from %s to %s is blocked",
+		 addr_ip_text(remote->addr).s, addr_text(addr).s);
+	snprintf(hint->fix, sizeof(hint->fix), "Here: %s", hint_open_port(addr.port, "tcp").s);
+	return false;
+}

@@ -7,8 +7,8 @@
 
 #include "cli/client/local.h"
 #include "cli/client/remote.h"
-#include "cli/doctor/hints.h"
 #include "core/proto/view.h"
+#include "net/transport/connect_hint.h"
 
 /* The local end of the test. */
 struct port_check_local {
@@ -33,3 +33,6 @@ struct port_check port_check_run(const struct port_check_local *local, struct re
 				 struct id id, struct addr peer_addr, enum view view);
 /* Describe failure number `i`, counted from 0. Returns false if there are no more. */
 bool port_check_failure(const struct port_check *result, uint32_t i, struct connect_hint *out);
+/* Whether the peer can connect to the running local node `id` at `addr`. If not, sets `hint`. */
+bool port_check_inbound_tcp(struct remote *remote, struct id id, struct addr addr, bool is_secure,
+			    struct connect_hint *hint);

@@ -107,8 +107,7 @@ static void follow_route_to_seeds(struct selection *s, const struct config *c)
 	char error[CONFIG_ERROR_MAX];
 	struct invite invite;
 
-	/* A lost address is replaced from the event loop, which must not block. */
-	if (!s->input.lost && !is_settled && has_several_interfaces(s))
+	if (s->input.range_count == 0 && !is_settled && has_several_interfaces(s))
 		s->resolve_until_ms = monotonic_ms() + RESOLVE_BUDGET_MS;
 	if (follow_route_to_any(s, c->seeds) || follow_route_to_any(s, c->dns_names))
 		return;
@@ -133,26 +132,35 @@ static void warn_if_unrouted(const struct selection *s, const struct interface *
 		addr_ip_text(routed->addr).s);
 }
 
-static enum err select_interface(const struct config *c, const struct interface *lost,
-				 struct addr peer, struct interface *out,
-				 char text[PRIVATE_ADDRESS_TEXT_MAX])
+static void read_last_start(struct selection *s, const struct config *c)
 {
 	char data_dir[CONFIG_PATH_MAX + 1];
+
+	config_data_dir(c, data_dir);
+	const struct last_start last = clone_check_last_start(data_dir);
+
+	s->input.previous = last.addr;
+	s->input.was_member = last.had_peers;
+}
+
+/* Follows the route to `peer` or, if that is NULL, to the seeds. A lost address is replaced from the
+ * event loop, which must not wait for the disk or for DNS. */
+static enum err select_interface(const struct config *c, const struct interface *lost,
+				 const struct addr *peer, struct interface *out,
+				 char text[PRIVATE_ADDRESS_TEXT_MAX])
+{
 	struct interface *interfaces;
 	struct selection s = {.input = {.lost = lost}};
 
 	s.input.interface_count = interfaces_list(&interfaces);
 	s.input.interfaces = interfaces;
 	parse_ranges(c, &s);
-	config_data_dir(c, data_dir);
-	const struct last_start last = clone_check_last_start(data_dir);
-
-	s.input.previous = last.addr;
-	s.input.was_member = last.had_peers;
-	if (addr_is_none(peer))
+	if (!lost)
+		read_last_start(&s, c);
+	if (!lost && !peer)
 		follow_route_to_seeds(&s, c);
-	else
-		(void)follow_route(&s, peer);
+	else if (peer && !addr_is_none(*peer))
+		(void)follow_route(&s, *peer);
 	const enum err err = private_address_select(&s.input, out, text);
 
 	if (err == OK)
@@ -165,14 +173,14 @@ static enum err select_interface(const struct config *c, const struct interface 
 enum err address_select_for_peer(const struct config *c, struct addr peer, struct interface *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	return select_interface(c, NULL, peer, out, text);
+	return select_interface(c, NULL, &peer, out, text);
 }
 
 enum err address_select(const struct config *c, struct addr *out,
 			char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	struct interface selected = {0};
-	enum err err = select_interface(c, NULL, (struct addr){0}, &selected, text);
+	enum err err = select_interface(c, NULL, NULL, &selected, text);
 
 	*out = selected.addr;
 	return err;
@@ -181,7 +189,7 @@ enum err address_select(const struct config *c, struct addr *out,
 enum err address_select_bindable(const struct config *c, const struct interface *lost,
 				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
-	enum err err = select_interface(c, lost, (struct addr){0}, out, text);
+	enum err err = select_interface(c, lost, NULL, out, text);
 
 	if (err != OK || interfaces_have_addr(out->addr))
 		return err;

@@ -9,7 +9,8 @@
  * or "". */
 MUST_USE enum err address_select(const struct config *c, struct addr *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX]);
-/* Like address_select(), but follows the route to `peer` instead of that to the seeds. */
+/* Like address_select(), but follows the route to `peer` instead of that to the seeds. If `peer` is
+ * none, it follows no route. */
 MUST_USE enum err address_select_for_peer(const struct config *c, struct addr peer,
 					  struct interface *out,
 					  char text[PRIVATE_ADDRESS_TEXT_MAX]);

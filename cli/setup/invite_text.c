@@ -44,16 +44,14 @@ int invite_text_load(const char *path, struct invite *out, char error[CONFIG_ERR
 	const char *problem = err ? err_text(err) : text_file_normalize(&text);
 
 	if (err == ERR_NOT_FOUND || (!problem && text.len == 0)) {
-		problem = "the file is missing or empty";
+		problem = "the file is missing or empty; put in it what `sudo witan invite` prints "
+			  "on a scheduler";
 		code = EXIT_UNAVAILABLE;
 	} else if (err == ERR_DENIED) {
 		problem = "permission denied; make the node's user its owner";
 	} else if (!problem &&
 		   invite_text_parse(buffer_bytes(&text), out, parse_error) != EXIT_OK) {
 		problem = parse_error;
-	} else if (!problem && !out->is_secure) {
-		problem = "the invite is for a shared-key cluster; use `witan join`, or copy the "
-			  "keyring";
 	}
 	credentials_buffer_fini(&text);
 	return problem ? fail_into(error, code, "invite_file %s: %s", path, problem) : EXIT_OK;

@@ -5,7 +5,7 @@
 #include "core/proto/identity.h"
 #include "net/os/log_queue.h"
 
-/* Obtain credentials and write them to `data_dir`. Waits for the file and for the cluster without a
+/* Obtain credentials, or the shared key, and write them to `data_dir`. Waits for the file and for the cluster without a
  * time limit; a stop signal meanwhile exits the process. Prints any error and returns the exit
  * code. */
 int unattended_enrol(const struct config *config, const char *data_dir,

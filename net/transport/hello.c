@@ -11,11 +11,18 @@ static void unpack_certificate(struct unpack *u, struct certificate *out)
 		*out = (struct certificate){0};
 }
 
+static bool has_source(const void *message)
+{
+	const struct hello *hello = message;
+
+	return !addr_is_none(hello->source);
+}
+
 static bool has_relay_fields(const void *message)
 {
 	const struct hello *hello = message;
 
-	return hello->wants_relay || !id_is_none(hello->director);
+	return hello->wants_relay || !id_is_none(hello->director) || has_source(hello);
 }
 
 static enum err check_hello(struct hello *hello)
@@ -42,7 +49,9 @@ CODEC_TABLE(hello, hello,
 	    FIELDS_IF(has_relay_fields,
 		      FIELD_BOOL(wants_relay),
 		      FIELD_ID(director),
-		      FIELD_ADDR(director_addr)));
+		      FIELD_ADDR(director_addr)),
+	    FIELDS_IF(has_source,
+		      FIELD_ADDR(source)));
 CODEC_DECODER(hello, hello, check_hello);
 
 enum err hello_encode(const struct hello *hello, struct buffer *out)

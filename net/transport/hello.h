@@ -2,9 +2,10 @@
  * handshake message it is encrypted and bound to the sender's key.
  *
  *     [key bin 32, certificate bin, cluster text, version min, version max, store id,
- *      generation, term, boot, purpose, roles, port, wants relay, director id, director address]
+ *      generation, term, boot, purpose, roles, port, wants relay, director id, director address,
+ *      source address]
  *
- * The certificate is empty in shared-key mode. The last three fields are left out if unset. */
+ * The certificate is empty in shared-key mode. The last four fields are left out if unset. */
 #pragma once
 
 #include <stdbool.h>
@@ -37,6 +38,8 @@ struct hello {
 	bool wants_relay;   /* from the initiator */
 	struct id director; /* from the responder: where it would relay to, or none */
 	struct addr director_addr;
+
+	struct addr source; /* from the responder: where the connection came from, or none */
 };
 
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);

@@ -25,6 +25,7 @@ struct links *links_open(const struct links_config *config)
 	must(config->reject_log != NULL);
 
 	l->config = *config;
+	l->join_log.config = config->join_log;
 	if (channel_self_init(&l->self, config->identity, config->keyring)) {
 		free(l);
 		return NULL;

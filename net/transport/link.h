@@ -36,6 +36,7 @@
 #include "core/machine/outbox.h"
 #include "core/proto/identity.h"
 #include "net/transport/channel.h"
+#include "net/transport/join_log.h"
 #include "net/transport/reject_log.h"
 
 #define LINK_DIALLED (1ull << 63)
@@ -62,6 +63,7 @@ struct links_config {
 	struct reject_log *reject_log;    /* borrowed */
 	uint8_t version_min, version_max; /* protocol versions; 0 for this build's range */
 	bool close_idle;                  /* every link to a peer expires like a gossip link */
+	struct join_log_config join_log;
 	void *context;
 	/* Fill in the current store, epoch, boot, roles and port. */
 	void (*fill_hello)(void *context, struct hello *out);

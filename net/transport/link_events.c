@@ -52,6 +52,13 @@ static void hang_up(struct links *l, struct link *link, struct outbox *outbox)
 	close_link(l, link, false);
 }
 
+static void report_failure(struct links *l, const struct link *link, enum connect_result result,
+			   struct outbox *outbox)
+{
+	if (link->outbound && link->purpose == PURPOSE_GOSSIP)
+		join_log_failure(&l->join_log, l->now_us, link->addr, result, outbox);
+}
+
 static void fail_link(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
 	must(err != OK);
@@ -301,6 +308,8 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 		link->purpose = is_guest(l, hello) ? PURPOSE_ENROL : hello->purpose;
 		link->addr = addr_with_port(link->addr, hello->port);
 	}
+	if (link->outbound && link->purpose == PURPOSE_GOSSIP)
+		join_log_source(&l->join_log, link->addr, hello->source, outbox);
 	if (!enforce_trust(l, link, outbox) || !handle_relaying(l, link, outbox))
 		return;
 	link_table_set_peer(&l->table, link, hello->id);
@@ -369,6 +378,7 @@ static void handle_frame(struct links *l, struct link *link, const struct frame 
 		return;
 	}
 	l->stats.frames_in++;
+	l->join_log.has_peer |= frame->type == FRAME_GOSSIP;
 	link_touch(l, link, l->now_us);
 	event.frame.peer = (struct peer){.id = link->peer, .addr = link->addr, .link = link->conn};
 	event.frame.purpose = (enum link_purpose)link->purpose;
@@ -410,6 +420,10 @@ static void handle_input(struct links *l, struct link *link, struct bytes in, st
 			handle_frame(l, link, &frame, outbox);
 			break;
 		case CHANNEL_GOT_ERROR:
+			if (!link->up)
+				report_failure(l, link,
+					       connect_result_of_handshake(link->channel.err),
+					       outbox);
 			fail_link(l, link, link->channel.err, outbox);
 			break;
 		}
@@ -435,6 +449,7 @@ static void accept_remote(struct links *l, struct link *link, struct outbox *out
 
 	local_hello.director = l->director.id;
 	local_hello.director_addr = l->director.addr;
+	local_hello.source = link->addr;
 	link->list = LINK_INBOUND_HANDSHAKE;
 	next_ephemeral_secret(l, ephemeral);
 	channel_accept(&link->channel, &l->self, &local_hello, ephemeral);
@@ -466,18 +481,33 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 		accept_remote(l, link, outbox);
 }
 
+static enum connect_result dial_result(enum err err)
+{
+	if (err == ERR_REFUSED)
+		return CONNECT_REFUSED;
+	return err == ERR_TIMEOUT ? CONNECT_TIMEOUT : CONNECT_HOST_UNREACHABLE;
+}
+
 static void handle_dialled(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
 	must(link->outbound);
 	must(!link->connected);
 
 	if (err) {
+		report_failure(l, link, dial_result(err), outbox);
 		/* A refused connection counts as broken: the host is up, but the node is not. */
 		close_link(l, link, err == ERR_REFUSED);
 		return;
 	}
 	link->connected = true;
 	start_handshake(l, link, outbox);
+}
+
+static void handle_closed(struct links *l, struct link *link, enum err err, struct outbox *outbox)
+{
+	if (err != ERR_TIMEOUT && !link->up)
+		report_failure(l, link, CONNECT_HANDSHAKE_REJECTED, outbox);
+	close_link(l, link, err != ERR_TIMEOUT);
 }
 
 /* --- timeouts and dispatch --- */
@@ -488,8 +518,13 @@ static void expire_links(struct links *l, struct outbox *outbox)
 		while (link_list_deadline_us(&l->table, i) <= l->now_us) {
 			struct link *link = link_table_first(&l->table, i);
 
-			if (!link->up)
+			if (!link->up) {
 				l->stats.timed_out++;
+				report_failure(l, link,
+					       link->connected ? CONNECT_HANDSHAKE_TIMEOUT
+							       : CONNECT_TIMEOUT,
+					       outbox);
+			}
 			link->idle = i == LINK_GOSSIP;
 			hang_up(l, link, outbox);
 		}
@@ -511,7 +546,7 @@ static void handle_stream_event(struct links *l, const struct event *event, stru
 	else if (event->kind == EVENT_INPUT)
 		handle_input(l, link, event->stream.body, outbox);
 	else
-		close_link(l, link, event->stream.err != ERR_TIMEOUT);
+		handle_closed(l, link, event->stream.err, outbox);
 }
 
 void links_step(struct links *l, const struct event *event, struct outbox *outbox)

@@ -24,6 +24,7 @@ struct links {
 	uint64_t wall_us;
 	struct buffer scratch; /* output on its way to the outbox */
 	struct links_stats stats;
+	struct join_log join_log;
 	struct link *relayed; /* our link through another scheduler, or NULL */
 	struct peer director; /* see links_offer_relay() */
 	uint32_t splice_count;

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/process.h"
+#include "core/proto/node_info.h"
 #include "discovery/beacon.h"
 #include "discovery/configure.h"
 #include "net/node/store_discovery.h"
@@ -108,7 +109,9 @@ static void handle_beacon(struct discovery_check *check, const struct event *pac
 	}
 	if (err != OK)
 		return;
-	if (check->options->accept && beacon_decode(decrypted.body, &beacon) == OK && beacon.alone)
+	/* A lone scheduler may be the first node. Any other lone node has not joined. */
+	if (check->options->accept && beacon_decode(decrypted.body, &beacon) == OK &&
+	    beacon.alone && !(beacon.roles & ROLE_SCHEDULER))
 		return;
 	event.beacon.from = packet->packet.from;
 	event.beacon.sender = decrypted.sender;
@@ -194,6 +197,8 @@ static void open_discovery(struct discovery_check *check,
 	seal_init(&check->seal, options->keyring, check->identity.id, 1, random);
 	struct discovery_config config = discovery_configure(
 		options->config, process_getenv, check->identity.id, options->addr, rng_seed);
+	if (options->accept) /* so that other searches ignore our beacons */
+		config.roles = ROLE_WORKER;
 	store_discovery_configure(&config, options->config, options->keyring, process_getenv,
 				  STORE_DISCOVERY_READ_ONLY);
 	check->discovery = discovery_open(&config, clock_now_us());

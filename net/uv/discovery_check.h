@@ -20,7 +20,7 @@ struct discovery_check_options {
 	 * lookup is still pending. */
 	uint32_t wait_ms;
 	/* If set, search instead: pass each candidate to this function, which may block, until it
-	 * returns true or the time is up. Beacons of nodes without peers are ignored. */
+	 * returns true or the time is up. Of nodes without peers, only schedulers count. */
 	bool (*accept)(void *context, struct addr candidate);
 	void *context;
 };

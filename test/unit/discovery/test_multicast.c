@@ -173,7 +173,7 @@ static uint32_t in_time(uint64_t us, enum effect_kind kind)
 static void whoever_hears_nobody_is_advised_once(void **state)
 {
 	(void)state;
-	assert_int_equal(in_time(29 * SECOND, EFFECT_LOG), 0);
+	assert_int_equal(in_time(14 * SECOND, EFFECT_LOG), 0);
 	assert_int_equal(in_time(3600 * SECOND, EFFECT_LOG), 1);
 }
 

@@ -1,0 +1,32 @@
+/* Tells the user of a node that has no peer yet why its connections fail, and whether it is behind
+ * NAT. The first gossip frame from another node ends it, so a member logs nothing about dead seeds. */
+#pragma once
+
+#include "core/machine/outbox.h"
+#include "net/transport/connect_hint.h"
+
+#define JOIN_LOG_PEERS_MAX 8u /* failures of further addresses are not logged */
+
+struct join_log_config {
+	bool enabled;
+	struct addr expected_source; /* what peers should see; none if the user has set up NAT */
+};
+
+struct join_log {
+	struct join_log_config config;
+	bool has_peer;
+	bool nat_logged;
+	uint32_t peer_count;
+	struct join_log_peer {
+		struct addr addr;
+		uint64_t first_failure_us;
+		uint32_t logged_results; /* a bit for each enum connect_result */
+	} peers[JOIN_LOG_PEERS_MAX];
+};
+
+/* A gossip connection to `addr` has failed. Logs each cause once for each address. */
+void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
+		      enum connect_result result, struct outbox *outbox);
+/* `peer` has reported that our connection came from `source`. */
+void join_log_source(struct join_log *log, struct addr peer, struct addr source,
+		     struct outbox *outbox);
