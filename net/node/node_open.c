@@ -108,6 +108,7 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 		.gossip_interval_ms = settings->gossip_every_ms,
 		.suspicion_mult = settings->suspicion_alpha,
 		.suspicion_max_mult = settings->suspicion_beta,
+		.tolerated_pause_ms = settings->tolerated_pause_ms,
 		.log_members_max = settings->log_members_max,
 		.body_max = settings->packet_max - SEAL_OVERHEAD,
 		.info_cache = n->info_cache,
