@@ -85,6 +85,7 @@ static void write_first_entry(struct embedded_store *s, const struct voters *ini
 	wal_append_entry(&s->wal, &entry);
 	replicate_reload_voters(&s->raft);
 	raft_reset_election_timer(&s->raft);
+	s->leadership.lost_us = s->now_us; /* the wait for other nodes was no loss of quorum */
 }
 
 static void read_marker(struct embedded_store *s, const struct disk_reader *disk, const char *name)
@@ -104,7 +105,7 @@ static void read_marker(struct embedded_store *s, const struct disk_reader *disk
 
 uint32_t bootstrap_size(const struct embedded_store *s)
 {
-	const uint32_t machines = majority_machines(s);
+	const uint32_t machines = embedded_expected_machines(s);
 
 	return machines > 0 ? majority_of(machines) : s->cfg.bootstrap_expect;
 }
@@ -302,8 +303,8 @@ static bool poll_expected(struct embedded_store *s, struct id nodes[STORE_REPLIC
 static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 {
 	struct id nodes[STORE_REPLICAS_MAX];
-	const bool is_ready = majority_machines(s) > 0 ? majority_poll(s, nodes, outbox)
-						       : poll_expected(s, nodes, outbox);
+	const bool is_ready = embedded_expected_machines(s) > 0 ? majority_poll(s, nodes, outbox)
+								: poll_expected(s, nodes, outbox);
 
 	if (!is_ready)
 		return;
@@ -420,7 +421,7 @@ void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 	s->bootstrap.next_log_us = s->now_us + WAIT_LOG_INTERVAL_US;
 	if (bootstrap_is_stalled(s))
 		log_stalled(s, outbox);
-	else if (majority_machines(s) == 0) /* otherwise majority_poll reports */
+	else if (embedded_expected_machines(s) == 0) /* otherwise majority_poll reports */
 		outbox_log(outbox, LOG_LEVEL_INFO, "waiting for a director: no store here");
 }
 

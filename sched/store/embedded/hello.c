@@ -20,7 +20,7 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 	msg.hello.current_schema = schema_version_read(s->kv);
 	msg.hello.commit_index = r->commit_index;
 	msg.hello.commit_term = log_term(&r->log, r->commit_index);
-	msg.hello.expected_machines = majority_machines(s);
+	msg.hello.expected_machines = embedded_expected_machines(s);
 	return msg;
 }
 

@@ -26,6 +26,11 @@ bool embedded_has_proposal(const struct embedded_store *s)
 	return embedded_is_blank(s) && s->wal.proposal_count > 0;
 }
 
+uint32_t embedded_expected_machines(const struct embedded_store *s)
+{
+	return embedded_is_scheduler(s) && !s->bootstrap.founded ? s->cfg.expected_machines : 0;
+}
+
 bool embedded_is_serving(const struct embedded_store *s)
 {
 	return embedded_is_scheduler(s) && raft_is_established_leader(&s->raft) &&

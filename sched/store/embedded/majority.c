@@ -38,11 +38,6 @@ struct census {
 	const struct known_node *disagreeing;
 };
 
-uint32_t majority_machines(const struct embedded_store *s)
-{
-	return embedded_is_scheduler(s) && !s->bootstrap.founded ? s->cfg.expected_machines : 0;
-}
-
 uint32_t majority_of(uint32_t machines)
 {
 	return machines / 2 + 1;
@@ -63,7 +58,7 @@ static void count_peer(const struct embedded_store *s, const struct known_node *
 		census->silent = known;
 	} else if (!is_scheduler || !known->empty) {
 		census->committed = known;
-	} else if (known->expected_machines == majority_machines(s)) {
+	} else if (known->expected_machines == embedded_expected_machines(s)) {
 		if (census->ready < STORE_REPLICAS_MAX)
 			census->lowest[census->ready] = known->node;
 		census->ready++;
@@ -86,7 +81,8 @@ static bool should_propose(const struct embedded_store *s, const struct census *
 {
 	if (census->silent || census->committed || census->disagreeing)
 		return false;
-	if (census->ready < majority_of(majority_machines(s)) || s->majority.settled_us > s->now_us)
+	if (census->ready < majority_of(embedded_expected_machines(s)) ||
+	    s->majority.settled_us > s->now_us)
 		return false;
 	return census->ready == 1 || id_cmp(s->cfg.self, census->lowest[1]) < 0;
 }
@@ -94,7 +90,7 @@ static bool should_propose(const struct embedded_store *s, const struct census *
 static enum log_level describe(const struct embedded_store *s, const struct census *census,
 			       char out[MAJORITY_STATUS_MAX])
 {
-	const uint32_t machines = majority_machines(s);
+	const uint32_t machines = embedded_expected_machines(s);
 
 	if (census->committed) {
 		snprintf(out, MAJORITY_STATUS_MAX, "waiting for the director of %s's cluster",
@@ -131,8 +127,11 @@ static void log_change(struct embedded_store *s, const struct census *census, st
 {
 	char status[MAJORITY_STATUS_MAX];
 	const enum log_level level = describe(s, census, status);
+	/* More machines commit as the founding goes on. One name is enough. */
+	const bool is_repeat = census->committed && s->majority.saw_committed;
 
-	if (strcmp(status, s->majority.logged) == 0)
+	s->majority.saw_committed = census->committed != NULL;
+	if (is_repeat || strcmp(status, s->majority.logged) == 0)
 		return;
 	snprintf(s->majority.logged, sizeof(s->majority.logged), "%s", status);
 	outbox_log(outbox, level, "%s", status);
@@ -143,7 +142,8 @@ bool majority_poll(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX]
 {
 	const struct census census = take_census(s);
 
-	must(majority_machines(s) > 0 && majority_machines(s) <= EXPECTED_MACHINES_MAX);
+	must(embedded_expected_machines(s) > 0 &&
+	     embedded_expected_machines(s) <= EXPECTED_MACHINES_MAX);
 	if (census.live > s->majority.seen)
 		s->majority.settled_us = s->now_us + SETTLE_US;
 	s->majority.seen = census.live;

@@ -8,11 +8,10 @@
 struct majority_state {
 	uint32_t seen;       /* live machines at the last poll, including this one */
 	uint64_t settled_us; /* no proposal before this time */
+	bool saw_committed;  /* at the last poll, another machine was not empty */
 	char logged[MAJORITY_STATUS_MAX];
 };
 
-/* The number of machines that this node expects, or 0 if it takes no part in founding. */
-uint32_t majority_machines(const struct embedded_store *s);
 /* How many of `machines` must accept a proposal. */
 uint32_t majority_of(uint32_t machines);
 /* Ask the other machines for their state, and log what this one waits for. Returns true if it should
