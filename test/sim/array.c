@@ -2,6 +2,8 @@
  *
  * Users hand in some, small ones. In half of all lives history has room for a few elements only, so that most live on in the
  * tally of their array. */
+#include <stdlib.h>
+
 #include "core/base/must.h"
 #include "net/node/internal.h"
 #include "sched/director/control/context.h"
@@ -62,6 +64,8 @@ void array_born(struct sim *s, const struct job *element)
 			  array.spec.array.max_parallel);
 }
 
+#define OVER_QUOTA "its results fill the quota, which kept "
+
 void array_changed(struct sim *s, const struct job *was, const struct job *is)
 {
 	const struct job_array *a = &is->spec.array;
@@ -84,11 +88,15 @@ void array_changed(struct sim *s, const struct job *was, const struct job *is)
 		good += one.state == JOB_DONE;
 		bad += one.state != JOB_DONE;
 	}
-	if (is->state != JOB_CANCELLED && good + bad != job_array_count(a))
+	const char *over_quota = strstr(is->reason, OVER_QUOTA);
+	const uint32_t blocked =
+		over_quota ? (uint32_t)strtoul(over_quota + strlen(OVER_QUOTA), NULL, 10) : 0;
+
+	if (is->state != JOB_CANCELLED && good + bad + blocked != job_array_count(a))
 		sim_break(s, "each element of an array is counted once",
 			  "array %s has %u: %u done, %u failed", id_text(is->id).s,
 			  job_array_count(a), good, bad);
-	if (is->state != JOB_CANCELLED && (is->state == JOB_FAILED) != (bad > 0))
+	if (is->state != JOB_CANCELLED && (is->state == JOB_FAILED) != (bad + blocked > 0))
 		sim_break(s, "an array ends as its elements did", "array %s is %s: %u failed",
 			  id_text(is->id).s, job_state_name(is->state), bad);
 }
