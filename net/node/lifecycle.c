@@ -677,8 +677,8 @@ static void request_director_role(struct node *n)
 	snprintf(request.to, sizeof(request.to), "%s", id_text(n->identity->id).s);
 	send_request(&to, RPC_SWITCH_OVER,
 		     OUTBOX_ENCODE(n->effects, switchover_request_encode, &request), n->effects);
-	outbox_log(n->effects, LOG_LEVEL_INFO, "director role requested: from=%s why=\"preferred\"",
-		   info->name);
+	outbox_log_event(n->effects, LOG_LEVEL_INFO, LOG_EVENT_OTHER, log_subject_of(info),
+			 "director role requested: from=%s why=\"preferred\"", info->name);
 }
 
 static void record_role_state(struct node *n)
