@@ -143,6 +143,9 @@ static enum err open_transport(struct node *n, const struct node_options *option
 		.trust = n->trust,
 		.reject_log = &n->reject_log,
 		.close_idle = node_is_member_only(n),
+		.join_log = {.enabled = true,
+			     .expected_source =
+				     n->config->advertise_ip[0] ? (struct addr){0} : n->info.addr},
 		.context = n,
 		.fill_hello = fill_hello,
 		.deliver = node_deliver,
