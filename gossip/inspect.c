@@ -28,7 +28,13 @@ bool swim_is_incomplete(const struct swim *s)
 	for (uint32_t i = 0; i < SYNCS_MAX; i++)
 		if (s->syncs[i].request_id != 0 && s->syncs[i].finished_us == 0)
 			return true;
-	return s->pending.count > 0 || (s->members.live.count == 0 && s->saved.peer_count > 0);
+	return s->pending.count > 0 || s->is_referred ||
+	       (s->members.live.count == 0 && s->saved.peer_count > 0);
+}
+
+bool swim_is_backing_off(const struct swim *s)
+{
+	return (swim_size(s) >= LARGE_VIEW_MIN || s->peer_view_size > 0) && slowdown(s) > 1;
 }
 
 struct addr swim_member_addr(const struct swim *s, const struct member *member)

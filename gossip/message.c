@@ -21,6 +21,9 @@ CODEC_TABLE(director, director_hint,
 	    FIELD_U64(epoch.term),
 	    FIELD_U32(age_ms));
 
+CODEC_TABLE(overload, overload_report,
+	    FIELD_U32(remaining_ms));
+
 CODEC_TABLE(receipt, query_receipt,
 	    FIELD_ID(responder),
 	    FIELD_ID(origin),
@@ -150,6 +153,7 @@ static enum swim_message_type decode_type(uint8_t type)
 		return MESSAGE_NODE_INFO;
 
 	bool is_known = type <= MESSAGE_SUMMARY_REQUEST || type == MESSAGE_DIRECTOR ||
+			type == MESSAGE_OVERLOAD ||
 			(type >= MESSAGE_USER_EVENT && type <= MESSAGE_QUERY_RECEIPT);
 
 	return is_known ? (enum swim_message_type)type : MESSAGE_UNKNOWN;
@@ -190,6 +194,9 @@ static void decode_message(struct unpack *u, struct swim_message *out)
 		break;
 	case MESSAGE_DIRECTOR:
 		codec_unpack(u, director_table(), &out->director);
+		break;
+	case MESSAGE_OVERLOAD:
+		codec_unpack(u, overload_table(), &out->overload);
 		break;
 	case MESSAGE_USER_EVENT:
 		user_event_decode(u, &out->user_event);
@@ -357,6 +364,11 @@ enum err message_encode_digest(struct buffer *out, const struct view_digest *dig
 enum err message_encode_director(struct buffer *out, const struct director_hint *hint)
 {
 	return encode_record(out, MESSAGE_DIRECTOR, director_table(), hint);
+}
+
+enum err message_encode_overload(struct buffer *out, const struct overload_report *report)
+{
+	return encode_record(out, MESSAGE_OVERLOAD, overload_table(), report);
 }
 
 static void encode_part(struct pack *p, uint8_t bits, uint8_t part)

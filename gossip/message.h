@@ -19,6 +19,7 @@
  *    SUMMARY_REQUEST 11  [bits, part]
  *    (long NODE_INFO) 12  over 900 bytes, at which an older node would reject the whole body
  *    DIRECTOR        13  [id, generation, term, age_ms]: only to member-only nodes
+ *    OVERLOAD        14  [remaining_ms]: the sender is short of CPU time; see overload.h
  *    USER_EVENT      16  see core/proto/user_event.h
  *    QUERY_RESPONSE  17  see core/proto/user_event.h
  *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response
@@ -51,6 +52,7 @@ enum swim_message_type {
 	MESSAGE_SUMMARY,
 	MESSAGE_SUMMARY_REQUEST,
 	MESSAGE_DIRECTOR = 13,
+	MESSAGE_OVERLOAD,
 	MESSAGE_USER_EVENT = 16,
 	MESSAGE_QUERY_RESPONSE,
 	MESSAGE_QUERY_RECEIPT,
@@ -113,6 +115,10 @@ struct director_hint {
 	uint32_t age_ms; /* since a scheduler or worker reported it */
 };
 
+struct overload_report {
+	uint32_t remaining_ms;
+};
+
 struct swim_message {
 	enum swim_message_type type;
 	union {
@@ -124,6 +130,7 @@ struct swim_message {
 		struct view_digest digest;
 		struct view_summary summary; /* SUMMARY_REQUEST sets only bits and part */
 		struct director_hint director;
+		struct overload_report overload;
 		struct user_event user_event;
 		struct query_response response;
 		struct query_receipt receipt;
@@ -148,6 +155,7 @@ MUST_USE enum err message_encode_info_request(struct buffer *out, const struct i
 MUST_USE enum err message_encode_leave(struct buffer *out, const struct member_leave *leave);
 MUST_USE enum err message_encode_digest(struct buffer *out, const struct view_digest *digest);
 MUST_USE enum err message_encode_director(struct buffer *out, const struct director_hint *hint);
+MUST_USE enum err message_encode_overload(struct buffer *out, const struct overload_report *report);
 MUST_USE enum err message_encode_summary_request(struct buffer *out, uint8_t bits, uint8_t part);
 MUST_USE enum err message_encode_user_event(struct buffer *out, const struct user_event *event);
 MUST_USE enum err message_encode_response(struct buffer *out,

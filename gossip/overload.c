@@ -1,27 +1,61 @@
-/* Overload state, from the lateness of timers. */
+/* Overload state, from the lateness of timers and the reports of peers. */
 #include "gossip/overload.h"
 
 #include "core/base/minmax.h"
 
-/* At the default probe interval, this many probes still fit into the rest of an overload. Their
- * timers show whether it goes on. */
-#define PROBES_BEFORE_END 4u
-#define SECOND_US         UINT64_C(1000000)
+/* The slowdown rises by one for this much remaining overload. Several probes then still fit into
+ * it, and their timers show whether it goes on. */
+#define SLOWDOWN_STEP_US UINT64_C(4000000)
+/* After this long, a seed that stopped in the middle of a join has failed. */
+#define JOIN_WAIT_MAX_US UINT64_C(300000000)
 
-static uint64_t remaining_us(const struct overload *overload, uint64_t now_us)
+static uint64_t remaining_us(uint64_t until_us, uint64_t now_us)
 {
-	return max_u64(overload->until_us, now_us) - now_us;
+	return max_u64(until_us, now_us) - now_us;
+}
+
+static void extend(uint64_t *until_us, uint64_t length_us, uint64_t now_us)
+{
+	*until_us = max_u64(*until_us, now_us + min_u64(length_us, OVERLOAD_MAX_US));
 }
 
 /* The time that this timer waited does not count as recovery. */
-bool overload_observe_timer(struct overload *overload, uint64_t due_us, uint64_t now_us)
+void overload_observe_timer(struct overload *overload, uint64_t due_us, uint64_t now_us)
 {
 	if (now_us < due_us || now_us - due_us < OVERLOAD_LATE_US)
-		return false;
-	const uint64_t length_us = OVERLOAD_MIN_US + 2 * remaining_us(overload, due_us);
+		return;
+	const uint64_t length_us =
+		OVERLOAD_MIN_US + 2 * remaining_us(overload->own_until_us, due_us);
 
-	overload->until_us = now_us + min_u64(length_us, OVERLOAD_MAX_US);
-	return true;
+	extend(&overload->own_until_us, length_us, now_us);
+	extend(&overload->until_us, length_us, now_us);
+}
+
+/* One peer that is always short of CPU time must not keep the others from reporting failures. */
+void overload_observe_peer(struct overload *overload, struct id peer, bool is_seed,
+			   uint32_t reported_ms, uint64_t now_us)
+{
+	const bool is_second =
+		!id_is_none(overload->reporter) && !id_equal(overload->reporter, peer);
+
+	overload->reporter = reported_ms > 0 ? peer : id_none;
+	if (reported_ms > 0 && (is_seed || is_second))
+		extend(&overload->until_us, reported_ms * UINT64_C(1000), now_us);
+}
+
+void overload_observe_join(struct overload *overload, uint64_t heard_us, uint64_t now_us)
+{
+	const uint64_t waited_us = now_us - heard_us;
+
+	if (waited_us < JOIN_WAIT_MAX_US)
+		extend(&overload->until_us, max_u64(waited_us, OVERLOAD_MIN_US), now_us);
+}
+
+uint32_t overload_report_ms(const struct overload *overload, uint64_t now_us)
+{
+	const uint64_t left_us = remaining_us(overload->own_until_us, now_us);
+
+	return left_us > OVERLOAD_MIN_US ? (uint32_t)(left_us / 1000) : 0;
 }
 
 bool overload_is_active(const struct overload *overload, uint64_t now_us)
@@ -31,5 +65,5 @@ bool overload_is_active(const struct overload *overload, uint64_t now_us)
 
 uint32_t overload_slowdown(const struct overload *overload, uint64_t now_us)
 {
-	return 1 + (uint32_t)(remaining_us(overload, now_us) / (PROBES_BEFORE_END * SECOND_US));
+	return 1 + (uint32_t)(remaining_us(overload->until_us, now_us) / SLOWDOWN_STEP_US);
 }

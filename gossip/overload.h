@@ -1,13 +1,19 @@
-/* Tells whether this node is short of CPU time.
+/* Tells whether silence may be due to a shortage of CPU time.
  *
  * A node whose timer runs late is overloaded. It may not have read its peers' answers, and peers on
  * the same hardware may not have sent them. So it accuses nobody and declares nobody dead. The
  * longer that lasts, the more it slows its probes and syncs, and the longer its timers must be on
- * time before it ends. */
+ * time before it ends.
+ *
+ * A kernel can run a nearly idle process on time while busy ones starve. So a node also shares the
+ * overload of its peers, when two in a row report theirs, or its seed does or has yet to send the
+ * member list. It does not report that in turn. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "core/base/id.h"
 
 #define OVERLOAD_LATE_US UINT64_C(100000)
 /* An overload ends this long after a single late timer, and at most this long after the last. */
@@ -15,12 +21,21 @@
 #define OVERLOAD_MAX_US UINT64_C(30000000)
 
 struct overload {
-	uint64_t until_us; /* 0: never overloaded */
+	uint64_t until_us;     /* its own or a shared one; 0: never overloaded */
+	uint64_t own_until_us; /* from its own timers */
+	struct id reporter;    /* the last peer that it heard, if that reported an overload */
 	bool is_logged;
 };
 
-/* Account for a timer that was due at `due_us`. Returns true if it was late. */
-bool overload_observe_timer(struct overload *overload, uint64_t due_us, uint64_t now_us);
+/* Account for a timer that was due at `due_us`. */
+void overload_observe_timer(struct overload *overload, uint64_t due_us, uint64_t now_us);
+/* Account for a packet from a peer. `reported_ms` is 0 if it reports no overload. */
+void overload_observe_peer(struct overload *overload, struct id peer, bool is_seed,
+			   uint32_t reported_ms, uint64_t now_us);
+/* Call while this node lacks most of its peer's member list, and has heard nothing since `heard_us`. */
+void overload_observe_join(struct overload *overload, uint64_t heard_us, uint64_t now_us);
+/* What to report to peers: the rest of this node's own overload, or 0 after a single late timer. */
+uint32_t overload_report_ms(const struct overload *overload, uint64_t now_us);
 bool overload_is_active(const struct overload *overload, uint64_t now_us);
 /* The factor for intervals and timeouts, from 1 to 8. A single late timer leaves it at 1. */
 uint32_t overload_slowdown(const struct overload *overload, uint64_t now_us);

@@ -50,10 +50,12 @@ static void schedule_bulk_syncs(struct swim *s)
 		s->timers[TIMER_BULK_SYNC] = s->now_us + rng_below(&s->rng, probe_interval_us(s));
 }
 
-/* In a smaller view, gossip is quicker even if every member changes. */
+/* In a smaller view, gossip is quicker even if every member changes. But a node that is already
+ * syncing, as after a referral, has only part of its view. */
 static bool uses_bulk_syncs(const struct swim *s)
 {
-	return has_feature(s, SWIM_DIGEST_SYNC) && swim_size(s) > QUEUED_BROADCASTS_MAX;
+	return has_feature(s, SWIM_DIGEST_SYNC) &&
+	       (swim_size(s) > QUEUED_BROADCASTS_MAX || s->timers[TIMER_BULK_SYNC] != NEVER);
 }
 
 /* A leave must arrive before its member is taken for dead, and a refutation replaces the queued
@@ -74,8 +76,8 @@ void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind)
 	uint64_t delay_us = eager ? 0 : rng_below(&s->rng, (uint64_t)s->gossip_interval_ms * 1000);
 	const struct member *member = member_table_at(&s->members, slot);
 	const bool has_exited = member->state == MEMBER_SUSPECT && member->suspicion->port_closed;
-	const bool is_busy = s->broadcasts.count >= QUEUED_BROADCASTS_MAX ||
-			     (swim_is_backing_off(s) && !has_exited);
+	const bool is_busy =
+		s->broadcasts.count >= QUEUED_BROADCASTS_MAX || (slowdown(s) > 1 && !has_exited);
 
 	if (is_busy && may_leave_to_sync(s, slot)) {
 		schedule_bulk_syncs(s);
@@ -94,7 +96,7 @@ void swim_broadcast_join(struct swim *s, uint32_t slot, bool quiet)
 	if (backlog_us < 2 * JOIN_BACKLOG_MAX * join_us)
 		s->joins_gossiped_us = s->now_us + backlog_us + join_us;
 	if ((backlog_us >= JOIN_BACKLOG_MAX * join_us && uses_bulk_syncs(s)) ||
-	    s->now_us < s->backoff_until_us) {
+	    swim_is_backing_off(s)) {
 		schedule_bulk_syncs(s);
 	} else if (!quiet) {
 		swim_broadcast(s, slot, BROADCAST_ALIVE);
@@ -181,6 +183,15 @@ static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 		broadcast_queue_unpick(&s->broadcasts, skipped[i]);
 }
 
+/* A packet that is full goes without it. */
+static void append_overload(const struct swim *s, struct buffer *out)
+{
+	const struct overload_report report = {overload_report_ms(&s->overload, s->now_us)};
+
+	if (report.remaining_ms > 0)
+		(void)!message_encode_overload(out, &report);
+}
+
 void packet_begin(struct swim *s)
 {
 	buffer_clear(&s->packet);
@@ -189,9 +200,12 @@ void packet_begin(struct swim *s)
 /* Each kind first gets a third of the free space. A second pass uses the rest, failures first. */
 void packet_send(struct swim *s, struct addr to)
 {
-	size_t share = (s->body_max - s->packet.len) / BROADCAST_KIND_COUNT;
-
 	must(s->packet.len <= s->body_max);
+	if (s->packet.len > 0 || !broadcast_queue_is_empty(&s->broadcasts))
+		append_overload(s, &s->packet);
+
+	const size_t share = (s->body_max - s->packet.len) / BROADCAST_KIND_COUNT;
+
 	if (!broadcast_queue_is_empty(&s->broadcasts)) {
 		broadcast_queue_begin_packet(&s->broadcasts);
 		for (uint32_t kind = 0; kind < BROADCAST_KIND_COUNT; kind++)
@@ -251,6 +265,7 @@ void swim_frame_begin(const struct swim *s, struct buffer *body)
 void swim_frame_send(struct swim *s, const struct peer *to, uint64_t request_id,
 		     struct buffer *body)
 {
+	append_overload(s, body);
 	outbox_frame(s->outbox, to, PURPOSE_GOSSIP, FRAME_GOSSIP, request_id, buffer_bytes(body));
 	buffer_fini(body);
 }

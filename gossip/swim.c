@@ -34,6 +34,7 @@ static void configure(struct swim *s, const struct swim_config *config)
 	s->disabled_features = config->disabled_features;
 	s->body_max = or_default(config->body_max, DATAGRAM_BODY_MAX);
 	s->dead_retention_ms = or_default(config->dead_retention_ms, SWIM_DEAD_RETENTION_MS);
+	s->tolerated_pause_ms = config->tolerated_pause_ms;
 	s->owns_info_cache = config->info_cache == NULL;
 	s->info_cache = s->owns_info_cache ? node_info_cache_open() : config->info_cache;
 	must(s->body_max <= DATAGRAM_BODY_MAX);
@@ -72,6 +73,7 @@ void swim_close(struct swim *s)
 		return;
 	member_table_fini(&s->members, s->info_cache);
 	pending_members_fini(&s->pending);
+	join_admission_fini(&s->admission);
 	broadcast_queue_fini(&s->broadcasts);
 	user_event_queue_fini(&s->user_events);
 	query_responses_fini(&s->responses);
@@ -126,6 +128,7 @@ static void dispatch_message(struct swim *s, struct swim_message *message, bool 
 	case MESSAGE_DIRECTOR:
 		director_hint_receive(s, &message->director);
 		break;
+	case MESSAGE_OVERLOAD: /* see handle_body() */
 	case MESSAGE_UNKNOWN:
 		break;
 	}
@@ -155,6 +158,9 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 			struct bytes body)
 {
 	struct swim_message message;
+	/* Only a seed answers a node that has no peer yet. */
+	const bool is_seed = s->members.live.count == 0 && from->stream && from->request_id != 0;
+	uint32_t overload_ms = 0;
 
 	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK)
 		return;
@@ -170,7 +176,10 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 			dispatch_message(s, &message, from->stream);
 		if (message.type == MESSAGE_PING || message.type == MESSAGE_SUMMARY_REQUEST)
 			director_hint_append(s, swim_find(s, from->id), &s->reply.body);
+		if (message.type == MESSAGE_OVERLOAD)
+			overload_ms = message.overload.remaining_ms;
 	}
+	overload_observe_peer(&s->overload, from->id, is_seed, overload_ms, s->now_us);
 	if (is_stale_boot(s, from, boot))
 		reply_member(s, member_table_find(&s->members, from->id), true);
 	else if (!from->stream)
@@ -277,11 +286,27 @@ static void finish_leave(struct swim *s)
 	s->timers[TIMER_LEAVE] = NEVER;
 }
 
+/* The suspects may have refuted while this node was not keeping up. A ping makes them repeat it. */
+static void finish_overload(struct swim *s)
+{
+	s->timers[TIMER_OVERLOAD] = NEVER;
+	if (s->overload.is_logged)
+		outbox_log(s->outbox, LOG_LEVEL_INFO, "overload ended, reporting failures again");
+	s->overload.is_logged = false;
+	for (uint32_t i = 0; i < s->members.live.count; i++) {
+		const uint32_t slot = s->members.live.slots[i];
+
+		if (member_table_at(&s->members, slot)->state == MEMBER_SUSPECT)
+			probe_ping(s, slot);
+	}
+}
+
 static void (*const timer_handlers[TIMER_COUNT])(struct swim *s) = {
 	[TIMER_PROBE] = probe_tick,
 	[TIMER_PROBE_TIMEOUT] = probe_turn,
 	[TIMER_SWEEP] = probe_sweep_tick,
 	[TIMER_GOSSIP] = send_gossip,
+	[TIMER_OVERLOAD] = finish_overload,
 	[TIMER_SUSPICION] = transition_expire_suspicions,
 	[TIMER_INFO_REQUEST] = update_retry_info_requests,
 	[TIMER_SYNC] = sync_turn,
@@ -338,9 +363,32 @@ static void handle_pause(struct swim *s, uint64_t paused_us)
 	probe_cancel_all(s);
 	transition_extend_suspicions(s);
 	transition_postpone_deaths(s, POSTPONE_PER_PAUSE * paused_us);
-	if (backoff_is_mass_start(s))
-		backoff_record_delay(s, paused_us);
 	s->last_received_us = min_u64(s->last_received_us + paused_us, s->now_us);
+}
+
+/* `due_us` is the deadline of the earliest timer. */
+static void check_lateness(struct swim *s, uint64_t due_us)
+{
+	if (health_detect_pause(&s->health, due_us, s->now_us, s->probe_timeout_ms))
+		handle_pause(s, s->now_us - due_us);
+	overload_observe_timer(&s->overload, due_us, s->now_us);
+}
+
+/* Only an overload that has lasted for a while is logged. */
+static void track_overload(struct swim *s)
+{
+	if (member_table_count(&s->members) < s->peer_view_size / 2)
+		overload_observe_join(&s->overload, s->last_received_us, s->now_us);
+	if (!is_overloaded(s))
+		return;
+	s->timers[TIMER_OVERLOAD] = s->overload.until_us;
+	if (s->view != VIEW_ALL || s->overload.is_logged ||
+	    s->overload.until_us < s->now_us + OVERLOAD_MAX_US / 2)
+		return;
+	s->overload.is_logged = true;
+	outbox_log(s->outbox, LOG_LEVEL_WARN,
+		   "short of CPU time, not reporting silent members until that ends: where=%s",
+		   s->overload.own_until_us == s->overload.until_us ? "here" : "peers");
 }
 
 void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
@@ -353,10 +401,10 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 	s->outbox = outbox;
 	if (!s->started)
 		start(s);
-	else if (has_feature(s, SWIM_PAUSE_DETECTION) &&
-		 health_detect_pause(&s->health, due_us, s->now_us, s->probe_timeout_ms))
-		handle_pause(s, s->now_us - due_us);
+	else if (has_feature(s, SWIM_PAUSE_DETECTION))
+		check_lateness(s, due_us);
 	dispatch_event(s, event);
+	track_overload(s);
 	run_timers(s);
 }
 

@@ -13,7 +13,14 @@
  * PART_MEMBERS.
  *
  * Joins and reconnects use the same exchange. A member that finds itself listed as dead refutes
- * it. */
+ * it.
+ *
+ * A responder serves few initiators at once that lack most of its view (admission.h). It refers the
+ * others: they get REFERRED_MEMBERS members and, as the only summary, the smallest possible last
+ * part. That ends the exchange in every release. The initiator then syncs with one of its new peers,
+ * at once or, before 0.5.0, when their digests differ. */
+#include <assert.h>
+
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "gossip/internal.h"
@@ -28,7 +35,9 @@
 #define RECONNECT_INTERVAL_US 5000000u
 #define RECONNECT_ALONE_US    1000000u
 #define CONVERGED_MATCHES     5u
-#define BACKOFF_PER_MEMBER_US UINT64_C(15000) /* between bulk syncs */
+#define CHEAP_LIST_MAX        128u /* members; sending them costs less than a second handshake */
+#define REFERRED_MEMBERS      8u
+#define REFERRAL_PART         ((1u << SUMMARY_BITS_MAX) - 1)
 #define RECONNECT_PINGS_MAX   32u
 /* Up to this many live members per missing one reconnect at the full rate. */
 #define RECONNECTORS_PER_PEER 8u
@@ -55,6 +64,12 @@ static bool has_session_with(const struct swim *s, struct addr addr)
 		if (s->syncs[i].request_id != 0 && addr_equal(s->syncs[i].addr, addr))
 			return true;
 	return false;
+}
+
+/* Under overload, giving up would only waste the work that is already done. */
+static uint64_t sync_timeout_us(const struct swim *s, enum sync_reason reason)
+{
+	return (uint64_t)(reason == SYNC_JOIN ? JOIN_TIMEOUT_US : SYNC_TIMEOUT_US) * slowdown(s);
 }
 
 /* --- starting a sync --- */
@@ -89,7 +104,7 @@ static bool start_session(struct swim *s, enum sync_reason reason, const struct 
 		.reason = reason,
 		.addr = to->addr,
 		.started_us = s->now_us,
-		.was_alone = s->members.live.count == 0,
+		.was_alone = s->members.live.count == 0 || s->is_referred,
 	};
 	swim_frame_begin(s, &body);
 	encode_opening(s, &body, to->id);
@@ -140,6 +155,39 @@ void sync_join(struct swim *s, struct addr addr)
 		notify_joined(s, addr, known->info->id);
 }
 
+/* --- serving joins --- */
+
+static bool is_last_part(uint8_t bits, uint8_t part)
+{
+	return part + 1u == 1u << bits;
+}
+
+static void serve_part(struct swim *s, uint8_t bits, uint8_t part)
+{
+	reply_summary(s, bits, part);
+	if (is_last_part(bits, part))
+		join_admission_record_last_part(&s->admission, s->reply.sender.id);
+}
+
+/* The members follow the summary, so that the sender takes them as part of its first sync. An
+ * admitted sender gets them too: it then has other peers, even if this node falls behind. */
+static void serve_join(struct swim *s, uint8_t bits)
+{
+	uint32_t slots[REFERRED_MEMBERS];
+	const uint32_t sender = member_table_find(&s->members, s->reply.sender.id);
+	const uint32_t count =
+		slot_list_sample(&s->members.live, &s->rng, sender, slots, REFERRED_MEMBERS);
+
+	if (swim_size(s) <= CHEAP_LIST_MAX ||
+	    join_admission_admit(&s->admission, s->reply.sender.id, s->now_us,
+				 s->now_us + sync_timeout_us(s, SYNC_BULK)))
+		serve_part(s, bits, 0);
+	else
+		reply_summary(s, SUMMARY_BITS_MAX, REFERRAL_PART);
+	for (uint32_t i = 0; i < count; i++)
+		reply_member(s, slots[i], true);
+}
+
 /* --- comparing views --- */
 
 static uint8_t summary_prefix_bits(uint32_t member_count)
@@ -164,7 +212,7 @@ static void schedule_anti_entropy(struct swim *s)
 	uint64_t gap_us = has_feature(s, SWIM_DIGEST_SYNC)
 				  ? SYNC_INTERVAL_US + (uint64_t)swim_size(s) * SYNC_PER_MEMBER_US
 				  : SYNC_SLOW_INTERVAL_US;
-	uint64_t soonest_us = s->last_sync_us + gap_us;
+	uint64_t soonest_us = s->last_sync_us + gap_us * slowdown(s);
 
 	if (!id_is_none(s->sync_peer.id) || s->reply.sender.stream ||
 	    s->timers[TIMER_BULK_SYNC] != NEVER)
@@ -174,7 +222,8 @@ static void schedule_anti_entropy(struct swim *s)
 	arm_timer(s, TIMER_SYNC, soonest_us + rng_below(&s->rng, gap_us / 2));
 }
 
-static void reply_to_digest(struct swim *s, bool equal, bool same_version)
+static void reply_to_digest(struct swim *s, const struct view_digest *digest, bool equal,
+			    bool same_version)
 {
 	if (!s->reply.sender.stream) {
 		if (!equal || !same_version)
@@ -183,12 +232,19 @@ static void reply_to_digest(struct swim *s, bool equal, bool same_version)
 	}
 	reply_member(s, s->self_slot, !is_live(s, s->reply.sender.id));
 	reply_digest(s, false);
-	if (!equal)
-		reply_summary(s, summary_prefix_bits(member_table_count(&s->members)), 0);
+	if (equal)
+		return;
+	const uint8_t bits = summary_prefix_bits(member_table_count(&s->members));
+
+	if (swim_size(s) > LARGE_VIEW_MIN && digest->size < swim_size(s) / 2)
+		serve_join(s, bits);
+	else
+		serve_part(s, bits, 0);
 }
 
 static void finish_session(struct swim *s, struct sync_session *session)
 {
+	s->is_referred = false;
 	if (session->reason == SYNC_JOIN) {
 		session->finished_us = s->now_us;
 		arm_timer(s, TIMER_SYNC, s->now_us + JOIN_SETTLE_US);
@@ -203,21 +259,8 @@ static void track_convergence(struct swim *s, bool equal)
 	if (!equal || s->matched_digest != s->members.digest)
 		s->digest_matches = 0;
 	s->matched_digest = s->members.digest;
-	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving) {
+	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving)
 		swim_drop_broadcasts(s);
-		backoff_handle_convergence(s);
-	}
-}
-
-/* `session` is NULL if the answer comes after its timeout. */
-static void check_answer_time(struct swim *s, const struct sync_session *session)
-{
-	const uint64_t elapsed_us =
-		session != NULL ? s->now_us - session->started_us : SYNC_TIMEOUT_US;
-	const bool is_join = session != NULL ? session->reason == SYNC_JOIN : swim_size(s) == 1;
-
-	if (is_join || backoff_is_mass_start(s))
-		backoff_record_delay(s, elapsed_us);
 }
 
 static void handle_digest(struct swim *s, const struct view_digest *digest)
@@ -227,6 +270,7 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 	struct sync_session *session =
 		s->reply.sender.stream ? find_session(s, s->reply.sender.request_id) : NULL;
 
+	member_log_peer_size(&s->log, digest->size);
 	if (equal)
 		member_log_adopt_version(&s->log, digest->version, s->now_us);
 	else
@@ -235,10 +279,8 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 	s->peer_view_size = digest->size >= swim_size(s) + LARGE_VIEW_MIN
 				    ? (uint32_t)min_u64(digest->size, MEMBERS_MAX)
 				    : 0;
-	if (s->reply.sender.stream && !digest->wants_reply)
-		check_answer_time(s, session);
 	if (digest->wants_reply) {
-		reply_to_digest(s, equal, same_version);
+		reply_to_digest(s, digest, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
 		/* The digest does not cover suspicions. */
@@ -291,6 +333,17 @@ static void reply_missing_members(struct swim *s, uint8_t bits, uint8_t part)
 	}
 }
 
+/* No view is large enough to need SUMMARY_BITS_MAX, so only a referral has that many. */
+static_assert(MEMBERS_MAX >> (SUMMARY_BITS_MAX - 1) <= PART_MEMBERS, "a referral is ambiguous");
+
+/* The sync starts as soon as the new members are verified; see sync_complete_joins(). */
+static void follow_referral(struct swim *s, const struct sync_session *session)
+{
+	s->is_referred = session->was_alone;
+	s->bulk_syncs_left = (uint32_t)max_u64(s->bulk_syncs_left, 1);
+	arm_timer(s, TIMER_BULK_SYNC, s->now_us + probe_interval_us(s));
+}
+
 static void handle_summary(struct swim *s, struct view_summary *summary)
 {
 	struct sync_session *session =
@@ -303,15 +356,14 @@ static void handle_summary(struct swim *s, struct view_summary *summary)
 	while (summary_next(summary, &update))
 		merge_summary_entry(s, &update);
 	reply_missing_members(s, summary->bits, summary->part);
-	/* Other members can send the remaining parts in place of a busy seed. */
-	const bool spares_seed = session->reason == SYNC_JOIN && swim_is_backing_off(s);
-
-	if (summary->part + 1u < 1u << summary->bits && !spares_seed) {
+	if (!is_last_part(summary->bits, summary->part)) {
 		reply_summary_request(s, summary->bits, (uint8_t)(summary->part + 1));
 		session->started_us = s->now_us;
-	} else {
-		finish_session(s, session);
+		return;
 	}
+	finish_session(s, session);
+	if (summary->bits == SUMMARY_BITS_MAX)
+		follow_referral(s, session);
 }
 
 static void handle_info_request(struct swim *s, struct bytes ids)
@@ -325,6 +377,8 @@ static void handle_info_request(struct swim *s, struct bytes ids)
 		if (slot != SLOT_NONE)
 			reply_member(s, slot, true);
 	}
+	if (s->reply.sender.stream)
+		join_admission_record_node_info(&s->admission, s->reply.sender.id);
 }
 
 void sync_handle_message(struct swim *s, struct swim_message *message)
@@ -336,7 +390,7 @@ void sync_handle_message(struct swim *s, struct swim_message *message)
 	else if (message->type == MESSAGE_SUMMARY)
 		handle_summary(s, &message->summary);
 	else if (message->type == MESSAGE_SUMMARY_REQUEST && s->reply.sender.stream)
-		reply_summary(s, message->summary.bits, message->summary.part);
+		serve_part(s, message->summary.bits, message->summary.part);
 }
 
 /* --- completion and timeouts --- */
@@ -369,6 +423,8 @@ void sync_complete_joins(struct swim *s)
 		session->request_id = 0;
 		if (!id_is_none(session->peer_id) && is_live(s, session->peer_id))
 			notify_joined(s, session->addr, session->peer_id);
+		if (s->is_referred)
+			arm_timer(s, TIMER_BULK_SYNC, s->now_us);
 	}
 }
 
@@ -380,25 +436,16 @@ void sync_turn(struct swim *s)
 	s->timers[TIMER_SYNC] = NEVER;
 	for (uint32_t i = 0; i < SYNCS_MAX; i++) {
 		struct sync_session *session = &s->syncs[i];
-		const uint64_t late_us = session->started_us + SYNC_TIMEOUT_US;
-		uint64_t deadline_us = late_us;
+		uint64_t deadline_us = session->started_us + sync_timeout_us(s, session->reason);
 
 		if (session->request_id == 0)
 			continue;
 		if (session->finished_us != 0)
 			deadline_us = session->finished_us + JOIN_SETTLE_US;
-		else if (session->reason == SYNC_JOIN)
-			deadline_us = session->started_us + JOIN_TIMEOUT_US;
-		/* A dial would have failed by now, so the seed is up but busy. */
-		if (s->now_us >= late_us && session->reason == SYNC_JOIN && session->was_alone &&
-		    (s->digest_matches < CONVERGED_MATCHES || swim_size(s) == 1))
-			backoff_record_delay(s, SYNC_TIMEOUT_US);
 		if (s->now_us >= deadline_us)
 			session->request_id = 0;
 		else
-			arm_timer(s, TIMER_SYNC,
-				  s->now_us < late_us ? min_u64(late_us, deadline_us)
-						      : deadline_us);
+			arm_timer(s, TIMER_SYNC, deadline_us);
 	}
 	if (id_is_none(peer.id))
 		return;
@@ -410,10 +457,9 @@ void sync_turn(struct swim *s)
 /* Waits for the last sync's node info, so that overload slows the syncs down. */
 static uint64_t next_bulk_sync_us(const struct swim *s)
 {
-	const uint64_t backoff_us = min_u64(s->backoff_until_us,
-					    s->last_sync_us + swim_size(s) * BACKOFF_PER_MEMBER_US);
-
-	return max_u64(backoff_us, s->pending.count > 0 ? s->last_sync_us + SYNC_TIMEOUT_US : 0);
+	if (s->pending.count > 0)
+		return s->last_sync_us + sync_timeout_us(s, SYNC_BULK);
+	return s->last_sync_us + (uint64_t)swim_size(s) * SYNC_PER_MEMBER_US * (slowdown(s) - 1);
 }
 
 void sync_bulk_turn(struct swim *s)
@@ -423,7 +469,7 @@ void sync_bulk_turn(struct swim *s)
 	s->timers[TIMER_BULK_SYNC] = NEVER;
 	if (s->bulk_syncs_left == 0 || swim_pick_peers(s, &slot, 1) == 0)
 		return;
-	s->timers[TIMER_BULK_SYNC] = s->now_us + probe_interval_us(s);
+	s->timers[TIMER_BULK_SYNC] = s->now_us + probe_interval_us(s) * slowdown(s);
 	if (s->now_us < next_bulk_sync_us(s))
 		return;
 	const struct member *member = member_table_at(&s->members, slot);
@@ -431,8 +477,8 @@ void sync_bulk_turn(struct swim *s)
 
 	if (member->state != MEMBER_ALIVE || !start_session(s, SYNC_BULK, &to))
 		return;
-	/* Catch up with a larger view sooner, unless this node has seen overload. */
-	if (s->last_delay_us == 0 && s->peer_view_size > 0)
+	/* Catch up with a larger view sooner. */
+	if (s->peer_view_size > 0)
 		s->timers[TIMER_BULK_SYNC] -= probe_interval_us(s) / 2;
 	s->bulk_syncs_left--;
 	s->last_sync_us = s->now_us;
@@ -450,7 +496,7 @@ uint64_t sync_reconnect_interval_us(struct swim *s)
 
 	if (missing > 0 && live > RECONNECTORS_PER_PEER * missing)
 		interval_us = interval_us * live / (RECONNECTORS_PER_PEER * missing);
-	return interval_us + rng_below(&s->rng, interval_us);
+	return (interval_us + rng_below(&s->rng, interval_us)) * slowdown(s);
 }
 
 /* Sync with a random dead member. Members that left are not contacted. */

@@ -27,6 +27,8 @@ static void write_again(const struct swim_message *m)
 		err = message_encode_summary_request(&b, m->summary.bits, m->summary.part);
 	else if (m->type == MESSAGE_DIRECTOR)
 		err = message_encode_director(&b, &m->director);
+	else if (m->type == MESSAGE_OVERLOAD)
+		err = message_encode_overload(&b, &m->overload);
 	else if (m->type == MESSAGE_USER_EVENT)
 		err = message_encode_user_event(&b, &m->user_event);
 	else if (m->type == MESSAGE_QUERY_RESPONSE)

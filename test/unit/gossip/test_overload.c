@@ -1,0 +1,278 @@
+/* Overload never becomes false failures, and real ones are reported once it ends. */
+#include "gossip/internal.h"
+#include "test/unit/gossip/shared_cpu.h"
+
+#define CROWD 140u /* enough for bulk syncs */
+#define SEEDS 2u
+
+static uint32_t deaths;
+
+static uint32_t count_failures(const struct world *w)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < w->count; i++)
+		count += w->node[i].failures;
+	return count;
+}
+
+static void start_range(struct world *w, uint32_t first, uint32_t end)
+{
+	for (uint32_t i = first; i < end; i++) {
+		world_start(w, i);
+		if (i > 0)
+			world_join(w, i, 0);
+	}
+}
+
+static void hangup_during_a_probe_is_no_closed_port(void **state)
+{
+	struct world *w = world_grown(8, 1);
+	const struct event hangup = {
+		.kind = EVENT_LINK,
+		.link = {.peer.id = w->node[0].me.id, .purpose = PURPOSE_RPC, .broken = true}};
+
+	(void)state;
+	world_run(w, 10 * SECOND);
+	world_freeze(w, 0, 3 * SECOND / 2);
+	world_tell(w, 1, hangup);
+	world_tell(w, 1, hangup);
+	world_run(w, 10 * SECOND);
+	assert_int_equal(count_failures(w), 0);
+	world_close(w);
+}
+
+static void pauses_do_not_restart_a_long_suspicion(void **state)
+{
+	struct world *w = world_open(140, 1);
+
+	(void)state;
+	w->node[0].facts.roles = ROLE_SCHEDULER;
+	start_range(w, 0, w->count);
+	world_run(w, 30 * SECOND);
+	world_kill(w, 0);
+	for (uint32_t i = 0; i < 4; i++) {
+		world_run(w, 25 * SECOND);
+		world_freeze(w, 1, 2 * SECOND);
+	}
+	assert_int_equal(world_state(w, 1, 0), MEMBER_DEAD);
+	world_close(w);
+}
+
+static void failures_after_a_slow_start_are_reported_quickly(void **state)
+{
+	struct world *w = world_open(40, 1);
+
+	(void)state;
+	start_range(w, 0, 3);
+	world_run(w, 5 * SECOND);
+	world_freeze(w, 0, 15 * SECOND);
+	start_range(w, 3, w->count);
+	world_run(w, 20 * SECOND);
+	for (uint32_t i = 35; i < w->count; i++)
+		world_kill(w, i);
+	world_run(w, 15 * SECOND);
+	assert_true(world_agrees(w));
+	assert_int_equal(w->node[1].isolated, 0);
+	world_close(w);
+}
+
+static void joining_node_waits_for_its_seed_for_a_limited_time(void **state)
+{
+	struct world *w = world_open(41, 1);
+
+	(void)state;
+	w->own_cards = true;
+	start_range(w, 0, 40);
+	world_run(w, 10 * SECOND);
+	w->delay_min_us = w->delay_max_us = SECOND / 100;
+	start_range(w, 40, 41);
+	while (world_state(w, 40, 0) != MEMBER_ALIVE)
+		world_run(w, SECOND / 1000);
+	world_split(w, 40, true);
+	world_run(w, 200 * SECOND);
+	assert_in_range(swim_size(w->node[40].swim), 2, 19);
+	assert_int_equal(world_state(w, 40, 0), MEMBER_ALIVE);
+	world_run(w, 200 * SECOND);
+	assert_int_equal(swim_size(w->node[40].swim), 1);
+	world_close(w);
+}
+
+static void count_death(struct world *w, uint32_t at, const struct notification *notification)
+{
+	if (notification->kind == NOTIFY_MEMBER && notification->member.state == MEMBER_DEAD)
+		deaths++;
+	(void)w;
+	(void)at;
+}
+
+/* As discovery does, for the nodes that are still alone. */
+static void offer_seeds(struct world *w)
+{
+	struct event event = {.kind = EVENT_NOTIFICATION, .notification.kind = NOTIFY_CANDIDATE};
+
+	event.notification.candidate.view = w->view;
+	for (uint32_t i = 0; i < w->count; i++) {
+		for (uint32_t seed = 0; seed < 2 && swim_size(w->node[i].swim) == 1; seed++) {
+			event.notification.candidate.addr = world_addr(seed);
+			send_to(w, i, 0, event, BYTES(""));
+		}
+	}
+}
+
+static uint32_t count_overloaded(const struct world *w)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < w->count; i++)
+		count += w->node[i].swim != NULL && is_overloaded(w->node[i].swim);
+	return count;
+}
+
+/* Each node has the share of the CPU that one of 2,000 has of two cores. Later the CPU is too slow
+ * even for idle probing, and a machine fails. */
+static void run_crowded_cluster(uint64_t seed, bool prefers_sleepers)
+{
+	struct world *w = world_open(CROWD, seed);
+	struct shared_cpu cpu = cpu_open(w, prefers_sleepers);
+
+	w->own_cards = true;
+	w->told = count_death;
+	deaths = 0;
+	cpu.cost_factor = 2000 / CROWD;
+	for (uint32_t i = 0; i < w->count; i++)
+		world_start(w, i);
+	for (uint32_t round = 0; round < 100 && !world_agrees(w); round++) {
+		offer_seeds(w);
+		cpu_run(&cpu, 10 * SECOND);
+	}
+	assert_int_equal(deaths, 0);
+	assert_true(world_agrees(w));
+
+	cpu.cost_factor *= 4;
+	cpu_run(&cpu, 300 * SECOND);
+	assert_int_equal(deaths, 0);
+	assert_true(count_overloaded(w) > CROWD / 2);
+
+	world_kill(w, CROWD / 2);
+	cpu.cost_factor = 1;
+	cpu_run(&cpu, OVERLOAD_MAX_US + 15 * SECOND);
+	assert_int_equal(deaths, CROWD - 1);
+	assert_true(world_agrees(w));
+	cpu_close(&cpu);
+	world_close(w);
+}
+
+static void nodes_that_share_a_slow_cpu_report_only_real_failures(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		run_crowded_cluster(seed, false);
+		run_crowded_cluster(seed, true);
+	}
+}
+
+/* The first `count` nodes run only for a moment in every 400 ms. */
+static void starve(struct world *w, uint32_t count, uint64_t for_us)
+{
+	const uint64_t end_us = w->now_us + for_us;
+
+	while (w->now_us < end_us) {
+		for (uint32_t i = 0; i < count; i++)
+			world_freeze(w, i, 400000);
+		world_run(w, 402000);
+	}
+}
+
+static void one_starved_node_does_not_delay_the_others(void **state)
+{
+	struct world *w = world_grown(5, 1);
+
+	(void)state;
+	starve(w, 1, 60 * SECOND);
+	world_kill(w, 4);
+	starve(w, 1, 15 * SECOND);
+	for (uint32_t i = 1; i < 4; i++)
+		assert_int_equal(world_state(w, i, 4), MEMBER_DEAD);
+	assert_true(is_overloaded(w->node[0].swim));
+	assert_int_equal(world_state(w, 0, 4), MEMBER_SUSPECT);
+	world_run(w, OVERLOAD_MAX_US + 2 * SECOND);
+	assert_true(world_agrees(w));
+	world_close(w);
+}
+
+static void closed_port_counts_during_overload(void **state)
+{
+	struct world *w = world_grown(5, 1);
+
+	(void)state;
+	w->refuse = true;
+	starve(w, 4, 60 * SECOND);
+	world_break(w, 4);
+	starve(w, 4, 20 * SECOND);
+	assert_int_equal(count_overloaded(w), 4);
+	assert_true(world_agrees(w));
+	world_close(w);
+}
+
+static void node_shares_the_overload_of_its_seed(void **state)
+{
+	struct world *w = world_open(3, 1);
+
+	(void)state;
+	start_range(w, 0, 2);
+	starve(w, 1, 60 * SECOND);
+	start_range(w, 2, 3);
+	world_run(w, SECOND);
+	assert_false(is_overloaded(w->node[1].swim));
+	assert_true(is_overloaded(w->node[2].swim));
+	world_run(w, OVERLOAD_MAX_US);
+	assert_int_equal(count_overloaded(w), 0);
+	world_close(w);
+}
+
+static void one_late_timer_has_a_short_effect(void **state)
+{
+	struct overload overload = {0};
+
+	(void)state;
+	overload_observe_timer(&overload, SECOND, SECOND + OVERLOAD_LATE_US - 1);
+	assert_false(overload_is_active(&overload, 2 * SECOND));
+	overload_observe_timer(&overload, 2 * SECOND, 60 * SECOND);
+	assert_true(overload_is_active(&overload, 60 * SECOND));
+	assert_int_equal(overload_slowdown(&overload, 60 * SECOND), 1);
+	assert_int_equal(overload_report_ms(&overload, 60 * SECOND), 0);
+	assert_false(overload_is_active(&overload, 60 * SECOND + OVERLOAD_MIN_US));
+}
+
+static void reported_overload_is_bounded_and_not_passed_on(void **state)
+{
+	struct overload overload = {0};
+
+	(void)state;
+	overload_observe_peer(&overload, (struct id){{1}}, false, UINT32_MAX, SECOND);
+	overload_observe_peer(&overload, (struct id){{2}}, false, 0, SECOND);
+	overload_observe_peer(&overload, (struct id){{3}}, false, UINT32_MAX, SECOND);
+	assert_false(overload_is_active(&overload, SECOND));
+	overload_observe_peer(&overload, (struct id){{1}}, false, UINT32_MAX, SECOND);
+	assert_int_equal(overload.until_us, SECOND + OVERLOAD_MAX_US);
+	assert_int_equal(overload_report_ms(&overload, SECOND), 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(hangup_during_a_probe_is_no_closed_port),
+		cmocka_unit_test(pauses_do_not_restart_a_long_suspicion),
+		cmocka_unit_test(failures_after_a_slow_start_are_reported_quickly),
+		cmocka_unit_test(joining_node_waits_for_its_seed_for_a_limited_time),
+		cmocka_unit_test(nodes_that_share_a_slow_cpu_report_only_real_failures),
+		cmocka_unit_test(one_starved_node_does_not_delay_the_others),
+		cmocka_unit_test(closed_port_counts_during_overload),
+		cmocka_unit_test(node_shares_the_overload_of_its_seed),
+		cmocka_unit_test(one_late_timer_has_a_short_effect),
+		cmocka_unit_test(reported_overload_is_bounded_and_not_passed_on),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
