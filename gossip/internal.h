@@ -200,9 +200,7 @@ struct swim {
 	uint64_t last_token;      /* numbers VERIFY and PUT effects */
 	struct peer sync_peer;    /* next anti-entropy partner; id_none if none is scheduled */
 	uint64_t last_sync_us;
-	uint32_t bulk_syncs_left;                  /* see send.c */
-	uint64_t backoff_until_us;                 /* see backoff.c */
-	uint64_t last_delay_us, starts_drained_us; /* likewise */
+	uint32_t bulk_syncs_left;   /* see send.c */
 	uint32_t peer_view_size;    /* from the last digest if far above ours, else 0 */
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
@@ -449,16 +447,6 @@ uint32_t sweep_next_target(struct swim *s, uint32_t confirmations);
 void sweep_record_sender(struct swim *s, struct id id);
 /* Pick members that a sweep has heard within the last probe interval. Returns how many. */
 uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, uint32_t max);
-
-/* --- backoff.c --- */
-
-/* A member is new, or has restarted. */
-void backoff_record_start(struct swim *s);
-void backoff_handle_convergence(struct swim *s);
-bool backoff_is_mass_start(const struct swim *s);
-bool backoff_expects_busy_schedulers(const struct swim *s);
-/* An answer, or a timer of this node, has taken `delay_us`. */
-void backoff_record_delay(struct swim *s, uint64_t delay_us);
 
 /* --- sync.c: push-pull sync --- */
 

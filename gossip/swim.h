@@ -127,7 +127,7 @@ void swim_set_log_members_max(struct swim *s, uint32_t members_max);
 
 /* Number of live (alive or suspect) members, including this node. */
 uint32_t swim_size(const struct swim *s);
-/* True while a mass start overloads this node's peers, so that retries should wait. */
+/* True during a lasting overload in a large cluster, so that retries should wait. */
 bool swim_is_backing_off(const struct swim *s);
 uint64_t swim_version(const struct swim *s);
 /* Increases whenever a member or tombstone is added, changed or reaped. It restarts with each boot. */
