@@ -218,7 +218,9 @@ const struct command init_command = {
 		"Generates the cluster key, starts scheduler.service and prints the invite for "
 		"`witan join`. The invite is a secret. Settings given as flags are saved in the "
 		"configuration file. Running it again keeps the existing cluster.\n"
-		"Without --secure, all nodes share one key that grants every role.\n"
+		"Without --secure, all nodes share one key that grants every role. To try a "
+		"cluster "
+		"without root or a service, use `witan agent`.\n"
 		"With an external store, first checks the database and creates a missing DynamoDB "
 		"table, unless --no-start is given.",
 	.options = {options},

@@ -170,7 +170,8 @@ static int prepare_data_dir(const char *data_dir, char root[PATH_MAX])
 	    realpath(data_dir, root))
 		return EXIT_OK;
 	if (errno == EACCES)
-		hint = "; run as root or as user witan, or choose another --data_dir";
+		hint = "; run as root or as user witan, or choose another --data_dir. `witan "
+		       "agent` needs neither";
 	else if (errno == EROFS)
 		hint = "; mount it read-write";
 	return fail(errno == EACCES ? EXIT_DENIED : EXIT_CONFIG, "cannot use data_dir %s: %s%s",

@@ -1,6 +1,9 @@
 /* Operations on the state that doctor's checks share. */
 #include "cli/doctor/internal.h"
 
+#include <stdio.h>
+
+#include "cli/base/agent_dir.h"
 #include "cli/client/pages.h"
 
 int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
@@ -19,4 +22,13 @@ void doctor_add_candidate(struct doctor *d, struct addr addr)
 			return;
 	if (d->candidate_count < DOCTOR_CANDIDATES_MAX)
 		d->candidates[d->candidate_count++] = addr;
+}
+
+struct restart_command doctor_restart_command(const struct doctor *d)
+{
+	struct restart_command command = {"restart `witan agent`"};
+
+	if (!agent_dir_is_selected(d->config))
+		snprintf(command.s, sizeof(command.s), "sudo systemctl restart %s", d->unit);
+	return command;
 }

@@ -86,3 +86,10 @@ void doctor_check_workers(struct doctor *d, struct bytes listing);
 MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body);
 /* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
+
+struct restart_command {
+	char s[64];
+};
+
+/* How to restart the node, for a remedy. */
+struct restart_command doctor_restart_command(const struct doctor *d);

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
@@ -161,8 +162,8 @@ static void check_node_address(struct doctor *d, struct bytes status)
 	}
 	d->local_addr = d->advertised_addr;
 	d->node_isolated = true;
-	snprintf(text, sizeof(text),
-		 "restore the address, or sudo systemctl restart %s to select another", d->unit);
+	snprintf(text, sizeof(text), "restore the address, or %s to select another",
+		 doctor_restart_command(d).s);
 	finding_failed(&d->findings, "node's address", text,
 		       "%s is no longer an address of this machine: the node is unreachable",
 		       addr_ip_text(d->local_addr).s);
@@ -203,8 +204,7 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	doctor_check_running_replica(d, status);
 	check_node_address(d, status);
 	if (strcmp(version, WITAN_VERSION) != 0) {
-		snprintf(text, sizeof(text), "sudo systemctl restart %s", d->unit);
-		finding_failed(&d->findings, "node's version", text,
+		finding_failed(&d->findings, "node's version", doctor_restart_command(d).s,
 			       "%s is running, but %s is installed", version, WITAN_VERSION);
 	}
 }
@@ -220,8 +220,8 @@ static void check_node(struct doctor *d)
 	if (code == EXIT_OK) {
 		code = doctor_request(d, RPC_STATUS, &status);
 		d->node_responds = code == EXIT_OK;
-		snprintf(fix, sizeof(fix), "journalctl -u %s; sudo systemctl restart %s", d->unit,
-			 d->unit);
+		snprintf(fix, sizeof(fix), "see its log (journalctl -t witan); %s",
+			 doctor_restart_command(d).s);
 		if (d->node_responds)
 			check_node_status(d, status);
 		else
@@ -232,7 +232,9 @@ static void check_node(struct doctor *d)
 			       finding_split_fix(d->client.error, fix_permission_denied()),
 			       "local socket: %s", d->client.error);
 	} else {
-		if (d->install.has_systemd)
+		if (agent_dir_is_selected(d->config))
+			snprintf(fix, sizeof(fix), "start `witan agent` again");
+		else if (d->install.has_systemd)
 			snprintf(fix, sizeof(fix), "sudo systemctl start %s; journalctl -u %s",
 				 d->unit, d->unit);
 		else

@@ -50,7 +50,8 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 				   "run `witan store`, then retire one"},
 	[CONDITION_NO_STORE] = {"empty", HEALTH_UNAVAILABLE,
 				"the scheduler has no cluster state yet",
-				"start the machine where `witan init` ran"},
+				"start the machine where `witan init` ran, or the others that run "
+				"`witan agent`; see the log"},
 	[CONDITION_DISK_FAULT] = {"fault", HEALTH_UNAVAILABLE,
 				  "the scheduler's disk is full, stalled or has failed",
 				  "check that scheduler's disk and log: journalctl -u scheduler"},
