@@ -79,6 +79,8 @@ bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
 	char socket[CONFIG_SOCKET_MAX + 1];
 	struct stat link;
 
+	if (getenv("WITAN_JOB")) /* an agent's jobs have WITAN_SOCKET; this is another node's */
+		return false;
 	/* Under sudo, HOME can be another user's. */
 	if (!agent_dir_link(out) || lstat(out, &link) != 0 || link.st_uid != geteuid())
 		return false;

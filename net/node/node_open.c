@@ -322,6 +322,7 @@ static void open_director(struct node *n, const struct node_options *options)
 static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
 {
 	const struct config *settings = options->config;
+	char socket[CONFIG_SOCKET_MAX + 1];
 	struct worker_config config = {
 		.schema_version = options->schema_version,
 		.self = options->identity->id,
@@ -350,6 +351,9 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.disk_size = options->disk_size,
 	};
 
+	/* Commands find `witan agent` through HOME, which is another directory in a job. */
+	config_socket(settings, socket);
+	config.socket = options->automatic_role ? socket : NULL;
 	memcpy(config.machine_boot, options->kernel_boot_id, sizeof(config.machine_boot));
 	snprintf(config.name, sizeof(config.name), "%s", settings->name);
 	config_format_shared(settings, config.shared_settings);

@@ -9,7 +9,7 @@
 #include "sched/proto/reserved_variables.h"
 #include "sched/worker/device_env.h"
 
-#define WORKER_ENV_MAX (11u + SECRETS_MAX) /* variables that the worker adds */
+#define WORKER_ENV_MAX (12u + SECRETS_MAX) /* variables that the worker adds */
 
 /* Reserved, but passed on for the supervisor that acts on it and removes it. */
 static bool is_for_supervisor(const struct exec_options *options, struct bytes entry)
@@ -142,6 +142,8 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 			env_add_default(&added, assignment,
 					"HOME=", host->home[0] == '\0' ? directory : host->home);
 		env_add_default(&added, assignment, "LANG=", host->lang);
+		if (host->socket && host->socket[0])
+			env_add(&added, "WITAN_SOCKET=%s", host->socket);
 	}
 	if (host->has_gpus && !resource_set_find(&assignment->resources, RESOURCE_GPU))
 		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */

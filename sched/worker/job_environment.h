@@ -10,6 +10,7 @@ struct job_host {
 	struct id node;
 	const char *name;
 	const char *path, *home, *lang; /* defaults; without a home, the job's directory */
+	const char *socket; /* for the job's own witan commands; NULL or "" if they find it */
 	uint64_t image_cache_max;
 	uint32_t kill_after_ms; /* that applies to the job here; a launcher's assignment lacks it */
 	bool has_gpus;

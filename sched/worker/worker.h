@@ -61,6 +61,7 @@ struct worker_config {
 	/* see sched/proto/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	const char *data_dir; /* absolute; copied */
+	const char *socket;   /* WITAN_SOCKET of jobs, or NULL; copied */
 	const char *user;     /* default job user; NULL or "": the keeper chooses */
 	bool any_user;        /* the agent is root, so a job may name any user */
 	struct isolation_config isolation;
