@@ -52,11 +52,11 @@ struct member {
 			uint32_t accuser_count; /* DEAD: members that could not reach it */
 		};
 	};
-	uint32_t list_index; /* position in `live` or `tombstones`; SLOT_NONE for this node */
-	uint8_t state;       /* enum member_state */
-	uint8_t id_prefix;   /* first byte of the id, so that a scan need not read `info` */
-	bool in_summary : 1; /* appears in the sync summary being merged */
-	bool revived : 1;    /* refuted its death in this boot, other than after a partition */
+	uint32_t list_index;   /* position in `live` or `tombstones`; SLOT_NONE for this node */
+	uint8_t state;         /* enum member_state */
+	uint8_t id_prefix;     /* first byte of the id, so that a scan need not read `info` */
+	bool in_summary : 1;   /* appears in the sync summary being merged */
+	unsigned revivals : 3; /* deaths refuted in close succession */
 	uint8_t tolerated_failures; /* grows with each suspicion refuted in close succession */
 };
 

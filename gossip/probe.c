@@ -6,7 +6,7 @@
  *
  * An ack counts if it matches the probe's sequence number and target, and comes from the target or
  * a helper. Without one, the local health score rises by one, plus one per missing nack, and the
- * target is suspected if any helper sent a nack.
+ * target is suspected if any helper sent a nack. A refused connection needs no nack.
  *
  * The direct timeout adapts to measured round trips (rtt.h). Times are scaled by local health. */
 #include "core/base/minmax.h"
@@ -86,6 +86,11 @@ static uint32_t direct_timeout_ms(const struct swim *s, bool is_recheck)
 		       : s->probe_timeout_ms;
 }
 
+static uint32_t indirect_timeout_ms(const struct swim *s)
+{
+	return s->probe_interval_ms - s->probe_timeout_ms;
+}
+
 static uint32_t active_probe_count(const struct swim *s)
 {
 	uint32_t count = 0;
@@ -134,7 +139,6 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct probe *probe = find_unused_probe(s);
-	uint32_t indirect_ms = s->probe_interval_ms - s->probe_timeout_ms;
 
 	if (probe == NULL || find_probe(s, member->info->id) != NULL)
 		return NULL;
@@ -145,7 +149,7 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 		.started_us = s->now_us,
 		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
 	};
-	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_ms);
+	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_timeout_ms(s));
 	packet_send(s, encode_ping(s, slot, probe->seq));
 	arm_probe_timer(s, probe);
 	return probe;
@@ -214,14 +218,20 @@ void probe_sweep_tick(struct swim *s)
 	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / SWEEP_TICKS_PER_INTERVAL;
 	if (helper_count < INDIRECT_PROBES_MAX)
 		look_for_responders(s);
-	while (helper_count > 0 && s->sweep.credit > 0 && active_probe_count(s) < PROBES_MAX - 1) {
+	if (helper_count == 0 && !s->sweep.was_refused)
+		return;
+	for (uint32_t i = 0;
+	     i < PROBES_MAX && s->sweep.credit > 0 && active_probe_count(s) < PROBES_MAX - 1; i++) {
 		const uint32_t slot = sweep_next_target(s, helper_count);
-		struct probe *probe = slot == SLOT_NONE ? NULL : start_probe(s, slot, false);
 
-		if (probe == NULL)
+		if (slot == SLOT_NONE)
 			break;
-		probe->is_sweep = true;
-		s->sweep.credit--;
+		struct probe *probe = start_probe(s, slot, false);
+
+		if (probe != NULL) {
+			probe->is_sweep = true;
+			s->sweep.credit--;
+		}
 	}
 }
 
@@ -302,6 +312,23 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 	}
 }
 
+/* The network works and this node is reading from it, so the helpers get no extra time. */
+static void handle_refusal(struct swim *s, struct probe *probe)
+{
+	if (probe->port_closed)
+		return;
+	probe->port_closed = true;
+	if (probe->indirect_us != NEVER)
+		probe->indirect_us = s->now_us;
+	probe->deadline_us =
+		min_u64(probe->deadline_us, s->now_us + indirect_timeout_ms(s) * UINT64_C(1000));
+	arm_probe_timer(s, probe);
+	if (!probe->is_recheck) {
+		sweep_extend(s);
+		s->sweep.was_refused = true;
+	}
+}
+
 /* A broken stream starts an extra probe with short timeouts. A connection that is refused during a
  * probe shows that the process is gone. Any other break may be a slow peer's timeout. */
 void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
@@ -313,29 +340,30 @@ void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
 	if (slot == SLOT_NONE || slot == s->self_slot ||
 	    !member_is_live(member_table_at(&s->members, slot)))
 		return;
-	if (probe != NULL) {
-		probe->port_closed |= refused;
+	if (probe != NULL && refused) {
+		handle_refusal(s, probe);
 		return;
 	}
-	probe = start_probe(s, slot, false);
-	if (probe == NULL || (is_overloaded(s) && !refused))
+	if (probe == NULL)
+		probe = start_probe(s, slot, false);
+	if (probe == NULL || probe->indirect_us == NEVER || (is_overloaded(s) && !refused))
 		return;
-	probe->indirect_us = s->now_us + timeout_us / 5;
-	probe->deadline_us = s->now_us + timeout_us;
+	probe->indirect_us = min_u64(probe->indirect_us, s->now_us + timeout_us / 5);
+	probe->deadline_us = min_u64(probe->deadline_us, s->now_us + timeout_us);
 	arm_probe_timer(s, probe);
 }
 
 /* --- timeouts --- */
 
-/* Return whether a failed probe is evidence against its target. If no helper replied either, the
- * fault is probably local. If nothing has arrived for the maximum suspicion timeout, this node is
- * isolated and marks all others dead. */
+/* Return whether a failed probe is evidence against its target. If no helper replied either, and no
+ * host refused a connection, the fault is probably local. If that lasts, this node is isolated and
+ * marks all others dead. */
 static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
-	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 || probe->nack_mask != 0)
+	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 ||
+	    probe->nack_mask != 0 || probe->port_closed)
 		return true;
-	if (!is_overloaded(s) && s->now_us - s->last_received_us >=
-					 transition_suspicion_params(s).max_ms * UINT64_C(1000))
+	if (s->now_us >= transition_isolation_deadline_us(s))
 		transition_all_to_dead(s);
 	return false;
 }
@@ -349,15 +377,22 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
 	const struct member *member = member_table_at(&s->members, slot);
-	uint32_t failures = probe->failures + 1, helper_cursor = probe->helper_cursor;
+	/* A refutation during the probe is newer than its silence. */
+	const bool is_outdated =
+		member->state == MEMBER_ALIVE && member->since_us > probe->started_us;
+	const uint32_t failures = is_outdated ? 0 : probe->failures + 1;
+	const uint32_t helper_cursor = probe->helper_cursor;
 	const struct accusation accusation = {s->identity->id, member->incarnation,
 					      (uint32_t)__builtin_popcount(probe->confirm_mask),
 					      probe->port_closed};
 
+	const bool heard_nobody = s->last_received_us < probe->started_us;
+
 	must(nacks <= probe->helper_count);
 	if (!probe->is_recheck) {
-		health_degrade(&s->health,
-			       (probe->is_sweep ? 0u : 1u) + probe->helper_count - nacks);
+		if (!probe->port_closed)
+			health_degrade(&s->health,
+				       (probe->is_sweep ? 0u : 1u) + probe->helper_count - nacks);
 		s->failed_seq = probe->seq;
 		if (probe->confirm_mask != 0 || !probe->is_sweep)
 			sweep_extend(s);
@@ -368,6 +403,11 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 
 	if (check_connectivity(s, probe) && (probe->port_closed || is_silent))
 		transition_to_suspect(s, slot, &accusation);
+	if (probe->port_closed && has_feature(s, SWIM_PORT_CLOSED)) {
+		member->suspicion->refused_here = true;
+		arm_timer(s, TIMER_SUSPICION, s->now_us);
+		return;
+	}
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
 
 	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&
@@ -376,6 +416,12 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 		must(probe != NULL);
 		probe->failures = failures;
 		probe->helper_cursor = helper_cursor;
+		/* Local health allows for late replies. Without any, it would only delay the
+		 * verdict of isolation, or the end of the silence. */
+		if (heard_nobody && !is_overloaded(s)) {
+			probe->indirect_us = s->now_us + s->probe_timeout_ms * UINT64_C(1000);
+			probe->deadline_us = s->now_us + probe_interval_us(s);
+		}
 	}
 }
 

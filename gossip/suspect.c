@@ -101,20 +101,24 @@ bool suspicion_mark_port_closed(struct suspicion *s)
 	return changed;
 }
 
-uint64_t suspicion_deadline_us(const struct suspicion *s)
+uint32_t suspicion_timeout_ms(uint32_t min_ms, uint32_t max_ms, uint32_t missing)
 {
-	/* 1024 * log(C + 1) / log(K + 1), indexed by [K][C]. K = 0 gives the minimum timeout. */
-	static const uint16_t reduction[SUSPECT_CONFIRM_MAX + 1][SUSPECT_CONFIRM_MAX + 1] = {
-		{1024}, {0, 1024}, {0, 646, 1024}, {0, 512, 812, 1024}};
+	/* 1024 * log(C + 1) / log(K + 1), indexed by C. */
+	static const uint64_t reduction[SUSPECT_CONFIRM_MAX + 1] = {0, 512, 812, 1024};
 
-	must(s->confirmations_needed <= SUSPECT_CONFIRM_MAX);
-	must(s->confirmations <= s->confirmations_needed);
+	must(min_ms <= max_ms);
+	must(missing <= SUSPECT_CONFIRM_MAX);
+	return max_ms -
+	       (uint32_t)((max_ms - min_ms) * reduction[SUSPECT_CONFIRM_MAX - missing] / 1024);
+}
 
-	uint64_t range = s->max_ms - s->min_ms;
-	uint64_t ms =
-		s->max_ms - range * reduction[s->confirmations_needed][s->confirmations] / 1024;
-	must(ms >= s->min_ms && ms <= s->max_ms);
-	if (s->port_closed && suspicion_is_confirmed(s))
+uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers)
+{
+	const uint32_t possible = (uint32_t)min_u64(s->confirmations_needed, alive_peers);
+	const uint32_t missing = possible > s->confirmations ? possible - s->confirmations : 0;
+	uint64_t ms = suspicion_timeout_ms(s->min_ms, s->max_ms, missing);
+
+	if (s->refused_here || (s->port_closed && missing == 0))
 		ms = s->port_closed_ms;
 	return max_u64(s->started_us + ms * 1000, s->not_before_us);
 }

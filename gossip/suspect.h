@@ -5,9 +5,11 @@
  *
  *    timeout = max - (max - min) * log(C + 1) / log(K + 1)
  *
- * Invariant: min_ms <= timeout <= max_ms, and it never grows. There are two exceptions. A local
- * pause extends it (suspicion_extend), and a fully confirmed suspicion with a closed port lasts
- * only port_closed_ms. */
+ * A suspicion needs only the confirmations that can exist, so C also counts those for which the
+ * view has no members, or only suspects.
+ *
+ * Invariant: min_ms <= timeout <= max_ms. There are two exceptions. A local pause extends it
+ * (suspicion_extend), and a closed port ends it after port_closed_ms. */
 #pragma once
 
 #include <stdbool.h>
@@ -23,10 +25,13 @@ struct suspicion {
 	uint32_t min_ms;
 	uint32_t max_ms;
 	uint32_t port_closed_ms;
-	uint8_t confirmations_needed; /* K: confirmations that reduce the timeout to min_ms */
+	uint8_t confirmations_needed; /* K, or fewer if the view was smaller */
 	uint8_t confirmations;        /* C: excludes the first accuser */
 	uint8_t accuser_count;
 	bool port_closed; /* the suspect's host refused a connection */
+	/* It refused this node's own. Another node's refusal counts only once it is confirmed,
+	 * because a firewall may have rejected all of that node's connections. */
+	bool refused_here;
 	struct id accusers[SUSPECT_CONFIRM_MAX + 1];
 };
 
@@ -39,6 +44,8 @@ struct suspicion_params {
 /* min_ms is alpha * max(1, log10(member_count)) probe intervals; max_ms is beta * min_ms. */
 struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alpha, uint32_t beta,
 					     uint32_t probe_interval_ms);
+/* The timeout while `missing` confirmations are outstanding. */
+uint32_t suspicion_timeout_ms(uint32_t min_ms, uint32_t max_ms, uint32_t missing);
 
 /* `nack_count` is the number of the accuser's helpers that could not reach the suspect either. They
  * count as confirmations. */
@@ -52,7 +59,8 @@ bool suspicion_confirm(struct suspicion *s, struct id accuser, uint32_t nack_cou
 bool suspicion_is_confirmed(const struct suspicion *s);
 /* Record a refused connection, which rules out a mere pause. Returns true if this is new. */
 bool suspicion_mark_port_closed(struct suspicion *s);
-uint64_t suspicion_deadline_us(const struct suspicion *s);
+/* `alive_peers`: the other members that are not suspects, and so are able to confirm. */
+uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers);
 /* Move the deadline to at least min_ms from now, or `max_ms` if that is less. Call after a local
  * pause, during which a refutation may have been missed. */
 void suspicion_extend(struct suspicion *s, uint32_t max_ms, uint64_t now_us);

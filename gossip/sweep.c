@@ -4,8 +4,8 @@
  * until a few have responded, and then uses only those. Each failure that they confirm pays for
  * SWEEP_CREDIT more probes, so a sweep lasts while it keeps finding failures.
  *
- * A node that is cut off finds no responder, and accuses nobody. Any sign of overload ends the
- * sweep; see transition_postpone_deaths(). */
+ * A node that is cut off finds no responder, and accuses nobody. After a refused connection it needs
+ * none. Any sign of overload ends the sweep; see transition_postpone_deaths(). */
 #include "core/base/minmax.h"
 #include "gossip/internal.h"
 
@@ -13,11 +13,11 @@
 
 void sweep_extend(struct swim *s)
 {
-	/* In a smaller view, every member is a helper of every probe. */
-	if (!has_feature(s, SWIM_SWEEP) || s->members.live.count <= INDIRECT_PROBES_MAX + 1 ||
+	if (!has_feature(s, SWIM_SWEEP) ||
 	    s->now_us < max_u64(s->deaths_postponed_us, s->overload.until_us))
 		return;
 	if (s->sweep.credit == 0) {
+		s->sweep.was_refused = false;
 		s->sweep.cursor = (uint32_t)rng_below(&s->rng, s->members.live.count);
 		arm_timer(s, TIMER_SWEEP, s->now_us);
 	}
@@ -57,6 +57,15 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
 	return slot_list_sample(&list, &s->rng, SLOT_NONE, out, max);
 }
 
+static bool is_responder(const struct swim *s, const struct member *member)
+{
+	for (uint32_t i = 0; i < RESPONDERS_MAX; i++)
+		if (s->sweep.responders[i].expires_us > s->now_us &&
+		    id_equal(s->sweep.responders[i].id, member->info->id))
+			return true;
+	return false;
+}
+
 uint32_t sweep_next_target(struct swim *s, uint32_t confirmations)
 {
 	const struct slot_list *live = &s->members.live;
@@ -64,9 +73,10 @@ uint32_t sweep_next_target(struct swim *s, uint32_t confirmations)
 	for (uint32_t i = 0; i < live->count; i++) {
 		const uint32_t slot = live->slots[s->sweep.cursor++ % live->count];
 		const struct member *member = member_table_at(&s->members, slot);
+		const bool needs_check = member->state == MEMBER_ALIVE ||
+					 member->suspicion->confirmations < confirmations;
 
-		if (member->state == MEMBER_ALIVE ||
-		    member->suspicion->confirmations < confirmations)
+		if (needs_check && !is_responder(s, member))
 			return slot;
 	}
 	return SLOT_NONE;

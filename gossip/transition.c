@@ -15,8 +15,9 @@
 #define REAP_INTERVAL_US       10000000u
 /* Flap damping ends once a member has been stable for this long. */
 #define FLAP_WINDOW_US (600u * UINT64_C(1000000))
-/* With one tombstone or recent death per this many live members, blame the network instead. */
-#define PARTITION_RATIO 10u
+/* Each revival after the first multiplies the minimum suspicion timeout by this. */
+#define REVIVAL_FACTOR 3u
+#define REVIVALS_MAX   7u
 /* A member with 80% packet loss in both directions still acks about one probe in eight. */
 #define TOLERATED_FAILURES_MAX 30u
 #define POSTPONE_INTERVALS_MAX 10u
@@ -53,29 +54,53 @@ static void announce_join(struct swim *s, uint32_t slot, bool quiet)
 	swim_broadcast_join(s, slot, quiet);
 }
 
+/* True while the member's refutations count towards flap damping. */
+static bool has_changed_recently(const struct swim *s, const struct member *member)
+{
+	return has_feature(s, SWIM_FLAP_DAMPING) && s->now_us - member->since_us < FLAP_WINDOW_US;
+}
+
 void transition_set_state(struct swim *s, uint32_t slot, enum member_state state,
 			  uint64_t incarnation)
 {
-	member_table_set_state(&s->members, slot, state, member_table_at(&s->members, slot)->boot,
-			       incarnation, &s->rng, s->now_us);
+	struct member *member = member_table_at(&s->members, slot);
+
+	if (!has_changed_recently(s, member)) {
+		member->revivals = 0;
+		member->tolerated_failures = 0;
+	}
+	member_table_set_state(&s->members, slot, state, member->boot, incarnation, &s->rng,
+			       s->now_us);
+}
+
+/* A node that is still joining has no helpers, but the cluster does. */
+static uint32_t cluster_size(const struct swim *s)
+{
+	return (uint32_t)max_u64(swim_size(s), s->peer_view_size);
+}
+
+static uint32_t alive_peer_count(const struct swim *s)
+{
+	return cluster_size(s) - 1 - s->members.suspect_count;
 }
 
 /* Lifeguard's minimum timeout allows for accusers that arrive one at a time. Nacks confirm at once,
- * so the minimum only has to let a refutation spread: a quarter of Lifeguard's, and at least two
- * probe intervals. */
+ * so the minimum only has to let a refutation spread, which takes a quarter of Lifeguard's. The
+ * tolerated pause comes before that. Together they are at least two probe intervals. */
 struct suspicion_params transition_suspicion_params(const struct swim *s)
 {
-	/* A node that is still joining has no helpers, but the cluster does. */
-	const uint32_t size = (uint32_t)max_u64(swim_size(s), s->peer_view_size);
 	struct suspicion_params params = suspicion_params_for(
-		size, s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
-	uint32_t min_ms = 2 * s->probe_interval_ms;
+		cluster_size(s), s->suspicion_mult, s->suspicion_max_mult, s->probe_interval_ms);
+	const uint64_t floor_ms = min_u64(params.min_ms, UINT64_C(2) * s->probe_interval_ms);
 
-	if (!has_feature(s, SWIM_LHA_SUSPICION))
-		return (struct suspicion_params){params.min_ms, params.min_ms,
-						 params.port_closed_ms, 0};
-	if (has_feature(s, SWIM_NACK_CONFIRM) && params.min_ms > min_ms)
-		params.min_ms = (uint32_t)max_u64(params.min_ms / 4, min_ms);
+	if (!has_feature(s, SWIM_LHA_SUSPICION)) {
+		params.max_ms = params.min_ms;
+		params.confirmations_needed = 0;
+	} else if (has_feature(s, SWIM_NACK_CONFIRM)) {
+		params.min_ms /= 4;
+	}
+	params.min_ms = (uint32_t)max_u64(params.min_ms + s->tolerated_pause_ms, floor_ms);
+	params.max_ms += s->tolerated_pause_ms;
 	return params;
 }
 
@@ -86,20 +111,19 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 {
 	struct member *member = member_table_at(&s->members, slot);
 	enum member_state old_state = member->state;
+	const uint64_t absent_us = s->now_us - member->since_us;
 	struct node_info info;
 
 	must(old_state != MEMBER_LEFT);
 	must(incarnation > member->incarnation);
-	if (old_state == MEMBER_DEAD && has_feature(s, SWIM_FLAP_DAMPING))
-		member->revived =
-			max_u64(s->members.tombstones.count, s->log.lost_count) * PARTITION_RATIO <
-			s->members.live.count;
 	if (old_state != MEMBER_ALIVE)
 		transition_postpone_deaths(s, probe_interval_us(s));
 	transition_set_state(s, slot, MEMBER_ALIVE, incarnation);
 	if (old_state == MEMBER_DEAD) {
+		if (member->revivals < REVIVALS_MAX)
+			member->revivals++;
 		node_info_cache_expand(member->info, &info);
-		member_log_event(&s->log, LOG_EVENT_RETURNED, &info, s->now_us, s->outbox);
+		member_log_returned(&s->log, &info, false, absent_us, s->now_us, s->outbox);
 		member_log_joined(&s->log, &info, s->now_us);
 		announce_join(s, slot, false);
 		return;
@@ -112,12 +136,13 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 	notify_member(s, slot);
 }
 
+/* The first refutation changes nothing. */
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member)
 {
-	bool recent =
-		member->state == MEMBER_ALIVE && s->now_us - member->since_us < FLAP_WINDOW_US;
-
-	return recent && has_feature(s, SWIM_FLAP_DAMPING) ? member->tolerated_failures : 0;
+	if (member->state != MEMBER_ALIVE || member->tolerated_failures == 0 ||
+	    !has_changed_recently(s, member))
+		return 0;
+	return member->tolerated_failures - 1u;
 }
 
 /* A suspect that is accused at a higher incarnation passes through ALIVE, which discards its old
@@ -128,15 +153,12 @@ static void start_suspicion(struct swim *s, uint32_t slot, const struct accusati
 	struct suspicion_params params = transition_suspicion_params(s);
 	bool was_alive = member->state == MEMBER_ALIVE;
 
-	if (member->revived && s->now_us - member->since_us < FLAP_WINDOW_US)
-		params.min_ms = params.max_ms;
-	else
-		member->revived = false;
-	if (was_alive && transition_tolerated_failures(s, member) == 0)
-		member->tolerated_failures = 0;
 	if (!was_alive)
 		transition_set_state(s, slot, MEMBER_ALIVE, accusation->incarnation);
 	transition_set_state(s, slot, MEMBER_SUSPECT, accusation->incarnation);
+	for (uint32_t i = 1; i < member->revivals; i++)
+		params.min_ms =
+			(uint32_t)min_u64(params.min_ms * (uint64_t)REVIVAL_FACTOR, params.max_ms);
 	member->suspicion = suspicion_open(
 		params, accusation->accuser,
 		has_feature(s, SWIM_NACK_CONFIRM) ? accusation->nack_count : 0, s->now_us);
@@ -167,9 +189,19 @@ void transition_to_suspect(struct swim *s, uint32_t slot, const struct accusatio
 		changed |= suspicion_mark_port_closed(member->suspicion);
 	if (!changed)
 		return;
+	/* Another node's refusal is not enough without confirmations, so try the port from here. */
+	if (member->suspicion->port_closed && !suspicion_is_confirmed(member->suspicion) &&
+	    !id_equal(accusation->accuser, s->identity->id))
+		probe_handle_broken_link(s, member->info->id, false);
 	/* Rebroadcast each of the first K independent confirmations (Lifeguard). */
 	swim_broadcast(s, slot, BROADCAST_DOWN);
-	arm_timer(s, TIMER_SUSPICION, suspicion_deadline_us(member->suspicion));
+	/* With few peers left, a new suspect also shortens the other suspicions. */
+	const uint32_t alive_peers = alive_peer_count(s);
+
+	arm_timer(s, TIMER_SUSPICION,
+		  alive_peers < SUSPECT_CONFIRM_MAX
+			  ? s->now_us
+			  : suspicion_deadline_us(member->suspicion, alive_peers));
 }
 
 /* `isolated`: all remaining members are about to be marked dead too. */
@@ -178,7 +210,13 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 {
 	struct member *member = member_table_at(&s->members, slot);
 	struct suspicion_params params = transition_suspicion_params(s);
-	uint32_t size_before = swim_size(s);
+	struct member_failure failure = {
+		.suspected_ms = suspected_ms,
+		.accuser_count = accuser_count,
+		.port_closed = member->state == MEMBER_SUSPECT && member->suspicion->port_closed,
+		.size_before = swim_size(s),
+		.window_us = (uint64_t)params.max_ms * 1000,
+	};
 	struct node_info info;
 
 	must(member_is_live(member));
@@ -195,9 +233,8 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 		broadcast_queue_init(&s->broadcasts);
 	}
 	node_info_cache_expand(member->info, &info);
-	member_log_failed(&s->log, &info, suspected_ms, accuser_count, size_before,
-			  isolated ? s->members.live.count : s->members.suspect_count,
-			  (uint64_t)params.max_ms * 1000, s->now_us, s->outbox);
+	failure.suspect_count = isolated ? s->members.live.count : s->members.suspect_count;
+	member_log_failure(&s->log, &info, &failure, s->now_us, s->outbox);
 	notify_state(s, MEMBER_DEAD, &info);
 	arm_timer(s, TIMER_RECONNECT, s->now_us + sync_reconnect_interval_us(s));
 	arm_timer(s, TIMER_REAP, s->now_us + REAP_INTERVAL_US);
@@ -251,8 +288,7 @@ static void replace_info(struct swim *s, uint32_t slot, struct cached_node_info 
 	node_info_cache_expand(member_table_at(&s->members, slot)->info, &previous);
 	node_info_cache_expand(cached, &info);
 	member_table_set_info(&s->members, s->info_cache, slot, cached);
-	if (strcmp(previous.labels, info.labels) != 0 || strcmp(previous.zone, info.zone) != 0)
-		member_log_event(&s->log, LOG_EVENT_LABELS, &info, s->now_us, s->outbox);
+	member_log_info_changed(&s->log, &previous, &info, s->now_us, s->outbox);
 }
 
 /* Replace the member's previous boot (invariant 1). Takes over the reference to `cached`. */
@@ -261,6 +297,7 @@ static void apply_restart(struct swim *s, uint32_t slot, const struct member_upd
 {
 	struct member *member = member_table_at(&s->members, slot);
 	bool was_live = member_is_live(member);
+	const uint64_t absent_us = s->now_us - member->since_us;
 	struct node_info info;
 
 	must(cached->boot > member->boot);
@@ -272,10 +309,12 @@ static void apply_restart(struct swim *s, uint32_t slot, const struct member_upd
 	member_table_set_state(&s->members, slot, MEMBER_ALIVE, cached->boot, update->incarnation,
 			       &s->rng, s->now_us);
 	node_info_cache_expand(cached, &info);
-	member_log_event(&s->log, was_live ? LOG_EVENT_RESTARTED : LOG_EVENT_RETURNED, &info,
-			 s->now_us, s->outbox);
+	if (was_live)
+		member_log_event(&s->log, LOG_EVENT_RESTARTED, &info, s->now_us, s->outbox);
+	else
+		member_log_returned(&s->log, &info, true, absent_us, s->now_us, s->outbox);
 	replace_info(s, slot, cached);
-	member->revived = false;
+	member->revivals = 0;
 	member->tolerated_failures = 0;
 	if (was_live)
 		member_log_restarted(&s->log, &info, s->now_us);
@@ -444,19 +483,37 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
-/* A closed port cannot be due to overload. Only an overload of this node extends a suspicion beyond
- * its maximum; the suspect then gets one more probe interval to refute it. */
-static uint64_t postponed_deadline_us(const struct swim *s, const struct suspicion *suspicion)
+/* Postpone a deadline, at most until `latest_us`. Only an overload of this node goes beyond that;
+ * silent members then get one more probe interval to answer. */
+static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t latest_us)
 {
-	const uint64_t deadline_us = suspicion_deadline_us(suspicion);
-	const uint64_t postponed_us = min_u64(
-		s->deaths_postponed_us, suspicion->started_us + suspicion->max_ms * UINT64_C(1000));
+	const uint64_t postponed_us = min_u64(s->deaths_postponed_us, latest_us);
 	const uint64_t recovered_us =
 		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
 
+	return max_u64(deadline_us, max_u64(postponed_us, recovered_us));
+}
+
+/* As long as a suspicion that nobody confirms. */
+uint64_t transition_isolation_deadline_us(const struct swim *s)
+{
+	const struct suspicion_params params = transition_suspicion_params(s);
+	const uint64_t timeout_ms =
+		suspicion_timeout_ms(params.min_ms, params.max_ms, params.confirmations_needed);
+
+	return postpone_us(s, s->last_received_us + timeout_ms * 1000,
+			   s->last_received_us + params.max_ms * UINT64_C(1000));
+}
+
+/* A closed port cannot be due to overload. */
+static uint64_t postponed_deadline_us(const struct swim *s, const struct suspicion *suspicion)
+{
+	const uint64_t deadline_us = suspicion_deadline_us(suspicion, alive_peer_count(s));
+
 	if (suspicion->port_closed)
 		return deadline_us;
-	return max_u64(deadline_us, max_u64(postponed_us, recovered_us));
+	return postpone_us(s, deadline_us,
+			   suspicion->started_us + suspicion->max_ms * UINT64_C(1000));
 }
 
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */

@@ -193,6 +193,7 @@ static void reply_as_suspect(struct swim *s, const struct member *member)
 static void apply_death(struct swim *s, uint32_t slot, const struct member_update *update,
 			uint32_t nack_count, bool from_sync)
 {
+	const bool was_alive = member_table_at(&s->members, slot)->state == MEMBER_ALIVE;
 	const bool is_stale =
 		update->info_digest == 0 || (from_sync && s->sweep.credit <= SWEEP_CREDIT);
 	const struct accusation accusation = {.accuser = s->reply.sender.id,
@@ -204,6 +205,9 @@ static void apply_death(struct swim *s, uint32_t slot, const struct member_updat
 	else
 		transition_to_dead(s, slot, update->incarnation, update->suspected_ms,
 				   update->accuser_count);
+	/* Only the suspicion that this node has missed would have told of a closed port. */
+	if (was_alive && !is_stale && !from_sync)
+		probe_handle_broken_link(s, update->id, false);
 }
 
 /* Apply an update for the member's current boot. Precedence follows SWIM 4.2, except that a higher

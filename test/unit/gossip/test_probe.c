@@ -91,27 +91,6 @@ static void a_node_whose_machine_says_that_it_is_gone_is_known_to_all_in_half_of
 	world_close(w);
 }
 
-/* Its silence is no news any more. When many return, it was the net, and nobody is held to be unsteady. */
-static void one_who_came_back_from_the_dead_is_not_removed_again_for_the_same(void **state)
-{
-	struct world *w = world_grown(24, 34);
-	(void)state;
-
-	for (uint32_t i = 0; i < 4; i++) {
-		cut_off(w, 3, true);
-		world_run(w, 20 * SECOND);
-		assert_true(w->node[0].failures == 1);
-		cut_off(w, 3, false);
-		assert_true(world_settle(w, 20 * SECOND) != UINT64_MAX);
-		world_run(w, 5 * SECOND);
-	}
-	for (uint32_t i = 0; i < 24; i++)
-		assert_int_equal(w->node[i].failures, i != 3);
-	world_kill(w, 3);
-	assert_true(world_settle(w, 60 * SECOND) != UINT64_MAX);
-	world_close(w);
-}
-
 static bool on_a_bad_line(struct world *w, uint32_t to, struct event *e)
 {
 	struct id from = e->kind == EVENT_FRAME ? e->frame.peer.id : e->datagram.sender;
@@ -211,7 +190,6 @@ int main(void)
 		cmocka_unit_test(a_silent_machine_is_known_to_all_within_five_seconds),
 		cmocka_unit_test(
 			a_node_whose_machine_says_that_it_is_gone_is_known_to_all_in_half_of_that),
-		cmocka_unit_test(one_who_came_back_from_the_dead_is_not_removed_again_for_the_same),
 		cmocka_unit_test(one_on_a_bad_line_is_accused_seldom_and_missed_when_it_is_gone),
 		cmocka_unit_test(a_ping_that_was_answered_wakes_nobody_again),
 		cmocka_unit_test(no_incarnation_is_used_before_the_disk_holds_it),

@@ -70,6 +70,8 @@ struct world {
 	uint64_t datagrams, frames, bytes, verifies;
 	bool refuse; /* machines outlive their nodes, and say that the ports are closed */
 	uint32_t alpha;
+	bool is_fast; /* nodes start with the timings of failure_detection = fast */
+	uint32_t tolerated_pause_ms;
 	uint32_t dead_keep_ms;
 	uint32_t log_members_max;
 	bool (*forge)(struct world *w, uint32_t to, struct event *e); /* false: drop */
@@ -419,6 +421,10 @@ static inline void world_start(struct world *w, uint32_t i)
 				     .seen_events = buffer_bytes(&n->heard),
 				     .seed = rng_next(&w->rng),
 				     .suspicion_mult = w->alpha,
+				     .probe_interval_ms = w->is_fast ? 250 : 0,
+				     .probe_timeout_ms = w->is_fast ? 125 : 0,
+				     .gossip_interval_ms = w->is_fast ? 50 : 0,
+				     .tolerated_pause_ms = w->tolerated_pause_ms,
 				     .dead_retention_ms = w->dead_keep_ms,
 				     .log_members_max = w->log_members_max,
 				     .info_cache = w->own_cards ? NULL : w->cards};
