@@ -46,6 +46,11 @@ bool end_text_is_loss(const char *text)
 	       end_reason_is_lost(end_reason_decode(text));
 }
 
+bool end_text_interrupts_saving(const char *text)
+{
+	return strcmp(text, END_TEXT_CANCELLED) == 0 || strcmp(text, END_TEXT_ABORTED) == 0;
+}
+
 enum end_reason end_reason_decode(const char *text)
 {
 	if (text[0] == '\0') /* the common case */

@@ -15,8 +15,9 @@
 #define END_TEXT_LOST          "lost " /* this and the next decide; see end_text_is_loss() */
 #define END_TEXT_NO_STATUS     "the worker restarted with no recorded exit status"
 
-/* From the director to the keeper, which compares it in keeper_let_save(). Do not reword. */
+/* From the director to the keeper; see end_text_interrupts_saving(). Do not reword. */
 #define END_TEXT_CANCELLED "cancelled"
+#define END_TEXT_ABORTED   "aborted"
 
 /* How the reason begins if a job can no longer meet its dependencies. Do not reword. */
 #define END_TEXT_PREREQUISITE         "prerequisite job "
@@ -27,6 +28,8 @@ bool end_text_is_unmet_dependency(const char *text);
 bool end_text_is_out_of_memory(const char *text);
 /* Whether a report's reason says that the attempt was lost, so that on_lost applies. */
 bool end_text_is_loss(const char *text);
+/* Whether a kill with this reason also stops an attempt whose command has ended by itself. */
+bool end_text_interrupts_saving(const char *text);
 
 /* The numeric values are never stored or sent. */
 enum end_reason {

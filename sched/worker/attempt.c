@@ -167,7 +167,7 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 	const bool write_first = w->disk_failed || w->capabilities == 0;
 
 	spool_entry_move(entry, write_first ? SPOOL_WRITING : SPOOL_ACCEPTED);
-	entry->unstarted = true;
+	spool_entry_move_custody(entry, CUSTODY_AGENT);
 	entry->may_be_resent = true;
 	entry->noop = assignment->noop;
 	entry->restart_on_lost = assignment->on_lost == ON_LOST_RESTART;
@@ -182,7 +182,7 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *reason,
 		       struct outbox *outbox)
 {
-	must(entry->unstarted);
+	must(spool_entry_is_unstarted(entry));
 	entry->code = REFUSAL_WORKER_FAULT;
 	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 	attempt_refuse(w, entry, reason, outbox);
@@ -232,6 +232,13 @@ void attempt_handle_assignment(struct worker *w, const struct event *event, stru
 	accept_assignment(w, entry, &assignment, event->frame.body, outbox);
 }
 
+static enum kill_urgency urgency_of(const struct kill_request *request)
+{
+	if (request->force)
+		return KILL_AT_ONCE;
+	return end_text_interrupts_saving(request->reason) ? KILL_AFTER_GRACE : KILL_AFTER_SAVING;
+}
+
 void attempt_handle_kill(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	struct kill_request request;
@@ -250,11 +257,7 @@ void attempt_handle_kill(struct worker *w, const struct event *event, struct out
 		repeat_report(w, entry, outbox);
 		return;
 	}
-	if (entry->kill == KILL_NONE)
-		memcpy(entry->kill_reason, request.reason, sizeof(entry->kill_reason));
-	if (entry->kill == KILL_NONE || (request.force && !entry->kill_force))
-		entry->kill = KILL_WANTED;
-	entry->kill_force = entry->kill_force || request.force;
+	spool_entry_request_kill(entry, urgency_of(&request), request.reason);
 }
 
 /* Write the status file; `lazy` skips the fsync. status_written() handles the completion. */
@@ -277,7 +280,7 @@ static void status_written(struct worker *w, struct spool_entry *entry, enum err
 		outbox_log(outbox, LOG_LEVEL_ERROR,
 			   "cannot write the job result to the spool: retrying job=%s why=\"%s\"",
 			   id_text(entry->attempt.job).s, err_text(err));
-	if (err == OK && entry->in_keeper)
+	if (err == OK && entry->custody == CUSTODY_KEEPER)
 		keeper_client_ack(entry, outbox);
 }
 
@@ -294,7 +297,8 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		return;
 	if (entry->state == SPOOL_REFUSED) {
 		spool_remove(&w->spool, entry);
-	} else if (entry->state == SPOOL_ENDED && entry->unstarted && !entry->assignment_written) {
+	} else if (entry->state == SPOOL_ENDED && spool_entry_is_unstarted(entry) &&
+		   !entry->assignment_written) {
 		spool_remove(&w->spool, entry); /* it has no files */
 	} else if (entry->state == SPOOL_ENDED) {
 		spool_entry_move(entry, SPOOL_ACKED);
@@ -328,7 +332,6 @@ void attempt_started(struct worker *w, struct spool_entry *entry, int32_t pid,
 	bool recovered = entry->state == SPOOL_ACCEPTED;
 
 	spool_entry_move(entry, SPOOL_RUNNING);
-	entry->unstarted = false;
 	entry->started_wall_us = started_wall_us;
 	/* An older keeper reports it only when the attempt exits. */
 	if (started_wall_us == 0 && !recovered)
@@ -366,8 +369,8 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 
 static bool has_found_damage(const struct spool_entry *entry)
 {
-	return entry->signal == FILES_DAMAGE_SIGNAL && !entry->lost && entry->kill == KILL_NONE &&
-	       entry->out_size == 0 && entry->err_tail.len > 0 &&
+	return entry->signal == FILES_DAMAGE_SIGNAL && !end_reason_is_lost(entry->end_reason) &&
+	       entry->kill == KILL_NONE && entry->out_size == 0 && entry->err_tail.len > 0 &&
 	       memmem(entry->err_tail.data, entry->err_tail.len, FILES_DAMAGE_TEXT,
 		      strlen(FILES_DAMAGE_TEXT));
 }
@@ -398,6 +401,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	uint64_t duration_ms = entry->ended_wall_us > entry->started_wall_us
 				       ? (entry->ended_wall_us - entry->started_wall_us) / 1000
 				       : 0;
+	const bool is_lost = end_reason_is_lost(entry->end_reason);
 
 	must(entry->state == SPOOL_CLOSING);
 	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0 ||
@@ -406,9 +410,9 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	check_for_damage(w, entry);
 	if (entry->code != 0 && entry->kill == KILL_NONE)
 		w->health_check.job_failed = true;
-	spool_entry_move(entry, entry->lost ? SPOOL_LOST : SPOOL_ENDED);
+	spool_entry_move(entry, is_lost ? SPOOL_LOST : SPOOL_ENDED);
 	workdirs_step_ended(w, entry->attempt.job);
-	entry->next_report_us = entry->lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
+	entry->next_report_us = is_lost ? UINT64_MAX : w->now_us + REPORT_RETRY_US;
 	entry->status_due_us = w->now_us + SYNC_AFTER_US;
 	buffer_fini(&entry->assignment);
 	buffer_fini(&entry->secrets);
@@ -424,7 +428,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 		   (unsigned long long)(duration_ms % 1000), why);
 	/* A loss is reported by attaching again without the attempt. A response to an earlier
 	 * inventory must not count. */
-	if (entry->lost) {
+	if (is_lost) {
 		write_status(w, entry, true, outbox);
 		session_inventory_changed(&w->session);
 		session_detach(&w->session, w->now_us);
@@ -439,7 +443,7 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 {
 	struct assignment assignment;
 
-	if (entry->clean || entry->unstarted)
+	if (entry->clean || spool_entry_is_unstarted(entry))
 		return;
 	if (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK) {
 		if (assignment.options.files.download.len == 0)
@@ -475,7 +479,7 @@ static void read_checkpoint_size(struct worker *w, struct spool_entry *entry, st
 {
 	struct assignment assignment;
 
-	if (entry->clean || entry->unstarted ||
+	if (entry->clean || spool_entry_is_unstarted(entry) ||
 	    (assignment_decode(buffer_bytes(&entry->assignment), &assignment) == OK &&
 	     assignment.options.files.checkpoint.path.len == 0))
 		return;
@@ -493,8 +497,8 @@ static void take_checkpoint_size(struct spool_entry *entry, const struct event *
 	if (entry->checkpoint_bytes == 0 && event->read.err == OK) /* an interrupted save */
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
 	/* The director copies a checkpoint when it gets the report, which a lost attempt lacks. */
-	if (entry->checkpoint_bytes > 0 && entry->was_shut_down) {
-		entry->lost = false;
+	if (entry->checkpoint_bytes > 0 && entry->end_reason == END_REASON_WORKER_STOPPED) {
+		entry->end_reason = END_REASON_DRAINED;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",
 			 end_reason_wire_text(END_REASON_DRAINED));
 	}
@@ -544,7 +548,8 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 	} else if (entry->state == SPOOL_WRITING && event->disk.err == OK) {
 		spool_entry_move(entry, SPOOL_ACCEPTED);
 		attempt_send_report(w, entry, outbox);
-	} else if (event->disk.err != OK && entry->unstarted && entry->state <= SPOOL_ACCEPTED) {
+	} else if (event->disk.err != OK && spool_entry_is_unstarted(entry) &&
+		   entry->state <= SPOOL_ACCEPTED) {
 		snprintf(reason, sizeof(reason), "cannot write the assignment to the spool: %s",
 			 err_text(event->disk.err));
 		attempt_give_back(w, entry, reason, outbox);
@@ -641,7 +646,7 @@ static bool needs_disk_space(const struct worker *w, const struct spool_entry *e
 {
 	if (entry->noop || entry->continues_job || entry->kill != KILL_NONE || w->stopping)
 		return false;
-	return entry->unstarted && session_has_lease(&w->session, w->now_us) &&
+	return spool_entry_is_unstarted(entry) && session_has_lease(&w->session, w->now_us) &&
 	       keeper_client_is_ready(w) && !w->restarting;
 }
 
@@ -656,15 +661,15 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	if (entry->state == SPOOL_ACCEPTED && worker_epoch_is_synced(w)) {
 		if (needs_disk_space(w, entry) && !disk_space_is_known(w, outbox))
 			return;
-		if (w->stopping && entry->unstarted)
+		if (w->stopping && spool_entry_is_unstarted(entry))
 			attempt_give_back(w, entry, "the worker is shutting down", outbox);
-		else if (entry->kill != KILL_NONE && entry->unstarted)
+		else if (entry->kill != KILL_NONE && spool_entry_is_unstarted(entry))
 			end_unstarted(w, entry, wall_us, outbox);
-		else if (entry->unstarted && keeper_client_is_ready(w) &&
+		else if (spool_entry_is_unstarted(entry) && keeper_client_is_ready(w) &&
 			 w->now_us >= entry->next_spawn_us &&
 			 session_has_lease(&w->session, w->now_us))
 			start_attempt(w, entry, wall_us, outbox);
-		if (entry->state == SPOOL_ACCEPTED && entry->unstarted &&
+		if (entry->state == SPOOL_ACCEPTED && spool_entry_is_unstarted(entry) &&
 		    !entry->assignment_written)
 			write_assignment(w, entry, outbox);
 	}
@@ -673,7 +678,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 	    worker_epoch_is_synced(w))
 		keeper_client_kill(entry, outbox);
 	if (can_write_status(entry) && w->now_us >= entry->status_due_us)
-		write_status(w, entry, entry->lost, outbox);
+		write_status(w, entry, entry->state == SPOOL_LOST, outbox);
 	if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w) &&
 	    w->now_us >= entry->next_report_us) {
 		entry->next_report_us = w->now_us + REPORT_RETRY_US;

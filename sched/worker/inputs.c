@@ -46,7 +46,8 @@ void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, in
 
 		arrived = arrived || (status.ready && !entry->has_input);
 		entry->has_input = status.ready;
-		if (status.error && entry->state == SPOOL_ACCEPTED && entry->unstarted)
+		if (status.error && entry->state == SPOOL_ACCEPTED &&
+		    spool_entry_is_unstarted(entry))
 			handle_failure(w, entry, &status, outbox);
 	}
 	if (arrived)

@@ -26,15 +26,24 @@ static void send_to_keeper(const struct keeper_message *message, struct outbox *
 	outbox_keeper(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, message));
 }
 
+static bool may_be_running(const struct spool_entry *entry)
+{
+	return entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING ||
+	       entry->state == SPOOL_RUNNING;
+}
+
 static void request_inventory(struct worker *w, struct outbox *outbox)
 {
 	w->keeper_state = KEEPER_LISTING;
 	w->next_keeper_list_us = w->now_us + LIST_RETRY_US;
 	w->stray_count = 0;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
-		w->spool.entries[i]->listed = false;
-		if (w->spool.entries[i]->kill == KILL_SENT)
-			w->spool.entries[i]->kill = KILL_WANTED;
+		struct spool_entry *entry = w->spool.entries[i];
+
+		if (may_be_running(entry) && entry->custody == CUSTODY_KEEPER)
+			spool_entry_move_custody(entry, CUSTODY_UNKNOWN);
+		if (entry->kill == KILL_SENT)
+			spool_entry_move_kill(entry, KILL_WANTED);
 	}
 	send_to_keeper(
 		&(struct keeper_message){.type = KEEPER_LIST, .may_replace = w->may_replace_keeper},
@@ -44,7 +53,7 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 /* Whether the keeper holds this attempt or is about to. */
 static bool needs_keeper(const struct spool_entry *entry)
 {
-	return entry->in_keeper || entry->state <= SPOOL_CLOSING;
+	return entry->custody == CUSTODY_KEEPER || entry->state <= SPOOL_CLOSING;
 }
 
 /* When an idle keeper is replaced. */
@@ -142,19 +151,20 @@ void keeper_client_send_lease(struct worker *w, struct outbox *outbox)
 
 void keeper_client_ack(struct spool_entry *entry, struct outbox *outbox)
 {
-	entry->in_keeper = false;
+	spool_entry_move_custody(entry, CUSTODY_RELEASED);
 	send_to_keeper(&(struct keeper_message){.type = KEEPER_ACK, .attempt = entry->attempt},
 		       outbox);
 }
 
 void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox)
 {
-	entry->kill = KILL_SENT;
-	send_to_keeper(&(struct keeper_message){.type = KEEPER_KILL,
-						.attempt = entry->attempt,
-						.kill = {.force = entry->kill_force,
-							 .reason = entry->kill_reason}},
-		       outbox);
+	spool_entry_move_kill(entry, KILL_SENT);
+	send_to_keeper(
+		&(struct keeper_message){.type = KEEPER_KILL,
+					 .attempt = entry->attempt,
+					 .kill = {.force = entry->kill_urgency == KILL_AT_ONCE,
+						  .reason = entry->kill_reason}},
+		outbox);
 }
 
 static void send_timeout(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
@@ -162,7 +172,8 @@ static void send_timeout(struct worker *w, const struct spool_entry *entry, stru
 	const struct keeper_message message = {
 		.type = KEEPER_TIMEOUT, .attempt = entry->attempt, .timeout_ms = entry->timeout_ms};
 
-	if (entry->timeout_ms > 0 && entry->in_keeper && w->keeper_state != KEEPER_DISCONNECTED)
+	if (entry->timeout_ms > 0 && entry->custody == CUSTODY_KEEPER &&
+	    w->keeper_state != KEEPER_DISCONNECTED)
 		send_to_keeper(&message, outbox);
 }
 
@@ -314,7 +325,6 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	must_ok(assignment_decode(buffer_bytes(&entry->assignment),
 				  &assignment)); /* validated on arrival */
 	if (isolation_has_failed(&w->isolation)) {
-		entry->unstarted = true;
 		attempt_give_back(w, entry, isolation_self_test(&w->isolation)->detail, outbox);
 		return;
 	}
@@ -336,8 +346,7 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	if (assignment.run)
 		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
-	entry->unstarted = false;
-	entry->in_keeper = true;
+	spool_entry_move_custody(entry, CUSTODY_KEEPER);
 	spool_entry_move(entry, SPOOL_STARTING);
 	send_spawn(w, entry, &assignment, outbox);
 	/* The keeper ignored the extension of an attempt that still waited for its input. */
@@ -370,12 +379,6 @@ void keeper_client_spawn_session(struct worker *w, const struct spool_entry *ent
 
 /* --- Messages from the keeper --- */
 
-static bool may_be_running(const struct spool_entry *entry)
-{
-	return entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING ||
-	       entry->state == SPOOL_RUNNING;
-}
-
 /* Add an attempt that only the keeper knows: an earlier agent started it without spooling it, or
  * the spool was removed. It joins the inventory, and the director decides what happens to it.
  * Returns NULL if the table is full. */
@@ -388,7 +391,6 @@ static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attemp
 		return NULL;
 	spool_entry_move(entry, SPOOL_ACCEPTED);
 	entry->owns_workdir = true;
-	entry->in_keeper = true;
 	outbox_log(
 		outbox, LOG_LEVEL_INFO,
 		"recovered a job from the keeper that is missing from the spool: job=%s attempt=%u",
@@ -406,8 +408,7 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 	if (entry == NULL)
 		entry = adopt_attempt(w, message->attempt, outbox);
 	if (entry != NULL && may_be_running(entry)) {
-		entry->listed = true;
-		entry->in_keeper = true;
+		spool_entry_move_custody(entry, CUSTODY_KEEPER);
 		send_timeout(w, entry, outbox); /* it may have been lost with the connection */
 		if (entry->state != SPOOL_RUNNING)
 			attempt_started(w, entry, message->running.pid,
@@ -448,7 +449,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 		entry = adopt_attempt(w, message->attempt, outbox);
 	if (entry == NULL)
 		return; /* the keeper repeats it in the next inventory */
-	entry->in_keeper = true;
+	spool_entry_move_custody(entry, CUSTODY_KEEPER);
 	if (!may_be_running(entry)) {
 		handle_repeated_exit(w, entry, outbox);
 		return;
@@ -463,30 +464,28 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	entry->clean = message->exited.clean && !entry->assignment_written;
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
-	entry->lost = end_reason_is_lost(message->exited.end_reason);
-	entry->was_shut_down = message->exited.end_reason == END_REASON_WORKER_STOPPED;
+	entry->end_reason = message->exited.end_reason;
 	attempt_ended(w, entry, outbox);
 }
 
 /* Resolve an attempt that the keeper did not list, and return whether it is lost. It may still
- * start if it was never sent to a keeper, or if this keeper predates its acceptance and so would
- * know of a start. Otherwise it may have run under an earlier keeper, where it has ended
- * (invariant 5), and must not start again (invariant 6). */
+ * start if this keeper predates its acceptance, and so would know of a start. Otherwise it may have
+ * run under an earlier keeper, where it has ended (invariant 5), and must not start again
+ * (invariant 6). */
 static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 			       uint64_t keeper_started_us, struct outbox *outbox)
 {
-	if (entry->unstarted ||
-	    (entry->state != SPOOL_RUNNING && keeper_started_us < entry->accepted_us)) {
+	if (entry->state != SPOOL_RUNNING && keeper_started_us < entry->accepted_us) {
 		if (entry->state == SPOOL_STARTING)
 			spool_entry_move(entry, SPOOL_ACCEPTED);
-		entry->unstarted = true;
+		spool_entry_move_custody(entry, CUSTODY_AGENT);
 		return false;
 	}
 	/* If it was not seen running, it may have succeeded and left a torn status file. */
 	const bool ran = entry->state != SPOOL_ACCEPTED;
 	spool_entry_move(entry, SPOOL_LOST);
 	workdirs_step_ended(w, entry->attempt.job);
-	entry->lost = true;
+	spool_entry_move_custody(entry, CUSTODY_RELEASED);
 	entry->status_due_us = w->now_us; /* record the loss for the next agent */
 	entry->ended_wall_us = w->wall_us;
 	if (!ran)
@@ -568,7 +567,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (may_be_running(entry) && !entry->listed)
+		if (may_be_running(entry) && entry->custody == CUSTODY_UNKNOWN)
 			lost = reconcile_unlisted(w, entry, message->list_end.started_us, outbox) ||
 			       lost;
 		if (entry->state == SPOOL_LOST)
@@ -592,7 +591,7 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 	const char *reason =
 		end_reason_display_text(message->refused.end_reason, message->refused.reason);
 
-	entry->in_keeper = false;
+	spool_entry_move_custody(entry, CUSTODY_AGENT);
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		entry->code = no_workdir ? REFUSAL_NO_WORKDIR : REFUSAL_WORKER_FAULT;
@@ -600,7 +599,6 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 		return;
 	}
 	spool_entry_move(entry, SPOOL_ACCEPTED);
-	entry->unstarted = true;
 	entry->next_spawn_us = w->now_us + SPAWN_RETRY_US;
 	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "keeper cannot start the job: retrying job=%s why=\"%s\"",

@@ -1,6 +1,4 @@
 /* Worker shutdown: either a restart that leaves jobs running, or a stop that terminates them. */
-#include <stdio.h>
-
 #include "sched/worker/internal.h"
 
 void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *outbox)
@@ -18,7 +16,8 @@ void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *ou
 bool worker_can_restart(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (w->spool.entries[i]->unstarted && w->spool.entries[i]->write_token != 0)
+		if (spool_entry_is_unstarted(w->spool.entries[i]) &&
+		    w->spool.entries[i]->write_token != 0)
 			return false;
 	return w->restart_granted;
 }
@@ -35,11 +34,9 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (!spool_entry_uses_slot(entry) || entry->unstarted || entry->kill != KILL_NONE)
-			continue;
-		entry->kill = KILL_WANTED;
-		snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s",
-			 end_reason_wire_text(END_REASON_WORKER_STOPPED));
+		if (spool_entry_uses_slot(entry) && !spool_entry_is_unstarted(entry))
+			spool_entry_request_kill(entry, KILL_AFTER_SAVING,
+						 end_reason_wire_text(END_REASON_WORKER_STOPPED));
 	}
 	attempts_turn(w, outbox);
 }

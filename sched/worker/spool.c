@@ -38,10 +38,54 @@ static const unsigned allowed_next[] = {
 	[SPOOL_REFUSED] = 0,
 };
 
+static const unsigned allowed_next_custody[] = {
+	/* A new entry starts here, and so does every running attempt when an inventory is requested. */
+	[CUSTODY_UNKNOWN] = STATE(CUSTODY_AGENT) | STATE(CUSTODY_KEEPER) | STATE(CUSTODY_RELEASED),
+	[CUSTODY_AGENT] = STATE(CUSTODY_KEEPER),
+	/* AGENT again if the keeper refuses it */
+	[CUSTODY_KEEPER] = STATE(CUSTODY_UNKNOWN) | STATE(CUSTODY_AGENT) | STATE(CUSTODY_RELEASED),
+	[CUSTODY_RELEASED] = STATE(CUSTODY_KEEPER), /* it has missed the ACK */
+};
+
+static const unsigned allowed_next_kill[] = {
+	[KILL_NONE] = STATE(KILL_WANTED),
+	[KILL_WANTED] = STATE(KILL_SENT),
+	[KILL_SENT] = STATE(KILL_WANTED), /* after a reconnection, or for a more urgent request */
+};
+
+static void check_transition(const unsigned *allowed, unsigned current, unsigned next)
+{
+	must(allowed[current] & STATE(next));
+}
+
 void spool_entry_move(struct spool_entry *entry, enum spool_state next)
 {
-	must(allowed_next[entry->state] & STATE(next));
+	check_transition(allowed_next, entry->state, next);
 	entry->state = next;
+}
+
+void spool_entry_move_custody(struct spool_entry *entry, enum custody next)
+{
+	if (next != entry->custody) /* the keeper repeats itself */
+		check_transition(allowed_next_custody, entry->custody, next);
+	entry->custody = next;
+}
+
+void spool_entry_move_kill(struct spool_entry *entry, enum kill_state next)
+{
+	check_transition(allowed_next_kill, entry->kill, next);
+	entry->kill = next;
+}
+
+void spool_entry_request_kill(struct spool_entry *entry, enum kill_urgency urgency,
+			      const char *reason)
+{
+	if (entry->kill != KILL_NONE && urgency <= entry->kill_urgency)
+		return;
+	if (entry->kill != KILL_WANTED)
+		spool_entry_move_kill(entry, KILL_WANTED);
+	entry->kill_urgency = urgency;
+	snprintf(entry->kill_reason, sizeof(entry->kill_reason), "%s", reason);
 }
 
 void spool_init(struct spool *s)
@@ -203,7 +247,7 @@ static bool has_too_many_finished(const struct spool *s)
 
 static void retain_output_only(struct spool *s, struct spool_entry *entry)
 {
-	const bool failed = entry->lost || entry->code != 0 || entry->signal != 0;
+	const bool failed = entry->state == SPOOL_LOST || entry->code != 0 || entry->signal != 0;
 	const bool has_results =
 		entry->results.state != RESULT_NONE ||
 		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
@@ -414,7 +458,7 @@ CODEC_TABLE(status_file, status_file,
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {
-	const struct status_file record = {.status = entry->lost                   ? STATUS_LOST
+	const struct status_file record = {.status = entry->state == SPOOL_LOST    ? STATUS_LOST
 						     : entry->state == SPOOL_ACKED ? STATUS_ACKED
 										   : STATUS_UNACKED,
 					   .out_tail = buffer_bytes(&entry->out_tail),
@@ -437,7 +481,6 @@ enum err spool_status_decode(struct bytes file, struct spool_entry *entry)
 	spool_entry_move(entry, record.status == STATUS_UNACKED ? SPOOL_ENDED
 				: record.status == STATUS_ACKED ? SPOOL_ACKED
 								: SPOOL_LOST);
-	entry->lost = record.status == STATUS_LOST;
 	buffer_clear(&entry->out_tail);
 	buffer_clear(&entry->err_tail);
 	if (record.status != STATUS_UNACKED)

@@ -61,18 +61,34 @@ enum spool_state {
 	SPOOL_REFUSED, /* will never start; kept in memory until acknowledged */
 };
 
+/* What the agent knows about the attempt's place in the keeper's table. */
+enum custody {
+	CUSTODY_UNKNOWN,  /* until the keeper's next inventory; a keeper may have started it */
+	CUSTODY_AGENT,    /* no keeper can have started it */
+	CUSTODY_KEEPER,   /* the keeper holds it, or was sent SPAWN */
+	CUSTODY_RELEASED, /* it may have run, but the keeper no longer holds it */
+};
+
 enum kill_state {
 	KILL_NONE,
 	KILL_WANTED,
 	KILL_SENT, /* to the current keeper */
 };
 
+/* A later request replaces an earlier one only if it is more urgent. */
+enum kill_urgency {
+	KILL_AFTER_SAVING, /* a command that has ended may first save its files */
+	KILL_AFTER_GRACE,  /* a cancel or an abort */
+	KILL_AT_ONCE,
+};
+
 struct spool_entry {
 	SLIST_ENTRY(spool_entry) bucket_link;
 	/* Scans of the table read these, so they are adjacent. */
 	struct attempt attempt;
-	enum spool_state state; /* see spool_entry_move() */
-	enum kill_state kill;
+	enum spool_state state;  /* see spool_entry_move() */
+	enum custody custody;    /* see spool_entry_move_custody() */
+	enum kill_state kill;    /* see spool_entry_move_kill() */
 	uint64_t next_report_us; /* UINT64_MAX: not scheduled */
 	uint64_t status_due_us;  /* when to write the status; UINT64_MAX: no write is needed */
 	/* Assignment */
@@ -80,6 +96,9 @@ struct spool_entry {
 	uint64_t accepted_us;     /* CLOCK_BOOTTIME */
 	struct buffer assignment; /* encoded, without secrets; freed at the end */
 	struct buffer secrets;    /* in memory only; freed at the start */
+	bool restart_on_lost;     /* LOST: refuse a resent assignment, to get a new attempt */
+	bool noop;                /* needs no process */
+	bool continues_job;       /* an earlier step has created its workdir */
 	/* Result */
 	int32_t code;
 	int32_t signal;
@@ -90,24 +109,17 @@ struct spool_entry {
 	struct resource_usage usage;
 	uint64_t disk_bytes; /* estimated */
 	struct stored_result results;
-	bool was_shut_down;        /* it ended with END_REASON_WORKER_STOPPED */
-	uint64_t checkpoint_bytes; /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
+	enum end_reason end_reason; /* CLOSING: decides between ENDED and LOST */
+	uint64_t checkpoint_bytes;  /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
 	struct buffer out_tail;
 	struct buffer err_tail;
 	char reason[128];
 	/* Runtime state */
-	bool restart_on_lost;    /* LOST: refuse a resent assignment, to get a new attempt */
-	bool lost;               /* killed by lease expiry or shutdown, or gone with its keeper */
-	bool unstarted;          /* no keeper can have started it */
 	bool may_be_resent;      /* a director may still repeat its assignment to this agent */
-	bool in_keeper;          /* the keeper holds it, or was sent SPAWN */
 	bool assignment_written; /* or the write is in flight */
-	bool noop;               /* needs no process */
-	bool continues_job;      /* an earlier step has created its workdir */
-	bool listed;             /* seen in the keeper's latest inventory */
 	bool owns_workdir;       /* has a private `work` directory */
 	bool clean;              /* ended and left no files */
-	bool kill_force;
+	enum kill_urgency kill_urgency;
 	char kill_reason[64];
 	uint64_t timeout_ms;  /* replaces the assignment's, unless it is 0 */
 	uint64_t write_token; /* of the write in flight; 0: none */
@@ -124,6 +136,16 @@ struct spool_entry {
 
 /* The transition must be legal. */
 void spool_entry_move(struct spool_entry *entry, enum spool_state next);
+void spool_entry_move_custody(struct spool_entry *entry, enum custody next);
+void spool_entry_move_kill(struct spool_entry *entry, enum kill_state next);
+/* Have the attempt killed, unless that is already under way with the same urgency or more. */
+void spool_entry_request_kill(struct spool_entry *entry, enum kill_urgency urgency,
+			      const char *reason);
+
+static inline bool spool_entry_is_unstarted(const struct spool_entry *entry)
+{
+	return entry->custody == CUSTODY_AGENT;
+}
 
 /* Whether the attempt is waiting to start or running. */
 static inline bool spool_entry_uses_slot(const struct spool_entry *entry)

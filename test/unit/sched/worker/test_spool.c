@@ -134,7 +134,7 @@ static void of_what_the_power_tore_only_the_keeper_can_know(void **state)
 	while (shelf->order.len-- > 1) {
 		assert_int_equal(open_spool(&s, shelf, boot, why), OK);
 		assert_int_equal(s.entries[0]->state, SPOOL_ACCEPTED);
-		assert_false(s.entries[0]->unstarted);
+		assert_false(spool_entry_is_unstarted(s.entries[0]));
 		assert_int_equal(s.entries[0]->accepted_us, 0);
 		spool_fini(&s);
 	}
@@ -165,7 +165,7 @@ static void an_order_without_a_status_is_taken_until_the_keeper_speaks(void **st
 	assert_int_equal(s.count, 1);
 	assert_int_equal(s.entries[0]->state, SPOOL_ACCEPTED);
 	assert_int_equal(s.entries[0]->accepted_us, 55);
-	assert_false(s.entries[0]->unstarted);
+	assert_false(spool_entry_is_unstarted(s.entries[0]));
 	spool_fini(&s);
 }
 
