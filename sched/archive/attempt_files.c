@@ -27,6 +27,7 @@ struct submitted_files {
 	const struct tree *tree;
 	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
 	struct verified_file *input;
+	struct earlier_results earlier;
 };
 
 static struct submitted_files submitted; /* a process has one attempt */
@@ -150,15 +151,18 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 	return inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
 }
 
-static bool write_results(struct submitted_files *files, struct bytes patterns, bool *complete)
+static bool write_results(struct submitted_files *files, struct earlier_results earlier,
+			  bool *complete)
 {
+	const struct bytes patterns = files->plan->download;
 	struct results_writer *writer = results_writer_open(FILES_RESULTS_FD);
 	struct uploaded_files uploaded;
+	const struct result_sources sources = {patterns, &uploaded, earlier};
 	uint64_t changed_size = 0;
 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
-	bool ok = create_results(writer, patterns, &uploaded, &changed_size, complete);
+	bool ok = create_results(writer, &sources, &changed_size, complete);
 
 	if (!is_compared) /* no reason to discard the job's work */
 		*complete = report(
@@ -167,6 +171,8 @@ static bool write_results(struct submitted_files *files, struct bytes patterns, 
 		ok = report("cannot save the result files: %s", strerror(errno));
 	uploaded_files_fini(&uploaded);
 	results_writer_close(writer);
+	if (!ok)
+		(void)!ftruncate(FILES_RESULTS_FD, 0);
 	return ok;
 }
 
@@ -188,7 +194,8 @@ static bool prepare(const struct job_plan *job)
 	if (plan->skipped_steps)
 		report("warning: %s", plan->skipped_steps);
 	return !plan->checkpoint ||
-	       checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint, plan->download);
+	       checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint,
+				  plan->download.len > 0 ? &submitted.earlier : NULL);
 }
 
 static ssize_t read_stdin(const void **data)
@@ -208,7 +215,8 @@ static void save_checkpoint(void)
 	const struct files_plan *plan = submitted.plan;
 	struct uploaded_files uploaded;
 	const struct checkpoint_results results = {
-		.download = plan->download, .uploaded = &uploaded, .kill_time_us = kill_time_us};
+		.sources = {plan->download, &uploaded, submitted.earlier},
+		.kill_time_us = kill_time_us};
 
 	uploaded_files_init(&uploaded);
 	if (plan->download.len > 0) /* after a failure, unchanged files are saved too */
@@ -225,10 +233,12 @@ static bool save_results(bool is_final)
 	/* Not an empty file: after a truncation, ext4 starts to write it out when it is closed. */
 	if (lseek(FILES_RESULTS_FD, 0, SEEK_END) > 0)
 		(void)!ftruncate(FILES_RESULTS_FD, 0);
-	const bool is_saved = write_results(&submitted, submitted.plan->download, &complete);
+	const bool is_saved = write_results(&submitted, submitted.earlier, &complete);
 
-	if (!is_saved)
-		(void)!ftruncate(FILES_RESULTS_FD, 0);
+	/* The earlier files may be damaged, or too large for the disk. */
+	if (!is_saved && submitted.earlier.file &&
+	    write_results(&submitted, (struct earlier_results){0}, &complete))
+		report("the results are saved without the files of earlier attempts");
 	/* The final lock is held until exit, so the step that ends last has the latest results. */
 	if (!is_final && lock >= 0)
 		close(lock);

@@ -69,15 +69,15 @@ static bool remove_matches(struct bytes patterns)
 	return ok;
 }
 
-static bool extract_at(struct verified_file *file, uint64_t offset, struct extract_source source)
+static bool extract_state(struct verified_file *file, struct bytes patterns)
 {
-	source.read = verified_file_read_archive;
-	source.context = file;
-	verified_file_seek(file, RESULTS_HEADER_SIZE + offset);
-	return extract_stream(&source);
+	verified_file_seek(file, RESULTS_HEADER_SIZE);
+	return extract_stream(&(struct extract_source){
+		.read = verified_file_read_archive, .context = file, .patterns = patterns});
 }
 
-static bool restore_results(struct verified_file *file, struct bytes download)
+/* If there are some, `earlier` takes the file. */
+static bool find_results(struct verified_file *file, struct earlier_results *earlier)
 {
 	const void *header;
 
@@ -88,33 +88,34 @@ static bool restore_results(struct verified_file *file, struct bytes download)
 		get_u64((const uint8_t *)header + RESULTS_CHANGED_OFFSET) + TAR_END_SIZE;
 
 	if (offset < results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE)))
-		return extract_at(file, offset,
-				  (struct extract_source){.patterns = download, .replaces = true});
-	report("warning: the checkpoint lacks the result files of earlier attempts; they could not "
-	       "be saved, or their worker has an older version");
+		*earlier = (struct earlier_results){file, RESULTS_HEADER_SIZE + offset};
+	else
+		report("warning: the checkpoint lacks the result files of earlier attempts; they "
+		       "could not "
+		       "be saved, or their worker has an older version");
 	return true;
 }
 
-static bool restore(int fd, const struct checkpoint_plan *plan, struct bytes download)
+static bool restore(int fd, const struct checkpoint_plan *plan, struct earlier_results *earlier)
 {
 	struct verified_file *file = verified_file_open(fd, &plan->blob, "checkpoint");
 	const struct bytes patterns = buffer_bytes(&plan->patterns);
 
 	if (!file)
 		return false;
-	const bool ok = remove_matches(patterns) &&
-			extract_at(file, 0, (struct extract_source){.patterns = patterns}) &&
-			(download.len == 0 || restore_results(file, download));
+	const bool ok = remove_matches(patterns) && extract_state(file, patterns) &&
+			(!earlier || find_results(file, earlier));
 
-	verified_file_close(file);
+	if (!earlier || !earlier->file)
+		verified_file_close(file);
 	return ok || report("cannot restore the job's checkpoint %s", plan->path);
 }
 
-bool checkpoint_restore(int fd, const char *text, struct bytes download)
+bool checkpoint_restore(int fd, const char *text, struct earlier_results *earlier)
 {
 	struct checkpoint_plan plan;
 	const bool ok =
-		parse_plan(text, &plan) && (plan.blob.size == 0 || restore(fd, &plan, download));
+		parse_plan(text, &plan) && (plan.blob.size == 0 || restore(fd, &plan, earlier));
 
 	buffer_fini(&plan.patterns);
 	return ok;
@@ -125,11 +126,12 @@ static bool add_state(struct results_writer *writer, const struct checkpoint_pla
 		      uint64_t *size)
 {
 	struct uploaded_files none;
+	const struct result_sources sources = {.patterns = buffer_bytes(&plan->patterns),
+					       .uploaded = &none};
 	bool complete = true;
 
 	uploaded_files_init(&none);
-	const bool ok =
-		create_results(writer, buffer_bytes(&plan->patterns), &none, size, &complete);
+	const bool ok = create_results(writer, &sources, size, &complete);
 
 	uploaded_files_fini(&none);
 	if (!ok || !complete)
@@ -167,10 +169,9 @@ static bool write_file(struct results_writer *writer, const struct checkpoint_pl
 
 	if (!add_state(writer, plan, &size))
 		return false;
-	if (results->download.len > 0) {
+	if (results->sources.patterns.len > 0) {
 		results_writer_begin_optional(writer, has_time_for_results, &limit);
-		if (create_changed_results(writer, results->download, results->uploaded,
-					   patterns) &&
+		if (create_changed_results(writer, &results->sources, patterns) &&
 		    results_writer_finish(writer, size, patterns))
 			return true;
 		report("saving the checkpoint without the result files");

@@ -2,17 +2,16 @@
  * is the value of CHECKPOINT_VARIABLE. Errors are printed. */
 #pragma once
 
-#include "sched/archive/uploaded.h"
+#include "sched/archive/create.h"
 
 struct checkpoint_results {
-	struct bytes download;
-	const struct uploaded_files *uploaded;
+	struct result_sources sources;
 	uint64_t (*kill_time_us)(void); /* when SIGKILL is due; UINT64_MAX before SIGTERM */
 };
 
-/* Replaces whatever matches the checkpoint's path, and adds the results of the earlier attempts. The
- * last worker chose the content, so an entry outside that path or `download` is an error. */
-bool checkpoint_restore(int fd, const char *plan, struct bytes download);
+/* Replaces whatever matches the checkpoint's path. The last worker chose the content, so an entry
+ * outside that path is an error. `earlier` is NULL for a job without results, and starts as zero. */
+bool checkpoint_restore(int fd, const char *plan, struct earlier_results *earlier);
 /* Leaves the file empty unless all of the path could be read and written. If that fails only for the
  * results, or they take too long, they are left out, and checkpoint_restore() warns. */
 void checkpoint_save(int fd, const char *plan, const struct checkpoint_results *results);

@@ -34,10 +34,11 @@ struct creator {
 	bool incomplete;                       /* a result file could not be read */
 	const struct uploaded_files *uploaded; /* NULL for an upload */
 	bool adds_unchanged;                   /* only those files; otherwise only the rest */
-	const char *filter;    /* a download pattern that names must match, or NULL */
-	bool names_inputs;     /* the current pattern asks for them */
-	struct bytes excluded; /* download patterns that names must not match */
-	bool skips_empty_directories;
+	const char *filter;       /* a download pattern that names must match, or NULL */
+	bool names_inputs;        /* the current pattern asks for them */
+	struct bytes excluded;    /* download patterns that names must not match */
+	struct name_set *written; /* if set, it gets the files' names instead of the archive */
+	struct name_set earlier;  /* what has been copied from earlier attempts */
 	void (*result_visitor)(void *context, const struct stat *st); /* instead of the archive */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
 	upload_visitor *visitor;
@@ -48,7 +49,7 @@ struct creator {
 /* Returns whether to continue: one unreadable result must not cost the others. */
 static bool read_failed(struct creator *c, const char *path, int errnum)
 {
-	if (c->result_visitor || (c->tolerate_changes && errnum == ENOENT))
+	if (c->result_visitor || c->written || (c->tolerate_changes && errnum == ENOENT))
 		return true;
 	report("cannot read %s: %s", path, strerror(errnum));
 	c->incomplete = true;
@@ -63,13 +64,15 @@ static bool write_failed(const struct creator *c)
 		      errnum > 0 ? strerror(errnum) : archive_error_string(c->archive));
 }
 
+static bool is_directory(const FTSENT *file)
+{
+	return file->fts_info == FTS_D || file->fts_info == FTS_DP || file->fts_info == FTS_DNR;
+}
+
 static bool is_ignored(const struct creator *c, const FTSENT *file, const char *name)
 {
 	return strcmp(name, UNPACK_MARKER) == 0 ||
-	       (file->fts_level > 0 &&
-		ignore_rules_match(&c->ignored, name,
-				   file->fts_info == FTS_D || file->fts_info == FTS_DP ||
-					   file->fts_info == FTS_DNR));
+	       (file->fts_level > 0 && ignore_rules_match(&c->ignored, name, is_directory(file)));
 }
 
 static void describe(struct creator *c, const char *name, const struct stat *st)
@@ -256,28 +259,13 @@ static bool may_enter(const char *pattern, const char *directory)
 	return !has_hidden_component(directory) || has_hidden_component(pattern);
 }
 
-/* Whether it has nothing but directories. */
-static bool is_empty_tree(char *path)
-{
-	FTS *walk = fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
-	bool is_empty = true;
-
-	if (!walk)
-		return false;
-	for (const FTSENT *file; is_empty && (file = fts_read(walk));)
-		is_empty = file->fts_info == FTS_D || file->fts_info == FTS_DP;
-	fts_close(walk);
-	return is_empty;
-}
-
 static bool is_wanted_result(const struct creator *c, const FTSENT *file, const char *name)
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
 
 	if (download_patterns_match(c->excluded, name))
 		return false;
-	if (c->skips_empty_directories && file->fts_info == FTS_D &&
-	    is_empty_tree(file->fts_accpath))
+	if (name_set_excludes(&c->earlier, name, is_directory(file)))
 		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
@@ -295,6 +283,12 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 		if (kind == FTS_F && (!c->filter || download_pattern_matches(c->filter, name)))
 			c->result_visitor(c->context, file->fts_statp);
 		return true;
+	}
+	if (c->written) {
+		/* A directory alone replaces nothing, because it may have come with the upload. */
+		if (kind != FTS_F && kind != FTS_SL && kind != FTS_SLNONE)
+			return true;
+		return !is_wanted_result(c, file, name) || name_set_add(c->written, name, false);
 	}
 	if (c->uploaded)
 		return !is_wanted_result(c, file, name) || add_entry(c, file, name);
@@ -347,6 +341,7 @@ static void creator_init(struct creator *c)
 {
 	*c = (struct creator){.archive = archive_write_new(), .entry = archive_entry_new()};
 	must(c->archive && c->entry);
+	name_set_init(&c->earlier);
 	archive_write_set_format_pax(c->archive);
 	/* GNU tar warns about the other format. */
 	archive_write_set_format_option(c->archive, "pax", "xattrheader", "SCHILY");
@@ -359,6 +354,7 @@ static bool creator_finish(struct creator *c, bool ok)
 		ok = write_failed(c);
 	archive_write_free(c->archive);
 	archive_entry_free(c->entry);
+	name_set_fini(&c->earlier);
 	return ok;
 }
 
@@ -489,47 +485,60 @@ static bool add_results(struct creator *c, struct bytes patterns)
 	return archive_write_finish_entry(c->archive) >= ARCHIVE_WARN || write_failed(c);
 }
 
-static bool add_all_results(struct creator *c, struct bytes patterns, uint64_t *changed_size)
+static bool add_earlier_results(struct creator *c, const struct result_sources *sources)
 {
-	if (!add_results(c, patterns))
-		return false;
-	*changed_size = (uint64_t)archive_filter_bytes(c->archive, 0);
-	c->adds_unchanged = true;
-	return c->uploaded->count == 0 || add_results(c, patterns);
+	struct name_set written;
+
+	if (!sources->earlier.file)
+		return true;
+	name_set_init(&written);
+	c->written = &written;
+	const bool is_listed = add_results(c, sources->patterns);
+
+	c->written = NULL;
+	const bool ok = is_listed && earlier_results_copy(&sources->earlier, sources->patterns,
+							  &written, c->archive, &c->earlier);
+
+	name_set_fini(&written);
+	return ok;
 }
 
-static bool begin_results(struct creator *c, struct results_writer *writer,
-			  const struct uploaded_files *uploaded)
+static bool add_changed_results(struct creator *c, struct results_writer *writer,
+				const struct result_sources *sources)
 {
-	creator_init(c);
 	c->tolerate_changes = true;
-	c->uploaded = uploaded;
+	c->uploaded = sources->uploaded;
 	archive_write_set_bytes_per_block(c->archive, 0); /* the writer has its own buffer */
-	return archive_write_open(c->archive, writer, NULL, results_writer_append, NULL) ==
-		       ARCHIVE_OK ||
-	       write_failed(c);
+	if (archive_write_open(c->archive, writer, NULL, results_writer_append, NULL) != ARCHIVE_OK)
+		return write_failed(c);
+	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
-bool create_results(struct results_writer *writer, struct bytes patterns,
-		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete)
+bool create_results(struct results_writer *writer, const struct result_sources *sources,
+		    uint64_t *changed_size, bool *complete)
 {
 	struct creator c;
-	const bool ok =
-		begin_results(&c, writer, uploaded) && add_all_results(&c, patterns, changed_size);
 
+	creator_init(&c);
+	bool ok = add_changed_results(&c, writer, sources);
+
+	if (ok) {
+		*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
+		c.adds_unchanged = true;
+		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
+	}
 	*complete = !c.incomplete;
 	return creator_finish(&c, ok);
 }
 
-bool create_changed_results(struct results_writer *writer, struct bytes patterns,
-			    const struct uploaded_files *uploaded, struct bytes excluded)
+bool create_changed_results(struct results_writer *writer, const struct result_sources *sources,
+			    struct bytes excluded)
 {
 	struct creator c;
-	const bool is_open = begin_results(&c, writer, uploaded);
 
+	creator_init(&c);
 	c.excluded = excluded;
-	c.skips_empty_directories = true;
-	const bool ok = is_open && add_results(&c, patterns);
+	const bool ok = add_changed_results(&c, writer, sources);
 
 	return creator_finish(&c, ok) && !c.incomplete;
 }

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "core/base/bytes.h"
+#include "sched/archive/earlier_results.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/archive/uploaded.h"
@@ -21,14 +22,20 @@ typedef void upload_visitor(void *context, const char *path, const char *name,
 /* Walk the same files without reading them, and pass each to `check` and `visitor`. */
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
 		  void *context);
-/* Archive whatever matches the patterns (see struct job_files). The unchanged files come last,
- * after `changed_size` bytes. Unreadable files are reported and left out, and clear `complete`. */
-bool create_results(struct results_writer *writer, struct bytes patterns,
-		    const struct uploaded_files *uploaded, uint64_t *changed_size, bool *complete);
-/* For a checkpoint: the same without the unchanged files, and without those that match `excluded`.
- * Empty directories are left out too, so that the next attempt's `mkdir` succeeds. */
-bool create_changed_results(struct results_writer *writer, struct bytes patterns,
-			    const struct uploaded_files *uploaded, struct bytes excluded);
+
+struct result_sources {
+	struct bytes patterns; /* see struct job_files */
+	const struct uploaded_files *uploaded;
+	struct earlier_results earlier;
+};
+
+/* Archive whatever matches the patterns. The unchanged files come last, after `changed_size` bytes.
+ * Unreadable files are reported and left out, and clear `complete`. */
+bool create_results(struct results_writer *writer, const struct result_sources *sources,
+		    uint64_t *changed_size, bool *complete);
+/* For a checkpoint: the same without the unchanged files, and without those that match `excluded`. */
+bool create_changed_results(struct results_writer *writer, const struct result_sources *sources,
+			    struct bytes excluded);
 /* Pass the files that match the patterns to `visitor`. Prints no errors. */
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
 		  void *context);

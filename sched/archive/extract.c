@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/report/disk_room.h"
@@ -78,30 +77,6 @@ void remove_tree(const char *path)
 	fts_close(walk);
 }
 
-/* Removes the first component of `name` that is of the wrong kind. It follows no link, because all
- * before that one are directories. */
-static void clear_way(const char *name, bool is_directory)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	for (struct bytes rest = bytes_str(name); rest.len > 0;) {
-		const struct bytes part = bytes_split(rest, '/', &rest);
-		const size_t len = (size_t)((const char *)part.data - name) + part.len;
-
-		if (part.len == 0 || bytes_equal(part, BYTES("..")) ||
-		    bytes_equal(part, BYTES(".")) || len >= sizeof(path))
-			return;
-		bytes_to_string(bytes_of(name, len), path, sizeof(path));
-		if (lstat(path, &st) != 0)
-			return;
-		if (S_ISDIR(st.st_mode) != (is_directory || rest.len > 0)) {
-			remove_tree(path);
-			return;
-		}
-	}
-}
-
 /* The checks that libarchive does not make. Returns NULL if the entry is acceptable. */
 static const char *refusal(const struct extractor *e, struct archive_entry *entry, const char *name)
 {
@@ -159,9 +134,6 @@ static bool extract_entry(struct extractor *e, struct archive_entry *entry)
 				(uint64_t)archive_read_header_position(e->in)))
 		return true;
 	const bool is_directory = archive_entry_filetype(entry) == AE_IFDIR;
-
-	if (e->source && e->source->replaces && name && is_requested(e, name))
-		clear_way(name, is_directory);
 	const char *why = name ? refusal(e, entry, name) : "it has no name";
 
 	if (why)

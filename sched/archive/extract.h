@@ -24,7 +24,6 @@ struct extract_source {
 	bool (*selects)(void *context, const char *name, uint64_t position);
 	void *context;
 	struct bytes patterns; /* optional: as for extract_results() */
-	bool replaces;         /* first remove a link or directory that is in an entry's way */
 };
 
 /* Into the current directory. The archive may be compressed with gzip. */
