@@ -105,6 +105,15 @@ static void end_attempt(struct job *job, const struct parallel_step *tasks, uint
 	}
 }
 
+/* Whether a preemption, a drain or a refusal is about to start the job again. */
+static bool is_yielding(const struct job *job)
+{
+	if (job->state == JOB_ABORTING)
+		return job->preempted;
+	return job->state == JOB_FAILING && job->restart_pending &&
+	       job->losses.last_attempt != job->attempt;
+}
+
 void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		     struct parallel_buffers buffers)
 {
@@ -128,6 +137,11 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		job->err_size = view->err_size;
 		job->out_tail = view->out_tail;
 		job->err_tail = view->err_tail;
+	}
+	/* Without the time that it took to save its files, this failure would have come first. */
+	if (view->ended_first && view->state != JOB_EXECUTED && is_yielding(job)) {
+		job->state = JOB_EXECUTING;
+		job->preempted = job->requeue = false;
 	}
 	if (job->state == JOB_EXECUTING && view->state != JOB_EXECUTED) {
 		job_transition(job, JOB_FAILING);

@@ -57,6 +57,7 @@ struct slot {
 	uint64_t extended_until_us; /* likewise */
 	bool kill_requested;        /* STARTING: kill it as soon as it has a pid */
 	bool kill_force;
+	bool command_ended;        /* by itself; its supervisor is still at work */
 	bool is_saving;            /* TERMINATING, but without SIGTERM; see keeper_let_save() */
 	bool followed;             /* notify the agent when the output grows */
 	uint64_t memory_limit;     /* bytes; 0: unlimited */
@@ -201,7 +202,8 @@ static void send_pid(struct keeper *k, enum keeper_message_type type, const stru
 			      .type = type,
 			      .attempt = slot->attempt,
 			      .running = {.pid = slot->pid,
-					  .started_wall_us = slot->result.started_wall_us}},
+					  .started_wall_us = slot->result.started_wall_us,
+					  .command_ended = slot->command_ended}},
 		      outbox);
 }
 
@@ -265,6 +267,17 @@ static uint64_t grace_period_us(const struct slot *slot)
 	return max_u64(slot->kill_after_ms, slot->min_grace_ms) * 1000;
 }
 
+/* Takes back what keeper_let_save() has granted. */
+static void interrupt_saving(const struct keeper *k, struct slot *slot, const char *reason,
+			     uint64_t now_us, struct outbox *outbox)
+{
+	slot->is_saving = false;
+	slot->reason[0] = '\0';
+	set_reason_once(slot, reason);
+	slot->kill_deadline_us = min_u64(slot->kill_deadline_us, now_us + grace_period_us(slot));
+	send_signal(k, slot, SIGTERM, outbox);
+}
+
 /* Terminate an attempt in any state, on a KILL from the agent or at keeper shutdown. */
 static void request_kill(struct keeper *k, struct slot *slot, bool force, const char *reason,
 			 uint64_t now_us, struct outbox *outbox)
@@ -278,8 +291,21 @@ static void request_kill(struct keeper *k, struct slot *slot, bool force, const 
 	k->next_enforce_us = 0;
 	if (slot->state == SLOT_RUNNING)
 		terminate(k, slot, reason, now_us + grace_period_us(slot), outbox);
+	else if (slot->state == SLOT_TERMINATING && slot->is_saving &&
+		 end_text_interrupts_saving(reason))
+		interrupt_saving(k, slot, reason, now_us, outbox);
 	if (slot->state == SLOT_TERMINATING && force)
 		kill_now(k, slot, outbox);
+}
+
+void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *outbox)
+{
+	struct slot *slot = find_process(k, pid);
+
+	if (slot == NULL)
+		return;
+	slot->command_ended = true;
+	send_pid(k, KEEPER_SPAWNED, slot, outbox);
 }
 
 bool keeper_let_save(struct keeper *k, int32_t pid)
@@ -287,7 +313,7 @@ bool keeper_let_save(struct keeper *k, int32_t pid)
 	struct slot *slot = find_process(k, pid);
 
 	if (slot == NULL || slot->state != SLOT_TERMINATING ||
-	    strcmp(slot->reason, END_TEXT_CANCELLED) == 0)
+	    end_text_interrupts_saving(slot->reason))
 		return false;
 	uint64_t deadline_us = slot->kill_deadline_us + SAVE_GRACE_US;
 

@@ -47,10 +47,13 @@ void keeper_step(struct keeper *k, const struct event *event, struct outbox *out
 /* When the keeper next needs EVENT_WAKE, or UINT64_MAX. */
 uint64_t keeper_deadline_us(const struct keeper *k);
 
-/* Call this before a SIGTERM is sent, if that attempt's command has already ended by itself, and only
- * its results are being saved. If it returns true, the signal must not be sent. The attempt then ends
- * with the command's own status. It gets more time, but its lease and its timeout bring SIGKILL no
- * later than otherwise. A cancelled attempt gets nothing of this. */
+/* The attempt's command has ended by itself, but its supervisor is still saving or cleaning up. Tells
+ * the agent. */
+void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *outbox);
+/* Call this before a SIGTERM is sent to such an attempt. If it returns true, the signal must not be
+ * sent. The attempt then ends with the command's own status. It gets more time, but its lease and its
+ * timeout bring SIGKILL no later than otherwise. A cancel or an abort gets nothing of this, and takes
+ * it back. */
 bool keeper_let_save(struct keeper *k, int32_t pid);
 
 /* Set what later inventories say about witan-launcher. */

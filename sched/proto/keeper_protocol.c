@@ -97,7 +97,8 @@ CODEC_TABLE(running, keeper_message,
 	    FIELD_TYPE,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_I32(running.pid),
-	    FIELDS_IF_SET(FIELD_U64(running.started_wall_us)));
+	    FIELDS_IF_SET(FIELD_U64(running.started_wall_us)),
+	    FIELDS_IF_SET(FIELD_BOOL(running.command_ended)));
 
 static bool has_launcher_test(const void *message)
 {

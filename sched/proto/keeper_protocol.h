@@ -114,6 +114,7 @@ struct keeper_message {
 		struct {
 			int32_t pid;
 			uint64_t started_wall_us; /* 0 from an older keeper */
+			bool command_ended;       /* SPAWNED is repeated when this becomes true */
 		} running;                        /* also for SPAWNED */
 		struct {
 			uint32_t version;

@@ -143,7 +143,8 @@ CODEC_TABLE(attempt_report, attempt_report,
 	    FIELD_BIN(err_tail, OUTPUT_TAIL_MAX),
 	    FIELD_STR(reason),
 	    FIELDS_IF_SET(FIELD_U64(usage.cpu_us), FIELD_U64(usage.peak_memory)),
-	    FIELDS_IF_SET(FIELD_U32(results_keep_s), FIELD_U64(results_bytes)));
+	    FIELDS_IF_SET(FIELD_U32(results_keep_s), FIELD_U64(results_bytes)),
+	    FIELDS_IF_SET(FIELD_BOOL(command_ended)));
 CODEC_DECODER(attempt_report, attempt_report, derive_end_reason);
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)

@@ -165,6 +165,8 @@ struct attempt_report {
 	/* For an attempt that was to save results; 0 from older versions. */
 	uint32_t results_keep_s; /* the worker's output_keep_s */
 	uint64_t results_bytes;  /* what they add to its quota */
+	/* STARTED: the command has ended by itself, and ENDED follows once its files are saved. */
+	bool command_ended;
 };
 
 struct report_ack {

@@ -2,7 +2,6 @@
 #include "sched/supervisor/supervisor.h"
 
 #include <signal.h>
-#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -11,6 +10,7 @@
 #include "core/proto/rpc.h"
 #include "sched/image/id_range.h"
 #include "sched/image/upload_overlay.h"
+#include "sched/keeper/os/end_mark.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -91,10 +91,8 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 		report("the warning before the timeout has ended the command");
 	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))
 		await_descendants(plan, files, end);
-	if (end.cause == STOP_EXITED && files && plan->files.download.len > 0) {
-		(void)flock(FILES_RESULTS_FD, LOCK_EX); /* see files_helper_is_saving() */
+	if (end.cause == STOP_EXITED && files && plan->files.download.len > 0)
 		writers_await(plan->files.download, files->list_results, plan->files.kill_after_ms);
-	}
 	/* The keeper would kill them next, but they must not see their root disappear. */
 	if (plan->image.reference || plan->image.overlays_upload)
 		descendants_kill();
@@ -134,6 +132,8 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 	if (image || !plan->image.reference)
 		end = command_run(plan, image,
 				  files && plan->files.has_stdin ? files->read_stdin : NULL);
+	if (end.cause == STOP_EXITED)
+		end_mark_set(STDOUT_FILENO);
 	if (image)
 		attempt_image_refuse_joins(image);
 	else

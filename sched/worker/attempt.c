@@ -28,6 +28,7 @@ static enum report_kind report_kind_of(const struct spool_entry *entry)
 	case SPOOL_STARTING:
 		return REPORT_ACCEPTED;
 	case SPOOL_RUNNING:
+	case SPOOL_SAVING:
 	case SPOOL_CLOSING:
 		return REPORT_STARTED;
 	case SPOOL_ENDED:
@@ -53,7 +54,8 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.ended_wall_us = entry->ended_wall_us,
 					.out_size = entry->out_size,
 					.err_size = entry->err_size,
-					.usage = entry->usage};
+					.usage = entry->usage,
+					.command_ended = entry->state == SPOOL_SAVING};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
 		return; /* reported after attaching, or when the write completes */
@@ -673,7 +675,7 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 		    !entry->assignment_written)
 			write_assignment(w, entry, outbox);
 	}
-	if ((entry->state == SPOOL_RUNNING || entry->state == SPOOL_STARTING) &&
+	if ((spool_entry_is_running(entry) || entry->state == SPOOL_STARTING) &&
 	    entry->kill == KILL_WANTED && w->keeper_state == KEEPER_READY &&
 	    worker_epoch_is_synced(w))
 		keeper_client_kill(entry, outbox);
@@ -692,7 +694,7 @@ static bool is_waiting(const struct spool_entry *entry, uint64_t now_us)
 {
 	if (entry->state == SPOOL_ENDED)
 		return now_us < entry->next_report_us && now_us < entry->status_due_us;
-	return (entry->state == SPOOL_STARTING || entry->state == SPOOL_RUNNING) &&
+	return (entry->state == SPOOL_STARTING || spool_entry_is_running(entry)) &&
 	       entry->kill == KILL_NONE;
 }
 

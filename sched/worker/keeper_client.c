@@ -29,7 +29,7 @@ static void send_to_keeper(const struct keeper_message *message, struct outbox *
 static bool may_be_running(const struct spool_entry *entry)
 {
 	return entry->state == SPOOL_ACCEPTED || entry->state == SPOOL_STARTING ||
-	       entry->state == SPOOL_RUNNING;
+	       spool_entry_is_running(entry);
 }
 
 static void request_inventory(struct worker *w, struct outbox *outbox)
@@ -398,6 +398,15 @@ static struct spool_entry *adopt_attempt(struct worker *w, struct attempt attemp
 	return entry;
 }
 
+static void check_command_end(struct worker *w, struct spool_entry *entry,
+			      const struct keeper_message *message, struct outbox *outbox)
+{
+	if (entry->state != SPOOL_RUNNING || !message->running.command_ended)
+		return;
+	spool_entry_move(entry, SPOOL_SAVING);
+	attempt_send_report(w, entry, outbox);
+}
+
 /* Handle a running attempt in the keeper's inventory. If the spool records it as ended, or cannot
  * track it, it is a stray and is killed. */
 static void handle_running(struct worker *w, const struct keeper_message *message,
@@ -410,9 +419,10 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 	if (entry != NULL && may_be_running(entry)) {
 		spool_entry_move_custody(entry, CUSTODY_KEEPER);
 		send_timeout(w, entry, outbox); /* it may have been lost with the connection */
-		if (entry->state != SPOOL_RUNNING)
+		if (!spool_entry_is_running(entry))
 			attempt_started(w, entry, message->running.pid,
 					message->running.started_wall_us, outbox);
+		check_command_end(w, entry, message, outbox);
 		return;
 	}
 	w->stray_count++;
@@ -475,7 +485,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 			       uint64_t keeper_started_us, struct outbox *outbox)
 {
-	if (entry->state != SPOOL_RUNNING && keeper_started_us < entry->accepted_us) {
+	if (!spool_entry_is_running(entry) && keeper_started_us < entry->accepted_us) {
 		if (entry->state == SPOOL_STARTING)
 			spool_entry_move(entry, SPOOL_ACCEPTED);
 		spool_entry_move_custody(entry, CUSTODY_AGENT);
@@ -642,6 +652,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		if (entry != NULL && entry->state == SPOOL_STARTING)
 			attempt_started(w, entry, message.running.pid,
 					message.running.started_wall_us, outbox);
+		if (entry != NULL)
+			check_command_end(w, entry, &message, outbox);
 		break;
 	case KEEPER_REFUSED:
 		entry = spool_find(&w->spool, message.attempt);

@@ -167,7 +167,7 @@ static bool find_output(struct spool *spool, struct output_reader *reader)
 	reader->empty = entry != NULL && !reader->request.results &&
 			((entry->state == SPOOL_STARTING && reader->empty_wakeups == 0) ||
 			 (entry->clean && entry->out_size + entry->err_size == 0));
-	reader->running = entry != NULL && entry->state == SPOOL_RUNNING;
+	reader->running = entry != NULL && spool_entry_is_running(entry);
 	if (retained != NULL)
 		reader->final_entry = (struct output_index_entry){
 			retained->ended_wall_us, {retained->size[0], retained->size[1]}};

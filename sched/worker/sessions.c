@@ -14,7 +14,7 @@ void worker_start_session(struct worker *w, const struct event *event, struct ou
 		return;
 	const struct spool_entry *entry = spool_find(&w->spool, assignment.attempt);
 
-	if (entry != NULL && entry->state == SPOOL_RUNNING)
+	if (entry != NULL && spool_entry_is_running(entry))
 		keeper_client_spawn_session(w, entry, &assignment, outbox);
 }
 

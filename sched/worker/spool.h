@@ -54,6 +54,7 @@ enum spool_state {
 	SPOOL_ACCEPTED, /* not started */
 	SPOOL_STARTING, /* SPAWN was sent */
 	SPOOL_RUNNING,
+	SPOOL_SAVING,  /* the command has ended by itself, but not its supervisor */
 	SPOOL_CLOSING, /* exited; reading the output tails */
 	SPOOL_ENDED,   /* the result awaits acknowledgement */
 	SPOOL_ACKED,   /* only its output is still needed */
@@ -150,7 +151,13 @@ static inline bool spool_entry_is_unstarted(const struct spool_entry *entry)
 /* Whether the attempt is waiting to start or running. */
 static inline bool spool_entry_uses_slot(const struct spool_entry *entry)
 {
-	return entry->state <= SPOOL_RUNNING;
+	return entry->state <= SPOOL_SAVING;
+}
+
+/* Whether the attempt has processes. */
+static inline bool spool_entry_is_running(const struct spool_entry *entry)
+{
+	return entry->state == SPOOL_RUNNING || entry->state == SPOOL_SAVING;
 }
 
 /* Whether the attempt belongs in the inventory that is sent to the director. */

@@ -123,7 +123,7 @@ static enum held_state held_state(const struct spool_entry *entry)
 {
 	if (entry->state == SPOOL_ENDED)
 		return HELD_ENDED;
-	return entry->state == SPOOL_RUNNING || entry->state == SPOOL_CLOSING ? HELD_RUNNING
+	return spool_entry_is_running(entry) || entry->state == SPOOL_CLOSING ? HELD_RUNNING
 									      : HELD_ACCEPTED;
 }
 

@@ -181,10 +181,12 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 			 job_state_name(job->state), worker_entry_name(entry->worker, name),
 			 job->attempt, unreachable);
 	else if (entry->worker)
-		snprintf(out, size, "it is %s on %s, attempt %" PRIu32,
+		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "%s",
 			 job->preempted && job->state == JOB_ABORTING ? "being preempted"
 								      : job_state_name(job->state),
-			 worker_entry_name(entry->worker, name), job->attempt);
+			 worker_entry_name(entry->worker, name), job->attempt,
+			 entry->command_ended ? "; its command has ended, and it is finishing"
+					      : "");
 	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");
 	else if (job->state == JOB_DONE)

@@ -254,6 +254,14 @@ static const char *check_action(const struct director *d, const struct job_entry
 	return reason ? reason : check_gang_action(job, action);
 }
 
+static bool all_commands_have_ended(const struct job_entry *entry)
+{
+	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
+		if (job_state_is_assigned(entry->state) && !entry->command_ended)
+			return false;
+	return true;
+}
+
 /* A requeue aborts a running job, which then queues itself again. It retries any other, and for
  * those the message is empty. */
 static const char *check_requeue(const struct director *d, const struct job_entry *entry,
@@ -265,6 +273,9 @@ static const char *check_requeue(const struct director *d, const struct job_entr
 		return "";
 	if (wait_reason_unreachable(d, entry, text))
 		return text;
+	if (all_commands_have_ended(entry))
+		return "its command has already ended; wait for the job, and use `witan job retry` "
+		       "if it fails";
 	return job->state == JOB_ABORTING ? NULL : job_action_check(JOB_ACTION_ABORT, job->state);
 }
 

@@ -20,6 +20,7 @@
 #include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
+#include "sched/keeper/os/end_mark.h"
 #include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/files_helper.h"
 #include "sched/keeper/os/image_helper.h"
@@ -58,10 +59,15 @@ enum child_phase {
 	PHASE_ENDING, /* the leader's exit ends the attempt, even after SIGTERM */
 };
 
+/* See end_mark.h. */
+enum mark_state { MARK_AWAITED, MARK_FOUND, MARK_REPORTED };
+
 struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
 	LIST_ENTRY(child) polled_link;
+	LIST_ENTRY(child) marked_link;
+	enum mark_state mark;
 	bool polled;
 	uint64_t token;    /* from the SPAWN effect */
 	struct id joining; /* the session, if this is a helper that joins another child */
@@ -72,6 +78,7 @@ struct child {
 	int launcher_fd; /* if tree.supervisor is set */
 	bool shares_workdir;
 	bool has_files;
+	bool has_supervisor;    /* see sched/supervisor */
 	bool may_share_results; /* with parallel steps, also in a directory of the user's */
 	bool isolated;
 	bool uses_image_cache;
@@ -93,6 +100,7 @@ struct children {
 	LIST_HEAD(, child) running;  /* children that have called exec */
 	LIST_HEAD(, child) polled;   /* those with an output check scheduled */
 	LIST_HEAD(, child) joining;  /* first processes of session helpers, until they are reaped */
+	LIST_HEAD(, child) marked;   /* those in MARK_FOUND */
 	struct process_tree **trees; /* scratch for list_trees() */
 	uint32_t tree_capacity;
 	uint32_t draining_count;
@@ -120,6 +128,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	LIST_INIT(&c->running);
 	LIST_INIT(&c->polled);
 	LIST_INIT(&c->joining);
+	LIST_INIT(&c->marked);
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
 	free(proc_cgroup);
 	c->sampler = usage_sampler_open();
@@ -131,6 +140,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 		children_close(c);
 		return NULL;
 	}
+	launcher_set_inotify(c->launcher, c->inotify_fd);
 	c->spawn_pool = spawn_pool_open(c->launcher);
 	return c;
 }
@@ -213,6 +223,7 @@ static struct child *create_child(const struct spawn_request *spawn)
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
 	child->has_files = spawn->files.len > 0;
+	child->has_supervisor = child->has_files || spawn->is_wrapped;
 	child->may_share_results =
 		child->has_files && (child->shares_workdir || !spawn->create_workdir);
 	child->uses_image_cache = spawn->uses_image_cache;
@@ -270,6 +281,19 @@ static void set_polled(struct children *c, struct child *child, bool polled)
 	child->polled = polled;
 }
 
+static bool has_end_mark(const struct child *child)
+{
+	return child->has_supervisor && end_mark_is_set(child->pump.pipe_fds[STREAM_OUT]);
+}
+
+static void check_end_mark(struct children *c, struct child *child)
+{
+	if (child->mark != MARK_AWAITED || !has_end_mark(child))
+		return;
+	child->mark = MARK_FOUND;
+	LIST_INSERT_HEAD(&c->marked, child, marked_link);
+}
+
 static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
@@ -290,6 +314,7 @@ static void add_running_child(struct children *c, struct child *child,
 	if (needs_memory_check(c, child) && c->next_memory_check_us == UINT64_MAX)
 		c->next_memory_check_us = 0;
 	LIST_INSERT_HEAD(&c->running, child, link);
+	check_end_mark(c, child); /* its event may have come first */
 	set_polled(c, child, true);
 }
 
@@ -359,11 +384,22 @@ static void set_phase(struct children *c, struct child *child, enum child_phase 
 	child->phase = phase;
 }
 
-bool children_is_saving(struct children *c, int32_t pid)
+bool children_command_has_ended(struct children *c, int32_t pid)
 {
 	const struct child *child = find_child(c, pid);
 
-	return child && child->has_files && files_helper_is_saving(child->output.paths[STREAM_OUT]);
+	return child && has_end_mark(child);
+}
+
+int32_t children_next_command_end(struct children *c)
+{
+	struct child *child = LIST_FIRST(&c->marked);
+
+	if (child == NULL)
+		return 0;
+	LIST_REMOVE(child, marked_link);
+	child->mark = MARK_REPORTED;
+	return child->tree.leader;
 }
 
 void children_kill(struct children *c, int32_t pid, int signal)
@@ -555,6 +591,8 @@ static bool end_drained(struct children *c)
 static void remove_child(struct children *c, struct child *child)
 {
 	set_polled(c, child, false);
+	if (child->mark == MARK_FOUND)
+		LIST_REMOVE(child, marked_link);
 	LIST_REMOVE(child, link);
 	free(child);
 	if (LIST_EMPTY(&c->running))
@@ -864,9 +902,13 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 		struct child *child;
 
 		memcpy(&event, events + offset, sizeof(event));
-		if (!(event.mask & IN_MODIFY))
+		if (!(event.mask & (IN_MODIFY | IN_ATTRIB)))
 			continue;
 		LIST_FOREACH (child, &c->running, link) {
+			if (event.wd == child->pump.mark_wd) {
+				check_end_mark(c, child);
+				break;
+			}
 			if (output_watch_notify(&child->output, event.wd, now_us)) {
 				set_polled(c, child, true);
 				break;

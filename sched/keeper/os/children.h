@@ -45,8 +45,10 @@ void children_spawn(struct children *c, const struct spawn_request *spawn, uint6
 bool children_next_spawned(struct children *c, struct event *out);
 /* Delay until children_next_spawned() should be called again; -1 if no spawn is pending. */
 int children_poll_timeout_ms(const struct children *c, uint64_t now_us);
-/* Whether the child's command has ended by itself, and its results are being saved. */
-bool children_is_saving(struct children *c, int32_t pid);
+/* Whether the child is a supervisor whose command has ended by itself. */
+bool children_command_has_ended(struct children *c, int32_t pid);
+/* Returns each such child once, and otherwise 0. Call it after spawns and inotify events. */
+int32_t children_next_command_end(struct children *c);
 /* Signal the child's process group now, and the rest of its tree in children_flush_signals(). For
  * SIGKILL, the group is only stopped until then. An unknown pid is ignored. */
 void children_kill(struct children *c, int32_t pid, int signal);

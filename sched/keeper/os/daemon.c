@@ -101,16 +101,14 @@ static void queue_message(struct keeper_daemon *d, struct bytes message, bool ma
 
 static void signal_child(struct keeper_daemon *d, int32_t pid, int signal)
 {
-	if (signal == SIGTERM && children_is_saving(d->children, pid) &&
+	if (signal == SIGTERM && children_command_has_ended(d->children, pid) &&
 	    keeper_let_save(d->keeper, pid))
 		return;
 	children_kill(d->children, pid, signal);
 }
 
-/* Pass one event to the core and execute its effects. */
-static void dispatch(struct keeper_daemon *d, const struct event *event)
+static void execute_effects(struct keeper_daemon *d, const struct event *event)
 {
-	keeper_step(d->keeper, event, d->outbox);
 	for (size_t i = 0; i < outbox_count(d->outbox); i++) {
 		const struct effect *effect = outbox_at(d->outbox, i);
 
@@ -126,6 +124,23 @@ static void dispatch(struct keeper_daemon *d, const struct event *event)
 			d->exiting = true;
 	}
 	outbox_clear(d->outbox);
+}
+
+/* Pass one event to the core and execute its effects. */
+static void dispatch(struct keeper_daemon *d, const struct event *event)
+{
+	keeper_step(d->keeper, event, d->outbox);
+	execute_effects(d, event);
+}
+
+static void collect_command_ends(struct keeper_daemon *d)
+{
+	for (int32_t pid; (pid = children_next_command_end(d->children)) != 0;) {
+		const struct event event = make_event(EVENT_WAKE);
+
+		keeper_report_command_end(d->keeper, pid, d->outbox);
+		execute_effects(d, &event);
+	}
 }
 
 static void collect_spawned(struct keeper_daemon *d)
@@ -400,6 +415,7 @@ static void poll_once(struct keeper_daemon *d)
 		handle_timer(d);
 	if (fds[1].revents || fds[4].revents)
 		collect_output(d, fds[4].revents != 0);
+	collect_command_ends(d);
 	if (fds[3].revents & (POLLIN | POLLHUP | POLLERR) && d->agent_fd >= 0)
 		read_from_agent(d);
 	if (fds[2].revents)

@@ -42,6 +42,7 @@ struct launcher {
 	struct launcher_client *client;
 	int user_namespace_fd;
 	int null_fd;
+	int inotify_fd;
 	pid_t keeper_pid;
 	struct launch_rlimits rlimits;
 };
@@ -57,12 +58,18 @@ struct launcher *launcher_open(const char *user, const struct cgroup_controllers
 		return NULL;
 	}
 	launcher->controllers = controllers;
+	launcher->inotify_fd = -1;
 	launcher->keeper_pid = getpid();
 	launcher->null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	must(launcher->null_fd >= 0);
 	rlimits_init();
 	launcher_set_rlimits(launcher, &(struct job_rlimits){0});
 	return launcher;
+}
+
+void launcher_set_inotify(struct launcher *launcher, int inotify_fd)
+{
+	launcher->inotify_fd = inotify_fd;
 }
 
 void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *configured)
@@ -260,7 +267,7 @@ static bool prepare_resources(struct launch_plan *plan)
 					(const char *const[]){plan->spawn->stdout_path,
 							      plan->spawn->stderr_path},
 					plan->isolated ? geteuid() : plan->user.uid,
-					plan->write_fds))
+					plan->inotify_fd, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
 	return create_secret_fds(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&
@@ -507,6 +514,7 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	plan->controllers = launcher->controllers;
 	plan->user = *user;
 	plan->null_fd = launcher->null_fd;
+	plan->inotify_fd = spawn->files.len > 0 || spawn->is_wrapped ? launcher->inotify_fd : -1;
 	if (spawn->launch_order.len > 0)
 		plan->user.uid = geteuid(); /* the launcher hands the pipes over */
 	plan->switches_user = plan->user.uid != geteuid();

@@ -24,6 +24,8 @@ void launcher_set_isolation(struct launcher *launcher, const struct job_namespac
 			    const char *data_dir);
 /* Required before a spawn with a launch order. Borrows `client`. */
 void launcher_set_client(struct launcher *launcher, struct launcher_client *client);
+/* Have `inotify_fd` report the marks of end_mark.h. Borrows it. */
+void launcher_set_inotify(struct launcher *launcher, int inotify_fd);
 /* Applies to the launches that are prepared from now on. */
 void launcher_set_rlimits(struct launcher *launcher, const struct job_rlimits *configured);
 void launcher_close(struct launcher *launcher);

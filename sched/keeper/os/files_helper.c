@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "core/base/minmax.h"
@@ -104,16 +103,6 @@ uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us)
 	if (saved_us == 0 || saved_us > wall_us)
 		return wall_us;
 	return wall_us - min_u64(wall_us - saved_us, SAVE_AGE_MAX_US);
-}
-
-bool files_helper_is_saving(const char *out_path)
-{
-	char path[PATH_MAX];
-
-	find_archive(out_path, RESULTS_FILE, path);
-	AUTO_FD fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-
-	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 void files_helper_discard_checkpoint(const char *out_path)

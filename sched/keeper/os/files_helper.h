@@ -31,8 +31,5 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 /* When a step that has just been reaped saved its results, or else `wall_us`. Of the steps in one
  * directory the last to end has the job's results, but they may be reaped in any order. */
 uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us);
-/* Whether the job's command has ended by itself, and its supervisor is saving the results. That locks
- * RESULTS_FILE, which the keeper can see even if /proc hides the job's processes. */
-bool files_helper_is_saving(const char *out_path);
 /* After an OOM kill, whose victim may have been writing the checkpoint. */
 void files_helper_discard_checkpoint(const char *out_path);

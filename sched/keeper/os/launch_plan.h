@@ -37,6 +37,7 @@ struct launch_plan {
 	struct child_status *status;
 	struct os_error error;
 	int null_fd;
+	int inotify_fd; /* for output_pump_open() */
 	struct output_pump pump;
 	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
 	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */

@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <sys/eventfd.h>
+#include <sys/inotify.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -31,13 +33,31 @@ static void close_all(int fds[STREAM_COUNT])
 	}
 }
 
+/* The keeper may lack the permission for this once the pipe belongs to the job's user. */
+static void watch_end_mark(struct output_pump *p)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", p->pipe_fds[STREAM_OUT]);
+	p->mark_wd = inotify_add_watch(p->inotify_fd, path, IN_ATTRIB);
+}
+
+static void close_pipes(struct output_pump *p)
+{
+	if (p->mark_wd > 0)
+		inotify_rm_watch(p->inotify_fd, p->mark_wd);
+	p->mark_wd = 0;
+	close_all(p->pipe_fds);
+}
+
 bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
-		      int write_fds[STREAM_COUNT])
+		      int inotify_fd, int write_fds[STREAM_COUNT])
 {
 	*p = (struct output_pump){.paths = {paths[0], paths[1]},
 				  .pipe_fds = {-1, -1},
 				  .file_fds = {-1, -1},
-				  .stop_fd = -1};
+				  .stop_fd = -1,
+				  .inotify_fd = inotify_fd};
 	write_fds[STREAM_OUT] = write_fds[STREAM_ERR] = -1;
 	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
 		int ends[2];
@@ -46,13 +66,15 @@ bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUN
 			goto fail;
 		p->pipe_fds[i] = ends[0];
 		write_fds[i] = ends[1];
+		if (i == STREAM_OUT && inotify_fd >= 0)
+			watch_end_mark(p);
 		if (uid != geteuid() && fchown(ends[1], uid, (gid_t)-1) != 0)
 			goto fail;
 	}
 	return true;
 fail:
 	close_all(write_fds);
-	close_all(p->pipe_fds);
+	close_pipes(p);
 	return false;
 }
 
@@ -221,7 +243,7 @@ bool output_pump_close(struct output_pump *p)
 	for (uint32_t i = 0; i < STREAM_COUNT && p->pipe_fds[i] >= 0; i++)
 		drain_pipe(p, i);
 	const bool has_files = p->file_fds[STREAM_OUT] >= 0 || p->file_fds[STREAM_ERR] >= 0;
-	close_all(p->pipe_fds);
+	close_pipes(p);
 	close_all(p->file_fds);
 	return has_files;
 }

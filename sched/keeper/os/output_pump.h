@@ -17,16 +17,18 @@ struct output_pump {
 	const char *paths[STREAM_COUNT];                    /* borrowed */
 	int pipe_fds[STREAM_COUNT], file_fds[STREAM_COUNT]; /* -1: not open */
 	int stop_fd;
+	int inotify_fd; /* borrowed */
+	int mark_wd;    /* watches stdout's pipe for end_mark.h; 0 or less: none */
 	bool running;
 	bool output_lost; /* some output could not be stored */
 	pthread_t thread;
 };
 
 /* Create the pipes. `write_fds` receives the child's ends, which the caller closes. `uid` owns the
- * pipes, so that the job can reopen them. On failure, returns false with errno and leaves nothing
- * open. */
+ * pipes, so that the job can reopen them. `inotify_fd` is -1 unless the job has a supervisor. On
+ * failure, returns false with errno and leaves nothing open. */
 bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
-		      int write_fds[STREAM_COUNT]);
+		      int inotify_fd, int write_fds[STREAM_COUNT]);
 /* Start the thread unless it is running. False if resources are short; the caller may retry. */
 bool output_pump_start(struct output_pump *p);
 /* Whether both pipes are empty. */

@@ -92,6 +92,9 @@ static void record_start(struct job_entry *entry, const struct attempt_report *r
 		entry->started_us = report->started_wall_us;
 	else if (entry->started_us == 0)
 		entry->started_us = entry->assigned_us;
+	if (report->command_ended &&
+	    (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+		entry->command_ended = true;
 }
 
 /* Send pre-assigned jobs into the slots that are now free. */

@@ -254,11 +254,22 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 		     ENCODE_BODY(d, kill_request_encode, &request));
 }
 
+/* Only what a user has asked for interrupts the saving; see end_text_interrupts_saving(). */
+static const char *kill_reason(const struct job_entry *entry)
+{
+	if (entry->state == JOB_CANCELLING)
+		return END_TEXT_CANCELLED;
+	if (entry->is_preempted)
+		return JOB_REASON_PREEMPTED;
+	return entry->parent && entry->parent->state == JOB_FAILING ? "another task has failed"
+								    : END_TEXT_ABORTED;
+}
+
 void worker_command_cancel(struct director *d, const struct job_entry *entry)
 {
 	if (entry->worker && (entry->state == JOB_ABORTING || entry->state == JOB_CANCELLING))
 		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
-				    entry->state == JOB_ABORTING ? "aborted" : END_TEXT_CANCELLED);
+				    kill_reason(entry));
 }
 
 void worker_command_drain(struct director *d, const struct job_entry *entry)

@@ -171,7 +171,7 @@ static void kill_during_save(bool force)
 {
 	send_message(&(struct keeper_message){.type = KEEPER_KILL,
 					      .attempt = attempt(1),
-					      .kill = {.force = force, .reason = "aborted"}});
+					      .kill = {.force = force, .reason = "preempted"}});
 	assert_int_equal(keeper_let_save(world.keeper, 1001), !force);
 }
 
@@ -195,7 +195,7 @@ static void saving_ends_with_the_lease(void **state)
 	assert_int_equal(world.now_us, START_US + LEASE_S * SECOND_US);
 	step((struct event){.kind = EVENT_WAKE});
 	step((struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001, .status = SIGKILL}});
-	assert_string_equal(world.reply.exited.reason, "aborted");
+	assert_string_equal(world.reply.exited.reason, "preempted");
 }
 
 static void saving_does_not_delay_a_forced_kill(void **state)
@@ -211,6 +211,19 @@ static void saving_does_not_delay_a_cancel(void **state)
 		.type = KEEPER_KILL, .attempt = attempt(1), .kill.reason = "cancelled"});
 	assert_false(keeper_let_save(world.keeper, 1001));
 	assert_int_equal(keeper_deadline_us(world.keeper), START_US + KILL_AFTER_S * SECOND_US);
+}
+
+static void abort_takes_the_saving_time_back(void **state)
+{
+	(void)state;
+	grant(500, 0, 0);
+	kill_during_save(false);
+	send_message(&(struct keeper_message){
+		.type = KEEPER_KILL, .attempt = attempt(1), .kill.reason = "aborted"});
+	assert_false(keeper_let_save(world.keeper, 1001));
+	assert_int_equal(keeper_deadline_us(world.keeper), START_US + KILL_AFTER_S * SECOND_US);
+	step((struct event){.kind = EVENT_EXITED, .exited = {.pid = 1001}});
+	assert_string_equal(world.reply.exited.reason, "aborted");
 }
 
 static void saving_ends_with_the_timeout(void **state)
@@ -236,6 +249,7 @@ int main(void)
 		keeper_test(saving_ends_with_the_lease),
 		keeper_test(saving_ends_with_the_timeout),
 		keeper_test(saving_does_not_delay_a_cancel),
+		keeper_test(abort_takes_the_saving_time_back),
 		keeper_test(saving_does_not_delay_a_forced_kill),
 		keeper_test(extension_lasts_until_it_is_ended),
 		keeper_test(result_outlasts_the_outage_without_an_agent),

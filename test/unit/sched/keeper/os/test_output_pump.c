@@ -46,7 +46,7 @@ static int tear_down(void **state)
 
 static void begin(struct world *w, const char *out)
 {
-	assert_true(output_pump_open(&w->pump, (const char *const[]){out, w->err}, geteuid(),
+	assert_true(output_pump_open(&w->pump, (const char *const[]){out, w->err}, geteuid(), -1,
 				     w->write));
 }
 
