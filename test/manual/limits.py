@@ -18,6 +18,7 @@ LIMITS = {
         "Workers": "WORKERS_MAX",
         "Members of a view, including dead and departed ones": "MEMBERS_MAX",
         "Replicas (schedulers and witnesses)": "STORE_REPLICAS_MAX",
+        "Machines in `witan agent --expect`": "EXPECTED_MACHINES_MAX",
         "Voters": "1, 3, 5",
         "Slots per worker": "SLOTS_MAX",
         "Seeds": "SEEDS_MAX",
