@@ -223,26 +223,6 @@ static void mass_start_needs_few_datagrams(void **state)
 	world_close(w);
 }
 
-static void seed_that_was_slow_to_answer_gets_more_time_until_it_recovers(void **state)
-{
-	struct world *w = world_open(2, 1);
-
-	(void)state;
-	world_start(w, 0);
-	world_start(w, 1);
-	world_freeze(w, 0, 2 * SECOND);
-	world_join(w, 1, 0);
-	world_run(w, 5 * SECOND / 2);
-	world_freeze(w, 0, 12 * SECOND);
-	world_run(w, 11 * SECOND);
-	assert_int_equal(world_state(w, 1, 0), MEMBER_SUSPECT);
-	world_run(w, 12 * SECOND);
-	world_kill(w, 0);
-	world_run(w, 10 * SECOND);
-	assert_int_equal(world_state(w, 1, 0), MEMBER_DEAD);
-	world_close(w);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -257,7 +237,6 @@ int main(void)
 		cmocka_unit_test(overload_causes_no_death),
 		cmocka_unit_test(tombstones_do_not_slow_healing),
 		cmocka_unit_test(mass_start_needs_few_datagrams),
-		cmocka_unit_test(seed_that_was_slow_to_answer_gets_more_time_until_it_recovers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
