@@ -208,6 +208,7 @@ static int watch_members(struct command_context *ctx, const struct handler *hand
 	struct watch w = {.feed = {.client = ctx->client,
 				   .config = ctx->config,
 				   .filter = &filter,
+				   .excludes_suspects = option_is_set(line, "--exclude-suspects"),
 				   .settle_ms = DEFAULT_SETTLE_MS},
 			  .handler = *handler,
 			  .json.with_director = option_is_set(line, "--director")};
@@ -222,6 +223,10 @@ static int watch_members(struct command_context *ctx, const struct handler *hand
 			    with_events ? "--serf-events" : "--serf");
 	int code = member_options_parse(line, &filter);
 
+	if (code == EXIT_OK && w.feed.excludes_suspects &&
+	    (is_serf || (filter.states & 1u << MEMBER_SUSPECT)))
+		return fail(EXIT_USAGE, "--exclude-suspects cannot be combined with --serf, "
+					"--serf-events or --state suspect");
 	if (code == EXIT_OK)
 		code = parse_duration(line, "--grace", &w.feed.grace_ms);
 	if (code == EXIT_OK)
@@ -235,6 +240,8 @@ static const struct command_option member_watch_options[] = {
 	{.name = "--director", .help = "Also report the director, and run when it changes"},
 	{.name = "--serf", .help = "Give the command Serf's variables and input instead of JSON"},
 	{.name = "--serf-events", .help = "As --serf, and also run for user events and queries"},
+	{.name = "--exclude-suspects",
+	 .help = "Remove a member as soon as it is suspected, as a load balancer should"},
 	{.name = "--grace",
 	 .value = "DURATION",
 	 .help = "Keep a member for this long while its agent restarts (default: 0)"},
@@ -387,7 +394,7 @@ const struct command watch_command = {
 		"the list and the changes as JSON on standard input. Runs never overlap, and a "
 		"failed run is retried. It works without a director.\n"
 		"Without --state, the members that are alive match. A suspect counts as alive "
-		"unless --state names `suspect`.\n"
+		"unless --state names `suspect` or --exclude-suspects is given.\n"
 		"With --jobs, it runs the command at least once for each job that starts, ends "
 		"or is requeued, with the event as JSON on standard input. An array counts once. "
 		"After a restart, the watcher continues where it stopped. Only --jobs works with "

@@ -119,7 +119,8 @@ static void update_snapshot(struct member_feed *feed, const struct table *listin
 	feed->refresh_ms = unsettled_ms > 0 ? now_ms + unsettled_ms : NO_DEADLINE;
 	if (unsettled_ms > 0 && feed->status.incomplete && !feed->has_snapshot)
 		return;
-	member_list_read(&next.members, listing, feed->filter);
+	member_list_read(&next.members, listing, feed->filter,
+			 feed->excludes_suspects || (feed->filter->states & 1u << MEMBER_SUSPECT));
 	delay_departures(feed, &next.members);
 	member_list_keep_missing(&next.members, &feed->snapshot.members,
 				 unsettled_ms > 0 ? 0 : now_ms);

@@ -19,6 +19,7 @@ struct member_feed {
 	const struct config *config;
 	const struct member_filter *filter;
 	int64_t settle_ms, grace_ms;
+	bool excludes_suspects; /* otherwise they count as alive, unless the filter names them */
 
 	struct member_snapshot snapshot; /* the caller frees its members */
 	bool has_snapshot;

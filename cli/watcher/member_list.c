@@ -108,9 +108,8 @@ static enum member_state parse_state(struct bytes text, bool shows_suspects)
 }
 
 void member_list_read(struct member_list *list, const struct table *listing,
-		      const struct member_filter *filter)
+		      const struct member_filter *filter, bool shows_suspects)
 {
-	const bool shows_suspects = filter->states & 1u << MEMBER_SUSPECT;
 	struct member_filter any_state = *filter;
 
 	any_state.states = 0;

@@ -43,9 +43,9 @@ void member_list_fini(struct member_list *list);
 struct watched_member *member_list_add(struct member_list *list,
 				       const struct watched_member *member);
 /* Fill an empty list from a listing of RPC_MEMBERS, and sort it by id. A suspect counts as alive,
- * unless the filter names that state. `matches` ignores the state. */
+ * unless `shows_suspects`. `matches` ignores the state. */
 void member_list_read(struct member_list *list, const struct table *listing,
-		      const struct member_filter *filter);
+		      const struct member_filter *filter, bool shows_suspects);
 /* These need lists that are sorted by id. */
 const struct watched_member *member_list_find(const struct member_list *list, struct id id);
 /* Add the members of `previous` that `list` lacks, if their `due_ms` is at least `min_due_ms`.
