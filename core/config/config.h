@@ -184,7 +184,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(gossip, CHOICE, failure_detection, "default", 0, 0, PLAIN,                               \
 	  "Timing profile: default, or fast, which probes and gossips four times as often")        \
 	X(gossip, NUMBER, tolerated_pause_ms, "0", 0, 600000, PLAIN,                               \
-	  "Never report a member as failed for a pause of up to this long; delays detection")      \
+	  "Longest pause that is never taken for a failure; 0: about two probe intervals")        \
 	X(gossip, NUMBER, probe_every_ms, "1000", 10, 60000, SHARED,                               \
 	  "Interval between the failure detection probes that a healthy node sends")               \
 	X(gossip, NUMBER, probe_timeout_ms, "500", 5, 60000, SHARED,                               \
