@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/securebits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -146,6 +147,13 @@ static void defer(struct destination *d, const struct target *t)
 	d->deferred[d->deferred_count++] = (struct deferred_entry){name, mtime_of(t->entry)};
 }
 
+bool destination_is_abandoned(void)
+{
+	sigset_t pending;
+
+	return sigpending(&pending) == 0 && sigismember(&pending, SIGINT) == 1;
+}
+
 /* Holes are not written. */
 static bool copy_content(const struct target *t, int fd)
 {
@@ -164,6 +172,8 @@ static bool copy_content(const struct target *t, int fd)
 			done += (size_t)n;
 		}
 	}
+	if (status != ARCHIVE_EOF && destination_is_abandoned())
+		return false;
 	if (status != ARCHIVE_EOF)
 		return failed(t, "the download ended early, or the archive is damaged");
 	return ftruncate(fd, archive_entry_size(t->entry)) == 0 || failed(t, strerror(errno));

@@ -31,6 +31,9 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
  * `unchanged` since the upload replaces nothing. Changes the current directory. */
 bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
 		       bool unchanged);
+/* Whether the CLI has given the download up, and has told the user why. It then sends SIGINT, which
+ * is blocked here, before it closes the stream. */
+bool destination_is_abandoned(void);
 /* Make all that was written durable. Until then the worker has the only safe copy. */
 bool destination_sync(struct destination *d);
 void destination_close(struct destination *d);

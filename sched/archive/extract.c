@@ -38,6 +38,13 @@ static bool failed(const char *name, struct archive *archive)
 		      errnum > 0 ? ": " : "", errnum > 0 ? strerror(errnum) : "");
 }
 
+static bool failed_to_read(const struct extractor *e)
+{
+	if (e->download && destination_is_abandoned())
+		return false;
+	return failed("the files", e->in);
+}
+
 static bool is_unchanged(const struct extractor *e)
 {
 	const uint64_t position = (uint64_t)archive_read_header_position(e->in);
@@ -160,11 +167,11 @@ static bool extract(struct extractor *e, int fd)
 	bool ok = (e->source ? archive_read_open(e->in, e->source->context, NULL, e->source->read,
 						 NULL)
 			     : archive_read_open_fd(e->in, fd, READ_BYTES)) == ARCHIVE_OK ||
-		  failed("the files", e->in);
+		  failed_to_read(e);
 
 	while (ok && (status = archive_read_next_header(e->in, &entry)) != ARCHIVE_EOF)
 		ok = status == ARCHIVE_OK || status == ARCHIVE_WARN ? extract_entry(e, entry)
-								    : failed("the files", e->in);
+								    : failed_to_read(e);
 	archive_read_free(e->in);
 	archive_write_free(e->out);
 	return ok;
