@@ -79,6 +79,7 @@ struct worker {
 	uint64_t spool_max;
 	uint64_t next_retention_us;
 	char data_dir[WORKER_DATA_DIR_MAX];
+	char socket[WORKER_DATA_DIR_MAX];
 	char user[NAME_MAX_LEN + 1];
 	bool any_user;
 	struct isolation isolation;

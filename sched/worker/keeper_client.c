@@ -203,6 +203,7 @@ static struct job_host host_of(const struct worker *w, const struct assignment *
 		.path = "/usr/local/bin:/usr/bin:/bin",
 		.home = "",
 		.lang = "C.UTF-8",
+		.socket = w->socket,
 		.image_cache_max = w->image_cache_max,
 		.kill_after_ms = assignment->kill_after_ms > 0 ? assignment->kill_after_ms
 							       : w->kill_after_ms,

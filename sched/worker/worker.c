@@ -46,6 +46,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->now_us = now_us;
 	w->next_keeper_list_us = now_us;
 	snprintf(w->data_dir, sizeof(w->data_dir), "%s", config->data_dir);
+	snprintf(w->socket, sizeof(w->socket), "%s", config->socket ? config->socket : "");
 	snprintf(w->user, sizeof(w->user), "%s", config->user ? config->user : "");
 	w->any_user = config->any_user;
 	w->isolation.config = config->isolation;
