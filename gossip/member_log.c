@@ -119,10 +119,6 @@ void member_log_event(struct member_log *log, enum log_event event, const struct
 {
 	const bool is_join = event == LOG_EVENT_JOINED;
 
-	if (event == LOG_EVENT_LABELS) {
-		log_labels(log, info, now_us, outbox);
-		return;
-	}
 	if (is_join && log->first_sync_left > 0)
 		return;
 	if (admit_entry(log, 1, is_join ? JOIN_COST_MAX : EVENT_COST_MAX, now_us))
@@ -314,19 +310,6 @@ void member_log_failure(struct member_log *log, const struct node_info *info,
 			 id_text(info->id).s, view_name(log->view), addr_text(info->addr).s,
 			 suspected_ms, (unsigned)failure->accuser_count, info->name,
 			 failure->port_closed ? "port closed" : "no answer");
-}
-
-void member_log_failed(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
-		       uint32_t accuser_count, uint32_t size_before, uint32_t suspect_count,
-		       uint64_t window_us, uint64_t now_us, struct outbox *outbox)
-{
-	const struct member_failure failure = {.suspected_ms = suspected_ms,
-					       .accuser_count = accuser_count,
-					       .size_before = size_before,
-					       .suspect_count = suspect_count,
-					       .window_us = window_us};
-
-	member_log_failure(log, info, &failure, now_us, outbox);
 }
 
 void member_log_peer_size(struct member_log *log, uint32_t size)

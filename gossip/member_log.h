@@ -114,9 +114,6 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 void member_log_failure(struct member_log *log, const struct node_info *info,
 			const struct member_failure *failure, uint64_t now_us,
 			struct outbox *outbox);
-void member_log_failed(struct member_log *log, const struct node_info *info, uint32_t suspected_ms,
-		       uint32_t accuser_count, uint32_t size_before, uint32_t suspect_count,
-		       uint64_t window_us, uint64_t now_us, struct outbox *outbox);
 /* A peer's view has `size` members. The first that is not alone tells the size of the first sync. */
 void member_log_peer_size(struct member_log *log, uint32_t size);
 /* A peer has the same digest. That ends the first sync, and its version is adopted if higher. */

@@ -101,9 +101,12 @@ static void a_failure_is_logged_beyond_the_limit(void **state)
 static void the_longest_labels_fit_the_field_and_the_log_queue(void **state)
 {
 	struct world *w = *state;
+	const struct node_info unlabelled = w->info;
 
 	memset(w->info.labels, 'x', LABELS_MAX_LEN);
-	assert_int_not_equal(log_events(w, LOG_EVENT_LABELS, 4000), 0);
+	outbox_clear(w->outbox);
+	for (uint32_t i = 0; i < 4000; i++)
+		member_log_info_changed(&w->log, &unlabelled, &w->info, w->now_us, w->outbox);
 	assert_non_null(strstr(outbox_at(w->outbox, 0)->log.fields, w->info.labels));
 	assert_in_range(outbox_bytes(w->outbox), 0, LOG_QUEUE_MAX / 2);
 	assert_non_null(strstr(flush(w), "dropped="));
