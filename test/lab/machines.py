@@ -38,10 +38,13 @@ class Machine(Host):
         machine_id = uuid.uuid4().hex
         (self.root / "etc/machine-id").write_text(machine_id + "\n")
         self.cgroups = [tree / f"witan-lab-{machine_id}" for tree in CGROUP_TREES]
-        self.process = lab.spawn(name, *self.enter, "systemd-nspawn", "-q", "--register=no", "--keep-unit", "-M", name,
-                                 "-D", self.root, "--console=pipe", "--boot", "--", "--unit=basic.target",
-                                 preexec_fn=self.enter_cgroups)
+        self.boot(lab)
         atexit.register(self.close)
+
+    def boot(self, lab):
+        self.process = lab.spawn(self.name, *self.enter, "systemd-nspawn", "-q", "--register=no", "--keep-unit",
+                                 "-M", self.name, "-D", self.root, "--console=pipe", "--boot", "--",
+                                 "--unit=basic.target", preexec_fn=self.enter_cgroups)
 
     def make_root(self):
         upper, work = self.root.with_name("upper"), self.root.with_name("work")
@@ -59,6 +62,8 @@ class Machine(Host):
 
     def enter_cgroups(self):
         for cgroup in self.cgroups:
+            if cgroup.exists():  # from an earlier boot
+                run("find", cgroup, "-depth", "-type", "d", "-delete")
             cgroup.mkdir()
             (cgroup / "cgroup.procs").write_text("0")
 
