@@ -3,9 +3,10 @@
 
 #include "core/base/minmax.h"
 
-/* The slowdown rises by one for this much remaining overload. Several probes then still fit into
- * it, and their timers show whether it goes on. */
-#define SLOWDOWN_STEP_US UINT64_C(4000000)
+/* Slowing down hides the shortage. So the slowdown falls in steps, and an overload ends only after
+ * some time at full speed. */
+#define SLOWDOWN_STEP_US UINT64_C(2000000)
+#define FULL_SPEED_US    UINT64_C(30000000)
 /* After this long, a seed that stopped in the middle of a join has failed. */
 #define JOIN_WAIT_MAX_US UINT64_C(300000000)
 
@@ -65,5 +66,7 @@ bool overload_is_active(const struct overload *overload, uint64_t now_us)
 
 uint32_t overload_slowdown(const struct overload *overload, uint64_t now_us)
 {
-	return 1 + (uint32_t)(remaining_us(overload->until_us, now_us) / SLOWDOWN_STEP_US);
+	const uint64_t slowed_us = remaining_us(overload->until_us, now_us + FULL_SPEED_US);
+
+	return 1 + (uint32_t)(slowed_us / SLOWDOWN_STEP_US);
 }

@@ -18,7 +18,7 @@
 #define OVERLOAD_LATE_US UINT64_C(100000)
 /* An overload ends this long after a single late timer, and at most this long after the last. */
 #define OVERLOAD_MIN_US UINT64_C(2000000)
-#define OVERLOAD_MAX_US UINT64_C(30000000)
+#define OVERLOAD_MAX_US UINT64_C(45000000)
 
 struct overload {
 	uint64_t until_us;     /* its own or a shared one; 0: never overloaded */
@@ -37,5 +37,5 @@ void overload_observe_join(struct overload *overload, uint64_t heard_us, uint64_
 /* What to report to peers: the rest of this node's own overload, or 0 after a single late timer. */
 uint32_t overload_report_ms(const struct overload *overload, uint64_t now_us);
 bool overload_is_active(const struct overload *overload, uint64_t now_us);
-/* The factor for intervals and timeouts, from 1 to 8. A single late timer leaves it at 1. */
+/* The factor for intervals and timeouts, from 1 to 8. It is 1 until five timers have been late. */
 uint32_t overload_slowdown(const struct overload *overload, uint64_t now_us);
