@@ -122,14 +122,16 @@ static void warn_if_unrouted(const struct selection *s, const struct interface *
 {
 	const struct interface *routed = find_interface(s, s->input.routed);
 
-	if (!routed || strcmp(routed->name, chosen->name) == 0 || s->input.range_count > 0)
+	if (!routed || s->input.range_count > 0)
 		return;
+	if (strcmp(routed->name, chosen->name) == 0 && addr_is_private(routed->addr))
+		return; /* a floating address, or the other IP version */
 	text_append(
 		text, PRIVATE_ADDRESS_TEXT_MAX,
-		"this node uses %s (%s), but the route to %s is through %s; if the nodes cannot "
+		"this node uses %s (%s), but the route to %s is from %s (%s); if the nodes cannot "
 		"reach each other, " PRIVATE_ADDRESS_FIX "%s",
-		addr_ip_text(chosen->addr).s, chosen->name, addr_ip_text(s->peer).s, routed->name,
-		addr_ip_text(routed->addr).s);
+		addr_ip_text(chosen->addr).s, chosen->name, addr_ip_text(s->peer).s,
+		addr_ip_text(routed->addr).s, routed->name, addr_ip_text(routed->addr).s);
 }
 
 static void read_last_start(struct selection *s, const struct config *c)

@@ -25,8 +25,9 @@ void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
 		return;
 	struct join_log_peer *peer = find_or_add_peer(log, now_us, addr);
 
-	if (!peer || now_us - peer->first_failure_us < GRACE_US ||
-	    (peer->logged_results & 1u << result))
+	if (!peer || (peer->logged_results & 1u << result))
+		return;
+	if (now_us - peer->first_failure_us < GRACE_US && result != CONNECT_HANDSHAKE_TIMEOUT)
 		return;
 	peer->logged_results |= 1u << result;
 	outbox_log(outbox, LOG_LEVEL_WARN, "cannot join, trying on: %s",
