@@ -156,7 +156,8 @@ static void run_crowded_cluster(uint64_t seed, bool prefers_sleepers)
 
 	world_kill(w, CROWD / 2);
 	cpu.cost_factor = 1;
-	cpu_run(&cpu, OVERLOAD_MAX_US + 15 * SECOND);
+	cpu_run(&cpu, 30 * SECOND); /* for the backlog */
+	cpu_run(&cpu, OVERLOAD_MAX_US);
 	assert_int_equal(deaths, CROWD - 1);
 	assert_true(world_agrees(w));
 	cpu_close(&cpu);
