@@ -27,6 +27,7 @@ const char *move_state_reason(uint32_t state)
 		[MOVE_UNREADABLE] = "the files are damaged or missing",
 		[MOVE_OLD_SCHEMA] = "the cluster is not fully upgraded",
 		[MOVE_NOT_BEGUN] = "no running scheduler has a copy",
+		[MOVE_UNREACHABLE] = "no scheduler can read them from the worker",
 	};
 
 	return state < MOVE_STATE_COUNT ? reasons[state] : "not moved";

@@ -13,7 +13,8 @@
 /* Between the director's reminders to a draining worker. */
 #define MOVE_REMINDER_US UINT64_C(2000000)
 
-/* A drain or leave waits this long for a silent director, and at least this long for its moves. */
+/* A drain or leave waits this long for a director that is silent or cannot read the worker, and at
+ * least this long for its moves. */
 #define MOVE_WAIT_US UINT64_C(30000000)
 
 /* Wire format. */
@@ -27,12 +28,14 @@ enum move_state {
 	MOVE_UNREADABLE,
 	MOVE_OLD_SCHEMA,
 	MOVE_NOT_BEGUN, /* only in held_results */
+	MOVE_UNREACHABLE,
 	MOVE_STATE_COUNT,
 };
 
-static inline bool move_state_lacks_room(uint32_t state)
+/* Whether the director tries again in each round. */
+static inline bool move_state_is_retried(uint32_t state)
 {
-	return state == MOVE_NO_QUOTA || state == MOVE_DISK_FAILED;
+	return state == MOVE_NO_QUOTA || state == MOVE_DISK_FAILED || state == MOVE_UNREACHABLE;
 }
 
 struct result_move {
@@ -46,7 +49,7 @@ struct result_moves {
 	bool is_leaving; /* otherwise the director ignores a worker that is not draining */
 	uint32_t count;
 	struct result_move items[RESULT_MOVES_MAX];
-	/* In each new round, the director retries the moves that lacked room. 0 from older nodes. */
+	/* In each new round, the director retries the moves that failed. 0 from older nodes. */
 	uint64_t round;
 };
 

@@ -18,6 +18,7 @@ static void begin_round(struct worker *w, uint64_t delay_us)
 	/* From the wall clock, so that it differs after a restart. */
 	w->moves.round = max_u64(w->moves.round + 1, w->wall_us);
 	w->moves.answered_us = w->now_us;
+	w->moves.unreachable_us = 0;
 	w->moves.next_request_us = w->now_us + delay_us;
 }
 
@@ -100,6 +101,14 @@ void moves_turn(struct worker *w, struct outbox *outbox)
 		     OUTBOX_ENCODE(outbox, result_moves_encode, &moves));
 }
 
+/* A new director, or one that has just heard of this worker, may not reach it at once. */
+static bool has_been_unreachable_for_long(struct worker *w)
+{
+	if (w->moves.unreachable_us == 0)
+		w->moves.unreachable_us = w->now_us;
+	return w->now_us >= w->moves.unreachable_us + MOVE_WAIT_US;
+}
+
 void moves_handle_states(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	struct result_moves moves;
@@ -121,11 +130,15 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 
 		if (!unfetched_find(&w->spool, move->attempt, &held))
 			continue;
-		if (move->state == MOVE_PENDING && move_state_lacks_room(held.results->move_state))
+		if (move->state == MOVE_PENDING && move_state_is_retried(held.results->move_state))
 			continue; /* or requests that overlap would start retries without end */
+		if (move->state == MOVE_UNREACHABLE && !has_been_unreachable_for_long(w))
+			continue;
 		held.results->move_state = (uint8_t)move->state;
-		if (move->state == MOVE_DONE)
-			unfetched_release(&w->spool, &held, outbox);
+		if (move->state != MOVE_DONE)
+			continue;
+		w->moves.unreachable_us = 0;
+		unfetched_release(&w->spool, &held, outbox);
 	}
 }
 

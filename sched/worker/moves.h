@@ -7,8 +7,9 @@ struct worker_moves {
 	bool is_supported; /* by the director */
 	uint64_t until_us; /* results are moved before this time */
 	uint64_t next_request_us;
-	uint64_t answered_us; /* of the last list of states, or the start */
-	uint64_t round;       /* see struct result_moves */
+	uint64_t answered_us;    /* of the last list of states, or the start */
+	uint64_t unreachable_us; /* the first MOVE_UNREACHABLE since a success, or 0 */
+	uint64_t round;          /* see struct result_moves */
 };
 
 struct worker;

@@ -33,9 +33,9 @@ static bool is_source(const struct job *job, struct attempt attempt, struct id w
 static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
 {
 	static const enum move_state states[COPY_STATE_COUNT] = {
-		[COPY_REPLICATED] = MOVE_DONE,     [COPY_SINGLE] = MOVE_DONE,
-		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,   [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
-		[COPY_UNREACHABLE] = MOVE_PENDING, [COPY_LOST] = MOVE_UNREADABLE,
+		[COPY_REPLICATED] = MOVE_DONE,         [COPY_SINGLE] = MOVE_DONE,
+		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,       [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
+		[COPY_UNREACHABLE] = MOVE_UNREACHABLE, [COPY_LOST] = MOVE_UNREADABLE,
 		[COPY_DAMAGED] = MOVE_UNREADABLE,
 	};
 	struct result_copy copy;
@@ -47,18 +47,26 @@ static enum move_state state_of_copy(const struct director *d, struct attempt at
 		       : states[copy.state];
 }
 
-/* A worker forgets its failures when it begins a round. There may be room by now. */
+/* A worker forgets its failures when it begins a round. There may be room or a route by now. */
 static enum move_state current_state(struct director *d, struct job_entry *entry,
 				     const struct result_move *move)
 {
 	const enum move_state state = state_of_copy(d, move->attempt);
 
-	if (!move_state_lacks_room(state) || move->state != MOVE_PENDING)
+	if (!move_state_is_retried(state) || move->state != MOVE_PENDING)
 		return state;
 	if (result_copies_retry_once(d, entry, move->attempt))
 		return MOVE_PENDING;
 	entry->copy_retry = COPY_RETRY_NONE;
 	return state;
+}
+
+/* A worker before 0.5.0 cannot decode MOVE_UNREACHABLE. */
+static enum move_state state_for_old_worker(const struct director *d, struct attempt attempt)
+{
+	const enum move_state state = state_of_copy(d, attempt);
+
+	return state == MOVE_UNREACHABLE ? MOVE_PENDING : state;
 }
 
 static bool needs_copy(const struct director *d, const struct job_entry *entry)
@@ -90,7 +98,7 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
 		return worker->schema_version >= SCHEMA_MOVE_RETRIES
 			       ? current_state(d, entry, move)
-			       : state_of_copy(d, move->attempt);
+			       : state_for_old_worker(d, move->attempt);
 	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
@@ -109,7 +117,7 @@ static void forget_retries(struct director *d)
 	}
 }
 
-static bool can_commit(const struct director *d)
+bool result_moves_can_commit(const struct director *d)
 {
 	return !d->txn.last_commit_failed && txn_has_capacity(d) && failover_may_commit(d);
 }
@@ -134,6 +142,6 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 		is_pending |= moves.items[i].state == MOVE_PENDING;
 	}
 	/* A leave waits for as long as it hears that moves are pending. */
-	if (!is_pending || can_commit(d))
+	if (!is_pending || result_moves_can_commit(d))
 		send_states(d, &event->frame.peer, &moves);
 }
