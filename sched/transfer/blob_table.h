@@ -15,6 +15,7 @@ struct blob {
 	uint64_t checked_until_us;   /* its file is assumed to exist */
 	uint64_t confirmed_until_us; /* jobs may refer to it */
 	uint64_t verified_until_us;  /* its content is assumed to match the hash */
+	bool is_replicated;          /* it was confirmed by a scheduler that is not leaving */
 	bool is_suspect;             /* it is hashed again before its next use */
 };
 

@@ -96,6 +96,11 @@ static inline void begin_call(struct transfer *t, uint64_t now_us, struct outbox
 	t->outbox = outbox;
 }
 
+static inline bool self_is_leaving(const struct transfer *t)
+{
+	return t->config.is_leaving && t->config.is_leaving(t->config.context);
+}
+
 /* The length of the chunk at `offset`. */
 static inline uint32_t chunk_len(const struct blob_id *id, uint64_t offset)
 {
@@ -213,6 +218,16 @@ struct replica_state {
 	struct id node; /* where a storage failure happened */
 };
 struct replica_state replicas_want(struct transfer *t, const struct blob_id *id);
+/* For a blob that this node has no room for: ask the others to hold it, until two of them do. */
+struct other_holders {
+	bool is_pending;
+	uint32_t staying;  /* holders that are not leaving */
+	bool has_leaving;  /* one that is */
+	bool is_uncertain; /* a scheduler has not said whether it has the blob */
+};
+struct other_holders replicas_count_others(struct transfer *t, const struct blob_id *id);
+/* Forget what other schedulers have answered, because they may have failed or begun to leave. */
+void replicas_forget(struct transfer *t, const struct blob_id *id);
 /* Answer when the blob is here, and with `replicated` also elsewhere. */
 void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
 		   bool replicated);

@@ -1,4 +1,5 @@
-/* The second copy of a blob: the director asks another scheduler to fetch it. If the director's own disk has failed, it asks two. */
+/* The second copy of a blob: the director asks another scheduler to fetch it. If the director's own disk has failed, it asks two.
+ * A scheduler that is leaving is only the last resort. */
 #include "core/base/grow.h"
 #include "sched/transfer/internal.h"
 
@@ -9,6 +10,9 @@ struct copy_request {
 	struct id failed_node; /* the source of the round's `failure` */
 	uint32_t
 		holders; /* while the blob is not here; two are relied on until the round's deadline */
+	bool has_leaving_holder; /* not counted in `holders` */
+	bool counts_holders;     /* for replicas_count_others() */
+	uint32_t unsure_count;   /* schedulers that were asked, and have given no clear answer */
 };
 
 struct blob_poll {
@@ -25,10 +29,23 @@ static void send_copy(struct transfer *t, struct copy_request *copy)
 	peer_round_send(&copy->round, RPC_BLOB_COPY, copy->request_id, &copy->args, t->outbox);
 }
 
+static void confirm_blob(const struct transfer *t, struct blob *blob, bool is_replicated)
+{
+	blob->confirmed_until_us = t->now_us + CONFIRMED_US;
+	blob->is_replicated = is_replicated;
+}
+
 static void try_next_peer(struct transfer *t, struct copy_request *copy)
 {
-	if (peer_round_next(t, &copy->round))
+	if (peer_round_next(t, &copy->round)) {
+		copy->unsure_count++;
 		send_copy(t, copy);
+		return;
+	}
+	struct blob *blob = parts_find_whole(t, &copy->args.id);
+
+	if (blob && copy->has_leaving_holder)
+		confirm_blob(t, blob, false);
 }
 
 static struct copy_request *find_copy(const struct transfer *t, const struct blob_id *id)
@@ -77,40 +94,86 @@ struct replica_state replicas_want(struct transfer *t, const struct blob_id *id)
 	return (struct replica_state){.state = BLOB_PENDING};
 }
 
-static enum blob_state decode_answer(struct bytes frame)
+struct other_holders replicas_count_others(struct transfer *t, const struct blob_id *id)
+{
+	if (!find_copy(t, id))
+		start_copy(t, id);
+	struct copy_request *copy = find_copy(t, id);
+
+	if (!copy)
+		return (struct other_holders){.is_pending = true};
+	copy->counts_holders = true;
+	return (struct other_holders){.is_pending = !has_ended(copy),
+				      .staying = copy->holders,
+				      .has_leaving = copy->has_leaving_holder,
+				      .is_uncertain = copy->unsure_count > 0};
+}
+
+void replicas_forget(struct transfer *t, const struct blob_id *id)
+{
+	struct blob *blob = blob_table_find(&t->table, id);
+	struct copy_request *copy = find_copy(t, id);
+
+	if (blob)
+		blob->confirmed_until_us = 0;
+	if (copy)
+		*copy = t->copies[--t->copy_count];
+}
+
+static struct blob_status decode_answer(struct bytes frame)
 {
 	struct rpc_response response;
 	struct blob_status status;
 
 	if (rpc_response_decode(frame, &response) != OK || response.code == EXIT_USAGE)
-		return BLOB_UNSUPPORTED;
-	/* It misses what we have only if its gossip takes us for dead. */
-	if (blob_status_decode(response.body, &status) != OK || status.state == BLOB_MISSING)
-		return BLOB_UNREACHABLE;
-	return status.state;
+		return (struct blob_status){.state = BLOB_UNSUPPORTED};
+	if (blob_status_decode(response.body, &status) != OK)
+		return (struct blob_status){.state = BLOB_UNREACHABLE};
+	return status;
 }
 
-static void handle_answer(struct transfer *t, struct copy_request *copy, enum blob_state state)
+static void handle_holder(struct transfer *t, struct copy_request *copy, bool is_leaving)
 {
 	struct blob *blob = parts_find_whole(t, &copy->args.id);
 
-	if (blob ? state == BLOB_READY : !schedulers_store_instead(t)) {
-		if (blob)
-			blob->confirmed_until_us = t->now_us + CONFIRMED_US;
+	if (is_leaving) {
+		copy->has_leaving_holder = true;
+		try_next_peer(t, copy);
+	} else if (blob) {
+		confirm_blob(t, blob, true);
 		*copy = t->copies[--t->copy_count];
-	} else if (state == BLOB_READY) {
-		copy->holders++;
-		if (has_ended(copy))
-			copy->round.deadline_us = t->now_us + CONFIRMED_US;
-		else
-			try_next_peer(t, copy);
-	} else if (state == BLOB_PENDING) {
-		send_copy(t, copy);
+	} else if (++copy->holders == 2) {
+		copy->round.deadline_us = t->now_us + CONFIRMED_US;
 	} else {
-		copy->round.failure = state;
-		copy->failed_node = copy->round.peer.id;
 		try_next_peer(t, copy);
 	}
+}
+
+static void handle_answer(struct transfer *t, struct copy_request *copy, struct blob_status answer)
+{
+	const enum blob_state state = answer.state;
+
+	if (!parts_find_whole(t, &copy->args.id) && !schedulers_store_instead(t) &&
+	    !copy->counts_holders) {
+		*copy = t->copies[--t->copy_count];
+		return;
+	}
+	if (state == BLOB_PENDING) {
+		send_copy(t, copy);
+		return;
+	}
+	/* A failed disk may still have the blob. */
+	if (state == BLOB_READY || state == BLOB_MISSING || state == BLOB_QUOTA_FULL ||
+	    state == BLOB_TOO_LARGE)
+		copy->unsure_count--;
+	if (state == BLOB_READY) {
+		handle_holder(t, copy, answer.is_leaving);
+		return;
+	}
+	/* It misses what we have only if its gossip takes us for dead. */
+	copy->round.failure = state == BLOB_MISSING ? BLOB_UNREACHABLE : state;
+	copy->failed_node = copy->round.peer.id;
+	try_next_peer(t, copy);
 }
 
 void replicas_step(struct transfer *t, const struct event *event)
@@ -167,7 +230,8 @@ static bool answer_poll(struct transfer *t, const struct blob_poll *poll)
 	const struct blob_status status = {.state = replica.state,
 					   .id = poll->id,
 					   .degraded = t->scheduler_count > 0 &&
-						       !schedulers_any_live(t)};
+						       !schedulers_any_live(t),
+					   .is_leaving = !poll->replicated && self_is_leaving(t)};
 
 	if (status.state == BLOB_PENDING && t->now_us < poll->deadline_us)
 		return false;

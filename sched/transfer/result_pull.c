@@ -5,7 +5,9 @@
  *
  *     READING -> STORING -> CONFIRMING -> ENDED        a known blob begins at CONFIRMING, and goes
  *        |                                  ^          to READING if no scheduler has it
- *        +---- hashed only, or failed ------+ */
+ *        +---- hashed only, or failed ------+
+ *
+ * If the director has no room for a recorded copy, CONFIRMING goes on to COUNTING its other holders. */
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -25,7 +27,14 @@
 /* After this time, pulls from a worker that needed forwarding try the direct link first again. */
 #define FORWARDER_TTL_US (30 * SECOND_US)
 
-enum pull_phase { PULL_WAITING, PULL_READING, PULL_STORING, PULL_CONFIRMING, PULL_ENDED };
+enum pull_phase {
+	PULL_WAITING,
+	PULL_READING,
+	PULL_STORING,
+	PULL_CONFIRMING,
+	PULL_COUNTING,
+	PULL_ENDED
+};
 
 struct result_pull {
 	crypto_generichash_state hash; /* while there is no writer */
@@ -316,33 +325,61 @@ void result_pulls_step(struct transfer *t, const struct event *event)
 	}
 }
 
+/* The worker releases its archive for a copy, so one that is only on a leaving node is not made. */
+static void end_with_local_copy(struct transfer *t, struct result_pull *pull, struct blob *blob,
+				enum blob_state second_copy)
+{
+	const bool is_replicated = second_copy == BLOB_READY && schedulers_any_live(t) &&
+				   t->now_us < blob->confirmed_until_us && blob->is_replicated;
+
+	if (!is_replicated && self_is_leaving(t) && !result_copy_is_pinned(&pull->task.copy)) {
+		pull->outcome.may_improve = true;
+		end_pull(t, pull, COPY_NO_QUOTA);
+		return;
+	}
+	if (blob->need != NEED_ACTIVE)
+		scan_mark_admitted(blob, t);
+	pull->outcome.may_improve = second_copy == BLOB_UNREACHABLE;
+	end_pull(t, pull, is_replicated ? COPY_REPLICATED : COPY_SINGLE);
+}
+
+static void turn_to_worker(struct transfer *t, struct result_pull *pull, bool may_be_elsewhere)
+{
+	if (pull->outcome.reads_worker) {
+		fail_pull(t, pull, COPY_UNREACHABLE);
+		return;
+	}
+	pull->may_be_elsewhere = may_be_elsewhere;
+	begin_reading(t, pull);
+}
+
+static void count_holders(struct transfer *t, struct result_pull *pull)
+{
+	const struct other_holders others = replicas_count_others(t, &pull->outcome.blob);
+
+	if (others.is_pending)
+		return;
+	if (others.staying > 0 || others.has_leaving)
+		end_pull(t, pull, others.staying > 1 ? COPY_REPLICATED : COPY_SINGLE);
+	else
+		turn_to_worker(t, pull, others.is_uncertain);
+}
+
 static void confirm(struct transfer *t, struct result_pull *pull)
 {
-	const struct replica_state replica = replicas_want(t, &pull->outcome.blob);
+	const enum blob_state state = replicas_want(t, &pull->outcome.blob).state;
 	struct blob *blob = blob_table_find(&t->table, &pull->outcome.blob);
-	const enum copy_state recorded = pull->task.copy.state;
 
-	if (replica.state == BLOB_PENDING)
+	if (state == BLOB_PENDING)
 		return;
-	if (replica.state == BLOB_READY || blob) {
-		const bool is_elsewhere = replica.state == BLOB_READY && schedulers_any_live(t) &&
-					  (!blob || t->now_us < blob->confirmed_until_us);
-
-		if (blob && blob->need != NEED_ACTIVE)
-			scan_mark_admitted(blob, t);
-		pull->outcome.may_improve = replica.state == BLOB_UNREACHABLE;
-		end_pull(t, pull, is_elsewhere ? COPY_REPLICATED : COPY_SINGLE);
-	} else if (blob_state_is_storage_failure(replica.state) && copy_state_is_stored(recorded) &&
-		   pull->task.copy.needed) {
-		/* Others may have it, but this node cannot tell how many. */
-		end_pull(t, pull, COPY_SINGLE);
-	} else if (pull->outcome.reads_worker) {
-		fail_pull(t, pull, COPY_UNREACHABLE);
-	} else {
-		pull->may_be_elsewhere =
-			replica.state != BLOB_MISSING && replica.state != BLOB_DAMAGED;
-		begin_reading(t, pull);
-	}
+	if (blob)
+		end_with_local_copy(t, pull, blob, state);
+	else if (state == BLOB_READY)
+		end_pull(t, pull, COPY_REPLICATED);
+	else if (blob_state_is_storage_failure(state) && result_copy_is_pinned(&pull->task.copy))
+		pull->phase = PULL_COUNTING;
+	else
+		turn_to_worker(t, pull, state != BLOB_MISSING && state != BLOB_DAMAGED);
 }
 
 static void advance(struct transfer *t, struct result_pull *pull)
@@ -371,8 +408,12 @@ static void advance(struct transfer *t, struct result_pull *pull)
 	} else if (pull->in_flight > 0 && t->now_us >= pull->route.deadline_us) {
 		try_next_route(t, pull);
 	}
+	if (pull->phase == PULL_COUNTING && blob_table_find(&t->table, &pull->outcome.blob))
+		pull->phase = PULL_CONFIRMING; /* there is room now */
 	if (pull->phase == PULL_CONFIRMING)
 		confirm(t, pull);
+	if (pull->phase == PULL_COUNTING)
+		count_holders(t, pull);
 	send_reads(t, pull);
 }
 
@@ -380,7 +421,7 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 				      const struct copy_task *task)
 {
 	struct result_pull *pull = aligned_alloc(_Alignof(struct result_pull), sizeof(*pull));
-	struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
+	const struct blob *blob = blob_table_find(&t->table, &task->copy.blob);
 
 	must(pull);
 	*pull = (struct result_pull){.task = *task,
@@ -388,8 +429,7 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 				     .phase = PULL_CONFIRMING,
 				     .started_us = t->now_us};
 	*link = pull;
-	if (blob)
-		blob->confirmed_until_us = 0; /* that scheduler may have failed since */
+	replicas_forget(t, &task->copy.blob);
 	const bool may_be_stored =
 		result_copy_is_pinned(&task->copy) || task->copy.state == COPY_LOST || blob != NULL;
 

@@ -23,6 +23,8 @@ struct transfer_config {
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
 	/* Optional: whether every worker that takes uploads also takes roots. */
 	bool (*workers_take_parts)(const void *context);
+	/* Optional: whether this scheduler is about to leave, so that its copies do not count. */
+	bool (*is_leaving)(const void *context);
 	/* Find the address of a live member. */
 	bool (*locate)(const void *context, struct id node, struct peer *out);
 	/* Optional: the limit on stored bytes for the caller of `request`, or UINT64_MAX. */
