@@ -1,8 +1,10 @@
 /* `witan node`: administer any worker through the director, or shut down the local node. */
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/prompt.h"
@@ -33,6 +35,28 @@ static int set_deadline(void *target, const char *value)
 			    value);
 	*deadline_ms = us / 1000;
 	return EXIT_OK;
+}
+
+static const char *interruption_notice;
+
+static void report_interruption(int signal_number)
+{
+	(void)!write(STDERR_FILENO, interruption_notice, strlen(interruption_notice));
+	(void)raise(signal_number);
+}
+
+/* Call once the node has accepted the request, which an interruption does not take back. */
+static void explain_interruptions(const char *notice)
+{
+	static const int signals[] = {SIGINT, SIGTERM};
+	const struct sigaction action = {.sa_handler = report_interruption,
+					 .sa_flags = (int)SA_RESETHAND};
+	struct sigaction previous;
+
+	interruption_notice = notice;
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		if (sigaction(signals[i], NULL, &previous) == 0 && previous.sa_handler != SIG_IGN)
+			(void)sigaction(signals[i], &action, NULL);
 }
 
 /* --- workers --- */
@@ -179,8 +203,11 @@ static int run_worker_action(struct command_context *ctx)
 		     "warning: %s is out of service, but the reason was not stored: that needs a "
 		     "newer version on every node",
 		     request.node);
-	if (option_is_set(line, "--wait"))
+	if (option_is_set(line, "--wait")) {
+		explain_interruptions(
+			"witan: interrupted, but the drain goes on; `witan node enable` ends it\n");
 		code = wait_until_drained(ctx->client, &request, &worker);
+	}
 	if (code == EXIT_OK && action == WORKER_ACTION_DRAIN) {
 		if (option_is_set(line, "--wait"))
 			return node_results_wait(ctx->client, request.node, deadline_us, force);
@@ -219,7 +246,8 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	struct client *c = ctx->client;
 	struct stop_request request = {.hand_over = option_is_set(ctx->line, "--hand-over"),
 				       .has_deadline = option_is_set(ctx->line, "--deadline"),
-				       .force = option_is_set(ctx->line, "--force")};
+				       .force = option_is_set(ctx->line, "--force"),
+				       .follows_leave = method == RPC_LEAVE};
 	const bool waits = option_is_set(ctx->line, "--wait");
 	struct stop_response response = {0};
 	struct bytes body = {0};
@@ -248,6 +276,10 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
 
+	explain_interruptions(method == RPC_LEAVE
+				      ? "witan: interrupted, but the leave goes on; the node's log "
+					"tells whether it leaves or stays\n"
+				      : "witan: interrupted, but the node still stops\n");
 	const bool has_jobs =
 		stop_response_decode(body, &response) == OK && response.running_jobs > 0;
 
@@ -411,7 +443,7 @@ static const struct command subcommands[] = {
 		.description =
 			"Prints the id of each job whose files its owner has not confirmed or "
 			"deleted, oldest first. The worker has the only copy, and they count "
-			"towards its quota.",
+			"towards its quota. An operator sees only their own jobs.",
 		.arguments = {WORKER_ARGUMENT},
 		.options = {results_options},
 		.examples = {"witan node results w1"},

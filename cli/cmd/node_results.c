@@ -275,6 +275,9 @@ int node_results_run(struct command_context *ctx)
 
 	if (code == EXIT_OK)
 		code = call_node(c, results.worker, list_only, &results);
+	/* Only an admin may ask the worker. The director lists an operator's own results. */
+	if (code == EXIT_DENIED && !option_is_set(ctx->line, "--release"))
+		code = call_director(c, node, &results);
 	for (size_t i = 0; code == EXIT_OK && i < held_results_count(&results); i++)
 		puts(id_text(held_results_job(&results, i)).s);
 	if (code == EXIT_OK && option_is_set(ctx->line, "--release"))

@@ -13,6 +13,7 @@ CODEC_TABLE(stop_request, stop_request,
 	    FIELDS_OPTIONAL(FIELD_BOOL(hand_over)),
 	    FIELDS_OPTIONAL(FIELD_BOOL(has_deadline), FIELD_U64(deadline_ms)),
 	    FIELDS_IF_SET(FIELD_BOOL(force)),
+	    FIELDS_IF_SET(FIELD_BOOL(follows_leave)),
 	    ALLOW_TRAILING_BYTES);
 CODEC_ENCODER(stop_request, stop_request);
 

@@ -249,8 +249,8 @@ struct rpc_method_info {
 	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)            \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
-	/* worker_admin_request -> held_results, according to the job history */                   \
-	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)               \
+	/* worker_admin_request -> held_results, from the records; an operator gets its own */     \
+	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)            \
                                                                                                    \
 	/* --- users and tokens --- */                                                             \
 	/* -> whoami_response */                                                                   \

@@ -39,11 +39,16 @@ static uint64_t stored_files_limit(const void *context, const struct rpc_request
 	return owner_limits_stored_files(store_map(n->store), &owner);
 }
 
+static bool is_leaving(const void *context)
+{
+	return leave_check_has_withdrawn(context);
+}
+
 bool node_files_has_blob(void *context, const struct blob_id *id)
 {
 	const struct node *n = context;
 
-	return transfer_has_blob(n->transfer, id);
+	return transfer_has_blob(n->transfer, id) && !is_leaving(n);
 }
 
 uint8_t node_files_admit(void *context, uint32_t uid, uint64_t limit, const struct job_files *files,
@@ -76,6 +81,7 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 		.name = n->info.name,
 		.seed = seed,
 		.locate = locate_member,
+		.is_leaving = is_leaving,
 		.context = n,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
 		.stored_files_limit = stored_files_limit,

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
+#include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
@@ -14,6 +14,7 @@
 #include "sched/proto/held_results.h"
 #include "sched/proto/result_moves.h"
 #include "sched/store/store.h"
+#include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
 
 #define REQUEST_INTERVAL_US UINT64_C(300000)
@@ -21,6 +22,7 @@
 /* Other modules count their requests upwards, and never reach this. */
 #define REQUEST_ID      UINT64_MAX
 #define LOGGED_JOBS_MAX 1000u
+#define NAMED_JOBS_MAX  10u /* in a response */
 
 void leave_check_begin(struct node *n, uint64_t deadline_us)
 {
@@ -57,6 +59,12 @@ static bool schedulers_keep_copies(const struct node *n)
 bool leave_check_is_needed(const struct node *n)
 {
 	return worker_has_results(n) || schedulers_keep_copies(n);
+}
+
+bool leave_check_has_withdrawn(const struct node *n)
+{
+	return n->lifecycle.shutdown.leave &&
+	       (n->leave_check.round != 0 || n->lifecycle.state > LIFECYCLE_STOPPING_WORKER);
 }
 
 /* Has no jobs if the director has not answered. */
@@ -111,7 +119,8 @@ static enum leave_verdict stop_waiting(struct node *n)
 static void ask_director(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
-	struct worker_admin_request args = {.action = WORKER_ACTION_LEAVE};
+	struct worker_admin_request args = {.action = WORKER_ACTION_LEAVE,
+					    .leave_round = n->leave_check.round};
 
 	if (!info || n->now_us < n->leave_check.next_request_us)
 		return;
@@ -146,27 +155,122 @@ static enum leave_verdict decide(struct node *n)
 		worker_encode_results(n->worker, &check->results);
 		return stop_waiting(n);
 	}
+	if (check->round == 0) {
+		check->round = n->wall_us; /* so that it differs after a restart */
+		check->answered_us = n->now_us;
+	}
 	if (check->verdict == LEAVE_GO || !schedulers_keep_copies(n)) {
 		buffer_clear(&check->results);
 		return LEAVE_GO;
 	}
-	if (check->next_request_us == 0)
-		check->answered_us = n->now_us;
 	if (check->verdict == LEAVE_STAY || is_late ||
 	    n->now_us >= check->answered_us + MOVE_WAIT_US)
 		return stop_waiting(n);
-	check->next_request_us = max_u64(check->next_request_us, n->now_us);
 	ask_director(n);
 	return LEAVE_WAIT;
 }
+
+/* --- Clients before 0.5.0 --- */
+
+bool leave_check_can_hold_response(const struct node *n)
+{
+	return n->lifecycle.state <= LIFECYCLE_STOPPING_WORKER && leave_check_is_needed(n) &&
+	       (!n->worker || worker_running_count(n->worker) == 0);
+}
+
+void leave_check_hold_response(struct node *n, const struct event *request)
+{
+	n->leave_check.held_response.client = request->frame.peer;
+	n->leave_check.held_response.request_id = request->frame.request_id;
+	n->leave_check.held_response.until_us = n->now_us + CLIENT_WAIT_US;
+}
+
+static void format_stay(const struct held_results *results, char text[RPC_ERROR_MAX])
+{
+	const size_t count = held_results_count(results);
+
+	snprintf(text, RPC_ERROR_MAX,
+		 "not leaving: %s. Run `witan node leave` of version 0.5.0 or later for details, "
+		 "or to force it%s",
+		 describe_obstacle(results), count > 0 ? ". The first jobs:" : "");
+	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
+		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " %s",
+			 id_text(held_results_job(results, i)).s);
+}
+
+static void release_response(struct node *n, enum leave_verdict verdict)
+{
+	struct leave_check *check = &n->leave_check;
+	struct rpc_response response = {.code = EXIT_OK};
+	char error[RPC_ERROR_MAX];
+
+	if (verdict == LEAVE_STAY) {
+		const struct held_results results = kept_results(n);
+
+		format_stay(&results, error);
+		response = (struct rpc_response){.code = EXIT_ERROR, .error = bytes_str(error)};
+	} else {
+		n->lifecycle.shutdown.force = true;
+		response.body =
+			OUTBOX_ENCODE(n->effects, stop_response_encode, &(struct stop_response){0});
+	}
+	outbox_respond(n->effects, &check->held_response.client, PURPOSE_LOCAL,
+		       check->held_response.request_id, response);
+	check->held_response.until_us = 0;
+}
+
+/* --- The verdict --- */
 
 enum leave_verdict leave_check_poll(struct node *n)
 {
 	struct leave_check *check = &n->leave_check;
 	const enum leave_verdict verdict = check->is_going ? LEAVE_GO : decide(n);
 
+	if (check->held_response.until_us != 0 &&
+	    (verdict != LEAVE_WAIT || n->now_us >= check->held_response.until_us))
+		release_response(n, verdict);
 	check->is_going = verdict == LEAVE_GO;
 	return check->is_going && n->now_us < check->client_until_us ? LEAVE_WAIT : verdict;
+}
+
+/* True if it has no record of the job, because this node's state may be behind the director's. */
+static bool may_have_copy(const struct node *n, struct id job)
+{
+	const struct state_key first = result_copy_key((struct attempt){.job = job});
+	struct bytes key = bytes_of(first.data, first.len - sizeof(uint32_t)), record;
+	struct result_copy copy;
+	bool has_record = false;
+
+	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
+	       state_key_kind(key, &(struct bytes){0}) == STATE_RESULT_COPY &&
+	       result_copy_decode(record, &copy) == OK && id_equal(copy.attempt.job, job)) {
+		if (transfer_has_blob(n->transfer, &copy.blob))
+			return true;
+		has_record = true;
+	}
+	return !has_record;
+}
+
+/* The director lists the copies that are not safe. Keep those that this node has. */
+static void keep_own_copies(struct node *n, struct held_results results)
+{
+	AUTO_BUFFER jobs = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER states = BUFFER_INIT(FRAME_MAX);
+	const size_t count = held_results_count(&results);
+	const bool may_be_cut = count >= UNFETCHED_MAX;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct id job = held_results_job(&results, i);
+		const uint8_t state = (uint8_t)held_results_state(&results, i);
+
+		if (!may_be_cut && !may_have_copy(n, job))
+			continue;
+		must_ok(buffer_append(&jobs, bytes_of(&job, sizeof(job))));
+		must_ok(buffer_append(&states, bytes_of(&state, 1)));
+	}
+	results.jobs = buffer_bytes(&jobs);
+	results.move_states = buffer_bytes(&states);
+	must_ok(held_results_encode(&results, &n->leave_check.results));
 }
 
 bool leave_check_take_response(struct node *n, const struct event *event)
@@ -177,7 +281,7 @@ bool leave_check_take_response(struct node *n, const struct event *event)
 
 	if (event->frame.request_id != REQUEST_ID)
 		return false;
-	if (n->lifecycle.state != LIFECYCLE_STOPPING_WORKER || check->next_request_us == 0 ||
+	if (n->lifecycle.state != LIFECYCLE_STOPPING_WORKER || check->round == 0 ||
 	    check->is_going || !id_equal(event->frame.peer.id, n->lifecycle.leader) ||
 	    rpc_response_decode(event->frame.body, &response) != OK || response.code != EXIT_OK ||
 	    held_results_decode(response.body, &results) != OK)
@@ -185,12 +289,13 @@ bool leave_check_take_response(struct node *n, const struct event *event)
 	check->answered_us = n->now_us;
 	buffer_clear(&check->results);
 	/* An older director lists what the worker has saved, and knows nothing of sole copies. */
-	if (!results.is_moving || held_results_count(&results) == 0) {
+	if (results.is_moving)
+		keep_own_copies(n, results);
+	results = kept_results(n);
+	if (held_results_count(&results) == 0)
 		check->verdict = LEAVE_GO;
-		return true;
-	}
-	must_ok(buffer_append(&check->results, response.body));
-	check->verdict = held_results_are_pending(&results) ? LEAVE_WAIT : LEAVE_STAY;
+	else
+		check->verdict = held_results_are_pending(&results) ? LEAVE_WAIT : LEAVE_STAY;
 	return true;
 }
 

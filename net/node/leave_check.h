@@ -1,8 +1,10 @@
 /* Decides whether a node that leaves may go. Unless it is forced, it stays while it has the only copy
  * of a promised result.
  *
- * Its worker knows the results that were saved here. A scheduler then asks the director, with
- * RPC_WORKER_RESULTS, for the copies that no other scheduler has. */
+ * Its worker knows the results that were saved here. A scheduler then withdraws: it tells whoever
+ * checks a copy that it is leaving. Only then does it ask the director, with RPC_WORKER_RESULTS, to
+ * check all copies again. So of two schedulers that leave, at most one can count on the other, and
+ * that other cannot count on the first. */
 #pragma once
 
 #include "core/machine/event.h"
@@ -14,17 +16,30 @@ enum leave_verdict { LEAVE_WAIT, LEAVE_GO, LEAVE_STAY };
 struct leave_check {
 	uint64_t deadline_us;
 	uint64_t drained_us; /* when the drain ended, or 0 */
+	uint64_t round;      /* of its requests to the director; 0 until it has withdrawn */
 	uint64_t next_request_us;
 	uint64_t answered_us;       /* by the director, or 0 */
 	enum leave_verdict verdict; /* from its last answer */
 	bool is_going;              /* it only waits to tell a client so */
 	uint64_t client_until_us;   /* a client that follows the leave may ask again until then */
 	struct buffer results;      /* encoded held_results: what keeps, or has kept, the node */
+	struct {
+		struct peer client;
+		uint64_t request_id;
+		uint64_t until_us; /* 0 if none is held */
+	} held_response;
 };
 
 void leave_check_begin(struct node *n, uint64_t deadline_us);
 /* Whether the node may have results at all. */
 bool leave_check_is_needed(const struct node *n);
+/* Whether the copies on this scheduler no longer count. */
+bool leave_check_has_withdrawn(const struct node *n);
+/* A client before 0.5.0 takes the response to RPC_LEAVE for a promise, and waits for the node's exit.
+ * So the response is held for a few seconds, to report a stay. After it, the leave is forced. */
+bool leave_check_can_hold_response(const struct node *n);
+/* Call after the leave has begun. */
+void leave_check_hold_response(struct node *n, const struct event *request);
 /* Call repeatedly once the node's jobs have ended. Logs the reason for LEAVE_STAY. */
 enum leave_verdict leave_check_poll(struct node *n);
 /* Returns false if the FRAME_RESPONSE is for another module. */

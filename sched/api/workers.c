@@ -74,7 +74,8 @@ CODEC_CHECKED(worker_admin_request, check_admin_request,
 	      FIELD_U64(deadline_ms),
 	      FIELDS_IF_SET(FIELD_BOOL(powered_off)),
 	      FIELDS_IF_SET(FIELD_STR(reason)),
-	      FIELDS_IF_SET(FIELD_BOOL(force)));
+	      FIELDS_IF_SET(FIELD_BOOL(force)),
+	      FIELDS_IF_SET(FIELD_U64(leave_round)));
 
 CODEC(worker_admin_response,
       FIELD_STR(name),

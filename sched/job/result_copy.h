@@ -42,6 +42,9 @@ bool result_copy_is_pinned(const struct result_copy *copy);
 /* For users: why the state is not COPY_REPLICATED. */
 const char *copy_state_reason(enum copy_state state);
 
+/* Why a task runs. One that is under way when an audit begins is outdated, and is repeated. */
+enum copy_origin { COPY_ORIGIN_REQUEST, COPY_ORIGIN_AUDIT, COPY_ORIGIN_OUTDATED };
+
 /* What the director asks of the transfer core: to bring a copy into the best state it can reach. */
 struct copy_task {
 	struct result_copy copy; /* as recorded, or COPY_PENDING */
@@ -51,6 +54,7 @@ struct copy_task {
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
+	enum copy_origin origin; /* only for the director */
 };
 
 struct copy_outcome {

@@ -3,6 +3,7 @@
 
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "core/proto/node_rpc.h"
 #include "core/proto/rpc.h"
 #include "net/transport/frame.h"
 #include "test/sim/secure.h"
@@ -69,9 +70,8 @@ void drill(struct sim *s, struct host *h)
 /* `witan node leave`. */
 void leave(struct sim *s, struct host *h)
 {
-	struct buffer none;
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
 
-	buffer_init(&none, 0);
-	person_asks(s, h, RPC_LEAVE, &none);
-	buffer_fini(&none);
+	must_ok(stop_request_encode(&(struct stop_request){.follows_leave = true}, &arguments));
+	person_asks(s, h, RPC_LEAVE, &arguments);
 }

@@ -12,6 +12,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/removals.h"
+#include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/job/worker_record.h"
@@ -319,7 +320,7 @@ static void format_loss(const struct held_results *results, char text[RPC_ERROR_
 static bool refuse_loss(struct director *d, const struct worker_entry *node,
 			const struct reply_target *reply)
 {
-	struct sole_copies found = sole_copies_find(d, node, true);
+	struct sole_copies found = sole_copies_find(d, node);
 	const struct held_results results = describe_copies(node, &found);
 	const bool refuses = held_results_count(&results) > 0;
 	char text[RPC_ERROR_MAX];
@@ -382,6 +383,28 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		stage_action(d, worker, &args, reply);
 }
 
+/* An audit that begins after the node's round no longer counts it as a holder. */
+static struct sole_copies find_for_leave(struct director *d, struct worker_entry *node,
+					 uint64_t round)
+{
+	if (node->leave_round != round) {
+		node->leave_round = round;
+		result_copies_audit_soon(d);
+	}
+	return sole_copies_find_for_leave(d, node);
+}
+
+static struct sole_copies find_for_caller(struct director *d, struct worker_entry *node,
+					  const struct worker_admin_request *args,
+					  const struct principal *caller)
+{
+	if (caller->role == ACCESS_OPERATOR)
+		return sole_copies_find_of_owner(d, node, caller);
+	if (args->action == WORKER_ACTION_LEAVE)
+		return find_for_leave(d, node, args->leave_round);
+	return sole_copies_find(d, node);
+}
+
 void rpc_handle_worker_results(struct director *d, const struct rpc_request *request,
 			       const struct reply_target *reply)
 {
@@ -389,14 +412,19 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 
 	if (!DECODE_OR_REFUSE(d, request, reply, worker_admin_request_decode, &args))
 		return;
-	const struct worker_entry *worker = find_worker(d, &args, true, reply);
+	struct worker_entry *worker = find_worker(d, &args, true, reply);
 
 	if (!worker)
 		return;
-	struct sole_copies found = sole_copies_find(d, worker, args.action != WORKER_ACTION_LEAVE);
+	struct sole_copies found = find_for_caller(d, worker, &args, &reply->caller);
 	const struct held_results results = describe_copies(worker, &found);
 
-	reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
+	/* A leave waits for as long as it hears that an audit is pending. */
+	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
+	    !result_moves_can_commit(d))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_NO_DIRECTOR);
+	else
+		reply_body(reply, ENCODE_BODY(d, held_results_encode, &results), d->outbox);
 	sole_copies_fini(&found);
 }
 

@@ -39,6 +39,8 @@ void result_copies_start(struct director *d)
 
 	state->task_count = 0;
 	state->audit_us = d->now_us;
+	state->is_audit_wanted = true;
+	state->audit_token = 0;
 	state->sweep_us = state->delayed_us = UINT64_MAX;
 }
 
@@ -120,8 +122,37 @@ void result_copies_audit_soon(struct director *d)
 {
 	struct result_copies_state *state = &d->result_copies;
 
-	if (state->audit_us != UINT64_MAX)
-		state->audit_us = min_u64(state->audit_us, state->next_sweep_us);
+	if (state->audit_us == UINT64_MAX)
+		return;
+	state->audit_us = min_u64(state->audit_us, state->next_sweep_us);
+	state->is_audit_wanted = true;
+}
+
+/* Those that check a copy which is recorded. A new copy is confirmed when it has arrived. */
+static uint32_t count_audit_tasks(const struct result_copies_state *state)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < state->task_count; i++)
+		count += state->tasks[i].origin != COPY_ORIGIN_REQUEST &&
+			 result_copy_is_pinned(&state->tasks[i].copy);
+	return count;
+}
+
+/* Retries share the stack, but never lie above an audit's items. */
+static bool has_audit_items(const struct result_copies_state *state)
+{
+	return state->audit.count > 0 &&
+	       state->audit.items[state->audit.count - 1].origin == COPY_ORIGIN_AUDIT;
+}
+
+bool result_copies_await_audit(const struct director *d)
+{
+	const struct result_copies_state *state = &d->result_copies;
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return state->is_audit_wanted || has_audit_items(state) || count_audit_tasks(state) > 0 ||
+	       (oldest && oldest->token <= state->audit_token);
 }
 
 /* --- The worker's own archive --- */
@@ -323,10 +354,15 @@ static void begin_audit(struct director *d)
 	const struct job_order *order = &d->jobs.order;
 	const uint32_t record_count = sweep_records(d);
 
+	state->is_audit_wanted = false;
 	state->audit.count = state->delayed.count = 0;
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (!(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
+			state->tasks[i].origin = COPY_ORIGIN_OUTDATED;
 	for (uint32_t i = 0; i < order->count; i++)
 		if (order->slots[i].entry && is_needed(d, order->slots[i].entry))
-			push(&state->audit, order->slots[i].entry->id, 0);
+			push(&state->audit, order->slots[i].entry->id, 0)->origin =
+				COPY_ORIGIN_AUDIT;
 	state->audit_us =
 		record_count + state->audit.count == 0
 			? UINT64_MAX
@@ -373,6 +409,7 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 		struct copy_task task = {
 			.copy = {.attempt = sources[i].attempt, .worker = sources[i].worker},
 			.uid = job.uid,
+			.origin = item.origin,
 			.owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
@@ -383,7 +420,7 @@ static void start_tasks(struct director *d, struct copy_stack *stack)
 		if ((is_settled && stack == &state->fresh) || find_task(state, task.copy.attempt))
 			continue;
 		if (state->task_count == COPY_TASKS_MAX) {
-			push(stack, item.job, i);
+			push(stack, item.job, i)->origin = item.origin;
 			return;
 		}
 		state->tasks[state->task_count++] = task;
@@ -407,7 +444,14 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		push(&state->delayed, entry->id, 0);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
-	if (!copy_state_is_stored(copy.state) && inputs_has_dependents(d, entry))
+	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
+		push(&state->audit, entry->id, 0)->origin = COPY_ORIGIN_AUDIT;
+	/* The worker may have released its archive for the copy that is now given up. */
+	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
+				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
+
+	if (!copy_state_is_stored(copy.state) &&
+	    (inputs_has_dependents(d, entry) || (is_given_up && results_await_owner(d, entry))))
 		tell_worker(d, &copy, RESULTS_KEEP);
 	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
@@ -416,6 +460,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	if (!result_copy_is_pinned(&task->copy))
 		count_if_pinned(state, &copy);
 	stage_copy(d, &copy);
+	if (task->origin != COPY_ORIGIN_REQUEST)
+		state->audit_token = pending_batches_current(&d->batches)->token;
 }
 
 static bool may_stage(const struct director *d)
@@ -439,6 +485,9 @@ void result_copies_turn(struct director *d)
 
 	if (!may_stage(d))
 		return;
+	/* A routine audit does not restart a slow one, which would then never end. */
+	if (d->now_us >= state->audit_us && !state->is_audit_wanted && result_copies_await_audit(d))
+		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	if (d->now_us >= state->audit_us)
 		begin_audit(d);
 	if (d->now_us >= state->sweep_us)
@@ -449,6 +498,8 @@ void result_copies_turn(struct director *d)
 				    ? UINT64_MAX
 				    : d->now_us + SHORT_PAUSE_US +
 					      state->delayed.count * SHORT_PAUSE_PER_COPY_US;
+	if (has_audit_items(state))
+		return;
 	/* A job with several archives may be there several times in a row. */
 	for (uint32_t i = 0; i < state->delayed.count; i++)
 		if (i == 0 ||
@@ -457,11 +508,18 @@ void result_copies_turn(struct director *d)
 	state->delayed.count = 0;
 }
 
+/* New copies come first, but leave half of the tasks to an audit. */
+static bool is_fresh_next(const struct result_copies_state *state)
+{
+	return state->fresh.count > 0 &&
+	       (!has_audit_items(state) || count_audit_tasks(state) >= COPY_TASKS_MAX / 2);
+}
+
 /* A task starts from the committed record, so its outcome would overwrite one that is staged. */
 static bool can_start_task(const struct director *d)
 {
 	const struct result_copies_state *state = &d->result_copies;
-	const struct copy_stack *stack = state->fresh.count > 0 ? &state->fresh : &state->audit;
+	const struct copy_stack *stack = is_fresh_next(state) ? &state->fresh : &state->audit;
 	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
 
 	if (state->task_count == COPY_TASKS_MAX || stack->count == 0)
@@ -495,7 +553,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 	struct result_copies_state *state = &d->result_copies;
 
 	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(d) && may_stage(d); left--)
-		start_tasks(d, state->fresh.count > 0 ? &state->fresh : &state->audit);
+		start_tasks(d, is_fresh_next(state) ? &state->fresh : &state->audit);
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);

@@ -23,19 +23,22 @@ struct copy_stack {
 		struct id job;
 		uint32_t source;  /* the first to look at; for a checkpoint, ATTEMPT_CHECKPOINT */
 		uint32_t attempt; /* for a checkpoint */
+		enum copy_origin origin;
 	} * items;
 	uint32_t count, capacity;
 };
 
 struct result_copies_state {
 	struct copy_stack fresh;   /* may lack a record */
-	struct copy_stack audit;   /* to confirm, when no fresh one waits */
+	struct copy_stack audit;   /* to confirm or retry */
 	struct copy_stack delayed; /* to try again at `delayed_us` */
 	struct copy_task *tasks;   /* COPY_TASKS_MAX, from the first use */
 	uint32_t task_count;
 	uint32_t running_count; /* tasks that were still pending when they last ran */
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
 	uint64_t next_sweep_us;                  /* the earliest */
+	bool is_audit_wanted; /* the records may be outdated, and no audit has begun since */
+	uint64_t audit_token; /* of the last record that an audit has staged */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
 	uint64_t batch_tokens[COPY_TOKEN_SLOTS]; /* of the last staged record, by job hash */
@@ -46,8 +49,10 @@ struct director;
 void result_copies_fini(struct director *d);
 /* Call on becoming director. */
 void result_copies_start(struct director *d);
-/* Call when a scheduler comes or goes, or a batch has failed. */
+/* Call when a scheduler comes, goes or is about to leave, or a batch has failed. */
 void result_copies_audit_soon(struct director *d);
+/* Whether the records of copies may be outdated. New copies do not prolong that. */
+bool result_copies_await_audit(const struct director *d);
 /* Call when a copy may no longer be needed. */
 void result_copies_sweep_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);

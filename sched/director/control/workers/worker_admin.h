@@ -15,6 +15,7 @@ struct director;
 
 struct worker_admin_timer {
 	uint64_t check_us;
+	uint64_t results_searched_us; /* for worker_expiry.c */
 };
 
 /* Check all workers in this turn. Call when serving starts, when a worker record write

@@ -5,11 +5,14 @@
 #include <sys/param.h>
 
 #include "core/base/text.h"
+#include "core/machine/log_event.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 /* Delay before revisiting a worker whose change is due but cannot be made yet. */
-#define RECHECK_US UINT64_C(10000000)
+#define RECHECK_US              UINT64_C(10000000)
+#define SEARCH_PAUSE_PER_JOB_US UINT64_C(1000)
 
 static uint64_t mark_present(struct director *d, struct worker_entry *worker)
 {
@@ -35,28 +38,17 @@ static uint64_t mark_absent(struct director *d, struct worker_entry *worker)
 	return UINT64_MAX;
 }
 
-/* Reads no records, because many workers can expire at once. So it misses earlier steps. */
-static void warn_of_results(struct director *d, const struct worker_entry *worker, const char *name)
+/* Many workers can be due at once, and those with results stay due for days. So one search serves all
+ * in a turn, and a worker that had results waits for a pause that grows with the search. */
+static void search_for_results(struct director *d, const struct worker_entry *worker)
 {
-	struct id first = id_none;
-	uint32_t count = 0;
+	const uint64_t pause_us = RECHECK_US + d->jobs.count * SEARCH_PAUSE_PER_JOB_US;
+	const uint64_t elapsed_us = d->now_us - d->worker_admin.results_searched_us;
 
-	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
-		const struct job_entry *entry = d->jobs.order.slots[i].entry;
-
-		if (!entry || !entry->ended || !id_equal(entry->worker_id, worker->id) ||
-		    !results_are_promised(d, entry) ||
-		    result_copies_has_stored(d, job_entry_attempt(entry)))
-			continue;
-		if (count++ == 0)
-			first = entry->id;
-	}
-	if (count > 0)
-		outbox_log(
-			d->outbox, LOG_LEVEL_WARN,
-			"an expired worker has the only copy of results; start it to fetch them: "
-			"name=%s jobs=%u oldest=%s",
-			name, count, id_text(first).s);
+	if (elapsed_us == 0 || (worker->sole_copy_keep_s > 0 && elapsed_us < pause_us))
+		return;
+	d->worker_admin.results_searched_us = d->now_us;
+	sole_copies_mark_workers(d);
 }
 
 static uint64_t expire(struct director *d, struct worker_entry *worker)
@@ -73,10 +65,17 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 	snprintf(text, sizeof(text), "%s %s", worker_entry_name(worker, name),
 		 id_text(worker->id).s);
 	txn_audit(d, batch, &(struct reply_target){0}, "expire", text);
-	outbox_log(d->outbox, LOG_LEVEL_INFO,
-		   "removing expired worker: id=%s name=%s absent_since=%s", id_text(worker->id).s,
-		   name, text_time(worker->absence.since_us).s);
-	warn_of_results(d, worker, name);
+	outbox_log_event(d->outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER,
+			 log_subject_named(worker->id, name),
+			 "removing expired worker: id=%s name=%s absent_since=%s",
+			 id_text(worker->id).s, name, text_time(worker->absence.since_us).s);
+	if (worker->sole_copy_keep_s > 0)
+		outbox_log_event(
+			d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+			log_subject_named(worker->id, name),
+			"an expired worker has the only copy of results; start it to fetch them: "
+			"name=%s",
+			name);
 	return UINT64_MAX;
 }
 
@@ -103,7 +102,11 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 	const uint64_t due_us = since_us + d->config.worker_expiry_s * UINT64_C(1000000);
 	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
 
-	if (now_us >= due_us)
-		return expire(d, worker);
-	return d->wall_clock.step.ahead_us ? MIN(due_us - now_us, RECHECK_US) : due_us - now_us;
+	if (now_us < due_us)
+		return d->wall_clock.step.ahead_us ? MIN(due_us - now_us, RECHECK_US)
+						   : due_us - now_us;
+	search_for_results(d, worker);
+	if (now_us < since_us + worker->sole_copy_keep_s * UINT64_C(1000000))
+		return RECHECK_US;
+	return expire(d, worker);
 }

@@ -52,8 +52,8 @@ static void listing_requests_have_exact_bytes(void **state)
 	CHECK_CODEC(events_request, "\x91\xcd\x01\x02", .after = 258);
 }
 
-/* Without `force`, the last field is omitted. */
-static void assert_unforced_stop(struct stop_request request, struct bytes wire)
+/* Fields at the end are omitted while they are unset. */
+static void assert_short_stop(struct stop_request request, struct bytes wire)
 {
 	struct buffer out = BUFFER_INIT(wire.len);
 	struct stop_request decoded = {0};
@@ -69,12 +69,15 @@ static void assert_unforced_stop(struct stop_request request, struct bytes wire)
 static void stop_has_exact_bytes(void **state)
 {
 	(void)state;
-	assert_unforced_stop((struct stop_request){.hand_over = true}, BYTES("\x93\xc3\xc2\x00"));
-	assert_unforced_stop((struct stop_request){.has_deadline = true, .deadline_ms = 1000},
-			     BYTES("\x93\xc2\xc3\xcd\x03\xe8"));
-	CHECK_CODEC(stop_request, "\x94\xc3\xc2\x00\xc3", .hand_over = true, .force = true);
-	CHECK_CODEC(stop_request, "\x94\xc2\xc3\xcd\x03\xe8\xc3", .has_deadline = true,
-		    .deadline_ms = 1000, .force = true);
+	assert_short_stop((struct stop_request){.hand_over = true}, BYTES("\x93\xc3\xc2\x00"));
+	assert_short_stop((struct stop_request){.has_deadline = true, .deadline_ms = 1000},
+			  BYTES("\x93\xc2\xc3\xcd\x03\xe8"));
+	assert_short_stop((struct stop_request){.hand_over = true, .force = true},
+			  BYTES("\x94\xc3\xc2\x00\xc3"));
+	assert_short_stop(
+		(struct stop_request){.has_deadline = true, .deadline_ms = 1000, .force = true},
+		BYTES("\x94\xc2\xc3\xcd\x03\xe8\xc3"));
+	CHECK_CODEC(stop_request, "\x95\xc2\xc2\x00\xc2\xc3", .follows_leave = true);
 	CHECK_CODEC(stop_response, "\x91\x03", .running_jobs = 3);
 }
 

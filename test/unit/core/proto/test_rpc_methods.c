@@ -91,7 +91,7 @@ static const char *const released[] = {
 	"144 RPC_BLOB_COPY local none scheduler node-only",
 	"145 RPC_JOB_RESULTS director operator scheduler repeatable",
 	"146 RPC_NODE_RESULTS node admin scheduler",
-	"147 RPC_WORKER_RESULTS director admin scheduler repeatable",
+	"147 RPC_WORKER_RESULTS director operator scheduler repeatable",
 	"148 RPC_BLOB_RECEIVE local none scheduler node-only",
 	"150 RPC_LINES_PUT director operator scheduler repeatable",
 	"165 RPC_USER_LINK director admin scheduler privileged",
