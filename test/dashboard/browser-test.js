@@ -311,9 +311,11 @@ await test('calendar entries are paused, resumed and removed', async () => {
   await ui.seeRows(1);
 });
 
-await test('members show joins and failures, and a dead worker can be removed', async () => {
+await test('members show joins and failures, and a dead worker with a result is removed only by force', async () => {
   await control('add', 'w3', {});
   await until('w3 to register', async () => (await rows('workers')).length === 3);
+  const saver = await submit('saver', 'date >f', '--on', 'node=w3', '--download', 'f');
+  await witan('job', 'wait', saver);
   await ui.visit('/workers/w3');
   await ui.click('Disable');
   await ui.seeState('Disabled');
@@ -327,9 +329,13 @@ await test('members show joins and failures, and a dead worker can be removed', 
   await ui.visit('/workers?state=failing');
   await ui.follow('w3');
   await ui.click('Remove');
+  await ui.click('Remove worker');
+  await ui.see(saver, 'dialog');
+  assert.equal((await rows('workers')).length, 3);
+  await ui.field('Remove it even if it has the only copy of job results').check();
   await ui.confirm('Remove worker');
   await ui.see('All (2)');
-}, /404/);
+}, /40[49]/);
 
 await test('2,000 simulated workers are searched and paged', async () => {
   const [template] = (await (await page.request.get(`${lab.url}/v1/workers`)).json()).items;
