@@ -36,12 +36,8 @@
 #define REPLAY_WINDOW 256u
 /* Senders in each of the replay filter's two generations: one per member, at 64 bytes each. */
 #define REPLAY_SENDERS_MAX MEMBERS_MAX
-/* Warnings per minute about rejected peers, whose addresses may be spoofed. */
+/* Warnings per hour about rejected peers, whose addresses may be spoofed. */
 #define REJECT_LOG_MAX 64u
-/* Time between warnings about one rejected peer, which usually keeps retrying. */
-#define REJECT_LOG_INTERVAL_MS 60000u
-/* The same for a member with an incompatible version, a condition that lasts longer. */
-#define REJECT_LOG_VERSION_INTERVAL_MS 3600000u
 /* Nesting of skipped msgpack values, which are tracked on a fixed stack. */
 #define PACK_DEPTH_MAX 8u
 /* The error message of a response: a few lines. Longer ones are truncated. */
