@@ -118,7 +118,8 @@ static bool check_limits_applied(struct doctor *d, const struct job_rlimits *wan
 	char fix[FINDING_MAX], value[24];
 	bool are_applied = true;
 
-	snprintf(fix, sizeof(fix), "%s; running jobs continue", doctor_restart_command(d).s);
+	snprintf(fix, sizeof(fix), "restart the node (%s); running jobs continue",
+		 doctor_restart_command(d).s);
 	for (enum job_rlimit limit = 0; limit < JOB_RLIMIT_COUNT; limit++) {
 		bytes_to_string(bytes_split(rest, ' ', &rest), value, sizeof(value));
 		if (parse_limit(value) == wanted->values[limit])

@@ -220,8 +220,11 @@ static void check_node(struct doctor *d)
 	if (code == EXIT_OK) {
 		code = doctor_request(d, RPC_STATUS, &status);
 		d->node_responds = code == EXIT_OK;
-		snprintf(fix, sizeof(fix), "see its log (journalctl -t witan); %s",
-			 doctor_restart_command(d).s);
+		if (agent_dir_is_selected(d->config))
+			snprintf(fix, sizeof(fix), "see its log; %s", doctor_restart_command(d).s);
+		else
+			snprintf(fix, sizeof(fix), "journalctl -u %s; %s", d->unit,
+				 doctor_restart_command(d).s);
 		if (d->node_responds)
 			check_node_status(d, status);
 		else
