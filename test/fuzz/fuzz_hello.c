@@ -1,4 +1,4 @@
-/* A link's hello. Whatever decodes keeps its relay fields when it is encoded again. */
+/* A link's hello. Whatever decodes keeps its optional fields when it is encoded again. */
 #include "core/base/must.h"
 #include "net/transport/channel.h"
 
@@ -18,6 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	must(copy.wants_relay == hello.wants_relay);
 	must(id_equal(copy.director, hello.director));
 	must(id_is_none(hello.director) || addr_equal(copy.director_addr, hello.director_addr));
+	must(addr_is_none(hello.source) || addr_equal(copy.source, hello.source));
 	buffer_fini(&encoded);
 	return 0;
 }
