@@ -105,7 +105,7 @@ static int run_set(struct command_context *ctx)
 				config->origin[SETTING_job_root] == ORIGIN_FLAG))
 		code = launcher_trust_install(&install, config, NULL, &needs_restart);
 	if (code == EXIT_OK)
-		code = install_configure(&install, config, NULL, NULL, &changed);
+		code = install_configure(&install, config, NULL, &changed);
 	if (code != EXIT_OK)
 		return code;
 	printf("saved in %s\n", install.config_path);

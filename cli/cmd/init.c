@@ -191,7 +191,7 @@ static int run_init(struct command_context *ctx)
 					      existing_dir ? NULL : credentials.trust.ca_key,
 					      &trust_changed);
 	if (code == EXIT_OK)
-		code = install_configure(&install, config, role, NULL, &changed);
+		code = install_configure(&install, config, role, &changed);
 	if (code == EXIT_OK && start)
 		code = install_start(&install, config, role, changed || trust_changed);
 	if (code == EXIT_OK)

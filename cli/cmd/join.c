@@ -421,7 +421,7 @@ static int install_node(struct join *join, bool start)
 		code = launcher_trust_install(&join->install, join->config, join->invite.ca_key,
 					      &enrolled);
 	if (code == EXIT_OK)
-		code = install_configure(&join->install, join->config, join->role, NULL, &changed);
+		code = install_configure(&join->install, join->config, join->role, &changed);
 	if (code == EXIT_OK && start)
 		code = install_start(&join->install, join->config, join->role, changed || enrolled);
 	return code;

@@ -247,7 +247,7 @@ static bool is_valid_config(const struct install *install, struct bytes text,
 }
 
 int install_configure(const struct install *install, const struct config *c, const char *role,
-		      const char *seeds, bool *changed)
+		      bool *changed)
 {
 	AUTO_BUFFER text = BUFFER_INIT(CONFIG_TEXT_MAX);
 	AUTO_BUFFER original = BUFFER_INIT(CONFIG_TEXT_MAX);
@@ -262,8 +262,6 @@ int install_configure(const struct install *install, const struct config *c, con
 		err = buffer_append(&original, buffer_bytes(&text));
 	if (!err && role)
 		err = config_edit_set(&text, "node", "role", role);
-	if (!err && seeds)
-		err = config_edit_set(&text, "discovery", "seeds", seeds);
 	if (!err)
 		err = write_flag_settings(&text, c);
 	*changed = !err && !bytes_equal(buffer_bytes(&text), buffer_bytes(&original));

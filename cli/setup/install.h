@@ -39,10 +39,10 @@ const char *install_find_membership(const struct install *install, const struct 
 /* Create the data directory, and let the unit's user read the keys that root has copied in. Does
  * nothing to a data directory that belongs to another user. */
 int install_prepare_restore(const struct install *install);
-/* Write the role and the seeds (unless NULL) and every setting given as a flag to the configuration
+/* Write the role (unless NULL) and every setting given as a flag to the configuration
  * file. Sets `changed` if the file differs from before. */
 int install_configure(const struct install *install, const struct config *c, const char *role,
-		      const char *seeds, bool *changed);
+		      bool *changed);
 /* Enable and start the unit, and wait until the node responds. A running unit is left alone unless
  * `restart` is set. Without systemd, print the command to run. c->role must match `role`. */
 int install_start(const struct install *install, const struct config *c, const char *role,
