@@ -387,6 +387,8 @@ $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
 $(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
+$(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
+$(B)/fuzz_earlier_results: READER_LIBS += -larchive
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
