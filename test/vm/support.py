@@ -19,8 +19,8 @@ def expect(text, pattern):
 
 
 def quick_start():
-    """The README's quick start as (host, command) pairs. The host is "" for the build."""
-    section = expect((TOP / "README.md").read_text(), r"(?s)^## Quick start$(.*?)^## ")[1]
+    """The README's installation as (host, command) pairs. The host is "" for the build."""
+    section = expect((TOP / "README.md").read_text(), r"(?s)^## Install a service$(.*?)^## ")[1]
     return re.findall(r"^    (\w?)\$ (.*)$", section, re.MULTILINE)
 
 

@@ -17,7 +17,7 @@ def test_readme_commands(a, b):
     invite, outputs = "", {}
     for name, command in quick_start():
         if "journalctl" in command:
-            b.until("journalctl -t witan", "size:2")  # logged a moment after the join
+            b.until("journalctl WITAN_VIEW=all", "size:2")  # logged a moment after the join
         if name:
             pasted = f"echo {invite} | " if "witan join -" in command else ""
             outputs[command] = {"a": a, "b": b}[name].run(pasted + command)
