@@ -139,10 +139,10 @@ void transition_to_alive(struct swim *s, uint32_t slot, uint64_t incarnation)
 /* The first refutation changes nothing. */
 uint32_t transition_tolerated_failures(const struct swim *s, const struct member *member)
 {
-	if (member->state != MEMBER_ALIVE || member->tolerated_failures == 0 ||
+	if (member->state != MEMBER_ALIVE || member->tolerated_failures == 1 ||
 	    !has_changed_recently(s, member))
 		return 0;
-	return member->tolerated_failures - 1u;
+	return member->tolerated_failures;
 }
 
 /* A suspect that is accused at a higher incarnation passes through ALIVE, which discards its old
