@@ -9,7 +9,8 @@ CODEC_TABLE(beacon, beacon,
 	    FIELD_VERSION(BEACON_FORMAT),
 	    FIELD_U8(roles),
 	    FIELD_ADDR(addr),
-	    FIELD_BOOL(alone));
+	    FIELD_BOOL(alone),
+	    FIELDS_IF_SET(FIELD_BOOL(searching)));
 
 enum err beacon_encode(const struct beacon *beacon, struct buffer *out)
 {

@@ -1,5 +1,5 @@
-/* The plaintext of a multicast beacon: [format 1, roles, address, alone]. Trailing fields from
- * newer versions are skipped. */
+/* The plaintext of a multicast beacon: [format 1, roles, address, alone, searching]. The last is left
+ * out if false. Trailing fields from newer versions are skipped. */
 #pragma once
 
 #include <stdbool.h>
@@ -15,6 +15,7 @@ struct beacon {
 	uint8_t roles;
 	struct addr addr; /* the sender's advertised address */
 	bool alone;       /* the sender has not joined yet and wants a reply */
+	bool searching;   /* the sender is `witan join` or `doctor`, and has no port to dial */
 };
 
 MUST_USE enum err beacon_encode(const struct beacon *beacon, struct buffer *out);

@@ -36,6 +36,7 @@ struct discovery_extension {
 
 struct discovery_config {
 	bool multicast;
+	bool searching;        /* no node runs at `self`; see struct beacon */
 	struct id id;          /* this node */
 	struct addr self;      /* our advertised address, with the base port */
 	uint8_t roles;         /* enum node_role; a scheduler needs candidates for both views */

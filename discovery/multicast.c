@@ -77,8 +77,10 @@ static void schedule_beacon(struct multicast *m, uint64_t now_us)
 
 static void send_beacon(struct multicast *m, uint64_t now_us, struct outbox *outbox)
 {
-	struct beacon beacon = {
-		.roles = m->config->roles, .addr = m->config->self, .alone = !m->joined};
+	struct beacon beacon = {.roles = m->config->roles,
+				.addr = m->config->self,
+				.alone = !m->joined,
+				.searching = m->config->searching};
 
 	if (m->last_received_us > 0 && m->sent_us[0] > 0 &&
 	    now_us - m->sent_us[0] < BURST_WINDOW_US)
@@ -206,7 +208,8 @@ void multicast_handle_beacon(struct multicast *m, const struct event *event, str
 		m->reply_due_us = UINT64_MAX; /* another member has already replied */
 	else
 		expedite_beacon(m, event->now_us);
-	emit_candidate(m, beacon.addr, beacon.roles, event->now_us, outbox);
+	if (!beacon.searching)
+		emit_candidate(m, beacon.addr, beacon.roles, event->now_us, outbox);
 }
 
 void multicast_joined(struct multicast *m, uint64_t now_us)

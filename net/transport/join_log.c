@@ -1,8 +1,7 @@
 /* Warnings of a node that cannot join. */
 #include "net/transport/join_log.h"
 
-/* Machines that start together refuse each other for a moment. So does one that runs `witan join`,
- * and has announced itself by multicast. */
+/* Machines that start together refuse each other for a moment. */
 #define GRACE_US 2000000u
 
 static struct join_log_peer *find_or_add_peer(struct join_log *log, uint64_t now_us,

@@ -197,8 +197,7 @@ static void open_discovery(struct discovery_check *check,
 	seal_init(&check->seal, options->keyring, check->identity.id, 1, random);
 	struct discovery_config config = discovery_configure(
 		options->config, process_getenv, check->identity.id, options->addr, rng_seed);
-	if (options->accept) /* so that other searches ignore our beacons */
-		config.roles = ROLE_WORKER;
+	config.searching = true;
 	store_discovery_configure(&config, options->config, options->keyring, process_getenv,
 				  STORE_DISCOVERY_READ_ONLY);
 	check->discovery = discovery_open(&config, clock_now_us());

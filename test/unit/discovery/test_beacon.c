@@ -41,7 +41,9 @@ static void put(uint32_t fields, uint64_t format, struct addr a)
 		pack_addr(&p, a);
 	if (fields > 3)
 		pack_bool(&p, true);
-	for (uint32_t i = 4; i < fields; i++)
+	if (fields > 4)
+		pack_bool(&p, true);
+	for (uint32_t i = 5; i < fields; i++)
 		pack_str(&p, "of a later version");
 	assert_int_equal(pack_err(&p), OK);
 }
@@ -111,11 +113,12 @@ static void what_a_later_version_adds_is_skipped(void **state)
 	struct beacon out;
 
 	(void)state;
-	put(6, 1, addr_v4(10, 0, 0, 1, 8081));
+	put(7, 1, addr_v4(10, 0, 0, 1, 8081));
 	assert_int_equal(got(&out), OK);
 	assert_true(addr_equal(out.addr, addr_v4(10, 0, 0, 1, 8081)));
 	assert_int_equal(out.roles, ROLE_WORKER);
 	assert_true(out.alone);
+	assert_true(out.searching);
 }
 
 static void what_is_put_can_be_got(void **state)
