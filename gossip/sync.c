@@ -423,8 +423,10 @@ void sync_complete_joins(struct swim *s)
 		session->request_id = 0;
 		if (!id_is_none(session->peer_id) && is_live(s, session->peer_id))
 			notify_joined(s, session->addr, session->peer_id);
-		if (s->is_referred)
+		if (s->is_referred) {
+			member_log_expect_more(&s->log, s->now_us);
 			arm_timer(s, TIMER_BULK_SYNC, s->now_us);
+		}
 	}
 }
 

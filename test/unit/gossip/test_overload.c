@@ -246,6 +246,21 @@ static void one_late_timer_has_a_short_effect(void **state)
 	assert_false(overload_is_active(&overload, 60 * SECOND + OVERLOAD_MIN_US));
 }
 
+static void lasting_overload_slows_a_node_down_and_then_ends(void **state)
+{
+	struct world *w = world_grown(5, 1);
+
+	(void)state;
+	starve(w, 5, 60 * SECOND);
+	w->datagrams = 0;
+	starve(w, 5, 60 * SECOND);
+	assert_in_range(w->datagrams, 1, 5 * 60 * 2 / 2); /* half of the usual pings and acks */
+	world_run(w, OVERLOAD_MAX_US + SECOND);
+	assert_int_equal(count_overloaded(w), 0);
+	assert_int_equal(count_failures(w), 0);
+	world_close(w);
+}
+
 static void reported_overload_is_bounded_and_not_passed_on(void **state)
 {
 	struct overload overload = {0};
@@ -271,6 +286,7 @@ int main(void)
 		cmocka_unit_test(one_starved_node_does_not_delay_the_others),
 		cmocka_unit_test(closed_port_counts_during_overload),
 		cmocka_unit_test(node_shares_the_overload_of_its_seed),
+		cmocka_unit_test(lasting_overload_slows_a_node_down_and_then_ends),
 		cmocka_unit_test(one_late_timer_has_a_short_effect),
 		cmocka_unit_test(reported_overload_is_bounded_and_not_passed_on),
 	};
