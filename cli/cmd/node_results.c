@@ -1,4 +1,4 @@
-/* Lists the result files on a node. The node knows which are unfetched. If it cannot be asked, the
+/* Lists the result files on a node. The node knows which it must keep. If it cannot be asked, the
  * director knows which jobs saved files there. */
 #include "cli/cmd/node_results.h"
 

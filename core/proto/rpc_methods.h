@@ -247,7 +247,7 @@ struct rpc_method_info {
 	/* results_release_request -> nothing */                                                   \
 	X(RPC_RESULTS_CONFIRM, 240, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)           \
 	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)            \
-	/* -> held_results (sched/proto/held_results.h): those that the node knows as unfetched */ \
+	/* -> held_results (sched/proto/held_results.h): those that the node knows as promised */  \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
 	/* worker_admin_request -> held_results, from the records; an operator gets its own */     \
 	X(RPC_WORKER_RESULTS, 147, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)            \

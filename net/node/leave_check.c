@@ -257,7 +257,7 @@ static void keep_own_copies(struct node *n, struct held_results results)
 	AUTO_BUFFER jobs = BUFFER_INIT(FRAME_MAX);
 	AUTO_BUFFER states = BUFFER_INIT(FRAME_MAX);
 	const size_t count = held_results_count(&results);
-	const bool may_be_cut = count >= UNFETCHED_MAX;
+	const bool may_be_cut = count >= PROMISED_MAX;
 
 	for (size_t i = 0; i < count; i++) {
 		const struct id job = held_results_job(&results, i);

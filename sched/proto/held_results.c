@@ -37,7 +37,7 @@ CODEC(held_results,
       FIELD_BIN(jobs, FRAME_MAX),
       FIELD_U64(bytes),
       FIELD_U32(running),
-      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, UNFETCHED_MAX)),
+      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, PROMISED_MAX)),
       FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)));
 
 CODEC(held_results_request,

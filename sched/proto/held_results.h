@@ -21,7 +21,7 @@ enum leave_state {
 struct held_results {
 	struct id worker;
 	char name[NAME_MAX_LEN + 1];
-	struct bytes jobs; /* borrowed: up to UNFETCHED_MAX ids, oldest first */
+	struct bytes jobs; /* borrowed: up to PROMISED_MAX ids, oldest first */
 	uint64_t bytes;
 	uint32_t running; /* attempts that have not ended, and may save more */
 	bool is_moving;   /* it has move_states; see result_moves.h */

@@ -9,8 +9,8 @@
 #include "core/base/limits.h"
 
 /* Attempts, for one owner and in all. */
-#define UNFETCHED_PER_OWNER_MAX RETAINED_OUTPUTS_MAX
-#define UNFETCHED_MAX           (UNFETCHED_PER_OWNER_MAX + UNFETCHED_PER_OWNER_MAX / 5)
+#define PROMISED_PER_OWNER_MAX RETAINED_OUTPUTS_MAX
+#define PROMISED_MAX           (PROMISED_PER_OWNER_MAX + PROMISED_PER_OWNER_MAX / 5)
 /* Shares of spool_max. The rest is left for output, so that clients can still read the latest, and
  * for the results of other owners. */
 #define RESULTS_OWNER_PERCENT 70u
@@ -46,12 +46,12 @@ static inline bool result_room_blocks_jobs(struct result_room room)
 
 static inline bool result_usage_fills_owner(struct result_usage usage, uint64_t spool_max)
 {
-	return usage.count >= UNFETCHED_PER_OWNER_MAX ||
+	return usage.count >= PROMISED_PER_OWNER_MAX ||
 	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_OWNER_PERCENT);
 }
 
 static inline bool result_usage_fills_total(struct result_usage usage, uint64_t spool_max)
 {
-	return usage.count >= UNFETCHED_MAX ||
+	return usage.count >= PROMISED_MAX ||
 	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_TOTAL_PERCENT);
 }

@@ -309,7 +309,7 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		buffer_fini(&entry->out_tail);
 		buffer_fini(&entry->err_tail);
 		if (entry->results.state == RESULT_REFUSED)
-			unfetched_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
+			promised_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
 		if (entry->checkpoint_bytes > 0 && !ack.keep_checkpoint) {
 			outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
 			entry->disk_bytes -= entry->checkpoint_bytes;
@@ -472,7 +472,7 @@ static void take_recovered_results(struct worker *w, struct spool_entry *entry, 
 	w->spool.results_changed = true; /* the room is known now */
 	if (entry->results.state != RESULT_NONE || results_archive_size(header) == 0)
 		return;
-	unfetched_promise(&w->spool, entry, header);
+	promised_add(&w->spool, entry, header);
 	entry->status_due_us = w->now_us;
 }
 
@@ -579,10 +579,10 @@ void attempt_handle_read(struct worker *w, const struct event *event, struct out
 		}
 		if (entry->state == SPOOL_CLOSING && entry->results_token == event->read.token) {
 			entry->results_token = 0;
-			unfetched_keep_order(&w->spool, entry, w->wall_us);
-			unfetched_admit(&w->spool, entry, event->read.body,
-					result_checks_are_unsupported(w) ? &w->spool_max : NULL,
-					w->name, outbox);
+			promised_keep_order(&w->spool, entry, w->wall_us);
+			promised_admit(&w->spool, entry, event->read.body,
+				       result_checks_are_unsupported(w) ? &w->spool_max : NULL,
+				       w->name, outbox);
 			result_checks_send_room(w, outbox);
 			finish_if_tails_read(w, entry, outbox);
 			return;

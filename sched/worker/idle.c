@@ -12,8 +12,8 @@ void worker_set_idle_leave(struct worker *w, uint32_t seconds)
 /* Starts to move the results. Returns true once the worker has no files that a job needs. */
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
-	struct unfetched_cursor held = {0};
-	const bool has_results = unfetched_next(&w->spool, &held);
+	struct promised_cursor held = {0};
+	const bool has_results = promised_next(&w->spool, &held);
 	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
 
 	if ((is_stuck || w->workdirs.count > 0) && w->idle.warned_us < w->idle.since_us) {

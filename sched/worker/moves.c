@@ -1,4 +1,4 @@
-/* Asks the director to copy unfetched results, and releases those that it has. */
+/* Asks the director to copy promised results, and releases those that it has. */
 #include "sched/worker/moves.h"
 
 #include "core/base/minmax.h"
@@ -13,7 +13,7 @@
 /* Forget the failures, because their cause may have passed. */
 static void begin_round(struct worker *w, uint64_t delay_us)
 {
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		held.results->move_state = MOVE_PENDING;
 	/* From the wall clock, so that it differs after a restart. */
 	w->moves.round = max_u64(w->moves.round + 1, w->wall_us);
@@ -55,9 +55,9 @@ void worker_cancel_leave(struct worker *w, uint64_t now_us)
 static void add_to_request(const struct worker *w, bool takes_pending, struct result_moves *moves)
 {
 	const uint64_t keep_us = w->output_keep_us;
-	struct unfetched_cursor held = {0};
+	struct promised_cursor held = {0};
 
-	while (moves->count < RESULT_MOVES_MAX && unfetched_next(&w->spool, &held)) {
+	while (moves->count < RESULT_MOVES_MAX && promised_next(&w->spool, &held)) {
 		const uint64_t age_us = w->wall_us - min_u64(held.ended_wall_us, w->wall_us);
 		const uint64_t keep_s =
 			keep_us == 0 ? UINT32_MAX
@@ -126,9 +126,9 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 	w->moves.answered_us = w->now_us;
 	for (uint32_t i = 0; i < moves.count; i++) {
 		const struct result_move *move = &moves.items[i];
-		struct unfetched_cursor held;
+		struct promised_cursor held;
 
-		if (!unfetched_find(&w->spool, move->attempt, &held))
+		if (!promised_find(&w->spool, move->attempt, &held))
 			continue;
 		if (move->state == MOVE_PENDING && move_state_is_retried(held.results->move_state))
 			continue; /* or requests that overlap would start retries without end */
@@ -138,7 +138,7 @@ void moves_handle_states(struct worker *w, const struct event *event, struct out
 		if (move->state != MOVE_DONE)
 			continue;
 		w->moves.unreachable_us = 0;
-		unfetched_release(&w->spool, &held, outbox);
+		promised_release(&w->spool, &held, outbox);
 	}
 }
 
@@ -146,7 +146,7 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 {
 	if (w->now_us >= w->moves.until_us || !w->moves.is_supported)
 		return false;
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		if (buffer_append(out, bytes_of(&held.results->move_state, 1)) != OK)
 			break;
 	return true;
@@ -154,14 +154,14 @@ bool moves_list_states(const struct worker *w, struct buffer *out)
 
 bool worker_holds_results(const struct worker *w)
 {
-	return unfetched_next(&w->spool, &(struct unfetched_cursor){0});
+	return promised_next(&w->spool, &(struct promised_cursor){0});
 }
 
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us)
 {
 	if (!w->moves.is_supported || now_us >= w->moves.answered_us + MOVE_WAIT_US)
 		return false;
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		if (held.results->move_state == MOVE_PENDING)
 			return true;
 	return false;

@@ -414,8 +414,8 @@ static void send_results(struct output_server *server, struct output_reader *rea
 			   "a client reports that result files are damaged: file=%s",
 			   spool_path(attempt, RESULTS_FILE).s);
 	if (data.len > 0)
-		unfetched_handle_read(server->spool, &reader->request, data.len, event->wall_us,
-				      outbox);
+		promised_handle_read(server->spool, &reader->request, data.len, event->wall_us,
+				     outbox);
 	send_chunk(server, reader,
 		   &(struct output_chunk){.body[STREAM_OUT] = data,
 					  .offset[STREAM_OUT] = offset,

@@ -84,7 +84,7 @@ void result_checks_send_room(struct worker *w, struct outbox *outbox)
 {
 	if (!may_ask(w) || !w->spool.results_changed)
 		return;
-	const struct result_room room = unfetched_room(&w->spool, w->spool_max);
+	const struct result_room room = promised_room(&w->spool, w->spool_max);
 	const bool is_new = !rooms_equal(&room, &w->result_checks.room);
 
 	w->result_checks.room = room;
@@ -124,11 +124,11 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 	const uint64_t cutoff_wall_us = finds_expired ? output_retention_cutoff_us(w) : 0;
 
 	checks->scope = scope;
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);)
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
 		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
 		    held.results->owner == 0 || held.ended_wall_us < cutoff_wall_us)
 			add_to_round(checks, held.attempt, held.results);
-	if (!unfetched_next(&w->spool, &(struct unfetched_cursor){0}))
+	if (!promised_next(&w->spool, &(struct promised_cursor){0}))
 		checks->next_overdue_us = UINT64_MAX;
 	if (scope >= CHECK_STORED)
 		add_released(w);
@@ -152,11 +152,11 @@ static void send_next_frame(struct worker *w, struct outbox *outbox)
 /* Such a director does not learn of downloads, and expects the worker to act on them. */
 static void release_sent(struct worker *w, struct outbox *outbox)
 {
-	for (struct unfetched_cursor held = {0}; unfetched_next(&w->spool, &held);) {
+	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
 		if (held.results->state != RESULT_SENT)
 			continue;
-		unfetched_release(&w->spool, &held, outbox);
-		held = (struct unfetched_cursor){0}; /* a release invalidates it */
+		promised_release(&w->spool, &held, outbox);
+		held = (struct promised_cursor){0}; /* a release invalidates it */
 	}
 }
 
@@ -210,18 +210,18 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 
 static void log_if_expired(const struct worker *w, struct attempt attempt, struct outbox *outbox)
 {
-	struct unfetched_cursor held;
+	struct promised_cursor held;
 
-	if (unfetched_find(&w->spool, attempt, &held) && held.results->state == RESULT_PROMISED &&
+	if (promised_find(&w->spool, attempt, &held) && held.results->state == RESULT_PROMISED &&
 	    held.ended_wall_us < output_retention_cutoff_us(w))
 		output_retention_log_expiry(attempt, outbox);
 }
 
 static void learn_details(struct worker *w, const struct result_check *check)
 {
-	struct unfetched_cursor held;
+	struct promised_cursor held;
 
-	if (check->owner == 0 || !unfetched_find(&w->spool, check->attempt, &held))
+	if (check->owner == 0 || !promised_find(&w->spool, check->attempt, &held))
 		return;
 	held.results->owner = check->owner;
 	held.results->is_input = check->is_input;
@@ -231,7 +231,7 @@ static void learn_details(struct worker *w, const struct result_check *check)
 /* The archive may have changed its state since the question. */
 static void apply_state(struct worker *w, const struct result_check *check, struct outbox *outbox)
 {
-	const enum result_state state = unfetched_state(&w->spool, check->attempt);
+	const enum result_state state = promised_state(&w->spool, check->attempt);
 	const bool is_promised = state == RESULT_PROMISED || state == RESULT_SENT;
 	const bool releases = check->state == RESULT_RELEASED && is_promised;
 	const bool deletes =
@@ -243,7 +243,7 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 	if (releases)
 		log_if_expired(w, check->attempt, outbox);
 	if (releases || deletes || keeps) {
-		unfetched_set_state(&w->spool, check->attempt, check->state, outbox);
+		promised_set_state(&w->spool, check->attempt, check->state, outbox);
 		w->next_retention_us = 0;
 	}
 }
@@ -274,14 +274,14 @@ void worker_release_results(struct worker *w, struct outbox *outbox)
 	struct result_checks frame = {0};
 
 	while (frame.count < RELEASES_PER_REQUEST) {
-		struct unfetched_cursor oldest = {0};
+		struct promised_cursor oldest = {0};
 
-		if (!unfetched_next(&w->spool, &oldest))
+		if (!promised_next(&w->spool, &oldest))
 			break;
 		frame.items[frame.count++] =
 			(struct result_check){oldest.attempt, RESULT_SENT, oldest.results->owner,
 					      oldest.results->is_input};
-		unfetched_release(&w->spool, &oldest, outbox);
+		promised_release(&w->spool, &oldest, outbox);
 	}
 	if (frame.count > 0 && may_ask(w))
 		send_checks(w, &frame, outbox);

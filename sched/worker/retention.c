@@ -42,7 +42,7 @@ static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_
 		count++;
 	}
 	while (count < EVICTIONS_MAX && result_checks_are_unsupported(w) &&
-	       spool_expire_unfetched(&w->spool, cutoff_wall_us, &attempt)) {
+	       spool_expire_promised(&w->spool, cutoff_wall_us, &attempt)) {
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		output_retention_log_expiry(attempt, outbox);
 		count++;
@@ -115,7 +115,7 @@ static uint64_t size_limit(const struct worker *w)
 
 	if (w->spool_max == 0 || spool_retained_bytes(&w->spool) <= w->spool_max)
 		return w->spool_max;
-	return w->spool_max + max_u64(unfetched_bytes(&w->spool), quota) - quota;
+	return w->spool_max + max_u64(promised_bytes(&w->spool), quota) - quota;
 }
 
 void output_retention_turn(struct worker *w, struct outbox *outbox)
@@ -148,11 +148,11 @@ bool worker_will_save_results(const struct worker *w)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self};
-	AUTO_BUFFER states = BUFFER_INIT(UNFETCHED_MAX);
-	AUTO_BUFFER jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id));
+	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
+	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
-	results.bytes = unfetched_list(&w->spool, &jobs);
+	results.bytes = promised_list(&w->spool, &jobs);
 	results.jobs = buffer_bytes(&jobs);
 	results.is_moving = moves_list_states(w, &states);
 	results.move_states = buffer_bytes(&states);

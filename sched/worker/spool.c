@@ -111,7 +111,7 @@ void spool_fini(struct spool *s)
 	free(s->entries);
 	retained_outputs_fini(&s->retained);
 	retained_outputs_fini(&s->preferred);
-	retained_outputs_fini(&s->unfetched);
+	retained_outputs_fini(&s->promised);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -254,7 +254,7 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
 	struct retained_outputs *queue = failed || has_results ? &s->preferred : &s->retained;
 
-	retained_outputs_add(stored_result_is_promised(&entry->results) ? &s->unfetched : queue,
+	retained_outputs_add(stored_result_is_promised(&entry->results) ? &s->promised : queue,
 			     &(struct retained_output){.attempt = entry->attempt,
 						       .ended_wall_us = entry->ended_wall_us,
 						       .size = {entry->out_size, entry->err_size},
@@ -287,7 +287,7 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
-	return bytes + s->retained.bytes + s->preferred.bytes + s->unfetched.bytes;
+	return bytes + s->retained.bytes + s->preferred.bytes + s->promised.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
@@ -296,7 +296,7 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
 
 	if (found == NULL)
 		found = retained_outputs_find(&s->preferred, attempt);
-	return found ? found : retained_outputs_find(&s->unfetched, attempt);
+	return found ? found : retained_outputs_find(&s->promised, attempt);
 }
 
 static uint32_t retained_count(const struct spool *s)
@@ -360,14 +360,14 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	return true;
 }
 
-bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out)
+bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out)
 {
-	const struct retained_output *oldest = retained_outputs_oldest(&s->unfetched);
+	const struct retained_output *oldest = retained_outputs_oldest(&s->promised);
 
 	if (oldest == NULL || oldest->ended_wall_us >= cutoff_wall_us)
 		return false;
 	*out = oldest->attempt;
-	retained_outputs_remove(&s->unfetched, 0);
+	retained_outputs_remove(&s->promised, 0);
 	return true;
 }
 

@@ -38,7 +38,7 @@
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
 /* The quota, and the attempts that were under way when it filled. Further results are refused. */
-#define SPOOL_PROMISED_MAX (UNFETCHED_MAX + 2u * SLOTS_MAX)
+#define SPOOL_PROMISED_MAX (PROMISED_MAX + 2u * SLOTS_MAX)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX                                                                          \
 	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
@@ -176,8 +176,8 @@ struct spool {
 	uint32_t capacity;
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. `preferred` has those that failed or have result
-	 * files, unless those are still `unfetched`. */
-	struct retained_outputs retained, preferred, unfetched;
+	 * files, unless those are still `promised`. */
+	struct retained_outputs retained, preferred, promised;
 	bool results_changed;          /* one has changed its state; cleared by result_checks.c */
 	bool director_expires_results; /* as the last one that the worker attached to did */
 	struct fence highest_fence;    /* the value on disk */
@@ -213,12 +213,12 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  *
  * Finished entries beyond SPOOL_FINISHED_MAX move to `retained`, or are evicted if they have no
  * output. The oldest output is evicted if it ended before `cutoff_wall_us`, if the total exceeds
- * `bytes_max` (0: unlimited), or if there are too many records. Unfetched results count
+ * `bytes_max` (0: unlimited), or if there are too many records. Promised results count
  * towards the total, but are not evicted. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      struct attempt *out);
-/* The same for unfetched results, by age alone. Call it after spool_evict_next(). */
-bool spool_expire_unfetched(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
+/* The same for promised results, by age alone. Call it after spool_evict_next(). */
+bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
 
 /* Parse the directory name JOB.STEP.NUMBER. Anything else is ERR_MALFORMED. */
 MUST_USE enum err spool_parse_name(const char *name, struct attempt *out);

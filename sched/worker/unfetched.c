@@ -38,7 +38,7 @@ static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
 /* Remove the attempt from whichever queue has it. */
 static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
 {
-	struct retained_outputs *const queues[] = {&s->unfetched, &s->preferred, &s->retained};
+	struct retained_outputs *const queues[] = {&s->promised, &s->preferred, &s->retained};
 
 	for (size_t i = 0; i < sizeof(queues) / sizeof(*queues); i++) {
 		const struct retained_output *found = retained_outputs_find(queues[i], attempt);
@@ -53,7 +53,7 @@ static bool take_retained(struct spool *s, struct attempt attempt, struct retain
 	return false;
 }
 
-enum result_state unfetched_state(struct spool *s, struct attempt attempt)
+enum result_state promised_state(struct spool *s, struct attempt attempt)
 {
 	const struct spool_entry *entry = spool_find(s, attempt);
 
@@ -64,8 +64,8 @@ enum result_state unfetched_state(struct spool *s, struct attempt attempt)
 	return output ? output->results.state : RESULT_NONE;
 }
 
-void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_state next,
-			 struct outbox *outbox)
+void promised_set_state(struct spool *s, struct attempt attempt, enum result_state next,
+			struct outbox *outbox)
 {
 	struct spool_entry *entry = spool_find(s, attempt);
 	struct retained_output output;
@@ -87,14 +87,13 @@ void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_st
 	if (next == RESULT_NONE)
 		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
 									   output.size[STREAM_ERR]);
-	retained_outputs_add(stored_result_is_promised(&output.results) ? &s->unfetched
-									: &s->preferred,
-			     &output);
+	retained_outputs_add(
+		stored_result_is_promised(&output.results) ? &s->promised : &s->preferred, &output);
 }
 
-void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox)
+void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox)
 {
-	unfetched_set_state(s, held->attempt, RESULT_RELEASED, outbox);
+	promised_set_state(s, held->attempt, RESULT_RELEASED, outbox);
 }
 
 /* --- Admission --- */
@@ -116,11 +115,11 @@ static void release_superseded(struct spool *s, const struct spool_entry *entry,
 {
 	if (entry->attempt.number == 1 && !entry->results.shared)
 		return;
-	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
 		if (!supersedes(entry, held.attempt, *held.results, held.ended_wall_us))
 			continue;
-		unfetched_release(s, &held, outbox);
-		held = (struct unfetched_cursor){0}; /* a release invalidates it */
+		promised_release(s, &held, outbox);
+		held = (struct promised_cursor){0}; /* a release invalidates it */
 	}
 }
 
@@ -140,9 +139,9 @@ static void move_behind(struct spool_entry *entry, struct attempt other, uint64_
 	entry->started_wall_us = entry->ended_wall_us - duration_us;
 }
 
-void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
+void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
 {
-	const struct retained_outputs *const lists[] = {&s->retained, &s->preferred, &s->unfetched};
+	const struct retained_outputs *const lists[] = {&s->retained, &s->preferred, &s->promised};
 
 	if (entry->ended_wall_us > wall_us)
 		return; /* it ended before the clock was set back */
@@ -161,9 +160,9 @@ void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint
 
 enum counted { COUNT_ALL, COUNT_WITHOUT_INPUTS };
 
-static bool next_counted(const struct spool *s, enum counted counted, struct unfetched_cursor *held)
+static bool next_counted(const struct spool *s, enum counted counted, struct promised_cursor *held)
 {
-	while (unfetched_next(s, held))
+	while (promised_next(s, held))
 		if (counted == COUNT_ALL || !held->results->is_input)
 			return true;
 	return false;
@@ -175,7 +174,7 @@ static struct result_usage count_usage(const struct spool *s, enum counted count
 {
 	struct result_usage usage = {0};
 
-	for (struct unfetched_cursor held = {0}; next_counted(s, counted, &held);) {
+	for (struct promised_cursor held = {0}; next_counted(s, counted, &held);) {
 		if (owner && held.results->owner != *owner)
 			continue;
 		usage.bytes += held.disk_bytes;
@@ -217,7 +216,7 @@ static void refuse(struct spool_entry *entry, uint64_t size, const char *limit,
 		   id_text(entry->attempt.job).s, text_size(size).s);
 }
 
-void unfetched_promise(struct spool *s, struct spool_entry *entry, struct bytes header)
+void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header)
 {
 	const uint64_t size = results_archive_size(header);
 
@@ -231,8 +230,8 @@ void unfetched_promise(struct spool *s, struct spool_entry *entry, struct bytes 
 	s->results_changed = true;
 }
 
-void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
+void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
+		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
 {
 	const uint64_t size = results_archive_size(header);
 
@@ -251,20 +250,20 @@ void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes he
 	if (limit)
 		entry->disk_bytes += size;
 	else
-		unfetched_promise(s, entry, header);
+		promised_add(s, entry, header);
 }
 
 /* --- The quota --- */
 
 /* Boyer and Moore's vote: if one owner has more than half of the weight, this finds one of their
  * archives. */
-static struct unfetched_cursor find_majority(const struct spool *s, enum counted counted,
-					     bool by_size)
+static struct promised_cursor find_majority(const struct spool *s, enum counted counted,
+					    bool by_size)
 {
-	struct unfetched_cursor leader = {0};
+	struct promised_cursor leader = {0};
 	uint64_t lead = 0;
 
-	for (struct unfetched_cursor held = {0}; next_counted(s, counted, &held);) {
+	for (struct promised_cursor held = {0}; next_counted(s, counted, &held);) {
 		const uint64_t weight = by_size ? held.disk_bytes : 1;
 
 		if (leader.results && leader.results->owner == held.results->owner) {
@@ -310,7 +309,7 @@ static struct result_room find_room(const struct spool *s, enum counted counted,
 	if (room.is_full || !result_usage_fills_owner(total, spool_max))
 		return room;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const struct unfetched_cursor leader = find_majority(s, counted, i == 0);
+		const struct promised_cursor leader = find_majority(s, counted, i == 0);
 
 		if (leader.results &&
 		    result_usage_fills_owner(count_usage(s, counted, &leader.results->owner),
@@ -320,7 +319,7 @@ static struct result_room find_room(const struct spool *s, enum counted counted,
 	return room;
 }
 
-struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
+struct result_room promised_room(const struct spool *s, uint64_t spool_max)
 {
 	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
 		return (struct result_room){.spool_max = spool_max, .is_full = true};
@@ -332,7 +331,7 @@ struct result_room unfetched_room(const struct spool *s, uint64_t spool_max)
 	return room;
 }
 
-uint64_t unfetched_bytes(const struct spool *s)
+uint64_t promised_bytes(const struct spool *s)
 {
 	return count_usage(s, COUNT_ALL, NULL).bytes;
 }
@@ -360,21 +359,21 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		return;
 	if (!s->director_expires_results)
 		output.ended_wall_us = wall_us;
-	retained_outputs_add(&s->unfetched, &output);
+	retained_outputs_add(&s->promised, &output);
 }
 
-void unfetched_handle_read(struct spool *s, const struct output_request *request, size_t len,
-			   uint64_t wall_us, struct outbox *outbox)
+void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
+			  uint64_t wall_us, struct outbox *outbox)
 {
 	const uint64_t offset = request->offset[STREAM_OUT];
 	const bool is_download = request->use == RESULTS_FETCH && !request->keeps_promise;
-	struct unfetched_cursor held;
+	struct promised_cursor held;
 
 	if (request->use == RESULTS_KEEP) {
 		keep_for_dependent(s, request->attempt, offset, wall_us, outbox);
-	} else if (request->use == RESULTS_RELEASE && unfetched_find(s, request->attempt, &held)) {
-		unfetched_release(s, &held, outbox);
-	} else if (is_download && unfetched_find(s, request->attempt, &held)) {
+	} else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held)) {
+		promised_release(s, &held, outbox);
+	} else if (is_download && promised_find(s, request->attempt, &held)) {
 		/* The footer, which a client reads early, lies beyond the end. */
 		const bool has_end =
 			offset <= held.results->end && offset + len >= held.results->end;
@@ -386,20 +385,20 @@ void unfetched_handle_read(struct spool *s, const struct output_request *request
 
 /* --- Iteration --- */
 
-bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out)
+bool promised_find(const struct spool *s, struct attempt attempt, struct promised_cursor *out)
 {
-	for (*out = (struct unfetched_cursor){0}; unfetched_next(s, out);)
+	for (*out = (struct promised_cursor){0}; promised_next(s, out);)
 		if (attempt_equal(out->attempt, attempt))
 			return true;
 	return false;
 }
 
-bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor)
+bool promised_next(const struct spool *s, struct promised_cursor *cursor)
 {
-	const uint32_t index = s->unfetched.first + cursor->queue_index;
+	const uint32_t index = s->promised.first + cursor->queue_index;
 
-	if (index < s->unfetched.end) {
-		struct retained_output *output = &s->unfetched.items[index];
+	if (index < s->promised.end) {
+		struct retained_output *output = &s->promised.items[index];
 
 		cursor->queue_index++;
 		cursor->attempt = output->attempt;
@@ -422,11 +421,11 @@ bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor)
 	return false;
 }
 
-uint64_t unfetched_list(const struct spool *s, struct buffer *jobs)
+uint64_t promised_list(const struct spool *s, struct buffer *jobs)
 {
 	uint64_t bytes = 0;
 
-	for (struct unfetched_cursor held = {0}; unfetched_next(s, &held);) {
+	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
 		bytes += held.disk_bytes;
 		(void)!buffer_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
 	}

@@ -1,6 +1,6 @@
 /* The result archives in the spool: their states (sched/proto/result_checks.h) and their quota.
  *
- * An attempt with a promised archive is in the spool's table or in its `unfetched` queue, and no limit
+ * An attempt with a promised archive is in the spool's table or in its `promised` queue, and no limit
  * evicts it. Once released it is ordinary output. */
 #pragma once
 
@@ -11,22 +11,22 @@
 /* Promise the results of an attempt that has just ended. `header` is the start of RESULTS_FILE. They
  * may exceed the quota, unless `spool_max` is given for a director that would keep sending jobs. A
  * refusal fails the attempt, with a reason that names `worker_name`. */
-void unfetched_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
-		     const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
+void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
+		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
 /* The same without any limit, for an archive that is found after its status was lost. */
-void unfetched_promise(struct spool *s, struct spool_entry *entry, struct bytes header);
+void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header);
 /* Apply the `use` of a request for which `len` bytes were sent. */
-void unfetched_handle_read(struct spool *s, const struct output_request *request, size_t len,
-			   uint64_t wall_us, struct outbox *outbox);
+void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
+			  uint64_t wall_us, struct outbox *outbox);
 /* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */
-enum result_state unfetched_state(struct spool *s, struct attempt attempt);
+enum result_state promised_state(struct spool *s, struct attempt attempt);
 /* Change that state, and the files with it. The attempt must be known, and the transition legal. */
-void unfetched_set_state(struct spool *s, struct attempt attempt, enum result_state next,
-			 struct outbox *outbox);
+void promised_set_state(struct spool *s, struct attempt attempt, enum result_state next,
+			struct outbox *outbox);
 /* It is full for as long as a recovery leaves that in doubt. */
-struct result_room unfetched_room(const struct spool *s, uint64_t spool_max);
+struct result_room promised_room(const struct spool *s, uint64_t spool_max);
 
-struct unfetched_cursor {
+struct promised_cursor {
 	uint32_t queue_index, table_index; /* of the next candidates */
 	struct attempt attempt;
 	uint64_t ended_wall_us;
@@ -36,13 +36,13 @@ struct unfetched_cursor {
 
 /* Advance a cursor that starts as zero. Returns false after the last promised archive. None may be
  * added or released in between. */
-bool unfetched_next(const struct spool *s, struct unfetched_cursor *cursor);
-bool unfetched_find(const struct spool *s, struct attempt attempt, struct unfetched_cursor *out);
-void unfetched_release(struct spool *s, const struct unfetched_cursor *held, struct outbox *outbox);
+bool promised_next(const struct spool *s, struct promised_cursor *cursor);
+bool promised_find(const struct spool *s, struct attempt attempt, struct promised_cursor *out);
+void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox);
 /* Returns the disk usage of the promised archives. Appends their job ids to `jobs`. */
-uint64_t unfetched_list(const struct spool *s, struct buffer *jobs);
-uint64_t unfetched_bytes(const struct spool *s);
+uint64_t promised_list(const struct spool *s, struct buffer *jobs);
+uint64_t promised_bytes(const struct spool *s);
 
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */
-void unfetched_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us);
+void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us);

@@ -158,7 +158,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
 	request->highest_fence = w->session.highest_fence;
-	w->result_checks.room = unfetched_room(&w->spool, w->spool_max);
+	w->result_checks.room = promised_room(&w->spool, w->spool_max);
 	request->result_room = w->result_checks.room;
 	request->lacks_keeper = keeper_client_has_problem(w);
 	if (request->lacks_keeper) {

@@ -133,7 +133,7 @@ bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 void worker_encode_results(const struct worker *w, struct buffer *out);
 /* Whether the director has yet to copy the checkpoint of an attempt that has ended. */
 bool worker_holds_checkpoint(const struct worker *w);
-/* Have the unfetched results copied to the schedulers from now on, because the node leaves. */
+/* Have the promised results copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for that. */
 bool worker_is_moving_results(const struct worker *w, uint64_t now_us);
@@ -144,7 +144,7 @@ bool worker_will_save_results(const struct worker *w);
 void worker_retry_moves(struct worker *w, uint64_t now_us);
 /* The node stays after all. Call before the worker accepts jobs again. */
 void worker_cancel_leave(struct worker *w, uint64_t now_us);
-/* Let the limits evict some of the unfetched results. Repeat it for the rest. */
+/* Let the limits evict some of the promised results. Repeat it for the rest. */
 void worker_release_results(struct worker *w, struct outbox *outbox);
 
 /* Start or stop waiting for a director's announcement instead of repeating requests. Returns

@@ -1,4 +1,4 @@
-/* Takes over the unfetched results of workers that are drained or leave. */
+/* Takes over the promised results of workers that are drained or leave. */
 #include "sched/director/control/workers/result_moves.h"
 
 #include "sched/director/control/context.h"

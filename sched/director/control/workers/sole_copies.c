@@ -115,10 +115,10 @@ static struct sole_copies run_search(const struct director *d, const struct work
 				      .kind = kind,
 				      .is_scheduler = standbys_is_scheduler(d, node),
 				      .awaits_audit = result_copies_await_audit(d)};
-	struct sole_copies found = {.jobs = BUFFER_INIT(UNFETCHED_MAX * sizeof(struct id)),
-				    .states = BUFFER_INIT(UNFETCHED_MAX)};
+	struct sole_copies found = {.jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id)),
+				    .states = BUFFER_INIT(PROMISED_MAX)};
 
-	for (uint32_t i = 0; i < d->jobs.order.count && found.states.len < UNFETCHED_MAX; i++) {
+	for (uint32_t i = 0; i < d->jobs.order.count && found.states.len < PROMISED_MAX; i++) {
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 		const uint8_t state = (uint8_t)(entry ? state_of_job(&search, entry) : MOVE_DONE);
 

@@ -8,7 +8,7 @@ struct director;
 struct principal;
 
 struct sole_copies {
-	struct buffer jobs;   /* ids, oldest first; at most UNFETCHED_MAX */
+	struct buffer jobs;   /* ids, oldest first; at most PROMISED_MAX */
 	struct buffer states; /* for each an enum move_state, MOVE_PENDING while it is uncertain */
 };
 

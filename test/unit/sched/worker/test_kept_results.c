@@ -28,18 +28,18 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
 	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
 
-	unfetched_handle_read(&s, &keep, 1, 1000, outbox);
+	promised_handle_read(&s, &keep, 1, 1000, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
-	assert_false(spool_expire_unfetched(&s, 500, &evicted));
+	assert_false(spool_expire_promised(&s, 500, &evicted));
 	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
 
-	unfetched_handle_read(&s, &footer, 16, 1000, outbox);
-	assert_int_equal(unfetched_state(&s, kept), RESULT_PROMISED);
-	unfetched_handle_read(&s, &(struct output_request){.attempt = kept}, END, 1000, outbox);
-	assert_int_equal(unfetched_state(&s, kept), RESULT_SENT);
+	promised_handle_read(&s, &footer, 16, 1000, outbox);
+	assert_int_equal(promised_state(&s, kept), RESULT_PROMISED);
+	promised_handle_read(&s, &(struct output_request){.attempt = kept}, END, 1000, outbox);
+	assert_int_equal(promised_state(&s, kept), RESULT_SENT);
 	assert_false(spool_evict_next(&s, 0, 1, &evicted));
-	unfetched_set_state(&s, kept, RESULT_RELEASED, outbox);
+	promised_set_state(&s, kept, RESULT_RELEASED, outbox);
 	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
 	spool_fini(&s);
 	outbox_close(outbox);
@@ -57,7 +57,7 @@ static uint64_t end_time_at(uint64_t wall_us)
 	retained_outputs_add(&s.retained,
 			     &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
 						       .ended_wall_us = 900});
-	unfetched_keep_order(&s, &entry, wall_us);
+	promised_keep_order(&s, &entry, wall_us);
 	spool_fini(&s);
 	assert_int_equal(entry.ended_wall_us - entry.started_wall_us, 10);
 	return entry.ended_wall_us;
