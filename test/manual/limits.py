@@ -66,7 +66,7 @@ LIMITS = {
         "The end of each output stream": "OUTPUT_TAIL_MAX",
         "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX, FREE_SPACE_MIN",
         "Quota for result files, on each worker":
-            "RESULTS_TOTAL_PERCENT, UNFETCHED_MAX, RESULTS_OWNER_PERCENT, UNFETCHED_PER_OWNER_MAX",
+            "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX",
         "Audit log": "AUDIT_MAX",
         "`witan events`": "EVENT_HISTORY_MAX",
         "`dead` and `left` members": "SWIM_DEAD_RETENTION_MS / 1000, LEFT_RETENTION_US / SECOND_US",
