@@ -343,8 +343,12 @@ static void handle_packet(struct node *n, const struct event *event)
 	    enrolment_handle_beacon(&n->enrolment, n, event->packet.body))
 		return;
 	if (err) {
-		reject_log_report(&n->reject_log, event->now_us, event->packet.from, err,
-				  n->effects);
+		if (is_beacon)
+			reject_log_beacon(&n->reject_log, event->now_us, event->packet.from, err,
+					  n->effects);
+		else
+			reject_log_report(&n->reject_log, event->now_us, event->packet.from, err,
+					  n->effects);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		metrics_add(n->metrics, dropped_metric(err), 1);
 		return;

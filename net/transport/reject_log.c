@@ -19,11 +19,6 @@ void reject_log_set_has_peers(struct reject_log *r, bool has_peers)
 		*r = (struct reject_log){.has_peers = has_peers};
 }
 
-static enum log_level foreign_level(const struct reject_log *r)
-{
-	return r->has_peers ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN;
-}
-
 /* The text that follows the address in the warning, or NULL if this error is not logged. */
 static const char *reason_text(enum err err)
 {
@@ -71,10 +66,18 @@ bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, 
 {
 	const char *text = reason_text(err);
 
+	if (r->has_peers && err != ERR_WRONG_KEY)
+		return false;
 	if (text == NULL || addr_is_none(from) || !claim_entry(r, now_us, from, err))
 		return false;
-	outbox_log(outbox, foreign_level(r), "%s %s", addr_ip_text(from).s, text);
+	outbox_log(outbox, LOG_LEVEL_WARN, "%s %s", addr_ip_text(from).s, text);
 	return true;
+}
+
+bool reject_log_beacon(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
+		       struct outbox *outbox)
+{
+	return !r->has_peers && reject_log_report(r, now_us, from, err, outbox);
 }
 
 bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
@@ -83,7 +86,7 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 {
 	if (addr_is_none(from) || !claim_entry(r, now_us, from, ERR_VERSION))
 		return false;
-	outbox_log(outbox, foreign_level(r),
+	outbox_log(outbox, LOG_LEVEL_WARN,
 		   "%s speaks versions %u to %u of the protocol, this program %u to %u: cannot "
 		   "communicate; upgrade the older one",
 		   addr_ip_text(from).s, peer_hello->version_min, peer_hello->version_max,

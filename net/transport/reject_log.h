@@ -1,7 +1,8 @@
 /* Warnings about rejected datagrams and connections.
  *
- * Another cluster's traffic matters only to a node that is alone, because it may be the reason. A node
- * that has peers logs it at the debug level.
+ * A sender that addresses this node under our cluster's name means to be a member, so its rejection is
+ * always a warning. Other traffic, and any beacon, may come from a neighbour on the LAN. That matters
+ * only to a node that is alone, because it may be the reason.
  *
  * Each source IP and reason is logged once, and again only after an hour without it. Source addresses
  * can be forged, so the table size also caps the total at REJECT_LOG_MAX entries an hour. */
@@ -37,11 +38,13 @@ void reject_log_set_has_peers(struct reject_log *r, bool has_peers);
  * reveal nothing about the sender and are ignored. Returns true if it logged. */
 bool reject_log_report(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
 		       struct outbox *outbox);
+/* Like reject_log_report(), for a multicast beacon. */
+bool reject_log_beacon(struct reject_log *r, uint64_t now_us, struct addr from, enum err err,
+		       struct outbox *outbox);
 /* Like reject_log_report(), for a member without a common protocol version. Logs both ranges. */
 bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct addr from,
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox);
-/* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. That
- * is always a warning. */
+/* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. */
 void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
 			  enum trust_verdict verdict, struct outbox *outbox);

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "net/transport/channel.h"
 #include "net/transport/reject_log.h"
 
 #define MINUTE UINT64_C(60000000)
@@ -61,16 +62,34 @@ static void one_stranger_has_one_line_until_it_is_silent_for_an_hour(void **stat
 	assert_int_equal(outbox_at(w->outbox, 0)->log.level, LOG_LEVEL_WARN);
 }
 
-static void a_node_warns_of_another_key_once_it_has_lost_its_peers(void **state)
+static void a_node_warns_of_beacons_once_it_has_lost_its_peers(void **state)
 {
 	struct world *w = *state;
+	const struct addr from = addr_v4(10, 0, 0, 7, 1);
 
 	reject_log_set_has_peers(&w->strangers, true);
-	assert_true(met(w, 5, 7, ERR_WRONG_KEY));
-	assert_int_equal(outbox_at(w->outbox, 0)->log.level, LOG_LEVEL_DEBUG);
+	assert_false(reject_log_beacon(&w->strangers, 5, from, ERR_WRONG_KEY, w->outbox));
 	reject_log_set_has_peers(&w->strangers, false);
-	assert_true(met(w, 6, 7, ERR_WRONG_KEY));
-	assert_int_equal(outbox_at(w->outbox, 1)->log.level, LOG_LEVEL_WARN);
+	assert_true(reject_log_beacon(&w->strangers, 6, from, ERR_WRONG_KEY, w->outbox));
+	assert_int_equal(outbox_at(w->outbox, 0)->log.level, LOG_LEVEL_WARN);
+}
+
+static void a_large_neighbour_does_not_hide_nodes_that_try_to_join(void **state)
+{
+	struct world *w = *state;
+	const struct addr from = addr_v4(10, 0, 1, 7, 1);
+	const struct hello hello = {.version_min = 2, .version_max = 3};
+	const struct channel_self self = {.version_min = 1, .version_max = 1};
+
+	reject_log_set_has_peers(&w->strangers, true);
+	for (uint8_t i = 1; i <= 2 * REJECT_LOG_MAX; i++)
+		assert_false(met(w, 5, i, i % 2 ? ERR_WRONG_CLUSTER : ERR_VERSION));
+	reject_log_report(&w->strangers, 6, from, ERR_WRONG_KEY, w->outbox);
+	reject_log_version_mismatch(&w->strangers, 6, from, &hello, &self, w->outbox);
+	reject_log_untrusted(&w->strangers, 6, from, id_none, TRUST_BAD_CERTIFICATE, w->outbox);
+	assert_int_equal(outbox_count(w->outbox), 3);
+	for (size_t i = 0; i < 3; i++)
+		assert_int_equal(outbox_at(w->outbox, i)->log.level, LOG_LEVEL_WARN);
 }
 
 static void another_port_is_the_same_stranger(void **state)
@@ -103,7 +122,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(a_datagram_that_does_not_open_says_nothing_of_its_sender),
 		T(one_stranger_has_one_line_until_it_is_silent_for_an_hour),
-		T(a_node_warns_of_another_key_once_it_has_lost_its_peers),
+		T(a_node_warns_of_beacons_once_it_has_lost_its_peers),
+		T(a_large_neighbour_does_not_hide_nodes_that_try_to_join),
 		T(another_port_is_the_same_stranger),
 		T(made_up_addresses_do_not_fill_the_log),
 	};
