@@ -29,7 +29,7 @@ static const struct {
 	[LOG_EVENT_DIRECTOR_STATE] = {"director-state", "8bffd97233a54097a87d21d9a30382a1"},
 	[LOG_EVENT_RENAMED] = {"renamed", "5d0c7e91b6a24f3e9a47c1d8e2f06b35"},
 	[LOG_EVENT_DUPLICATE_NAME] = {"duplicate-name", "e47a2b08c95d4e61b3f8907d6a1c52fe"},
-	[LOG_EVENT_OTHER] = {"other", NULL},
+	[LOG_EVENT_OTHER] = {"other", "5a2c395c2363d447a70a04a2903b8018"},
 };
 
 struct log_subject log_subject_of(const struct node_info *info)
@@ -62,8 +62,7 @@ void outbox_log_event_text(struct outbox *outbox, enum log_level level, enum log
 
 	fields[0] = '\0';
 	add_field(fields, "WITAN_KIND", log_event_name(event));
-	if (events[event].message_id != NULL)
-		add_field(fields, "MESSAGE_ID", events[event].message_id);
+	add_field(fields, "MESSAGE_ID", events[event].message_id);
 	if (subject.name != NULL && subject.name[0] != '\0')
 		add_field(fields, "WITAN_MEMBER", subject.name);
 	if (!id_is_none(subject.id))
