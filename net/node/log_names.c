@@ -5,7 +5,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
-#include "core/machine/log_event.h"
 #include "gossip/member.h"
 
 struct field {
@@ -55,6 +54,16 @@ static const struct member *mentioned_member(const struct swim *view, const stru
 	return swim_find(view, id);
 }
 
+struct log_subject log_names_subject(const struct swim *view, struct id id)
+{
+	const struct member *member = view != NULL ? swim_find(view, id) : NULL;
+
+	if (member == NULL)
+		return log_subject_named(id, NULL);
+	return (struct log_subject){
+		.name = member->info->text, .id = id, .addr = member->info->addr};
+}
+
 void log_names_forward(const struct swim *view, const struct effect *effect, struct outbox *outbox)
 {
 	const struct cached_node_info *subject = NULL;
@@ -82,8 +91,5 @@ void log_names_forward(const struct swim *view, const struct effect *effect, str
 		return;
 	}
 	outbox_log_event_text(outbox, effect->log.level, LOG_EVENT_OTHER,
-			      (struct log_subject){.name = subject->text,
-						   .id = subject->id,
-						   .addr = subject->addr},
-			      line);
+			      log_names_subject(view, subject->id), line);
 }

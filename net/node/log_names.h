@@ -5,8 +5,11 @@
  * becomes its subject in the journal fields. Entries that bring their own fields stay as they are. */
 #pragma once
 
+#include "core/machine/log_event.h"
 #include "core/machine/outbox.h"
 #include "gossip/swim.h"
 
+/* What `view` knows of the node `id`, valid until the view changes. `view` may be NULL. */
+struct log_subject log_names_subject(const struct swim *view, struct id id);
 /* Add the EFFECT_LOG `effect` to `outbox`, with the names that `view` knows. `view` may be NULL. */
 void log_names_forward(const struct swim *view, const struct effect *effect, struct outbox *outbox);

@@ -11,6 +11,7 @@
 #include "net/node/file_transfer.h"
 #include "net/node/generation_check.h"
 #include "net/node/internal.h"
+#include "net/node/log_names.h"
 #include "net/node/member_removal.h"
 #include "net/node/reload.h"
 #include "net/node/store_discovery.h"
@@ -135,6 +136,13 @@ static void fill_hello(void *context, struct hello *out)
 	out->port = n->info.addr.port;
 }
 
+static struct log_subject describe_peer(void *context, struct id id)
+{
+	const struct node *n = context;
+
+	return log_names_subject(n->views[VIEW_ALL], id);
+}
+
 static enum err open_transport(struct node *n, const struct node_options *options, char error[200])
 {
 	struct links_config config = {
@@ -148,6 +156,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 				     n->config->advertise_ip[0] ? (struct addr){0} : n->info.addr},
 		.context = n,
 		.fill_hello = fill_hello,
+		.describe_peer = describe_peer,
 		.deliver = node_deliver,
 	};
 

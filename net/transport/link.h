@@ -33,6 +33,7 @@
 
 #include "core/machine/effect.h"
 #include "core/machine/event.h"
+#include "core/machine/log_event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/identity.h"
 #include "net/transport/channel.h"
@@ -67,6 +68,8 @@ struct links_config {
 	void *context;
 	/* Fill in the current store, epoch, boot, roles and port. */
 	void (*fill_hello)(void *context, struct hello *out);
+	/* Optional. Describe a node for the log. The name is NULL if the node is no known member. */
+	struct log_subject (*describe_peer)(void *context, struct id id);
 	/* May call links_send(), links_disconnect() and links_peer_hello(), but not links_step().
 	 * The event is valid only during the call. */
 	void (*deliver)(void *context, const struct event *event);

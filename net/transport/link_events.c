@@ -59,6 +59,24 @@ static void report_failure(struct links *l, const struct link *link, enum connec
 		join_log_failure(&l->join_log, l->now_us, link->addr, result, outbox);
 }
 
+static struct log_subject describe_peer(const struct links *l, const struct link *link)
+{
+	const struct id id = link->channel.peer_hello.id;
+
+	if (l->config.describe_peer == NULL)
+		return log_subject_named(id, NULL);
+	return l->config.describe_peer(l->config.context, id);
+}
+
+static void log_secondary_key(const struct links *l, const struct link *link, struct outbox *outbox)
+{
+	const struct log_subject peer = describe_peer(l, link);
+
+	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER, peer,
+			 "peer connected with a secondary cluster key: id=%s addr=%s name=%s",
+			 id_text(peer.id).s, addr_text(link->addr).s, peer.name ? peer.name : "-");
+}
+
 static void fail_link(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
 	must(err != OK);
@@ -128,8 +146,8 @@ static bool enforce_trust(struct links *l, struct link *link, struct outbox *out
 
 	if (verdict == TRUST_ACCEPTED)
 		return true;
-	reject_log_untrusted(l->config.reject_log, l->now_us, link->addr,
-			     link->channel.peer_hello.id, verdict, outbox);
+	reject_log_untrusted(l->config.reject_log, l->now_us, link->addr, describe_peer(l, link),
+			     verdict, outbox);
 	hang_up(l, link, outbox);
 	return false;
 }
@@ -324,9 +342,7 @@ static void handle_handshake_done(struct links *l, struct link *link, struct out
 	link_table_move(&l->table, link, established_list(l, link));
 	l->stats.opened++;
 	if (link->channel.used_secondary_key)
-		outbox_log(outbox, LOG_LEVEL_INFO,
-			   "peer connected with a secondary cluster key: id=%s addr=%s",
-			   id_text(link->peer).s, addr_text(link->addr).s);
+		log_secondary_key(l, link, outbox);
 
 	present_certificate(l, link, outbox);
 	/* Send queued frames before reporting the link, so that new frames cannot overtake them. */

@@ -94,10 +94,13 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 	return true;
 }
 
-void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
-			  enum trust_verdict verdict, struct outbox *outbox)
+void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from,
+			  struct log_subject node, enum trust_verdict verdict,
+			  struct outbox *outbox)
 {
 	if (!addr_is_none(from) && claim_entry(r, now_us, from, ERR_DENIED))
-		outbox_log(outbox, LOG_LEVEL_WARN, "refused a node: id=%s addr=%s why=\"%s\"",
-			   id_text(node).s, addr_ip_text(from).s, trust_verdict_text(verdict));
+		outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER, node,
+				 "refused a node: id=%s addr=%s why=\"%s\" name=%s",
+				 id_text(node.id).s, addr_ip_text(from).s,
+				 trust_verdict_text(verdict), node.name ? node.name : "-");
 }

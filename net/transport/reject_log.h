@@ -14,6 +14,7 @@
 #include "core/base/addr.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
+#include "core/machine/log_event.h"
 #include "core/machine/outbox.h"
 #include "core/proto/trust.h"
 
@@ -46,5 +47,6 @@ bool reject_log_version_mismatch(struct reject_log *r, uint64_t now_us, struct a
 				 const struct hello *peer_hello, const struct channel_self *self,
 				 struct outbox *outbox);
 /* Like reject_log_report(), for a node that has a cluster key but no acceptable certificate. */
-void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from, struct id node,
-			  enum trust_verdict verdict, struct outbox *outbox);
+void reject_log_untrusted(struct reject_log *r, uint64_t now_us, struct addr from,
+			  struct log_subject node, enum trust_verdict verdict,
+			  struct outbox *outbox);

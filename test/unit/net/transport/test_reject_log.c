@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -86,8 +87,10 @@ static void a_large_neighbour_does_not_hide_nodes_that_try_to_join(void **state)
 		assert_false(met(w, 5, i, i % 2 ? ERR_WRONG_CLUSTER : ERR_VERSION));
 	reject_log_report(&w->strangers, 6, from, ERR_WRONG_KEY, w->outbox);
 	reject_log_version_mismatch(&w->strangers, 6, from, &hello, &self, w->outbox);
-	reject_log_untrusted(&w->strangers, 6, from, id_none, TRUST_BAD_CERTIFICATE, w->outbox);
+	reject_log_untrusted(&w->strangers, 6, from, log_subject_named(id_none, "h3"),
+			     TRUST_BAD_CERTIFICATE, w->outbox);
 	assert_int_equal(outbox_count(w->outbox), 3);
+	assert_non_null(strstr(outbox_at(w->outbox, 2)->log.fields, "\nWITAN_MEMBER=h3\n"));
 	for (size_t i = 0; i < 3; i++)
 		assert_int_equal(outbox_at(w->outbox, i)->log.level, LOG_LEVEL_WARN);
 }
