@@ -116,7 +116,8 @@ static const char *shared_value(const struct config *c, enum setting_id id,
 				struct value_storage *storage)
 {
 	const bool is_from_profile = c->failure_detection != FAILURE_DETECTION_DEFAULT &&
-				     c->origin[id] == ORIGIN_DEFAULT;
+				     c->origin[id] == ORIGIN_DEFAULT &&
+				     strcmp(config_setting(id)->section, "gossip") == 0;
 
 	if (id == SETTING_store || is_from_profile)
 		return config_setting(id)->default_value;
