@@ -377,15 +377,14 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
 	const struct member *member = member_table_at(&s->members, slot);
-	/* A refutation during the probe is newer than its silence. */
+	/* A refutation or restart during the probe is newer than its silence or refusal. */
 	const bool is_outdated =
 		member->state == MEMBER_ALIVE && member->since_us > probe->started_us;
 	const uint32_t failures = is_outdated ? 0 : probe->failures + 1;
 	const uint32_t helper_cursor = probe->helper_cursor;
 	const struct accusation accusation = {s->identity->id, member->incarnation,
 					      (uint32_t)__builtin_popcount(probe->confirm_mask),
-					      probe->port_closed};
-
+					      probe->port_closed && !is_outdated};
 	const bool heard_nobody = s->last_received_us < probe->started_us;
 
 	must(nacks <= probe->helper_count);
@@ -401,9 +400,9 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	const bool is_silent =
 		!is_overloaded(s) && failures > transition_tolerated_failures(s, member);
 
-	if (check_connectivity(s, probe) && (probe->port_closed || is_silent))
+	if (check_connectivity(s, probe) && (accusation.port_closed || is_silent))
 		transition_to_suspect(s, slot, &accusation);
-	if (probe->port_closed && has_feature(s, SWIM_PORT_CLOSED)) {
+	if (accusation.port_closed && has_feature(s, SWIM_PORT_CLOSED)) {
 		member->suspicion->refused_here = true;
 		arm_timer(s, TIMER_SUSPICION, s->now_us);
 		return;

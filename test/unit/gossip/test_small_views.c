@@ -154,6 +154,22 @@ static void refusal_counts_while_all_others_are_silent(void **state)
 	}
 }
 
+static void refusal_by_an_earlier_boot_accuses_nobody(void **state)
+{
+	struct world *w = idle_cluster(2, 1);
+
+	(void)state;
+	w->refuse = true;
+	world_break(w, 1);
+	world_run(w, SECOND / 5);
+	world_start(w, 1);
+	for (uint32_t step = 0; step < 2000; step++) {
+		world_run(w, 1000);
+		assert_int_equal(world_state(w, 0, 1), MEMBER_ALIVE);
+	}
+	world_close(w);
+}
+
 static bool is_rejecting;
 
 /* The firewall of member 0 answers its connections with a reset. */
@@ -197,6 +213,7 @@ int main(void)
 		cmocka_unit_test(refused_connections_count_within_two_seconds),
 		cmocka_unit_test(broken_streams_lead_to_the_refusals_at_once),
 		cmocka_unit_test(refusal_counts_while_all_others_are_silent),
+		cmocka_unit_test(refusal_by_an_earlier_boot_accuses_nobody),
 		cmocka_unit_test(rejecting_firewall_removes_nobody_from_other_views),
 	};
 
