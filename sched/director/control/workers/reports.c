@@ -92,8 +92,25 @@ static void record_start(struct job_entry *entry, const struct attempt_report *r
 		entry->started_us = report->started_wall_us;
 	else if (entry->started_us == 0)
 		entry->started_us = entry->assigned_us;
-	if (report->command_ended &&
-	    (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
+}
+
+/* A drain changes no job's state until the stopped task has reported. */
+static bool drain_stops_other_task(const struct director *d, const struct job_entry *entry)
+{
+	if (!entry->parent)
+		return false;
+	for (const struct job_entry *task = entry->parent->next_step; task; task = task->next_step)
+		if (task != entry && task->worker && !task->command_ended &&
+		    worker_admin_drain_expired(d, task->worker))
+			return true;
+	return false;
+}
+
+/* Once a stop has been ordered, it may be what has ended the command. */
+static void record_command_end(const struct director *d, struct job_entry *entry)
+{
+	if ((entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING) &&
+	    !drain_stops_other_task(d, entry))
 		entry->command_ended = true;
 }
 
@@ -177,6 +194,8 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	/* A start is not resent, so it counts even while a change to the job is being committed. */
 	if (is_current && report.kind == REPORT_STARTED && job_state_is_assigned(entry->state))
 		record_start(entry, &report);
+	if (is_current && report.command_ended)
+		record_command_end(d, entry);
 	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
 		defer_report(d, peer, body);
 	if (entry &&
