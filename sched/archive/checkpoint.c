@@ -91,8 +91,7 @@ static bool find_results(struct verified_file *file, struct earlier_results *ear
 		*earlier = (struct earlier_results){file, RESULTS_HEADER_SIZE + offset};
 	else
 		report("warning: the checkpoint lacks the result files of earlier attempts; they "
-		       "could not "
-		       "be saved, or their worker has an older version");
+		       "could not be saved, or their worker has an older version");
 	return true;
 }
 

@@ -259,13 +259,19 @@ static bool may_enter(const char *pattern, const char *directory)
 	return !has_hidden_component(directory) || has_hidden_component(pattern);
 }
 
+static bool is_unreadable(const FTSENT *file)
+{
+	return file->fts_info == FTS_DNR || file->fts_info == FTS_ERR || file->fts_info == FTS_NS;
+}
+
 static bool is_wanted_result(const struct creator *c, const FTSENT *file, const char *name)
 {
 	const struct uploaded_file *uploaded = uploaded_files_find(c->uploaded, name);
 
 	if (download_patterns_match(c->excluded, name))
 		return false;
-	if (name_set_excludes(&c->earlier, name, is_directory(file)))
+	/* An earlier attempt's entry must not hide that this one's is missing. */
+	if (!is_unreadable(file) && name_set_excludes(&c->earlier, name, is_directory(file)))
 		return false;
 	if (!c->names_inputs && uploaded_files_is_input(c->uploaded, name, file->fts_info == FTS_D))
 		return false;
@@ -299,7 +305,7 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 		return add_entry(c, file, name);
 	if (kind != FTS_DP)
 		c->visitor(c->context, file->fts_path, name,
-			   kind == FTS_DNR || kind == FTS_ERR || kind == FTS_NS || kind == FTS_DC ||
+			   is_unreadable(file) || kind == FTS_DC ||
 					   (kind == FTS_DEFAULT && file->fts_level == 0)
 				   ? NULL
 				   : file->fts_statp);
