@@ -11,7 +11,7 @@
 #include "sched/proto/path_pattern.h"
 #include "sched/report/report.h"
 
-#define COPY_BYTES (256 << 10)
+#define HOLE_PIECE_BYTES (16 << 20)
 
 enum name_kind {
 	NAME_PARENT, /* a directory without an entry of its own */
@@ -81,26 +81,45 @@ static bool failed(const char *what, struct archive *archive)
 		      why ? why : "the archive is damaged");
 }
 
+static bool write_data(struct archive *out, const void *data, size_t len)
+{
+	return archive_write_data(out, data, len) == (la_ssize_t)len || failed("pack", out);
+}
+
+/* libarchive counts the bytes of a hole, but does not look at them. */
+static bool write_hole(struct archive *out, la_int64_t start, la_int64_t end)
+{
+	static char zeros[HOLE_PIECE_BYTES];
+
+	while (start < end) {
+		const size_t len = (size_t)min_u64((uint64_t)(end - start), sizeof(zeros));
+
+		if (!write_data(out, zeros, len))
+			return false;
+		start += (la_int64_t)len;
+	}
+	return true;
+}
+
 static bool copy_entry(struct archive *in, struct archive_entry *entry, struct archive *out)
 {
-	static char data[COPY_BYTES];
+	la_int64_t written = 0, offset;
+	const void *data;
+	size_t len;
+	int status;
 
 	if (archive_write_header(out, entry) < ARCHIVE_WARN)
 		return failed("pack", out);
-	for (la_int64_t left = archive_entry_size(entry); left > 0;) {
-		la_ssize_t len = archive_read_data(in, data, sizeof(data));
-
-		if (len < 0)
+	while ((status = archive_read_data_block(in, &data, &len, &offset)) == ARCHIVE_OK) {
+		if (offset < written || offset > archive_entry_size(entry))
 			return failed("read", in);
-		if (len == 0) { /* libarchive reads no hole at a file's end, but needs it written */
-			len = (la_ssize_t)min_u64((uint64_t)left, sizeof(data));
-			memset(data, 0, (size_t)len);
-		}
-		if (archive_write_data(out, data, (size_t)len) != len)
-			return failed("pack", out);
-		left -= len;
+		if (!write_hole(out, written, offset) || !write_data(out, data, len))
+			return false;
+		written = offset + (la_int64_t)len;
 	}
-	return true;
+	if (status != ARCHIVE_EOF)
+		return failed("read", in);
+	return write_hole(out, written, archive_entry_size(entry));
 }
 
 /* The last worker chose the content. Whoever unpacks the results checks them further. */
