@@ -21,15 +21,11 @@
 #include "core/base/must.h"
 #include "sched/archive/inputs.h"
 #include "sched/proto/job_inputs.h"
+#include "test/fuzz/tar_checksums.h"
 
 #define FLAG_WRONG_ARCHIVE_HASH 1u
 #define FLAG_WRONG_LIST_HASH    2u
 #define RECORD_HEADER_SIZE      4u
-
-#define TAR_BLOCK_SIZE          512u
-#define TAR_CHECKSUM_OFFSET     148u
-#define TAR_CHECKSUM_SIZE       8u
-#define TAR_MAGIC_OFFSET        257u
 
 #define NOBODY_UID              65534u
 
@@ -76,21 +72,6 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	return 0;
 }
 
-static void correct_tar_checksums(uint8_t *file, size_t size)
-{
-	for (size_t at = RESULTS_HEADER_SIZE; at + TAR_BLOCK_SIZE <= size; at += TAR_BLOCK_SIZE) {
-		uint8_t *block = file + at;
-		unsigned sum = 0;
-
-		if (memcmp(block + TAR_MAGIC_OFFSET, "ustar", strlen("ustar")) != 0)
-			continue;
-		memset(block + TAR_CHECKSUM_OFFSET, ' ', TAR_CHECKSUM_SIZE);
-		for (size_t i = 0; i < TAR_BLOCK_SIZE; i++)
-			sum += block[i];
-		snprintf((char *)block + TAR_CHECKSUM_OFFSET, TAR_CHECKSUM_SIZE, "%06o", sum);
-	}
-}
-
 static struct blob_id write_bundle(int fd, struct bytes records, uint8_t flags)
 {
 	static uint8_t file[UINT16_MAX];
@@ -109,7 +90,7 @@ static struct blob_id write_bundle(int fd, struct bytes records, uint8_t flags)
 		uint8_t encoded[INPUT_ENTRY_SIZE];
 
 		memcpy(file, header + RECORD_HEADER_SIZE, size);
-		correct_tar_checksums(file, size);
+		correct_tar_checksums(file, RESULTS_HEADER_SIZE, size);
 		crypto_generichash(entry.archive.hash, BLOB_HASH_SIZE, file, size, NULL, 0);
 		entry.archive.hash[0] ^= flags & FLAG_WRONG_ARCHIVE_HASH;
 		input_entry_encode(&entry, encoded);
