@@ -20,6 +20,8 @@
 #define HOP_US   60u
 #define BIRTH_US 2000u
 #define TERM_US  5000u
+/* In place of a wait status: the command has ended, and its supervisor is saving the files. */
+#define COMMAND_ENDED UINT64_MAX
 
 struct child {
 	int32_t pid;
@@ -33,6 +35,7 @@ struct child {
 	bool deaf;         /* to SIGTERM */
 	bool term;         /* SIGTERM is on its way through it */
 	bool told;         /* to end: what it then says of itself is no good end */
+	bool is_saving;    /* its supervisor has set the mark of end_mark.h */
 };
 
 struct household {
@@ -203,6 +206,8 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 		check_jobs(s, c->attempt.job);
 		files_append(h->files, spool_path(c->attempt, "out").s, BYTES("begun\n"));
 		files_append(h->files, spool_path(c->attempt, "err").s, (struct bytes){0});
+		if (pid % 3 == 0) /* these have a supervisor, which takes a quarter of the time */
+			die_later(s, h, c, c->ms * 750, COMMAND_ENDED);
 		die_later(s, h, c, c->ms * 1000, c->code << 8);
 	}
 	step(s, h, &e);
@@ -212,9 +217,11 @@ static void kill_child(struct sim *s, struct host *h, int32_t pid, int number)
 {
 	struct child *c = child_of(h->household, pid);
 
+	if (c && c->is_saving && number == SIGTERM && keeper_let_save(h->household->keeper, pid))
+		return;
 	if (c)
 		c->told = true;
-	if (!c || ((c->term || c->deaf) && number != SIGKILL))
+	if (!c || ((c->term || c->deaf || c->is_saving) && number != SIGKILL))
 		return;
 	c->term = true;
 	die_later(s, h, c, number == SIGKILL ? 100 : TERM_US, (uint64_t)number);
@@ -294,18 +301,23 @@ static void carry_out(struct sim *s, struct host *h, const struct effect *e)
 	}
 }
 
-static void step(struct sim *s, struct host *h, struct event *e)
+static void execute_effects(struct sim *s, struct host *h)
 {
 	struct household *w = h->household;
 	uint64_t life = w->life;
 
-	e->now_us = host_now_us(s, h);
-	e->wall_us = host_wall_us(s, h);
-	keeper_step(w->keeper, e, w->outbox);
 	for (size_t i = 0; i < outbox_count(w->outbox) && w->life == life; i++)
 		carry_out(s, h, outbox_at(w->outbox, i));
 	outbox_clear(w->outbox);
 	arm(s, h);
+}
+
+static void step(struct sim *s, struct host *h, struct event *e)
+{
+	e->now_us = host_now_us(s, h);
+	e->wall_us = host_wall_us(s, h);
+	keeper_step(h->household->keeper, e, h->household->outbox);
+	execute_effects(s, h);
 }
 
 void keeper_refuse_agent(struct sim *s, struct host *h)
@@ -416,6 +428,18 @@ void keeper_agent_gone(struct sim *s, struct host *h)
 			  .kind = HAPPEN_TO_KEEPER, .host = h->index, .a = w->life, .b = 0});
 }
 
+static void command_ends(struct sim *s, struct host *h, int32_t pid)
+{
+	struct household *w = h->household;
+	struct child *c = child_of(w, pid);
+
+	if (!c || c->told || !w->keeper)
+		return;
+	c->is_saving = true;
+	keeper_report_command_end(w->keeper, pid, w->outbox);
+	execute_effects(s, h);
+}
+
 static void child_ends(struct sim *s, struct host *h, const struct happening *what)
 {
 	struct household *w = h->household;
@@ -474,7 +498,10 @@ void keeper_happens(struct sim *s, struct host *h, const struct happening *what)
 			begun(s, h, (int32_t)what->b);
 		break;
 	case HAPPEN_CHILD:
-		child_ends(s, h, what);
+		if (what->b == COMMAND_ENDED)
+			command_ends(s, h, (int32_t)what->a);
+		else
+			child_ends(s, h, what);
 		break;
 	default:
 		never("not a keeper's business");
