@@ -10,9 +10,10 @@
  *      INVITED  --entries or a snapshot arrive-------------------> ACTIVE
  *
  * Each node's answer to a proposal is final. An acceptance is in its WAL. A rejection cannot turn
- * into an acceptance, even after a restart or a lost disk, because the proposal names the boot in
- * which the node was empty. The store therefore exists as soon as all N have accepted, and any of
- * them can write its first entry. If the proposer fails, the others ask each other.
+ * into an acceptance, even after a restart or a lost disk, because the proposal names the node's
+ * nonce, which changes before it accepts again. The store therefore exists as soon as all N have
+ * accepted, and any of them can write its first entry. If the proposer fails, the others ask each
+ * other.
  *
  * PROPOSED and INVITED nodes have a WAL, and so a voter id and a store id, and reject other
  * proposals. An INVITED node still yields to an invitation from another store's leader. */
@@ -200,6 +201,10 @@ static void handle_propose(struct embedded_store *s, const struct peer *from,
 				s->wal.proposal_count > 0;
 
 	if (!already_accepted && !may_accept(s, from, msg)) {
+		/* A restarted proposer no longer knows our nonce, but a copy of its proposal that
+		 * names it may still be under way. */
+		if (embedded_is_empty(s) && id_equal(msg->propose.nodes[0], from->id))
+			s->raft.nonce = rng_next(&s->rng);
 		send_simple(s, from, RAFT_BOOTSTRAP_REJECT, msg->store, outbox);
 		return;
 	}

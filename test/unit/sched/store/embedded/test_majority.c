@@ -302,6 +302,40 @@ static void a_founder_that_became_a_worker_never_rejects_its_store(void **state)
 	end(lan.w);
 }
 
+/* A restarted proposer has forgotten the nonces, so its proposal is rejected and withdrawn. A copy
+ * from its earlier boot may still arrive. */
+static void a_rejected_proposal_is_never_accepted_later(void **state)
+{
+	struct raft_message proposal = {.kind = RAFT_BOOTSTRAP_PROPOSE};
+	struct outbox *outbox = outbox_open();
+	struct lan lan;
+
+	(void)state;
+	lan_open(&lan, 1, 3, 3);
+	start(&lan, 1);
+	struct embedded_store *acceptor = lan.w->node[1].store;
+	const struct peer proposer = {.id = lan.w->node[0].id};
+	const uint64_t nonce = acceptor->raft.nonce;
+
+	proposal.store = proposal.from = id_random(&lan.w->rng);
+	proposal.propose.count = 2;
+	proposal.propose.nodes[0] = proposer.id;
+	proposal.propose.nodes[1] = lan.w->node[1].id;
+	bootstrap_step(acceptor, &proposer, &proposal, outbox);
+	assert_true(embedded_is_empty(acceptor));
+
+	proposal.propose.nonce = nonce;
+	bootstrap_step(acceptor, &proposer, &proposal, outbox);
+	assert_true(embedded_is_empty(acceptor));
+
+	proposal.store = id_random(&lan.w->rng);
+	proposal.propose.nonce = acceptor->raft.nonce;
+	bootstrap_step(acceptor, &proposer, &proposal, outbox);
+	assert_true(embedded_has_proposal(acceptor));
+	outbox_close(outbox);
+	end(lan.w);
+}
+
 static void machines_that_disagree_say_so_and_wait(void **state)
 {
 	struct lan lan;
@@ -347,6 +381,7 @@ int main(void)
 		cmocka_unit_test(three_become_schedulers_however_many_are_expected),
 		cmocka_unit_test(late_machines_that_see_the_cluster_join_it),
 		cmocka_unit_test(a_founder_that_became_a_worker_never_rejects_its_store),
+		cmocka_unit_test(a_rejected_proposal_is_never_accepted_later),
 		cmocka_unit_test(machines_that_disagree_say_so_and_wait),
 		cmocka_unit_test(machines_that_expect_no_number_do_not_count),
 	};
