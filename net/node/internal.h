@@ -85,6 +85,7 @@ struct shutdown_options {
 	bool leave;           /* leave permanently, giving up the vote as well */
 	bool force;           /* leave even with the only copy of a result */
 	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
+	bool keeps_process;   /* the node restarts within this process */
 	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
 };
 

@@ -485,7 +485,8 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 			 "%s: role=%s", options->leave ? "leaving" : "stopping",
 			 role_name(n->info.roles));
 	/* Jobs that cannot outlive the agent are ended now, while it can still report that. */
-	if (n->lifecycle.exit_ends_jobs && !options->drain && !options->leave) {
+	if (n->lifecycle.exit_ends_jobs && !options->keeps_process && !options->drain &&
+	    !options->leave) {
 		n->lifecycle.shutdown.drain = true;
 		n->lifecycle.shutdown.deadline_us = n->now_us;
 	}
@@ -706,7 +707,8 @@ void lifecycle_turn(struct node *n)
 	if (!n->director)
 		return;
 	if (n->lifecycle.state == LIFECYCLE_RUNNING && has_become_worker(n))
-		lifecycle_shutdown(n, &(struct shutdown_options){.deadline_us = UINT64_MAX});
+		lifecycle_shutdown(n, &(struct shutdown_options){.keeps_process = true,
+								 .deadline_us = UINT64_MAX});
 	if (n->external)
 		external_observe_gossip(n->external, swim_size(n->views[VIEW_ALL]),
 					n->metrics->values[METRIC_PACKETS_RECEIVED]);
