@@ -72,9 +72,10 @@ static enum err open_ports(struct drivers *d, const struct loop_options *options
 	return err;
 }
 
-static enum err open_local_socket(struct drivers *d, const char *path,
+static enum err open_local_socket(struct drivers *d, const struct loop_options *options,
 				  char error[DRIVERS_ERROR_MAX])
 {
+	const char *path = options->socket;
 	char parent[256];
 
 	if (path[0] == 0)
@@ -85,7 +86,8 @@ static enum err open_local_socket(struct drivers *d, const char *path,
 		*slash = 0;
 		(void)mkdir(parent, 0755);
 	}
-	int rc = streams_listen_local(d->streams, path);
+	/* `witan agent` runs jobs as its user, whose group may have other members. */
+	int rc = streams_listen_local(d->streams, path, !options->automatic_role);
 	if (rc == 0)
 		return OK;
 	if (rc == EADDRINUSE)
@@ -176,7 +178,7 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 				     options->config, sink);
 	err = open_ports(d, options, error);
 	if (err == OK)
-		err = open_local_socket(d, options->socket, error);
+		err = open_local_socket(d, options, error);
 	if (err != OK)
 		(void)drivers_close(d); /* cannot time out: no work has been submitted */
 	return err;

@@ -222,7 +222,7 @@ static void set_socket_permissions(const char *path)
 	(void)chmod(path, 0660);
 }
 
-int streams_listen_local(struct streams *s, const char *path)
+int streams_listen_local(struct streams *s, const char *path, bool admits_group)
 {
 	if (strlen(path) >= sizeof s->local_path)
 		return ENAMETOOLONG;
@@ -238,7 +238,8 @@ int streams_listen_local(struct streams *s, const char *path)
 	if (rc != 0)
 		return rc;
 	strcpy(s->local_path, path);
-	set_socket_permissions(path);
+	if (admits_group)
+		set_socket_permissions(path);
 	return 0;
 }
 

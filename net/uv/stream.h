@@ -30,10 +30,10 @@ struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct ev
 /* Bind and listen, but accept nothing until streams_start_accepting(). A port of 0 in `addr` is
  * replaced with the assigned port. Returns 0 or an errno. */
 int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr);
-/* Listen on the Unix socket `path`, with mode 0660. If run as root, its group is witan, where that
- * exists. A stale socket is replaced. Returns 0 or an errno: EADDRINUSE if another process listens
- * there, EEXIST if the path is not a socket. */
-int streams_listen_local(struct streams *s, const char *path);
+/* Listen on the Unix socket `path`, with mode 0600, or 0660 if it admits its group. For root that
+ * group is witan, where it exists. A stale socket is replaced. Returns 0 or an errno: EADDRINUSE if
+ * another process listens there, EEXIST if the path is not a socket. */
+int streams_listen_local(struct streams *s, const char *path, bool admits_group);
 void streams_start_accepting(struct streams *s);
 void stream_dial(struct streams *s, uint64_t conn, struct addr to);
 /* Connect to a session's helper. It is open at once, so DIALED reports only a failure:

@@ -287,7 +287,7 @@ static void a_local_program_is_known_by_its_user(void **state)
 
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof path, "%s/sock", dir);
-	assert_int_equal(streams_listen_local(s, path), 0);
+	assert_int_equal(streams_listen_local(s, path, true), 0);
 	streams_start_accepting(s);
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0660);
@@ -323,10 +323,10 @@ static void only_a_stale_socket_is_replaced(void **state)
 	assert_int_equal(bind(fd, (struct sockaddr *)&stale, sizeof stale), 0);
 	close(fd); /* as a killed node leaves it */
 
-	assert_int_equal(streams_listen_local(one, path), 0);
-	assert_int_equal(streams_listen_local(two, path), EADDRINUSE);
+	assert_int_equal(streams_listen_local(one, path, true), 0);
+	assert_int_equal(streams_listen_local(two, path, true), EADDRINUSE);
 	fclose(fopen(file, "w"));
-	assert_int_equal(streams_listen_local(two, file), EEXIST);
+	assert_int_equal(streams_listen_local(two, file, true), EEXIST);
 	assert_int_equal(unlink(file), 0);
 	streams_close(one);
 	streams_close(two);
