@@ -74,26 +74,37 @@ static bool has_system_data(const struct config *system)
 	return has_own_paths(system) || file_exists("/etc/witan/keyring");
 }
 
-bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
+bool agent_dir_find(char out[AGENT_DIR_MAX])
 {
-	char socket[CONFIG_SOCKET_MAX + 1];
 	struct stat link;
 
 	if (getenv("WITAN_JOB")) /* an agent's jobs have WITAN_SOCKET; this is another node's */
 		return false;
 	/* Under sudo, HOME can be another user's. */
-	if (!agent_dir_link(out) || lstat(out, &link) != 0 || link.st_uid != geteuid())
+	return agent_dir_link(out) && lstat(out, &link) == 0 && link.st_uid == geteuid();
+}
+
+bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
+{
+	char socket[CONFIG_SOCKET_MAX + 1];
+
+	if (!agent_dir_find(out))
 		return false;
 	const bool system_runs = find_system_socket(system, socket);
 
 	if (!system_runs && !has_system_data(system))
 		return true;
-	if (!agent_dir_is_running(out))
-		return false;
-	if (system_runs)
+	const bool agent_runs = agent_dir_is_running(out);
+
+	if (system_runs && agent_runs)
 		fail(0, "using your `witan agent`; for this machine's other node, add --socket=%s",
 		     socket);
-	return true;
+	else if (system_runs)
+		fail(0,
+		     "using this machine's other node, because your `witan agent` is not running; "
+		     "to end this notice, remove the link %s",
+		     out);
+	return agent_runs;
 }
 
 bool agent_dir_is_selected(const struct config *c)

@@ -12,11 +12,13 @@
 
 /* The path of the link. Returns false without a home directory, or if the path is too long. */
 bool agent_dir_link(char out[AGENT_DIR_MAX]);
+/* The same, but false unless this user has started an agent here, and false in a job. */
+bool agent_dir_find(char out[AGENT_DIR_MAX]);
 /* True if a node listens on the socket in this data directory. */
 bool agent_dir_is_running(const char *data_dir);
 /* Whether a command that names no node goes to this user's agent, whose directory is put in `out`.
  * It does if the agent runs, or if the machine has no other node. `system` is the configuration that
- * would apply otherwise. If both run, this says so on stderr. */
+ * would apply otherwise. If that node runs too, this says on stderr which one is used. */
 bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX]);
 /* True if `c` names the agent's directory, as after agent_dir_select(). */
 bool agent_dir_is_selected(const struct config *c);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
 #include "cli/client/saved_login.h"
@@ -145,6 +146,16 @@ static bool is_local(const struct command *root, const struct target_flags *flag
 	return !address && root->scope != SCOPE_LOGIN && target_overriding_variable();
 }
 
+static void report_unused_agent(const struct command *root)
+{
+	char data_dir[AGENT_DIR_MAX];
+
+	if (root->scope != SCOPE_LOGIN && agent_dir_find(data_dir) &&
+	    agent_dir_is_running(data_dir))
+		fail(0, "using your saved login; for your `witan agent`, set "
+			"WITAN_ADDRESS=" LOCAL_ADDRESS);
+}
+
 static int resolve_remote(const struct command *root, const struct target_flags *flags,
 			  const char *address, const struct saved_logins *logins,
 			  struct target *out)
@@ -161,6 +172,7 @@ static int resolve_remote(const struct command *root, const struct target_flags 
 	} else if (logins->has_default) {
 		out->origin = "your saved login";
 		out->remote.addresses = logins->items[0].addresses;
+		report_unused_agent(root);
 	} else {
 		return EXIT_OK;
 	}

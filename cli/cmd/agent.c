@@ -113,6 +113,23 @@ static int read_key(const char *path, struct invite *out)
 
 /* --- the data directory --- */
 
+/* True for root under sudo with a kept HOME. That user could choose what root runs. */
+static bool is_below_other_users_directory(const char *path)
+{
+	char prefix[AGENT_DIR_MAX];
+	struct stat info;
+
+	if (geteuid() != 0)
+		return false;
+	snprintf(prefix, sizeof(prefix), "%s", path);
+	for (char *slash; (slash = strrchr(prefix, '/')) > prefix;) {
+		*slash = '\0';
+		if (stat(prefix, &info) == 0)
+			return info.st_uid != 0;
+	}
+	return false;
+}
+
 static int choose_directory(struct setup *setup, const struct config *config)
 {
 	char suffix[16] = "";
@@ -123,6 +140,11 @@ static int choose_directory(struct setup *setup, const struct config *config)
 	}
 	if (!agent_dir_link(setup->link))
 		return fail(EXIT_CONFIG, "HOME does not name a directory; set it, or --data_dir");
+	if (is_below_other_users_directory(setup->link))
+		return fail(EXIT_CONFIG,
+			    "%s would be in another user's directory; run `witan agent` as that "
+			    "user, or with root's HOME",
+			    setup->link);
 	if (agent_dir_is_running(setup->link))
 		return fail(EXIT_CONFIG,
 			    "you already run an agent on this machine; stop it with `witan node "
@@ -131,7 +153,8 @@ static int choose_directory(struct setup *setup, const struct config *config)
 		snprintf(suffix, sizeof(suffix), ".%08x", setup->key.ring.keys[0].id);
 	if (strlen(setup->link) + strlen(suffix) + strlen("/socket") > CONFIG_SOCKET_MAX)
 		return fail(EXIT_CONFIG,
-			    "%s is too long for a socket path; set a shorter --data_dir",
+			    "%s is too long for a socket path; set XDG_STATE_HOME to a shorter "
+			    "directory, also for your other commands",
 			    setup->link);
 	snprintf(setup->data_dir, sizeof(setup->data_dir), "%.*s%s", (int)CONFIG_SOCKET_MAX,
 		 setup->link, suffix);
