@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "cli/base/agent_dir.h"
 #include "cli/client/pages.h"
 
 int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body)
@@ -24,11 +23,26 @@ void doctor_add_candidate(struct doctor *d, struct addr addr)
 		d->candidates[d->candidate_count++] = addr;
 }
 
-struct restart_command doctor_restart_command(const struct doctor *d)
+struct remedy_text doctor_restart_command(const struct doctor *d)
 {
-	struct restart_command command = {"restart `witan agent`"};
+	struct remedy_text command = {"restart `witan agent`"};
 
-	if (!agent_dir_is_selected(d->config))
+	if (!d->is_agent)
 		snprintf(command.s, sizeof(command.s), "sudo systemctl restart %s", d->unit);
 	return command;
+}
+
+struct remedy_text doctor_log_command(const struct doctor *d)
+{
+	struct remedy_text command = {"the log of `witan agent`"};
+
+	if (!d->is_agent)
+		snprintf(command.s, sizeof(command.s), "journalctl -u %s", d->unit);
+	return command;
+}
+
+const char *doctor_wrong_key_remedy(const struct doctor *d)
+{
+	return d->is_agent ? "On the node with the wrong key: witan agent --key-file FILE"
+			   : "On the node with the wrong key: sudo witan join INVITE";
 }

@@ -52,8 +52,7 @@ static void report_no_beacons(struct doctor *d, const struct discovery_check_res
 		return;
 	}
 	if (result->rejected_err != OK) {
-		finding_failed(&d->findings, "multicast",
-			       "On the node with the wrong key: sudo witan join INVITE",
+		finding_failed(&d->findings, "multicast", doctor_wrong_key_remedy(d),
 			       "no beacons from this cluster, only from %s, which %s",
 			       addr_ip_text(result->rejected_addr).s,
 			       result->rejected_err == ERR_WRONG_KEY
@@ -171,7 +170,7 @@ static void report_node_errors(struct doctor *d)
 
 	if (!d->node_responds || doctor_request(d, RPC_DISCOVERY, &listing) != EXIT_OK)
 		return;
-	snprintf(fix, sizeof(fix), "journalctl -u %s", d->unit);
+	snprintf(fix, sizeof(fix), "%s", doctor_log_command(d).s);
 	for (uint32_t row = 0; row_text(listing, row, discovery_columns[DISCOVERY_MECHANISM].name,
 					name, sizeof(name));
 	     row++) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/director_row.h"
@@ -105,6 +106,8 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;
+	d.is_agent = agent_dir_is_selected(config);
+	d.install.has_systemd &= !d.is_agent;
 	run_checks(&d);
 	code = findings_finish(&d.findings);
 	fflush(stdout);

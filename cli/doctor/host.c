@@ -155,7 +155,8 @@ static void check_limits(struct doctor *d, const char *running, bool has_old_kee
 		finding_warning(
 			&d->findings, "process limits",
 			"this machine has an RDMA device, but jobs can lock little memory for "
-			"it; run `sudo witan config set --job_locked_memory=unlimited`");
+			"it; run `%s --job_locked_memory=unlimited`",
+			d->is_agent ? "witan agent" : "sudo witan config set");
 }
 
 /* The user of jobs that are not isolated: job_user, or else the node's own. */

@@ -25,6 +25,7 @@ struct doctor {
 	struct addr local_addr;      /* the private address and port; none if selection failed */
 	struct addr advertised_addr; /* where peers reach a responding node, else local_addr */
 	bool is_scheduler;           /* as the node reports it, else as configured */
+	bool is_agent;               /* the node is the user's `witan agent`, which has no unit */
 	const char *unit;            /* the systemd unit: node_role_name() */
 
 	/* The local node. */
@@ -87,9 +88,11 @@ MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct byt
 /* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
 
-struct restart_command {
+struct remedy_text {
 	char s[64];
 };
 
-/* How to restart the node, for a remedy. */
-struct restart_command doctor_restart_command(const struct doctor *d);
+/* Parts of remedies that differ between a service and `witan agent`. */
+struct remedy_text doctor_restart_command(const struct doctor *d);
+struct remedy_text doctor_log_command(const struct doctor *d);
+const char *doctor_wrong_key_remedy(const struct doctor *d);

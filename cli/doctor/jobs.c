@@ -105,9 +105,12 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	} else if (row_number(status, 0, status_columns[STATUS_UPTIME_S].name) < KEEPER_START_S) {
 		finding_skipped(f, "jobs", "the keeper is starting");
 	} else {
-		snprintf(fix, sizeof(fix),
-			 "see journalctl -u witan-keeper@%s, or %s/keeper.sock.log", d->unit,
-			 d->install.data_dir);
+		if (d->is_agent)
+			snprintf(fix, sizeof(fix), "see %s/keeper.sock.log", d->install.data_dir);
+		else
+			snprintf(fix, sizeof(fix),
+				 "see journalctl -u witan-keeper@%s, or %s/keeper.sock.log",
+				 d->unit, d->install.data_dir);
 		finding_failed(f, "jobs", fix, "the keeper does not answer");
 	}
 	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,

@@ -8,7 +8,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
@@ -133,9 +132,9 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 		return;
 	d->node_isolated = true;
 	snprintf(fix, sizeof(fix),
-		 "stop the cloned node, empty its data directory (here %s) and run sudo witan join "
-		 "INVITE on it",
-		 d->install.data_dir);
+		 "stop the cloned node, empty its data directory (here %s) and run %s on it",
+		 d->install.data_dir,
+		 d->is_agent ? "witan agent --key-file FILE" : "sudo witan join INVITE");
 	finding_failed(&d->findings, "identity", fix,
 		       "the node at %s has the same identity and has displaced this one: a data "
 		       "directory was copied",
@@ -220,11 +219,8 @@ static void check_node(struct doctor *d)
 	if (code == EXIT_OK) {
 		code = doctor_request(d, RPC_STATUS, &status);
 		d->node_responds = code == EXIT_OK;
-		if (agent_dir_is_selected(d->config))
-			snprintf(fix, sizeof(fix), "see its log; %s", doctor_restart_command(d).s);
-		else
-			snprintf(fix, sizeof(fix), "journalctl -u %s; %s", d->unit,
-				 doctor_restart_command(d).s);
+		snprintf(fix, sizeof(fix), "%s; %s", doctor_log_command(d).s,
+			 doctor_restart_command(d).s);
 		if (d->node_responds)
 			check_node_status(d, status);
 		else
@@ -235,7 +231,7 @@ static void check_node(struct doctor *d)
 			       finding_split_fix(d->client.error, fix_permission_denied()),
 			       "local socket: %s", d->client.error);
 	} else {
-		if (agent_dir_is_selected(d->config))
+		if (d->is_agent)
 			snprintf(fix, sizeof(fix), "start `witan agent` again");
 		else if (d->install.has_systemd)
 			snprintf(fix, sizeof(fix), "sudo systemctl start %s; journalctl -u %s",

@@ -68,7 +68,7 @@ static bool fetch_peer_status(struct doctor *d, struct checked_peer *peer, const
 	peer->store = cluster_store_from_status(status);
 	peer->member_count = row_number(status, 0, status_columns[STATUS_MEMBERS].name);
 	if (code != EXIT_OK)
-		finding_failed(&d->findings, check, "There: journalctl -u scheduler -u worker",
+		finding_failed(&d->findings, check, "There: witan doctor",
 			       "status request failed: %s", peer->remote.error);
 	return code == EXIT_OK;
 }
@@ -170,8 +170,7 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 			"the node rejected our cluster key: this node has missed a key rotation or "
 			"has been revoked, or that one belongs to another cluster");
 	} else if (result == CONNECT_HANDSHAKE_REJECTED) {
-		finding_failed(&d->findings, check,
-			       "On the node with the wrong key: sudo witan join INVITE",
+		finding_failed(&d->findings, check, doctor_wrong_key_remedy(d),
 			       "the node rejected our cluster key: it belongs to another cluster, "
 			       "or the cluster was recreated");
 	} else if (result != CONNECT_OK) {
@@ -246,7 +245,7 @@ static void check_join(struct doctor *d, const struct peer_list *peers)
 
 	if (!d->node_responds || d->member_count > 1)
 		return;
-	snprintf(fix, sizeof(fix), "fix the failures above, or see journalctl -u %s", d->unit);
+	snprintf(fix, sizeof(fix), "fix the failures above, or see %s", doctor_log_command(d).s);
 	finding_failed(&d->findings, "joined", fix,
 		       "the node has not joined, although %s is reachable", peers->list[0].name);
 }

@@ -2,6 +2,7 @@
 #include "cli/setup/key_files.h"
 
 #include <limits.h>
+#include <pwd.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -253,6 +254,15 @@ int key_files_write_credentials(const char *data_dir, const struct credentials *
 	return err ? fail(EXIT_CONFIG, "%s: %s", path.s, err_text(err)) : EXIT_OK;
 }
 
+/* The reader of a service's log is neither root nor user witan. */
+static bool needs_sudo(const struct stat *file)
+{
+	const struct passwd *service = getpwnam("witan");
+
+	return file->st_uid != geteuid() || file->st_uid == 0 ||
+	       (service && file->st_uid == service->pw_uid);
+}
+
 /* Returns false if there is no such file. */
 static bool check_mode(const char *path, mode_t forbidden, key_files_report *report, void *context)
 {
@@ -265,8 +275,8 @@ static bool check_mode(const char *path, mode_t forbidden, key_files_report *rep
 		snprintf(problem, sizeof(problem), "%s has mode %04o, so other users can %s it",
 			 path, st.st_mode & 0777,
 			 st.st_mode & forbidden & 0044 ? "read" : "change");
-		snprintf(fix, sizeof(fix), "sudo chmod %o %s", st.st_mode & 0777 & ~forbidden,
-			 path);
+		snprintf(fix, sizeof(fix), "%schmod %o %s", needs_sudo(&st) ? "sudo " : "",
+			 st.st_mode & 0777 & ~forbidden, path);
 		report(context, problem, fix);
 	}
 	return true;

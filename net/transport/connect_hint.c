@@ -46,7 +46,7 @@ struct connect_hint hint_for_connect_error(enum connect_result result, struct ad
 		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: connection refused: nothing is listening on that port, or a "
 			 "firewall rejects the connection");
-		snprintf(hint.fix, sizeof(hint.fix), "There: systemctl status scheduler worker; %s",
+		snprintf(hint.fix, sizeof(hint.fix), "There: witan doctor; %s",
 			 hint_open_port(addr.port, "tcp").s);
 		return hint;
 	case CONNECT_TIMEOUT:
@@ -60,7 +60,7 @@ struct connect_hint hint_for_connect_error(enum connect_result result, struct ad
 		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: connected, but got no response: the node is hung, or another "
 			 "program has the port");
-		snprintf(hint.fix, sizeof(hint.fix), "There: journalctl -u scheduler -u worker");
+		snprintf(hint.fix, sizeof(hint.fix), "There: witan doctor");
 		return hint;
 	case CONNECT_HANDSHAKE_REJECTED:
 		snprintf(hint.problem, sizeof(hint.problem),

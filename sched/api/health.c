@@ -24,8 +24,9 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 		{"old-scheduler", HEALTH_DEGRADED,
 		 "a scheduler older than 0.3 takes this node for a worker",
 		 "upgrade the schedulers; `witan members -o wide` has their versions"},
-	[CONDITION_NO_REDUNDANCY] = {"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
-				     "start another scheduler: witan scheduler"},
+	[CONDITION_NO_REDUNDANCY] =
+		{"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
+		 "start another scheduler: `witan scheduler`, or `witan agent` on a new node"},
 	[CONDITION_NO_STANDBY] = {"no-standby", HEALTH_DEGRADED, "no standby can take over",
 				  "start or repair a second scheduler"},
 	[CONDITION_VOTER_DOWN] = {"voter-down", HEALTH_DEGRADED,
@@ -52,9 +53,9 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 				"the scheduler has no cluster state yet",
 				"start the machine where `witan init` ran, or the others that run "
 				"`witan agent`; see the log"},
-	[CONDITION_DISK_FAULT] = {"fault", HEALTH_UNAVAILABLE,
-				  "the scheduler's disk is full, stalled or has failed",
-				  "check that scheduler's disk and log: journalctl -u scheduler"},
+	[CONDITION_DISK_FAULT] =
+		{"fault", HEALTH_UNAVAILABLE, "the scheduler's disk is full, stalled or has failed",
+		 "check that scheduler's disk and log (of a service: journalctl -u scheduler)"},
 	[CONDITION_DATABASE_FAULT] =
 		{"database-fault", HEALTH_UNAVAILABLE, "the scheduler cannot use its database",
 		 "`witan store` shows the cause; `witan doctor` tests the connection"},
