@@ -47,8 +47,8 @@ static void check_stopped_replica(struct doctor *d)
 				       ? "keep store/ and start this node: it recovers from "
 					 "the other voters if they have a quorum"
 				       : "keep store/, which may be the only copy; `witan store "
-					 "salvage --check`, run as "
-					 "its owner or root, shows what it holds",
+					 "salvage --check`, run as its owner or root, shows "
+					 "what it holds",
 			       "%s", found.damage);
 	kv_close(found.map);
 	close(dir.root_fd);
