@@ -10,9 +10,10 @@ TESTS = Path(__file__).resolve().parent
 
 # For each feature: its page of the manual, and patterns for its labs, VM suites and folders of unit tests.
 FEATURES = {
-    "Discovery": ("discovery", "addresses aws azure crowded-host exec gcp kube* links moto multicast* names "
+    "Discovery": ("discovery", "addresses aws azure crowded-host exec gcp join-* kube* links moto multicast* names "
                   "own-address seed store-discovery", "", "discovery"),
-    "Membership": ("nodes", "clones hundred journal member-* moved-node reinstall weather", "", "gossip"),
+    "Membership": ("nodes", "clones detection-profile hundred journal* member-* moved-node quiet-log reinstall "
+                   "weather", "", "gossip"),
     "Events, labels and watchers": ("watch", "events *labels load-balancer serf-* watch*", "", "cli/watcher"),
     "Director and failover": ("failure-behaviour", "birth corrected-clock cut-link cycles drill failover* held isolate "
                               "lost-answers partial-network slow-disk switch twins", "", "sched/director"),
@@ -31,7 +32,8 @@ FEATURES = {
                                       "gpus host", ""),
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
-                                         "*retention* saving* self-build stranded-* unpacking upload-*",
+                                         "*retention* array-downloads ended-commands leave-clients leaving-schedulers "
+                                         "saving* self-build stranded-* unpacking upload-*",
                                          "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
@@ -41,7 +43,7 @@ FEATURES = {
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "dev dist-scripts hosts reload",
+    "Installation and settings": ("installation", "agent-cluster dev dist-scripts hosts reload",
                                   "dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
