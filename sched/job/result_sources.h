@@ -15,6 +15,8 @@ struct result_source {
 	/* Confirmed before the rest of its array. If it is gone, the rest can still be confirmed. */
 	bool was_confirmed;
 	bool worker_is_removed; /* and the director knows of no copy */
+	/* The job has saved files: certainly in this attempt, or perhaps in another step or task. */
+	bool has_saved, may_have_saved;
 };
 
 /* Returns their number, which is at most one for each step: copies are recorded by step.

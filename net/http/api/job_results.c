@@ -156,8 +156,8 @@ static void record_loss(struct results_call *r, enum loss_kind kind,
 
 /* Skip an archive that cannot be read, or end the download.
  *
- * An attempt that did not succeed may have saved nothing, so its archive never withholds the others.
  * One that is damaged, or that a successful attempt saved, is skipped only if the client can be told.
+ * That of another attempt never withholds the others, but the confirmation unless it saved nothing.
  * `is_out_of_reach` means that its worker was removed or lost, and may yet return with the archive. */
 static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_reach)
 {
@@ -175,10 +175,12 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 		return;
 	}
 	if (!is_released) {
-		const bool is_lost = was_saved || (is_out_of_reach && !source->was_lost);
+		const bool is_lost =
+			was_saved || source->has_saved || (is_out_of_reach && !source->was_lost);
 
 		record_loss(r, is_lost ? LOSS_LOST : LOSS_MISSING, &text, status);
-		r->must_not_confirm = r->must_not_confirm || was_saved || is_out_of_reach;
+		if (is_lost || is_out_of_reach || source->may_have_saved)
+			r->must_not_confirm = true;
 	} else if (r->losses) {
 		result_losses_add_released(r->losses, 1);
 	}

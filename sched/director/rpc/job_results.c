@@ -21,6 +21,8 @@ static void add_job(const struct director *d, struct results_page *page, const s
 		result_copies_locate(d, job, confirms, source);
 		source->worker_is_removed = id_is_none(source->copy_node) &&
 					    worker_table_is_removed(&d->workers, source->worker);
+		source->may_have_saved = confirms && !source->succeeded && job->results.bytes > 0;
+		source->has_saved = source->may_have_saved && job_spec_step_count(&job->spec) == 1;
 	}
 }
 

@@ -26,6 +26,8 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return;
 	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
+	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
+		results->bytes = 0; /* the attempt replaces the only archive */
 	results->bytes = max_u64(results->bytes, report->results_bytes);
 }
 
