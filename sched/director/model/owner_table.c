@@ -66,6 +66,7 @@ struct owner_entry *owner_table_add(struct owner_table *table, const char *key)
 
 		owner = must_calloc(1, sizeof(*owner));
 		snprintf(owner->key, sizeof(owner->key), "%s", key);
+		owner->key_hash = owner_key_hash(owner->key);
 		GROW(table->entries, table->capacity, table->count + 1, 8);
 		INSERT_AT(table->entries, table->count, i, owner);
 	}

@@ -13,6 +13,7 @@ struct submitter; /* sched/director/model/fair_queue.h */
 
 struct owner_entry {
 	char key[OWNER_KEY_MAX + 1];
+	uint32_t key_hash;             /* see owner_key_hash() */
 	struct owner_limits *limits;   /* owned; NULL if only the defaults apply */
 	struct resource_total running; /* the assigned attempts */
 	uint32_t queued;               /* the other active jobs; an array is one */

@@ -1,16 +1,17 @@
 /* Compares a flow with what the workers have reported about their quotas for results. */
 #include "sched/director/placement/result_room.h"
 
+#include "core/base/grow.h"
+
 const struct owner_records *result_room_find_full_records(const struct worker_table *table,
 							  const struct job_flow *flow)
 {
-	if (table->full_record_count == 0)
-		return NULL;
-	const uint32_t hash = owner_key_hash(flow->submitter->owner->key);
+	const uint32_t hash = flow->submitter->owner->key_hash;
+	uint32_t i;
 
-	for (uint32_t i = 0; i < table->full_record_count; i++)
-		if (table->full_records[i].owner_hash == hash)
-			return &table->full_records[i];
+	LOWER_BOUND(i, 0, table->full_record_count, table->full_records[i].owner_hash < hash);
+	if (i < table->full_record_count && table->full_records[i].owner_hash == hash)
+		return &table->full_records[i];
 	return NULL;
 }
 
@@ -28,8 +29,7 @@ enum result_shortage result_room_check(const struct worker_table *table,
 	if (worker->results_are_full)
 		return SHORTAGE_WORKER_QUOTA;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
-		if (worker->full_owners[i] != 0 &&
-		    worker->full_owners[i] == owner_key_hash(flow->submitter->owner->key))
+		if (worker->full_owners[i] == flow->submitter->owner->key_hash)
 			return SHORTAGE_OWNER_QUOTA;
 	return SHORTAGE_NONE;
 }

@@ -12,9 +12,13 @@
 #include "sched/director/placement/result_room.h"
 
 /* In a state that is nearly full, the records of an owner's promised results may take a quarter of
- * the room that those of other owners leave. So they never fill it, and every owner has some room.
- * Other records leave the history by themselves, or belong to jobs that must be able to run. */
-#define ROOM_PER_OWNER 4u
+ * the room that those of other owners leave. Other records leave the history by themselves, or belong
+ * to jobs that must be able to run.
+ *
+ * Enough owners would fill the state that way, and every submission would be refused. So in its last
+ * eighth, that quarter is for all owners together, and only those without such records are exempt. */
+#define ROOM_PER_OWNER    4u
+#define STATE_PER_RESERVE 8u
 /* The pause grows with the number of jobs, so that the checks' share of the CPU does not. */
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
@@ -108,9 +112,18 @@ static struct record_tally count_promised_records(const struct director *d)
 	return tally;
 }
 
+static bool exceeds_shared_quota(const struct director *d, uint64_t record_bytes)
+{
+	const uint64_t state_max = d->config.state_max;
+
+	return kv_size(d->map) > state_max - state_max / STATE_PER_RESERVE &&
+	       record_bytes >= state_max / ROOM_PER_OWNER;
+}
+
 static void keep_full_owners(const struct director *d, struct record_tally *tally)
 {
 	const uint64_t state_max = d->config.state_max;
+	const bool are_all_full = exceeds_shared_quota(d, tally->bytes);
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < tally->count; i++) {
@@ -118,7 +131,7 @@ static void keep_full_owners(const struct director *d, struct record_tally *tall
 		const uint64_t others_bytes = min_u64(tally->bytes - owner.bytes, state_max);
 
 		owner.bytes_max = (state_max - others_bytes) / ROOM_PER_OWNER;
-		if (owner.bytes >= owner.bytes_max)
+		if (are_all_full || owner.bytes >= owner.bytes_max)
 			tally->owners[kept++] = owner;
 	}
 	tally->count = kept;
@@ -250,15 +263,21 @@ static struct result_usage count_unfinished(const struct director *d,
 	return usage;
 }
 
-/* Whether downloading the ended jobs would still leave no room there. */
-static bool is_filled_by_arrays(const struct director *d, const struct worker_entry *worker,
-				const struct job_flow *flow)
+/* Whether downloading the ended jobs would still leave no room for the flow's records. */
+static bool is_state_filled_by_arrays(const struct director *d, const struct job_flow *flow)
 {
 	const struct owner_records *records = result_room_find_full_records(&d->workers, flow);
 
-	if (records &&
-	    count_unfinished(d, flow->submitter->owner, NULL).bytes >= records->bytes_max)
-		return true;
+	if (!records)
+		return false;
+	return count_unfinished(d, flow->submitter->owner, NULL).bytes >= records->bytes_max ||
+	       exceeds_shared_quota(d, count_unfinished(d, NULL, NULL).bytes);
+}
+
+/* The same for its files on that worker. */
+static bool is_filled_by_arrays(const struct director *d, const struct worker_entry *worker,
+				const struct job_flow *flow)
+{
 	if (!worker->results_are_full && !worker->full_owners[0] && !worker->full_owners[1])
 		return false;
 	return result_usage_fills_owner(count_unfinished(d, flow->submitter->owner, worker),
@@ -273,6 +292,8 @@ static bool would_wait_forever(const struct director *d, const struct job_flow *
 	const uint32_t wanted = req.need.size.nodes > 0 ? req.need.size.nodes : 1;
 	uint32_t usable = 0;
 
+	if (is_state_filled_by_arrays(d, flow))
+		return true;
 	for (uint32_t i = 0; i < req.group->member_count && usable < wanted; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
 		const enum placement_reject reject =

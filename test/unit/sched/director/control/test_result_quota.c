@@ -4,8 +4,9 @@
 #include "sched/job/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
-#define STATE_SIZE (256u << 10)
-#define JOBS_TRIED 400u
+#define STATE_SIZE  (256u << 10)
+#define JOBS_TRIED  400u
+#define OWNER_COUNT 9u
 
 static int open_world(void **state)
 {
@@ -127,6 +128,15 @@ static void each_owner_has_a_share_of_what_the_others_leave(void **state)
 	assert_true(kv_size(w->director[1]->map) < STATE_SIZE);
 }
 
+static void many_owners_leave_room_for_other_jobs(void **state)
+{
+	struct world *w = *state;
+
+	for (uint32_t uid = 1000; uid < 1000 + OWNER_COUNT; uid++)
+		assert_true(fill_share(w, uid) > 0);
+	end_job(w, 0, submit_job(w, (struct bytes){0}, 0), 0);
+}
+
 static void an_array_whose_records_fill_the_state_fails(void **state)
 {
 	struct world *w = *state;
@@ -151,6 +161,8 @@ int main(void)
 						open_world, close_world),
 		cmocka_unit_test_setup_teardown(each_owner_has_a_share_of_what_the_others_leave,
 						open_world, close_world),
+		cmocka_unit_test_setup_teardown(many_owners_leave_room_for_other_jobs, open_world,
+						close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_the_state_fails,
 						open_world, close_world)};
 
