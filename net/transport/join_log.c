@@ -1,20 +1,21 @@
 /* Warnings of a node that cannot join. */
 #include "net/transport/join_log.h"
 
-/* Machines that start together refuse each other for a moment. */
+/* Machines that start together refuse each other for a moment. A busy or stopping seed may drop or
+ * delay a handshake, which looks like a wrong key or a hung node. */
 #define GRACE_US 2000000u
 
-static struct join_log_peer *find_or_add_peer(struct join_log *log, uint64_t now_us,
-					      struct addr addr)
+static struct join_log_failure *find_or_add_failure(struct join_log *log, uint64_t now_us,
+						    struct addr addr, enum connect_result result)
 {
-	for (uint32_t i = 0; i < log->peer_count; i++)
-		if (addr_equal(log->peers[i].addr, addr))
-			return &log->peers[i];
-	if (log->peer_count == JOIN_LOG_PEERS_MAX)
+	for (uint32_t i = 0; i < log->failure_count; i++)
+		if (addr_equal(log->failures[i].addr, addr) && log->failures[i].result == result)
+			return &log->failures[i];
+	if (log->failure_count == JOIN_LOG_FAILURES_MAX)
 		return NULL;
-	log->peers[log->peer_count] =
-		(struct join_log_peer){.addr = addr, .first_failure_us = now_us};
-	return &log->peers[log->peer_count++];
+	log->failures[log->failure_count] =
+		(struct join_log_failure){.addr = addr, .result = result, .first_us = now_us};
+	return &log->failures[log->failure_count++];
 }
 
 void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
@@ -22,13 +23,11 @@ void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
 {
 	if (!log->config.enabled || log->has_peer)
 		return;
-	struct join_log_peer *peer = find_or_add_peer(log, now_us, addr);
+	struct join_log_failure *failure = find_or_add_failure(log, now_us, addr, result);
 
-	if (!peer || (peer->logged_results & 1u << result))
+	if (!failure || failure->is_logged || now_us - failure->first_us < GRACE_US)
 		return;
-	if (now_us - peer->first_failure_us < GRACE_US && result != CONNECT_HANDSHAKE_TIMEOUT)
-		return;
-	peer->logged_results |= 1u << result;
+	failure->is_logged = true;
 	outbox_log(outbox, LOG_LEVEL_WARN, "cannot join, trying on: %s",
 		   hint_describe_failure(result, addr).s);
 }

@@ -5,7 +5,7 @@
 #include "core/machine/outbox.h"
 #include "net/transport/connect_hint.h"
 
-#define JOIN_LOG_PEERS_MAX 8u /* failures of further addresses are not logged */
+#define JOIN_LOG_FAILURES_MAX 16u /* pairs of an address and a cause; further ones are not logged */
 
 struct join_log_config {
 	bool enabled;
@@ -16,15 +16,16 @@ struct join_log {
 	struct join_log_config config;
 	bool has_peer;
 	bool nat_logged;
-	uint32_t peer_count;
-	struct join_log_peer {
+	uint32_t failure_count;
+	struct join_log_failure {
 		struct addr addr;
-		uint64_t first_failure_us;
-		uint32_t logged_results; /* a bit for each enum connect_result */
-	} peers[JOIN_LOG_PEERS_MAX];
+		enum connect_result result;
+		uint64_t first_us;
+		bool is_logged;
+	} failures[JOIN_LOG_FAILURES_MAX];
 };
 
-/* A gossip connection to `addr` has failed. Logs each cause once for each address. */
+/* A gossip connection to `addr` has failed. Logs each lasting cause once for each address. */
 void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
 		      enum connect_result result, struct outbox *outbox);
 /* `peer` has reported that our connection came from `source`. */
