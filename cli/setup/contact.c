@@ -34,7 +34,11 @@ static void explain_failure(struct contact_search *search, enum connect_result r
 			    struct addr addr, struct addr from, const char *note)
 {
 	const char *cluster = search->invite->ring.cluster;
-	const bool is_local = addr_ip_equal(interfaces_route_source(addr), addr);
+	const struct addr source = interfaces_route_source(addr);
+	const bool is_local = addr_ip_equal(source, addr);
+	/* Any answer shows that our own address is not the cause. */
+	const bool is_unanswered = result == CONNECT_NO_ROUTE ||
+				   result == CONNECT_HOST_UNREACHABLE || result == CONNECT_TIMEOUT;
 
 	if (result == CONNECT_HANDSHAKE_REJECTED && search->invite->is_secure)
 		contact_set_error(
@@ -56,8 +60,10 @@ static void explain_failure(struct contact_search *search, enum connect_result r
 			"private_ip_selector there to a network that both are on, and get a new "
 			"invite",
 			addr_text(addr).s);
-	else if (search->config->private_ip_selector[0] && !addr_is_none(from) &&
-		 result != CONNECT_REFUSED && !addr_ip_equal(from, interfaces_route_source(addr)))
+	else if (!is_unanswered)
+		contact_set_error(search, "%s", hint_describe_failure(result, addr).s);
+	else if (search->config->private_ip_selector[0] && from.family == addr.family &&
+		 !addr_is_none(source) && !addr_ip_equal(from, source))
 		contact_set_error(search, "%s. Here: check private_ip_selector, which selects %s",
 				  hint_describe_failure(result, addr).s, addr_ip_text(from).s);
 	else

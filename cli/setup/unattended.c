@@ -57,14 +57,14 @@ static int adopt_shared_key(const struct config *config, const char *data_dir,
 	struct credentials existing;
 	char path[PATH_MAX];
 	const char *fix;
-	int code = EXIT_OK;
+	int code = key_files_load_credentials(config, data_dir, &existing, error, &fix);
 
 	keyring_path(data_dir, path);
-	if (key_files_load_credentials(config, data_dir, &existing, error, &fix) != EXIT_OK) {
-		code = key_files_write_keyring(path, ring, (unsigned)-1);
+	if (code != EXIT_OK && !file_exists(path)) {
+		code = key_files_write_private_keyring(path, ring);
 		snprintf(error, CONFIG_ERROR_MAX, "cannot save the cluster key");
-	} else if (strcmp(existing.keyring.cluster, ring->cluster) != 0 ||
-		   !keyring_find(&existing.keyring, ring->keys[0].id)) {
+	} else if (code == EXIT_OK && (strcmp(existing.keyring.cluster, ring->cluster) != 0 ||
+				       !keyring_find(&existing.keyring, ring->keys[0].id))) {
 		code = fail_into(
 			error, EXIT_CONFIG,
 			"this machine has a keyring for cluster \"%s\", but invite_file %s "
