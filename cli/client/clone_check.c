@@ -9,7 +9,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "cli/base/files.h"
+#include "cli/client/last_start.h"
 #include "cli/client/remote.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/must.h"
@@ -18,15 +18,12 @@
 #include "core/proto/listing_query.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_rpc.h"
-#include "gossip/persist_codec.h"
 
 /* Covers one lost SYN. A node that moved starts this much later if its old address is silent. */
 #define TIMEOUT_MS 1200
 /* For an original that accepts the connection but stalls, as a VM may during a snapshot. */
 #define STALLED_TIMEOUT_MS 5000
 #define PEERS_ASKED_MAX    8u
-/* "ADVERTISED ADDR\n" */
-#define RECORD_MAX (2 * ADDR_TEXT_LEN + 2)
 
 struct peer_query {
 	const struct loop_options *agent;
@@ -104,32 +101,20 @@ static void *run_query(void *argument)
 	return NULL;
 }
 
-/* Empty if the file is missing or damaged. */
-static struct saved_view read_saved_view(const char *data_dir)
-{
-	struct saved_view saved = {0};
-	char path[PATH_MAX];
-	AUTO_BUFFER file = BUFFER_INIT(FRAME_MAX);
-
-	snprintf(path, sizeof(path), "%s/gossip/%s", data_dir, view_name(VIEW_ALL));
-	if (file_read(path, &file) == OK)
-		(void)!saved_view_decode(buffer_bytes(&file), &saved);
-	return saved;
-}
-
 /* The queries run in parallel, because every address is silent after a network is renumbered. */
-static struct addr find_original(const struct loop_options *agent, struct addr previous)
+static struct addr find_original(const struct loop_options *agent, const struct last_start *last)
 {
-	struct saved_view saved = read_saved_view(agent->root);
+	const struct addr previous = last->advertised;
+	const struct saved_view *saved = &last->view;
 	const uint32_t count =
-		saved.peer_count < PEERS_ASKED_MAX ? saved.peer_count : PEERS_ASKED_MAX;
+		saved->peer_count < PEERS_ASKED_MAX ? saved->peer_count : PEERS_ASKED_MAX;
 	struct peer_query queries[PEERS_ASKED_MAX];
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct peer_query *query = &queries[i];
 
 		*query = (struct peer_query){
-			.agent = agent, .peer = saved.peers[i], .previous = previous};
+			.agent = agent, .peer = saved->peers[i], .previous = previous};
 		query->started = pthread_create(&query->thread, NULL, run_query, query) == 0;
 	}
 	struct addr found = has_our_id(agent, previous) ? previous : (struct addr){0};
@@ -139,7 +124,6 @@ static struct addr find_original(const struct loop_options *agent, struct addr p
 		if (addr_is_none(found))
 			found = queries[i].found;
 	}
-	saved_view_fini(&saved);
 	return found;
 }
 
@@ -156,20 +140,6 @@ static bool is_locked(const char *data_dir)
 	return flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
-static void record_path(const char *data_dir, char out[PATH_MAX])
-{
-	snprintf(out, PATH_MAX, "%s/node.address", data_dir);
-}
-
-static void read_record(const char *path, char out[RECORD_MAX])
-{
-	AUTO_BUFFER file = BUFFER_INIT(RECORD_MAX - 1);
-
-	memset(out, 0, RECORD_MAX);
-	if (file_read(path, &file) == OK && file.len > 0)
-		memcpy(out, file.data, file.len);
-}
-
 static void log_refusal(const struct loop_options *agent, struct addr original)
 {
 	char text[PATH_MAX + 400];
@@ -182,44 +152,44 @@ static void log_refusal(const struct loop_options *agent, struct addr original)
 	agent->log(agent->log_context, LOG_LEVEL_ERROR, clock_wall_us(), "", text);
 }
 
-bool clone_check_passes(const struct loop_options *agent)
+static struct address_choice current_choice(const struct loop_options *agent,
+					    const struct last_start *last)
 {
-	char path[PATH_MAX], recorded[RECORD_MAX], current[RECORD_MAX];
-	struct addr previous, original = {0};
+	const bool has_moved = !addr_is_none(last->addr) && !addr_ip_equal(last->addr, agent->addr);
 
-	record_path(agent->root, path);
+	return (struct address_choice){.is_inherited = last->choice.is_inherited && !has_moved,
+				       .is_selected =
+					       agent->config->private_ip_selector[0] != '\0'};
+}
+
+static bool check_and_record(const struct loop_options *agent, const struct last_start *last)
+{
+	const struct addr advertised = config_advertised(agent->config, agent->addr);
+	const struct address_choice choice = current_choice(agent, last);
 	/* Both addresses count, because a clone inherits advertise_ip. */
-	snprintf(current, sizeof(current), "%s %s\n",
-		 addr_text(config_advertised(agent->config, agent->addr)).s,
-		 addr_text(agent->addr).s);
-	read_record(path, recorded);
-	if (strcmp(recorded, current) == 0 || is_locked(agent->root))
+	const bool is_unchanged =
+		addr_equal(last->advertised, advertised) && addr_equal(last->addr, agent->addr);
+
+	if ((is_unchanged && choice.is_selected == last->choice.is_selected) ||
+	    is_locked(agent->root))
 		return true;
-	recorded[strcspn(recorded, " ")] = '\0';
-	if (addr_parse(recorded, 0, &previous) == OK)
-		original = find_original(agent, previous);
-	if (!addr_is_none(original)) {
-		log_refusal(agent, original);
-		return false;
+	if (!is_unchanged && !addr_is_none(last->advertised)) {
+		const struct addr original = find_original(agent, last);
+
+		if (!addr_is_none(original)) {
+			log_refusal(agent, original);
+			return false;
+		}
 	}
-	/* A node must start on a full disk. If this fails, the next start tries again. */
-	(void)!file_write(path, bytes_str(current), 0600, (gid_t)-1);
+	last_start_write(agent->root, advertised, agent->addr, choice);
 	return true;
 }
 
-struct last_start clone_check_last_start(const char *data_dir)
+bool clone_check_passes(const struct loop_options *agent)
 {
-	char path[PATH_MAX], recorded[RECORD_MAX];
-	struct saved_view saved = read_saved_view(data_dir);
-	struct last_start last = {.had_peers = saved.peer_count > 0};
+	struct last_start last = last_start_read(agent->root);
+	const bool passes = check_and_record(agent, &last);
 
-	saved_view_fini(&saved);
-	record_path(data_dir, path);
-	read_record(path, recorded);
-	recorded[strcspn(recorded, "\n")] = '\0';
-	const char *space = strchr(recorded, ' ');
-
-	if (!space || addr_parse(space + 1, 0, &last.addr) != OK)
-		return (struct last_start){0};
-	return last;
+	last_start_fini(&last);
+	return passes;
 }

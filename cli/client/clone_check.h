@@ -16,11 +16,3 @@
 /* Call before loop_run(); blocks. If another node runs with this identity, logs that and returns
  * false with the data directory unchanged. Otherwise records the agent's addresses. */
 bool clone_check_passes(const struct loop_options *agent);
-
-struct last_start {
-	struct addr
-		addr; /* the private address; none if the node has not run, or we may not read it */
-	bool had_peers;
-};
-
-struct last_start clone_check_last_start(const char *data_dir);

@@ -231,16 +231,12 @@ static int add_invite_seeds(struct join *join)
 {
 	char seeds[sizeof(join->config->seeds)];
 	const char *hosts = join->invite.address;
-	uint32_t count = 0;
+	uint32_t count = config_item_count(join->config->seeds);
 
 	if (join->search.used_discovery || config_discovery(join->config) == DISCOVER_STORE ||
 	    file_exists(join->install.founder_path))
 		return EXIT_OK;
 	memcpy(seeds, join->config->seeds, sizeof(seeds));
-	const char *cursor = seeds;
-
-	for (struct bytes item; config_next_item(&cursor, &item);)
-		count++;
 	for (struct bytes item; count < SEEDS_MAX && config_next_item(&hosts, &item);) {
 		if (list_has_item(seeds, item) || strlen(seeds) + item.len + 1 >= sizeof(seeds))
 			continue;
@@ -254,12 +250,9 @@ static int add_invite_seeds(struct join *join)
 
 static struct addr_text subnet_text(const struct interface *interface)
 {
-	struct addr_text text = addr_ip_text(interface->addr);
-	struct cidr subnet;
+	const struct cidr subnet = interface_subnet(interface);
+	struct addr_text text = addr_ip_text(subnet.base);
 
-	text_append(text.s, sizeof(text.s), "/%u", interface->prefix_len);
-	must_ok(cidr_parse(text.s, &subnet));
-	text = addr_ip_text(subnet.base);
 	text_append(text.s, sizeof(text.s), "/%u", subnet.prefix_len);
 	return text;
 }

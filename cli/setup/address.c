@@ -8,7 +8,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
-#include "cli/client/clone_check.h"
+#include "cli/client/last_start.h"
 #include "cli/client/remote.h"
 #include "cli/setup/invite_text.h"
 #include "core/base/bytes_ops.h"
@@ -103,7 +103,7 @@ static bool has_several_interfaces(const struct selection *s)
 
 static void follow_route_to_seeds(struct selection *s, const struct config *c)
 {
-	const bool is_settled = s->input.was_member && find_interface(s, s->input.previous);
+	const bool is_settled = s->input.keep_previous && find_interface(s, s->input.previous);
 	char error[CONFIG_ERROR_MAX];
 	struct invite invite;
 
@@ -134,19 +134,56 @@ static void warn_if_unrouted(const struct selection *s, const struct interface *
 		addr_ip_text(routed->addr).s, routed->name, addr_ip_text(routed->addr).s);
 }
 
-static void read_last_start(struct selection *s, const struct config *c)
+/* Whether a route with this source uses the network of the last start. It need not use the same
+ * address, because the kernel may prefer a floating one. */
+static bool is_previous_network(const struct selection *s, struct addr source)
+{
+	const struct interface *previous = find_interface(s, s->input.previous);
+
+	return previous && cidr_contains(interface_subnet(previous), source);
+}
+
+/* Without this test, a node that once started while the cluster's network was down would stay on
+ * another network for good. */
+static bool previous_leads_to_most_peers(const struct selection *s, const struct last_start *last)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < last->view.peer_count; i++)
+		count += is_previous_network(s, interfaces_route_source(last->view.peers[i]));
+	return count > last->view.peer_count / 2;
+}
+
+/* Adds the last start, and the route to `peer` or, if that is NULL, to the seeds. */
+static void add_history_and_route(struct selection *s, struct interface *interfaces,
+				  const struct config *c, const struct addr *peer)
 {
 	char data_dir[CONFIG_PATH_MAX + 1];
 
 	config_data_dir(c, data_dir);
-	const struct last_start last = clone_check_last_start(data_dir);
+	struct last_start last = last_start_read(data_dir);
+	const bool is_first_release = last.choice.is_inherited && addr_is_none(last.addr);
+	const bool lost_selector = last.choice.is_selected && s->input.range_count == 0;
 
 	s->input.previous = last.addr;
-	s->input.was_member = last.had_peers;
+	s->input.keep_previous = !lost_selector && (last.choice.is_inherited ||
+						    previous_leads_to_most_peers(s, &last));
+	last_start_fini(&last);
+	if (is_first_release) {
+		/* It did not record its address, so repeat its choice. */
+		for (uint32_t i = 0; i < s->input.interface_count; i++)
+			interfaces[i].vm_nat = false;
+		return;
+	}
+	if (!peer)
+		follow_route_to_seeds(s, c);
+	else if (!addr_is_none(*peer))
+		(void)follow_route(s, *peer);
+	if (!lost_selector && is_previous_network(s, s->input.routed))
+		s->input.keep_previous = true;
 }
 
-/* Follows the route to `peer` or, if that is NULL, to the seeds. A lost address is replaced from the
- * event loop, which must not wait for the disk or for DNS. */
+/* A lost address is replaced from the event loop, which must not wait for the disk or for DNS. */
 static enum err select_interface(const struct config *c, const struct interface *lost,
 				 const struct addr *peer, struct interface *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX])
@@ -158,11 +195,7 @@ static enum err select_interface(const struct config *c, const struct interface 
 	s.input.interfaces = interfaces;
 	parse_ranges(c, &s);
 	if (!lost)
-		read_last_start(&s, c);
-	if (!lost && !peer)
-		follow_route_to_seeds(&s, c);
-	else if (peer && !addr_is_none(*peer))
-		(void)follow_route(&s, *peer);
+		add_history_and_route(&s, interfaces, c, peer);
 	const enum err err = private_address_select(&s.input, out, text);
 
 	if (err == OK)

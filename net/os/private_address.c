@@ -36,6 +36,16 @@ bool interface_is_container_network(const struct interface *interface)
 	return strncmp(name, "br-", 3) == 0 && strspn(name + 3, "0123456789abcdef") == 12;
 }
 
+struct cidr interface_subnet(const struct interface *interface)
+{
+	struct addr_text text = addr_ip_text(interface->addr);
+	struct cidr subnet;
+
+	text_append(text.s, sizeof(text.s), "/%u", interface->prefix_len);
+	must_ok(cidr_parse(text.s, &subnet));
+	return subnet;
+}
+
 static bool can_replace_lost(const struct private_address_input *input,
 			     const struct interface *interface)
 {
@@ -224,11 +234,19 @@ static enum err select_by_default_route(const struct private_address_input *inpu
 	n = count_matches(input, FILTER_PRIVATE, &first);
 	if (n == 1)
 		return use_address(first, out);
-	if (n > 1)
+	const struct interface *nat = NULL;
+	const bool has_nat = count_matches(input, FILTER_VM_NAT, &nat) > 0;
+
+	if (n > 1 && !has_nat)
 		return fail_with_candidates(input, FILTER_PRIVATE, first,
 					    "several private addresses", text);
-	if (count_matches(input, FILTER_VM_NAT, &first) > 0)
-		return use_address(first, out);
+	if (n > 1) /* only a warning, because a cluster on this VM alone works */
+		(void)!fail_with_candidates(input, FILTER_PRIVATE, first,
+					    "using this VM's NAT address, which other machines "
+					    "cannot reach, because there are several others",
+					    text);
+	if (has_nat)
+		return use_address(nat, out);
 	if (count_matches(input, FILTER_EXTERNAL, &first) > 0)
 		return fail_with_candidates(
 			input, FILTER_EXTERNAL, first,
@@ -252,7 +270,7 @@ enum err private_address_select(const struct private_address_input *input, struc
 	const struct interface *routed = find_candidate(input, input->routed);
 
 	text[0] = '\0';
-	if (previous && input->was_member)
+	if (previous && input->keep_previous)
 		return use_address(previous, out);
 	if (routed)
 		return use_address(routed, out);

@@ -3,7 +3,7 @@
  * The candidates are the addresses that match private_ip_selector or, without one, the private
  * addresses. The first of these that is a candidate is chosen:
  *
- *   1. the address with which the node was a member when it last ran
+ *   1. the address of the last start, if the caller wants to keep it
  *   2. the source address of the route to a seed
  *   3. the only candidate on the default route's interface, or else the only candidate
  *   4. the address of the last start
@@ -13,7 +13,8 @@
  *
  * Rule 3 avoids addresses that other machines cannot reach: it takes that of a container or VM
  * bridge only if a selector matches nothing else, and that of a hypervisor's NAT only if there is no
- * other. A temporary IPv6 address is used only if no stable one on its interface qualifies. */
+ * other, or several. A temporary IPv6 address is used only if no stable one on its interface
+ * qualifies. */
 #pragma once
 
 #include <stdbool.h>
@@ -49,8 +50,8 @@ struct private_address_input {
 	 * not move the node to an unrelated network. */
 	const struct interface *lost;
 	struct addr previous; /* of the last start, or none */
-	bool was_member;      /* the node has had peers */
-	struct addr routed;   /* the source address of the route to a seed, or none */
+	bool keep_previous;
+	struct addr routed; /* the source address of the route to a seed, or none */
 };
 
 /* Store the selected address, with port 0, in `out`. On success `text` is empty or a warning. Otherwise
@@ -64,3 +65,4 @@ MUST_USE enum err private_address_select(const struct private_address_input *inp
 					 char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Whether `interface` is a bridge to this machine's own containers or VMs. */
 bool interface_is_container_network(const struct interface *interface);
+struct cidr interface_subnet(const struct interface *interface);

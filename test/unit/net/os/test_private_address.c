@@ -15,7 +15,7 @@ static struct cidr ranges[4];
 static uint32_t range_count;
 static const struct interface *lost;
 static struct addr last_addr, route_source;
-static bool was_member;
+static bool keep_previous;
 static char text[PRIVATE_ADDRESS_TEXT_MAX];
 
 static int fresh(void **state)
@@ -25,7 +25,7 @@ static int fresh(void **state)
 	seen_count = range_count = 0;
 	lost = NULL;
 	last_addr = route_source = (struct addr){0};
-	was_member = false;
+	keep_previous = false;
 	return 0;
 }
 
@@ -52,7 +52,7 @@ static enum err pick(struct interface *out)
 					  .range_count = range_count,
 					  .lost = lost,
 					  .previous = last_addr,
-					  .was_member = was_member,
+					  .keep_previous = keep_previous,
 					  .routed = route_source};
 
 	return private_address_select(&s, out, text);
@@ -243,7 +243,7 @@ static void member_keeps_its_address_beside_a_floating_one(void **state)
 	see("eth0", "10.0.0.2", true, true);
 	route_source = seen[0].addr;
 	last_addr = seen[1].addr;
-	was_member = true;
+	keep_previous = true;
 	taken("10.0.0.2", "");
 	range("10.0.0.0/8");
 	taken("10.0.0.2", "");
@@ -255,7 +255,7 @@ static void selector_overrides_the_previous_address_and_the_route(void **state)
 	see("eth0", "10.0.0.2", true, true);
 	see("wg0", "10.8.0.2", true, false);
 	last_addr = route_source = seen[0].addr;
-	was_member = true;
+	keep_previous = true;
 	range("10.8.0.0/24");
 	taken("10.8.0.2", "");
 }
@@ -287,7 +287,7 @@ static void public_and_loopback_addresses_always_need_a_selector(void **state)
 	see("eth1", "10.0.0.2", true, false);
 	last_addr = seen[0].addr;
 	route_source = seen[1].addr;
-	was_member = true;
+	keep_previous = true;
 	taken("10.0.0.2", "");
 }
 
@@ -300,6 +300,11 @@ static void nat_of_a_vm_is_used_last(void **state)
 	taken("10.0.2.15", "");
 	see("eth1", "192.168.56.11", true, false);
 	taken("192.168.56.11", "");
+	see("eth2", "192.168.57.11", true, false);
+	taken("10.0.2.15",
+	      "using this VM's NAT address, which other machines cannot reach, because "
+	      "there are several others: 192.168.56.11 (eth1), 192.168.57.11 (eth2): "
+	      "add --private_ip_selector=192.168.56.11/32");
 }
 
 int main(void)
