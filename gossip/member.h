@@ -45,6 +45,7 @@ struct member {
 	uint64_t incarnation;
 	uint64_t since_us; /* when it entered this state */
 	union {
+		uint64_t silent_us;            /* ALIVE: time in failed probes since its last ack */
 		struct suspicion *suspicion;   /* SUSPECT; owned */
 		struct leave_signature *leave; /* LEFT; owned */
 		struct {

@@ -1,9 +1,9 @@
 /* Tells whether silence may be due to a shortage of CPU time.
  *
  * A node whose timer runs late is overloaded. It may not have read its peers' answers, and peers on
- * the same hardware may not have sent them. So it accuses nobody and declares nobody dead. The
- * longer that lasts, the more it slows its probes and syncs, and the longer its timers must be on
- * time before it ends.
+ * the same hardware may not have sent them. So it holds back accusations and deaths, each for a
+ * limited time. The longer an overload lasts, the more the node slows its probes and syncs, and the
+ * longer its timers must be on time before it ends.
  *
  * A kernel can run a nearly idle process on time while busy ones starve. So a node also shares the
  * overload of its peers, when two in a row report theirs, or its seed does or has yet to send the
@@ -37,5 +37,7 @@ void overload_observe_join(struct overload *overload, uint64_t heard_us, uint64_
 /* What to report to peers: the rest of this node's own overload, or 0 after a single late timer. */
 uint32_t overload_report_ms(const struct overload *overload, uint64_t now_us);
 bool overload_is_active(const struct overload *overload, uint64_t now_us);
+/* For how long an overload may hold back an accusation, and then the end of the suspicion. */
+uint64_t overload_delay_max_us(uint32_t cluster_size);
 /* The factor for intervals and timeouts, from 1 to 8. It is 1 until five timers have been late. */
 uint32_t overload_slowdown(const struct overload *overload, uint64_t now_us);
