@@ -186,12 +186,12 @@ void attach_registration_committed(struct director *d, const struct commit_actio
 	if (!worker || !worker->attached || !worker->registered ||
 	    worker->peer.link != action->reply.peer.link)
 		return; /* it disconnected or left in the meantime */
+	send_response(d, &action->reply.peer, worker->attach_serial, "");
 	if (worker->accepted)
-		return; /* it repeated its request before the commit, and has its response */
+		return; /* it repeated its request before the commit */
 	outbox_log(d->outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
 		   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
 	worker->accepted = true;
-	send_response(d, &action->reply.peer, worker->attach_serial, "");
 	/* Its attempts predate a removal or belong to another store. Now that it is registered,
 	 * a second attach reconciles them. */
 	if (worker->attached_with_attempts)
