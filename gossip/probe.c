@@ -368,6 +368,14 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 	return false;
 }
 
+static bool may_be_due_to_overload(const struct swim *s, const struct member *member)
+{
+	const uint32_t size = (uint32_t)max_u64(swim_size(s), s->peer_view_size);
+
+	return is_overloaded(s) &&
+	       (member->state != MEMBER_ALIVE || member->silent_us < overload_delay_max_us(size));
+}
+
 /* Suspect the target, unless it has a history of refutations: that suggests a lossy link, and every
  * accusation costs a cluster-wide broadcast.
  *
@@ -376,7 +384,7 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
-	const struct member *member = member_table_at(&s->members, slot);
+	struct member *member = member_table_at(&s->members, slot);
 	/* A refutation or restart during the probe is newer than its silence or refusal. */
 	const bool is_outdated =
 		member->state == MEMBER_ALIVE && member->since_us > probe->started_us;
@@ -397,8 +405,10 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 			sweep_extend(s);
 	}
 	probe->seq = 0;
-	const bool is_silent =
-		!is_overloaded(s) && failures > transition_tolerated_failures(s, member);
+	if (member->state == MEMBER_ALIVE && !is_outdated)
+		member->silent_us += probe->deadline_us - probe->started_us;
+	const bool is_silent = !may_be_due_to_overload(s, member) &&
+			       failures > transition_tolerated_failures(s, member);
 
 	if (check_connectivity(s, probe) && (accusation.port_closed || is_silent))
 		transition_to_suspect(s, slot, &accusation);
@@ -517,6 +527,14 @@ static void handle_unmatched_ack(struct swim *s, uint32_t seq)
 	}
 }
 
+static void end_silence(struct swim *s, struct id id)
+{
+	const uint32_t slot = member_table_find(&s->members, id);
+
+	if (slot != SLOT_NONE && member_table_at(&s->members, slot)->state == MEMBER_ALIVE)
+		member_table_at(&s->members, slot)->silent_us = 0;
+}
+
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 {
 	struct id from = s->reply.sender.id;
@@ -548,6 +566,7 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 			relay->seq = 0;
 		}
 	}
+	end_silence(s, ack->target); /* a late ack counts too */
 	if (!is_expected)
 		handle_unmatched_ack(s, ack->seq);
 	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */

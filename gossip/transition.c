@@ -483,15 +483,17 @@ void transition_all_to_dead(struct swim *s)
 	}
 }
 
-/* Postpone a deadline, at most until `latest_us`. Only an overload of this node goes beyond that;
- * silent members then get one more probe interval to answer. */
+/* Postpone a deadline, at most until `latest_us`. Only an overload goes beyond that, by a limited
+ * time. After an overload, silent members get one more probe interval to answer. */
 static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t latest_us)
 {
 	const uint64_t postponed_us = min_u64(s->deaths_postponed_us, latest_us);
 	const uint64_t recovered_us =
 		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
+	const uint64_t overloaded_us =
+		min_u64(recovered_us, latest_us + overload_delay_max_us(cluster_size(s)));
 
-	return max_u64(deadline_us, max_u64(postponed_us, recovered_us));
+	return max_u64(deadline_us, max_u64(postponed_us, overloaded_us));
 }
 
 /* As long as a suspicion that nobody confirms. */
