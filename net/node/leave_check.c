@@ -210,7 +210,6 @@ static void release_response(struct node *n, enum leave_verdict verdict)
 		format_stay(&results, error);
 		response = (struct rpc_response){.code = EXIT_ERROR, .error = bytes_str(error)};
 	} else {
-		n->lifecycle.shutdown.force = true;
 		response.body =
 			OUTBOX_ENCODE(n->effects, stop_response_encode, &(struct stop_response){0});
 	}

@@ -35,8 +35,8 @@ void leave_check_begin(struct node *n, uint64_t deadline_us);
 bool leave_check_is_needed(const struct node *n);
 /* Whether the copies on this scheduler no longer count. */
 bool leave_check_has_withdrawn(const struct node *n);
-/* A client before 0.5.0 takes the response to RPC_LEAVE for a promise, and waits for the node's exit.
- * So the response is held for a few seconds, to report a stay. After it, the leave is forced. */
+/* A client before 0.5.0 can fail only through the response to RPC_LEAVE, for which it waits 10 s. So
+ * the response is held for part of that time. The leave itself is the same for every client. */
 bool leave_check_can_hold_response(const struct node *n);
 /* Call after the leave has begun. */
 void leave_check_hold_response(struct node *n, const struct event *request);

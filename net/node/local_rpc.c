@@ -254,14 +254,14 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	 * a drain deadline. */
 	options.drain = args.has_deadline || !n->views[VIEW_SCHEDULERS];
 	options.hand_over = args.hand_over;
+	options.force = args.force;
 	if (args.deadline_ms > DRAIN_MAX_MS)
 		args.deadline_ms = DRAIN_MAX_MS;
 	if (args.has_deadline)
 		options.deadline_us = n->now_us + args.deadline_ms * 1000;
-	const bool is_unfollowed = options.leave && !args.follows_leave && !args.force;
-	const bool holds_response = is_unfollowed && leave_check_can_hold_response(n);
+	const bool holds_response =
+		options.leave && !args.follows_leave && leave_check_can_hold_response(n);
 
-	options.force = args.force || (is_unfollowed && !holds_response);
 	if (!holds_response)
 		respond_with_job_count(n, event, options.drain);
 	n->lifecycle.stopped_by_command = true;
