@@ -13,6 +13,7 @@
 #include "sched/job/result_copy.h"
 #include "sched/proto/held_results.h"
 #include "sched/proto/result_moves.h"
+#include "sched/state/schema_version.h"
 #include "sched/store/store.h"
 #include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
@@ -42,13 +43,17 @@ static bool worker_is_saving(const struct node *n)
 	return n->worker && worker_will_save_results(n->worker);
 }
 
-static bool schedulers_keep_copies(const struct node *n)
+static bool may_keep_copies(const struct node *n)
 {
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
 	struct result_copy copy;
 
 	if (!n->director)
 		return false;
+	/* A stored file may be a copy whose record has not been applied here yet. */
+	if (transfer_has_any_blob(n->transfer) && !id_is_none(n->lifecycle.leader) &&
+	    schema_version_read(store_map(n->store)) >= SCHEMA_RETENTION)
+		return true;
 	while (kv_next(store_map(n->store), key, &key, &record) == OK &&
 	       state_key_kind(key, &name) == STATE_RESULT_COPY)
 		if (result_copy_decode(record, &copy) == OK && result_copy_is_pinned(&copy))
@@ -58,7 +63,7 @@ static bool schedulers_keep_copies(const struct node *n)
 
 bool leave_check_is_needed(const struct node *n)
 {
-	return worker_has_results(n) || schedulers_keep_copies(n);
+	return worker_has_results(n) || may_keep_copies(n);
 }
 
 bool leave_check_has_withdrawn(const struct node *n)
@@ -159,7 +164,7 @@ static enum leave_verdict decide(struct node *n)
 		check->round = n->wall_us; /* so that it differs after a restart */
 		check->answered_us = n->now_us;
 	}
-	if (check->verdict == LEAVE_GO || !schedulers_keep_copies(n)) {
+	if (check->verdict == LEAVE_GO || !may_keep_copies(n)) {
 		buffer_clear(&check->results);
 		return LEAVE_GO;
 	}

@@ -54,6 +54,11 @@ bool transfer_has_blob(struct transfer *t, const struct blob_id *id)
 	return blob_table_find(&t->table, id) != NULL;
 }
 
+bool transfer_has_any_blob(const struct transfer *t)
+{
+	return t->table.count > 0;
+}
+
 void transfer_step(struct transfer *t, const struct event *event, struct outbox *outbox)
 {
 	begin_call(t, event->now_us, outbox);

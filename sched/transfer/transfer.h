@@ -58,6 +58,7 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 const char *transfer_lost_input(struct transfer *t);
 
 bool transfer_has_blob(struct transfer *t, const struct blob_id *id);
+bool transfer_has_any_blob(const struct transfer *t);
 
 /* Stored files may grow by this much from now on. */
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes);

@@ -515,18 +515,22 @@ static bool is_fresh_next(const struct result_copies_state *state)
 	       (!has_audit_items(state) || count_audit_tasks(state) >= COPY_TASKS_MAX / 2);
 }
 
+bool result_copies_may_be_staged(const struct director *d, struct id job)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return oldest &&
+	       oldest->token <= d->result_copies.batch_tokens[id_hash(job) % COPY_TOKEN_SLOTS];
+}
+
 /* A task starts from the committed record, so its outcome would overwrite one that is staged. */
 static bool can_start_task(const struct director *d)
 {
 	const struct result_copies_state *state = &d->result_copies;
 	const struct copy_stack *stack = is_fresh_next(state) ? &state->fresh : &state->audit;
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
 
-	if (state->task_count == COPY_TASKS_MAX || stack->count == 0)
-		return false;
-	const uint64_t slot = id_hash(stack->items[stack->count - 1].job) % COPY_TOKEN_SLOTS;
-
-	return !oldest || oldest->token > state->batch_tokens[slot];
+	return state->task_count < COPY_TASKS_MAX && stack->count > 0 &&
+	       !result_copies_may_be_staged(d, stack->items[stack->count - 1].job);
 }
 
 /* An idle worker stays while an input is copied, and after a failure until the next audit is done. */

@@ -53,6 +53,8 @@ void result_copies_start(struct director *d);
 void result_copies_audit_soon(struct director *d);
 /* Whether the records of copies may be outdated. New copies do not prolong that. */
 bool result_copies_await_audit(const struct director *d);
+/* False if all changes to the records of the job's copies are committed. */
+bool result_copies_may_be_staged(const struct director *d, struct id job);
 /* Call when a copy may no longer be needed. */
 void result_copies_sweep_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);

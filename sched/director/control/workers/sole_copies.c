@@ -72,6 +72,10 @@ static enum move_state state_of_source(const struct search *search, const struct
 	struct result_copy copy = {.state = COPY_PENDING};
 
 	(void)result_copy_find(search->d->map, source->attempt, &copy);
+	/* A new copy may count on the node. The audit does not end before its record is committed. */
+	if (search->kind == SEARCH_LEAVE && search->awaits_audit &&
+	    result_copies_may_be_staged(search->d, entry->id))
+		return MOVE_PENDING;
 	if (is_lost(source, &copy))
 		return MOVE_DONE;
 	if (search->kind == SEARCH_QUOTA)

@@ -221,6 +221,22 @@ static void leave_does_not_rely_on_an_earlier_audit(void **state)
 	assert_int_equal(check_leave(w, 1), MOVE_NO_SCHEDULER);
 }
 
+static void leave_waits_for_the_record_of_a_new_copy(void **state)
+{
+	struct world *w = *state;
+
+	w->director[0]->config.has_blob = has_no_blob;
+	add_scheduler(w);
+	(void)save_result(w, (struct job_spec){.replicate = true});
+	w->store = STORE_SLOW;
+	next_outcome = COPY_SINGLE;
+	run_copies(w, copy_at_once);
+	assert_int_equal(check_leave(w, 1), MOVE_PENDING);
+	world_release(w, STORE_GOOD);
+	pass(w, 4 * SECOND);
+	assert_int_equal(check_leave(w, 1), MOVE_NO_SCHEDULER);
+}
+
 static bool has_finished_copy;
 
 /* Finishes one new copy in each run, and every check of an existing one. */
@@ -264,6 +280,7 @@ int main(void)
 		TEST(worker_expires_once_its_results_are_deleted),
 		TEST(copied_result_keeps_no_worker),
 		TEST(leave_does_not_rely_on_an_earlier_audit),
+		TEST(leave_waits_for_the_record_of_a_new_copy),
 		TEST(backlog_of_new_copies_does_not_delay_a_leave),
 	};
 
