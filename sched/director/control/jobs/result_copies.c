@@ -563,6 +563,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
 
 		task.worker_removed = !worker || !worker->registered;
+		task.is_standby_down = standbys_any_unreachable(d);
+		task.keep_us = d->config.output_keep_s * UINT64_C(1000000);
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
