@@ -24,6 +24,8 @@
 #define SWEEP_PINGS_PER_TICK     10u
 /* An ack is late if its ping was among this many up to the last failed probe. */
 #define LATE_SEQ_RANGE 256u
+/* How long refusals count as silence after one has turned out to come from a firewall. */
+#define FIREWALL_MEMORY_US UINT64_C(60000000)
 
 static void arm_probe_timer(struct swim *s, const struct probe *probe)
 {
@@ -312,12 +314,27 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 	}
 }
 
+/* A helper has reached a member that refuses this node, so a firewall rejects some connections. */
+static void handle_firewall(struct swim *s)
+{
+	s->firewall_until_us = s->now_us + FIREWALL_MEMORY_US;
+	if (s->sweep.was_refused)
+		s->sweep.credit = 0;
+}
+
+static bool is_port_closed(const struct swim *s, const struct probe *probe)
+{
+	return probe->port_closed && s->now_us >= s->firewall_until_us;
+}
+
 /* The network works and this node is reading from it, so the helpers get no extra time. */
 static void handle_refusal(struct swim *s, struct probe *probe)
 {
 	if (probe->port_closed)
 		return;
 	probe->port_closed = true;
+	if (!is_port_closed(s, probe))
+		return;
 	if (probe->indirect_us != NEVER)
 		probe->indirect_us = s->now_us;
 	probe->deadline_us =
@@ -361,7 +378,7 @@ void probe_handle_broken_link(struct swim *s, struct id id, bool refused)
 static bool check_connectivity(struct swim *s, const struct probe *probe)
 {
 	if (!has_feature(s, SWIM_NACK_CONFIRM) || probe->helper_count == 0 ||
-	    probe->nack_mask != 0 || probe->port_closed)
+	    probe->nack_mask != 0 || is_port_closed(s, probe))
 		return true;
 	if (s->now_us >= transition_isolation_deadline_us(s))
 		transition_all_to_dead(s);
@@ -392,12 +409,12 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	const uint32_t helper_cursor = probe->helper_cursor;
 	const struct accusation accusation = {s->identity->id, member->incarnation,
 					      (uint32_t)__builtin_popcount(probe->confirm_mask),
-					      probe->port_closed && !is_outdated};
+					      is_port_closed(s, probe) && !is_outdated};
 	const bool heard_nobody = s->last_received_us < probe->started_us;
 
 	must(nacks <= probe->helper_count);
 	if (!probe->is_recheck) {
-		if (!probe->port_closed)
+		if (!is_port_closed(s, probe))
 			health_degrade(&s->health,
 				       (probe->is_sweep ? 0u : 1u) + probe->helper_count - nacks);
 		s->failed_seq = probe->seq;
@@ -551,10 +568,13 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		probe->seq = 0;
 		ends_probe = is_expected = true;
 		health_improve(&s->health);
-		if (id_equal(from, probe->target))
+		if (id_equal(from, probe->target)) {
 			record_rtt(s, probe, ack);
-		else
-			s->proven_helper = from;
+			continue;
+		}
+		s->proven_helper = from;
+		if (probe->port_closed)
+			handle_firewall(s);
 	}
 	for (uint32_t i = 0; s->relays != NULL && i < RELAYS_MAX; i++) {
 		struct probe_relay *relay = &s->relays[i];

@@ -206,6 +206,36 @@ static void rejecting_firewall_removes_nobody_from_other_views(void **state)
 	}
 }
 
+/* The members from `hubs` on reach only the first `hubs`. Returns the number of packets. */
+static uint64_t packets_behind_firewall(uint32_t members, uint32_t hubs, bool rejects)
+{
+	struct world *w = idle_cluster(members, members);
+	const uint64_t before = w->datagrams + w->frames;
+
+	for (uint32_t a = hubs; a < members; a++)
+		for (uint32_t b = hubs; b < members; b++)
+			world_cut(w, a, b, a != b);
+	w->cuts_reject = rejects;
+	world_run(w, 120 * SECOND);
+	const uint64_t packets = w->datagrams + w->frames - before;
+
+	for (uint32_t i = 0; i < members; i++)
+		assert_int_equal(w->node[i].failures + w->node[i].isolated, 0);
+	world_close(w);
+	return packets;
+}
+
+static void lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops(void **state)
+{
+	(void)state;
+	for (uint32_t members = 3; members <= MEMBERS_MOST; members++) {
+		const uint32_t hubs = members / 2;
+
+		assert_in_range(packets_behind_firewall(members, hubs, true), 0,
+				packets_behind_firewall(members, hubs, false) * 3 / 2);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -215,6 +245,7 @@ int main(void)
 		cmocka_unit_test(refusal_counts_while_all_others_are_silent),
 		cmocka_unit_test(refusal_by_an_earlier_boot_accuses_nobody),
 		cmocka_unit_test(rejecting_firewall_removes_nobody_from_other_views),
+		cmocka_unit_test(lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
