@@ -291,7 +291,7 @@ static void finish_overload(struct swim *s)
 {
 	s->timers[TIMER_OVERLOAD] = NEVER;
 	if (s->overload.is_logged)
-		outbox_log(s->outbox, LOG_LEVEL_INFO, "overload ended, reporting failures again");
+		outbox_log(s->outbox, LOG_LEVEL_INFO, "overload ended");
 	s->overload.is_logged = false;
 	for (uint32_t i = 0; i < s->members.live.count; i++) {
 		const uint32_t slot = s->members.live.slots[i];
@@ -387,7 +387,7 @@ static void track_overload(struct swim *s)
 		return;
 	s->overload.is_logged = true;
 	outbox_log(s->outbox, LOG_LEVEL_WARN,
-		   "short of CPU time, not reporting silent members until that ends: where=%s",
+		   "short of CPU time, waiting longer for silent members: where=%s",
 		   s->overload.own_until_us == s->overload.until_us ? "here" : "peers");
 }
 

@@ -90,11 +90,13 @@ static void joining_node_waits_for_its_seed_for_a_limited_time(void **state)
 	while (world_state(w, 40, 0) != MEMBER_ALIVE)
 		world_run(w, SECOND / 1000);
 	world_split(w, 40, true);
-	world_run(w, 200 * SECOND);
+	world_run(w, 60 * SECOND);
 	assert_in_range(swim_size(w->node[40].swim), 2, 19);
 	assert_int_equal(world_state(w, 40, 0), MEMBER_ALIVE);
-	world_run(w, 200 * SECOND);
+	world_run(w, 60 * SECOND);
 	assert_int_equal(swim_size(w->node[40].swim), 1);
+	world_run(w, 240 * SECOND);
+	assert_false(is_overloaded(w->node[40].swim));
 	world_close(w);
 }
 
@@ -202,6 +204,74 @@ static void one_starved_node_does_not_delay_the_others(void **state)
 	world_close(w);
 }
 
+/* Whether all survivors are starved, or only enough of them for the others to share that. */
+static void endless_overload_delays_a_report_for_a_limited_time(void **state)
+{
+	static const struct {
+		uint32_t size, starved, killed;
+	} cases[] = {{2, 1, 1}, {3, 1, 2}, {3, 2, 1}, {5, 4, 1}, {5, 3, 2}, {8, 3, 1}, {20, 10, 3}};
+
+	(void)state;
+	for (size_t c = 0; c < sizeof(cases) / sizeof(*cases); c++) {
+		struct world *w = world_grown(cases[c].size, 1);
+
+		starve(w, cases[c].starved, 300 * SECOND);
+		assert_int_equal(count_failures(w), 0);
+		for (uint32_t i = w->count - cases[c].killed; i < w->count; i++)
+			world_kill(w, i);
+		starve(w, cases[c].starved, 180 * SECOND);
+		assert_true(is_overloaded(w->node[0].swim));
+		assert_true(world_agrees(w));
+		world_close(w);
+	}
+}
+
+/* Once an overload is at its longest, rare stalls prolong it. Each also cancels the probes. */
+static void recurring_stalls_delay_a_report_for_a_limited_time(void **state)
+{
+	struct world *w = world_grown(2, 1);
+
+	(void)state;
+	starve(w, 1, 60 * SECOND);
+	world_kill(w, 1);
+	for (uint32_t i = 0; i < 20 && world_state(w, 0, 1) != MEMBER_DEAD; i++) {
+		world_freeze(w, 0, 5 * SECOND);
+		world_run(w, 17 * SECOND);
+		assert_true(is_overloaded(w->node[0].swim));
+	}
+	assert_int_equal(world_state(w, 0, 1), MEMBER_DEAD);
+	world_close(w);
+}
+
+static void separate_silences_do_not_add_up(void **state)
+{
+	struct world *w = world_grown(3, 1);
+
+	(void)state;
+	starve(w, 2, 60 * SECOND);
+	for (uint32_t i = 0; i < 6; i++) {
+		world_freeze(w, 2, 40 * SECOND);
+		starve(w, 2, 39 * SECOND);
+		assert_int_equal(world_state(w, 0, 2), MEMBER_ALIVE);
+		starve(w, 2, 20 * SECOND);
+	}
+	world_close(w);
+}
+
+static void suspended_node_reports_failures_soon_after_it_wakes(void **state)
+{
+	struct world *w = world_grown(3, 1);
+
+	(void)state;
+	world_freeze(w, 0, 3600 * SECOND);
+	world_run(w, 3000 * SECOND);
+	world_kill(w, 2);
+	world_run(w, 620 * SECOND);
+	assert_true(world_agrees(w));
+	assert_int_equal(count_overloaded(w), 0);
+	world_close(w);
+}
+
 static void closed_port_counts_during_overload(void **state)
 {
 	struct world *w = world_grown(5, 1);
@@ -284,6 +354,10 @@ int main(void)
 		cmocka_unit_test(joining_node_waits_for_its_seed_for_a_limited_time),
 		cmocka_unit_test(nodes_that_share_a_slow_cpu_report_only_real_failures),
 		cmocka_unit_test(one_starved_node_does_not_delay_the_others),
+		cmocka_unit_test(endless_overload_delays_a_report_for_a_limited_time),
+		cmocka_unit_test(recurring_stalls_delay_a_report_for_a_limited_time),
+		cmocka_unit_test(separate_silences_do_not_add_up),
+		cmocka_unit_test(suspended_node_reports_failures_soon_after_it_wakes),
 		cmocka_unit_test(closed_port_counts_during_overload),
 		cmocka_unit_test(node_shares_the_overload_of_its_seed),
 		cmocka_unit_test(lasting_overload_slows_a_node_down_and_then_ends),
