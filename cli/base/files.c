@@ -6,10 +6,13 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/os/fd.h"
+
+#define CONCURRENT_WRITERS_MAX 1000u
 
 static enum err err_from_errno(int errnum)
 {
@@ -50,25 +53,48 @@ static enum err write_and_sync(int fd, struct bytes text)
 	return fd_write_all(fd, text) && fsync(fd) == 0 ? OK : err_from_errno(errno);
 }
 
+/* Open and lock the temporary file. Another writer keeps it locked until it has renamed or deleted
+ * it, so after a wait the name may belong to a new file. Returns -1 and sets errno on failure. */
+static int open_temporary(const char *temp_path, mode_t mode)
+{
+	for (unsigned i = 0; i < CONCURRENT_WRITERS_MAX; i++) {
+		struct stat opened, named;
+		int fd = open(temp_path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode);
+
+		if (fd < 0)
+			return -1;
+		(void)flock(fd, LOCK_EX); /* not every network file system can */
+		if (fstat(fd, &opened) != 0) {
+			fd_close(fd);
+			return -1;
+		}
+		if (lstat(temp_path, &named) == 0 && named.st_ino == opened.st_ino)
+			return fd;
+		close(fd);
+	}
+	errno = EBUSY;
+	return -1;
+}
+
 enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group)
 {
 	char temp_path[PATH_MAX];
 
 	if ((size_t)snprintf(temp_path, sizeof(temp_path), "%s.new", path) >= sizeof(temp_path))
 		return ERR_TOO_BIG;
-	int fd = open(temp_path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+	int fd = open_temporary(temp_path, mode);
 	if (fd < 0)
 		return err_from_errno(errno);
-	enum err err = fchmod(fd, mode) == 0 ? OK : err_from_errno(errno);
+	enum err err = ftruncate(fd, 0) == 0 && fchmod(fd, mode) == 0 ? OK : err_from_errno(errno);
 	if (!err && group != (gid_t)-1 && fchown(fd, (uid_t)-1, group) != 0)
 		err = err_from_errno(errno);
 	if (!err)
 		err = write_and_sync(fd, text);
-	close(fd);
 	if (!err && rename(temp_path, path) != 0)
 		err = err_from_errno(errno);
 	if (err)
 		unlink(temp_path);
+	close(fd);
 	return err;
 }
 

@@ -10,7 +10,7 @@
 /* Append the whole file to `out`. ERR_TOO_BIG if it exceeds the buffer's limit. */
 MUST_USE enum err file_read(const char *path, struct buffer *out);
 /* Replace the file atomically: write PATH.new, sync it and rename it. A `group` of -1 keeps the
- * default group. */
+ * default group. Concurrent writers take turns. */
 MUST_USE enum err file_write(const char *path, struct bytes text, mode_t mode, gid_t group);
 /* Like `mkdir -p`. Every directory that is created gets `mode`. */
 MUST_USE enum err directory_create(const char *path, mode_t mode);

@@ -1,11 +1,13 @@
 /* Reading and writing the credentials, keyring and node key files. */
 #include "cli/setup/key_files.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +16,7 @@
 #include "cli/base/files.h"
 #include "core/base/must.h"
 #include "core/base/text_value.h"
+#include "core/os/fd.h"
 #include "core/proto/node_info.h"
 #include "core/proto/rpc.h"
 
@@ -173,7 +176,11 @@ int key_files_load_identity(const char *data_dir, struct identity *identity)
 	struct buffer text = BUFFER_INIT(KEY_FILE_MAX);
 	uint8_t seed[32];
 	int code = EXIT_OK;
+	AUTO_FD lock_fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
+	/* Two commands at once must get one key, or the saved certificate may be for the other. */
+	if (lock_fd >= 0)
+		(void)flock(lock_fd, LOCK_EX); /* not every network file system can */
 	enum err err = file_read(path.s, &text);
 	if (err == ERR_NOT_FOUND) {
 		randombytes_buf(seed, sizeof(seed));
