@@ -126,7 +126,8 @@ static enum err apply_contents(struct seed_file *file, const struct event *event
 	if (err == OK && event->read.body.len > SEED_FILE_SIZE_MAX)
 		err = ERR_TOO_BIG;
 	if (err != OK) {
-		(void)snprintf(file->error, sizeof(file->error), "%s", err_text(err));
+		(void)snprintf(file->error, sizeof(file->error), "%s",
+			       err == ERR_REFUSED ? "not a regular file" : err_text(err));
 		return err;
 	}
 	err = seed_file_parse(event->read.body, file->config->default_port, file->config->rng_seed,

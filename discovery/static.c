@@ -231,6 +231,9 @@ static void warn_if_alone(struct seed_list *s, uint64_t now_us, struct outbox *o
 		other = &s->seeds[i];
 		others++;
 	}
+	/* A command reports the last warning as the cause, and this one names none. */
+	if (others > 0 && s->config->searching)
+		return;
 	if (others > 0)
 		outbox_log(
 			outbox, LOG_LEVEL_WARN,

@@ -193,6 +193,7 @@ static int find_contact(struct join *join)
 
 	join->search = (struct contact_search){.config = join->config, .invite = &join->invite};
 	join->enrol.search = &join->search;
+	contact_warn_unused_settings(join->config);
 	while (!search_once(join)) {
 		if (!retry_wait(&retry))
 			return fail(EXIT_UNAVAILABLE, "%s", join->search.error);

@@ -168,6 +168,30 @@ static bool try_discovery(struct contact_search *search, struct discovery_check_
 	return result.accepted;
 }
 
+void contact_warn_unused_settings(const struct config *c)
+{
+	static const struct {
+		enum setting_id setting;
+		enum config_discovery mechanism;
+		const char *name;
+	} selectors[] = {
+		{SETTING_discovery_exec, DISCOVER_EXEC, "exec"},
+		{SETTING_aws_tags, DISCOVER_AWS, "aws"},
+		{SETTING_aws_service, DISCOVER_AWS, "aws"},
+		{SETTING_gcp_labels, DISCOVER_GCP, "gcp"},
+		{SETTING_azure_tags, DISCOVER_AZURE, "azure"},
+		{SETTING_azure_scale_set, DISCOVER_AZURE, "azure"},
+		{SETTING_kubernetes_service, DISCOVER_KUBERNETES, "kubernetes"},
+		{SETTING_kubernetes_pods, DISCOVER_KUBERNETES, "kubernetes"},
+	};
+
+	for (size_t i = 0; i < sizeof(selectors) / sizeof(*selectors); i++)
+		if (c->origin[selectors[i].setting] != ORIGIN_DEFAULT &&
+		    !(c->discovery & selectors[i].mechanism))
+			fprintf(stderr, "witan: warning: %s has no effect without --discovery=%s\n",
+				config_setting(selectors[i].setting)->name, selectors[i].name);
+}
+
 bool contact_search_run(struct contact_search *search, uint32_t discovery_ms,
 			bool (*accept)(void *context, struct addr addr), void *context)
 {

@@ -31,3 +31,5 @@ bool contact_open(struct contact_search *search, const struct identity *identity
 /* Record a failure, unless there is one already. */
 __attribute__((format(printf, 2, 3))) void contact_set_error(struct contact_search *search,
 							     const char *format, ...);
+/* Print a warning for each setting that selects nodes for a mechanism that is not in use. */
+void contact_warn_unused_settings(const struct config *c);
