@@ -13,6 +13,7 @@
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
 #include "core/os/fd.h"
+#include "core/proto/credentials.h"
 
 static const char *const roles[] = {"scheduler", "member", "worker"};
 
@@ -61,17 +62,25 @@ static bool find_system_socket(const struct config *system, char out[CONFIG_SOCK
 	return false;
 }
 
-/* Commands such as `store restore` are meant for a service while it is stopped. */
+/* Commands such as `store restore` are meant for a service while it is stopped. Every installer
+ * creates the data directories, so only keys show that a service was set up. */
 static bool has_system_data(const struct config *system)
 {
 	char path[64];
 
 	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles); i++) {
-		snprintf(path, sizeof(path), "/var/lib/witan/%s", roles[i]);
+		snprintf(path, sizeof(path), "/var/lib/witan/%s/" CREDENTIALS_FILE, roles[i]);
 		if (file_exists(path))
 			return true;
 	}
 	return has_own_paths(system) || file_exists("/etc/witan/keyring");
+}
+
+bool agent_dir_has_other_node(const struct config *system)
+{
+	char socket[CONFIG_SOCKET_MAX + 1];
+
+	return find_system_socket(system, socket) || has_system_data(system);
 }
 
 bool agent_dir_find(char out[AGENT_DIR_MAX])
@@ -90,10 +99,9 @@ bool agent_dir_select(const struct config *system, char out[AGENT_DIR_MAX])
 
 	if (!agent_dir_find(out))
 		return false;
-	const bool system_runs = find_system_socket(system, socket);
-
-	if (!system_runs && !has_system_data(system))
+	if (!agent_dir_has_other_node(system))
 		return true;
+	const bool system_runs = find_system_socket(system, socket);
 	const bool agent_runs = agent_dir_is_running(out);
 
 	if (system_runs && agent_runs)

@@ -16,6 +16,8 @@ bool agent_dir_link(char out[AGENT_DIR_MAX]);
 bool agent_dir_find(char out[AGENT_DIR_MAX]);
 /* True if a node listens on the socket in this data directory. */
 bool agent_dir_is_running(const char *data_dir);
+/* True if the node that `system` configures, usually a service, runs or has been set up. */
+bool agent_dir_has_other_node(const struct config *system);
 /* Whether a command that names no node goes to this user's agent, whose directory is put in `out`.
  * It does if the agent runs, or if the machine has no other node. `system` is the configuration that
  * would apply otherwise. If that node runs too, this says on stderr which one is used. */

@@ -70,14 +70,19 @@ static bool starts_node(const struct command *command)
 	       command->settings == SETTINGS_AGENT;
 }
 
+/* True if a flag or a variable says which node is meant. */
+static bool names_node(const struct config *c)
+{
+	return c->origin[SETTING_socket] > ORIGIN_FILE || c->origin[SETTING_data_dir] > ORIGIN_FILE;
+}
+
 /* Returns true, and replaces `c` with the settings for it, if the command goes to the user's agent. */
 static bool select_agent(struct config *c, const struct command *command, int argc, char **argv,
 			 struct word_list *rest)
 {
 	char data_dir[AGENT_DIR_MAX], error[CONFIG_ERROR_MAX];
 
-	if (starts_node(command) || c->origin[SETTING_socket] > ORIGIN_FILE ||
-	    c->origin[SETTING_data_dir] > ORIGIN_FILE || !agent_dir_select(c, data_dir))
+	if (starts_node(command) || names_node(c) || !agent_dir_select(c, data_dir))
 		return false;
 	config_init(c);
 	must(apply_overrides(c, command, argc, argv, rest, error) == EXIT_OK);
@@ -99,7 +104,19 @@ static int load_sources(struct config *c, const struct command *command, int arg
 		return code;
 	if (apply_overrides(c, command, argc, argv, rest, override_error) != EXIT_OK)
 		return code != EXIT_OK ? code : fail_into(error, EXIT_CONFIG, "%s", override_error);
-	return !path && select_agent(c, command, argc, argv, rest) ? EXIT_OK : code;
+	if (!path && select_agent(c, command, argc, argv, rest))
+		return EXIT_OK;
+	if (code == EXIT_OK || starts_node(command))
+		return code;
+	if (names_node(c)) /* as in an agent's jobs */
+		return EXIT_OK;
+	if (!agent_dir_has_other_node(c))
+		return fail_into(
+			error, code,
+			"found no node on this machine; start `witan agent`, or use `witan "
+			"login`. If there is a service: %s: permission denied: %s",
+			CONFIG_FILE, fix_permission_denied());
+	return code;
 }
 
 static struct word_list word_list_with_capacity(int capacity)
