@@ -62,6 +62,7 @@ enum settings_mode {
 	SETTINGS_NODE,     /* every setting is accepted as a flag */
 	SETTINGS_SETUP,    /* the same, and the --config file need not exist yet */
 	SETTINGS_AGENT,    /* like SETTINGS_NODE, but the system's file is not read */
+	SETTINGS_DEV,      /* like SETTINGS_SETUP, but the system's file is not read */
 	SETTINGS_DIAGNOSE, /* like SETTINGS_NODE, but the command runs even if loading fails */
 	SETTINGS_NONE,     /* not loaded; the command gets its arguments unparsed */
 };

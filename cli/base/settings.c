@@ -64,10 +64,20 @@ static int apply_overrides(struct config *c, const struct command *command, int 
 	return EXIT_OK;
 }
 
+static bool reads_system_file(const struct command *command)
+{
+	return command->settings != SETTINGS_AGENT && command->settings != SETTINGS_DEV;
+}
+
+static bool allows_missing_file(const struct command *command)
+{
+	return command->settings == SETTINGS_SETUP || command->settings == SETTINGS_DEV;
+}
+
 static bool starts_node(const struct command *command)
 {
 	return command->lists_settings || command->settings == SETTINGS_SETUP ||
-	       command->settings == SETTINGS_AGENT;
+	       !reads_system_file(command);
 }
 
 /* True if a flag or a variable says which node is meant. */
@@ -97,8 +107,8 @@ static int load_sources(struct config *c, const struct command *command, int arg
 	int code = EXIT_OK;
 
 	config_init(c);
-	if (path || command->settings != SETTINGS_AGENT)
-		code = load_file(c, path, command->settings == SETTINGS_SETUP, error);
+	if (path || reads_system_file(command))
+		code = load_file(c, path, allows_missing_file(command), error);
 	/* A user with an agent need not be able to read the system's file. */
 	if (code != EXIT_OK && (path || code != EXIT_DENIED))
 		return code;

@@ -677,6 +677,6 @@ const struct command dev_command = {
 		"are passed on to every node.",
 	.options = {options},
 	.examples = {"witan dev", "witan dev --schedulers 1 --workers 2 --slots=4"},
-	.settings = SETTINGS_SETUP,
+	.settings = SETTINGS_DEV,
 	.run = run_dev,
 };
