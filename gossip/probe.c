@@ -443,8 +443,9 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 		probe->failures = failures;
 		probe->helper_cursor = helper_cursor;
 		/* Local health allows for late replies. Without any, it would only delay the
-		 * verdict of isolation, or the end of the silence. */
-		if (heard_nobody && !is_overloaded(s)) {
+		 * verdict of isolation, or the end of the silence. Nor does it lengthen a
+		 * suspicion, so a suspect must hear of it just as often. */
+		if ((heard_nobody || member->state == MEMBER_SUSPECT) && !is_overloaded(s)) {
 			probe->indirect_us = s->now_us + s->probe_timeout_ms * UINT64_C(1000);
 			probe->deadline_us = s->now_us + probe_interval_us(s);
 		}

@@ -71,6 +71,23 @@ static void one_outage_of_any_length_does_not_slow_the_next_detection(void **sta
 	}
 }
 
+/* Damping does not protect these yet, so the suspect has to be told in time. */
+static void first_two_short_outages_are_no_failure(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 1; seed <= 200; seed++) {
+		struct world *w = world_grown(3 + seed % 3, seed);
+
+		for (uint32_t i = 0; i < 2; i++) {
+			world_run(w, rng_below(&w->rng, SECOND));
+			outage(w, 1850000);
+		}
+		for (uint32_t i = 0; i < w->count; i++)
+			assert_int_equal(w->node[i].failures + w->node[i].isolated, 0);
+		world_close(w);
+	}
+}
+
 static void expect_growing_damping(struct world *w)
 {
 	assert_in_range(detection_ms(w), 0, UNDAMPED_MS);
@@ -131,6 +148,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_outage_of_any_length_does_not_slow_the_next_detection),
+		cmocka_unit_test(first_two_short_outages_are_no_failure),
 		cmocka_unit_test(damping_grows_with_repeats_in_every_view),
 		cmocka_unit_test(old_tombstones_do_not_prevent_damping),
 		cmocka_unit_test(damping_ends_after_ten_stable_minutes),
