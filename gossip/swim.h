@@ -129,6 +129,8 @@ void swim_set_log_members_max(struct swim *s, uint32_t members_max);
 uint32_t swim_size(const struct swim *s);
 /* True during a lasting overload in a large cluster, so that retries should wait. */
 bool swim_is_backing_off(const struct swim *s);
+/* The longest that they should wait, because an overload may never end. */
+uint64_t swim_backoff_max_us(const struct swim *s);
 uint64_t swim_version(const struct swim *s);
 /* Increases whenever a member or tombstone is added, changed or reaped. It restarts with each boot. */
 uint64_t swim_revision(const struct swim *s);
