@@ -57,6 +57,25 @@ static struct bytes encode_step_names(struct director *d, const struct job_spec 
 	return buffer_bytes(&d->scratch.record);
 }
 
+/* A reason that does not fit loses its last clauses, and names the command that prints all of it. */
+static void set_reason(struct job_status *status, struct id job, const char *reason)
+{
+	char advice[32];
+
+	if (strlen(reason) < sizeof(status->reason)) {
+		memcpy(status->reason, reason, strlen(reason) + 1);
+		return;
+	}
+	const int advice_len =
+		snprintf(advice, sizeof(advice), "; see `witan why %.8s`", id_text(job).s);
+	const size_t room = sizeof(status->reason) - 1 - (size_t)advice_len;
+	const char *clause_end = memrchr(reason, ';', room + 1);
+	const size_t len = clause_end ? (size_t)(clause_end - reason) : room;
+
+	memcpy(status->reason, reason, len);
+	memcpy(status->reason + len, advice, (size_t)advice_len + 1);
+}
+
 static void send_status(struct director *d, const struct job_entry *entry,
 			const struct reply_target *reply)
 {
@@ -94,15 +113,12 @@ static void send_status(struct director *d, const struct job_entry *entry,
 	}
 	memcpy(status.reason, job.reason, sizeof(status.reason));
 	if (job.state == JOB_QUEUED && !status.reason[0])
-		snprintf(status.reason, sizeof(status.reason), "%.127s",
-			 wait_reason_queued(d, entry, text));
+		set_reason(&status, job.id, wait_reason_queued(d, entry, text));
 	if (job.state == JOB_PENDING)
-		snprintf(status.reason, sizeof(status.reason), "%.127s",
-			 wait_reason_pending(d, &job, text));
+		set_reason(&status, job.id, wait_reason_pending(d, &job, text));
 	if (job.state == JOB_QUEUED && job_is_array(&job) &&
 	    arrays_count_elements(d, entry, &job).running > 0)
-		snprintf(status.reason, sizeof(status.reason), "%.127s",
-			 arrays_progress_text(d, entry, &job, text));
+		set_reason(&status, job.id, arrays_progress_text(d, entry, &job, text));
 	status.held = job.state == JOB_QUEUED && !failover_may_assign(d);
 	reply_body(reply, ENCODE_BODY(d, job_status_encode, &status), d->outbox);
 }

@@ -92,6 +92,7 @@ static void jobs_with_results_wait_for_room_for_their_records(void **state)
 	wait_reason_queued(d, job_index_find(&d->jobs, jobs[count]), reason);
 	assert_non_null(strstr(reason, "their share of the cluster state"));
 	assert_non_null(strstr(reason, "`witan jobs --results` makes room"));
+	assert_non_null(strstr(look(w, jobs[count]).reason, "cluster state; see `witan why "));
 	end_job(w, 0, submit_job(w, (struct bytes){0}, 0), 0);
 	pass_seconds(w, 120);
 	world_connect(w, 0); /* its lease has expired */
