@@ -439,7 +439,8 @@ static int copy_all(struct downloader *d, const char *job)
 			EXIT_ERROR,
 			"there are no files to download: they were fetched earlier, or deleted");
 	if (d->missing == 0 && !has_archives)
-		return fail(EXIT_ERROR, "there are no files to download: the job did not run");
+		return fail(EXIT_ERROR, "there are no files to download: the job did not run, or "
+					"ended while it waited to run again");
 	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 }
 

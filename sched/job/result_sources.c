@@ -92,16 +92,31 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 	return found;
 }
 
+/* A job that ends while it waits to run again has no worker, but keeps what its last attempt saved. */
+static struct id worker_of_last_attempt(const struct job *job)
+{
+	struct past_attempt history[ATTEMPT_HISTORY_MAX];
+
+	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) || job->results.bytes == 0)
+		return job->worker;
+	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;)
+		if (history[i].number == job->attempt)
+			return history[i].worker;
+	return id_none;
+}
+
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX])
 {
 	const uint32_t count = job_spec_step_count(&job->spec);
 
 	if (count > 1)
 		return list_steps(job, count, out);
-	if (id_is_none(job->worker))
+	const struct id worker = worker_of_last_attempt(job);
+
+	if (id_is_none(worker))
 		return 0;
 	out[0] = (struct result_source){.attempt = {job->id, 0, job->attempt},
-					.worker = job->worker,
+					.worker = worker,
 					.succeeded = job_succeeded(job),
 					.index = job->array_index};
 	return 1;

@@ -347,6 +347,8 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 
 	if (entry && entry->state <= SPOOL_CLOSING)
 		return; /* a restarted agent has yet to learn its end, and promises it then */
+	if (end == 0 && promised_state(s, attempt) == RESULT_NONE)
+		return; /* neither side knows where the archive ends */
 	if (!entry && !take_retained(s, attempt, &output))
 		return;
 	struct stored_result *result = entry ? &entry->results : &output.results;

@@ -253,12 +253,34 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 		result_retention_notify(d, entry->id);
 }
 
+/* A drain releases the archive of a job that is to run again. If the job ends in the queue instead,
+ * that archive is its result after all. */
+static void promise_last_archive(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || entry->has_steps || !id_is_none(entry->worker_id) ||
+	    !results_await_owner(d, entry) || txn_read_job(d, entry, &job) != OK ||
+	    result_sources_list(&job, sources) == 0)
+		return;
+	const struct worker_entry *worker = worker_table_find(&d->workers, sources[0].worker);
+
+	if (worker && worker->accepted &&
+	    wanted_state(d, entry, sources[0].attempt, false, UINT32_MAX) == RESULT_PROMISED)
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){worker->id, sources[0].attempt, 0, RESULTS_KEEP},
+			d->outbox);
+}
+
 /* --- Dependents --- */
 
 void result_retention_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct result_retention_state *state = &d->result_retention;
 
+	promise_last_archive(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);
@@ -372,20 +394,39 @@ static void add_archive(const struct director *d, const struct job_entry *entry,
 	places->has_more_workers = places->has_more_workers || !id_equal(worker, places->worker);
 }
 
-/* The last attempt stands for each element, so that no record has to be read. */
+static void add_sources(const struct director *d, const struct job_entry *entry,
+			const struct job *job, struct places *places)
+{
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		add_archive(d, entry, sources[i].attempt, sources[i].worker, places);
+}
+
+/* The last attempt stands for the element, so its record is read only if it ended in the queue. */
+static void add_element(const struct director *d, const struct job_entry *entry,
+			struct places *places)
+{
+	struct job job;
+
+	if (!id_is_none(entry->worker_id))
+		add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, places);
+	else if (entry->results_fate != RESULTS_ABSENT && txn_read_job(d, entry, &job) == OK)
+		add_sources(d, entry, &job, places);
+}
+
 static struct places find_places(const struct director *d, const struct job_entry *entry,
 				 const struct job *job)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
-	struct result_source sources[STEPS_MAX];
 	struct places places = {0};
 
-	for (uint32_t i = array ? 0 : result_sources_list(job, sources); i-- > 0;)
-		add_archive(d, entry, sources[i].attempt, sources[i].worker, &places);
+	if (!array)
+		add_sources(d, entry, job, &places);
 	for (enum element_outcome kind = 0; array && kind < ELEMENT_OUTCOME_COUNT; kind++)
 		for (entry = job_list_first(&array->ended[kind]); entry;
 		     entry = job_list_next(entry))
-			add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, &places);
+			add_element(d, entry, &places);
 	return places;
 }
 
