@@ -12,6 +12,7 @@
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
+#include "sched/archive/rewrites.h"
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
 #include "sched/image/upload_overlay.h"
@@ -28,6 +29,7 @@ struct submitted_files {
 	struct verified_file *archive; /* the upload, unless it is a tree; opened on first use */
 	struct verified_file *input;
 	struct earlier_results earlier;
+	struct rewrites *rewrites; /* NULL unless earlier results could replace submitted files */
 };
 
 static struct submitted_files submitted; /* a process has one attempt */
@@ -144,11 +146,12 @@ static bool compare_upload(struct submitted_files *files, struct bytes patterns,
 static bool compare_files(struct submitted_files *files, struct bytes patterns,
 			  struct uploaded_files *out)
 {
-	if (files->has_upload && !compare_upload(files, patterns, out))
-		return false;
-	if (!files->plan->inputs || !job_inputs_may_match(patterns))
-		return true;
-	return inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
+	bool ok = !files->has_upload || compare_upload(files, patterns, out);
+
+	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
+		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
+	rewrites_mark(files->rewrites, out);
+	return ok;
 }
 
 static bool write_results(struct submitted_files *files, struct earlier_results earlier,
@@ -193,9 +196,13 @@ static bool prepare(const struct job_plan *job)
 		return false;
 	if (plan->skipped_steps)
 		report("warning: %s", plan->skipped_steps);
-	return !plan->checkpoint ||
-	       checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint,
-				  plan->download.len > 0 ? &submitted.earlier : NULL);
+	if (plan->checkpoint &&
+	    !checkpoint_restore(FILES_RESTORE_FD, plan->checkpoint,
+				plan->download.len > 0 ? &submitted.earlier : NULL))
+		return false;
+	if (submitted.earlier.file && (submitted.has_upload || plan->inputs))
+		submitted.rewrites = rewrites_watch(&submitted.earlier, plan->download);
+	return true;
 }
 
 static ssize_t read_stdin(const void **data)

@@ -1,6 +1,7 @@
 /* The file of a checkpoint has the format of a RESULTS_FILE. If the job has download paths, a second
  * tar archive follows the first, with the results so far. Versions before 0.5.0 stop at the end of
- * the first, which has the checkpoint's own path. */
+ * the first, which has the checkpoint's own path. LOSS_MARKER comes between the two if an earlier
+ * checkpoint has dropped results. */
 #include "sched/archive/checkpoint.h"
 
 #include <errno.h>
@@ -15,9 +16,13 @@
 #include "sched/archive/verified_file.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
 
 #define TAR_END_SIZE 1024u
+
+/* No tar header has an empty name. */
+static const char LOSS_MARKER[TAR_BLOCK_SIZE] = "\0incomplete";
 
 struct time_limit {
 	uint64_t (*kill_time_us)(void);
@@ -76,6 +81,28 @@ static bool extract_state(struct verified_file *file, struct bytes patterns)
 		.read = verified_file_read_archive, .context = file, .patterns = patterns});
 }
 
+static bool skip_loss_marker(struct verified_file *file, struct earlier_results *earlier)
+{
+	char block[sizeof(LOSS_MARKER)];
+
+	verified_file_seek(file, earlier->offset);
+	for (size_t done = 0; done < sizeof(block);) {
+		const void *data;
+		const ssize_t n = verified_file_read(file, &data);
+
+		if (n <= 0)
+			return false;
+		const size_t len = (size_t)min_u64((uint64_t)n, sizeof(block) - done);
+
+		memcpy(block + done, data, len);
+		done += len;
+	}
+	earlier->is_incomplete = memcmp(block, LOSS_MARKER, sizeof(block)) == 0;
+	if (earlier->is_incomplete)
+		earlier->offset += sizeof(block);
+	return true;
+}
+
 /* If there are some, `earlier` takes the file. */
 static bool find_results(struct verified_file *file, struct earlier_results *earlier)
 {
@@ -87,9 +114,15 @@ static bool find_results(struct verified_file *file, struct earlier_results *ear
 	const uint64_t offset =
 		get_u64((const uint8_t *)header + RESULTS_CHANGED_OFFSET) + TAR_END_SIZE;
 
-	if (offset < results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE)))
-		*earlier = (struct earlier_results){file, RESULTS_HEADER_SIZE + offset};
-	else
+	if (offset < results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE))) {
+		*earlier = (struct earlier_results){.file = file,
+						    .offset = RESULTS_HEADER_SIZE + offset};
+		if (!skip_loss_marker(file, earlier))
+			return false;
+	} else {
+		earlier->is_incomplete = true;
+	}
+	if (earlier->is_incomplete)
 		report("warning: the checkpoint lacks the result files of earlier attempts; they "
 		       "could not be saved, or their worker has an older version");
 	return true;
@@ -159,6 +192,15 @@ static bool write_failed(void)
 	return report("cannot write the checkpoint: %s", strerror(errno));
 }
 
+static bool add_results(struct results_writer *writer, const struct result_sources *sources,
+			struct bytes excluded)
+{
+	if (sources->earlier.is_incomplete &&
+	    !results_writer_write(writer, bytes_of(LOSS_MARKER, sizeof(LOSS_MARKER))))
+		return write_failed();
+	return create_changed_results(writer, sources, excluded);
+}
+
 static bool write_file(struct results_writer *writer, const struct checkpoint_plan *plan,
 		       const struct checkpoint_results *results)
 {
@@ -170,7 +212,7 @@ static bool write_file(struct results_writer *writer, const struct checkpoint_pl
 		return false;
 	if (results->sources.patterns.len > 0) {
 		results_writer_begin_optional(writer, has_time_for_results, &limit);
-		if (create_changed_results(writer, &results->sources, patterns) &&
+		if (add_results(writer, &results->sources, patterns) &&
 		    results_writer_finish(writer, size, patterns))
 			return true;
 		report("saving the checkpoint without the result files");

@@ -40,6 +40,7 @@ struct creator {
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
 	void (*result_visitor)(void *context, const struct stat *st); /* instead of the archive */
+	void (*name_visitor)(void *context, const char *name);        /* likewise */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
 	upload_visitor *visitor;
 	void *context;
@@ -49,7 +50,8 @@ struct creator {
 /* Returns whether to continue: one unreadable result must not cost the others. */
 static bool read_failed(struct creator *c, const char *path, int errnum)
 {
-	if (c->result_visitor || c->written || (c->tolerate_changes && errnum == ENOENT))
+	if (c->result_visitor || c->name_visitor || c->written ||
+	    (c->tolerate_changes && errnum == ENOENT))
 		return true;
 	report("cannot read %s: %s", path, strerror(errnum));
 	c->incomplete = true;
@@ -288,6 +290,12 @@ static bool visit(struct creator *c, const FTSENT *file, const char *name)
 	if (c->result_visitor) {
 		if (kind == FTS_F && (!c->filter || download_pattern_matches(c->filter, name)))
 			c->result_visitor(c->context, file->fts_statp);
+		return true;
+	}
+	if (c->name_visitor) {
+		if ((kind == FTS_F || kind == FTS_SL || kind == FTS_SLNONE) &&
+		    (!c->filter || download_pattern_matches(c->filter, name)))
+			c->name_visitor(c->context, name);
 		return true;
 	}
 	if (c->written) {
@@ -553,6 +561,15 @@ void list_results(struct bytes patterns, void (*visitor)(void *context, const st
 		  void *context)
 {
 	struct creator c = {.result_visitor = visitor, .context = context};
+
+	while (patterns.len > 0)
+		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));
+}
+
+void list_result_names(struct bytes patterns, void (*visitor)(void *context, const char *name),
+		       void *context)
+{
+	struct creator c = {.name_visitor = visitor, .context = context};
 
 	while (patterns.len > 0)
 		(void)add_matches(&c, bytes_split(patterns, '\n', &patterns));

@@ -39,3 +39,6 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 /* Pass the files that match the patterns to `visitor`. Prints no errors. */
 void list_results(struct bytes patterns, void (*visitor)(void *context, const struct stat *st),
 		  void *context);
+/* The same for the names of files and symbolic links. */
+void list_result_names(struct bytes patterns, void (*visitor)(void *context, const char *name),
+		       void *context);

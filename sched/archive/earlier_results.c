@@ -133,6 +133,33 @@ static bool is_result(struct archive_entry *entry, struct bytes patterns)
 		      name ? name : "an entry without a name");
 }
 
+static bool open_results(const struct earlier_results *earlier, struct archive *in)
+{
+	must(in);
+	archive_read_support_format_tar(in);
+	verified_file_seek(earlier->file, earlier->offset);
+	return archive_read_open(in, earlier->file, NULL, verified_file_read_archive, NULL) ==
+	       ARCHIVE_OK;
+}
+
+void earlier_results_list(const struct earlier_results *earlier, struct name_set *names)
+{
+	struct archive *in = archive_read_new();
+	struct archive_entry *entry;
+	bool ok = open_results(earlier, in);
+
+	while (ok) {
+		const int status = archive_read_next_header(in, &entry);
+
+		if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
+			break;
+		const char *name = archive_entry_pathname(entry);
+
+		ok = name && name_set_add(names, name, archive_entry_filetype(entry) == AE_IFDIR);
+	}
+	archive_read_free(in);
+}
+
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,
 			  const struct name_set *newer, struct archive *out,
 			  struct name_set *copied)
@@ -140,13 +167,7 @@ bool earlier_results_copy(const struct earlier_results *earlier, struct bytes pa
 	struct archive *in = archive_read_new();
 	struct archive_entry *entry;
 	int status;
-
-	must(in);
-	archive_read_support_format_tar(in);
-	verified_file_seek(earlier->file, earlier->offset);
-	bool ok = archive_read_open(in, earlier->file, NULL, verified_file_read_archive, NULL) ==
-			  ARCHIVE_OK ||
-		  failed("read", in);
+	bool ok = open_results(earlier, in) || failed("read", in);
 
 	while (ok && (status = archive_read_next_header(in, &entry)) != ARCHIVE_EOF) {
 		ok = status == ARCHIVE_OK || status == ARCHIVE_WARN ? is_result(entry, patterns)

@@ -13,6 +13,7 @@
 struct earlier_results {
 	struct verified_file *file; /* NULL: there are none */
 	uint64_t offset;            /* of their tar archive */
+	bool is_incomplete;         /* this or an earlier checkpoint has dropped some */
 };
 
 /* The names in an archive, and the directories above them. */
@@ -26,6 +27,8 @@ bool name_set_add(struct name_set *set, const char *name, bool is_directory);
 /* Whether the set has this entry, or something in whose presence it could not be unpacked. */
 bool name_set_excludes(const struct name_set *set, const char *name, bool is_directory);
 
+/* Add their names, up to any damage, which earlier_results_copy() reports. */
+void earlier_results_list(const struct earlier_results *earlier, struct name_set *names);
 /* Copy the entries that `newer` does not exclude to `out`, and add them to `copied`. After a failure,
  * `out` is unusable. */
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,

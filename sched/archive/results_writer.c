@@ -118,6 +118,20 @@ static bool write_block(struct results_writer *w)
 	return true;
 }
 
+bool results_writer_write(struct results_writer *w, struct bytes data)
+{
+	for (size_t done = 0; done < data.len;) {
+		if (w->len == RESULTS_BLOCK_SIZE && !write_block(w))
+			return false;
+		const size_t n = (size_t)min_u64(data.len - done, RESULTS_BLOCK_SIZE - w->len);
+
+		memcpy(current_block(w) + w->len, data.data + done, n);
+		w->len += n;
+		done += n;
+	}
+	return true;
+}
+
 la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
 				 size_t len)
 {
@@ -127,16 +141,9 @@ la_ssize_t results_writer_append(struct archive *archive, void *writer, const vo
 		archive_set_error(archive, 0, "the job's kill_after is too short");
 		return -1;
 	}
-	for (size_t done = 0; done < len;) {
-		if (w->len == RESULTS_BLOCK_SIZE && !write_block(w)) {
-			archive_set_error(archive, errno, "write error");
-			return -1;
-		}
-		const size_t n = (size_t)min_u64(len - done, RESULTS_BLOCK_SIZE - w->len);
-
-		memcpy(current_block(w) + w->len, (const uint8_t *)data + done, n);
-		w->len += n;
-		done += n;
+	if (!results_writer_write(w, bytes_of(data, len))) {
+		archive_set_error(archive, errno, "write error");
+		return -1;
 	}
 	return (la_ssize_t)len;
 }

@@ -18,6 +18,8 @@ void results_writer_begin_optional(struct results_writer *writer, bool (*has_tim
 				   void *context);
 /* Also after a failed results_writer_finish(). Sets errno on failure. */
 bool results_writer_roll_back(struct results_writer *writer);
+/* Appends whatever the time. Sets errno on failure. */
+bool results_writer_write(struct results_writer *writer, struct bytes data);
 /* An archive_write_callback. */
 la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
 				 size_t len);

@@ -103,6 +103,14 @@ void uploaded_files_compare_input(struct uploaded_files *files, const char *name
 	add_file(files, name, archive_entry_stat(entry), digest_entry(archive, entry), true);
 }
 
+void uploaded_files_mark_changed(struct uploaded_files *files, const char *name)
+{
+	const uint32_t slot = id_map_find(&files->by_name, digest_name(name, strlen(name)));
+
+	if (slot != ID_MAP_NONE)
+		files->items[slot].unchanged = false;
+}
+
 /* If so, those that are saved create the directory again. */
 static bool has_entries(const char *path)
 {
