@@ -16,6 +16,7 @@
 #include "cli/client/clone_check.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/setup/address_tracker.h"
 #include "cli/setup/address_wait.h"
 #include "cli/setup/gpu_settings.h"
 #include "cli/setup/key_files.h"
@@ -32,7 +33,7 @@
 
 struct agent {
 	struct log_queue *log;
-	struct interface interface; /* the private address for the next run of the loop */
+	struct address_tracker address;
 	struct config *config;
 	struct gpu_list *gpus;             /* found at the start with `resources = auto`, or NULL */
 	const struct command_context *ctx; /* a reload applies the same flags again */
@@ -196,16 +197,11 @@ static int check_member_data_dir(const struct config *config, const char *root)
 	return EXIT_OK;
 }
 
-static bool replace_address(void *context)
+static bool check_address(void *context, uint32_t missing_s)
 {
 	struct agent *agent = context;
-	char text[PRIVATE_ADDRESS_TEXT_MAX];
-	struct interface next;
 
-	if (address_select_bindable(agent->config, &agent->interface, &next, text) != OK)
-		return false;
-	agent->interface = next;
-	return true;
+	return address_tracker_check(&agent->address, agent->config, missing_s);
 }
 
 static void set_role(struct loop_options *options)
@@ -221,7 +217,7 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 	char text[2 * ADDR_TEXT_LEN + 64];
 
 	for (;;) {
-		options->addr = agent->interface.addr;
+		options->addr = agent->address.current.addr;
 		if (!clone_check_passes(options))
 			return EXIT_CONFIG;
 		int code = loop_run(options);
@@ -229,12 +225,13 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 			return code;
 		configure(agent, agent->config);
 		set_role(options);
-		options->self_restarted = addr_equal(options->addr, agent->interface.addr);
+		options->self_restarted = addr_equal(options->addr, agent->address.current.addr);
 		if (options->self_restarted)
 			continue;
 		snprintf(text, sizeof(text),
 			 "the private address changed; restarting: from=%s to=%s",
-			 addr_ip_text(options->addr).s, addr_ip_text(agent->interface.addr).s);
+			 addr_ip_text(options->addr).s,
+			 addr_ip_text(agent->address.current.addr).s);
 		write_log(agent, LOG_LEVEL_WARN, clock_wall_us(), "", text);
 	}
 }
@@ -246,7 +243,7 @@ static int enrol_and_run(struct agent *agent, struct loop_options *options, bool
 	loop_ignore_signals();
 	if (must_enrol)
 		code = unattended_enrol(agent->config, options->root, options->identity,
-					agent->interface.addr, agent->log);
+					agent->address.current.addr, agent->log);
 	if (must_enrol && code == EXIT_OK)
 		code = key_files_load_credentials_or_report(agent->config, options->root,
 							    options->credentials);
@@ -314,13 +311,14 @@ int start_node(struct command_context *ctx, const struct start_options *start)
 		.log_context = &agent,
 		.log = write_log,
 		.reload = reload,
-		.replace_address = replace_address,
+		.check_address = check_address,
 		.log_queue = agent.log,
 	};
 	set_role(&options);
-	if (address_wait(config, agent.log, &agent.interface, &code))
+	if (address_wait(config, agent.log, &agent.address.current, &code))
 		code = enrol_and_run(&agent, &options, must_enrol);
 	log_queue_close(agent.log, LOG_QUEUE_STALL_MS);
+	address_tracker_fini(&agent.address);
 	free(agent.gpus);
 	credentials_wipe(&credentials);
 	sodium_memzero(&identity, sizeof(identity));

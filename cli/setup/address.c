@@ -184,7 +184,7 @@ static void add_history_and_route(struct selection *s, struct interface *interfa
 }
 
 /* A lost address is replaced from the event loop, which must not wait for the disk or for DNS. */
-static enum err select_interface(const struct config *c, const struct interface *lost,
+static enum err select_interface(const struct config *c, const struct address_loss *lost,
 				 const struct addr *peer, struct interface *out,
 				 char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
@@ -221,7 +221,7 @@ enum err address_select(const struct config *c, struct addr *out,
 	return err;
 }
 
-enum err address_select_bindable(const struct config *c, const struct interface *lost,
+enum err address_select_bindable(const struct config *c, const struct address_loss *lost,
 				 struct interface *out, char text[PRIVATE_ADDRESS_TEXT_MAX])
 {
 	enum err err = select_interface(c, lost, NULL, out, text);

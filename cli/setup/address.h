@@ -16,7 +16,7 @@ MUST_USE enum err address_select_for_peer(const struct config *c, struct addr pe
 					  char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Like address_select(), but ERR_NOT_FOUND until the address can be bound. `lost` is NULL, or the
  * address to replace. */
-MUST_USE enum err address_select_bindable(const struct config *c, const struct interface *lost,
+MUST_USE enum err address_select_bindable(const struct config *c, const struct address_loss *lost,
 					  struct interface *out,
 					  char text[PRIVATE_ADDRESS_TEXT_MAX]);
 /* Like address_select(), but prints the message and returns an exit code. */

@@ -49,8 +49,13 @@ struct cidr interface_subnet(const struct interface *interface)
 static bool can_replace_lost(const struct private_address_input *input,
 			     const struct interface *interface)
 {
-	return interface->addr.family == input->lost->addr.family &&
-	       (strcmp(interface->name, input->lost->name) == 0 || interface->default_route ||
+	const struct interface *lost = &input->lost->interface;
+
+	for (uint32_t i = 0; i < input->lost->excluded_count; i++)
+		if (addr_ip_equal(input->lost->excluded[i].addr, interface->addr))
+			return false;
+	return interface->addr.family == lost->addr.family &&
+	       (strcmp(interface->name, lost->name) == 0 || interface->default_route ||
 		(input->range_count > 0 && !interface_is_container_network(interface) &&
 		 !addr_is_loopback(interface->addr)));
 }

@@ -40,16 +40,22 @@ struct interface {
 	uint8_t prefix_len;
 };
 
+/* The address that a running node has lost. Its replacement has the same family, and is on the same
+ * interface, on the default route, or selected. A short outage therefore does not move the node to
+ * an unrelated network. */
+struct address_loss {
+	struct interface interface;
+	const struct interface *excluded; /* addresses that must not replace it */
+	uint32_t excluded_count;
+};
+
 struct private_address_input {
 	const struct interface *interfaces; /* in the kernel's order */
 	uint32_t interface_count;
 	const struct cidr *ranges; /* --private_ip_selector */
 	uint32_t range_count;
-	/* The address that a running node has lost, or NULL. Its replacement has the same family, and
-	 * is on the same interface, on the default route, or selected. A short outage therefore does
-	 * not move the node to an unrelated network. */
-	const struct interface *lost;
-	struct addr previous; /* of the last start, or none */
+	const struct address_loss *lost; /* or NULL */
+	struct addr previous;            /* of the last start, or none */
 	bool keep_previous;
 	struct addr routed; /* the source address of the route to a seed, or none */
 };

@@ -33,15 +33,14 @@ static void signal_node(const struct host_monitor *monitor, enum node_signal sig
 	sink_emit(&monitor->sink, &(struct event){.kind = EVENT_SIGNAL, .signal = signal});
 }
 
-/* Sockets stay open when their address is removed, and work again if it returns. The node moves
- * only after two checks in a row, so that reconfiguring an interface does not restart it. */
+/* Sockets stay open when their address is removed, and work again if it returns. */
 static void check_address(struct host_monitor *monitor)
 {
 	const struct loop_options *options = monitor->options;
 	bool missing = !interfaces_have_addr(options->addr);
-	bool was_missing = monitor->address_missing;
+	bool was_missing = monitor->address_missing_s > 0;
 
-	monitor->address_missing = missing;
+	monitor->address_missing_s = missing ? monitor->address_missing_s + 1 : 0;
 	if (missing && !was_missing)
 		monitor_log(monitor, LOG_LEVEL_ERROR,
 			    "the private address %s is gone from this machine; this node is "
@@ -50,9 +49,11 @@ static void check_address(struct host_monitor *monitor)
 	else if (!missing && was_missing)
 		monitor_log(monitor, LOG_LEVEL_INFO, "the private address is back: %s",
 			    addr_ip_text(options->addr).s);
-	else if (missing && options->replace_address &&
-		 options->replace_address(options->log_context))
+	if (!monitor->is_moving && options->check_address &&
+	    options->check_address(options->log_context, monitor->address_missing_s)) {
+		monitor->is_moving = true;
 		signal_node(monitor, SIGNAL_RESTART);
+	}
 }
 
 /* The listeners count the connections that they refuse near the limit. At the limit itself libuv

@@ -11,7 +11,8 @@ struct host_monitor {
 	uv_timer_t timer;
 	const struct loop_options *options;
 	struct event_sink sink;
-	bool address_missing;
+	uint32_t address_missing_s;
+	bool is_moving;               /* the node is restarting at another address */
 	uint64_t fd_shortages_logged; /* METRIC_FD_SHORTAGES at the last message */
 	uint64_t next_fd_log_ms;
 };

@@ -48,9 +48,9 @@ struct loop_options {
 	/* Called with `log_context` on SIGHUP; may be NULL. Reopens the log, updates `config` in
 	 * place and logs the outcome. Returns true if the node must get SIGNAL_RELOAD. */
 	bool (*reload)(void *context, uint64_t wall_us);
-	/* Called with `log_context` while `addr` is missing from the machine; may be NULL. Returns
-	 * true if the node should restart, because there is another address for the next run. */
-	bool (*replace_address)(void *context);
+	/* Called with `log_context` each second; may be NULL. `missing_s` counts the calls since `addr`
+	 * left the machine. Returns true if the node should restart at another address. */
+	bool (*check_address)(void *context, uint32_t missing_s);
 	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
 };
 

@@ -13,7 +13,7 @@ static struct interface seen[8];
 static uint32_t seen_count;
 static struct cidr ranges[4];
 static uint32_t range_count;
-static const struct interface *lost;
+static const struct address_loss *lost;
 static struct addr last_addr, route_source;
 static bool keep_previous;
 static char text[PRIVATE_ADDRESS_TEXT_MAX];
@@ -224,7 +224,9 @@ static void lost_address_is_not_replaced_from_another_network(void **state)
 	static const struct interface previous = {.name = "eth0", .addr.family = ADDR_V4};
 
 	(void)state;
-	lost = &previous;
+	const struct address_loss loss = {.interface = previous};
+
+	lost = &loss;
 	see("eth1", "192.168.0.1", true, false);
 	see("eth0", "fd00::1", true, true);
 	see("cni0", "10.42.0.1", true, false);
