@@ -58,24 +58,6 @@ uint32_t remote_resolve(const char *text, uint16_t port, struct addr *out, uint3
 	return count;
 }
 
-static enum connect_result result_from_errno(int errnum)
-{
-	switch (errnum) {
-	case 0:
-		return CONNECT_OK;
-	case ECONNREFUSED:
-		return CONNECT_REFUSED;
-	case EHOSTUNREACH:
-		return CONNECT_HOST_UNREACHABLE;
-	case ENETUNREACH:
-	case EADDRNOTAVAIL:
-	case EINVAL:
-		return CONNECT_NO_ROUTE;
-	default:
-		return CONNECT_TIMEOUT;
-	}
-}
-
 /* Connect from the private address, as a node would. If that address is no longer local, the bind
  * fails and the kernel chooses the source. */
 static void bind_source(int fd, struct addr from)
@@ -86,33 +68,39 @@ static void bind_source(int fd, struct addr from)
 	(void)bind(fd, &source.any, len);
 }
 
+static enum err wait_connected(int fd, int64_t deadline_ms)
+{
+	int socket_error = 0;
+	socklen_t len = sizeof(socket_error);
+
+	if (!wait_ready(fd, POLLOUT, deadline_ms))
+		return ERR_TIMEOUT;
+	if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &socket_error, &len) < 0)
+		socket_error = errno;
+	return err_from_socket_errno(socket_error);
+}
+
 /* Sets *fd to the connected socket, or to -1 on failure. */
 static enum connect_result connect_to(struct addr from, struct addr to, int64_t deadline_ms,
 				      int *fd)
 {
 	union sockaddr_any address;
 	socklen_t len = sockaddr_from_addr(to, &address);
-	int socket_error = 0;
-	socklen_t error_len = sizeof(socket_error);
 
 	*fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (*fd < 0)
-		return CONNECT_NO_ROUTE;
+		return connect_result_of_dial(err_from_dial_errno(errno));
 	if (from.family == to.family)
 		bind_source(*fd, from);
-	if (connect(*fd, &address.any, len) != 0)
-		socket_error = errno;
-	if (socket_error == EINPROGRESS) {
-		if (!wait_ready(*fd, POLLOUT, deadline_ms))
-			socket_error = ETIMEDOUT;
-		else if (getsockopt(*fd, SOL_SOCKET, SO_ERROR, &socket_error, &error_len) < 0)
-			socket_error = errno;
-	}
-	if (socket_error) {
+	const bool is_started = connect(*fd, &address.any, len) == 0 || errno == EINPROGRESS;
+	const enum err err =
+		is_started ? wait_connected(*fd, deadline_ms) : err_from_dial_errno(errno);
+
+	if (err != OK) {
 		close(*fd);
 		*fd = -1;
 	}
-	return result_from_errno(socket_error);
+	return connect_result_of_dial(err);
 }
 
 enum connect_result remote_probe(struct addr to, int timeout_ms)

@@ -90,6 +90,25 @@ enum err err_from_socket_errno(int errnum)
 	}
 }
 
+enum err err_from_dial_errno(int errnum)
+{
+	switch (errnum) {
+	case EMFILE:
+	case ENFILE:
+	case ENOMEM:
+	case EAGAIN:
+		return ERR_FULL;
+	case ENETUNREACH:
+	case EHOSTUNREACH: /* an `unreachable` route */
+	case EINVAL:       /* a `blackhole` route */
+	case EADDRNOTAVAIL:
+	case EAFNOSUPPORT:
+		return ERR_NOT_FOUND;
+	default:
+		return err_from_socket_errno(errnum);
+	}
+}
+
 enum err err_from_file_errno(int errnum)
 {
 	must(errnum >= 0);

@@ -20,6 +20,9 @@ socklen_t sockaddr_from_addr(struct addr addr, union sockaddr_any *out);
 struct addr sockaddr_to_addr(const struct sockaddr *from);
 /* `errnum` must not be negative. Unrecognized values map to ERR_UNREACHABLE. */
 enum err err_from_socket_errno(int errnum);
+/* For a failure of socket() or connect() itself, before any packet was sent. ERR_FULL means a lack of
+ * descriptors, memory or ports, and ERR_NOT_FOUND that this machine has no route. */
+enum err err_from_dial_errno(int errnum);
 /* `errnum` must not be negative. Unrecognized values map to ERR_IO. */
 enum err err_from_file_errno(int errnum);
 /* Store the addresses of a DNS answer, in order, and return their number. Of more than `max`, each

@@ -7,6 +7,21 @@
 #include "core/base/text.h"
 #include "core/proto/view.h"
 
+enum connect_result connect_result_of_dial(enum err err)
+{
+	if (err == OK)
+		return CONNECT_OK;
+	if (err == ERR_NOT_FOUND)
+		return CONNECT_NO_ROUTE;
+	if (err == ERR_DENIED)
+		return CONNECT_DENIED;
+	if (err == ERR_FULL)
+		return CONNECT_NO_RESOURCES;
+	if (err == ERR_REFUSED)
+		return CONNECT_REFUSED;
+	return err == ERR_TIMEOUT ? CONNECT_TIMEOUT : CONNECT_HOST_UNREACHABLE;
+}
+
 enum connect_result connect_result_of_handshake(enum err channel_err)
 {
 	const bool is_rejection =
@@ -34,6 +49,19 @@ struct connect_hint hint_for_connect_error(enum connect_result result, struct ad
 		snprintf(hint.problem, sizeof(hint.problem),
 			 "tcp: network is unreachable from this machine");
 		snprintf(hint.fix, sizeof(hint.fix), "Here: ip route get %s", addr_ip_text(addr).s);
+		return hint;
+	case CONNECT_DENIED:
+		snprintf(hint.problem, sizeof(hint.problem),
+			 "tcp: this machine does not permit the connection");
+		snprintf(hint.fix, sizeof(hint.fix),
+			 "Here: check the firewall, SELinux or AppArmor, and ip route get %s",
+			 addr_ip_text(addr).s);
+		return hint;
+	case CONNECT_NO_RESOURCES:
+		snprintf(hint.problem, sizeof(hint.problem),
+			 "tcp: this machine has no file descriptor or memory for the connection");
+		snprintf(hint.fix, sizeof(hint.fix),
+			 "Here: raise LimitNOFILE in the systemd unit, or ulimit -n");
 		return hint;
 	case CONNECT_HOST_UNREACHABLE:
 		snprintf(hint.problem, sizeof(hint.problem),
@@ -112,6 +140,10 @@ struct hint_text hint_describe_failure(enum connect_result result, struct addr a
 		return text;
 	}
 	text_append(text.s, sizeof(text.s), "%s %s. %s", addr_text(addr).s, hint.problem, hint.fix);
+	/* The kernel reports a rule for outgoing packets like one on the other machine. */
+	if (result == CONNECT_HOST_UNREACHABLE || result == CONNECT_TIMEOUT ||
+	    result == CONNECT_REFUSED)
+		text_append(text.s, sizeof(text.s), ". The firewall may also be this machine's");
 	if (result == CONNECT_REFUSED)
 		text_append(text.s, sizeof(text.s),
 			    ". A node listens only where its `witan status` says; "

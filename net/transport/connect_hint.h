@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/base/addr.h"
+#include "core/base/err.h"
 
 #define HINT_TEXT_MAX 256u
 
@@ -9,6 +10,8 @@
 enum connect_result {
 	CONNECT_OK,
 	CONNECT_NO_ROUTE,
+	CONNECT_DENIED,             /* by this machine */
+	CONNECT_NO_RESOURCES,       /* on this machine */
 	CONNECT_HOST_UNREACHABLE,   /* the host is down, or a firewall rejects */
 	CONNECT_REFUSED,            /* nothing listens, or a firewall rejects */
 	CONNECT_TIMEOUT,            /* the host is down, or a firewall drops */
@@ -17,6 +20,8 @@ enum connect_result {
 	CONNECT_OTHER_PROTOCOL,     /* the peer's response is no handshake that we know */
 };
 
+/* Why a TCP connection was not established. See err_from_dial_errno() for the local errors. */
+enum connect_result connect_result_of_dial(enum err err);
 /* Why a handshake failed. `channel_err` is OK if the peer closed the connection without a response. */
 enum connect_result connect_result_of_handshake(enum err channel_err);
 

@@ -497,20 +497,13 @@ static void handle_accepted(struct links *l, const struct event *event, struct o
 		accept_remote(l, link, outbox);
 }
 
-static enum connect_result dial_result(enum err err)
-{
-	if (err == ERR_REFUSED)
-		return CONNECT_REFUSED;
-	return err == ERR_TIMEOUT ? CONNECT_TIMEOUT : CONNECT_HOST_UNREACHABLE;
-}
-
 static void handle_dialled(struct links *l, struct link *link, enum err err, struct outbox *outbox)
 {
 	must(link->outbound);
 	must(!link->connected);
 
 	if (err) {
-		report_failure(l, link, dial_result(err), outbox);
+		report_failure(l, link, connect_result_of_dial(err), outbox);
 		/* A refused connection counts as broken: the host is up, but the node is not. */
 		close_link(l, link, err == ERR_REFUSED);
 		return;

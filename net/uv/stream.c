@@ -301,7 +301,7 @@ void stream_dial(struct streams *s, uint64_t conn, struct addr to)
 		rc = uv_tcp_connect(&stream->connect, &stream->tcp, &sa.any, on_connect);
 	}
 	if (rc != 0)
-		dial_failed(stream, err_from_socket_errno(-rc), true);
+		dial_failed(stream, err_from_dial_errno(-rc), true);
 }
 
 void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name)

@@ -74,6 +74,8 @@ static void a_full_disk_is_told_from_a_broken_one(void **state)
 	assert_int_equal(err_from_file_errno(ENOENT), ERR_NOT_FOUND);
 	assert_int_equal(err_from_socket_errno(ECONNREFUSED), ERR_REFUSED);
 	assert_int_equal(err_from_socket_errno(ENETUNREACH), ERR_UNREACHABLE);
+	assert_int_equal(err_from_dial_errno(ENETUNREACH), ERR_NOT_FOUND);
+	assert_int_equal(err_from_dial_errno(EMFILE), ERR_FULL);
 	assert_int_equal(err_from_socket_errno(0), OK);
 }
 
