@@ -194,6 +194,9 @@ static int find_contact(struct join *join)
 	join->search = (struct contact_search){.config = join->config, .invite = &join->invite};
 	join->enrol.search = &join->search;
 	contact_warn_unused_settings(join->config);
+	if (join->wait_ms != 0)
+		fprintf(stderr, "looking for a node of cluster \"%s\"\n",
+			join->invite.ring.cluster);
 	while (!search_once(join)) {
 		if (!retry_wait(&retry))
 			return fail(EXIT_UNAVAILABLE, "%s", join->search.error);
