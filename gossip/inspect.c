@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
@@ -35,6 +36,11 @@ bool swim_is_incomplete(const struct swim *s)
 bool swim_is_backing_off(const struct swim *s)
 {
 	return (swim_size(s) >= LARGE_VIEW_MIN || s->peer_view_size > 0) && slowdown(s) > 1;
+}
+
+uint64_t swim_backoff_max_us(const struct swim *s)
+{
+	return overload_delay_max_us((uint32_t)max_u64(swim_size(s), s->peer_view_size));
 }
 
 struct addr swim_member_addr(const struct swim *s, const struct member *member)

@@ -557,7 +557,8 @@ static bool apply_backoff(struct node *n)
 	const bool back_off = swim_is_backing_off(n->views[VIEW_ALL]);
 
 	links_back_off(n->links, back_off);
-	return n->worker && !n->director && worker_back_off(n->worker, back_off);
+	return n->worker && !n->director &&
+	       worker_back_off(n->worker, back_off, swim_backoff_max_us(n->views[VIEW_ALL]));
 }
 
 void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox *outbox)

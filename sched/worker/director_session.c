@@ -197,6 +197,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 	s->next_attach_us = UINT64_MAX;
 	s->attach_rounds = 0;
 	s->last_contact_us = now_us;
+	s->last_answer_us = now_us;
 	s->next_lease_request_us = now_us; /* nothing can start without a lease */
 	if (response->lease_ms > 0)
 		s->lease_ms = response->lease_ms;
@@ -235,6 +236,7 @@ bool session_handle_lease_grant(struct director_session *s, const struct lease_g
 	if (!session_made_request(s, grant, now_us))
 		return false;
 	s->last_contact_us = now_us;
+	s->last_answer_us = now_us;
 	s->lease_granted = true;
 	uint64_t expires_us = grant->sent_us + (uint64_t)grant->lease_ms * 1000;
 	if (expires_us <= s->lease_expires_us)

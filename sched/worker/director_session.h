@@ -62,7 +62,8 @@ struct director_session {
 	/* Lease */
 	uint32_t lease_ms;
 	uint64_t next_lease_request_us; /* UINT64_MAX: not scheduled */
-	uint64_t last_contact_us;       /* last attach response or lease grant */
+	uint64_t last_answer_us;        /* last attach response or lease grant, or 0 */
+	uint64_t last_contact_us;       /* the same, but a backoff advances it */
 	uint64_t lease_expires_us;
 	uint64_t started_us; /* agent start; grants for earlier requests are ignored */
 	bool lease_granted;  /* since the worker last attached */

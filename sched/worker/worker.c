@@ -459,9 +459,12 @@ void worker_set_retired_store(struct worker *w, struct id store)
 	w->session.retired_store = store;
 }
 
-bool worker_back_off(struct worker *w, bool back_off)
+bool worker_back_off(struct worker *w, bool back_off, uint64_t max_wait_us)
 {
-	w->backing_off = back_off && !holds_attempts(w) && !keeper_client_has_problem(w);
+	const uint64_t silent_since_us = max_u64(w->session.last_answer_us, w->session.started_us);
+
+	w->backing_off = back_off && w->now_us < silent_since_us + max_wait_us &&
+			 !holds_attempts(w) && !keeper_client_has_problem(w);
 	if (w->backing_off) /* a new connection would be no faster */
 		w->session.last_contact_us = w->now_us;
 	return w->backing_off;

@@ -148,8 +148,9 @@ void worker_cancel_leave(struct worker *w, uint64_t now_us);
 void worker_release_results(struct worker *w, struct outbox *outbox);
 
 /* Start or stop waiting for a director's announcement instead of repeating requests. Returns
- * whether the worker waits, which it never does while it holds attempts. */
-bool worker_back_off(struct worker *w, bool back_off);
+ * whether the worker waits, which it never does while it holds attempts, or once no
+ * director has answered for `max_wait_us`. */
+bool worker_back_off(struct worker *w, bool back_off, uint64_t max_wait_us);
 /* Get the current director. False while detached. */
 bool worker_director(const struct worker *w, struct peer *out);
 /* The number of occupied slots, and of all slots. */
