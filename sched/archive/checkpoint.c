@@ -16,13 +16,12 @@
 #include "sched/archive/verified_file.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/path_pattern.h"
-#include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
 
 #define TAR_END_SIZE 1024u
 
-/* No tar header has an empty name. */
-static const char LOSS_MARKER[TAR_BLOCK_SIZE] = "\0incomplete";
+/* An empty archive, which `tar -i` skips. */
+static const char LOSS_MARKER[TAR_END_SIZE] = {0};
 
 struct time_limit {
 	uint64_t (*kill_time_us)(void);
@@ -111,13 +110,15 @@ static bool find_results(struct verified_file *file, struct earlier_results *ear
 	verified_file_seek(file, 0);
 	if (verified_file_read(file, &header) < (ssize_t)RESULTS_HEADER_SIZE)
 		return false;
+	const uint64_t size = results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE));
 	const uint64_t offset =
 		get_u64((const uint8_t *)header + RESULTS_CHANGED_OFFSET) + TAR_END_SIZE;
 
-	if (offset < results_archive_size(bytes_of(header, RESULTS_HEADER_SIZE))) {
+	if (offset < size) {
 		*earlier = (struct earlier_results){.file = file,
 						    .offset = RESULTS_HEADER_SIZE + offset};
-		if (!skip_loss_marker(file, earlier))
+		/* An empty archive that comes last is that of the results. */
+		if (size - offset > sizeof(LOSS_MARKER) && !skip_loss_marker(file, earlier))
 			return false;
 	} else {
 		earlier->is_incomplete = true;
