@@ -49,11 +49,11 @@ static void check_address(struct host_monitor *monitor)
 	else if (!missing && was_missing)
 		monitor_log(monitor, LOG_LEVEL_INFO, "the private address is back: %s",
 			    addr_ip_text(options->addr).s);
-	if (!monitor->is_moving && options->check_address &&
-	    options->check_address(options->log_context, monitor->address_missing_s)) {
-		monitor->is_moving = true;
+	if (!monitor->is_moving && options->check_address)
+		monitor->is_moving =
+			options->check_address(options->log_context, monitor->address_missing_s);
+	if (monitor->is_moving) /* repeated, because a node that is still starting ignores it */
 		signal_node(monitor, SIGNAL_RESTART);
-	}
 }
 
 /* The listeners count the connections that they refuse near the limit. At the limit itself libuv
