@@ -207,7 +207,7 @@ static void fields_from_newer_versions_are_skipped(void **state)
 
 	(void)state;
 	assert_int_equal(worker_admin_request_decode(
-				 BYTES("\230\244look\241w\302\000\302\240\302\220"), &admin),
+				 BYTES("\231\244look\241w\302\000\302\240\302\000\220"), &admin),
 			 OK);
 	assert_int_equal(switchover_request_decode(BYTES("\225\240\302\302\302\220"), &switchover),
 			 OK);
