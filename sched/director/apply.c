@@ -172,6 +172,8 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_SCHEMA_VERSION:
 			apply_schema_version(d, deleted ? SCHEMA_INITIAL
 							: schema_version_decode(value));
+			if (d->worker_admin.has_made_copies)
+				worker_admin_check_now(d); /* schedulers may get records now */
 			break;
 		case STATE_ROLE:
 		case STATE_HELD:
@@ -210,6 +212,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_EVENT_HEAD:
 		case STATE_CALENDAR_FAILED:
 		case STATE_REMOVAL:
+		case STATE_SCHEDULER:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:
 			break;

@@ -50,8 +50,7 @@ struct copy_task {
 	struct result_copy copy; /* as recorded, or COPY_PENDING */
 	uint32_t uid;            /* of the job */
 	bool worker_removed;     /* it is not expected back */
-	bool is_standby_down;    /* the store lists a scheduler that does not respond */
-	uint64_t keep_us;        /* output_keep_s */
+	bool is_scheduler_down;  /* one that may return with the copy */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;

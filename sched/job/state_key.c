@@ -37,6 +37,7 @@ static const char *const prefixes[] = {
 	[STATE_EVENT_HEAD] = "events",
 	[STATE_CALENDAR_FAILED] = "failed/",
 	[STATE_REMOVAL] = "removed/",
+	[STATE_SCHEDULER] = "scheduler/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)
@@ -60,6 +61,11 @@ struct state_key state_key_job(struct id job)
 struct state_key state_key_worker(struct id worker)
 {
 	return make_key(STATE_WORKER, bytes_of(worker.b, sizeof(worker.b)));
+}
+
+struct state_key state_key_scheduler(struct id node)
+{
+	return make_key(STATE_SCHEDULER, bytes_of(node.b, sizeof(node.b)));
 }
 
 struct state_key state_key_removal(struct id node)
@@ -157,7 +163,7 @@ enum state_kind state_key_kind(struct bytes key, struct bytes *name)
 			continue;
 		*name = bytes_of(key.data + len, key.len - len);
 		if ((kind == STATE_JOB || kind == STATE_WORKER || kind == STATE_CERTIFIED ||
-		     kind == STATE_REMOVAL) &&
+		     kind == STATE_REMOVAL || kind == STATE_SCHEDULER) &&
 		    name->len != sizeof(struct id))
 			break;
 		if ((kind == STATE_AUDIT || kind == STATE_EVENT) && name->len != 8)

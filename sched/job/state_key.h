@@ -2,6 +2,7 @@
  *
  *     job/ID          sched/job/codec.h
  *     worker/ID       sched/job/worker_record.h
+ *     scheduler/ID    sched/director/control/workers/scheduler_records.h
  *     removed/ID      sched/director/control/workers/removals.h
  *     key/KEY         sched/job/idempotency.h
  *     lines/ID+N      sched/job/lines.h
@@ -73,11 +74,13 @@ enum state_kind {
 	STATE_EVENT_HEAD,
 	STATE_CALENDAR_FAILED,
 	STATE_REMOVAL,
+	STATE_SCHEDULER,
 	STATE_KIND_COUNT,
 };
 
 struct state_key state_key_job(struct id job);
 struct state_key state_key_worker(struct id worker);
+struct state_key state_key_scheduler(struct id node);
 struct state_key state_key_removal(struct id node);
 struct state_key state_key_certified(struct id node);
 struct state_key state_key_idempotency(const char *key);

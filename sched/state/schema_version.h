@@ -37,7 +37,7 @@
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
- *        8     confirmed and deleted results; the removals of nodes */
+ *        8     confirmed and deleted results; the records and removals of schedulers */
 #pragma once
 
 #include <stdint.h>

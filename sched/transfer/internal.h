@@ -114,9 +114,6 @@ bool schedulers_sent(const struct transfer *t, const struct event *frame);
 bool schedulers_any_live(const struct transfer *t);
 /* Whether one is down that may return with its blobs. */
 bool schedulers_any_awaited(const struct transfer *t);
-/* Whether one that is down may return with a copy of results. Like a worker, it gets at least
- * output_keep_s for that, unless it is removed. */
-bool schedulers_may_return_with_copy(const struct transfer *t, const struct copy_task *task);
 /* Whether this node is or knows a live scheduler, and awaits none. */
 bool schedulers_all_live(const struct transfer *t);
 /* Whether this node's disk has failed recently, and two others are alive to hold the copies. */

@@ -19,6 +19,8 @@
 
 /* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
 #define QUOTA_DIVISOR 2u
+/* A new director may not have heard of every scheduler yet. */
+#define MEMBERS_KNOWN_US (30 * SECOND_US)
 /* A checkpoint waits this long for disk space, or for recent uploads to become evictable. */
 #define ROOM_WAIT_US  (90 * SECOND_US)
 #define DISK_RETRY_US (5 * SECOND_US) /* each try can fill the disk again */
@@ -75,8 +77,11 @@ static void end_pull(struct transfer *t, struct result_pull *pull, enum copy_sta
 
 static bool schedulers_may_have_copy(const struct transfer *t, const struct result_pull *pull)
 {
-	return result_copy_is_pinned(&pull->task.copy) &&
-	       (pull->may_be_elsewhere || schedulers_may_return_with_copy(t, &pull->task));
+	bool unsure = pull->may_be_elsewhere || pull->task.is_scheduler_down ||
+		      schedulers_any_awaited(t) ||
+		      t->now_us - min_u64(t->leader_since_us, t->now_us) < MEMBERS_KNOWN_US;
+
+	return unsure && result_copy_is_pinned(&pull->task.copy);
 }
 
 /* The worker cannot supply the archive. Losing it cancels dependents, so that has to be certain. */

@@ -2,15 +2,12 @@
 #include <string.h>
 
 #include "core/base/grow.h"
-#include "core/base/minmax.h"
 #include "core/machine/respond.h"
 #include "sched/job/state_key.h"
 #include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 
 #define REPLACED_WAIT_US (86400 * SECOND_US)
-/* A new director may not have heard of every scheduler yet. */
-#define MEMBERS_KNOWN_US (30 * SECOND_US)
 
 static struct scheduler_peer *find_scheduler(const struct transfer *t, struct id id)
 {
@@ -38,16 +35,11 @@ static bool is_unregistered(const struct transfer *t, const struct scheduler_pee
 }
 
 /* Whether it is down, and may return with its blobs. */
-static bool may_return(const struct transfer *t, const struct scheduler_peer *other)
-{
-	if (other->live || other->awaited_until_us == 0 || was_removed(t, other->peer.id))
-		return false;
-	return t->now_us < other->down_since_us + REPLACED_WAIT_US || !is_unregistered(t, other);
-}
-
 static bool is_awaited(const struct transfer *t, const struct scheduler_peer *other)
 {
-	return may_return(t, other) && t->now_us < other->awaited_until_us;
+	if (other->live || t->now_us >= other->awaited_until_us || was_removed(t, other->peer.id))
+		return false;
+	return t->now_us < other->down_since_us + REPLACED_WAIT_US || !is_unregistered(t, other);
 }
 
 /* Gossip does not say whether a new scheduler replaces one that is down, so that gets time to return. */
@@ -63,14 +55,14 @@ static void presume_one_replaced(struct transfer *t)
 	}
 }
 
-/* Takes the slot of a scheduler that may return only if the table is full. NULL if all slots are live. */
+/* Takes the slot of an awaited scheduler only if the table is full. NULL if all slots are live. */
 static struct scheduler_peer *add_scheduler(struct transfer *t)
 {
 	const bool full = t->scheduler_count == STORE_MEMBERS_MAX;
 
 	presume_one_replaced(t);
 	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		if (!t->schedulers[i].live && (full || !may_return(t, &t->schedulers[i])))
+		if (!t->schedulers[i].live && (full || !is_awaited(t, &t->schedulers[i])))
 			return &t->schedulers[i];
 	if (full)
 		return NULL;
@@ -138,20 +130,6 @@ bool schedulers_any_awaited(const struct transfer *t)
 		if (is_awaited(t, &t->schedulers[i]))
 			return true;
 	return false;
-}
-
-bool schedulers_may_return_with_copy(const struct transfer *t, const struct copy_task *task)
-{
-	const uint64_t leader_us = t->now_us - min_u64(t->leader_since_us, t->now_us);
-
-	/* Only the store knows a scheduler that has been down since before this node started. */
-	if (leader_us < MEMBERS_KNOWN_US || (task->is_standby_down && leader_us < task->keep_us))
-		return true;
-	for (uint32_t i = 0; i < t->scheduler_count; i++)
-		if (may_return(t, &t->schedulers[i]) &&
-		    t->now_us < t->schedulers[i].down_since_us + task->keep_us)
-			return true;
-	return schedulers_any_awaited(t);
 }
 
 bool schedulers_all_live(const struct transfer *t)

@@ -13,6 +13,7 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/removals.h"
 #include "sched/director/control/workers/result_moves.h"
+#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/job/worker_record.h"
@@ -24,6 +25,13 @@
 static bool is_removable(const struct worker_entry *worker)
 {
 	return worker->registered || worker->is_scheduler || worker->used_slots > 0;
+}
+
+/* A scheduler that has been down since before this node started has no entry yet. */
+static void add_scheduler_entries(struct director *d, const char *node)
+{
+	standbys_add_entries(d);
+	scheduler_records_add_entries(d, node);
 }
 
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
@@ -41,7 +49,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	const bool is_id = strlen(node) == ID_TEXT_LEN && id_parse(node, &(struct id){0}) == OK;
 
 	if (is_id && with_unlisted)
-		standbys_add_entries(d);
+		add_scheduler_entries(d, node);
 	/* A whole id comes first, because another node can take it as its name. */
 	if (is_id && worker_table_match_id_prefix(
 			     &d->workers, node,
@@ -52,7 +60,7 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	} else if (replaced && args->action == WORKER_ACTION_REMOVE) {
 		return replaced;
 	} else if (count == 0 && with_unlisted) {
-		standbys_add_entries(d);
+		add_scheduler_entries(d, node);
 		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
 	}
 	if (count == 1)
@@ -258,7 +266,7 @@ static bool remove_member(struct director *d, const struct worker_admin_request 
 	struct worker_entry *worker;
 	const char *error = NULL;
 
-	standbys_add_entries(d);
+	add_scheduler_entries(d, name);
 	/* A member's name comes before a few characters of a worker's id. */
 	const uint32_t worker_count =
 		strlen(name) < SHORT_ID_LEN

@@ -10,6 +10,7 @@
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/proto/job_inputs.h"
 
 /* The pauses grow with the number of copies, so that their share of the CPU does not. */
@@ -562,9 +563,10 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		struct copy_task task = state->tasks[i];
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
 
+		scheduler_records_enable(d);
 		task.worker_removed = !worker || !worker->registered;
-		task.is_standby_down = standbys_any_unreachable(d);
-		task.keep_us = d->config.output_keep_s * UINT64_C(1000000);
+		task.is_scheduler_down =
+			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);

@@ -51,14 +51,6 @@ bool standbys_is_ready(const struct standby *standby)
 	return standby && standby->is_voter && standby->reachable && standby->caught_up;
 }
 
-bool standbys_any_unreachable(const struct director *d)
-{
-	for (uint32_t i = 0; i < d->standbys.count; i++)
-		if (!d->standbys.items[i].reachable)
-			return true;
-	return false;
-}
-
 const struct standby *standbys_first_ready(const struct director *d)
 {
 	for (uint32_t i = 0; i < d->standbys.count; i++)

@@ -34,7 +34,5 @@ bool standbys_is_scheduler(const struct director *d, const struct worker_entry *
 /* Whether the standby could take over now. False for NULL. */
 bool standbys_is_ready(const struct standby *standby);
 
-bool standbys_any_unreachable(const struct director *d);
-
 /* Returns NULL if no standby is ready. */
 const struct standby *standbys_first_ready(const struct director *d);

@@ -5,6 +5,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/removals.h"
 #include "sched/director/control/workers/result_moves.h"
+#include "sched/director/control/workers/scheduler_records.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_expiry.h"
 #include "sched/director/control/workers/worker_registry.h"
@@ -90,6 +91,10 @@ void worker_admin_turn(struct director *d)
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);
 	}
+	const uint64_t records_delay_us = scheduler_records_check(d);
+
+	if (records_delay_us != UINT64_MAX)
+		schedule_check(d, records_delay_us);
 }
 
 uint64_t worker_admin_deadline_us(const struct director *d)

@@ -16,6 +16,8 @@ struct director;
 struct worker_admin_timer {
 	uint64_t check_us;
 	uint64_t results_searched_us; /* for worker_expiry.c */
+	uint64_t schedulers_token;    /* the last batch to change a scheduler's record */
+	bool has_made_copies;         /* see scheduler_records_enable() */
 };
 
 /* Check all workers in this turn. Call when serving starts, when a worker record write

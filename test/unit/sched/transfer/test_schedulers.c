@@ -45,34 +45,6 @@ static void replaced_scheduler_is_awaited_for_a_day(void **state)
 	free(t.schedulers);
 }
 
-static void replaced_scheduler_keeps_its_copies_for_the_keeping_time(void **state)
-{
-	struct transfer t = with_first_of_two_down();
-	const struct copy_task task = {.keep_us = 7 * ONE_DAY_US};
-
-	(void)state;
-	report(&t, 3, MEMBER_ALIVE);
-	t.now_us += 6 * ONE_DAY_US;
-	report(&t, 4, MEMBER_ALIVE);
-	assert_true(schedulers_may_return_with_copy(&t, &task));
-	t.now_us += ONE_DAY_US;
-	assert_false(schedulers_may_return_with_copy(&t, &task));
-	free(t.schedulers);
-}
-
-static void standby_that_was_never_seen_keeps_its_copies_for_the_keeping_time(void **state)
-{
-	struct transfer t = {.now_us = 6 * ONE_DAY_US};
-	struct copy_task task = {.keep_us = 7 * ONE_DAY_US};
-
-	(void)state;
-	assert_false(schedulers_may_return_with_copy(&t, &task));
-	task.is_standby_down = true;
-	assert_true(schedulers_may_return_with_copy(&t, &task));
-	t.now_us += ONE_DAY_US;
-	assert_false(schedulers_may_return_with_copy(&t, &task));
-}
-
 static void scheduler_that_returned_is_no_longer_replaced(void **state)
 {
 	struct transfer t = with_first_of_two_down();
@@ -193,8 +165,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
-		cmocka_unit_test(replaced_scheduler_keeps_its_copies_for_the_keeping_time),
-		cmocka_unit_test(standby_that_was_never_seen_keeps_its_copies_for_the_keeping_time),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
 		cmocka_unit_test(recorded_removal_ends_the_wait_on_every_scheduler),

@@ -1,0 +1,20 @@
+/* The records of schedulers, under the key `scheduler/` + id.
+ *
+ * A scheduler that is down may return with copies of results until it has been down for
+ * output_keep_s, or is removed. The stores forget it much sooner, so only its record tells a new
+ * director of it. A cluster has no records until it makes its first copy. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct director;
+
+/* Call before a copy is made. */
+void scheduler_records_enable(struct director *d);
+/* Bring the records up to date. Returns the delay until the next call, or UINT64_MAX. */
+uint64_t scheduler_records_check(struct director *d);
+/* Whether a scheduler is down that may return with copies. */
+bool scheduler_records_any_down(const struct director *d);
+/* Give the schedulers with this name or id prefix a named entry in the worker table. */
+void scheduler_records_add_entries(struct director *d, const char *text);
