@@ -190,6 +190,7 @@ struct swim {
 	uint32_t failed_seq;          /* of the last failed first probe; 0 after a late ack */
 	uint64_t deaths_postponed_us; /* see transition_postpone_deaths() */
 	struct id proven_helper;      /* the last one that reached a target; it is asked again */
+	bool has_answered_probe;      /* any probe, since this node started */
 	uint64_t firewall_until_us;   /* until then, a refused connection counts as silence */
 	struct sweep sweep;
 	struct probe probes[PROBES_MAX];

@@ -588,6 +588,11 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		}
 	}
 	end_silence(s, ack->target); /* a late ack counts too */
+	if (ends_probe && !s->has_answered_probe) {
+		s->has_answered_probe = true;
+		if (s->members.suspect_count > 0)
+			arm_timer(s, TIMER_SUSPICION, s->now_us);
+	}
 	if (!is_expected)
 		handle_unmatched_ack(s, ack->seq);
 	/* Peers reject the datagrams of a node that a clone has replaced, although UDP works. */

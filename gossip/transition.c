@@ -484,10 +484,14 @@ void transition_all_to_dead(struct swim *s)
 }
 
 /* Postpone a deadline, at most until `latest_us`. Only an overload goes beyond that, by a limited
- * time. After an overload, silent members get one more probe interval to answer. */
+ * time. After an overload, silent members get one more probe interval to answer.
+ *
+ * A seed can send its member list and then be kept busy by other joins, before it knows that it is
+ * overloaded. So a node postpones as long as it can until one of its probes has been answered. */
 static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t latest_us)
 {
-	const uint64_t postponed_us = min_u64(s->deaths_postponed_us, latest_us);
+	const uint64_t postponed_us =
+		s->has_answered_probe ? min_u64(s->deaths_postponed_us, latest_us) : latest_us;
 	const uint64_t recovered_us =
 		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
 	const uint64_t overloaded_us =

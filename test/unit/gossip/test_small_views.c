@@ -236,6 +236,44 @@ static void lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops(void *
 	}
 }
 
+/* Member 1 has just got the member list from member 0, and has not probed it yet. */
+static struct world *just_joined(uint64_t seed)
+{
+	struct world *w = world_open(2, seed);
+
+	world_start(w, 0);
+	world_start(w, 1);
+	world_join(w, 1, 0);
+	while (swim_size(w->node[1].swim) < 2)
+		world_run(w, 100);
+	return w;
+}
+
+static void seed_that_stalls_after_a_join_is_not_reported(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 1; seed <= SEEDS; seed++) {
+		struct world *w = just_joined(seed);
+
+		world_freeze(w, 0, 20 * SECOND);
+		world_run(w, 60 * SECOND);
+		assert_int_equal(w->node[1].failures + w->node[1].isolated, 0);
+		assert_int_equal(swim_size(w->node[1].swim), 2);
+		world_close(w);
+	}
+}
+
+static void seed_that_fails_after_a_join_is_reported(void **state)
+{
+	struct world *w = just_joined(1);
+
+	(void)state;
+	world_kill(w, 0);
+	world_run(w, 27 * SECOND);
+	assert_int_equal(world_state(w, 1, 0), MEMBER_DEAD);
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -246,6 +284,8 @@ int main(void)
 		cmocka_unit_test(refusal_by_an_earlier_boot_accuses_nobody),
 		cmocka_unit_test(rejecting_firewall_removes_nobody_from_other_views),
 		cmocka_unit_test(lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops),
+		cmocka_unit_test(seed_that_stalls_after_a_join_is_not_reported),
+		cmocka_unit_test(seed_that_fails_after_a_join_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
