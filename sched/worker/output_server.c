@@ -485,9 +485,13 @@ static void serve_reader(struct output_server *server, struct output_reader *rea
 			 uint64_t now_us, struct spool *spool, struct outbox *outbox)
 {
 	if (!find_output(spool, reader) && !find_failed_resolver(spool, reader)) {
-		fail_reader(server, reader,
-			    "this worker has no output for that attempt; it may have expired",
-			    outbox);
+		fail_reader(
+			server, reader,
+			reader->request.results
+				? "it does not have them; they may have been fetched or deleted, "
+				  "or have expired"
+				: "this worker has no output for that attempt; it may have expired",
+			outbox);
 		return;
 	}
 	start_reads(server, reader, outbox);

@@ -201,6 +201,11 @@ bool result_quota_wait_reason(const struct director *d, const struct job_flow *f
 
 	if (shortage == SHORTAGE_RECORDS)
 		snprintf(out, REASON_TEXT_MAX, "%s; " REMEDY, result_shortage_text(shortage));
+	else if (shortage == SHORTAGE_WORKER_QUOTA) /* they may all be other owners' */
+		snprintf(out, REASON_TEXT_MAX,
+			 "%s on %.36s; their owners can fetch or delete those in `witan jobs "
+			 "--results`, or an admin can raise spool_max",
+			 result_shortage_text(shortage), worker_entry_name(worker, name));
 	else /* neither command frees the input of a job that waits */
 		snprintf(out, REASON_TEXT_MAX,
 			 "%s on %.36s; " REMEDY ", as does a larger spool_max",
