@@ -32,8 +32,8 @@ FEATURES = {
                                       "gpus host", ""),
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
-                                         "*retention* array-downloads ended-commands leave-clients leaving-schedulers "
-                                         "saving* self-build stranded-* unpacking upload-*",
+                                         "*retention* array-downloads down-scheduler ended-commands leave-clients "
+                                         "leaving-schedulers saving* self-build stranded-* unpacking upload-*",
                                          "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
