@@ -161,6 +161,8 @@ static void record_step_result(struct job *job, const struct attempt_report *rep
 				     .out_size = report->out_size,
 				     .err_size = report->err_size};
 
+	if (job->orders_steps && job->is_step_view && !job_step_has_own_placement(job, job->step))
+		result.last_attempt = job->last_attempt;
 	if (job_has_shared_workdir(job))
 		job->step_results =
 			step_results_set(job->step_results, job->step, &result, scratch);

@@ -109,6 +109,7 @@ struct job {
 	bool restart_pending;
 	bool is_step_view; /* set by parallel_view_step; never stored */
 	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
+	bool orders_steps; /* not stored: the next step result is to have `last_attempt` */
 	bool ended_first;  /* not stored: this task's command ended before the job was stopped */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
 

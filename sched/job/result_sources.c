@@ -1,6 +1,7 @@
 /* Lists the attempts that hold a job's result files. */
 #include "sched/job/result_sources.h"
 
+#include "core/base/minmax.h"
 #include "sched/job/attempt_history.h"
 
 /* The attempt of each step in the job's last block that was lost, and so left no step result. */
@@ -35,18 +36,41 @@ static void find_lost(const struct job *job, struct lost_attempts *lost)
 	}
 }
 
-/* Every step saves the results, so of those that share a directory only the last to end counts. */
+static bool has_shared_result(const struct job *job, uint32_t step,
+			      const struct lost_attempts *lost)
+{
+	return !id_is_none(step_results_at(job->step_results, step).worker) &&
+	       !lost->of_step[step] && !job_step_has_own_placement(job, step);
+}
+
+static uint32_t newest_shared_attempt(const struct job *job, uint32_t count,
+				      const struct lost_attempts *lost)
+{
+	uint32_t newest = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (has_shared_result(job, i, lost))
+			newest = (uint32_t)max_u64(newest,
+						   step_results_at(job->step_results, i).attempt);
+	return newest;
+}
+
+/* Every step saves the results, so of those that share a directory only the last to end counts.
+ * The worker's times order only the attempts that ran together: it keeps those in order across a
+ * clock step, but may have forgotten one that ended earlier. */
 static uint32_t last_shared_step(const struct job *job, uint32_t count,
 				 const struct lost_attempts *lost)
 {
+	const uint32_t newest = newest_shared_attempt(job, count, lost);
 	uint32_t last = count, block_end = 0;
 	uint64_t ended_us = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		const struct step_result result = step_results_at(job->step_results, i);
+		const bool ended_before_newest =
+			result.last_attempt > 0 && result.last_attempt < newest;
 
-		if (id_is_none(result.worker) || lost->of_step[i] ||
-		    job_step_has_own_placement(job, i) ||
+		if (!has_shared_result(job, i, lost) || ended_before_newest ||
 		    (i < block_end && result.ended_us < ended_us))
 			continue;
 		last = i;

@@ -28,6 +28,9 @@ struct step_result {
 	uint64_t ended_us;
 	uint64_t out_size;
 	uint64_t err_size;
+	/* The job's highest attempt number when this result was recorded: higher ones ran later,
+	 * whatever the clock says. 0 unless the step is parallel and the job has result files. */
+	uint32_t last_attempt;
 };
 
 #define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* encoded bytes */

@@ -25,6 +25,7 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	if (job->spec.exec_options.files.download.len == 0 ||
 	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return;
+	job->orders_steps = true;
 	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
 	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
 		results->bytes = 0; /* the attempt replaces the only archive */

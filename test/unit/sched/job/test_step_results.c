@@ -16,7 +16,8 @@ static const struct step_result largest = {.state = STEP_FAILED,
 					   .started_us = UINT64_MAX,
 					   .ended_us = UINT64_MAX,
 					   .out_size = UINT64_MAX,
-					   .err_size = UINT64_MAX};
+					   .err_size = UINT64_MAX,
+					   .last_attempt = UINT32_MAX};
 
 static void what_no_director_writes_is_refused(void **state)
 {
