@@ -208,7 +208,8 @@ void multicast_handle_beacon(struct multicast *m, const struct event *event, str
 		m->reply_due_us = UINT64_MAX; /* another member has already replied */
 	else
 		expedite_beacon(m, event->now_us);
-	if (!beacon.searching)
+	/* Two machines without nodes can test multicast by running `doctor` together. */
+	if (!beacon.searching || m->config->searching)
 		emit_candidate(m, beacon.addr, beacon.roles, event->now_us, outbox);
 }
 

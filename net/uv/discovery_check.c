@@ -111,7 +111,7 @@ static void handle_beacon(struct discovery_check *check, const struct event *pac
 		return;
 	/* A lone scheduler may be the first node. Any other lone node has not joined. */
 	if (check->options->accept && beacon_decode(decrypted.body, &beacon) == OK &&
-	    beacon.alone && !(beacon.roles & ROLE_SCHEDULER))
+	    beacon.alone && (beacon.searching || !(beacon.roles & ROLE_SCHEDULER)))
 		return;
 	event.beacon.from = packet->packet.from;
 	event.beacon.sender = decrypted.sender;

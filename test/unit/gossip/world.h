@@ -68,7 +68,7 @@ struct world {
 	bool *cut;     /* [from * count + to] */
 	uint64_t hash;
 	uint64_t datagrams, frames, bytes, verifies;
-	bool refuse; /* machines outlive their nodes, and say that the ports are closed */
+	bool refuse;      /* machines outlive their nodes, and say that the ports are closed */
 	bool cuts_reject; /* a connection over a cut link is refused */
 	uint32_t alpha;
 	bool is_fast; /* nodes start with the timings of failure_detection = fast */
@@ -284,7 +284,8 @@ static inline void carry_post(struct world *w, uint32_t from, const struct effec
 		event.kind = EVENT_LINK;
 		event.link.peer = e->frame.peer;
 		event.link.purpose = e->frame.purpose;
-		event.link.refused = event.link.broken = gone ? w->refuse : w->cuts_reject && !another;
+		event.link.refused = event.link.broken =
+			gone ? w->refuse : w->cuts_reject && !another;
 		send_to(w, from, event.link.broken || another ? 1000 : SECOND, event,
 			(struct bytes){(const uint8_t *)"", 0});
 		return;
