@@ -71,6 +71,9 @@ struct probe {
 	bool is_recheck;        /* follows a failed probe or another member's accusation */
 	bool is_sweep;
 	bool port_closed; /* the fallback connection was refused */
+	/* An extra helper after a refusal: a member that this node has just heard. */
+	struct id heard_helper;
+	bool awaits_sender; /* the next member to be heard replaces it */
 };
 
 /* A ping sent on behalf of another member's ping-req. */
@@ -189,6 +192,7 @@ struct swim {
 	uint64_t last_probe_period;   /* see next_target() in probe.c */
 	uint32_t failed_seq;          /* of the last failed first probe; 0 after a late ack */
 	uint64_t deaths_postponed_us; /* see transition_postpone_deaths() */
+	struct id last_sender;        /* of the packet at last_received_us */
 	struct id proven_helper;      /* the last one that reached a target; it is asked again */
 	bool has_answered_probe;      /* any probe, since this node started */
 	uint64_t firewall_until_us;   /* until then, a refused connection counts as silence */
@@ -435,6 +439,7 @@ void probe_cancel_all(struct swim *s);
 /* Send a ping that has no timeout and carries no broadcasts. */
 void probe_ping(struct swim *s, uint32_t slot);
 void probe_sweep_tick(struct swim *s);
+void probe_record_sender(struct swim *s, struct id id);
 void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping);
 void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack);
 void probe_handle_nack(struct swim *s, const struct swim_probe_message *nack);
