@@ -292,25 +292,75 @@ static uint32_t pick_helpers(struct swim *s, struct probe *probe, uint32_t targe
 	return count;
 }
 
+static uint32_t remaining_ms(const struct swim *s, const struct probe *probe)
+{
+	return (uint32_t)((probe->deadline_us - s->now_us) / 1000);
+}
+
+static void send_ping_req(struct swim *s, const struct probe *probe, uint32_t slot,
+			  const struct member *helper)
+{
+	struct swim_probe_message request = {
+		.seq = probe->seq,
+		.target = probe->target,
+		.timeout_ms = remaining_ms(s, probe),
+	};
+
+	packet_begin(s);
+	append_suspicion(s, slot, &s->packet);
+	must_ok(message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request));
+	packet_send(s, swim_member_addr(s, helper));
+}
+
 static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t helpers[INDIRECT_PROBES_MAX];
 	uint32_t count = pick_helpers(s, probe, slot, helpers);
-	struct swim_probe_message request = {
-		.seq = probe->seq,
-		.target = probe->target,
-		.timeout_ms = (uint32_t)((probe->deadline_us - s->now_us) / 1000),
-	};
 
-	probe->confirm_after_us = s->now_us + request.timeout_ms * UINT64_C(10) * NACK_PERCENT;
+	probe->confirm_after_us = s->now_us + remaining_ms(s, probe) * UINT64_C(10) * NACK_PERCENT;
 	for (uint32_t i = 0; i < count; i++) {
 		const struct member *member = member_table_at(&s->members, helpers[i]);
 
 		probe->helpers[probe->helper_count++] = member->info->id;
-		packet_begin(s);
-		append_suspicion(s, slot, &s->packet);
-		must_ok(message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request));
-		packet_send(s, swim_member_addr(s, member));
+		send_ping_req(s, probe, slot, member);
+	}
+}
+
+static int find_helper(const struct probe *probe, struct id id)
+{
+	for (uint32_t i = 0; i < probe->helper_count; i++)
+		if (id_equal(probe->helpers[i], id))
+			return (int)i;
+	return -1;
+}
+
+/* A refusal needs no nack, but the firewall that sent it may also hide the helpers. So also ask the
+ * last member that was heard before the refusal, and the first one after it. */
+static void ask_last_sender(struct swim *s, struct probe *probe)
+{
+	const struct member *sender = swim_find(s, s->last_sender);
+	const uint32_t slot = member_table_find(&s->members, probe->target);
+
+	if (sender == NULL || slot == SLOT_NONE || s->now_us >= probe->deadline_us ||
+	    !member_is_live(member_table_at(&s->members, slot)) ||
+	    id_equal(s->last_sender, probe->target) ||
+	    id_equal(s->last_sender, probe->heard_helper) ||
+	    find_helper(probe, s->last_sender) >= 0)
+		return;
+	probe->heard_helper = s->last_sender;
+	send_ping_req(s, probe, slot, sender);
+}
+
+void probe_record_sender(struct swim *s, struct id id)
+{
+	s->last_sender = id;
+	for (uint32_t i = 0; i < PROBES_MAX; i++) {
+		struct probe *probe = &s->probes[i];
+
+		if (probe->seq != 0 && probe->awaits_sender) {
+			probe->awaits_sender = false;
+			ask_last_sender(s, probe);
+		}
 	}
 }
 
@@ -335,10 +385,13 @@ static void handle_refusal(struct swim *s, struct probe *probe)
 	probe->port_closed = true;
 	if (!is_port_closed(s, probe))
 		return;
-	if (probe->indirect_us != NEVER)
-		probe->indirect_us = s->now_us;
 	probe->deadline_us =
 		min_u64(probe->deadline_us, s->now_us + indirect_timeout_ms(s) * UINT64_C(1000));
+	probe->awaits_sender = true;
+	if (probe->indirect_us != NEVER)
+		probe->indirect_us = s->now_us;
+	else
+		ask_last_sender(s, probe);
 	arm_probe_timer(s, probe);
 	if (!probe->is_recheck) {
 		sweep_extend(s);
@@ -463,6 +516,8 @@ static void advance_probe(struct swim *s, struct probe *probe)
 	} else if (s->now_us >= probe->indirect_us) {
 		probe->indirect_us = NEVER;
 		send_ping_reqs(s, probe, slot);
+		if (is_port_closed(s, probe))
+			ask_last_sender(s, probe);
 		send_stream_ping(s, slot, probe->seq);
 	}
 }
@@ -512,14 +567,6 @@ void probe_handle_ping(struct swim *s, const struct swim_probe_message *ping)
 		reply_probe(s, MESSAGE_ACK, &ack);
 }
 
-static int find_helper(const struct probe *probe, struct id id)
-{
-	for (uint32_t i = 0; i < probe->helper_count; i++)
-		if (id_equal(probe->helpers[i], id))
-			return (int)i;
-	return -1;
-}
-
 /* Only a datagram ack that arrives before the indirect phase updates the coordinate. */
 static void record_rtt(struct swim *s, const struct probe *probe,
 		       const struct swim_probe_message *ack)
@@ -564,7 +611,8 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		if (probe->seq == 0 || probe->seq != ack->seq ||
 		    !id_equal(probe->target, ack->target))
 			continue;
-		if (!id_equal(from, probe->target) && find_helper(probe, from) < 0)
+		if (!id_equal(from, probe->target) && !id_equal(from, probe->heard_helper) &&
+		    find_helper(probe, from) < 0)
 			continue;
 		probe->seq = 0;
 		ends_probe = is_expected = true;

@@ -185,6 +185,7 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 	else if (!from->stream)
 		request_info_if_unknown(s, from->id, boot);
 	reply_end(s);
+	probe_record_sender(s, from->id);
 }
 
 static void handle_datagram(struct swim *s, const struct event *event)

@@ -206,21 +206,31 @@ static void rejecting_firewall_removes_nobody_from_other_views(void **state)
 	}
 }
 
-/* The members from `hubs` on reach only the first `hubs`. Returns the number of packets. */
+/* The members from `hubs` on reach only the first `hubs`. */
+static void cut_all_but_hubs(struct world *w, uint32_t hubs, bool rejects)
+{
+	for (uint32_t a = hubs; a < w->count; a++)
+		for (uint32_t b = hubs; b < w->count; b++)
+			world_cut(w, a, b, a != b);
+	w->cuts_reject = rejects;
+}
+
+static void expect_no_reports(const struct world *w)
+{
+	for (uint32_t i = 0; i < w->count; i++)
+		assert_int_equal(w->node[i].failures + w->node[i].isolated, 0);
+}
+
 static uint64_t packets_behind_firewall(uint32_t members, uint32_t hubs, bool rejects)
 {
 	struct world *w = idle_cluster(members, members);
 	const uint64_t before = w->datagrams + w->frames;
 
-	for (uint32_t a = hubs; a < members; a++)
-		for (uint32_t b = hubs; b < members; b++)
-			world_cut(w, a, b, a != b);
-	w->cuts_reject = rejects;
+	cut_all_but_hubs(w, hubs, rejects);
 	world_run(w, 120 * SECOND);
 	const uint64_t packets = w->datagrams + w->frames - before;
 
-	for (uint32_t i = 0; i < members; i++)
-		assert_int_equal(w->node[i].failures + w->node[i].isolated, 0);
+	expect_no_reports(w);
 	world_close(w);
 	return packets;
 }
@@ -233,6 +243,22 @@ static void lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops(void *
 
 		assert_in_range(packets_behind_firewall(members, hubs, true), 0,
 				packets_behind_firewall(members, hubs, false) * 3 / 2);
+	}
+}
+
+/* In a view of this size, a probe's random helpers seldom include a hub. */
+static void member_that_refuses_all_but_a_few_hubs_is_not_reported(void **state)
+{
+	(void)state;
+	for (uint32_t hubs = 1; hubs <= 3; hubs++) {
+		for (uint32_t seed = 1; seed <= SEEDS; seed++) {
+			struct world *w = idle_cluster(40, seed * 100 + hubs);
+
+			cut_all_but_hubs(w, hubs, true);
+			world_run(w, 15 * SECOND);
+			expect_no_reports(w);
+			world_close(w);
+		}
 	}
 }
 
@@ -284,6 +310,7 @@ int main(void)
 		cmocka_unit_test(refusal_by_an_earlier_boot_accuses_nobody),
 		cmocka_unit_test(rejecting_firewall_removes_nobody_from_other_views),
 		cmocka_unit_test(lasting_firewall_costs_as_little_if_it_rejects_as_if_it_drops),
+		cmocka_unit_test(member_that_refuses_all_but_a_few_hubs_is_not_reported),
 		cmocka_unit_test(seed_that_stalls_after_a_join_is_not_reported),
 		cmocka_unit_test(seed_that_fails_after_a_join_is_reported),
 	};
