@@ -24,9 +24,8 @@ static const struct health_description descriptions[CONDITION_COUNT] = {
 		{"old-scheduler", HEALTH_DEGRADED,
 		 "a scheduler older than 0.3 takes this node for a worker",
 		 "upgrade the schedulers; `witan members -o wide` has their versions"},
-	[CONDITION_NO_REDUNDANCY] =
-		{"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
-		 "start another scheduler: `witan scheduler`, or `witan agent` on a new node"},
+	[CONDITION_NO_REDUNDANCY] = {"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
+				     "start another scheduler: witan scheduler"},
 	[CONDITION_NO_STANDBY] = {"no-standby", HEALTH_DEGRADED, "no standby can take over",
 				  "start or repair a second scheduler"},
 	[CONDITION_VOTER_DOWN] = {"voter-down", HEALTH_DEGRADED,
