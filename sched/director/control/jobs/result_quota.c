@@ -22,8 +22,10 @@
 /* The pause grows with the number of jobs, so that the checks' share of the CPU does not. */
 #define PAUSE_US         UINT64_C(1000000)
 #define PAUSE_PER_JOB_US UINT64_C(20)
+/* Large records could fill the state during one pause, so growth by this fraction of it ends one. */
+#define STATE_PER_CHECK 64u
 
-#define REMEDY           "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
+#define REMEDY          "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
 
 /* --- The workers --- */
 
@@ -348,10 +350,17 @@ static void fail_if_blocked(struct director *d, const struct array_state *array)
 
 /* --- Turns --- */
 
+static bool is_check_due(const struct director *d)
+{
+	return d->now_us >= d->result_quota.next_check_us ||
+	       kv_size(d->map) >= d->result_quota.next_check_size;
+}
+
 void result_quota_turn(struct director *d, bool is_state_nearly_full)
 {
-	if (d->now_us < d->result_quota.next_check_us || !(is_state_nearly_full || has_shortage(d)))
+	if (!(is_state_nearly_full || has_shortage(d)) || !is_check_due(d))
 		return;
+	d->result_quota.next_check_size = kv_size(d->map) + d->config.state_max / STATE_PER_CHECK;
 	d->result_quota.next_check_us = d->now_us + PAUSE_US + d->jobs.count * PAUSE_PER_JOB_US;
 	find_full_records(d, is_state_nearly_full);
 	find_shortages(d); /* a full worker may have been removed */

@@ -10,7 +10,8 @@ struct director;
 
 struct result_quota_state {
 	uint64_t next_check_us;
-	bool has_shortage; /* perhaps */
+	uint64_t next_check_size; /* of the state */
+	bool has_shortage;        /* perhaps */
 };
 
 /* Take what a worker has reported. */
