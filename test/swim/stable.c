@@ -12,9 +12,11 @@
 #define CRASH_US  (30 * SECOND)
 #define BIRTH_US  (10 * SECOND)
 #define SIZES_MAX 8u
-#define EVERY     100u /* every so-manieth node is faulty */
-#define COST_MAX  10.0 /* messages a second of each; where all are well it is 2 */
-#define LOOK_US   (SECOND / 10)
+/* A member that is deaf for five periods gets 3, 3, 9 and then 27 s to answer. */
+#define FLAPS_REPORTED_MAX 3u
+#define EVERY              100u /* every so-manieth node is faulty */
+#define COST_MAX           10.0 /* messages a second of each; where all are well it is 2 */
+#define LOOK_US            (SECOND / 10)
 
 static uint32_t sizes_logged(const struct world *w)
 {
@@ -25,7 +27,7 @@ static uint32_t sizes_logged(const struct world *w)
 	return sizes;
 }
 
-/* No healthy node is called dead by anybody, and no faulty one twice by the same; and they cost the others little. */
+/* No healthy node is called dead by anybody, and no faulty one once damping applies; and they cost the others little. */
 static bool faulty(const struct stable *t, const struct swim_config *config, uint64_t seed)
 {
 	struct world *w = world_grown(t->nodes, config, seed, QUIET_US);
@@ -54,7 +56,7 @@ static bool faulty(const struct stable *t, const struct swim_config *config, uin
 		}
 		uint32_t *n = &times[d->at * (w->count / EVERY) + d->who / EVERY];
 		removed += *n == 0;
-		again += ++*n > 1;
+		again += ++*n > (t->now_and_then ? FLAPS_REPORTED_MAX : 1);
 	}
 	printf("figure stable.%s.healthy_removed %u\n", t->name, healthy);
 	printf("figure stable.%s.faulty_removed %.1f %%\n", t->name,
