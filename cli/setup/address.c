@@ -144,7 +144,7 @@ static bool is_previous_network(const struct selection *s, struct addr source)
 }
 
 /* Without this test, a node that once started while the cluster's network was down would stay on
- * another network for good. */
+ * another network permanently. */
 static bool previous_leads_to_most_peers(const struct selection *s, const struct last_start *last)
 {
 	uint32_t count = 0;
