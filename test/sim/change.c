@@ -110,10 +110,12 @@ static void go(struct sim *s, struct host *h)
 		leave(s, h);
 		break;
 	case DIES:
+		s->lost_node = h->identity.id;
 		h->away_until_us = UINT64_MAX;
 		host_power(s, h);
 		break;
 	case RENEWED:
+		s->lost_node = h->identity.id;
 		rng_fill(&s->change_rng, seed, sizeof(seed));
 		host_renew(s, h, seed);
 		sim_later(s, rng_between(&s->change_rng, 1000000, 20000000),
@@ -170,14 +172,13 @@ static bool has_only_held_jobs(const struct host *director, struct id node)
 	return found;
 }
 
-/* A job with on_lost=hold that was assigned to a host just after it died waits for the operator. */
+/* A job with on_lost=hold that was assigned to a host just after it died or lost its disk waits for the operator. */
 void change_confirm_loss(struct sim *s)
 {
-	struct host *director = s->change == DIES ? check_director(s) : NULL;
+	struct host *director = id_is_none(s->lost_node) ? NULL : check_director(s);
 
-	for (const struct host *h = s->host; director && h < s->host + s->hosts; h++)
-		if (h->away_until_us == UINT64_MAX && has_only_held_jobs(director, h->identity.id))
-			duty_ask(s, director, "powered-off", id_text(h->identity.id).s, 0);
+	if (director && has_only_held_jobs(director, s->lost_node))
+		duty_ask(s, director, "powered-off-force", id_text(s->lost_node).s, 0);
 }
 
 void change_happens(struct sim *s)

@@ -32,10 +32,13 @@ void duty_begin(struct sim *s)
 
 void duty_ask(struct sim *s, struct host *at, const char *act, const char *node, uint64_t limit_ms)
 {
+	const bool force = strcmp(act, "powered-off-force") == 0;
 	struct worker_admin_request request = {.action = WORKER_ACTION_REMOVE,
 					       .has_deadline = limit_ms > 0,
 					       .deadline_ms = limit_ms,
-					       .powered_off = strcmp(act, "powered-off") == 0};
+					       .powered_off =
+						       force || strcmp(act, "powered-off") == 0,
+					       .force = force};
 	struct buffer arguments;
 
 	const bool is_known = request.powered_off || worker_action_parse(act, &request.action);

@@ -280,6 +280,7 @@ static bool settle(struct sim *s, char why[200])
 		if (check_settled(s, why) && file_checks_are_settled(s, why))
 			return !s->broken;
 		owners_relax(s);
+		change_confirm_loss(s);
 		file_clients_resolve_waits(s);
 		chaos_raise(s);
 	}

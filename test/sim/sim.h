@@ -209,6 +209,7 @@ struct sim {
 	struct rng duty_rng;    /* duty.c */
 	struct rng refusal_rng; /* chaos.c */
 	uint32_t change;
+	struct id lost_node; /* the scheduler that died or lost its disk, if any */
 	uint64_t chaos_gap_us;
 	struct load_wish wish;
 	bool wall_jumps;
