@@ -28,9 +28,10 @@
 #define EVENT_EXPIRY_STEPS 2u
 /* Ring probing and eager gossip start at this size. In a smaller view, a round of probes is short
  * and one or two rounds of gossip reach everyone. */
-#define LARGE_VIEW_MIN 16u
-#define RESPONDERS_MAX 8u
-#define SWEEP_CREDIT   10u /* for each failed probe */
+#define LARGE_VIEW_MIN    16u
+#define HEARD_HELPERS_MAX 2u
+#define RESPONDERS_MAX    8u
+#define SWEEP_CREDIT      10u /* for each failed probe */
 
 /* Indexes into swim.timers. See timer_handlers in swim.c. */
 enum swim_timer {
@@ -71,9 +72,10 @@ struct probe {
 	bool is_recheck;        /* follows a failed probe or another member's accusation */
 	bool is_sweep;
 	bool port_closed; /* the fallback connection was refused */
-	/* An extra helper after a refusal: a member that this node has just heard. */
-	struct id heard_helper;
-	bool awaits_sender; /* the next member to be heard replaces it */
+	/* Extra helpers: the members that this node heard just before and after a refusal. */
+	struct id heard_helpers[HEARD_HELPERS_MAX];
+	uint8_t heard_helper_count;
+	bool awaits_sender; /* no member has been heard since the refusal */
 };
 
 /* A ping sent on behalf of another member's ping-req. */

@@ -334,6 +334,14 @@ static int find_helper(const struct probe *probe, struct id id)
 	return -1;
 }
 
+static bool has_asked(const struct probe *probe, struct id id)
+{
+	for (uint32_t i = 0; i < probe->heard_helper_count; i++)
+		if (id_equal(probe->heard_helpers[i], id))
+			return true;
+	return find_helper(probe, id) >= 0;
+}
+
 /* A refusal needs no nack, but the firewall that sent it may also hide the helpers. So also ask the
  * last member that was heard before the refusal, and the first one after it. */
 static void ask_last_sender(struct swim *s, struct probe *probe)
@@ -343,11 +351,10 @@ static void ask_last_sender(struct swim *s, struct probe *probe)
 
 	if (sender == NULL || slot == SLOT_NONE || s->now_us >= probe->deadline_us ||
 	    !member_is_live(member_table_at(&s->members, slot)) ||
-	    id_equal(s->last_sender, probe->target) ||
-	    id_equal(s->last_sender, probe->heard_helper) ||
-	    find_helper(probe, s->last_sender) >= 0)
+	    id_equal(s->last_sender, probe->target) || has_asked(probe, s->last_sender))
 		return;
-	probe->heard_helper = s->last_sender;
+	must(probe->heard_helper_count < HEARD_HELPERS_MAX);
+	probe->heard_helpers[probe->heard_helper_count++] = s->last_sender;
 	send_ping_req(s, probe, slot, sender);
 }
 
@@ -611,8 +618,7 @@ void probe_handle_ack(struct swim *s, const struct swim_probe_message *ack)
 		if (probe->seq == 0 || probe->seq != ack->seq ||
 		    !id_equal(probe->target, ack->target))
 			continue;
-		if (!id_equal(from, probe->target) && !id_equal(from, probe->heard_helper) &&
-		    find_helper(probe, from) < 0)
+		if (!id_equal(from, probe->target) && !has_asked(probe, from))
 			continue;
 		probe->seq = 0;
 		ends_probe = is_expected = true;

@@ -106,12 +106,61 @@ static void helper_is_not_asked_to_probe_itself(void **state)
 	world_close(w);
 }
 
+/* Member `from` pings member `to` outside its own probes. */
+static void hear(struct world *w, uint32_t to, uint32_t from)
+{
+	const struct swim_probe_message ping = {.seq = UINT32_MAX, .target = w->node[to].me.id};
+	AUTO_BUFFER body = BUFFER_INIT(DATAGRAM_BODY_MAX);
+
+	assert_int_equal(message_encode_probe(&body, MESSAGE_PING, &ping), OK);
+	world_tell(w, to,
+		   (struct event){.kind = EVENT_DATAGRAM,
+				  .datagram = {.view = w->view,
+					       .from = addr_with_port(world_addr(from), 10081),
+					       .sender = w->node[from].me.id,
+					       .boot = w->node[from].boot,
+					       .body = buffer_bytes(&body)}});
+}
+
+static void expect_ack_through_bridge(uint32_t heard_before, uint32_t heard_after, uint64_t seed)
+{
+	struct world *w = world_grown(MEMBERS, seed);
+	const struct event refusal = {.kind = EVENT_LINK,
+				      .link = {.peer.id = w->node[TARGET].me.id,
+					       .purpose = PURPOSE_RPC,
+					       .broken = true,
+					       .refused = true}};
+
+	for (uint32_t i = 0; i < MEMBERS; i++)
+		world_cut(w, PROBER, i, i != BRIDGE);
+	hear(w, PROBER, heard_before);
+	world_tell(w, PROBER, refusal); /* starts the probe */
+	world_tell(w, PROBER, refusal);
+	hear(w, PROBER, heard_after);
+	for (uint32_t step = 0; step < 1000; step++) {
+		world_run(w, 1000);
+		assert_int_equal(world_state(w, PROBER, TARGET), MEMBER_ALIVE);
+	}
+	world_close(w);
+}
+
+/* The prober reaches only one of the members that it heard before and after a refusal. */
+static void ack_of_either_heard_helper_counts(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= 5; seed++) {
+		expect_ack_through_bridge(BRIDGE, OTHER_BRIDGE, seed);
+		expect_ack_through_bridge(OTHER_BRIDGE, BRIDGE, seed);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(helper_that_reached_the_target_is_asked_again),
 		cmocka_unit_test(later_success_replaces_the_helper),
 		cmocka_unit_test(helper_is_not_asked_to_probe_itself),
+		cmocka_unit_test(ack_of_either_heard_helper_counts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
