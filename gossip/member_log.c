@@ -140,6 +140,15 @@ void member_log_returned(struct member_log *log, const struct node_info *info, b
 				 absent_us / 1000000, restarted ? "yes" : "no");
 }
 
+void member_log_role(struct member_log *log, const struct node_info *info, uint64_t now_us,
+		     struct outbox *outbox)
+{
+	if (admit_entry(log, 1, EVENT_COST_MAX, now_us))
+		outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_LABELS, log_subject_of(info),
+				 "member updated: name=%s role=%s", info->name,
+				 node_role_name(info->roles));
+}
+
 void member_log_info_changed(struct member_log *log, const struct node_info *previous,
 			     const struct node_info *info, uint64_t now_us, struct outbox *outbox)
 {

@@ -102,6 +102,9 @@ void member_log_event(struct member_log *log, enum log_event event, const struct
 /* Likewise for a member that had failed or left `absent_us` ago. */
 void member_log_returned(struct member_log *log, const struct node_info *info, bool restarted,
 			 uint64_t absent_us, uint64_t now_us, struct outbox *outbox);
+/* A live member has taken another role. The member list stays as it is. */
+void member_log_role(struct member_log *log, const struct node_info *info, uint64_t now_us,
+		     struct outbox *outbox);
 /* Likewise for a new name, zone or labels, if there are any. */
 void member_log_info_changed(struct member_log *log, const struct node_info *previous,
 			     const struct node_info *info, uint64_t now_us, struct outbox *outbox);
