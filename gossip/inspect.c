@@ -40,7 +40,7 @@ bool swim_is_backing_off(const struct swim *s)
 
 uint64_t swim_backoff_max_us(const struct swim *s)
 {
-	return overload_delay_max_us((uint32_t)max_u64(swim_size(s), s->peer_view_size));
+	return overload_delay_us(s);
 }
 
 struct addr swim_member_addr(const struct swim *s, const struct member *member)

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "gossip/admission.h"
 #include "gossip/broadcast_queue.h"
 #include "gossip/health.h"
@@ -213,6 +214,7 @@ struct swim {
 	uint64_t joins_gossiped_us; /* when gossip would have spread the joins so far */
 	uint64_t matched_digest;    /* our digest at the last comparison */
 	uint32_t digest_matches;    /* consecutive peer digests equal to it */
+	bool has_converged;         /* at any time since this node started */
 
 	struct user_event_queue user_events;
 	/* Next slow-phase transmit of user events. */
@@ -271,14 +273,35 @@ static inline uint64_t probe_interval_us(const struct swim *s)
 	return s->probe_interval_ms * UINT64_C(1000);
 }
 
+/* A node that is still joining has only a part of its cluster in its view. */
+static inline uint32_t cluster_size(const struct swim *s)
+{
+	return (uint32_t)max_u64(swim_size(s), s->peer_view_size);
+}
+
+/* For how long an overload may hold back an accusation, and then the end of the suspicion. The first
+ * nodes of a mass start get a short member list, so a joining node cannot count the late members. A
+ * delay below the shortest suspicion needs no precautions. */
+static inline uint64_t overload_delay_us(const struct swim *s)
+{
+	const uint64_t max_us = overload_delay_max_us(cluster_size(s));
+
+	if (!s->has_converged || s->peer_view_size > 0)
+		return max_us;
+	const uint32_t late_peers = s->members.live.count - s->members.on_time_count;
+	const uint64_t delay_us = late_peers * s->overload.lateness.longest_us;
+
+	return delay_us < 2 * probe_interval_us(s) ? 0 : min_u64(delay_us, max_us);
+}
+
 static inline bool is_overloaded(const struct swim *s)
 {
-	return overload_is_active(&s->overload, s->now_us);
+	return overload_is_active(&s->overload, s->now_us) && overload_delay_us(s) > 0;
 }
 
 static inline uint32_t slowdown(const struct swim *s)
 {
-	return overload_slowdown(&s->overload, s->now_us);
+	return overload_slowdown(&s->overload, overload_delay_us(s), s->now_us);
 }
 
 /* Make `timer` fire no later than `deadline_us`. */
@@ -385,8 +408,8 @@ uint64_t transition_isolation_deadline_us(const struct swim *s);
 /* Suspicion timeouts for the current view size. */
 struct suspicion_params transition_suspicion_params(const struct swim *s);
 void transition_expire_suspicions(struct swim *s);
-/* After a local pause, give every suspicion at least its minimum timeout again. */
-void transition_extend_suspicions(struct swim *s);
+/* After a local pause, give suspicions at least their minimum timeout again. */
+void transition_extend_suspicions(struct swim *s, uint64_t paused_at_us);
 /* Call on a sign that silent members may only be slow, or reachable again. Ends the sweep, and lets
  * no suspicion expire early for a further `delay_us`. */
 void transition_postpone_deaths(struct swim *s, uint64_t delay_us);

@@ -240,12 +240,22 @@ void member_table_set_state(struct member_table *table, uint32_t slot, enum memb
 	if (member->list_index == SLOT_NONE || was_live == member_is_live(member))
 		return;
 	if (was_live) {
+		member_table_set_timing(table, slot, TIMING_UNKNOWN);
 		unlink_live(table, slot);
 		link_tombstone(table, slot);
 	} else {
 		unlink_tombstone(table, slot);
 		link_live(table, slot, rng);
 	}
+}
+
+void member_table_set_timing(struct member_table *table, uint32_t slot, enum member_timing timing)
+{
+	struct member *member = member_table_at(table, slot);
+
+	table->on_time_count -= member->timing == TIMING_ON_TIME;
+	member->timing = timing;
+	table->on_time_count += member->timing == TIMING_ON_TIME;
 }
 
 void member_table_set_info(struct member_table *table, struct node_info_cache *cache, uint32_t slot,

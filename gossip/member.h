@@ -39,6 +39,13 @@ struct leave_signature {
 	uint8_t signature[64];
 };
 
+/* What a peer has reported during this node's current overload. */
+enum member_timing {
+	TIMING_UNKNOWN, /* not heard */
+	TIMING_ON_TIME, /* no overload of its own */
+	TIMING_LATE,    /* its own overload, at least once */
+};
+
 struct member {
 	struct cached_node_info *info; /* counted reference; NULL: unused slot */
 	uint64_t boot;
@@ -57,6 +64,7 @@ struct member {
 	uint8_t state;         /* enum member_state */
 	uint8_t id_prefix;     /* first byte of the id, so that a scan need not read `info` */
 	bool in_summary : 1;   /* appears in the sync summary being merged */
+	unsigned timing : 2;   /* enum member_timing */
 	unsigned revivals : 3; /* deaths refuted in close succession */
 	uint8_t tolerated_failures; /* grows with each suspicion refuted in close succession */
 };
@@ -85,8 +93,9 @@ struct member_table {
 	uint32_t probe_cursor;       /* position of the next probe target in `live` */
 	bool live_is_ring;           /* `live` is sorted by id, starting after this node's */
 	uint32_t suspect_count;
-	uint64_t digest;   /* sum of the hashes of all live members, including this node */
-	uint64_t revision; /* increases with every change of an entry */
+	uint32_t on_time_count; /* live peers with TIMING_ON_TIME */
+	uint64_t digest;        /* sum of the hashes of all live members, including this node */
+	uint64_t revision;      /* increases with every change of an entry */
 	struct member_index by_id;
 	struct member_floor *floors; /* ring of at most REAPED_MEMBERS_MAX */
 	uint32_t floor_cursor, floor_capacity;
@@ -119,6 +128,8 @@ uint32_t member_table_add(struct member_table *table, struct cached_node_info *i
  * suspicion or leave signature. `rng` places a revived member in the probe order. */
 void member_table_set_state(struct member_table *table, uint32_t slot, enum member_state state,
 			    uint64_t boot, uint64_t incarnation, struct rng *rng, uint64_t now_us);
+/* Only for a live peer. Its death resets this. */
+void member_table_set_timing(struct member_table *table, uint32_t slot, enum member_timing timing);
 /* Replace the node info. Takes over the reference to `info` and releases the old one. */
 void member_table_set_info(struct member_table *table, struct node_info_cache *cache, uint32_t slot,
 			   struct cached_node_info *info);

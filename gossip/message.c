@@ -22,7 +22,7 @@ CODEC_TABLE(director, director_hint,
 	    FIELD_U32(age_ms));
 
 CODEC_TABLE(overload, overload_report,
-	    FIELD_U32(remaining_ms));
+	    FIELD_U32(remaining_ms), FIELD_U32(lateness_ms));
 
 CODEC_TABLE(receipt, query_receipt,
 	    FIELD_ID(responder),

@@ -19,7 +19,7 @@
  *    SUMMARY_REQUEST 11  [bits, part]
  *    (long NODE_INFO) 12  over 900 bytes, at which an older node would reject the whole body
  *    DIRECTOR        13  [id, generation, term, age_ms]: only to member-only nodes
- *    OVERLOAD        14  [remaining_ms]: the sender is short of CPU time; see overload.h
+ *    OVERLOAD        14  [remaining_ms, lateness_ms]: the sender is short of CPU time
  *    USER_EVENT      16  see core/proto/user_event.h
  *    QUERY_RESPONSE  17  see core/proto/user_event.h
  *    QUERY_RECEIPT   18  [responder, origin, boot, lamport_time]: acknowledges a response
@@ -117,6 +117,7 @@ struct director_hint {
 
 struct overload_report {
 	uint32_t remaining_ms;
+	uint32_t lateness_ms; /* the longest recent delay of one of its timers */
 };
 
 struct swim_message {

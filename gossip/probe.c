@@ -447,10 +447,8 @@ static bool check_connectivity(struct swim *s, const struct probe *probe)
 
 static bool may_be_due_to_overload(const struct swim *s, const struct member *member)
 {
-	const uint32_t size = (uint32_t)max_u64(swim_size(s), s->peer_view_size);
-
 	return is_overloaded(s) &&
-	       (member->state != MEMBER_ALIVE || member->silent_us < overload_delay_max_us(size));
+	       (member->state != MEMBER_ALIVE || member->silent_us < overload_delay_us(s));
 }
 
 /* Suspect the target, unless it has a history of refutations: that suggests a lossy link, and every
@@ -707,6 +705,10 @@ void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *requ
 		.nack_us = s->now_us + timeout_us * NACK_PERCENT / 100,
 		.deadline_us = s->now_us + timeout_us + 1,
 	};
+	/* A late helper may miss the deadline for its nack, and without any the requester accuses
+	 * nobody. In an overload that is intended. */
+	if (overload_own_report(&s->overload, s->now_us).remaining_ms > 0 && !is_overloaded(s))
+		reply_probe(s, MESSAGE_NACK, request);
 	packet_send(s, encode_ping(s, slot, relay->seq));
 	arm_timer(s, TIMER_PROBE_TIMEOUT, relay->nack_us);
 }

@@ -186,7 +186,7 @@ static void piggyback(struct swim *s, enum broadcast_kind kind, size_t max_len)
 /* A packet that is full goes without it. */
 static void append_overload(const struct swim *s, struct buffer *out)
 {
-	const struct overload_report report = {overload_report_ms(&s->overload, s->now_us)};
+	const struct overload_report report = overload_own_report(&s->overload, s->now_us);
 
 	if (report.remaining_ms > 0)
 		(void)!message_encode_overload(out, &report);

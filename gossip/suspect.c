@@ -123,6 +123,11 @@ uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers)
 	return max_u64(s->started_us + ms * 1000, s->not_before_us);
 }
 
+uint64_t suspicion_latest_us(const struct suspicion *s)
+{
+	return s->started_us + s->max_ms * UINT64_C(1000);
+}
+
 void suspicion_extend(struct suspicion *s, uint32_t max_ms, uint64_t now_us)
 {
 	s->not_before_us = now_us + min_u64(s->min_ms, max_ms) * 1000;

@@ -61,6 +61,8 @@ bool suspicion_is_confirmed(const struct suspicion *s);
 bool suspicion_mark_port_closed(struct suspicion *s);
 /* `alive_peers`: the other members that are not suspects, and so are able to confirm. */
 uint64_t suspicion_deadline_us(const struct suspicion *s, uint32_t alive_peers);
+/* The end of the maximum timeout. */
+uint64_t suspicion_latest_us(const struct suspicion *s);
 /* Move the deadline to at least min_ms from now, or `max_ms` if that is less. Call after a local
  * pause, during which a refutation may have been missed. */
 void suspicion_extend(struct suspicion *s, uint32_t max_ms, uint64_t now_us);

@@ -13,8 +13,7 @@
 
 void sweep_extend(struct swim *s)
 {
-	if (!has_feature(s, SWIM_SWEEP) ||
-	    s->now_us < max_u64(s->deaths_postponed_us, s->overload.until_us))
+	if (!has_feature(s, SWIM_SWEEP) || s->now_us < s->deaths_postponed_us || is_overloaded(s))
 		return;
 	if (s->sweep.credit == 0) {
 		s->sweep.was_refused = false;

@@ -154,13 +154,30 @@ static bool is_stale_boot(const struct swim *s, const struct swim_sender *from, 
 	return from->stream && slot != SLOT_NONE && boot < member_table_at(&s->members, slot)->boot;
 }
 
+static void record_overload_report(struct swim *s, struct id sender, bool is_seed,
+				   struct overload_report report)
+{
+	overload_observe_peer(&s->overload, sender, is_seed, report, s->now_us);
+	if (!overload_is_active(&s->overload, s->now_us))
+		return;
+	const uint32_t slot = member_table_find(&s->members, sender);
+
+	if (slot == SLOT_NONE)
+		return;
+	const struct member *member = member_table_at(&s->members, slot);
+
+	if (member_is_live(member) && member->timing != TIMING_LATE)
+		member_table_set_timing(&s->members, slot,
+					report.remaining_ms > 0 ? TIMING_LATE : TIMING_ON_TIME);
+}
+
 static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t boot,
 			struct bytes body)
 {
 	struct swim_message message;
 	/* Only a seed answers a node that has no peer yet. */
 	const bool is_seed = s->members.live.count == 0 && from->stream && from->request_id != 0;
-	uint32_t overload_ms = 0;
+	struct overload_report overload = {0};
 
 	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK)
 		return;
@@ -177,9 +194,9 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 		if (message.type == MESSAGE_PING || message.type == MESSAGE_SUMMARY_REQUEST)
 			director_hint_append(s, swim_find(s, from->id), &s->reply.body);
 		if (message.type == MESSAGE_OVERLOAD)
-			overload_ms = message.overload.remaining_ms;
+			overload = message.overload;
 	}
-	overload_observe_peer(&s->overload, from->id, is_seed, overload_ms, s->now_us);
+	record_overload_report(s, from->id, is_seed, overload);
 	if (is_stale_boot(s, from, boot))
 		reply_member(s, member_table_find(&s->members, from->id), true);
 	else if (!from->stream)
@@ -297,6 +314,7 @@ static void finish_overload(struct swim *s)
 	for (uint32_t i = 0; i < s->members.live.count; i++) {
 		const uint32_t slot = s->members.live.slots[i];
 
+		member_table_set_timing(&s->members, slot, TIMING_UNKNOWN);
 		if (member_table_at(&s->members, slot)->state == MEMBER_SUSPECT)
 			probe_ping(s, slot);
 	}
@@ -362,7 +380,7 @@ static void handle_pause(struct swim *s, uint64_t paused_us)
 	outbox_log(s->outbox, LOG_LEVEL_DEBUG, "process was paused: view=%s health=%u",
 		   view_name(s->view), (unsigned)s->health.score);
 	probe_cancel_all(s);
-	transition_extend_suspicions(s);
+	transition_extend_suspicions(s, s->now_us - paused_us);
 	transition_postpone_deaths(s, POSTPONE_PER_PAUSE * paused_us);
 	s->last_received_us = min_u64(s->last_received_us + paused_us, s->now_us);
 }
@@ -375,15 +393,18 @@ static void check_lateness(struct swim *s, uint64_t due_us)
 	overload_observe_timer(&s->overload, due_us, s->now_us);
 }
 
-/* Only an overload that has lasted for a while is logged. */
-static void track_overload(struct swim *s)
+/* Once enough peers are known to be on time, suspects get one more probe interval. Only an overload
+ * that has lasted for a while is logged. */
+static void track_overload(struct swim *s, bool was_overloaded)
 {
 	if (member_table_count(&s->members) < s->peer_view_size / 2)
 		overload_observe_join(&s->overload, s->last_received_us, s->now_us);
-	if (!is_overloaded(s))
+	if (!overload_is_active(&s->overload, s->now_us))
 		return;
 	s->timers[TIMER_OVERLOAD] = s->overload.until_us;
-	if (s->view != VIEW_ALL || s->overload.is_logged ||
+	if (was_overloaded && !is_overloaded(s))
+		arm_timer(s, TIMER_SUSPICION, s->now_us + probe_interval_us(s));
+	if (!is_overloaded(s) || s->view != VIEW_ALL || s->overload.is_logged ||
 	    s->overload.until_us < s->now_us + OVERLOAD_MAX_US / 2)
 		return;
 	s->overload.is_logged = true;
@@ -404,8 +425,10 @@ void swim_step(struct swim *s, const struct event *event, struct outbox *outbox)
 		start(s);
 	else if (has_feature(s, SWIM_PAUSE_DETECTION))
 		check_lateness(s, due_us);
+	const bool was_overloaded = is_overloaded(s);
+
 	dispatch_event(s, event);
-	track_overload(s);
+	track_overload(s, was_overloaded);
 	run_timers(s);
 }
 

@@ -259,7 +259,10 @@ static void track_convergence(struct swim *s, bool equal)
 	if (!equal || s->matched_digest != s->members.digest)
 		s->digest_matches = 0;
 	s->matched_digest = s->members.digest;
-	if (equal && ++s->digest_matches >= CONVERGED_MATCHES && !s->leaving)
+	if (!equal || ++s->digest_matches < CONVERGED_MATCHES)
+		return;
+	s->has_converged = true;
+	if (!s->leaving)
 		swim_drop_broadcasts(s);
 }
 

@@ -73,12 +73,6 @@ void transition_set_state(struct swim *s, uint32_t slot, enum member_state state
 			       s->now_us);
 }
 
-/* A node that is still joining has no helpers, but the cluster does. */
-static uint32_t cluster_size(const struct swim *s)
-{
-	return (uint32_t)max_u64(swim_size(s), s->peer_view_size);
-}
-
 static uint32_t alive_peer_count(const struct swim *s)
 {
 	return cluster_size(s) - 1 - s->members.suspect_count;
@@ -500,8 +494,7 @@ static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t
 		s->has_answered_probe ? min_u64(s->deaths_postponed_us, latest_us) : latest_us;
 	const uint64_t recovered_us =
 		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
-	const uint64_t overloaded_us =
-		min_u64(recovered_us, latest_us + overload_delay_max_us(cluster_size(s)));
+	const uint64_t overloaded_us = min_u64(recovered_us, deadline_us + overload_delay_us(s));
 
 	return max_u64(deadline_us, max_u64(postponed_us, overloaded_us));
 }
@@ -524,8 +517,7 @@ static uint64_t postponed_deadline_us(const struct swim *s, const struct suspici
 
 	if (suspicion->port_closed)
 		return deadline_us;
-	return postpone_us(s, deadline_us,
-			   suspicion->started_us + suspicion->max_ms * UINT64_C(1000));
+	return postpone_us(s, deadline_us, suspicion_latest_us(suspicion));
 }
 
 /* Mark members with expired suspicions dead, and rearm the timer for the rest. */
@@ -551,13 +543,16 @@ void transition_expire_suspicions(struct swim *s)
 		  max_u64(next_us, s->now_us + s->members.slot_count * SCAN_GAP_PER_MEMBER_US));
 }
 
-void transition_extend_suspicions(struct swim *s)
+/* A pause after the maximum timeout does not count, or a node that keeps pausing would never report
+ * a failure. */
+void transition_extend_suspicions(struct swim *s, uint64_t paused_at_us)
 {
 	for (uint32_t slot = 0; slot < s->members.slot_count && s->members.suspect_count > 0;
 	     slot++) {
 		const struct member *member = &s->members.entries[slot];
 
-		if (member->info != NULL && member->state == MEMBER_SUSPECT)
+		if (member->info != NULL && member->state == MEMBER_SUSPECT &&
+		    paused_at_us <= suspicion_latest_us(member->suspicion))
 			suspicion_extend(member->suspicion, transition_suspicion_params(s).min_ms,
 					 s->now_us);
 	}

@@ -175,33 +175,93 @@ static void nodes_that_share_a_slow_cpu_report_only_real_failures(void **state)
 	}
 }
 
-/* The first `count` nodes run only for a moment in every 400 ms. */
-static void starve(struct world *w, uint32_t count, uint64_t for_us)
+/* The first `count` nodes run only for a moment after every `late_us`. */
+static void starve_by(struct world *w, uint32_t count, uint64_t late_us, uint64_t for_us)
 {
 	const uint64_t end_us = w->now_us + for_us;
 
 	while (w->now_us < end_us) {
 		for (uint32_t i = 0; i < count; i++)
-			world_freeze(w, i, 400000);
-		world_run(w, 402000);
+			world_freeze(w, i, late_us);
+		world_run(w, late_us + 2000);
 	}
+}
+
+static void starve(struct world *w, uint32_t count, uint64_t for_us)
+{
+	starve_by(w, count, 400000, for_us);
+}
+
+static void kill_last(struct world *w, uint32_t count)
+{
+	for (uint32_t i = w->count - count; i < w->count; i++)
+		world_kill(w, i);
+}
+
+static void expect_last_reported(struct world *w, uint32_t count)
+{
+	const uint32_t survivors = w->count - count;
+
+	for (uint32_t i = 0; i < survivors; i++)
+		for (uint32_t k = 0; k < w->count; k++)
+			assert_int_equal(world_state(w, i, k) == MEMBER_DEAD, k >= survivors);
 }
 
 static void one_starved_node_does_not_delay_the_others(void **state)
 {
-	struct world *w = world_grown(5, 1);
+	struct world *w = world_grown(40, 1);
 
 	(void)state;
 	starve(w, 1, 60 * SECOND);
-	world_kill(w, 4);
-	starve(w, 1, 15 * SECOND);
-	for (uint32_t i = 1; i < 4; i++)
-		assert_int_equal(world_state(w, i, 4), MEMBER_DEAD);
-	assert_true(is_overloaded(w->node[0].swim));
-	assert_int_equal(world_state(w, 0, 4), MEMBER_SUSPECT);
-	world_run(w, OVERLOAD_MAX_US + 2 * SECOND);
-	assert_true(world_agrees(w));
+	for (uint32_t i = 1; i < w->count; i++)
+		assert_false(overload_is_active(&w->node[i].swim->overload, w->now_us));
+	kill_last(w, 1);
+	starve(w, 1, 6 * SECOND);
+	for (uint32_t i = 1; i < w->count - 1; i++)
+		assert_int_equal(world_state(w, i, w->count - 1), MEMBER_DEAD);
 	world_close(w);
+}
+
+/* Without late members, Serf's median is 5.5 to 7 s at these sizes. */
+static void two_late_members_do_not_slow_a_small_cluster(void **state)
+{
+	const uint32_t seeds = 5;
+
+	(void)state;
+	for (uint32_t size = 4; size <= 12; size++) {
+		uint64_t total_us = 0;
+
+		for (uint32_t seed = 1; seed <= seeds; seed++) {
+			struct world *w = world_grown(size, seed);
+			const uint64_t late_us = rng_between(&w->rng, 150000, 450000);
+
+			starve_by(w, 2, late_us, 60 * SECOND);
+			kill_last(w, 1);
+			const uint64_t killed_us = w->now_us;
+
+			while (count_failures(w) < size - 1 && w->now_us < killed_us + 15 * SECOND)
+				starve_by(w, 2, late_us, 1);
+			total_us += w->now_us - killed_us;
+			expect_last_reported(w, 1);
+			world_close(w);
+		}
+		assert_in_range(total_us / seeds, 0, 7 * SECOND);
+	}
+}
+
+/* Their nacks would miss every deadline, and each pause extends their suspicions. */
+static void members_that_keep_pausing_do_not_prevent_a_report(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 1; seed <= 5; seed++) {
+		struct world *w = world_grown(5, seed);
+
+		starve_by(w, 2, 900000, 60 * SECOND);
+		kill_last(w, 2);
+		starve_by(w, 2, 900000, 45 * SECOND);
+		expect_last_reported(w, 2);
+		world_close(w);
+	}
 }
 
 /* Whether all survivors are starved, or only enough of them for the others to share that. */
@@ -217,11 +277,10 @@ static void endless_overload_delays_a_report_for_a_limited_time(void **state)
 
 		starve(w, cases[c].starved, 300 * SECOND);
 		assert_int_equal(count_failures(w), 0);
-		for (uint32_t i = w->count - cases[c].killed; i < w->count; i++)
-			world_kill(w, i);
-		starve(w, cases[c].starved, 180 * SECOND);
-		assert_true(is_overloaded(w->node[0].swim));
-		assert_true(world_agrees(w));
+		kill_last(w, cases[c].killed);
+		starve(w, cases[c].starved, 40 * SECOND);
+		assert_true(overload_is_active(&w->node[0].swim->overload, w->now_us));
+		expect_last_reported(w, cases[c].killed);
 		world_close(w);
 	}
 }
@@ -229,32 +288,55 @@ static void endless_overload_delays_a_report_for_a_limited_time(void **state)
 /* Once an overload is at its longest, rare stalls prolong it. Each also cancels the probes. */
 static void recurring_stalls_delay_a_report_for_a_limited_time(void **state)
 {
-	struct world *w = world_grown(2, 1);
+	struct world *w = world_grown(3, 1);
 
 	(void)state;
-	starve(w, 1, 60 * SECOND);
+	starve(w, 2, 60 * SECOND);
+	world_freeze(w, 0, 5 * SECOND);
 	world_kill(w, 1);
 	for (uint32_t i = 0; i < 20 && world_state(w, 0, 1) != MEMBER_DEAD; i++) {
 		world_freeze(w, 0, 5 * SECOND);
-		world_run(w, 17 * SECOND);
+		world_run(w, 6 * SECOND);
 		assert_true(is_overloaded(w->node[0].swim));
+		world_run(w, 11 * SECOND);
 	}
 	assert_int_equal(world_state(w, 0, 1), MEMBER_DEAD);
 	world_close(w);
 }
 
+/* The 38 starved peers excuse a silence of 15 s. */
 static void separate_silences_do_not_add_up(void **state)
 {
-	struct world *w = world_grown(3, 1);
+	struct world *w = world_grown(40, 1);
+	const uint32_t silent = w->count - 1;
 
 	(void)state;
-	starve(w, 2, 60 * SECOND);
-	for (uint32_t i = 0; i < 6; i++) {
-		world_freeze(w, 2, 40 * SECOND);
-		starve(w, 2, 39 * SECOND);
-		assert_int_equal(world_state(w, 0, 2), MEMBER_ALIVE);
-		starve(w, 2, 20 * SECOND);
+	starve(w, silent, 60 * SECOND);
+	for (uint32_t round = 0; round < 40; round++) {
+		world_freeze(w, silent, 12 * SECOND);
+		starve(w, silent, 11 * SECOND);
+		for (uint32_t i = 0; i < silent; i++)
+			assert_int_equal(world_state(w, i, silent), MEMBER_ALIVE);
+		starve(w, silent, 10 * SECOND);
 	}
+	world_close(w);
+}
+
+/* It cannot know yet that the two are not the first of thousands. */
+static void joining_node_excuses_the_longest_silence(void **state)
+{
+	struct world *w = world_open(2, 1);
+
+	(void)state;
+	start_range(w, 0, 1);
+	world_run(w, SECOND);
+	start_range(w, 1, 2);
+	while (!w->node[0].swim->has_answered_probe)
+		world_run(w, SECOND / 100);
+	starve(w, 1, SECOND);
+	world_freeze(w, 1, 100 * SECOND);
+	starve(w, 1, 120 * SECOND);
+	assert_int_equal(w->node[0].failures, 0);
 	world_close(w);
 }
 
@@ -274,14 +356,14 @@ static void suspended_node_reports_failures_soon_after_it_wakes(void **state)
 
 static void closed_port_counts_during_overload(void **state)
 {
-	struct world *w = world_grown(5, 1);
+	struct world *w = world_grown(40, 1);
 
 	(void)state;
 	w->refuse = true;
-	starve(w, 4, 60 * SECOND);
-	world_break(w, 4);
-	starve(w, 4, 20 * SECOND);
-	assert_int_equal(count_overloaded(w), 4);
+	starve(w, 39, 60 * SECOND);
+	world_break(w, 39);
+	starve(w, 39, 20 * SECOND);
+	assert_int_equal(count_overloaded(w), 39);
 	assert_true(world_agrees(w));
 	world_close(w);
 }
@@ -311,20 +393,20 @@ static void one_late_timer_has_a_short_effect(void **state)
 	assert_false(overload_is_active(&overload, 2 * SECOND));
 	overload_observe_timer(&overload, 2 * SECOND, 60 * SECOND);
 	assert_true(overload_is_active(&overload, 60 * SECOND));
-	assert_int_equal(overload_slowdown(&overload, 60 * SECOND), 1);
-	assert_int_equal(overload_report_ms(&overload, 60 * SECOND), 0);
+	assert_int_equal(overload_slowdown(&overload, NEVER, 60 * SECOND), 1);
+	assert_int_equal(overload_own_report(&overload, 60 * SECOND).remaining_ms, 0);
 	assert_false(overload_is_active(&overload, 60 * SECOND + OVERLOAD_MIN_US));
 }
 
 static void lasting_overload_slows_a_node_down_and_then_ends(void **state)
 {
-	struct world *w = world_grown(5, 1);
+	struct world *w = world_grown(40, 1);
 
 	(void)state;
-	starve(w, 5, 60 * SECOND);
+	starve(w, 40, 60 * SECOND);
 	w->datagrams = 0;
-	starve(w, 5, 60 * SECOND);
-	assert_in_range(w->datagrams, 1, 5 * 60 * 2 / 2); /* half of the usual pings and acks */
+	starve(w, 40, 60 * SECOND);
+	assert_in_range(w->datagrams, 1, 40 * 60 * 2 / 2); /* half of the usual pings and acks */
 	world_run(w, OVERLOAD_MAX_US + SECOND);
 	assert_int_equal(count_overloaded(w), 0);
 	assert_int_equal(count_failures(w), 0);
@@ -333,16 +415,33 @@ static void lasting_overload_slows_a_node_down_and_then_ends(void **state)
 
 static void reported_overload_is_bounded_and_not_passed_on(void **state)
 {
+	const struct overload_report longest = {UINT32_MAX, UINT32_MAX};
 	struct overload overload = {0};
 
 	(void)state;
-	overload_observe_peer(&overload, (struct id){{1}}, false, UINT32_MAX, SECOND);
-	overload_observe_peer(&overload, (struct id){{2}}, false, 0, SECOND);
-	overload_observe_peer(&overload, (struct id){{3}}, false, UINT32_MAX, SECOND);
+	overload_observe_peer(&overload, (struct id){{1}}, false, longest, SECOND);
+	overload_observe_peer(&overload, (struct id){{2}}, false, (struct overload_report){0},
+			      SECOND);
+	overload_observe_peer(&overload, (struct id){{3}}, false, longest, SECOND);
 	assert_false(overload_is_active(&overload, SECOND));
-	overload_observe_peer(&overload, (struct id){{1}}, false, UINT32_MAX, SECOND);
+	overload_observe_peer(&overload, (struct id){{1}}, false, longest, SECOND);
 	assert_int_equal(overload.until_us, SECOND + OVERLOAD_MAX_US);
-	assert_int_equal(overload_report_ms(&overload, SECOND), 0);
+	assert_int_equal(overload_own_report(&overload, SECOND).remaining_ms, 0);
+}
+
+static void long_lateness_is_forgotten(void **state)
+{
+	struct overload overload = {0};
+	uint64_t now_us = 10 * SECOND;
+
+	(void)state;
+	overload_observe_timer(&overload, now_us - 5 * SECOND, now_us);
+	for (; now_us < 10 * SECOND + OVERLOAD_MAX_US; now_us += SECOND) {
+		overload_observe_timer(&overload, now_us - SECOND / 5, now_us);
+		assert_int_equal(overload_own_report(&overload, now_us).lateness_ms, 5000);
+	}
+	overload_observe_timer(&overload, now_us - SECOND / 5, now_us);
+	assert_int_equal(overload_own_report(&overload, now_us).lateness_ms, 200);
 }
 
 int main(void)
@@ -354,6 +453,10 @@ int main(void)
 		cmocka_unit_test(joining_node_waits_for_its_seed_for_a_limited_time),
 		cmocka_unit_test(nodes_that_share_a_slow_cpu_report_only_real_failures),
 		cmocka_unit_test(one_starved_node_does_not_delay_the_others),
+		cmocka_unit_test(two_late_members_do_not_slow_a_small_cluster),
+		cmocka_unit_test(members_that_keep_pausing_do_not_prevent_a_report),
+		cmocka_unit_test(joining_node_excuses_the_longest_silence),
+		cmocka_unit_test(long_lateness_is_forgotten),
 		cmocka_unit_test(endless_overload_delays_a_report_for_a_limited_time),
 		cmocka_unit_test(recurring_stalls_delay_a_report_for_a_limited_time),
 		cmocka_unit_test(separate_silences_do_not_add_up),
