@@ -27,8 +27,8 @@
 /* See user_event_expire(). A step exceeds the refutations in an event's lifetime. */
 #define EVENT_EXPIRY_STEP  UINT64_C(32)
 #define EVENT_EXPIRY_STEPS 2u
-/* Ring probing and eager gossip start at this size. In a smaller view, a round of probes is short
- * and one or two rounds of gossip reach everyone. */
+/* In a smaller view, one or two rounds of gossip reach everyone, and a node can afford to send a
+ * packet to every member at once. */
 #define LARGE_VIEW_MIN    16u
 #define HEARD_HELPERS_MAX 2u
 #define RESPONDERS_MAX    8u

@@ -259,16 +259,18 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 	list_change(log, info, true);
 }
 
-/* Warn once if at least three members, and more than half of the view, fail at once and none is left.
- * Suspects count, because they are likely to fail next. Returns whether that is so. */
+/* Warn once if this node hears nobody, or if at least three members, and more than half of the view,
+ * fail at once and none is left. Suspects count, because they are likely to fail next. Returns
+ * whether that is so. */
 static bool check_isolation(struct member_log *log, const struct member_failure *failure,
 			    struct outbox *outbox)
 {
 	const uint32_t failing_count = log->lost_count + failure->suspect_count;
 	/* The view had this node and the failed member too. */
 	const bool has_alive_peer = failure->size_before > failure->suspect_count + 2;
+	const bool lost_most = failing_count >= 3 && 2 * failing_count > log->size_before_loss;
 
-	if (has_alive_peer || failing_count < 3 || 2 * failing_count <= log->size_before_loss)
+	if (!failure->heard_nobody && (has_alive_peer || !lost_most))
 		return false;
 	if (!log->isolated)
 		outbox_log_event(

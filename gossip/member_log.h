@@ -81,6 +81,7 @@ struct member_log {
 struct member_failure {
 	uint32_t suspected_ms, accuser_count;
 	bool port_closed;
+	bool heard_nobody;      /* this node is marking all others dead for that reason */
 	uint32_t size_before;   /* of the view */
 	uint32_t suspect_count; /* members that are still suspect */
 	uint64_t window_us;     /* failures within this time count as simultaneous */

@@ -22,6 +22,9 @@
 #define RING_STRIDE              1000003u
 #define SWEEP_TICKS_PER_INTERVAL 10u
 #define SWEEP_PINGS_PER_TICK     10u
+/* With this many probes under way, a sweep starts no further one, and no suspect is rechecked. */
+#define SWEEP_PROBES_MAX 7u
+#define RECHECKS_MAX     4u
 /* An ack is late if its ping was among this many up to the last failed probe. */
 #define LATE_SEQ_RANGE 256u
 /* How long refusals count as silence after one has turned out to come from a firewall. */
@@ -169,9 +172,21 @@ static uint32_t next_target(struct swim *s)
 	bool consecutive = period == s->last_probe_period + 1;
 
 	s->last_probe_period = period;
-	if (has_feature(s, SWIM_RING_PROBE) && consecutive && swim_size(s) >= LARGE_VIEW_MIN)
+	if (has_feature(s, SWIM_RING_PROBE) && consecutive && s->members.live.count > 0)
 		return member_table_ring_peer(&s->members, s->identity->id, period * RING_STRIDE);
 	return member_table_next_probe(&s->members, &s->rng);
+}
+
+/* Two members probe one target up to two intervals apart, unless they probe at the same time. A
+ * small view does that in the middle of each period. In a large one it would cause bursts. */
+static uint64_t next_probe_delay_us(const struct swim *s)
+{
+	const uint64_t interval_us = probe_interval_us(s);
+	const uint64_t delay_us = scaled_us(s, s->probe_interval_ms);
+
+	if (!has_feature(s, SWIM_RING_PROBE) || swim_size(s) >= LARGE_VIEW_MIN)
+		return delay_us;
+	return delay_us + interval_us / 2 - s->wall_us % interval_us;
 }
 
 void probe_tick(struct swim *s)
@@ -182,14 +197,14 @@ void probe_tick(struct swim *s)
 	if (slot == SLOT_NONE)
 		return;
 	start_probe(s, slot, false);
-	s->timers[TIMER_PROBE] = s->now_us + scaled_us(s, s->probe_interval_ms);
+	s->timers[TIMER_PROBE] = s->now_us + next_probe_delay_us(s);
 }
 
 void probe_verify_suspect(struct swim *s, uint32_t slot)
 {
 	if (has_feature(s, SWIM_VERIFY_SUSPECT) &&
 	    rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
-	    active_probe_count(s) < PROBES_MAX / 2)
+	    active_probe_count(s) < RECHECKS_MAX)
 		start_probe(s, slot, true);
 }
 
@@ -205,25 +220,13 @@ static void look_for_responders(struct swim *s)
 	}
 }
 
-/* Each tick and each probe costs one credit. One probe slot stays free for the regular probe. */
-void probe_sweep_tick(struct swim *s)
+/* After a refusal, a small view is probed at once. One slot stays free for the regular probe. */
+static void start_sweep_probes(struct swim *s, uint32_t helper_count)
 {
-	uint32_t helpers[INDIRECT_PROBES_MAX];
-	const uint32_t helper_count =
-		sweep_pick_responders(s, SLOT_NONE, helpers, INDIRECT_PROBES_MAX);
+	const bool probes_all = s->sweep.was_refused && swim_size(s) < LARGE_VIEW_MIN;
+	const uint32_t max = probes_all ? PROBES_MAX - 1 : SWEEP_PROBES_MAX;
 
-	s->timers[TIMER_SWEEP] = NEVER;
-	s->sweep.ping_count = 0;
-	if (s->sweep.credit == 0)
-		return;
-	s->sweep.credit--;
-	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / SWEEP_TICKS_PER_INTERVAL;
-	if (helper_count < INDIRECT_PROBES_MAX)
-		look_for_responders(s);
-	if (helper_count == 0 && !s->sweep.was_refused)
-		return;
-	for (uint32_t i = 0;
-	     i < PROBES_MAX && s->sweep.credit > 0 && active_probe_count(s) < PROBES_MAX - 1; i++) {
+	for (uint32_t i = 0; i <= max && s->sweep.credit > 0 && active_probe_count(s) < max; i++) {
 		const uint32_t slot = sweep_next_target(s, helper_count);
 
 		if (slot == SLOT_NONE)
@@ -235,6 +238,26 @@ void probe_sweep_tick(struct swim *s)
 			s->sweep.credit--;
 		}
 	}
+}
+
+/* Each tick and each probe costs one credit. */
+void probe_sweep_tick(struct swim *s)
+{
+	uint32_t helpers[INDIRECT_PROBES_MAX];
+	const uint32_t helper_count =
+		sweep_pick_responders(s, SLOT_NONE, helpers, INDIRECT_PROBES_MAX);
+
+	s->timers[TIMER_SWEEP] = NEVER;
+	s->sweep.ping_count = 0;
+	if (s->sweep.credit == 0)
+		return;
+	s->timers[TIMER_SWEEP] = s->now_us + probe_interval_us(s) / SWEEP_TICKS_PER_INTERVAL;
+	if (helper_count < INDIRECT_PROBES_MAX)
+		look_for_responders(s);
+	if (helper_count > 0 || s->sweep.was_refused)
+		start_sweep_probes(s, helper_count);
+	if (s->sweep.credit > 0)
+		s->sweep.credit--;
 }
 
 void probe_cancel_all(struct swim *s)
@@ -384,7 +407,15 @@ static bool is_port_closed(const struct swim *s, const struct probe *probe)
 	return probe->port_closed && s->now_us >= s->firewall_until_us;
 }
 
-/* The network works and this node is reading from it, so the helpers get no extra time. */
+/* The network works and this node is reading from it, so the helpers get no extra time. If another
+ * node was refused too, and its helpers have failed already, they get only that suspicion's. */
+static uint32_t timeout_after_refusal_ms(const struct swim *s, const struct member *member)
+{
+	if (member->state == MEMBER_SUSPECT && member->suspicion->port_closed)
+		return (uint32_t)min_u64(member->suspicion->port_closed_ms, indirect_timeout_ms(s));
+	return indirect_timeout_ms(s);
+}
+
 static void handle_refusal(struct swim *s, struct probe *probe)
 {
 	if (probe->port_closed)
@@ -392,8 +423,9 @@ static void handle_refusal(struct swim *s, struct probe *probe)
 	probe->port_closed = true;
 	if (!is_port_closed(s, probe))
 		return;
-	probe->deadline_us =
-		min_u64(probe->deadline_us, s->now_us + indirect_timeout_ms(s) * UINT64_C(1000));
+	const uint32_t timeout_ms = timeout_after_refusal_ms(s, swim_find(s, probe->target));
+
+	probe->deadline_us = min_u64(probe->deadline_us, s->now_us + timeout_ms * UINT64_C(1000));
 	probe->awaits_sender = true;
 	if (probe->indirect_us != NEVER)
 		probe->indirect_us = s->now_us;
@@ -451,11 +483,26 @@ static bool may_be_due_to_overload(const struct swim *s, const struct member *me
 	       (member->state != MEMBER_ALIVE || member->silent_us < overload_delay_us(s));
 }
 
+/* Gossip can miss a member for longer than the suspicion of a closed port lasts. */
+static void send_suspicion_to_all(struct swim *s, uint32_t suspect)
+{
+	const struct member_update update = swim_make_update(s, suspect);
+
+	packet_begin(s);
+	must_ok(message_encode_update(&s->packet, &update));
+	for (uint32_t i = 0; i < s->members.live.count; i++) {
+		const struct member *peer = member_table_at(&s->members, s->members.live.slots[i]);
+
+		if (peer->state == MEMBER_ALIVE)
+			tunnel_send(s, swim_member_addr(s, peer), buffer_bytes(&s->packet));
+	}
+}
+
 /* Suspect the target, unless it has a history of refutations: that suggests a lossy link, and every
  * accusation costs a cluster-wide broadcast.
  *
  * Then keep probing it, so that it learns of the suspicion in time to refute it. Failed rechecks do
- * not affect local health, and rechecks of suspects leave half of the probe slots free. */
+ * not affect local health, and rechecks of suspects leave most probe slots free. */
 static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t slot)
 {
 	uint32_t nacks = (uint32_t)__builtin_popcount(probe->nack_mask);
@@ -490,12 +537,14 @@ static void handle_probe_failure(struct swim *s, struct probe *probe, uint32_t s
 	if (accusation.port_closed && has_feature(s, SWIM_PORT_CLOSED)) {
 		member->suspicion->refused_here = true;
 		arm_timer(s, TIMER_SUSPICION, s->now_us);
+		if (swim_size(s) < LARGE_VIEW_MIN)
+			send_suspicion_to_all(s, slot);
 		return;
 	}
 	const bool is_tolerated = member->state == MEMBER_ALIVE && nacks > 0;
 
 	if (member_is_live(member) && has_feature(s, SWIM_REPROBE) &&
-	    (is_tolerated || active_probe_count(s) < PROBES_MAX / 2)) {
+	    (is_tolerated || active_probe_count(s) < RECHECKS_MAX)) {
 		probe = start_probe(s, slot, true);
 		must(probe != NULL);
 		probe->failures = failures;

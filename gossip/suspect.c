@@ -33,7 +33,7 @@ struct suspicion_params suspicion_params_for(uint32_t member_count, uint32_t alp
 	return (struct suspicion_params){
 		.min_ms = (uint32_t)min_ms,
 		.max_ms = (uint32_t)(min_ms * beta),
-		.port_closed_ms = probe_interval_ms / 2,
+		.port_closed_ms = probe_interval_ms / 4,
 		.confirmations_needed = (uint8_t)min_u64(others, SUSPECT_CONFIRM_MAX),
 	};
 }

@@ -208,6 +208,7 @@ static void mark_dead(struct swim *s, uint32_t slot, uint64_t incarnation, uint3
 		.suspected_ms = suspected_ms,
 		.accuser_count = accuser_count,
 		.port_closed = member->state == MEMBER_SUSPECT && member->suspicion->port_closed,
+		.heard_nobody = isolated,
 		.size_before = swim_size(s),
 		.window_us = (uint64_t)params.max_ms * 1000,
 	};

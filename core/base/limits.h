@@ -94,7 +94,7 @@
 /* Members whose node info is still missing or unverified, and so untrusted. More are refused. */
 #define PENDING_MEMBERS_MAX 4096u
 /* Concurrent probes: the periodic one, rechecks, and those of a sweep or a broken connection. */
-#define PROBES_MAX 8u
+#define PROBES_MAX 16u
 /* Leave messages being verified in one view. More are dropped, as gossip repeats them. */
 #define PENDING_LEAVES_MAX 16u
 /* Indirect pings relayed for peers. More are refused, which the requester sees as a missing

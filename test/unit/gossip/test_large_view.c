@@ -1,4 +1,4 @@
-/* Ring probing and eager gossip, which only large views use. */
+/* Ring probing and eager gossip in a large view. */
 #include "test/unit/gossip/world.h"
 
 #define MEMBERS  48u

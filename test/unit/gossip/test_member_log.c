@@ -88,7 +88,11 @@ static void begins(const char *text, const char *with)
 static void fails(uint32_t n, uint32_t before, uint32_t doubted)
 {
 	struct node_info f = some_facts(n);
-	const struct member_failure failure = {2345, 3, false, before, doubted, 1000 * MS};
+	const struct member_failure failure = {.suspected_ms = 2345,
+					       .accuser_count = 3,
+					       .size_before = before,
+					       .suspect_count = doubted,
+					       .window_us = 1000 * MS};
 
 	member_log_failure(&v, &f, &failure, now, out);
 }

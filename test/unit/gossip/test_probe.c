@@ -163,6 +163,7 @@ static void no_incarnation_is_used_before_the_disk_holds_it(void **state)
 	struct buffer body;
 	(void)state;
 
+	world_run(w, SECOND / 4); /* no probe is due now */
 	buffer_init(&body, DATAGRAM_BODY_MAX);
 	assert_int_equal(message_encode_update(&body, &u), OK);
 	e.datagram.view = w->view;

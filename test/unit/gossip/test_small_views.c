@@ -108,13 +108,13 @@ static void silence_is_reported_at_least_as_quickly_as_by_serf(void **state)
 	for_each_case(check_silence);
 }
 
-/* No stream is open, so only a probe finds the closed port, after its direct timeout. */
+/* No stream is open, so only a probe finds the closed port. The time includes the wait for it. */
 static void check_refusals(struct world *w, uint32_t survivors)
 {
 	w->refuse = true;
 	for (uint32_t i = survivors; i < w->count; i++)
 		world_kill(w, i);
-	expect_within(w, survivors, detection_ms(w, survivors), 100 + 2000);
+	expect_within(w, survivors, world_settle(w, 120 * SECOND), 2000);
 	expect_failures_logged(w, survivors);
 }
 
@@ -129,13 +129,61 @@ static void check_broken_streams(struct world *w, uint32_t survivors)
 	w->refuse = true;
 	for (uint32_t i = survivors; i < w->count; i++)
 		world_break(w, i);
-	expect_within(w, survivors, world_settle(w, 120 * SECOND), 2000);
+	expect_within(w, survivors, world_settle(w, 120 * SECOND), 1000);
 }
 
 static void broken_streams_lead_to_the_refusals_at_once(void **state)
 {
 	(void)state;
 	for_each_case(check_broken_streams);
+}
+
+/* Just after a round of probes, which gives the longest wait for the next. In that one, several
+ * failed members may have been due to probe only each other. */
+static void check_refusals_after_probes(struct world *w, uint32_t survivors)
+{
+	const uint64_t datagrams = w->datagrams;
+
+	while (w->datagrams < datagrams + w->count)
+		world_run(w, 1000);
+	world_run(w, 3000);
+	w->refuse = true;
+	for (uint32_t i = survivors; i < w->count; i++)
+		world_kill(w, i);
+	world_run(w, SECOND);
+	if (survivors == 1 || survivors == w->count - 1)
+		assert_true(is_probing_failed_member(w, survivors));
+	expect_within(w, survivors, detection_ms(w, survivors), 1000);
+	expect_failures_logged(w, survivors);
+}
+
+static void closed_port_is_probed_within_a_second_and_reported_in_another(void **state)
+{
+	(void)state;
+	for_each_case(check_refusals_after_probes);
+}
+
+/* It cannot tell that from the failure of all others, and must report those as quickly as Serf. */
+static void member_that_is_cut_off_reports_isolation_and_no_failure(void **state)
+{
+	(void)state;
+	for (uint32_t members = 3; members <= 5; members++) {
+		for (uint64_t cut_us = SECOND; cut_us <= 30 * SECOND; cut_us += SECOND / 2) {
+			struct world *w = idle_cluster(members, cut_us);
+
+			world_split(w, 1, true);
+			world_run(w, cut_us);
+			world_split(w, 1, false);
+			world_run(w, 30 * SECOND);
+			assert_true(world_agrees(w));
+			assert_int_equal(w->node[0].failures, 0);
+			if (cut_us >= 26 * SECOND)
+				assert_int_equal(w->node[0].isolated, 1);
+			for (uint32_t i = 1; i < members; i++)
+				assert_in_range(w->node[i].failures + w->node[i].isolated, 0, 1);
+			world_close(w);
+		}
+	}
 }
 
 static void refusal_counts_while_all_others_are_silent(void **state)
@@ -305,6 +353,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(silence_is_reported_at_least_as_quickly_as_by_serf),
 		cmocka_unit_test(refused_connections_count_within_two_seconds),
+		cmocka_unit_test(closed_port_is_probed_within_a_second_and_reported_in_another),
+		cmocka_unit_test(member_that_is_cut_off_reports_isolation_and_no_failure),
 		cmocka_unit_test(broken_streams_lead_to_the_refusals_at_once),
 		cmocka_unit_test(refusal_counts_while_all_others_are_silent),
 		cmocka_unit_test(refusal_by_an_earlier_boot_accuses_nobody),
