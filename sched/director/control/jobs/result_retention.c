@@ -90,6 +90,41 @@ static enum result_state wanted_state(const struct director *d, const struct job
 								       : RESULT_RELEASED;
 }
 
+static bool has_lost_source(const struct result_source *sources, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (sources[i].was_lost)
+			return true;
+	return false;
+}
+
+/* A worker may have released an archive that turns out to be the job's result after all:
+ *  - for a drain, if the job then ends in the queue;
+ *  - for that of a later step, if that step is then retried and lost. */
+static void promise_released_archives(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || (!entry->has_steps && !id_is_none(entry->worker_id)) ||
+	    !results_await_owner(d, entry) || txn_read_job(d, entry, &job) != OK)
+		return;
+	const uint32_t count = result_sources_list(&job, sources);
+
+	if (entry->has_steps && !has_lost_source(sources, count))
+		return;
+	for (const struct result_source *source = sources; source < sources + count; source++) {
+		const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+
+		if (worker && worker->accepted && !source->was_lost &&
+		    wanted_state(d, entry, source->attempt, false, UINT32_MAX) == RESULT_PROMISED)
+			results_request_chunk(&worker->peer, PURPOSE_RPC, 0,
+					      (struct results_chunk){worker->id, source->attempt, 0,
+								     RESULTS_KEEP},
+					      d->outbox);
+	}
+}
+
 /* A download by a client that cannot confirm counts for each archive, and for the record if that is
  * the only one. Returns the archive's next state. */
 static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
@@ -113,8 +148,12 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		return check->state;
 	const uint32_t source_count = count_sources_with(&job, check->attempt, worker->id);
 
-	if (source_count == 0)
-		return RESULT_RELEASED; /* a later attempt or step has replaced it */
+	if (source_count == 0) { /* a later attempt or step has replaced it */
+		/* The worker may have been away when the job ended. */
+		if (check->state != RESULT_RELEASED)
+			promise_released_archives(d, entry);
+		return RESULT_RELEASED;
+	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
 	if (was_sent && source_count == 1 && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
@@ -254,34 +293,13 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 		result_retention_notify(d, entry->id);
 }
 
-/* A drain releases the archive of a job that is to run again. If the job ends in the queue instead,
- * that archive is its result after all. */
-static void promise_last_archive(struct director *d, const struct job_entry *entry)
-{
-	struct result_source sources[STEPS_MAX];
-	struct job job;
-
-	if (!entry->ended || entry->has_steps || !id_is_none(entry->worker_id) ||
-	    !results_await_owner(d, entry) || txn_read_job(d, entry, &job) != OK ||
-	    result_sources_list(&job, sources) == 0)
-		return;
-	const struct worker_entry *worker = worker_table_find(&d->workers, sources[0].worker);
-
-	if (worker && worker->accepted &&
-	    wanted_state(d, entry, sources[0].attempt, false, UINT32_MAX) == RESULT_PROMISED)
-		results_request_chunk(
-			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){worker->id, sources[0].attempt, 0, RESULTS_KEEP},
-			d->outbox);
-}
-
 /* --- Dependents --- */
 
 void result_retention_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct result_retention_state *state = &d->result_retention;
 
-	promise_last_archive(d, entry);
+	promise_released_archives(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);

@@ -2,6 +2,7 @@
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
 #include "sched/job/result_copy.h"
+#include "sched/proto/output_protocol.h"
 #include "sched/proto/result_checks.h"
 #include "test/unit/sched/director_talk.h"
 
@@ -200,6 +201,59 @@ static void a_retry_keeps_the_copy_of_a_step_that_has_succeeded(void **state)
 	assert_false(copy.needed);
 }
 
+static struct attempt kept; /* the last archive that a worker was asked to keep */
+
+static void observe_keep_requests(struct world *w)
+{
+	for (size_t i = w->first; i < w->last; i++) {
+		const struct effect *effect = &w->note[i % NOTES].effect;
+		struct output_request arguments;
+		struct rpc_request request;
+
+		if (effect->kind != EFFECT_FRAME || effect->frame.type != FRAME_REQUEST)
+			continue;
+		assert_int_equal(rpc_request_decode(effect->frame.body, &request), OK);
+		assert_int_equal(output_request_decode(request.arguments, &arguments), OK);
+		if (arguments.use == RESULTS_KEEP)
+			kept = arguments.attempt;
+	}
+}
+
+/* The worker has released the first step's archive for that of the second step's first attempt. */
+static void a_lost_retry_promises_the_previous_step_again(void **state)
+{
+	struct world *w = *state;
+	struct fake *worker = &w->worker[0];
+	const struct bytes command = BYTES("\x91\xa4true");
+	const struct job_step list[] = {{.name = "a", .command = command},
+					{.name = "b", .command = command, .retries = 1}};
+	AUTO_BUFFER steps = BUFFER_INIT(JOB_SIZE_MAX);
+
+	assert_int_equal(job_steps_encode(list, 2, &steps), OK);
+	const struct id job = submit_spec(
+		w, (struct job_spec){.steps = buffer_bytes(&steps), .on_lost = ON_LOST_FAIL});
+	const struct attempt previous = {job, 0, 1}, failed = {job, 1, 1}, lost = {job, 1, 2};
+
+	w->observe = observe_keep_requests;
+	end_job(w, 0, job, 0);
+	end_job(w, 0, job, 1);
+	pass_seconds(w, 1);
+	assert_true(attempt_equal(worker->ordered, lost));
+	fake_report(w, worker, lost, REPORT_REFUSED, CODE_LOST);
+	world_pump(w);
+	assert_int_equal(look(w, job).state, JOB_FAILED);
+	assert_true(attempt_equal(kept, previous));
+
+	/* A worker that has missed the request checks its promised archives when it attaches. */
+	const struct result_checks checks = {.count = 1, .items = {{failed, RESULT_PROMISED}}};
+	struct buffer frame = BUFFER_INIT(FRAME_MAX);
+
+	kept = (struct attempt){0};
+	fake_say(w, worker, FRAME_RESULT_CHECKS, result_checks_encode(&checks, &frame), &frame);
+	observe_keep_requests(w);
+	assert_true(attempt_equal(kept, previous));
+}
+
 /* If it is lost, no report will correct that. */
 static void an_attempt_does_not_inherit_the_report_of_the_last(void **state)
 {
@@ -225,6 +279,8 @@ int main(void)
 			a_deletion_covers_the_right_elements_if_the_clock_is_set_back, open_world,
 			close_world),
 		cmocka_unit_test_setup_teardown(a_retry_keeps_the_copy_of_a_step_that_has_succeeded,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(a_lost_retry_promises_the_previous_step_again,
 						open_world, close_world),
 		cmocka_unit_test(an_attempt_does_not_inherit_the_report_of_the_last)};
 
