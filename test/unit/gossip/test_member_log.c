@@ -274,6 +274,18 @@ static void who_loses_most_of_its_view_at_once_says_isolated_once(void **state)
 	close_log();
 }
 
+static void losses_count_anew_once_the_view_has_grown(void **state)
+{
+	(void)state;
+	open_log(256, 0);
+	logged(now);
+	outbox_clear(out);
+	fails(1, 2, 0);
+	fails(2, 6, 4);
+	assert_int_equal(lines("isolated: view=all lost=5 of=6;"), 1);
+	close_log();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -287,6 +299,7 @@ int main(void)
 		cmocka_unit_test(above_the_limit_only_changes_are_listed),
 		cmocka_unit_test(one_of_many_that_fails_is_named_with_time_and_accusers),
 		cmocka_unit_test(who_loses_most_of_its_view_at_once_says_isolated_once),
+		cmocka_unit_test(losses_count_anew_once_the_view_has_grown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

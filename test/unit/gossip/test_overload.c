@@ -100,6 +100,44 @@ static void joining_node_waits_for_its_seed_for_a_limited_time(void **state)
 	world_close(w);
 }
 
+/* A cluster of 120 has timeouts of 50 s and 120 s; the few members in this view, 24 s and 60 s. */
+static void joining_node_takes_its_timeouts_from_the_size_of_the_cluster(void **state)
+{
+	struct world *w = world_open(121, 1);
+
+	(void)state;
+	start_range(w, 0, 120);
+	world_run(w, 10 * SECOND);
+	w->own_cards = true;
+	w->delay_min_us = w->delay_max_us = SECOND / 100;
+	start_range(w, 120, 121);
+	while (world_state(w, 120, 0) != MEMBER_ALIVE)
+		world_run(w, SECOND / 1000);
+	world_split(w, 120, true);
+	world_run(w, 150 * SECOND);
+	assert_in_range(swim_size(w->node[120].swim), 2, 19);
+	world_run(w, 40 * SECOND);
+	assert_int_equal(swim_size(w->node[120].swim), 1);
+	world_close(w);
+}
+
+/* The pause outlasts the suspicion and all that postpones it. The refutation is waiting unread. */
+static void suspended_node_gives_its_suspects_time_again(void **state)
+{
+	struct world *w = world_grown(5, 1);
+
+	(void)state;
+	world_freeze(w, 4, 2 * SECOND);
+	for (uint32_t ms = 0; ms < 2000 && world_state(w, 0, 4) == MEMBER_ALIVE; ms++)
+		world_run(w, 1000);
+	assert_int_equal(world_state(w, 0, 4), MEMBER_SUSPECT);
+	world_freeze(w, 0, 600 * SECOND);
+	world_run(w, 630 * SECOND);
+	assert_int_equal(w->node[0].failures, 0);
+	assert_true(world_agrees(w));
+	world_close(w);
+}
+
 static void count_death(struct world *w, uint32_t at, const struct notification *notification)
 {
 	if (notification->kind == NOTIFY_MEMBER && notification->member.state == MEMBER_DEAD)
@@ -451,6 +489,8 @@ int main(void)
 		cmocka_unit_test(pauses_do_not_restart_a_long_suspicion),
 		cmocka_unit_test(failures_after_a_slow_start_are_reported_quickly),
 		cmocka_unit_test(joining_node_waits_for_its_seed_for_a_limited_time),
+		cmocka_unit_test(joining_node_takes_its_timeouts_from_the_size_of_the_cluster),
+		cmocka_unit_test(suspended_node_gives_its_suspects_time_again),
 		cmocka_unit_test(nodes_that_share_a_slow_cpu_report_only_real_failures),
 		cmocka_unit_test(one_starved_node_does_not_delay_the_others),
 		cmocka_unit_test(two_late_members_do_not_slow_a_small_cluster),

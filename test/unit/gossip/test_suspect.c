@@ -125,6 +125,18 @@ static void after_our_own_pause_there_is_time_again(void **state)
 	suspicion_close(s);
 }
 
+/* Flap damping can make the minimum timeout long. */
+static void pause_does_not_restart_a_damped_suspicion(void **state)
+{
+	const struct suspicion_params params = {.min_ms = 18000, .max_ms = 24000};
+	struct suspicion *s = suspicion_open(params, an_id(1), 0, 0);
+
+	(void)state;
+	suspicion_extend(s, 2000, 17000000);
+	assert_int_equal(suspicion_deadline_us(s, 99), 19000000);
+	suspicion_close(s);
+}
+
 static void the_paper_s_figures_come_out(void **state)
 {
 	(void)state;
@@ -160,6 +172,7 @@ int main(void)
 		cmocka_unit_test(with_nobody_left_to_confirm_the_shortest_time_counts_at_once),
 		cmocka_unit_test(only_confirmations_that_can_exist_are_needed),
 		cmocka_unit_test(after_our_own_pause_there_is_time_again),
+		cmocka_unit_test(pause_does_not_restart_a_damped_suspicion),
 		cmocka_unit_test(the_paper_s_figures_come_out),
 		cmocka_unit_test(the_logarithm_is_right_within_three_percent_and_never_falls),
 	};
