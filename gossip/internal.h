@@ -288,8 +288,11 @@ static inline uint64_t overload_delay_us(const struct swim *s)
 
 	if (!s->has_converged || s->peer_view_size > 0)
 		return max_us;
-	const uint32_t late_peers = s->members.live.count - s->members.on_time_count;
-	const uint64_t delay_us = late_peers * s->overload.lateness.longest_us;
+	const uint32_t late = s->members.late_count;
+	const uint32_t unheard = s->members.live.count - s->members.on_time_count - late;
+	const uint64_t lateness_us = s->overload.lateness.longest_us;
+	const uint64_t delay_us =
+		late * lateness_us + unheard * max_u64(lateness_us, OVERLOAD_DELAY_PER_MEMBER_US);
 
 	return delay_us < 2 * probe_interval_us(s) ? 0 : min_u64(delay_us, max_us);
 }

@@ -254,7 +254,9 @@ void member_table_set_timing(struct member_table *table, uint32_t slot, enum mem
 	struct member *member = member_table_at(table, slot);
 
 	table->on_time_count -= member->timing == TIMING_ON_TIME;
+	table->late_count -= member->timing == TIMING_LATE;
 	member->timing = timing;
+	table->late_count += member->timing == TIMING_LATE;
 	table->on_time_count += member->timing == TIMING_ON_TIME;
 }
 

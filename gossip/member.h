@@ -93,9 +93,9 @@ struct member_table {
 	uint32_t probe_cursor;       /* position of the next probe target in `live` */
 	bool live_is_ring;           /* `live` is sorted by id, starting after this node's */
 	uint32_t suspect_count;
-	uint32_t on_time_count; /* live peers with TIMING_ON_TIME */
-	uint64_t digest;        /* sum of the hashes of all live members, including this node */
-	uint64_t revision;      /* increases with every change of an entry */
+	uint32_t on_time_count, late_count; /* live peers, by enum member_timing */
+	uint64_t digest;   /* sum of the hashes of all live members, including this node */
+	uint64_t revision; /* increases with every change of an entry */
 	struct member_index by_id;
 	struct member_floor *floors; /* ring of at most REAPED_MEMBERS_MAX */
 	uint32_t floor_cursor, floor_capacity;

@@ -9,9 +9,7 @@
 #define FULL_SPEED_US    UINT64_C(30000000)
 /* After this long, a seed that stopped in the middle of a join has failed. */
 #define JOIN_WAIT_MAX_US UINT64_C(300000000)
-/* A process waits longer for the CPU the more others share it, which may be all members. */
-#define DELAY_PER_MEMBER_US UINT64_C(1000000)
-#define DELAY_MIN_US        UINT64_C(60000000)
+#define DELAY_MIN_US     UINT64_C(60000000)
 
 static uint64_t remaining_us(uint64_t until_us, uint64_t now_us)
 {
@@ -87,7 +85,7 @@ bool overload_is_active(const struct overload *overload, uint64_t now_us)
 
 uint64_t overload_delay_max_us(uint32_t cluster_size)
 {
-	return max_u64(cluster_size * DELAY_PER_MEMBER_US, DELAY_MIN_US);
+	return max_u64(cluster_size * OVERLOAD_DELAY_PER_MEMBER_US, DELAY_MIN_US);
 }
 
 uint32_t overload_slowdown(const struct overload *overload, uint64_t delay_us, uint64_t now_us)

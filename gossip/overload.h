@@ -10,7 +10,8 @@
  * member list. It does not report that in turn.
  *
  * At worst, the late members share a CPU and wait for each other. So an overload excuses a silence
- * of the longest recent lateness for each peer that may be late; see overload_delay_us(). */
+ * of the longest recent lateness for each late peer. One that has not been heard may be far later
+ * than any that has, and counts for at least a second. See overload_delay_us() in internal.h. */
 #pragma once
 
 #include <stdbool.h>
@@ -23,6 +24,8 @@
 /* An overload ends this long after a single late timer, and at most this long after the last. */
 #define OVERLOAD_MIN_US UINT64_C(2000000)
 #define OVERLOAD_MAX_US UINT64_C(45000000)
+/* A process waits longer for the CPU the more others share it, which may be all members. */
+#define OVERLOAD_DELAY_PER_MEMBER_US UINT64_C(1000000)
 
 /* The longest recent delay of a timer. After `expires_us`, a shorter one replaces it. */
 struct lateness {

@@ -495,7 +495,12 @@ static uint64_t postpone_us(const struct swim *s, uint64_t deadline_us, uint64_t
 		s->has_answered_probe ? min_u64(s->deaths_postponed_us, latest_us) : latest_us;
 	const uint64_t recovered_us =
 		s->overload.until_us == 0 ? 0 : s->overload.until_us + probe_interval_us(s);
-	const uint64_t overloaded_us = min_u64(recovered_us, deadline_us + overload_delay_us(s));
+	const uint64_t delay_us = overload_delay_us(s);
+	/* An overload that reaches its limit could explain even more, so it gets the maximum timeout. */
+	const uint64_t base_us = delay_us < overload_delay_max_us(cluster_size(s))
+					 ? deadline_us
+					 : max_u64(deadline_us, latest_us);
+	const uint64_t overloaded_us = min_u64(recovered_us, base_us + delay_us);
 
 	return max_u64(deadline_us, max_u64(postponed_us, overloaded_us));
 }
