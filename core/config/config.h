@@ -314,6 +314,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "exists")                                                                                \
 	X(jobs, TEXT, job_cgroup, "auto", 1, CONFIG_PATH_MAX, PLAIN,                               \
 	  "Parent cgroup for jobs: auto (the one that systemd delegates), none or a directory")    \
+	X(jobs, FLAG, require_cpu_limit, "yes", 0, 1, PLAIN,                                       \
+	  "Take jobs with --cpu only if a cgroup can throttle them; no: else just reserve cores")  \
 	X(jobs, TEXT, keeper_socket, "", 0, CONFIG_SOCKET_MAX, PLAIN,                              \
 	  "systemd socket that starts the job supervisor; empty: the node starts it directly")     \
 	X(log, TEXT, log, "auto", 1, CONFIG_PATH_MAX, PLAIN,                                       \
