@@ -57,18 +57,22 @@ static void find_shortages(struct director *d)
 void result_quota_set_room(struct director *d, struct worker_entry *worker,
 			   const struct result_room *room)
 {
-	bool has_changed = worker->results_are_full != room->is_full ||
-			   worker->admits_dependents != room->admits_dependents;
+	bool has_changed = worker->admits_dependents != room->admits_dependents;
+	bool is_full = room->is_full;
 
 	worker->spool_max = room->spool_max;
-	worker->results_are_full = room->is_full;
 	worker->admits_dependents = room->admits_dependents;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
 		const uint32_t hash = hash_owner_of(d, room->full_owners[i]);
 
+		/* If the job's record is gone, the owner may be anybody. The worker's next check
+		 * releases that archive, and it then names another. */
+		is_full = is_full || (hash == 0 && !id_is_none(room->full_owners[i]));
 		has_changed = has_changed || hash != worker->full_owners[i];
 		worker->full_owners[i] = hash;
 	}
+	has_changed = has_changed || is_full != worker->results_are_full;
+	worker->results_are_full = is_full;
 	if (!has_changed)
 		return;
 	find_shortages(d);
