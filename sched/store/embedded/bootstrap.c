@@ -152,7 +152,7 @@ static uint32_t proposal_slot(const struct embedded_store *s, struct id node)
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++)
 		if (id_equal(s->wal.proposal[i], node))
 			return i;
-	return STORE_REPLICAS_MAX;
+	return PROPOSAL_NODES_MAX;
 }
 
 static void persist_proposal(struct embedded_store *s, struct id store, const struct id *nodes,
@@ -173,7 +173,7 @@ static void record_acceptance(struct embedded_store *s, const struct peer *from,
 {
 	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!embedded_has_proposal(s) || slot == STORE_REPLICAS_MAX || id_is_none(voter) ||
+	if (!embedded_has_proposal(s) || slot == PROPOSAL_NODES_MAX || id_is_none(voter) ||
 	    s->bootstrap.accepted[slot])
 		return;
 	s->bootstrap.accepted[slot] = true;
@@ -225,7 +225,7 @@ static void handle_reject(struct embedded_store *s, const struct peer *from)
 {
 	uint32_t slot = proposal_slot(s, from->id);
 
-	if (!embedded_has_proposal(s) || slot == STORE_REPLICAS_MAX || s->bootstrap.accepted[slot])
+	if (!embedded_has_proposal(s) || slot == PROPOSAL_NODES_MAX || s->bootstrap.accepted[slot])
 		return;
 	s->bootstrap.rejected[slot] = true;
 	s->bootstrap.withdraw_due |= is_proposer(s);
@@ -267,7 +267,7 @@ void bootstrap_step(struct embedded_store *s, const struct peer *from,
 
 /* Select the N live schedulers with the lowest ids. Returns false if there are too few, or if this
  * node is not the lowest. */
-static bool select_initial_nodes(const struct embedded_store *s, struct id out[STORE_REPLICAS_MAX])
+static bool select_initial_nodes(const struct embedded_store *s, struct id out[PROPOSAL_NODES_MAX])
 {
 	uint32_t count = 0;
 
@@ -286,7 +286,7 @@ static bool select_initial_nodes(const struct embedded_store *s, struct id out[S
 }
 
 /* Poll the selected nodes. Returns true once all have recently reported being empty. */
-static bool poll_expected(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX],
+static bool poll_expected(struct embedded_store *s, struct id nodes[PROPOSAL_NODES_MAX],
 			  struct outbox *outbox)
 {
 	uint32_t n = s->cfg.bootstrap_expect;
@@ -307,7 +307,7 @@ static bool poll_expected(struct embedded_store *s, struct id nodes[STORE_REPLIC
 
 static void try_begin_proposal(struct embedded_store *s, struct outbox *outbox)
 {
-	struct id nodes[STORE_REPLICAS_MAX];
+	struct id nodes[PROPOSAL_NODES_MAX];
 	const bool is_ready = embedded_expected_machines(s) > 0 ? majority_poll(s, nodes, outbox)
 								: poll_expected(s, nodes, outbox);
 
@@ -399,18 +399,24 @@ void bootstrap_abort(struct embedded_store *s, struct outbox *outbox)
 static void log_stalled(struct embedded_store *s, struct outbox *outbox)
 {
 	char names[STORE_REPLICAS_MAX * (NAME_MAX_LEN + 1) + 1] = "";
+	uint32_t missing = 0;
 
 	for (uint32_t i = 0; i < s->wal.proposal_count; i++) {
 		const struct known_node *known =
 			known_nodes_find_const(&s->known_nodes, s->wal.proposal[i]);
 
-		if (bootstrap_is_missing(s, i))
+		if (bootstrap_is_missing(s, i) && ++missing <= STORE_REPLICAS_MAX)
 			text_append(names, sizeof(names), " %s",
 				    known != NULL && known->name[0] != '\0'
 					    ? known->name
 					    : id_text(s->wal.proposal[i]).s);
 	}
-	if (names[0] != '\0')
+	if (missing > STORE_REPLICAS_MAX) /* more than confirm-loss can name */
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "bootstrap of store %s is waiting for:%s and %u more; start them again, "
+			   "or if they are permanently lost, make a new key",
+			   id_text(s->wal.store).s, names, missing - STORE_REPLICAS_MAX);
+	else if (missing > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "bootstrap of store %s is waiting for:%s; if permanently lost, run "
 			   "`witan director confirm-loss%s` to abort it",

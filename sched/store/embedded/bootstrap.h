@@ -8,11 +8,11 @@
 struct bootstrap_state {
 	bool founded;           /* a marker file exists: never found a store again */
 	struct id marked_store; /* with an automatic role: the store in that file */
-	bool accepted[STORE_REPLICAS_MAX];
-	struct id accepted_voter[STORE_REPLICAS_MAX];
-	bool rejected[STORE_REPLICAS_MAX];
+	bool accepted[PROPOSAL_NODES_MAX];
+	struct id accepted_voter[PROPOSAL_NODES_MAX];
+	bool rejected[PROPOSAL_NODES_MAX];
 	/* On the proposer: the boot nonce under which each node reported being empty. */
-	uint64_t empty_nonce[STORE_REPLICAS_MAX];
+	uint64_t empty_nonce[PROPOSAL_NODES_MAX];
 	bool withdraw_due;          /* our proposal was rejected */
 	uint64_t stall_deadline_us; /* after this, acceptors stop relying on the proposer */
 	uint64_t next_log_us;       /* next "waiting" log line */

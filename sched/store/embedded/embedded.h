@@ -19,7 +19,7 @@
 #include "core/proto/identity.h"
 #include "sched/store/store.h"
 
-#define EXPECTED_MACHINES_MAX 31u
+#define EXPECTED_MACHINES_MAX 255u
 /* Files in the data directory that hold the store id. The first says that a node which could create a
  * store has had a replica, and the second that its automatic role has become worker. */
 #define FOUNDED_MARKER_FILE "store-born"

@@ -26,13 +26,14 @@
 /* After the last arrival. Lets machines that start together find an existing cluster first. */
 #define SETTLE_US 2000000u
 
-_Static_assert(EXPECTED_MACHINES_MAX / 2 + 1 <= STORE_REPLICAS_MAX, "a majority fits a proposal");
+_Static_assert(EXPECTED_MACHINES_MAX / 2 + 1 <= PROPOSAL_NODES_MAX, "a majority fits a proposal");
+_Static_assert(EXPECTED_MACHINES_MAX <= STORE_MEMBERS_MAX, "the census sees every machine");
 
 /* What the live machines have reported. Each pointer is an example of its kind, or NULL. */
 struct census {
 	uint32_t live;  /* including this machine */
 	uint32_t ready; /* empty, and expecting the same number; including this machine */
-	struct id lowest[STORE_REPLICAS_MAX]; /* this machine, then the other ready ones by id */
+	struct id lowest[PROPOSAL_NODES_MAX]; /* this machine, then the other ready ones by id */
 	const struct known_node *silent;
 	const struct known_node *committed; /* has a proposal or a replica, or became a worker */
 	const struct known_node *disagreeing;
@@ -59,7 +60,7 @@ static void count_peer(const struct embedded_store *s, const struct known_node *
 	} else if (!is_scheduler || !known->empty) {
 		census->committed = known;
 	} else if (known->expected_machines == embedded_expected_machines(s)) {
-		if (census->ready < STORE_REPLICAS_MAX)
+		if (census->ready < PROPOSAL_NODES_MAX)
 			census->lowest[census->ready] = known->node;
 		census->ready++;
 	} else if (known->expected_machines != 0) {
@@ -137,7 +138,7 @@ static void log_change(struct embedded_store *s, const struct census *census, st
 	outbox_log(outbox, level, "%s", status);
 }
 
-bool majority_poll(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX],
+bool majority_poll(struct embedded_store *s, struct id nodes[PROPOSAL_NODES_MAX],
 		   struct outbox *outbox)
 {
 	const struct census census = take_census(s);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sched/store/embedded/embedded.h"
+#include "sched/store/raft/limits.h"
 
 #define MAJORITY_STATUS_MAX 320u
 
@@ -16,5 +17,5 @@ struct majority_state {
 uint32_t majority_of(uint32_t machines);
 /* Ask the other machines for their state, and log what this one waits for. Returns true if it should
  * now propose `nodes`, of which it is the first. Call every HELLO_INTERVAL_US while empty. */
-bool majority_poll(struct embedded_store *s, struct id nodes[STORE_REPLICAS_MAX],
+bool majority_poll(struct embedded_store *s, struct id nodes[PROPOSAL_NODES_MAX],
 		   struct outbox *outbox);

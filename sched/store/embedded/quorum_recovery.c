@@ -554,6 +554,9 @@ void quorum_recovery_handle_probe_response(struct embedded_store *s, const struc
 	    find_response(s, from->id) != NULL ||
 	    recovery->response_count == 2 * STORE_REPLICAS_MAX)
 		return;
+	/* A proposal can have more nodes than the table. Only those that have completed it matter. */
+	if (embedded_has_proposal(s) && msg->probe_response.last_index == 0)
+		return;
 	struct probe_result *response = &recovery->responses[recovery->response_count++];
 	*response = (struct probe_result){.node = from->id,
 					  .voter = msg->from,

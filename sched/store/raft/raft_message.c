@@ -104,9 +104,9 @@ static void encode_ids(struct pack *p, const struct id *ids, uint32_t count)
 }
 
 /* Returns the number of ids. */
-static uint32_t decode_ids(struct unpack *u, struct id ids[STORE_REPLICAS_MAX], uint32_t min_count)
+static uint32_t decode_ids(struct unpack *u, struct id *ids, uint32_t min_count, uint32_t max_count)
 {
-	const uint32_t count = unpack_array_in(u, min_count, STORE_REPLICAS_MAX);
+	const uint32_t count = unpack_array_in(u, min_count, max_count);
 
 	for (uint32_t i = 0; i < count; i++)
 		ids[i] = unpack_id(u);
@@ -131,7 +131,7 @@ static bool is_timing_present(const void *msg)
 /* This is the last of the timing fields, so it also marks them as present. */
 static void decode_unhealthy(struct unpack *u, struct raft_message_timing *timing)
 {
-	timing->unhealthy_count = decode_ids(u, timing->unhealthy, 0);
+	timing->unhealthy_count = decode_ids(u, timing->unhealthy, 0, STORE_REPLICAS_MAX);
 	timing->present = true;
 }
 
@@ -139,10 +139,11 @@ CODEC_TYPE(entries, struct raft_message, encode_entries, decode_entries);
 CODEC_VALUE_TYPE(generation_record, struct bytes, pack_bin, decode_generation);
 CODEC_ADAPTERS(proposed_nodes, struct raft_message,
 	       encode_ids(p, value->propose.nodes, value->propose.count),
-	       value->propose.count = decode_ids(u, value->propose.nodes, 1));
+	       value->propose.count = decode_ids(u, value->propose.nodes, 1, PROPOSAL_NODES_MAX));
 CODEC_ADAPTERS(alive_nodes, struct raft_message,
 	       encode_ids(p, value->probe_response.alive, value->probe_response.count),
-	       value->probe_response.count = decode_ids(u, value->probe_response.alive, 0));
+	       value->probe_response.count = decode_ids(u, value->probe_response.alive, 0,
+							STORE_REPLICAS_MAX));
 CODEC_ADAPTERS(unhealthy_voters, struct raft_message_timing,
 	       encode_ids(p, value->unhealthy, value->unhealthy_count), decode_unhealthy(u, value));
 

@@ -14,6 +14,7 @@
 #include "core/base/id.h"
 #include "core/base/limits.h"
 #include "core/machine/notification.h"
+#include "sched/store/raft/limits.h"
 #include "sched/store/raft/log.h"
 
 /* The values are wire format. Exchanges, by initiator (* has a _RESPONSE):
@@ -145,7 +146,7 @@ struct raft_message {
 		} hello;
 		struct {
 			uint32_t count;
-			struct id nodes[STORE_REPLICAS_MAX];
+			struct id nodes[PROPOSAL_NODES_MAX];
 			/* The boot nonce under which the recipient reported being empty. It accepts
 			 * under no other. 0 only asks whether it has accepted; UINT64_MAX means
 			 * that an older sender omitted the field. */

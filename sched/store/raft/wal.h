@@ -28,6 +28,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
 #include "sched/store/raft/generation.h"
+#include "sched/store/raft/limits.h"
 #include "sched/store/raft/log.h"
 #include "sched/store/raft/wal_mark.h"
 
@@ -61,7 +62,7 @@ struct wal {
 	struct wal_state state;
 	struct generation generation;
 	struct generation rival; /* number 0 if none is known */
-	struct id proposal[STORE_REPLICAS_MAX];
+	struct id proposal[PROPOSAL_NODES_MAX];
 	uint32_t proposal_count;
 	uint32_t first_file; /* oldest file that may exist; 0 if there is no WAL */
 	uint32_t file;       /* the file being written */
