@@ -51,6 +51,7 @@ static void set_subject(struct event_history_entry *entry, const char *kind,
 {
 	entry->kind = kind;
 	entry->id = info ? info->id : id_none;
+	entry->roles = info ? info->roles : 0;
 	entry->addr = info ? info->addr : (struct addr){0};
 	snprintf(entry->name, sizeof(entry->name), "%s", info ? info->name : "");
 }
@@ -98,6 +99,19 @@ void event_history_add_update(struct event_history *history, const struct event 
 			  info->labels);
 }
 
+/* Rewrite the `failed` entry that is_restart() has found. An extra machine of `witan agent` restarts
+ * as a worker in the last step of its join. */
+static void record_restart(struct event_history *history, const struct node_info *info)
+{
+	struct event_history_entry *entry = entry_at(history, history->last_number);
+	const bool became_worker = (entry->roles & ROLE_SCHEDULER) && info->roles == ROLE_WORKER &&
+				   addr_equal(entry->addr, info->addr);
+
+	set_subject(entry, became_worker ? "updated" : "restarted", info);
+	if (became_worker)
+		entry->detail = strdup("role=worker");
+}
+
 static void member_alive(struct event_history *history, const struct event *event)
 {
 	const struct node_info *info = event->notification.member.info;
@@ -109,7 +123,7 @@ static void member_alive(struct event_history *history, const struct event *even
 	if (previous != ID_MAP_NONE)
 		event_history_add_update(history, event, info);
 	else if (is_restart(history, event))
-		set_subject(entry_at(history, history->last_number), "restarted", info);
+		record_restart(history, info);
 	else
 		event_history_add(history, event, "joined", info, "%s", "");
 }

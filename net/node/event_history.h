@@ -23,6 +23,7 @@ struct event_history_entry {
 	struct id id;     /* none if the entry is not about a node */
 	struct addr addr;
 	char name[NAME_MAX_LEN + 1];
+	uint8_t roles;
 	char *detail; /* owned; NULL if empty */
 };
 

@@ -105,6 +105,7 @@ struct lifecycle {
 	bool stopped_by_command; /* not by a signal, so this is no restart */
 	bool exit_ends_jobs;     /* the keeper is in a container that ends with the agent */
 	bool joined;
+	bool is_role_undecided;      /* see embedded_is_role_undecided() */
 	bool sees_old_scheduler;     /* member-only nodes: see node_version_knows_members() */
 	bool self_restarted;         /* the previous boot ended with EXIT_RESTART */
 	uint64_t restart_allowed_us; /* earliest self-restart; UINT64_MAX while one is pending */
@@ -202,6 +203,12 @@ struct node {
 static inline bool node_is_member_only(const struct node *n)
 {
 	return n->info.roles == ROLE_MEMBER;
+}
+
+/* A node that may still become a worker has the view, but stays out of it. */
+static inline bool node_is_in_scheduler_view(const struct node *n)
+{
+	return n->views[VIEW_SCHEDULERS] && !n->lifecycle.is_role_undecided;
 }
 
 /* The link manager's `deliver` callback, in node.c. */

@@ -267,15 +267,38 @@ static void send_request(const struct peer *director, uint8_t method, struct byt
 
 /* --- shutdown --- */
 
+static bool has_become_worker(const struct node *n)
+{
+	return n->embedded && embedded_has_become_worker(n->embedded);
+}
+
+static bool restarts_as_worker(const struct node *n)
+{
+	return has_become_worker(n) && !n->lifecycle.stopped_by_command;
+}
+
+static void enter_stopped(struct node *n)
+{
+	n->lifecycle.state = LIFECYCLE_STOPPED;
+	n->lifecycle.wake_us = UINT64_MAX;
+	outbox_log(n->effects, LOG_LEVEL_INFO, "stopped: after_s=%llu",
+		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
+	outbox_exit(n->effects, restarts_as_worker(n) ? EXIT_RESTART : EXIT_OK);
+}
+
 static void enter_leaving(struct node *n)
 {
+	if (restarts_as_worker(n)) { /* it is back before anyone misses it */
+		enter_stopped(n);
+		return;
+	}
 	n->lifecycle.state = LIFECYCLE_LEAVING;
 	n->lifecycle.phase_deadline_us = n->now_us + LEAVE_TIMEOUT_US;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	swim_prepare_leave(n->views[VIEW_ALL], !n->lifecycle.stopped_by_command);
 	swim_leave(n->views[VIEW_ALL], n->now_us, n->effects);
 	node_dispatch_effects(n, COMPONENT_SWIM_ALL);
-	if (n->views[VIEW_SCHEDULERS]) {
+	if (node_is_in_scheduler_view(n)) {
 		swim_leave(n->views[VIEW_SCHEDULERS], n->now_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_SWIM_SCHEDULERS);
 	}
@@ -511,23 +534,7 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 static bool has_left_all_views(const struct node *n)
 {
 	return swim_has_left(n->views[VIEW_ALL]) &&
-	       (!n->views[VIEW_SCHEDULERS] || swim_has_left(n->views[VIEW_SCHEDULERS]));
-}
-
-static bool has_become_worker(const struct node *n)
-{
-	return n->embedded && embedded_has_become_worker(n->embedded);
-}
-
-static void enter_stopped(struct node *n)
-{
-	n->lifecycle.state = LIFECYCLE_STOPPED;
-	n->lifecycle.wake_us = UINT64_MAX;
-	outbox_log(n->effects, LOG_LEVEL_INFO, "stopped: after_s=%llu",
-		   (unsigned long long)((n->now_us - n->lifecycle.started_us) / 1000000));
-	const bool restarts = has_become_worker(n) && !n->lifecycle.stopped_by_command;
-
-	outbox_exit(n->effects, restarts ? EXIT_RESTART : EXIT_OK);
+	       (!node_is_in_scheduler_view(n) || swim_has_left(n->views[VIEW_SCHEDULERS]));
 }
 
 /* Move to the next shutdown state if the current one has finished or timed out. */
@@ -610,7 +617,7 @@ static void handle_signal(struct node *n, const struct event *event)
 		break;
 	case SIGNAL_LOG_MEMBERS:
 		swim_log_members(n->views[VIEW_ALL], n->now_us, n->effects);
-		if (n->views[VIEW_SCHEDULERS])
+		if (node_is_in_scheduler_view(n))
 			swim_log_members(n->views[VIEW_SCHEDULERS], n->now_us, n->effects);
 		break;
 	}

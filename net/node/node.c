@@ -26,7 +26,7 @@ static void step_component(struct node *n, enum component component, const struc
 {
 	switch (component) {
 	case COMPONENT_SWIM_SCHEDULERS:
-		if (n->views[VIEW_SCHEDULERS])
+		if (node_is_in_scheduler_view(n))
 			swim_step(n->views[VIEW_SCHEDULERS], event, n->effects);
 		break;
 	case COMPONENT_SWIM_ALL:
@@ -144,6 +144,21 @@ static void route_response(struct node *n, const struct event *event)
 	buffer_fini(&released.body);
 }
 
+/* The worker remembers only a few schedulers, so it may have missed the director's name. */
+static void describe_director_to_worker(struct node *n, struct id director)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], director);
+	struct event event = node_make_event(n, EVENT_NOTIFICATION);
+
+	if (!member || !member_is_live(member))
+		return;
+	event.notification.kind = NOTIFY_MEMBER;
+	event.notification.member.view = VIEW_ALL;
+	event.notification.member.state = member->state;
+	event.notification.member.info = swim_node_info(n->views[VIEW_ALL], director);
+	step_component(n, COMPONENT_WORKER, &event);
+}
+
 static void route_frame(struct node *n, const struct event *event)
 {
 	switch ((enum frame_type)event->frame.type) {
@@ -167,6 +182,11 @@ static void route_frame(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
 	case FRAME_ANNOUNCE:
+		if (generation_check_director_frame(n, event)) {
+			step_component(n, COMPONENT_WORKER, event);
+			describe_director_to_worker(n, event->frame.peer.id);
+		}
+		break;
 	case FRAME_ATTACH_RESPONSE:
 		if (generation_check_director_frame(n, event))
 			step_component(n, COMPONENT_WORKER, event);
@@ -236,13 +256,11 @@ static void route_link(struct node *n, const struct event *event)
 
 /* When a scheduler appears in the view `all`, try to join it in the scheduler view too. In a large
  * cluster, discovery may never find the few schedulers. */
-static void suggest_scheduler_join(struct node *n, const struct event *event)
+static void suggest_scheduler_join(struct node *n, const struct node_info *info)
 {
-	const struct node_info *info = event->notification.member.info;
 	struct event hint = node_make_event(n, EVENT_NOTIFICATION);
 
-	if (!n->views[VIEW_SCHEDULERS] || event->notification.member.view != VIEW_ALL ||
-	    event->notification.member.state != MEMBER_ALIVE || !(info->roles & ROLE_SCHEDULER))
+	if (!node_is_in_scheduler_view(n) || !(info->roles & ROLE_SCHEDULER))
 		return;
 	const struct member *known = swim_find(n->views[VIEW_SCHEDULERS], info->id);
 	if (known && member_is_live(known))
@@ -251,6 +269,18 @@ static void suggest_scheduler_join(struct node *n, const struct event *event)
 	hint.notification.candidate.view = VIEW_SCHEDULERS;
 	hint.notification.candidate.addr = info->addr;
 	node_queue_event(n, COMPONENT_SWIM_SCHEDULERS, &hint);
+}
+
+/* Only a node with a replica learns of a leader, so this one stays a scheduler. */
+static void enter_scheduler_view(struct node *n, struct id leader)
+{
+	if (!n->lifecycle.is_role_undecided || id_is_none(leader))
+		return;
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], leader);
+
+	n->lifecycle.is_role_undecided = false;
+	if (info)
+		suggest_scheduler_join(n, info);
 }
 
 static void route_notification(struct node *n, const struct event *event)
@@ -267,7 +297,9 @@ static void route_notification(struct node *n, const struct event *event)
 		break;
 	case NOTIFY_MEMBER:
 		step_component(n, COMPONENT_CREDENTIALS, event);
-		suggest_scheduler_join(n, event);
+		if (event->notification.member.view == VIEW_ALL &&
+		    event->notification.member.state == MEMBER_ALIVE)
+			suggest_scheduler_join(n, event->notification.member.info);
 		step_component(n, COMPONENT_DISCOVERY, event);
 		step_component(n, COMPONENT_STORE, event);
 		step_component(n, COMPONENT_DIRECTOR, event);
@@ -279,6 +311,7 @@ static void route_notification(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_USER_EVENTS, event);
 		break;
 	case NOTIFY_LEADER:
+		enter_scheduler_view(n, event->notification.leader.node_id);
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		step_component(n, COMPONENT_LIFECYCLE, event);
 		step_component(n, COMPONENT_DIRECTOR, event);
@@ -380,8 +413,8 @@ static uint64_t component_deadline_us(const struct node *n, enum component compo
 {
 	switch (component) {
 	case COMPONENT_SWIM_SCHEDULERS:
-		return n->views[VIEW_SCHEDULERS] ? swim_deadline_us(n->views[VIEW_SCHEDULERS])
-						 : UINT64_MAX;
+		return node_is_in_scheduler_view(n) ? swim_deadline_us(n->views[VIEW_SCHEDULERS])
+						    : UINT64_MAX;
 	case COMPONENT_SWIM_ALL:
 		return swim_deadline_us(n->views[VIEW_ALL]);
 	case COMPONENT_DISCOVERY:

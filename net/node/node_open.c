@@ -276,6 +276,7 @@ static enum err open_store(struct node *n, const struct node_options *options, c
 	if (!n->embedded)
 		return ERR_CORRUPT;
 	n->store = embedded_as_store(n->embedded);
+	n->lifecycle.is_role_undecided = embedded_is_role_undecided(n->embedded);
 	if (embedded_identity(n->embedded).epoch.generation == 0 &&
 	    has_marker_file(options, EXTERNAL_MARKER_FILE))
 		outbox_log(n->effects, LOG_LEVEL_WARN,

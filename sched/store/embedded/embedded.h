@@ -83,6 +83,8 @@ bool embedded_quorum_depends_on(const struct embedded_store *s, struct id node);
  * they lose their votes. True once the proposal is on disk, so repeat the call until then. */
 bool embedded_remove_stopped(struct embedded_store *s, const char *name, struct outbox *outbox);
 
+/* True if this scheduler has an automatic role and no replica, so that it may still become a worker. */
+bool embedded_is_role_undecided(const struct embedded_store *s);
 /* True if this scheduler with an automatic role must now restart as a worker. */
 bool embedded_has_become_worker(const struct embedded_store *s);
 

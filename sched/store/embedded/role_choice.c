@@ -1,6 +1,8 @@
 /* Automatic roles. Such a node starts as a scheduler, so that it can found the store. If the leader
  * finds it without a replica, it stays a scheduler only while fewer than `voters` schedulers are up.
- * Otherwise it records that it is a worker, and restarts as one.
+ * Otherwise it records that it is a worker, and restarts as one. So that the others see one
+ * join, it stays out of the scheduler view until it has a replica, and does not leave the view `all`
+ * for the restart.
  *
  * A node that has taken a replica stays a scheduler, so a race can leave one too many. That one is
  * an ordinary learner. */
@@ -71,6 +73,12 @@ void role_choice_handle_write(struct embedded_store *s, enum err err, struct out
 bool role_choice_is_changing(const struct embedded_store *s)
 {
 	return s->role_choice.write_token != 0 || s->role_choice.is_worker;
+}
+
+bool embedded_is_role_undecided(const struct embedded_store *s)
+{
+	return s->cfg.automatic_role && embedded_is_scheduler(s) &&
+	       (embedded_is_empty(s) || embedded_is_blank(s));
 }
 
 bool embedded_has_become_worker(const struct embedded_store *s)
