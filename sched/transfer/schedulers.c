@@ -92,6 +92,8 @@ void schedulers_handle_member(struct transfer *t, const struct notification *not
 	known->live = live;
 	if (live)
 		known->awaited_until_us = UINT64_MAX;
+	else if (!(info->roles & ROLE_SCHEDULER)) /* it has returned as a worker */
+		known->awaited_until_us = 0;
 	memcpy(known->name, info->name, sizeof(known->name));
 }
 

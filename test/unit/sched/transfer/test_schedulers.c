@@ -58,6 +58,19 @@ static void scheduler_that_returned_is_no_longer_replaced(void **state)
 	free(t.schedulers);
 }
 
+static void scheduler_that_became_a_worker_is_not_awaited(void **state)
+{
+	struct transfer t = with_first_of_two_down();
+	const struct node_info worker = {.id = {{1}}, .roles = ROLE_WORKER};
+
+	(void)state;
+	assert_false(schedulers_all_live(&t));
+	schedulers_handle_member(
+		&t, &(struct notification){.member = {VIEW_ALL, MEMBER_ALIVE, &worker}});
+	assert_true(schedulers_all_live(&t));
+	free(t.schedulers);
+}
+
 static void removed_scheduler_is_not_awaited(void **state)
 {
 	struct transfer t = with_first_of_two_down();
@@ -166,6 +179,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(replaced_scheduler_is_awaited_for_a_day),
 		cmocka_unit_test(scheduler_that_returned_is_no_longer_replaced),
+		cmocka_unit_test(scheduler_that_became_a_worker_is_not_awaited),
 		cmocka_unit_test(removed_scheduler_is_not_awaited),
 		cmocka_unit_test(recorded_removal_ends_the_wait_on_every_scheduler),
 		cmocka_unit_test(expiry_of_a_former_worker_is_not_a_removal),
