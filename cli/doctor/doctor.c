@@ -13,6 +13,19 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 
+/* `witan agent` has no command that starts a scheduler: a new machine becomes one if one is missing. */
+static const char *remedy_for(const struct doctor *d, enum health_condition condition)
+{
+	if (d->is_agent && condition == CONDITION_NO_DIRECTOR)
+		return "start `witan agent` on the cluster's other machines";
+	if (d->is_agent &&
+	    (condition == CONDITION_VOTER_DOWN || condition == CONDITION_NO_STANDBY ||
+	     condition == CONDITION_NO_REDUNDANCY))
+		return "start the missing scheduler again, or add one: run `witan agent --key-file "
+		       "FILE` on a new machine";
+	return health_describe(condition)->fix;
+}
+
 static void check_cluster(struct doctor *d)
 {
 	char state[32], name[NAME_MAX_LEN + 1], epoch[48], survives[128];
@@ -20,7 +33,8 @@ static void check_cluster(struct doctor *d)
 	struct bytes listing = buffer_bytes(&d->director_status);
 
 	if (d->node_responds && doctor_request(d, RPC_DIRECTOR_STATUS, &listing) != EXIT_OK) {
-		finding_failed(f, "director", "start a scheduler", "%s", d->client.error);
+		finding_failed(f, "director", remedy_for(d, CONDITION_NO_DIRECTOR), "%s",
+			       d->client.error);
 		return;
 	}
 	if (listing.len == 0) {
@@ -38,13 +52,15 @@ static void check_cluster(struct doctor *d)
 		finding_skipped(f, "database",
 				"give doctor the same store settings as the scheduler");
 	if (health->level == HEALTH_UNAVAILABLE) {
-		finding_failed(f, "director", health->fix, "%s: %s", health->name, health->problem);
+		finding_failed(f, "director", remedy_for(d, condition), "%s: %s", health->name,
+			       health->problem);
 		finding_skipped(f, "fail-over", "needs an active director");
 		return;
 	}
 	finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
 	if (health->level == HEALTH_DEGRADED)
-		finding_failed(f, "fail-over", health->fix, "%s; %s", health->problem, survives);
+		finding_failed(f, "fail-over", remedy_for(d, condition), "%s; %s", health->problem,
+			       survives);
 	else
 		finding_ok(f, "fail-over", "%s", survives);
 }
