@@ -249,6 +249,8 @@ static void configure(const void *context, struct config *config)
 	set_default(config, SETTING_on_stop, "hand-over");
 	/* The dashboard has no user yet, and its usual port is often taken. */
 	set_default(config, SETTING_public_port, "0");
+	/* A login session has no delegated cgroup, so no machine would take such a job. */
+	set_default(config, SETTING_require_cpu_limit, "no");
 	if (geteuid() == 0) /* user witan could not enter the data directory */
 		set_default(config, SETTING_job_user, "root");
 	if (setup->key.address[0])
@@ -337,8 +339,9 @@ const struct command agent_command = {
 		"The key grants everything: whoever has it can run any command as this user on "
 		"every machine.\n"
 		"State is kept in ~/.local/state/witan, and /etc/witan is not read. These defaults "
-		"differ: in_process_worker=yes, on_stop=hand-over, public_port=0. To install a "
-		"service instead, use `witan init` and `witan join`.",
+		"differ: in_process_worker=yes, on_stop=hand-over, public_port=0, "
+		"require_cpu_limit=no. To install a service instead, use `witan init` and `witan "
+		"join`.",
 	.options = {options},
 	.examples = {"witan agent --key-file cluster.key --expect 3",
 		     "witan agent --key-file cluster.key --expect 3 --seeds=10.0.0.1,10.0.0.2"},

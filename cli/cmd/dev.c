@@ -314,6 +314,9 @@ static void build_argv(const struct dev_cluster *d, const struct dev_node *node,
 	if (geteuid() == 0 && d->config->origin[SETTING_job_user] < ORIGIN_ENVIRONMENT)
 		/* Jobs run as the invoking user, even if that is root. */
 		argv[count++] = format_flag("job_user", "root");
+	if (d->config->origin[SETTING_require_cpu_limit] < ORIGIN_ENVIRONMENT)
+		/* A terminal has no delegated cgroup, so jobs with --cpu would never start. */
+		argv[count++] = format_flag("require_cpu_limit", "no");
 	for (enum setting_id setting = 0; setting < SETTING_COUNT; setting++)
 		if (d->config->origin[setting] >= ORIGIN_ENVIRONMENT &&
 		    is_inherited_setting(setting) &&

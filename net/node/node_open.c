@@ -352,6 +352,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.data_dir = options->root,
 		.user = settings->job_user,
 		.any_user = options->uid == 0,
+		.is_cpu_limit_optional = !settings->require_cpu_limit,
 		.isolation = {.always = settings->job_isolation == ISOLATION_YES,
 			      .in_secure_mode = settings->job_isolation == ISOLATION_AUTO &&
 						settings->keeper_socket[0] != '\0',

@@ -112,7 +112,7 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 	if (assignment->ticket.len == 0 && assignment->user[0] != '\0' &&
 	    strcmp(assignment->user, w->user) != 0 && !w->any_user)
 		return "cannot switch user: the worker does not run as root";
-	return exec_options_reject_reason(&assignment->options, w->capabilities);
+	return exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 }
 
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,

@@ -123,6 +123,7 @@ struct worker {
 	bool may_replace_keeper;                   /* as in KEEPER_LIST */
 	/* the keeper's EXEC_CAP_* bits */
 	uint32_t capabilities;
+	bool is_cpu_limit_optional;
 	struct self_test self_test; /* of the last keeper that answered */
 	/* A keeper has responded and has not been lost since. Stays set during a planned
 	 * replacement. */
@@ -155,6 +156,20 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 }
 
 /* Whether the director is too old to say when results expire, and to respect their quota. */
+/* True if jobs with a CPU limit run here without it. A keeper without any capability is too old for
+ * job options. */
+static inline bool worker_skips_cpu_limit(const struct worker *w)
+{
+	return w->is_cpu_limit_optional && w->capabilities != 0 &&
+	       !(w->capabilities & EXEC_CAP_CPU);
+}
+
+/* The options that a job may have here, as EXEC_CAP_* bits. */
+static inline uint32_t worker_offered_capabilities(const struct worker *w)
+{
+	return w->capabilities | (worker_skips_cpu_limit(w) ? EXEC_CAP_CPU : 0u);
+}
+
 static inline bool result_checks_are_unsupported(const struct worker *w)
 {
 	return w->session.attached && !w->result_checks.is_supported;

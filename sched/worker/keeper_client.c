@@ -230,7 +230,8 @@ static struct path absolute_path(const struct worker *w, struct spool_path name)
 static const char *prepare_options(const struct worker *w, const struct spool_entry *entry,
 				   struct assignment *assignment)
 {
-	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
+	const char *reason =
+		exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 
 	if (reason == NULL)
 		reason = isolation_refusal(&w->isolation, assignment);
@@ -312,6 +313,13 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 				  is_slurm_command(assignment->command) ? SLURM_GRACE_MS : 0,
 			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
+	if (worker_skips_cpu_limit(w) && message.spawn.options.limits.cpu_percent != 0) {
+		message.spawn.options.limits.cpu_percent = 0;
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "--cpu reserves cores but does not throttle, because this worker has no "
+			   "delegated cgroup: job=%s",
+			   id_text(assignment->attempt.job).s);
+	}
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
 	apply_launch_order(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(&message, outbox);
@@ -368,7 +376,8 @@ static void record_session_refusal(struct worker *w, struct id session, const ch
 void keeper_client_spawn_session(struct worker *w, const struct spool_entry *entry,
 				 const struct assignment *assignment, struct outbox *outbox)
 {
-	const char *reason = exec_options_reject_reason(&assignment->options, w->capabilities);
+	const char *reason =
+		exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 
 	if (reason == NULL)
 		reason = isolation_refusal(&w->isolation, assignment);

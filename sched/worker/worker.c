@@ -49,6 +49,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	snprintf(w->socket, sizeof(w->socket), "%s", config->socket ? config->socket : "");
 	snprintf(w->user, sizeof(w->user), "%s", config->user ? config->user : "");
 	w->any_user = config->any_user;
+	w->is_cpu_limit_optional = config->is_cpu_limit_optional;
 	w->isolation.config = config->isolation;
 	w->space.disk_size = config->disk_size;
 	health_check_init(&w->health_check, &config->health_check);
@@ -185,7 +186,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 		request->held[request->held_count++] = (struct held_attempt){
 			.attempt = entry->attempt, .state = held_state(entry)};
 	}
-	request->capabilities = w->capabilities;
+	request->capabilities = worker_offered_capabilities(w);
 	request->serial = session_begin_attach(&w->session, to, w->now_us);
 	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0,
 		     OUTBOX_ENCODE(outbox, attach_request_encode, request));

@@ -60,10 +60,11 @@ struct worker_config {
 	char name[NAME_MAX_LEN + 1];
 	/* see sched/proto/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
-	const char *data_dir; /* absolute; copied */
-	const char *socket;   /* WITAN_SOCKET of jobs, or NULL; copied */
-	const char *user;     /* default job user; NULL or "": the keeper chooses */
-	bool any_user;        /* the agent is root, so a job may name any user */
+	const char *data_dir;       /* absolute; copied */
+	const char *socket;         /* WITAN_SOCKET of jobs, or NULL; copied */
+	const char *user;           /* default job user; NULL or "": the keeper chooses */
+	bool any_user;              /* the agent is root, so a job may name any user */
+	bool is_cpu_limit_optional; /* take jobs with a CPU limit that cannot be enforced */
 	struct isolation_config isolation;
 	struct health_check_config health_check; /* copied */
 	uint64_t disk_size; /* in bytes; 0: unknown, so jobs start whatever the free space */
