@@ -11,7 +11,6 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
-#include "sched/director/placement/planner.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 
@@ -190,25 +189,6 @@ static uint64_t cpu_time_us(void)
 	return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
 }
 
-static uint64_t longest_pass_us; /* in this turn */
-
-/* The linker sends the director's calls here. */
-__typeof__(planner_update) real_planner_update __asm__("__real_planner_update");
-__typeof__(planner_update) timed_planner_update __asm__("__wrap_planner_update");
-
-bool timed_planner_update(struct planner *planner, struct job_index *index, uint64_t now_us,
-			  struct victims *victims)
-{
-	const uint64_t start_us = cpu_time_us();
-
-	if (!real_planner_update(planner, index, now_us, victims))
-		return false;
-	const uint64_t took_us = cpu_time_us() - start_us;
-
-	longest_pass_us = MAX(longest_pass_us, took_us);
-	return true;
-}
-
 static void turn(struct cluster *c)
 {
 	const uint64_t start_us = cpu_time_us();
@@ -219,8 +199,6 @@ static void turn(struct cluster *c)
 	c->longest_turn_us = MAX(c->longest_turn_us, took_us);
 	c->total_turn_us += took_us;
 	c->turns++;
-	c->longest_pass_us = MAX(c->longest_pass_us, longest_pass_us);
-	longest_pass_us = 0;
 }
 
 static uint64_t deadline_us(const struct cluster *c)

@@ -27,7 +27,7 @@ struct cluster {
 	struct task *tasks; /* the running ones */
 	uint32_t task_count, task_capacity;
 	uint32_t killed_tasks;
-	uint64_t longest_pass_us, longest_turn_us, total_turn_us, turns; /* CPU time */
+	uint64_t longest_turn_us, total_turn_us, turns; /* CPU time */
 
 	struct director *director;
 	struct kv *map;

@@ -94,7 +94,6 @@ static void measure_large_queue(void)
 		job->nodes = i % 6 ? 1 : job->nodes;
 	}
 	cluster_run(&c);
-	printf("figure schedule.large.longest_pass %.1f ms\n", (double)c.longest_pass_us / 1000);
 	printf("figure schedule.large.mean_turn %.2f ms\n",
 	       (double)c.total_turn_us / 1000 / (double)c.turns);
 	printf("figure schedule.large.longest_turn %.1f ms\n", (double)c.longest_turn_us / 1000);
