@@ -215,11 +215,11 @@ static const struct command subcommands[] = {
 		.name = "set",
 		.summary = "Create or change a group",
 		.description = "Options that are left out keep their values. A new group contains "
-			       "all workers and uses round-robin.\n"
+			       "all workers and uses pack-gpus.\n"
 			       "fixed-priority prefers the members in the order listed. "
 			       "least-loaded compares slots, CPU and memory. affinity sends jobs "
-			       "of the same name to the same worker. pack-gpus keeps GPUs free for "
-			       "large jobs, as for jobs without a group.",
+			       "of the same name to the same worker. pack-gpus keeps GPUs and "
+			       "whole workers free for large jobs.",
 		.arguments = {GROUP_ARGUMENT},
 		.options = {set_options},
 		.examples = {"witan group set build --members w1,w2",

@@ -23,7 +23,7 @@ enum group_policy {
 	POLICY_LEAST_LOADED,
 	/* Jobs with the same affinity key, or else name, go to one worker while it is available. */
 	POLICY_AFFINITY,
-	/* As without a record: the fewest free GPUs, and otherwise round-robin. */
+	/* The default: best fit for what the job reserves, and otherwise round-robin. */
 	POLICY_PACK_GPUS,
 	POLICY_COUNT,
 };
@@ -68,6 +68,8 @@ enum group_fields {
 	GROUP_FIELD_MEMBERS = 2, /* members and constraints */
 	GROUP_FIELD_MAX_ACTIVE = 4,
 	GROUP_FIELDS_ALL = 7,
+	/* With GROUP_FIELD_POLICY: the default. An older director takes the record's policy. */
+	GROUP_FIELD_DEFAULT_POLICY = 8,
 };
 
 struct group_set_request {

@@ -98,8 +98,10 @@ const struct api_operation api_group_remove = {
 /* --- put and patch --- */
 
 static API_SCHEMA(set_schema, "GroupRequest", NULL,
-		  FIELD("policy", STRING, "How a worker is chosen (default: round-robin)",
+		  FIELD("policy", STRING, "How a worker is chosen (default: pack-gpus)",
 			.choices = group_policy_names),
+		  FIELD("packs_gpus", BOOL,
+			"If true with round-robin, as `all` is listed, the policy is the default"),
 		  FIELD_CONSTRAINTS("Select the workers by their labels"),
 		  FIELD("members", OBJECT, "List the workers instead", .list = true,
 			.schema = &member_request_schema, .max_items = GROUP_MEMBERS_MAX),
@@ -143,6 +145,15 @@ static enum err encode_record(const json_t *input, struct buffer *out)
 	return err;
 }
 
+/* Until it is changed, `all` is listed as round-robin with `packs_gpus`. */
+static bool chooses_policy(const json_t *input)
+{
+	enum group_policy policy;
+
+	return group_policy_parse(value_string(input, "policy"), &policy) &&
+	       !(policy == POLICY_ROUND_ROBIN && value_bool(input, "packs_gpus"));
+}
+
 /* The operation's action is the mask of fields that it sets even if they are absent. */
 static void set_group(struct api_call *call)
 {
@@ -151,6 +162,8 @@ static void set_group(struct api_call *call)
 
 	if (value_has(call->input, "policy"))
 		request.fields |= GROUP_FIELD_POLICY;
+	if ((request.fields & GROUP_FIELD_POLICY) && !chooses_policy(call->input))
+		request.fields |= GROUP_FIELD_DEFAULT_POLICY;
 	if (value_has(call->input, "members") || value_has(call->input, "constraints"))
 		request.fields |= GROUP_FIELD_MEMBERS;
 	if (value_has(call->input, "max_active"))

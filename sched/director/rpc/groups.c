@@ -62,6 +62,11 @@ static const char *merge_update(const struct group_record *current, uint32_t fie
 	return NULL;
 }
 
+static enum group_policy default_policy(const struct director *d)
+{
+	return schema_upgrade_reached(d, SCHEMA_PLANNING) ? POLICY_PACK_GPUS : POLICY_ROUND_ROBIN;
+}
+
 void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
@@ -77,14 +82,13 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	const struct worker_group *current = worker_group_find(&d->workers, args.name);
-	const struct group_record *base = current && current->has_record ? &current->record : NULL;
-	/* A limit on the whole cluster leaves its placement as it is. */
-	static const struct group_record implicit_all = {.policy = POLICY_PACK_GPUS};
+	const bool exists = current && current->has_record;
 
-	if (!base && current == d->workers.groups[0] && schema_upgrade_reached(d, SCHEMA_PLANNING))
-		base = &implicit_all;
-	if (base && args.fields != GROUP_FIELDS_ALL) {
-		error = merge_update(base, args.fields, &record);
+	if ((args.fields & GROUP_FIELD_DEFAULT_POLICY) ||
+	    (!exists && !(args.fields & GROUP_FIELD_POLICY)))
+		record.policy = default_policy(d);
+	if (args.fields != GROUP_FIELDS_ALL) {
+		error = exists ? merge_update(&current->record, args.fields, &record) : NULL;
 		buffer_clear(&d->scratch.record);
 		/* The merged record can outgrow the limit that worker_group_set() relies on. */
 		if (!error && (group_record_encode(&record, &d->scratch.record) != OK ||

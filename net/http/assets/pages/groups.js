@@ -16,7 +16,7 @@ import { isAdmin } from '../lib/session.js';
 /** @import { Group } from '../lib/cluster.js' */
 /** @import { View } from '../lib/dom.js' */
 
-const POLICIES = ['round-robin', 'least-loaded', 'fixed-priority', 'affinity', 'pack-gpus'];
+const POLICIES = ['pack-gpus', 'round-robin', 'least-loaded', 'fixed-priority', 'affinity'];
 
 /** @type {(group?: Group) => string | undefined} */
 const policyOf = (group) => (group?.packs_gpus ? 'pack-gpus' : group?.policy);
