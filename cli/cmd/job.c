@@ -291,8 +291,24 @@ static int run_requeue(struct command_context *ctx)
 static const struct command_option set_options[] = {
 	{.name = "--priority", .value = "N", .help = "From 0 to 100; higher runs first"},
 	{.name = "--timeout", .value = "DURATION", .help = "For each attempt, from its start"},
+	{.name = "--all-elements",
+	 .help = "For an array, also change the elements that have started"},
 	{0},
 };
+
+/* Call this after changing the array, so that no further element starts with the old values. */
+static int set_started_elements(struct command_context *ctx, struct job_set_request change)
+{
+	struct pages pages = {.method = RPC_JOBS,
+			      .arguments = ARGUMENTS(job_list_request_encode,
+						     &(struct job_list_request){.all = true}),
+			      .query.states = job_action_default_states(JOB_ACTION_STOP) |
+					      1u << JOB_STOPPING | 1u << JOB_STOPPED};
+
+	snprintf(pages.query.array, sizeof(pages.query.array), "%s", change.prefix);
+	change.all_elements = false;
+	return bulk_action_set(ctx->client, &pages, &change, ctx->format);
+}
 
 static int run_set(struct command_context *ctx)
 {
@@ -310,8 +326,11 @@ static int run_set(struct command_context *ctx)
 		return fail(EXIT_USAGE, "a timeout cannot be removed; set a longer one instead");
 	request.priority = (uint32_t)number;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
-	return client_call_or_fail(ctx->client, RPC_JOB_SET,
-				   ARGUMENTS(job_set_request_encode, &request), NULL);
+	request.all_elements = option_is_set(ctx->line, "--all-elements");
+	const int code = client_call_or_fail(ctx->client, RPC_JOB_SET,
+					     ARGUMENTS(job_set_request_encode, &request), NULL);
+
+	return code == EXIT_OK && request.all_elements ? set_started_elements(ctx, request) : code;
 }
 
 #define JOB_ARGUMENT(value_kind)                                                                   \
@@ -455,8 +474,9 @@ static const struct command subcommands[] = {
 		.name = "set",
 		.summary = "Change the priority or timeout of a waiting, running or failed job",
 		.description =
-			"Only admins may extend a running job. A step with its own timeout keeps "
-			"it. For an array, changes the elements that have not started.",
+			"A running job's workers must confirm a new timeout, and only admins may "
+			"extend it. A step with its own timeout keeps it. For an array, changes "
+			"the elements that have not started.",
 		.arguments = {JOB_ARGUMENT(VALUE_ACTIVE_JOB)},
 		.options = {set_options},
 		.examples = {"witan job set 3ce67dc0 --priority 10 --timeout 2h"},

@@ -13,6 +13,7 @@
 
 struct selection {
 	enum job_action action;
+	const struct job_set_request *change; /* if set, it replaces the action */
 	enum output_format format;
 	struct id *jobs;
 	uint32_t count, capacity, changed;
@@ -43,7 +44,13 @@ static enum err encode_request(void *context, uint32_t item, struct buffer *argu
 {
 	const struct selection *selection = context;
 
-	return job_action_encode(selection->action, id_text(selection->jobs[item]).s, arguments);
+	if (!selection->change)
+		return job_action_encode(selection->action, id_text(selection->jobs[item]).s,
+					 arguments);
+	struct job_set_request request = *selection->change;
+
+	id_format(selection->jobs[item], request.prefix);
+	return job_set_request_encode(&request, arguments);
 }
 
 static void print_changed(const struct selection *selection, struct id job)
@@ -63,7 +70,7 @@ static bool handle_response(void *context, uint32_t item, const struct rpc_respo
 	if (response->code == EXIT_OK) {
 		print_changed(selection, selection->jobs[item]);
 		selection->changed++;
-	} else if (!job_action_was_needless(selection->action, response)) {
+	} else if (selection->change || !job_action_was_needless(selection->action, response)) {
 		fail(response->code, "%s: %.*s", id_text(selection->jobs[item]).s,
 		     BYTES_ARG(response->error));
 		selection->code = selection->code ? selection->code : response->code;
@@ -71,29 +78,45 @@ static bool handle_response(void *context, uint32_t item, const struct rpc_respo
 	return true;
 }
 
-int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
-		      enum output_format format)
+static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_method method,
+			    struct selection *selection)
 {
-	struct selection selection = {.action = action, .format = format};
-	int code = select_jobs(c, pages, &selection);
+	int code = select_jobs(c, pages, selection);
 	/* The job may have failed again by the second try. The other actions change nothing then. */
-	const bool is_unsafe_to_repeat = action == JOB_ACTION_RETRY;
-	const struct pipeline pipeline = {.method = job_action_method(action),
-					  .item_count = selection.count,
+	const bool is_unsafe_to_repeat = selection->action == JOB_ACTION_RETRY;
+	const struct pipeline pipeline = {.method = method,
+					  .item_count = selection->count,
 					  .outage_ms = FAILOVER_WAIT_MS,
 					  .is_unsafe_to_repeat = is_unsafe_to_repeat,
-					  .context = &selection,
+					  .context = selection,
 					  .encode = encode_request,
 					  .handle = handle_response};
 
 	if (code == EXIT_OK)
 		code = pipeline_run(&pipeline, c);
-	free(selection.jobs);
-	if (format == FORMAT_JSON)
-		puts(selection.changed ? "]" : "[]");
+	free(selection->jobs);
+	if (selection->format == FORMAT_JSON)
+		puts(selection->changed ? "]" : "[]");
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
-	if (selection.count == 0)
-		fprintf(stderr, "witan: no job to %s matches\n", job_action_name(action));
-	return selection.code;
+	if (selection->count == 0 && !selection->change)
+		fprintf(stderr, "witan: no job to %s matches\n",
+			job_action_name(selection->action));
+	return selection->code;
+}
+
+int bulk_action_apply(struct client *c, struct pages *pages, enum job_action action,
+		      enum output_format format)
+{
+	struct selection selection = {.action = action, .format = format};
+
+	return apply_to_listing(c, pages, job_action_method(action), &selection);
+}
+
+int bulk_action_set(struct client *c, struct pages *pages, const struct job_set_request *change,
+		    enum output_format format)
+{
+	struct selection selection = {.change = change, .format = format};
+
+	return apply_to_listing(c, pages, RPC_JOB_SET, &selection);
 }

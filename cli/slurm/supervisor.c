@@ -32,6 +32,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
+#include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "sched/job/array.h"
 #include "sched/proto/exec_options.h"
@@ -42,7 +43,9 @@
 #define VERDICT_TIMEOUT_MS 300000
 /* Tasks need time to install their handlers before a warning that is due at once. */
 #define EARLIEST_WARNING_S 30
-#define STEPS_AT_ONCE_MAX  SLURM_CPUS_MAX
+/* The keeper starts its timer before this process does, and another node's keeper earlier still. */
+#define START_SKEW_MS     5000
+#define STEPS_AT_ONCE_MAX SLURM_CPUS_MAX
 
 struct supervisor {
 	struct slurm_options options;
@@ -58,11 +61,20 @@ struct supervisor {
 	struct slurm_connection peers[STEPS_MAX]; /* by rank */
 	pid_t script, steps[STEPS_AT_ONCE_MAX];
 	uint32_t step_count;
-	int64_t started_ms, warning_ms; /* the latter is 0 if none is due */
-	int64_t limit_s;                /* 0: none */
+	/* These times are on the keeper's clock; see keeper_clock_ms(). */
+	int64_t started_ms;
+	int64_t deadline_ms; /* 0: no time limit */
+	int64_t warned_ms;   /* when --signal was last sent; 0: never */
+	int notice_fd;       /* the job's original standard output; see deadline_notice.h */
+	bool has_notice;     /* the deadline is the keeper's own */
 	struct slurm_join join;
 	bool is_terminating, is_out_of_memory, lacks_login;
 };
+
+static int64_t keeper_clock_ms(void)
+{
+	return (int64_t)(clock_now_us() / 1000);
+}
 
 /* --- Setting up --- */
 
@@ -475,11 +487,49 @@ static bool reap_children(struct supervisor *s, int *status)
 	return false;
 }
 
+static void update_deadline(struct supervisor *s)
+{
+	struct deadline_notice notice;
+
+	if (!deadline_notice_read(s->notice_fd, &notice))
+		return;
+	s->deadline_ms = (int64_t)notice.deadline_ms;
+	s->has_notice = true;
+}
+
+/* Returns the timeout for poll(). An extension beyond the last warning brings a further one. */
+static int warn_if_due(struct supervisor *s)
+{
+	if (!s->request.warning.number)
+		return INT_MAX;
+	update_deadline(s);
+	if (s->deadline_ms == 0)
+		return DEADLINE_POLL_MS;
+	const int64_t now_ms = keeper_clock_ms();
+	const int64_t due_ms = MAX(s->deadline_ms - INT64_C(1000) * s->request.warning_s,
+				   s->started_ms + INT64_C(1000) * EARLIEST_WARNING_S);
+
+	if (now_ms < due_ms)
+		return (int)MIN(due_ms - now_ms, DEADLINE_POLL_MS);
+	if (s->warned_ms < due_ms) {
+		s->warned_ms = now_ms;
+		deliver(s, s->request.warning);
+	}
+	return DEADLINE_POLL_MS;
+}
+
+static bool has_reached_deadline(struct supervisor *s)
+{
+	update_deadline(s);
+	const int64_t skew_ms = s->has_notice && s->shape.nodes == 1 ? 0 : START_SKEW_MS;
+
+	return s->deadline_ms > 0 && keeper_clock_ms() >= s->deadline_ms - skew_ms;
+}
+
 /* The keeper has sent SIGTERM to every process of the job. */
 static void note_termination(struct supervisor *s)
 {
-	const int64_t limit_ms = s->limit_s * 1000;
-	const bool is_late = limit_ms > 0 && monotonic_ms() - s->started_ms > limit_ms - 5000;
+	const bool is_late = has_reached_deadline(s);
 
 	(void)unlink(slurm_printf("%s/" SLURM_ALLOCATION_FILE SLURM_RUNNING_SUFFIX, s->directory));
 	if (s->script > 0 && !s->is_terminating)
@@ -564,9 +614,8 @@ static int serve(struct supervisor *s)
 	for (;;) {
 		struct pollfd fds[2 + SLURM_LISTENER_FDS] = {{s->signal_fd, POLLIN, 0},
 							     {s->peers[0].fd, POLLIN, 0}};
-		const int64_t due_ms =
-			orphaned_ms ? orphaned_ms + ORPHAN_TIMEOUT_MS : s->warning_ms;
-		int timeout_ms = due_ms ? timeout_until(due_ms) : INT_MAX;
+		int timeout_ms = orphaned_ms ? timeout_until(orphaned_ms + ORPHAN_TIMEOUT_MS)
+					     : warn_if_due(s);
 		const nfds_t count = slurm_listener_prepare(&s->listener, fds + 2, &timeout_ms);
 
 		poll(fds, 2 + count, timeout_ms);
@@ -579,12 +628,8 @@ static int serve(struct supervisor *s)
 			orphaned_ms = monotonic_ms();
 		else if (fds[1].revents && message.type == SLURM_SCRIPT_ENDED)
 			return 0;
-		if (!due_ms || monotonic_ms() < due_ms)
-			continue;
-		if (orphaned_ms)
+		if (orphaned_ms && monotonic_ms() >= orphaned_ms + ORPHAN_TIMEOUT_MS)
 			return W_EXITCODE(slurm_fail("lost the job's first node"), 0);
-		deliver(s, s->request.warning);
-		s->warning_ms = 0;
 	}
 }
 
@@ -612,9 +657,11 @@ static int prepare(struct supervisor *s, const struct words *command)
 	    slurm_request_shape(&s->request, &s->shape) || !slurm_payload_read(&s->payload))
 		return slurm_fail("cannot decode the job; sbatch may be newer than this "
 				  "worker's " SLURM_PROGRAM);
-	s->limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
-	if (s->limit_s == 0) /* from an older director */
-		s->limit_s = (int64_t)s->request.minutes * 60;
+	int64_t limit_s = slurm_variable_number(SLURM_TIMEOUT_VARIABLE);
+
+	if (limit_s == 0) /* from an older director */
+		limit_s = (int64_t)s->request.minutes * 60;
+	s->deadline_ms = limit_s > 0 ? s->started_ms + limit_s * 1000 : 0;
 	if (!getcwd(directory, sizeof(directory)))
 		return slurm_fail("cannot find the job's directory: %s", strerror(errno));
 	s->directory = slurm_printf("%s", directory);
@@ -640,16 +687,14 @@ int supervisor_run(const struct words *command)
 {
 	static struct supervisor s;
 
-	s.started_ms = monotonic_ms();
+	s.started_ms = keeper_clock_ms();
+	s.notice_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (prepare(&s, command) != 0)
 		return report_failed_start(&s);
 	s.signal_fd = slurm_catch_signals();
 	for (uint32_t rank = 1; rank < s.shape.nodes; rank++)
 		if (await_verdict(&s, rank) != 0)
 			return report_failed_start(&s);
-	if (s.request.warning.number && s.limit_s > 0)
-		s.warning_ms = s.started_ms +
-			       1000 * MAX(s.limit_s - s.request.warning_s, EARLIEST_WARNING_S);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
 	/* The script may end before the keeper has noticed a kill. */

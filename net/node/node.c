@@ -178,6 +178,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_REPORT:
 	case FRAME_MOVE_REQUEST:
 	case FRAME_RESULT_CHECKS:
+	case FRAME_TIMEOUT_ANSWER:
 	case FRAME_LEASE_REQUEST:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;

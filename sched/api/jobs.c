@@ -35,7 +35,8 @@ CODEC(job_set_request,
       FIELD_STR(prefix),
       FIELD_BOOL(has_priority),
       FIELD_U32_IN(priority, 0, JOB_PRIORITY_MAX),
-      FIELD_U64(timeout_ms));
+      FIELD_U64(timeout_ms),
+      FIELDS_IF_SET(FIELD_BOOL(all_elements)));
 
 CODEC(job_action_request,
       FIELD_STR(prefix),

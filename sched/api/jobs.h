@@ -27,13 +27,14 @@ MUST_USE enum err submit_response_decode(struct bytes body, struct submit_respon
 MUST_USE enum err job_request_encode(const char *prefix, struct buffer *out);
 MUST_USE enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1]);
 
-/* --- RPC_JOB_SET: [prefix, has_priority, priority, timeout_ms] -> empty --- */
+/* --- RPC_JOB_SET: [prefix, has_priority, priority, timeout_ms, all_elements] -> empty --- */
 
 struct job_set_request {
 	char prefix[JOB_REF_LEN + 1];
 	bool has_priority;
 	uint32_t priority;
 	uint64_t timeout_ms; /* 0: unchanged */
+	bool all_elements;   /* the client changes the started elements next, so none has to wait */
 };
 
 MUST_USE enum err job_set_request_encode(const struct job_set_request *request, struct buffer *out);

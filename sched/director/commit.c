@@ -49,9 +49,7 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 			worker_command_cancel(d, entry);
 		break;
 	case ON_COMMIT_SET_TIMEOUT:
-		for (entry = job_index_find(&d->jobs, action->subject); entry;
-		     entry = entry->next_step)
-			worker_command_set_timeout(d, entry);
+		timeout_changes_batch_done(d, action->subject, true);
 		break;
 	case ON_COMMIT_RELEASE_RESULTS:
 		result_retention_notify(d, action->subject);
@@ -145,9 +143,11 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 	case ON_COMMIT_HAND_OVER:
 		failover_rolled_back(d, action);
 		break;
+	case ON_COMMIT_SET_TIMEOUT:
+		timeout_changes_batch_done(d, action->subject, false);
+		break;
 	case ON_COMMIT_START_ATTEMPT:
 	case ON_COMMIT_END_ATTEMPT:
-	case ON_COMMIT_SET_TIMEOUT:
 	case ON_COMMIT_RELEASE_RESULTS:
 	case ON_COMMIT_ACK_REPORT:
 		break; /* workers resend their reports, and jobs are scheduled again */

@@ -21,6 +21,7 @@
 #include "sched/director/leadership.h"
 #include "sched/director/model/demand.h"
 #include "sched/director/rpc/dispatch.h"
+#include "sched/director/rpc/job_actions.h"
 #include "sched/job/state_key.h"
 
 #define LEASE_MS_DEFAULT   60000u
@@ -82,6 +83,7 @@ void director_close(struct director *d)
 	admission_fini(d);
 	backup_fini(d);
 	deferred_actions_fini(d);
+	timeout_changes_fini(d);
 	read_fence_fini(d);
 	job_watch_fini(d);
 	result_copies_fini(d);
@@ -173,6 +175,8 @@ static void handle_frame(struct director *d, const struct event *event)
 		result_moves_handle_request(d, event);
 	else if (event->frame.type == FRAME_RESULT_CHECKS)
 		result_retention_handle_checks(d, event);
+	else if (event->frame.type == FRAME_TIMEOUT_ANSWER)
+		timeout_changes_handle_answer(d, event);
 	else if (event->frame.type == FRAME_LEASE_REQUEST)
 		leases_handle_request(d, event);
 }
@@ -290,6 +294,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	job_attempts_expire_backoff(d);
 	failing_workers_turn(d);
 	retry_waits_turn(d);
+	rpc_job_actions_turn(d);
 	announce_turn(d);
 	key_rotation_turn(d);
 	failover_turn(d);
@@ -335,6 +340,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
 	deadline_us = min_u64(deadline_us, failing_workers_deadline_us(d));
 	deadline_us = min_u64(deadline_us, retry_waits_deadline_us(d));
+	deadline_us = min_u64(deadline_us, timeout_changes_deadline_us(d));
 	deadline_us = min_u64(deadline_us, announce_deadline_us(d));
 	deadline_us = min_u64(deadline_us, calendar_runner_deadline_us(d));
 	deadline_us = min_u64(deadline_us, wall_clock_deadline_us(d));

@@ -45,6 +45,7 @@ void leadership_stop(struct director *d, const char *reason)
 	admission_stop(d);
 	backup_stop(d);
 	deferred_actions_stop(d);
+	timeout_changes_stop(d);
 	assign_stop(d);
 	failing_workers_stop(d);
 	job_watch_stop(d);

@@ -52,6 +52,7 @@ struct slot {
 	uint32_t kill_after_ms, min_grace_ms;
 	uint64_t started_us;
 	uint64_t run_deadline_us;   /* from the job's timeout; UINT64_MAX: none */
+	uint64_t first_timeout_ms;  /* see struct moved_deadline */
 	uint64_t kill_deadline_us;  /* TERMINATING: when to send SIGKILL */
 	uint64_t grace_until_us;    /* from the lease's terms, or 0 */
 	uint64_t extended_until_us; /* likewise */
@@ -59,6 +60,8 @@ struct slot {
 	bool kill_force;
 	bool command_ended;        /* by itself; its supervisor is still at work */
 	bool is_saving;            /* TERMINATING, but without SIGTERM; see keeper_let_save() */
+	bool reads_deadline;       /* a supervisor sends its warning, or is Slurm's */
+	bool deadline_moved;       /* and has not been told yet */
 	bool followed;             /* notify the agent when the output grows */
 	uint64_t memory_limit;     /* bytes; 0: unlimited */
 	struct keeper_exit result; /* without its reason, because slots move */
@@ -76,6 +79,7 @@ struct keeper {
 	uint32_t lease_ms;
 	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
 	uint64_t next_enforce_us;
+	bool any_deadline_moved;
 	bool agent_connected;
 	/* LIST is answered once no slot is STARTING, because a spawn can still be refused. */
 	bool list_requested;
@@ -366,12 +370,39 @@ static void watch_deadline(struct keeper *k, const struct slot *slot)
 	k->next_enforce_us = min_u64(k->next_enforce_us, slot_deadline_us(k, slot));
 }
 
-static void set_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_ms)
+static uint64_t run_deadline_us(const struct slot *slot, uint64_t timeout_ms)
 {
 	const bool is_limited = timeout_ms > 0 && timeout_ms < TIMEOUT_MAX_MS;
 
-	slot->run_deadline_us = is_limited ? slot->started_us + timeout_ms * 1000 : UINT64_MAX;
+	return is_limited ? slot->started_us + timeout_ms * 1000 : UINT64_MAX;
+}
+
+static void change_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_ms)
+{
+	const uint64_t deadline_us = run_deadline_us(slot, timeout_ms);
+
+	if (slot->reads_deadline && deadline_us != slot->run_deadline_us)
+		slot->deadline_moved = k->any_deadline_moved = true;
+	slot->run_deadline_us = deadline_us;
 	watch_deadline(k, slot);
+}
+
+bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out)
+{
+	for (uint32_t i = 0; k->any_deadline_moved && i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
+
+		/* A deadline that has passed stops the job in the same step. */
+		if (!slot->deadline_moved ||
+		    (slot->state != SLOT_RUNNING && slot->state != SLOT_TERMINATING))
+			continue;
+		slot->deadline_moved = false;
+		*out = (struct moved_deadline){slot->pid, slot->run_deadline_us,
+					       min_u64(slot->first_timeout_ms, TIMEOUT_MAX_MS)};
+		return true;
+	}
+	k->any_deadline_moved = false;
+	return false;
 }
 
 static void enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *outbox)
@@ -504,7 +535,13 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	slot->result.started_wall_us = event->wall_us;
 	slot->memory_limit = message->spawn.options.limits.memory;
 	slot->started_us = event->now_us;
-	set_timeout(k, slot, message->spawn.timeout_ms);
+	/* Only Slurm jobs have a minimum grace period. A launch order hides their command. */
+	slot->reads_deadline =
+		message->spawn.options.supervision.warn_after_ms > 0 || slot->min_grace_ms > 0;
+	slot->first_timeout_ms = message->spawn.is_timeout_changed ? message->spawn.first_timeout_ms
+								   : message->spawn.timeout_ms;
+	slot->run_deadline_us = run_deadline_us(slot, slot->first_timeout_ms);
+	change_timeout(k, slot, message->spawn.timeout_ms);
 	emit_spawn(k, slot, message, event->now_us, outbox);
 }
 
@@ -578,6 +615,7 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 	}
 	slot->pid = event->spawned.pid;
 	slot->state = SLOT_RUNNING;
+	k->any_deadline_moved |= slot->deadline_moved;
 	watch_deadline(k, slot);
 	send_pid(k, KEEPER_SPAWNED, slot, outbox);
 	if (slot->kill_requested)
@@ -671,6 +709,25 @@ static void handle_follow(struct keeper *k, const struct keeper_message *message
 	if (slot->result.out_size > message->follow.out_size ||
 	    slot->result.err_size > message->follow.err_size)
 		send_output_notice(k, slot, outbox);
+}
+
+static void handle_timeout(struct keeper *k, const struct keeper_message *message,
+			   struct outbox *outbox)
+{
+	struct slot *slot = find_slot(k, message->attempt);
+
+	if (slot == NULL)
+		return;
+	const struct keeper_message answer = {
+		.type = KEEPER_TIMEOUT_ANSWER,
+		.attempt = slot->attempt,
+		.timeout = {.serial = message->timeout.serial,
+			    .is_too_late = strcmp(slot->reason, END_TEXT_TIMEOUT) == 0}};
+
+	if (!answer.timeout.is_too_late)
+		change_timeout(k, slot, message->timeout.timeout_ms);
+	if (message->timeout.serial != 0)
+		send_to_agent(k, &answer, outbox);
 }
 
 static bool any_starting(const struct keeper *k)
@@ -773,9 +830,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 				     event->now_us, outbox);
 		break;
 	case KEEPER_TIMEOUT:
-		slot = find_slot(k, message.attempt);
-		if (slot != NULL)
-			set_timeout(k, slot, message.timeout_ms);
+		handle_timeout(k, &message, outbox);
 		break;
 	case KEEPER_ACK:
 		slot = find_slot(k, message.attempt);
@@ -793,6 +848,7 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	case KEEPER_EXITED:
 	case KEEPER_OUTPUT:
 	case KEEPER_TERMS_APPLIED:
+	case KEEPER_TIMEOUT_ANSWER:
 	case KEEPER_UNREACHABLE:
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "unexpected message type from the agent: ignoring it");

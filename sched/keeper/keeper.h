@@ -56,6 +56,16 @@ void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *out
  * it back. */
 bool keeper_let_save(struct keeper *k, int32_t pid);
 
+struct moved_deadline {
+	int32_t pid;
+	uint64_t deadline_us;      /* UINT64_MAX: none */
+	uint64_t first_timeout_ms; /* what the job's supervisors were told at its start; 0: none */
+};
+
+/* Take an attempt whose supervisors have to learn of a new timeout. Call it after each step until it
+ * returns false, and tell them before the step's messages are sent to the agent. */
+bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out);
+
 /* Set what later inventories say about witan-launcher. */
 void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 				const struct self_test *test);

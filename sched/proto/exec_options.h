@@ -68,6 +68,8 @@ enum {
 	/* Not an option: the keeper honours sched/proto/lease_terms.h. */
 	EXEC_CAP_LEASE_TERMS = 1 << 26,
 	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
+	/* The keeper and the agent answer a new timeout, and the keeper moves the warning. */
+	EXEC_CAP_CONFIRM_TIMEOUT = 1 << 28,
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -50,7 +50,18 @@ CODEC_TABLE(list, keeper_message,
 
 CODEC_TABLE(unreachable, keeper_message, FIELD_TYPE, FIELD_STR_POINTER(problem, text[0]));
 CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
-CODEC_TABLE(timeout, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U64(timeout_ms));
+
+CODEC_TABLE(timeout, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_U64(timeout.timeout_ms),
+	    FIELDS_IF_SET(FIELD_U64(timeout.serial)));
+
+CODEC_TABLE(timeout_reply, keeper_message,
+	    FIELD_TYPE,
+	    FIELDS_ATTEMPT(attempt),
+	    FIELD_U64(timeout.serial),
+	    FIELD_BOOL(timeout.is_too_late));
 
 CODEC_TABLE(lease, keeper_message,
 	    FIELD_TYPE,
@@ -79,7 +90,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_OPTIONAL(FIELD_STR(spawn.isolated_owner)),
 	    FIELDS_IF_SET(FIELD_BIN(spawn.launch_order, KEEPER_FRAME_MAX)),
 	    FIELDS_IF_SET(FIELD_U64(spawn.denied_gpus)),
-	    FIELDS_IF_SET(FIELD_U32(spawn.min_grace_ms)));
+	    FIELDS_IF_SET(FIELD_U32(spawn.min_grace_ms)),
+	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_timeout_changed), FIELD_U64(spawn.first_timeout_ms)));
 
 CODEC_TABLE(kill, keeper_message,
 	    FIELD_TYPE,
@@ -162,6 +174,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return kill_table();
 	case KEEPER_TIMEOUT:
 		return timeout_table();
+	case KEEPER_TIMEOUT_ANSWER:
+		return timeout_reply_table();
 	case KEEPER_ACK:
 	case KEEPER_OUTPUT:
 		return attempt_only_table();

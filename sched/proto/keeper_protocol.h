@@ -13,6 +13,7 @@
  *   ACK                       ->
  *   KILL {attempt, force}     ->
  *   TIMEOUT {attempt, ms}     ->
+ *                             <-   TIMEOUT_ANSWER, if it has a serial
  *   FOLLOW {attempt, sizes}   ->
  *                             <-   OUTPUT: it grew beyond those sizes; sent once per FOLLOW
  *
@@ -47,6 +48,7 @@ enum keeper_message_type {
 	KEEPER_EXITED = 14,
 	KEEPER_OUTPUT = 15,
 	KEEPER_TERMS_APPLIED = 16,
+	KEEPER_TIMEOUT_ANSWER = 17,
 	KEEPER_SESSION_REFUSED = 20, /* answers a SPAWN that was to join a running attempt */
 	KEEPER_UNREACHABLE = 21,     /* it may still run jobs, so no other keeper was started */
 };
@@ -105,12 +107,19 @@ struct keeper_message {
 			/* After a cancel or timeout. Unlike kill_after_ms, it does not bring
 			 * forward the SIGTERM of an expiring lease. */
 			uint32_t min_grace_ms;
+			/* The job's supervisors still assume the timeout of its assignment. */
+			bool is_timeout_changed;
+			uint64_t first_timeout_ms;
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
 			const char *reason;
 		} kill;
-		uint64_t timeout_ms; /* TIMEOUT: replaces that of the SPAWN */
+		struct {
+			uint64_t timeout_ms; /* TIMEOUT: replaces that of the SPAWN */
+			uint64_t serial;     /* the rest is as in worker_protocol.h */
+			bool is_too_late;
+		} timeout;
 		struct {
 			int32_t pid;
 			uint64_t started_wall_us; /* 0 from an older keeper */

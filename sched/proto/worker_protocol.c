@@ -182,5 +182,11 @@ CODEC(kill_request,
       FIELD_BOOL(force),
       FIELD_STR(reason));
 
-CODEC(timeout_change, FIELDS_FENCE(fence), FIELDS_ATTEMPT(attempt), FIELD_U64(timeout_ms));
+CODEC(timeout_change,
+      FIELDS_FENCE(fence),
+      FIELDS_ATTEMPT(attempt),
+      FIELD_U64(timeout_ms),
+      FIELDS_IF_SET(FIELD_U64(serial)));
+
+CODEC(timeout_answer, FIELDS_ATTEMPT(attempt), FIELD_U64(serial), FIELD_BOOL(is_too_late));
 CODEC(director_announce, FIELDS_FENCE(fence));

@@ -11,7 +11,8 @@
  *   LEASE_REQUEST {sent at}    ->
  *                              <-   LEASE_GRANT {sent at}         only after a later store fence
  *                              <-   KILL {attempt, force}         cancel, abort or drain
- *                              <-   TIMEOUT {attempt, timeout}    after a change, and each ATTACH
+ *                              <-   TIMEOUT {attempt, timeout}    for a change, and after each ATTACH
+ *   TIMEOUT_ANSWER {serial}    ->                                 if the TIMEOUT has a serial
  *
  * Every message from a director carries a fencing token, `struct fence`. A worker rejects an older
  * epoch or another store's id. An attempt is identified by (job, step, number); the epoch is not
@@ -205,6 +206,13 @@ struct timeout_change {
 	struct fence fence;
 	struct attempt attempt;
 	uint64_t timeout_ms; /* from the attempt's start, so a repetition changes nothing */
+	uint64_t serial;     /* 0: no answer is wanted */
+};
+
+struct timeout_answer {
+	struct attempt attempt;
+	uint64_t serial;
+	bool is_too_late; /* the attempt had reached its previous timeout */
 };
 
 struct director_announce {
@@ -237,6 +245,8 @@ MUST_USE enum err kill_request_encode(const struct kill_request *request, struct
 MUST_USE enum err kill_request_decode(struct bytes body, struct kill_request *out);
 MUST_USE enum err timeout_change_encode(const struct timeout_change *change, struct buffer *out);
 MUST_USE enum err timeout_change_decode(struct bytes body, struct timeout_change *out);
+MUST_USE enum err timeout_answer_encode(const struct timeout_answer *answer, struct buffer *out);
+MUST_USE enum err timeout_answer_decode(struct bytes body, struct timeout_answer *out);
 MUST_USE enum err director_announce_encode(const struct director_announce *announce,
 					   struct buffer *out);
 MUST_USE enum err director_announce_decode(struct bytes body, struct director_announce *out);

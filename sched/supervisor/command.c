@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
+#include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/image/id_filter.h"
@@ -33,8 +33,10 @@ struct command {
 	pid_t pid;
 	int status;
 	int signal_fd;
-	uint64_t warning_ms;
-	bool has_exited, was_warned, was_terminated;
+	struct deadline_notice notice; /* the latest */
+	uint64_t earliest_warning_ms;
+	uint64_t warned_ms; /* when the last warning was sent; 0: never */
+	bool has_exited, was_terminated;
 
 	/* The command gets a pipe, because its user could not reopen the cached file as /dev/stdin. */
 	stdin_reader *read_stdin;
@@ -229,19 +231,35 @@ static bool feed_stdin(struct command *c)
 	return true;
 }
 
-/* Returns the timeout for poll(). A job that is being stopped already is left to save its work. */
+/* The warning keeps its distance from the deadline. */
+static uint64_t warning_time_ms(struct command *c)
+{
+	const struct job_plan *plan = c->plan;
+
+	(void)deadline_notice_read(STDOUT_FILENO, &c->notice);
+	if (c->notice.first_timeout_ms <= plan->warn_after_ms) /* there has been no notice */
+		return max_u64(plan->started_ms + plan->warn_after_ms, c->earliest_warning_ms);
+	const uint64_t before_ms = c->notice.first_timeout_ms - plan->warn_after_ms;
+
+	return max_u64(c->notice.deadline_ms, c->earliest_warning_ms + before_ms) - before_ms;
+}
+
+/* Returns the timeout for poll(). A job that is being stopped already is left to save its work. One
+ * that has been warned is warned again if an extension has moved that time beyond the last warning. */
 static int warn_if_due(struct command *c)
 {
-	const uint64_t now_ms = clock_now_us() / 1000;
-
-	if (!c->plan->warn_signal || c->was_warned || c->was_terminated)
+	if (!c->plan->warn_signal || c->was_terminated)
 		return -1;
-	if (now_ms < c->warning_ms)
-		return (int)min_u64(c->warning_ms - now_ms, INT_MAX);
-	c->was_warned = true;
-	if (kill(c->pid, c->plan->warn_signal) != 0)
-		report("cannot send the job's warning: %s", strerror(errno));
-	return -1;
+	const uint64_t now_ms = clock_now_us() / 1000, due_ms = warning_time_ms(c);
+
+	if (now_ms < due_ms)
+		return (int)min_u64(due_ms - now_ms, DEADLINE_POLL_MS);
+	if (c->warned_ms < due_ms) {
+		c->warned_ms = now_ms;
+		if (kill(c->pid, c->plan->warn_signal) != 0)
+			report("cannot send the job's warning: %s", strerror(errno));
+	}
+	return DEADLINE_POLL_MS;
 }
 
 /* A shell reports its child's fatal signal as an exit code. */
@@ -264,7 +282,7 @@ static enum stop_cause find_cause(const struct command *c)
 	/* A crash, or a kill for its memory, may have left half a checkpoint. */
 	if (has_crashed(c))
 		return STOP_EXITED;
-	return c->was_warned && c->status != 0 ? STOP_WARNED : STOP_EXITED;
+	return c->warned_ms > 0 && c->status != 0 ? STOP_WARNED : STOP_EXITED;
 }
 
 struct command_end command_run(const struct job_plan *plan, struct attempt_image *image,
@@ -277,9 +295,8 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 		report("cannot start the job's command: %s", strerror(errno));
 		return (struct command_end){W_EXITCODE(EXIT_RUN_FAILED, 0), STOP_EXITED};
 	}
-	c.warning_ms =
-		max_u64(plan->started_ms + plan->warn_after_ms,
-			clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS));
+	c.earliest_warning_ms =
+		clock_now_us() / 1000 + min_u64(plan->warn_after_ms, EARLIEST_WARNING_MS);
 	while (!c.has_exited) {
 		struct pollfd fds[] = {{.fd = c.stdin_fd, .events = POLLOUT},
 				       {.fd = c.signal_fd, .events = POLLIN},

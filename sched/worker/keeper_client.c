@@ -167,14 +167,35 @@ void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox)
 		outbox);
 }
 
+/* --- A new timeout --- */
+
 static void send_timeout(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
 {
 	const struct keeper_message message = {
-		.type = KEEPER_TIMEOUT, .attempt = entry->attempt, .timeout_ms = entry->timeout_ms};
+		.type = KEEPER_TIMEOUT,
+		.attempt = entry->attempt,
+		.timeout = {.timeout_ms = entry->timeout_ms, .serial = entry->timeout_serial}};
 
-	if (entry->timeout_ms > 0 && entry->custody == CUSTODY_KEEPER &&
-	    w->keeper_state != KEEPER_DISCONNECTED)
+	if ((entry->timeout_ms > 0 || entry->timeout_serial != 0) &&
+	    entry->custody == CUSTODY_KEEPER && w->keeper_state != KEEPER_DISCONNECTED)
 		send_to_keeper(&message, outbox);
+}
+
+/* If the answer is lost with the session, the director asks again after the next ATTACH. */
+static void answer_timeout(struct worker *w, struct spool_entry *entry, bool is_too_late,
+			   struct outbox *outbox)
+{
+	const struct timeout_answer answer = {entry->attempt, entry->timeout_serial, is_too_late};
+
+	entry->timeout_serial = 0;
+	if (answer.serial != 0 && w->session.attached)
+		outbox_frame(outbox, &w->session.director, PURPOSE_RPC, FRAME_TIMEOUT_ANSWER, 0,
+			     OUTBOX_ENCODE(outbox, timeout_answer_encode, &answer));
+}
+
+static bool has_timed_out(const struct spool_entry *entry)
+{
+	return strcmp(entry->reason, END_TEXT_TIMEOUT) == 0;
 }
 
 void keeper_client_change_timeout(struct worker *w, const struct event *event,
@@ -190,7 +211,12 @@ void keeper_client_change_timeout(struct worker *w, const struct event *event,
 	if (entry == NULL)
 		return;
 	entry->timeout_ms = change.timeout_ms;
-	send_timeout(w, entry, outbox);
+	entry->timeout_serial = change.serial;
+	/* Only the keeper can answer for an attempt that it may be running. */
+	if (may_be_running(entry) && entry->custody != CUSTODY_AGENT)
+		send_timeout(w, entry, outbox);
+	else
+		answer_timeout(w, entry, has_timed_out(entry), outbox);
 }
 
 /* --- Spawning --- */
@@ -313,6 +339,10 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 				  is_slurm_command(assignment->command) ? SLURM_GRACE_MS : 0,
 			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
+	if (message.spawn.timeout_ms != assignment->timeout_ms) {
+		message.spawn.is_timeout_changed = true;
+		message.spawn.first_timeout_ms = assignment->timeout_ms;
+	}
 	if (worker_skips_cpu_limit(w) && message.spawn.options.limits.cpu_percent != 0) {
 		message.spawn.options.limits.cpu_percent = 0;
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -358,6 +388,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	spool_entry_move_custody(entry, CUSTODY_KEEPER);
 	spool_entry_move(entry, SPOOL_STARTING);
 	send_spawn(w, entry, &assignment, outbox);
+	if (entry->timeout_serial != 0)
+		send_timeout(w, entry, outbox);
 	/* The keeper ignored the extension of an attempt that still waited for its input. */
 	if (w->held_terms.terms.extension_ms > 0)
 		keeper_client_send_lease(w, outbox);
@@ -485,6 +517,7 @@ static void handle_exited(struct worker *w, const struct keeper_message *message
 	snprintf(entry->reason, sizeof(entry->reason), "%.*s", (int)sizeof(entry->reason) - 1,
 		 end_reason_display_text(message->exited.end_reason, message->exited.reason));
 	entry->end_reason = message->exited.end_reason;
+	answer_timeout(w, entry, has_timed_out(entry), outbox);
 	attempt_ended(w, entry, outbox);
 }
 
@@ -680,6 +713,11 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		if (held_terms_confirm(&w->held_terms, message.lease.terms_from_us) &&
 		    w->session.attached)
 			w->session.next_lease_request_us = w->now_us;
+		break;
+	case KEEPER_TIMEOUT_ANSWER:
+		entry = spool_find(&w->spool, message.attempt);
+		if (entry != NULL && entry->timeout_serial == message.timeout.serial)
+			answer_timeout(w, entry, message.timeout.is_too_late, outbox);
 		break;
 	case KEEPER_LIST:
 	case KEEPER_LEASE:

@@ -122,9 +122,10 @@ struct spool_entry {
 	bool clean;              /* ended and left no files */
 	enum kill_urgency kill_urgency;
 	char kill_reason[64];
-	uint64_t timeout_ms;  /* replaces the assignment's, unless it is 0 */
-	uint64_t write_token; /* of the write in flight; 0: none */
-	uint64_t out_token;   /* of the tail reads in flight */
+	uint64_t timeout_ms;     /* replaces the assignment's, unless it is 0 */
+	uint64_t timeout_serial; /* of the change that awaits an answer; 0: none */
+	uint64_t write_token;    /* of the write in flight; 0: none */
+	uint64_t out_token;      /* of the tail reads in flight */
 	uint64_t err_token;
 	uint64_t results_token;    /* of the read of their size */
 	uint64_t checkpoint_token; /* likewise */

@@ -576,6 +576,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_LEASE_REQUEST:
 	case FRAME_MOVE_REQUEST:
 	case FRAME_RESULT_CHECKS:
+	case FRAME_TIMEOUT_ANSWER:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
 	case FRAME_RESPONSE:

@@ -52,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	AGAIN(lease_request, body);
 	AGAIN(lease_grant, body);
 	AGAIN(timeout_change, body);
+	AGAIN(timeout_answer, body);
 	AGAIN(kill_request, body);
 	AGAIN(director_announce, body);
 	compare((const char *)data, size);

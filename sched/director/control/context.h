@@ -29,6 +29,7 @@
 #include "sched/director/control/jobs/result_quota.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/director/control/jobs/retention.h"
+#include "sched/director/control/jobs/timeout_changes.h"
 #include "sched/director/control/jobs/wait_reason.h"
 #include "sched/director/control/limits/limit_records.h"
 #include "sched/director/control/limits/share_records.h"
@@ -116,6 +117,7 @@ struct director {
 	struct schema_upgrade_state schema_upgrade;
 	struct share_records_state share_records;
 	struct standbys_state standbys;
+	struct timeout_changes timeout_changes;
 	struct txn_state txn;
 	struct wait_reason_cache *wait_reason_cache; /* a pointer, so const queries can fill it */
 	struct wall_clock_state wall_clock;

@@ -322,7 +322,7 @@ static bool refuse_over_limit(struct director *d, const struct job_entry *entry,
 			      const struct reply_target *reply)
 {
 	char text[RPC_ERROR_MAX];
-	const uint8_t code = limit_checks_retry(d, entry, job, text);
+	const uint8_t code = limit_checks_retry(d, entry, job, &reply->caller, text);
 
 	if (code != EXIT_OK)
 		reply_refuse(d, reply, code, text);
@@ -387,35 +387,50 @@ static void run_requeue(struct director *d, struct job_entry *entry, struct job 
 
 /* --- Changing the priority or timeout --- */
 
+/* Why the running attempt of `step` cannot take the new timeout, or NULL. */
+static const char *check_attempt_timeout(const struct job_entry *step, const struct job_spec *old,
+					 const struct job_spec *changed)
+{
+	const bool has_warning = job_spec_warn_after_ms(old, step->step) > 0;
+
+	if (!(step->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT))
+		return "the job runs under an older agent or keeper, which cannot confirm a new "
+		       "timeout";
+	if (has_warning && old->terminal[0])
+		return "cannot move the warning of a job that runs on a terminal";
+	if (!has_warning && job_spec_warn_after_ms(changed, step->step) > 0)
+		return "the running step would need a warning, but its timeout has been too short "
+		       "for --warn-before";
+	return NULL;
+}
+
 /* Why a new timeout would not take effect, or NULL. `job` has the old one. */
 static const char *check_timeout(const struct director *d, const struct job_entry *entry,
-				 const struct job *job, char text[REASON_TEXT_MAX])
+				 const struct job *job, const struct job_spec *changed,
+				 char text[REASON_TEXT_MAX])
 {
 	const struct job_spec *spec = &job->spec;
 
 	for (const struct job_entry *step = entry; step; step = step->next_step) {
-		if (!step->worker || job_spec_step(spec, step->step).timeout_ms > 0)
+		if (!timeout_changes_affect(step, spec))
 			continue;
 		if (wait_reason_unreachable(d, entry, text))
 			return text;
-		if (!(step->worker->capabilities & EXEC_CAP_SET_TIMEOUT))
-			return "the job runs under an older agent or keeper, which cannot change "
-			       "its timeout";
-		if (worker_command_has_warning(spec))
-			return "cannot change the timeout of a running job that has --warn-before "
-			       "or sbatch's --signal, because the warning cannot be moved";
-		if (job_entry_has_timed_out(step, spec, d->wall_us))
-			return "the job has reached its timeout, and is being stopped";
+		const char *reason = check_attempt_timeout(step, spec, changed);
+
+		if (reason)
+			return reason;
 	}
+	if (changed->timeout_ms == spec->timeout_ms)
+		return NULL;
 	for (uint32_t i = job->step; i < job_spec_step_count(spec); i++)
 		if (job_spec_step(spec, i).timeout_ms == 0)
-			return NULL;
+			return launch_check_spec(changed);
 	return "each remaining step of the job has its own timeout, which cannot be changed";
 }
 
 static const char *check_set(const struct director *d, const struct job_entry *entry,
-			     const struct job *job, const struct job_spec *changed,
-			     char text[REASON_TEXT_MAX])
+			     const struct job *job, const struct job_set_request *args)
 {
 	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
 	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
@@ -424,55 +439,107 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 		return reason; /* it has ended, or is ending */
 	if (may_retry && check_element_action(d, entry, JOB_ACTION_RETRY))
 		return "this element cannot be retried on its own; change the whole array instead";
-	if (job_is_array(job) && !may_retry &&
-	    (job->progress.cancelled || arrays_count_elements(d, entry, job).waiting == 0))
-		return "the array has no new elements left to start; name one element as ID.INDEX";
-	if (changed->timeout_ms == job->spec.timeout_ms)
-		return NULL;
-	reason = check_timeout(d, entry, job, text);
-	return reason ? reason : launch_check_spec(changed);
+	if (!job_is_array(job))
+		return args->all_elements ? "the job is not an array, so it has no elements" : NULL;
+	if (job->progress.cancelled && !may_retry)
+		return "the array is being cancelled";
+	if (!may_retry && !args->all_elements && arrays_count_elements(d, entry, job).waiting == 0)
+		return "the array has no new elements left to start; use --all-elements, or name "
+		       "one "
+		       "element as ID.INDEX";
+	return NULL;
 }
 
-static void run_set(struct director *d, struct job_entry *entry, const struct job *job,
-		    const struct job_set_request *args, const struct reply_target *reply)
+static struct job changed_job(const struct job *job, const struct job_set_request *args)
 {
-	char text[REASON_TEXT_MAX];
-	const uint64_t old_ms = job->spec.timeout_ms;
-	const bool extends =
-		job_state_is_assigned(job->state) && old_ms > 0 && args->timeout_ms > old_ms;
 	struct job changed = *job;
 
-	changed.spec.priority = args->has_priority ? args->priority : job->spec.priority;
-	changed.spec.timeout_ms = args->timeout_ms ? args->timeout_ms : old_ms;
-	const char *reason = check_set(d, entry, job, &changed.spec, text);
+	if (args->has_priority)
+		changed.spec.priority = args->priority;
+	if (args->timeout_ms > 0)
+		changed.spec.timeout_ms = args->timeout_ms;
+	return changed;
+}
 
+static bool is_extension(const struct job *job, const struct job_set_request *args)
+{
+	return job_state_is_assigned(job->state) && job->spec.timeout_ms > 0 &&
+	       args->timeout_ms > job->spec.timeout_ms;
+}
+
+/* Returns true if it has refused the change. */
+static bool refuse_set(struct director *d, const struct job_entry *entry, const struct job *job,
+		       const struct job_set_request *args, const struct reply_target *reply)
+{
+	const struct job changed = changed_job(job, args);
+	const char *reason = check_set(d, entry, job, args);
+	char text[REASON_TEXT_MAX];
+
+	if (!reason && args->timeout_ms > 0)
+		reason = check_timeout(d, entry, job, &changed.spec, text);
 	if (reason) {
 		reply_conflict(d, reply, reason);
-		return;
+		return true;
 	}
-	struct job_spec copy = changed.spec; /* the check may add a default timeout */
-
-	if (changed.spec.priority > job->spec.priority || changed.spec.timeout_ms > old_ms)
-		reason = limit_checks_spec(d, OWNER_OF(d->map, job), &copy, text);
-	if (!reason && extends)
+	reason = limit_checks_change(d, job, &changed.spec, &reply->caller, text);
+	if (!reason && is_extension(job, args))
 		reason = authorize_job_extension(&reply->caller);
-	if (reason) {
+	if (reason)
 		reply_refuse(d, reply, EXIT_DENIED, reason);
-		return;
-	}
+	return reason != NULL;
+}
+
+static struct pending_batch *stage_set(struct director *d, struct job_entry *entry,
+				       const struct job *job, const struct job_set_request *args,
+				       const struct reply_target *reply)
+{
+	const struct job changed = changed_job(job, args);
+	char text[REASON_TEXT_MAX];
+
 	planner_preview(&d->assign.planner, &d->jobs); /* jobs may arrive during the commit */
 	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
 
-	pending_batch_on_commit(
-		batch, &(struct commit_action){.kind = ON_COMMIT_SET_TIMEOUT, .subject = job->id});
-	reply_ok_on_commit(batch, reply);
 	audit_if_not_owner(d, batch, job, "set", reply);
-	if (extends) {
+	if (is_extension(job, args)) {
 		snprintf(text, sizeof(text), "%s from %s to %s", id_text(job->id).s,
-			 limit_text(LIMIT_UNIT_MS, old_ms).s,
+			 limit_text(LIMIT_UNIT_MS, job->spec.timeout_ms).s,
 			 limit_text(LIMIT_UNIT_MS, args->timeout_ms).s);
 		txn_audit(d, batch, reply, "job extend", text);
 	}
+	return batch;
+}
+
+/* The job may have changed while its workers confirmed the timeout. */
+static struct pending_batch *commit_confirmed_set(struct director *d, struct job_entry *entry,
+						  const struct job_set_request *args,
+						  const struct reply_target *reply)
+{
+	struct job job;
+
+	if (!authorize_read_own_job(d, entry, &job, reply) ||
+	    refuse_set(d, entry, &job, args, reply))
+		return NULL;
+	return stage_set(d, entry, &job, args, reply);
+}
+
+static bool has_affected_attempt(const struct job_entry *entry, const struct job_spec *spec)
+{
+	for (; entry; entry = entry->next_step)
+		if (timeout_changes_affect(entry, spec))
+			return true;
+	return false;
+}
+
+/* Even an unchanged timeout is confirmed, because the request may repeat one that was not. */
+static void run_set(struct director *d, struct job_entry *entry, const struct job *job,
+		    const struct job_set_request *args, const struct reply_target *reply)
+{
+	if (refuse_set(d, entry, job, args, reply))
+		return;
+	if (args->timeout_ms > 0 && has_affected_attempt(entry, &job->spec))
+		timeout_changes_begin(d, entry, job->spec.timeout_ms, args, reply);
+	else
+		reply_ok_on_commit(stage_set(d, entry, job, args, reply), reply);
 }
 
 /* --- What a caller can do --- */
@@ -619,4 +686,10 @@ void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
 void rpc_job_actions_run_deferred(struct director *d)
 {
 	deferred_actions_run(d, run_deferred);
+	timeout_changes_run(d, commit_confirmed_set);
+}
+
+void rpc_job_actions_turn(struct director *d)
+{
+	timeout_changes_run(d, commit_confirmed_set);
 }

@@ -20,3 +20,5 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 
 /* Run the actions that waited for their job's batch. Call after a batch has committed or failed. */
 void rpc_job_actions_run_deferred(struct director *d);
+/* Continue the changes of timeouts that wait for workers. */
+void rpc_job_actions_turn(struct director *d);

@@ -17,6 +17,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/dir_pool.h"
@@ -173,7 +174,7 @@ uint32_t children_capabilities(const struct children *c)
 {
 	return controllers_capabilities(&c->controllers) | EXEC_CAP_MEMORY | EXEC_CAP_SECRETS |
 	       EXEC_CAP_LARGE_JOBS | EXEC_CAP_SESSIONS | EXEC_CAP_LEASE_TERMS |
-	       EXEC_CAP_SET_TIMEOUT | image_helper_capabilities() |
+	       EXEC_CAP_SET_TIMEOUT | EXEC_CAP_CONFIRM_TIMEOUT | image_helper_capabilities() |
 	       (files_helper_is_installed()
 			? EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_INPUTS |
 				  EXEC_CAP_CHECKPOINTS | EXEC_CAP_EXACT_PATHS
@@ -400,6 +401,14 @@ int32_t children_next_command_end(struct children *c)
 	LIST_REMOVE(child, marked_link);
 	child->mark = MARK_REPORTED;
 	return child->tree.leader;
+}
+
+bool children_post_deadline(struct children *c, const struct moved_deadline *moved)
+{
+	const struct child *child = find_child(c, moved->pid);
+	const struct deadline_notice notice = {moved->deadline_us / 1000, moved->first_timeout_ms};
+
+	return child == NULL || deadline_notice_post(child->pump.pipe_fds[STREAM_OUT], notice);
 }
 
 void children_kill(struct children *c, int32_t pid, int signal)

@@ -129,7 +129,14 @@ static void execute_effects(struct keeper_daemon *d, const struct event *event)
 /* Pass one event to the core and execute its effects. */
 static void dispatch(struct keeper_daemon *d, const struct event *event)
 {
+	struct moved_deadline moved;
+
 	keeper_step(d->keeper, event, d->outbox);
+	while (keeper_take_moved_deadline(d->keeper, &moved))
+		if (!children_post_deadline(d->children, &moved))
+			outbox_log(d->outbox, LOG_LEVEL_WARN,
+				   "cannot move a job's warning: pid=%d why=\"%s\"", (int)moved.pid,
+				   strerror(errno));
 	execute_effects(d, event);
 }
 

@@ -39,7 +39,8 @@ const char *authorize_job_spec(const struct job_spec *spec, uint32_t author_uid)
 /* Only its owner, root and admins may change or remove an existing service or calendar entry. */
 const char *authorize_change(const struct principal *caller, struct owner owner);
 
-/* Other jobs are planned around a running job's timeout, so only root and admins may extend it. */
+/* Other jobs are planned around a running job's timeout, so only root and admins may extend it.
+ * They may also give a job more time than its owner's limit allows. */
 const char *authorize_job_extension(const struct principal *caller);
 
 /* A backup holds every job's secrets. Only admins, root and the user that the director runs as may

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "core/base/minmax.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 
 static const char *refuse(const struct director *d, const struct owner *owner,
@@ -86,8 +87,8 @@ static const char *check_whole_worker(const struct director *d, const struct own
 	return refuse(d, owner, &excess, what, text);
 }
 
-const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
-			      char text[REASON_TEXT_MAX])
+static const char *check_spec(const struct director *d, struct owner owner, struct job_spec *spec,
+			      bool allows_any_timeout, char text[REASON_TEXT_MAX])
 {
 	const struct owner_table *table = &d->jobs.fair_queue.owners;
 	const struct owner_entry *entry = owner_table_get(table, owner.key);
@@ -100,7 +101,7 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 		return refuse(d, &owner, &excess, excess.name, text);
 
 	excess = compare(table, entry, LIMIT_MAX_TIMEOUT, longest_timeout_ms(spec));
-	if (is_exceeded(&excess))
+	if (!allows_any_timeout && is_exceeded(&excess))
 		return refuse(d, &owner, &excess, "timeout", text);
 	limit_checks_default_timeout(d, owner, spec);
 
@@ -111,15 +112,19 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 	return check_whole_worker(d, &owner, spec, &size, text);
 }
 
-const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
-			       char text[REASON_TEXT_MAX])
+const char *limit_checks_spec(const struct director *d, struct owner owner, struct job_spec *spec,
+			      char text[REASON_TEXT_MAX])
+{
+	return check_spec(d, owner, spec, false, text);
+}
+
+static const char *check_queued(const struct director *d, struct owner owner,
+				char text[REASON_TEXT_MAX])
 {
 	const struct owner_table *table = &d->jobs.fair_queue.owners;
 	const struct owner_entry *entry = owner_table_get(table, owner.key);
 	const uint64_t limit = owner_limit(table, entry, LIMIT_QUEUED);
 
-	if (limit_checks_spec(d, owner, spec, text))
-		return text;
 	if (entry->queued < limit)
 		return NULL;
 	snprintf(text, REASON_TEXT_MAX,
@@ -129,15 +134,38 @@ const char *limit_checks_admit(const struct director *d, struct owner owner, str
 	return text;
 }
 
-uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
-			   char text[RPC_ERROR_MAX])
+const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
+			       char text[REASON_TEXT_MAX])
+{
+	return limit_checks_spec(d, owner, spec, text) ? text : check_queued(d, owner, text);
+}
+
+const char *limit_checks_change(const struct director *d, const struct job *job,
+				const struct job_spec *changed, const struct principal *caller,
+				char text[REASON_TEXT_MAX])
 {
 	const struct owner owner = OWNER_OF(d->map, job);
-	const char *refusal = entry->ended && !job_is_element(job)
-				      ? limit_checks_admit(d, owner, &job->spec, text)
-				      : limit_checks_spec(d, owner, &job->spec, text);
+	const struct owner_table *table = &d->jobs.fair_queue.owners;
+	const struct owner_entry *entry = owner_table_get(table, owner.key);
+	struct limit_excess excess = compare(table, entry, LIMIT_PRIORITY, changed->priority);
 
-	if (refusal)
+	if (changed->priority > job->spec.priority && is_exceeded(&excess))
+		return refuse(d, &owner, &excess, excess.name, text);
+	excess = compare(table, entry, LIMIT_MAX_TIMEOUT, changed->timeout_ms);
+	if (changed->timeout_ms > job->spec.timeout_ms && is_exceeded(&excess) &&
+	    authorize_job_extension(caller) != NULL)
+		return refuse(d, &owner, &excess, "timeout", text);
+	return NULL;
+}
+
+uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
+			   const struct principal *caller, char text[RPC_ERROR_MAX])
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+
+	if (check_spec(d, owner, &job->spec, authorize_job_extension(caller) == NULL, text))
+		return EXIT_DENIED;
+	if (entry->ended && !job_is_element(job) && check_queued(d, owner, text))
 		return EXIT_DENIED;
 	const uint64_t limit = owner_limits_stored_files(d->map, &owner);
 	struct job_files files = job->spec.exec_options.files;

@@ -16,10 +16,14 @@ const char *limit_checks_spec(const struct director *d, struct owner owner, stru
 /* The same, and that the owner may queue one more job. */
 const char *limit_checks_admit(const struct director *d, struct owner owner, struct job_spec *spec,
 			       char text[REASON_TEXT_MAX]);
+/* Check what a change raises, so that a job keeps what an admin has granted it. */
+const char *limit_checks_change(const struct director *d, const struct job *job,
+				const struct job_spec *changed, const struct principal *caller,
+				char text[REASON_TEXT_MAX]);
 /* For a job that is about to start again. Returns EXIT_OK, after which its files count as needed, or
  * an exit code with the reason in `text`. */
 uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
-			   char text[RPC_ERROR_MAX]);
+			   const struct principal *caller, char text[RPC_ERROR_MAX]);
 
 /* The limit that keeps the flow's jobs from starting, and the usage. */
 const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,

@@ -84,7 +84,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		else if (worker_admin_drain_expired(d, worker) && item->state != HELD_ENDED)
 			worker_command_drain(d, entry);
 		else if (item->state != HELD_ENDED)
-			worker_command_set_timeout(d, entry);
+			timeout_changes_send(d, entry);
 	} else if (!attach->complete && (!rebooted || same_agent)) {
 		return; /* absence from an incomplete inventory proves nothing */
 	} else if (from_earlier_boot) {
@@ -94,7 +94,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		 * director's assignment arrived. Repeat the command that fits the job's state,
 		 * with the same attempt number; the worker answers correctly in both cases. */
 		worker_command_start(d, entry, !entry->undelivered);
-		worker_command_set_timeout(d, entry);
+		timeout_changes_send(d, entry);
 		worker_command_cancel(d, entry);
 	} else if (entry->undelivered) {
 		const struct attempt_report refusal = {.attempt = job_entry_attempt(entry),
@@ -292,6 +292,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SUPERVISION;
 	if (attach.schema_version < SCHEMA_PLANNING)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
+	if (attach.schema_version < SCHEMA_RETENTION)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_CONFIRM_TIMEOUT;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
 	if (!worker->attached || worker->capabilities != attach.capabilities)

@@ -213,30 +213,17 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 	return true;
 }
 
-void worker_command_set_timeout(struct director *d, const struct job_entry *entry)
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
+				uint64_t timeout_ms, uint64_t serial)
 {
 	const struct worker_entry *worker = entry->worker;
-	struct job job;
+	const struct timeout_change change = {d->fence, job_entry_attempt(entry), timeout_ms,
+					      serial};
 
-	if (!worker || !worker->accepted || !(worker->capabilities & EXEC_CAP_SET_TIMEOUT))
-		return;
-	if (!schema_upgrade_reached(d, SCHEMA_PLANNING) || txn_read_job(d, entry, &job) != OK)
-		return;
-	if (job.spec.timeout_ms == 0 || job_spec_step(&job.spec, job.step).timeout_ms > 0)
-		return;
-	const struct timeout_change change = {d->fence, job_attempt(&job), job.spec.timeout_ms};
-
-	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
-		     ENCODE_BODY(d, timeout_change_encode, &change));
-}
-
-bool worker_command_has_warning(const struct job_spec *spec)
-{
-	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
-
-	return spec->warn_before_ms > 0 ||
-	       (is_slurm_command(command) &&
-		memmem(command.data, command.len, option.data, option.len));
+	if (worker->accepted && (worker->capabilities & EXEC_CAP_SET_TIMEOUT) &&
+	    schema_upgrade_reached(d, SCHEMA_PLANNING))
+		outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
+			     ENCODE_BODY(d, timeout_change_encode, &change));
 }
 
 void worker_command_kill(struct director *d, const struct worker_entry *worker,

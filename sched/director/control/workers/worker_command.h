@@ -24,10 +24,9 @@ struct principal_text worker_command_owner(const struct job *job);
 bool worker_command_session(struct director *d, const struct job_entry *entry,
 			    const struct job *job, const struct session_open_request *request);
 
-/* Send the job's committed timeout, if it applies to the entry's attempt. */
-void worker_command_set_timeout(struct director *d, const struct job_entry *entry);
-/* Whether an attempt has a timer of its own for a warning, which a new timeout would not move. */
-bool worker_command_has_warning(const struct job_spec *spec);
+/* Replace the timeout of the entry's attempt. A `serial` other than 0 asks for an answer. */
+void worker_command_set_timeout(struct director *d, const struct job_entry *entry,
+				uint64_t timeout_ms, uint64_t serial);
 
 /* End an attempt. With `force` the worker sends SIGKILL at once. */
 void worker_command_kill(struct director *d, const struct worker_entry *worker,
