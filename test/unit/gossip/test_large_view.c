@@ -1,4 +1,5 @@
 /* Ring probing and eager gossip in a large view. */
+#include "gossip/message.h"
 #include "test/unit/gossip/world.h"
 
 #define MEMBERS  48u
@@ -79,12 +80,44 @@ static void a_suspicion_spreads_without_waiting_for_the_gossip_timer(void **stat
 	world_close(w);
 }
 
+/* Only the suspicion would have told of the closed port, and a reported death only starts one. */
+static void member_that_missed_a_suspicion_tries_the_port_itself(void **state)
+{
+	struct world *w = idle_cluster();
+	const uint32_t failed = MEMBERS - 1;
+	const struct member *member = swim_find(w->node[0].swim, w->node[failed].me.id);
+	const struct member_update death = {.id = member->info->id,
+					    .boot = member->boot,
+					    .incarnation = member->incarnation,
+					    .state = MEMBER_DEAD,
+					    .info_digest = member->info->digest,
+					    .accuser = w->node[1].me.id,
+					    .accuser_count = 4};
+	AUTO_BUFFER body = BUFFER_INIT(DATAGRAM_BODY_MAX);
+
+	(void)state;
+	assert_int_equal(message_encode_update(&body, &death), OK);
+	w->refuse = true;
+	world_kill(w, failed);
+	world_tell(w, 0,
+		   (struct event){.kind = EVENT_DATAGRAM,
+				  .datagram = {.view = w->view,
+					       .from = addr_with_port(world_addr(1), 10081),
+					       .sender = w->node[1].me.id,
+					       .boot = w->node[1].boot,
+					       .body = buffer_bytes(&body)}});
+	world_run(w, 6 * SECOND / 10);
+	assert_int_equal(world_state(w, 0, failed), MEMBER_DEAD);
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_member_is_probed_in_every_interval),
 		cmocka_unit_test(failures_are_detected_when_clocks_disagree),
 		cmocka_unit_test(a_suspicion_spreads_without_waiting_for_the_gossip_timer),
+		cmocka_unit_test(member_that_missed_a_suspicion_tries_the_port_itself),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
