@@ -112,6 +112,8 @@ struct world {
 	uint32_t reads, reads_most;       /* of files; at one time */
 	struct buffer large;              /* the last answer that has no room in `answer` */
 	void (*observe)(struct world *w); /* optional; called after each delivery */
+	/* Required if a worker has EXEC_CAP_SET_TIMEOUT. */
+	void (*receive_timeout)(struct world *w, struct fake *f, struct bytes body);
 };
 
 static struct id world_id(uint8_t n)
@@ -368,6 +370,9 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 			held->state = HELD_ENDED;
 			fake_report(w, f, end.attempt, REPORT_ENDED, 143);
 		}
+		break;
+	case FRAME_TIMEOUT:
+		w->receive_timeout(w, f, e->frame.body);
 		break;
 	case FRAME_MOVE_STATES:
 	case FRAME_RESULT_STATES:
