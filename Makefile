@@ -232,7 +232,7 @@ $(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(deps_n
 
 $(B)/sim-schedule: $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/schedule/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=planner_update -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
 SWIM_SOURCES := $(wildcard test/swim/*.c)
 $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$(call archive,$(f)))
