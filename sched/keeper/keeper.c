@@ -718,15 +718,15 @@ static void handle_timeout(struct keeper *k, const struct keeper_message *messag
 
 	if (slot == NULL)
 		return;
-	const struct keeper_message answer = {
-		.type = KEEPER_TIMEOUT_ANSWER,
-		.attempt = slot->attempt,
-		.timeout = {.serial = message->timeout.serial,
-			    .is_too_late = strcmp(slot->reason, END_TEXT_TIMEOUT) == 0}};
+	const struct keeper_message answer = {.type = KEEPER_TIMEOUT_ANSWER,
+					      .attempt = slot->attempt,
+					      .timeout_serial = message->timeout_serial,
+					      .is_too_late =
+						      strcmp(slot->reason, END_TEXT_TIMEOUT) == 0};
 
-	if (!answer.timeout.is_too_late)
-		change_timeout(k, slot, message->timeout.timeout_ms);
-	if (message->timeout.serial != 0)
+	if (!answer.is_too_late)
+		change_timeout(k, slot, message->timeout_ms);
+	if (message->timeout_serial != 0)
 		send_to_agent(k, &answer, outbox);
 }
 

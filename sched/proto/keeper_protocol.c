@@ -54,14 +54,14 @@ CODEC_TABLE(attempt_only, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt));
 CODEC_TABLE(timeout, keeper_message,
 	    FIELD_TYPE,
 	    FIELDS_ATTEMPT(attempt),
-	    FIELD_U64(timeout.timeout_ms),
-	    FIELDS_IF_SET(FIELD_U64(timeout.serial)));
+	    FIELD_U64(timeout_ms),
+	    FIELDS_IF_SET(FIELD_U64(timeout_serial)));
 
 CODEC_TABLE(timeout_reply, keeper_message,
 	    FIELD_TYPE,
 	    FIELDS_ATTEMPT(attempt),
-	    FIELD_U64(timeout.serial),
-	    FIELD_BOOL(timeout.is_too_late));
+	    FIELD_U64(timeout_serial),
+	    FIELD_BOOL(is_too_late));
 
 CODEC_TABLE(lease, keeper_message,
 	    FIELD_TYPE,

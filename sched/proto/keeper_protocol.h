@@ -116,10 +116,10 @@ struct keeper_message {
 			const char *reason;
 		} kill;
 		struct {
-			uint64_t timeout_ms; /* TIMEOUT: replaces that of the SPAWN */
-			uint64_t serial;     /* the rest is as in worker_protocol.h */
-			bool is_too_late;
-		} timeout;
+			uint64_t timeout_ms;     /* TIMEOUT: replaces that of the SPAWN */
+			uint64_t timeout_serial; /* see struct timeout_change */
+			bool is_too_late;        /* TIMEOUT_ANSWER */
+		};
 		struct {
 			int32_t pid;
 			uint64_t started_wall_us; /* 0 from an older keeper */

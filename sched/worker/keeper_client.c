@@ -171,10 +171,10 @@ void keeper_client_kill(struct spool_entry *entry, struct outbox *outbox)
 
 static void send_timeout(struct worker *w, const struct spool_entry *entry, struct outbox *outbox)
 {
-	const struct keeper_message message = {
-		.type = KEEPER_TIMEOUT,
-		.attempt = entry->attempt,
-		.timeout = {.timeout_ms = entry->timeout_ms, .serial = entry->timeout_serial}};
+	const struct keeper_message message = {.type = KEEPER_TIMEOUT,
+					       .attempt = entry->attempt,
+					       .timeout_ms = entry->timeout_ms,
+					       .timeout_serial = entry->timeout_serial};
 
 	if ((entry->timeout_ms > 0 || entry->timeout_serial != 0) &&
 	    entry->custody == CUSTODY_KEEPER && w->keeper_state != KEEPER_DISCONNECTED)
@@ -716,8 +716,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 		break;
 	case KEEPER_TIMEOUT_ANSWER:
 		entry = spool_find(&w->spool, message.attempt);
-		if (entry != NULL && entry->timeout_serial == message.timeout.serial)
-			answer_timeout(w, entry, message.timeout.is_too_late, outbox);
+		if (entry != NULL && entry->timeout_serial == message.timeout_serial)
+			answer_timeout(w, entry, message.is_too_late, outbox);
 		break;
 	case KEEPER_LIST:
 	case KEEPER_LEASE:

@@ -74,17 +74,17 @@ static void finish_spawn(void)
 
 static void set_timeout(uint64_t timeout_s, uint64_t serial)
 {
-	send_message(&(struct keeper_message){
-		.type = KEEPER_TIMEOUT,
-		.attempt = attempt,
-		.timeout = {.timeout_ms = timeout_s * 1000, .serial = serial}});
+	send_message(&(struct keeper_message){.type = KEEPER_TIMEOUT,
+					      .attempt = attempt,
+					      .timeout_ms = timeout_s * 1000,
+					      .timeout_serial = serial});
 }
 
 static void expect_answer(uint64_t serial, bool is_too_late)
 {
 	assert_int_equal(world.reply.type, KEEPER_TIMEOUT_ANSWER);
-	assert_int_equal(world.reply.timeout.serial, serial);
-	assert_int_equal(world.reply.timeout.is_too_late, is_too_late);
+	assert_int_equal(world.reply.timeout_serial, serial);
+	assert_int_equal(world.reply.is_too_late, is_too_late);
 }
 
 static void expect_no_notice(void)
