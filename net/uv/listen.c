@@ -1,5 +1,6 @@
 /* Stream driver: binding the TCP and Unix listeners, and accepting connections. */
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -250,4 +251,28 @@ void streams_start_accepting(struct streams *s)
 
 		must(rc == 0);
 	}
+}
+
+struct held_ports streams_hold_ports(struct streams *s)
+{
+	struct held_ports held = {.count = 0};
+
+	for (uint32_t i = 0; i < s->listener_count; i++) {
+		const struct listener *listener = &s->listeners[i];
+		int fd;
+
+		if (listener->kind == LISTENER_LOCAL || uv_fileno(&listener->handle, &fd) != 0)
+			continue;
+		const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+
+		if (copy >= 0)
+			held.fds[held.count++] = copy;
+	}
+	return held;
+}
+
+void held_ports_close(struct held_ports *held)
+{
+	while (held->count > 0)
+		close(held->fds[--held->count]);
 }

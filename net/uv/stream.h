@@ -23,7 +23,15 @@
 
 #include "net/uv/sink.h"
 
+#define LISTENERS_MAX 4u
+
 struct streams; /* opaque */
+
+/* Duplicates of the listening TCP sockets. */
+struct held_ports {
+	int fds[LISTENERS_MAX];
+	uint32_t count;
+};
 
 /* Outbound connections use `source_addr`. ADDR_NONE lets the kernel choose. */
 struct streams *streams_open(uv_loop_t *loop, struct addr source_addr, struct event_sink sink);
@@ -35,6 +43,10 @@ int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr
  * another process listens there, EEXIST if the path is not a socket. */
 int streams_listen_local(struct streams *s, const char *path, bool admits_group);
 void streams_start_accepting(struct streams *s);
+/* Keep the TCP ports open beyond streams_close(), until held_ports_close(). Connections then wait
+ * instead of being refused. */
+struct held_ports streams_hold_ports(struct streams *s);
+void held_ports_close(struct held_ports *held);
 void stream_dial(struct streams *s, uint64_t conn, struct addr to);
 /* Connect to a session's helper. It is open at once, so DIALED reports only a failure:
  * ERR_NOT_FOUND if there is no such helper. */

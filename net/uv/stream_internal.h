@@ -7,7 +7,6 @@
 #include "net/uv/account_lookup.h"
 #include "net/uv/stream.h"
 
-#define LISTENERS_MAX   4u
 #define WRITE_BATCH_MAX 8u /* buffers gathered into one writev() */
 
 enum stream_state { STREAM_DIALLING, STREAM_OPEN, STREAM_FLUSHING, STREAM_CLOSING };
