@@ -22,7 +22,7 @@ static const char *remedy_for(const struct doctor *d, enum health_condition cond
 	    (condition == CONDITION_VOTER_DOWN || condition == CONDITION_NO_STANDBY ||
 	     condition == CONDITION_NO_REDUNDANCY))
 		return "start the missing scheduler again, or add one: run `witan agent --key-file "
-		       "FILE` on a new machine";
+		       "FILE` on a new machine; if the old one is gone: witan node remove NAME";
 	return health_describe(condition)->fix;
 }
 
