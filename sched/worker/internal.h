@@ -155,7 +155,6 @@ static inline bool worker_epoch_is_synced(const struct worker *w)
 	       epoch_cmp(w->spool.highest_fence.epoch, w->session.highest_fence.epoch) == 0;
 }
 
-/* Whether the director is too old to say when results expire, and to respect their quota. */
 /* True if jobs with a CPU limit run here without it. A keeper without any capability is too old for
  * job options. */
 static inline bool worker_skips_cpu_limit(const struct worker *w)
@@ -170,6 +169,7 @@ static inline uint32_t worker_offered_capabilities(const struct worker *w)
 	return w->capabilities | (worker_skips_cpu_limit(w) ? EXEC_CAP_CPU : 0u);
 }
 
+/* Whether the director is too old to say when results expire, and to respect their quota. */
 static inline bool result_checks_are_unsupported(const struct worker *w)
 {
 	return w->session.attached && !w->result_checks.is_supported;
