@@ -433,8 +433,6 @@
 #define JOB_LISTING_ROWS_MAX 1000u
 /* Workers that a new director contacts per turn (1 ms), so that it handles responses in between. */
 #define ANNOUNCEMENTS_PER_TURN 128u
-/* Job classes per turn that may fail to find a worker. Each failure scans all workers. */
-#define FAILED_PLACEMENTS_PER_TURN 256u
 /* Audit log entries. Administrative actions are rare; the oldest entry is deleted. */
 #define AUDIT_MAX 1000u
 /* The action of an audit entry, which is a command name. */

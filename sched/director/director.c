@@ -224,8 +224,7 @@ static bool may_schedule(const struct director *d)
 	return txn_may_flush(d) && failover_may_commit(d);
 }
 
-/* The order matters: pinned jobs get slots before the general queue, and new jobs are accepted
- * last so that one record can both accept and assign them. */
+/* New jobs are accepted last, so that one record can both accept and assign them. */
 static void schedule(struct director *d)
 {
 	retention_turn(d);
@@ -236,18 +235,12 @@ static void schedule(struct director *d)
 	limit_records_turn(d);
 	share_records_turn(d);
 	job_timers_turn(d);
-	assign_begin_turn(d);
-	const bool had_reservations = d->assign.planner.has_plan || d->gangs.wait_end_us;
-
 	pinned_jobs_turn(d);
 	dependencies_turn(d);
 	inputs_turn(d);
 	arrays_turn(d);
 	calendar_runner_turn(d);
 	assign_turn(d);
-	/* Reservations affect pinned jobs, and change without a commit or a further turn. */
-	if (had_reservations || d->assign.planner.has_plan)
-		pinned_jobs_turn(d);
 	admission_accept_remaining(d);
 	txn_flush(d);
 }

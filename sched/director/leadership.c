@@ -27,7 +27,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	worker_admin_check_now(d);
 	limit_records_start(d);
 	failing_workers_start(d);
-	fair_queue_unblock_all(&d->jobs.fair_queue);
+	fair_queue_reconsider(&d->jobs.fair_queue);
 	failover_start(d);
 	calendar_runner_start(d);
 	outbox_log(d->outbox, LOG_LEVEL_INFO, "director began to act: epoch=%llu jobs=%u queued=%u",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
@@ -168,6 +169,42 @@ uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i)
 	while (end < count && decode_step(&u).with_previous)
 		end++;
 	return end;
+}
+
+static uint64_t step_timeout_ms(const struct job_spec *spec, const struct job_step *step)
+{
+	/* Longer than any job runs, and short enough for sums. */
+	return min_u64(step->timeout_ms ? step->timeout_ms : spec->timeout_ms, UINT64_C(1) << 40);
+}
+
+uint64_t job_spec_slot_time_ms(const struct job_spec *spec, uint32_t i)
+{
+	const uint32_t count = job_spec_step_count(spec);
+	struct job_step step = job_spec_step(spec, i);
+	struct unpack u = unpack_of(spec->steps);
+	uint64_t sum_ms = 0, last_ms = 0;
+
+	if (spec->steps.len == 0 || job_spec_is_gang(spec) || step.with_previous ||
+	    step.constraints.len > 1)
+		return step_timeout_ms(spec, &step);
+	(void)unpack_array(&u, 1);
+	unpack_skip(&u, i);
+	for (uint32_t k = i; k < count; k++) {
+		step = decode_step(&u);
+		if (step.with_previous) /* the previous step begins a parallel block */
+			return k == i + 1 ? sum_ms : sum_ms - last_ms;
+		if (k > i && (step.pause_before || step.constraints.len > 1))
+			break;
+		const bool retries_in_place =
+			step.backoff_ms == 0 && (count > 1 || spec->affinity[0]);
+
+		last_ms = step_timeout_ms(spec, &step);
+		if (last_ms == 0)
+			return 0;
+		last_ms *= retries_in_place ? 1 + (uint64_t)step.retries : 1;
+		sum_ms += last_ms;
+	}
+	return sum_ms;
 }
 
 uint64_t job_spec_warn_after_ms(const struct job_spec *spec, uint32_t i)

@@ -117,6 +117,9 @@ uint32_t job_spec_step_count(const struct job_spec *spec); /* at least 1 */
 struct job_step job_spec_step(const struct job_spec *spec, uint32_t i);
 /* The first step after `i` without `with_previous`, or the step count if there is none. */
 uint32_t job_spec_block_end(const struct job_spec *spec, uint32_t i);
+/* The sum of the timeouts of step `i` and of the steps and retries that follow it in the same slot,
+ * or 0 if one of them has none. */
+uint64_t job_spec_slot_time_ms(const struct job_spec *spec, uint32_t i);
 /* Encode 1 to STEPS_MAX steps for job_spec.steps. */
 MUST_USE enum err job_steps_encode(const struct job_step *steps, uint32_t count,
 				   struct buffer *out);

@@ -132,33 +132,10 @@ static const struct job *keep_retry_order(const struct director *d, const struct
 	return copy;
 }
 
-static bool has_reservation(const struct director *d, const struct job_entry *step)
-{
-	const struct job_flow *flow = step->flow;
-
-	if (step->pinned)
-		return job_size_any(&flow->job_class->size) &&
-		       fit_first_pinned(worker_table_find(&d->workers, step->worker_id)) == step;
-	if (!flow || job_flow_first(flow) != step)
-		return false;
-	return flow->hold_count > 0 || flow->submitter->owner->hold.flow == flow ||
-	       flow->job_class->group->hold.flow == flow || d->workers.groups[0]->hold.flow == flow;
-}
-
-/* A change releases the reservation, and the next one can come before the next plan. */
-static void note_reservation(const struct director *d, struct job_entry *entry)
-{
-	entry->had_reservation &= d->assign.holder_commits > 0;
-	for (const struct job_entry *step = entry; step && !entry->pending_submit;
-	     step = step->next_step)
-		entry->had_reservation |= has_reservation(d, step);
-}
-
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job)
 {
 	struct pending_batch *batch;
-	const bool starts_pinned = entry->pinned && job_state_is_assigned(job->state);
 	bool aborts_tasks = false;
 	struct job parent, adjusted, accounted, announced;
 
@@ -184,12 +161,8 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	pending_batch_add_job(batch, job->id);
 	accounting_stage(d, batch);
 	job_events_stage(d, batch, job);
-	note_reservation(d, entry);
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
-	if (entry->had_reservation && !starts_pinned &&
-	    job_entry_queued_step(entry)->state == JOB_QUEUED)
-		d->txn.holder_token = batch->token;
 	if (aborts_tasks)
 		txn_end_attempts_on_commit(batch, entry);
 	return batch;

@@ -25,9 +25,9 @@ struct txn_state {
 	uint64_t last_sent_us;     /* when the last batch was proposed */
 	uint64_t retry_us;         /* end of the back-off after a failed commit; 0 if none */
 	bool last_commit_failed;
-	uint64_t holder_token;     /* the last batch to change a job that may have a reservation */
-	uint64_t audit_evicted_us; /* stamp of the last audit record staged for deletion */
-	uint64_t audit_counted_us; /* stamp of the last audit record in audit_count */
+
+	uint64_t audit_evicted_us;    /* stamp of the last audit record staged for deletion */
+	uint64_t audit_counted_us;    /* stamp of the last audit record in audit_count */
 	uint64_t audit_last_position; /* highest that is staged or known to be in the map */
 	uint64_t audit_once_us;       /* time of the record that txn_audit_once() has staged */
 	uint32_t audit_count;         /* up to AUDIT_MAX */

@@ -9,16 +9,9 @@ static int64_t amount_of(uint64_t value)
 	return (int64_t)(value < AMOUNT_MAX ? value : AMOUNT_MAX);
 }
 
-/* Further steps, and immediate retries with affinity, keep the allocation, so one timeout does not limit it. */
-uint64_t job_size_duration_us(const struct job_spec *spec)
+uint64_t job_size_duration_us(const struct job_spec *spec, uint32_t step)
 {
-	const struct job_step step = job_spec_step(spec, 0);
-
-	if (!job_spec_is_gang(spec) &&
-	    (job_spec_step_count(spec) > 1 ||
-	     (step.retries > 0 && step.backoff_ms == 0 && spec->affinity[0])))
-		return 0;
-	return 1000 * (uint64_t)amount_of(step.timeout_ms ? step.timeout_ms : spec->timeout_ms);
+	return 1000 * (uint64_t)amount_of(job_spec_slot_time_ms(spec, step));
 }
 
 struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named)
@@ -26,7 +19,7 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 	struct job_size size = {.cpu_percent = job_spec_cpu_percent(spec),
 				.exclusive = spec->exclusive,
 				.preemptible = spec->preemptible,
-				.duration_us = job_size_duration_us(spec),
+				.duration_us = job_size_duration_us(spec, 0),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
 	if (spec->resources[0] && !resource_set_parse_request(spec->resources, named))
@@ -75,6 +68,8 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 		return a->exclusive - b->exclusive;
 	if (a->preemptible != b->preemptible)
 		return a->preemptible - b->preemptible;
+	if (a->never_preempts != b->never_preempts)
+		return a->never_preempts - b->never_preempts;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)

@@ -7,8 +7,6 @@
 #include "sched/job/spec.h"
 #include "sched/proto/resources.h"
 
-struct job_flow; /* sched/director/model/fair_queue.h */
-
 /* What one attempt reserves besides its slot, and for how long. */
 struct job_size {
 	int64_t cpu_percent;
@@ -17,12 +15,14 @@ struct job_size {
 	uint64_t duration_us;             /* limit from its timeout; 0 if there is none */
 	bool exclusive;                   /* it takes the whole worker */
 	bool preemptible;
+	bool never_preempts;
 	bool is_per_node; /* the amounts are for all tasks on one worker */
 	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
 	uint32_t nodes, tasks_per_node;
 };
 
-uint64_t job_size_duration_us(const struct job_spec *spec);
+/* For how long the job keeps its room from this step on, or 0 if no timeout limits that. */
+uint64_t job_size_duration_us(const struct job_spec *spec, uint32_t step);
 /* The result borrows `named`. */
 struct job_size job_size_of(const struct job_spec *spec, struct resource_set *named);
 /* The same with `nodes` and `tasks_per_node`, for a job that has not started. */
@@ -41,14 +41,9 @@ static inline uint32_t job_size_tasks(const struct job_size *size)
 	return size->nodes ? size->nodes * size->tasks_per_node : 1;
 }
 
-static inline bool job_size_preempts(const struct job_size *waiting, const struct job_size *running)
-{
-	return running->preemptible && !waiting->preemptible;
-}
-
 /* A part of one worker's capacity. Amounts are negative where it is over-reserved. */
 struct room {
-	int64_t slots; /* only with the functions of worker_room.h */
+	int64_t slots; /* only for placement scores */
 	int64_t cpu_percent;
 	int64_t memory;
 	int64_t units[WORKER_RESOURCES_MAX]; /* in the order of the worker's named resources */
@@ -75,39 +70,10 @@ struct allocation {
 	struct resource_set held_named;
 };
 
-/* One worker's part of a reservation (sched/director/placement/planner.h). */
-struct worker_hold {
-	struct job_flow *flow; /* NULL if the worker is not held */
-	uint64_t position;     /* in the plan; higher is earlier */
-	uint64_t ready_us;     /* jobs that end by then do not delay it */
-	struct room spare;     /* what the others can take */
-	/* It binds only lower priorities, and owners whose fair-share rank is above `rank`. */
-	bool is_weak;
-	double rank;
-	bool is_preemptible; /* it binds only jobs that are the same in this */
-};
-
-static inline bool worker_hold_admits(const struct worker_hold *hold, uint64_t now_us,
-				      const struct job_size *size)
-{
-	return size->preemptible != hold->is_preemptible ||
-	       (size->duration_us && now_us + size->duration_us <= hold->ready_us);
-}
-
-/* Room that is kept for a waiting job within an owner's or a group's limit. */
-struct limit_hold {
-	const struct job_flow *flow; /* may be NULL */
-	bool binds_equals;           /* also later jobs of the same priority */
-};
-
 struct worker_allocations {
 	LIST_HEAD(, allocation) list;
 	struct room free;
-	bool exclusive;  /* one of them runs alone */
-	bool is_claimed; /* see sched/director/placement/preemption.h */
-	uint64_t
-		preempted_us; /* the stamp of the last preemption, until another job starts; or 0 */
-	struct worker_hold hold;
+	bool exclusive; /* one of them runs alone */
 };
 
 /* Recompute the derived fields after a change to the worker's capacity or allocations. */

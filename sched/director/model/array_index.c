@@ -235,14 +235,34 @@ bool array_state_has_failed(const struct array_state *array)
 	return failed - array_state_count_cancelled_early(array) >= array->max_failures;
 }
 
+uint32_t array_state_count_startable(const struct array_state *array)
+{
+	if (array->progress.cancelled)
+		return 0;
+	if (array->next_index > array->range.last || array_state_has_failed(array))
+		return array->to_retry.count;
+	const uint32_t remaining = array_state_count_remaining(array);
+
+	return remaining > 0 ? remaining : 1;
+}
+
+uint32_t array_state_parallel_max(const struct array_state *array)
+{
+	const uint32_t max_parallel = array->range.max_parallel;
+
+	if (array->spec_size <= JOB_TEXT_MAX)
+		return max_parallel;
+	const uint32_t by_size = (uint32_t)((ACTIVE_SPEC_BYTES_MAX - 1) / array->spec_size + 1);
+
+	return max_parallel > 0 && max_parallel < by_size ? max_parallel : by_size;
+}
+
 bool array_state_can_start(const struct array_state *array)
 {
-	return !array->progress.cancelled && !array->paused &&
-	       (array->spec_size <= JOB_TEXT_MAX ||
-		(uint64_t)array->active.count * array->spec_size < ACTIVE_SPEC_BYTES_MAX) &&
-	       (array->to_retry.count > 0 ||
-		(array->next_index <= array->range.last && !array_state_has_failed(array))) &&
-	       (array->range.max_parallel == 0 || array->active.count < array->range.max_parallel);
+	const uint32_t parallel_max = array_state_parallel_max(array);
+
+	return !array->paused && array_state_count_startable(array) > 0 &&
+	       (parallel_max == 0 || array->active.count < parallel_max);
 }
 
 uint32_t array_state_count_remaining(const struct array_state *array)

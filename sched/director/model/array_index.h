@@ -54,6 +54,7 @@ struct array_state {
 	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) dirty_link;
 	bool dirty;
+	uint32_t plan_limit; /* while a snapshot is taken, the index of its limit plus 1; else 0 */
 };
 
 struct array_history {
@@ -98,6 +99,10 @@ uint32_t array_state_count_cancelled_early(const struct array_state *array);
 uint32_t array_state_count_remaining(const struct array_state *array);
 /* True once `max_failures` elements have failed since the last retry. */
 bool array_state_has_failed(const struct array_state *array);
+/* Those of them that it will start, unless more fail. */
+uint32_t array_state_count_startable(const struct array_state *array);
+/* How many elements may be active at once, or 0 for any number. */
+uint32_t array_state_parallel_max(const struct array_state *array);
 /* True if the array has an element to start and its own limits allow that. */
 bool array_state_can_start(const struct array_state *array);
 

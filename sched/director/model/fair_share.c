@@ -46,17 +46,21 @@ static double scaled_use(const struct fair_share *share, const struct share_acco
 }
 
 void fair_share_charge(const struct fair_share *share, struct share_account *account,
-		       const struct resource_total *running, uint64_t weight)
+		       const struct resource_total *running)
 {
-	const double advance_s = MIN(ADVANCE_MAX_S, share->half_life_s / 8);
-
 	account->use = scaled_use(share, account);
 	account->is_dirty = account->is_dirty || account->rate > 0;
 	account->clock = share->clock;
 	account->rate = resource_total_dominant_share(running, &share->capacity);
-	account->charged =
-		MAX(account->charged, account->use + account->rate * advance_s * share->scale);
-	account->rank = account->charged / (double)weight;
+}
+
+double fair_share_rank(const struct fair_share *share, const struct share_account *account,
+		       const struct resource_total *running, uint64_t weight)
+{
+	const double advance_s = MIN(ADVANCE_MAX_S, share->half_life_s / 8);
+	const double rate = resource_total_dominant_share(running, &share->capacity);
+
+	return (scaled_use(share, account) + rate * advance_s * share->scale) / (double)weight;
 }
 
 double fair_share_use_s(const struct fair_share *share, const struct share_account *account)

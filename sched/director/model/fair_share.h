@@ -3,8 +3,7 @@
  * Resource Fairness). It is measured in seconds of the whole cluster, and decays exponentially.
  *
  * The decay is forward (Cormode et al.): instead of old use shrinking, new use counts for more, by
- * `scale`. Idle owners thus need no update, and an owner's rank never falls, which the queue relies
- * on. The rank includes a short advance on the running jobs. Otherwise it would not change within a
+ * `scale`. Idle owners thus need no update. The rank includes a short advance on the running jobs. Otherwise it would not change within a
  * turn, and one owner would take all the room that is free at once. */
 #pragma once
 
@@ -19,13 +18,11 @@ struct fair_share {
 	struct resource_total capacity;
 };
 
-/* `use` and `charged` are multiplied by the scale. */
+/* `use` is multiplied by the scale. */
 struct share_account {
 	double use;
-	double charged; /* the highest that `use` plus the advance has been */
-	double rate;    /* the dominant share since `clock` */
+	double rate; /* the dominant share since `clock` */
 	double clock;
-	double rank;   /* `charged` divided by the weight; the lowest goes first */
 	bool is_dirty; /* `use` has grown since it was stored */
 };
 
@@ -39,6 +36,9 @@ double fair_share_decay(const struct fair_share *share, uint64_t elapsed_us);
 void fair_share_advance(struct fair_share *share, uint64_t now_us);
 /* Account for the time since the last call, and continue with `running`. */
 void fair_share_charge(const struct fair_share *share, struct share_account *account,
+		       const struct resource_total *running);
+/* The use at present, with the advance on `running`, divided by the weight. The lowest goes first. */
+double fair_share_rank(const struct fair_share *share, const struct share_account *account,
 		       const struct resource_total *running, uint64_t weight);
 /* The decayed use at present. */
 double fair_share_use_s(const struct fair_share *share, const struct share_account *account);

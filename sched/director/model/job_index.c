@@ -44,6 +44,7 @@ void job_index_fini(struct job_index *index)
 	dependency_index_fini(&index->dependencies);
 	dependency_index_fini(&index->inputs);
 	array_index_fini(&index->arrays);
+	run_estimates_fini(&index->estimates);
 	job_index_init(index, index->workers);
 }
 
@@ -168,8 +169,6 @@ static void release_worker_slot(struct job_index *index, struct job_entry *entry
 		LIST_REMOVE(entry->allocation, link);
 		worker_entry_refresh_room(worker);
 	}
-	if (worker->used_slots == 0)
-		worker_entry_room_changed(worker); /* for a job that runs alone */
 }
 
 static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
@@ -178,13 +177,6 @@ static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
 
 	if (!worker)
 		return;
-	struct worker_hold *hold = &worker->allocations.hold;
-	const struct job_size *size = &entry->flow->job_class->size;
-
-	if (hold->flow && !worker_hold_admits(hold, entry->assigned_us, size))
-		worker_room_take(worker, &hold->spare, size);
-	if (entry->assigned_us > worker->allocations.preempted_us)
-		worker->allocations.preempted_us = 0;
 	entry->worker = worker;
 	if (entry->allocation)
 		update_held_size(entry, !find_sibling(worker, entry));
@@ -207,24 +199,22 @@ static uint64_t queue_stamp(const struct job_index *index, const struct job_entr
 					 : (entry->parent ? entry->parent : entry)->queue_us;
 }
 
-/* Add to the fair queue, or to the pinned queue of the worker that has the job's workdir. */
 static void enqueue(struct job_index *index, struct job_entry *entry)
 {
-	struct worker_entry *worker = id_is_none(entry->worker_id)
-					      ? NULL
-					      : worker_table_add(index->workers, entry->worker_id);
+	const struct job_class *job_class = entry->flow->job_class;
+	struct worker_entry *worker =
+		id_is_none(job_class->pinned_worker)
+			? NULL
+			: worker_table_add(index->workers, job_class->pinned_worker);
 
+	fair_queue_add(&index->fair_queue, entry->flow, &entry->queue_node,
+		       queue_stamp(index, entry));
 	entry->pinned = worker != NULL;
-	if (worker && entry->flow->job_class->size.preemptible) /* behind all others */
-		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
-			      0, UINT64_MAX);
-	else if (worker)
-		job_queue_add(worker_table_pinned_queue(index->workers, worker), &entry->queue_node,
-			      entry->priority, job_entry_root(entry)->queue_us);
-	else
-		fair_queue_add(&index->fair_queue, entry->flow, &entry->queue_node,
-			       queue_stamp(index, entry));
-	if (!worker && !id_is_none(entry->flow->job_class->failed_worker))
+	if (worker) {
+		LIST_INSERT_HEAD(&worker->pinned_jobs, entry, worker_link);
+		worker_table_list_pinned(index->workers, worker);
+	}
+	if (!id_is_none(job_class->failed_worker))
 		timer_heap_add(&index->retry_timers, &entry->timer, RETRY_TIMER_UNSET);
 }
 
@@ -234,11 +224,9 @@ static void stop_waiting(struct job_index *index, struct job_entry *entry)
 			  &entry->timer);
 	if (!entry->queue_node.linked)
 		return;
+	fair_queue_remove(&index->fair_queue, entry->flow, &entry->queue_node);
 	if (entry->pinned)
-		job_queue_remove(worker_table_find(index->workers, entry->worker_id)->pinned_jobs,
-				 &entry->queue_node);
-	else
-		fair_queue_remove(&index->fair_queue, entry->flow, &entry->queue_node);
+		LIST_REMOVE(entry, worker_link);
 	entry->pinned = false;
 }
 
@@ -262,15 +250,25 @@ static void leave_flow(struct job_index *index, struct job_entry *entry)
 	entry->allocation = NULL;
 }
 
-/* True if the entry belongs in a queue (invariants 3 and 6). */
+/* True if the entry belongs in the fair queue (invariants 3 and 6). */
 static bool is_placeable(const struct job_index *index, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(index, entry);
 
-	return entry->state == JOB_QUEUED &&
-	       (array ? array_state_can_start(array) && (entry->pending_token == 0 ||
-							 entry->pending_token == array->prune_token)
-		      : entry->pending_token == 0);
+	return entry->state == JOB_QUEUED && (!array || array_state_count_startable(array) > 0);
+}
+
+bool job_index_may_start(const struct job_index *index, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(index, entry);
+
+	if (!entry->queue_node.linked)
+		return false;
+	if (!array)
+		return entry->pending_token == 0;
+	/* An array's own record must be written before any of its elements. */
+	return !entry->pending_submit && array_state_can_start(array) &&
+	       (entry->pending_token == 0 || entry->pending_token == array->prune_token);
 }
 
 /* Restore invariants 3 to 6 after any change to the entry. */
@@ -281,14 +279,14 @@ static void reindex(struct job_index *index, struct job_entry *entry)
 	bool assigned = !parallel && job_state_is_assigned(entry->state);
 	bool scheduled = !parallel && entry->state == JOB_SCHEDULED && entry->pending_token == 0;
 
+	if (entry->worker && (!assigned || !id_equal(entry->worker->id, entry->worker_id)))
+		release_worker_slot(index, entry);
 	if (!placeable && !scheduled)
 		stop_waiting(index, entry);
 	else if (placeable && !entry->queue_node.linked)
 		enqueue(index, entry);
 	else if (scheduled && entry->timer.index == 0)
 		timer_heap_add(&index->timers, &entry->timer, entry->due_us);
-	if (entry->worker && (!assigned || !id_equal(entry->worker->id, entry->worker_id)))
-		release_worker_slot(index, entry);
 	if (!entry->worker && assigned)
 		occupy_worker_slot(index, entry);
 	if (job_state_is_ended(entry->state))
@@ -375,15 +373,19 @@ static uint32_t result_room_bits(const struct job *job)
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
-	const struct job_size size = job->is_step_view ? job_size_of(&job->spec, &named)
-						       : job_size_of_whole(&job->spec, &named);
 	const struct owner owner = OWNER_OF(index->workers->map, job);
-	const uint32_t required =
-		job_spec_required_capabilities(&job->spec) | result_room_bits(job);
+	struct flow_key key = {.group = job_step_group(job, job->step),
+			       .constraints = job_step_constraints(job, job->step),
+			       .required_capabilities = job_spec_required_capabilities(&job->spec) |
+							result_room_bits(job),
+			       .size = job->is_step_view ? job_size_of(&job->spec, &named)
+							 : job_size_of_whole(&job->spec, &named),
+			       .array = job_is_array(job) ? job->id : id_none,
+			       .owner = owner.key,
+			       .priority = job->spec.priority};
 
-	return fair_queue_ref_flow(&index->fair_queue, job_step_group(job, job->step),
-				   job_step_constraints(job, job->step), required, &size, owner.key,
-				   job->spec.priority);
+	key.size.duration_us = job_size_duration_us(&job->spec, job->step);
+	return fair_queue_ref_flow(&index->fair_queue, &key);
 }
 
 /* reindex() adds it to the worker. */
@@ -397,15 +399,20 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 	entry->allocation->devices = job->devices;
 }
 
-/* The entry must not be waiting. */
-static void set_failed_worker(struct job_index *index, struct job_entry *entry, struct id worker)
+/* The entry must not be waiting. A pinned job has no worker to avoid. */
+static void set_workers(struct job_index *index, struct job_entry *entry, struct id failed,
+			struct id pinned)
 {
 	struct job_flow *old = entry->flow;
+	struct flow_key key = job_flow_key(old);
 
-	if (id_equal(old->job_class->failed_worker, worker))
+	key.failed_worker = id_is_none(pinned) ? failed : id_none;
+	key.pinned_worker = pinned;
+	if (id_equal(old->job_class->failed_worker, key.failed_worker) &&
+	    id_equal(old->job_class->pinned_worker, pinned))
 		return;
 	release_worker_slot(index, entry);
-	entry->flow = fair_queue_ref_retry_flow(&index->fair_queue, old, worker);
+	entry->flow = fair_queue_ref_flow(&index->fair_queue, &key);
 	fair_queue_unref_flow(&index->fair_queue, old);
 }
 
@@ -425,7 +432,7 @@ void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry)
 {
 	entry->retry_wait_ended = true;
 	stop_waiting(index, entry);
-	set_failed_worker(index, entry, id_none);
+	set_workers(index, entry, id_none, id_none);
 	enqueue(index, entry);
 }
 
@@ -487,17 +494,29 @@ static void copy_results(const struct job_index *index, struct job_entry *entry,
 			   job->out_tail.len + job->err_tail.len);
 }
 
-/* After `witan job set`, or when a job that saves results is queued again. */
+/* After `witan job set` or a step, or when a job that saves results is queued again. */
 static bool has_outdated_flow(const struct job_entry *entry, const struct job *job)
 {
 	const struct job_class *job_class = entry->flow->job_class;
 
 	if (entry->priority != job->spec.priority ||
-	    job_class->size.duration_us != job_size_duration_us(&job->spec))
+	    job_class->size.duration_us != job_size_duration_us(&job->spec, job->step))
 		return true;
 	return job->state == JOB_QUEUED &&
 	       needs_result_room(job) !=
 		       ((job_class->required_capabilities & NEEDS_RESULT_ROOM) != 0);
+}
+
+/* A job that was cancelled says nothing about how long it would have run. */
+static void record_run(struct job_index *index, const struct job *job)
+{
+	if (!job_state_is_ended(job->state) || job->state == JOB_CANCELLED || job->is_step_view ||
+	    job->assigned_us == 0 || job->spec.timeout_ms > 0 || job->spec.preemptible ||
+	    job_size_duration_us(&job->spec, 0) > 0)
+		return;
+	run_estimates_record(&index->estimates,
+			     owner_key_hash(OWNER_OF(index->workers->map, job).key),
+			     job->assigned_us, job->ended_us);
 }
 
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
@@ -516,7 +535,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	if (entry->attempt != job->attempt)
 		entry->retry_wait_ended = false;
 	if (job->state == JOB_QUEUED)
-		set_failed_worker(index, entry, worker_to_avoid(entry, job));
+		set_workers(index, entry, worker_to_avoid(entry, job),
+			    entry->own_placement ? id_none : job->workdir_worker);
 	update_allocation(entry, job);
 	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
 	const bool is_same_attempt = attempt_equal(job_entry_attempt(entry), job_attempt(job));
@@ -543,6 +563,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->is_retry = job->failed_tries > 0;
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
+	entry->has_affinity = job->spec.affinity[0] != '\0';
 	entry->has_steps = job_spec_step_count(&job->spec) > 1;
 	entry->has_moved_results = job->results_kept_until_us > 0;
 	entry->has_inputs = job->spec.exec_options.files.inputs.text.len > 0;
@@ -558,6 +579,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
 	copy_results(index, entry, job);
+	record_run(index, job);
 	link_to_array(index, entry, job);
 }
 
@@ -684,6 +706,13 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 	return entry;
 }
 
+/* Whether the planner may want to start or stop the job. */
+static bool awaits_commit_to_change(const struct job_entry *entry)
+{
+	return job_entry_queued_step(entry)->state == JOB_QUEUED ||
+	       (entry->flow && entry->flow->job_class->size.preemptible);
+}
+
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token)
 {
 	struct array_state *array = job_index_parent_array(index, entry);
@@ -694,14 +723,15 @@ void job_index_set_pending(struct job_index *index, struct job_entry *entry, uin
 		array->pending_writes += (token != 0);
 		array->pending_writes -= (entry->pending_token != 0);
 		if (array->pending_writes == 0) {
+			index->fair_queue.version += array->paused;
 			array->paused = false;
 			array_index_mark_dirty(&index->arrays, array);
 		}
 	}
 	for (struct job_entry *step = entry; step; step = step->next_step)
 		step->pending_token = token;
-	if (token == 0 && entry->flow && entry->flow->job_class->size.preemptible)
-		index->fair_queue.version++; /* it can now be preempted */
+	if (token == 0 && awaits_commit_to_change(entry))
+		index->fair_queue.version++;
 	reindex_with_steps(index, entry);
 	if (token == 0)
 		reindex_parent_array(index, entry); /* it may have been paused until now */
@@ -743,12 +773,10 @@ void job_index_remove(struct job_index *index, struct job_entry *entry)
 
 static void change_owner(struct job_index *index, struct job_entry *entry, const char *key)
 {
-	const struct job_class *job_class = entry->flow->job_class;
+	struct flow_key flow_key = job_flow_key(entry->flow);
 
-	change_flow(index, entry,
-		    fair_queue_ref_flow(&index->fair_queue, job_class->group->name,
-					job_class->constraints, job_class->required_capabilities,
-					&job_class->size, key, entry->priority));
+	flow_key.owner = key;
+	change_flow(index, entry, fair_queue_ref_flow(&index->fair_queue, &flow_key));
 	reindex(index, entry);
 }
 
@@ -769,8 +797,6 @@ void job_index_change_owner(struct job_index *index, const char *from_key, const
 static void requeue_rewound(struct job_index *index, struct job_entry *entry, uint64_t wall_us)
 {
 	for (; entry; entry = entry->next_step) {
-		if (entry->flow && entry->flow->submitter->turn_us > wall_us)
-			entry->flow->submitter->turn_us = wall_us;
 		if (entry->queue_node.linked && entry->queue_node.stamp > wall_us) {
 			stop_waiting(index, entry);
 			enqueue(index, entry);
@@ -801,9 +827,8 @@ uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us)
 			array->served_us = ++last_us;
 		requeue_rewound(index, entry, wall_us);
 	}
-	for (uint32_t i = 0; i < index->workers->count; i++)
-		index->workers->entries[i]->long_job.run_us = 0; /* it may include the clock step */
-	index->fair_queue.version++;
+	run_estimates_fini(&index->estimates); /* they may include the clock step */
+	fair_queue_rewind(&index->fair_queue, wall_us);
 	return last_us > wall_us ? last_us : wall_us;
 }
 
@@ -892,8 +917,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 		LIST_INIT(&worker->jobs);
 		worker->used_slots = 0;
 		worker->preassigned = 0;
-		free(worker->pinned_jobs);
-		worker->pinned_jobs = NULL;
+		LIST_INIT(&worker->pinned_jobs);
 	}
 	for (uint32_t i = 0; i < index->workers->group_count; i++)
 		index->workers->groups[i]->active_jobs = 0;

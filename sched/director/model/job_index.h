@@ -6,13 +6,13 @@
  *  1. There is one entry for each job in the state and for each pending submit.
  *  2. At most one uncommitted batch, `pending_token`, changes a job. The entry then shows the state
  *     after that commit, and no other decision about the job is made until then.
- *  3. A job is in a queue exactly while it is queued with no pending change: its worker's pinned
- *     queue if it has a shared workdir, otherwise the fair queue. Likewise it is in the timer heap
- *     exactly while it is scheduled with no pending change.
+ *  3. A job is in the fair queue exactly while it is queued. It keeps its place and its reservation
+ *     there during a change, but cannot start. If it has a shared workdir, it is also in that
+ *     worker's `pinned_jobs`. A job is in the timer heap while it is scheduled with no pending change.
  *  4. A job is in a worker's list, using one slot and its allocation, exactly while it is assigned.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
- *  6. An array is in the fair queue while it can start an element (array_index.h).
+ *  6. An array is in the fair queue while it has an element left to start (array_index.h).
  *  7. A retry that waits for another worker is in a flow whose class has a failed_worker. It is in
  *     retry_timers exactly while it is in the fair queue. */
 #pragma once
@@ -23,6 +23,7 @@
 #include "sched/director/model/fair_queue.h"
 #include "sched/director/model/job_history.h"
 #include "sched/director/model/job_order.h"
+#include "sched/director/model/run_estimate.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/timer_heap.h"
 #include "sched/director/model/worker_table.h"
@@ -57,10 +58,10 @@ struct job_entry {
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;
-	struct allocation *allocation; /* owned; NULL until a job with a size is assigned */
-	LIST_ENTRY(job_entry) worker_link;
-	TAILQ_ENTRY(job_entry) link; /* in a job_list or the free list */
-	struct job_entry *parent;    /* the job's entry, if this is a parallel step */
+	struct allocation *allocation;     /* owned; NULL until a job with a size is assigned */
+	LIST_ENTRY(job_entry) worker_link; /* in its worker's `jobs` or `pinned_jobs` */
+	TAILQ_ENTRY(job_entry) link;       /* in a job_list or the free list */
+	struct job_entry *parent;          /* the job's entry, if this is a parallel step */
 	/* In a job's entry, its first parallel step; in a step's, the next one. */
 	struct job_entry *next_step;
 	enum job_state state;
@@ -74,7 +75,7 @@ struct job_entry {
 	bool ended;
 	bool has_workdir;   /* the job has a shared workdir */
 	bool is_retry;      /* the current step has failed before */
-	bool pinned;        /* in the pinned queue of worker_id */
+	bool pinned;        /* in the `pinned_jobs` of worker_id */
 	bool preassigned;   /* the assignment is withheld until a slot is free */
 	bool unsent;        /* pre-assigned by this director, and no worker or client knows of it */
 	bool own_placement; /* see job_step_has_own_placement */
@@ -87,12 +88,11 @@ struct job_entry {
 	bool copy_queued : 1;      /* for result_copies.c */
 	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */
-	bool is_victim : 1;        /* see sched/director/placement/preemption.h */
 	bool is_preempted : 1;
 	/* Its worker reported the command's end before this director asked it to stop. */
 	bool command_ended : 1;
-	bool has_steps : 1;       /* more than one */
-	bool had_reservation : 1; /* before its latest change */
+	bool has_steps : 1; /* more than one */
+	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	bool counts_as_queued; /* in its owner's `queued` */
 	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
@@ -127,6 +127,7 @@ struct job_index {
 	struct job_order order; /* every job, including array elements */
 	struct job_history history;
 	struct array_index arrays;
+	struct run_estimates estimates;
 	struct worker_table *workers;
 };
 
@@ -142,7 +143,7 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 /* Create or update the entry for `job`. */
 struct job_entry *job_index_update(struct job_index *index, const struct job *job);
 void job_index_remove(struct job_index *index, struct job_entry *entry);
-/* Set pending_token, or clear it with 0. This may dequeue or enqueue the job. */
+/* Set pending_token, or clear it with 0. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
 /* Let a retry in retry_timers return to the worker on which it failed. */
 void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry);
@@ -156,6 +157,8 @@ struct array_state *job_index_as_array(const struct job_index *index,
 /* NULL unless the entry is an array element. */
 struct array_state *job_index_parent_array(const struct job_index *index,
 					   const struct job_entry *entry);
+/* Whether a job in the fair queue may be assigned now, as far as changes to it are concerned. */
+bool job_index_may_start(const struct job_index *index, const struct job_entry *entry);
 /* Reposition an array in the fair queue after its turn or a change to its elements. */
 void job_index_requeue_array(struct job_index *index, struct array_state *array,
 			     uint64_t served_us);

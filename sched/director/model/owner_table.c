@@ -18,6 +18,7 @@ uint32_t owner_key_hash(const char *key)
 static void free_owner(struct owner_entry *owner)
 {
 	resource_total_fini(&owner->running);
+	resource_total_fini(&owner->ordinary);
 	failure_streaks_fini(&owner->streaks);
 	free(owner->limits);
 	free(owner);
@@ -91,7 +92,6 @@ bool owner_table_set_limits(struct owner_table *table, struct owner_entry *owner
 
 	if (*slot ? owner_limits_equal(*slot, limits) : owner_limits_is_empty(limits))
 		return false;
-	table->version++;
 	table->record_count -= owner && *slot;
 	free(*slot);
 	*slot = NULL;
@@ -173,20 +173,9 @@ static uint64_t amount_needed(const struct limit_excess *excess, const struct jo
 	return item ? count * item->count : 0;
 }
 
-/* A single unit need not be kept, because no smaller job can take it first. */
-static uint64_t remaining(const struct limit_excess *excess, const struct job_size *kept)
+static uint64_t remaining(const struct limit_excess *excess)
 {
-	const uint64_t amount = kept ? amount_needed(excess, kept) : 0;
-
-	return excess->limit - min_u64(excess->limit, excess->used + (amount > 1 ? amount : 0));
-}
-
-uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
-			 enum owner_bound bound, const struct job_size *kept)
-{
-	struct limit_excess excess = describe_bound(table, owner, &owner->running, bound);
-
-	return remaining(&excess, kept);
+	return excess->limit - min_u64(excess->limit, excess->used);
 }
 
 static enum owner_bound find_named_bound(const struct owner_table *table,
@@ -226,8 +215,7 @@ uint64_t owner_take(const struct owner_table *table, const struct owner_entry *o
 
 		needed[bound] = amount_needed(&excess, size);
 		if (needed[bound] > 0)
-			count = min_u64(count,
-					(remaining(&excess, NULL) - taken[bound]) / needed[bound]);
+			count = min_u64(count, (remaining(&excess) - taken[bound]) / needed[bound]);
 	}
 	for (uint32_t bound = 0; bound < BOUND_COUNT; bound++)
 		taken[bound] += count * needed[bound];
@@ -237,7 +225,7 @@ uint64_t owner_take(const struct owner_table *table, const struct owner_entry *o
 struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
-				      const struct job_size *size, const struct job_size *kept)
+				      const struct job_size *size)
 {
 	static const struct resource_total nothing;
 
@@ -256,7 +244,7 @@ struct limit_excess owner_find_excess(const struct owner_table *table,
 			describe_bound(table, owner, running ? running : &nothing, bound);
 
 		excess.needed = amount_needed(&excess, size);
-		if (excess.needed > remaining(&excess, kept))
+		if (excess.needed > remaining(&excess))
 			return excess;
 	}
 	return (struct limit_excess){0};

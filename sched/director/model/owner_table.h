@@ -13,12 +13,12 @@ struct submitter; /* sched/director/model/fair_queue.h */
 
 struct owner_entry {
 	char key[OWNER_KEY_MAX + 1];
-	uint32_t key_hash;             /* see owner_key_hash() */
-	struct owner_limits *limits;   /* owned; NULL if only the defaults apply */
-	struct resource_total running; /* the assigned attempts */
-	uint32_t queued;               /* the other active jobs; an array is one */
-	struct limit_hold hold;
-	bool waits_for_whole_worker; /* a job is blocked, and its limits rule out some workers */
+	uint32_t key_hash;              /* see owner_key_hash() */
+	struct owner_limits *limits;    /* owned; NULL if only the defaults apply */
+	struct resource_total running;  /* the assigned attempts */
+	uint32_t queued;                /* the other active jobs; an array is one */
+	struct resource_total ordinary; /* those of `running` that are not preemptible */
+	uint32_t table_index;           /* as of the last snapshot */
 	struct share_account share;
 	struct failure_streaks streaks;
 	LIST_HEAD(, submitter) submitters;
@@ -29,8 +29,6 @@ struct owner_table {
 	uint32_t count, capacity;
 	struct owner_limits *defaults; /* owned; NULL if there are none */
 	uint32_t record_count;         /* owners with limits of their own */
-	/* Incremented when a job that was over its owner's limits may no longer be. */
-	uint64_t version;
 	struct fair_share share;
 };
 
@@ -65,7 +63,7 @@ struct owner_entry *owner_table_add(struct owner_table *table, const char *key);
 /* Free the entry if it has no jobs, limits, recorded use or failure streaks. */
 void owner_table_remove_if_unused(struct owner_table *table, struct owner_entry *owner);
 /* Copy the limits of an owner, or with NULL the defaults. Returns true if they changed; the
- * caller must then use fair_queue_reorder(). */
+ * caller must then use fair_queue_reconsider(). */
 bool owner_table_set_limits(struct owner_table *table, struct owner_entry *owner,
 			    const struct owner_limits *limits);
 
@@ -81,10 +79,6 @@ bool owner_has_size_limits(const struct owner_table *table, const struct owner_e
 uint64_t owner_limit(const struct owner_table *table, const struct owner_entry *owner,
 		     enum limit_kind kind);
 uint64_t owner_weight(const struct owner_table *table, const struct owner_entry *owner);
-/* How much more of a limited amount the owner may take. Here and below, `kept` is a waiting job to
- * leave room for, or NULL. */
-uint64_t owner_remaining(const struct owner_table *table, const struct owner_entry *owner,
-			 enum owner_bound bound, const struct job_size *kept);
 /* How many of `count` such jobs the limits allow beside the running ones and `taken`, which then
  * includes them. */
 uint64_t owner_take(const struct owner_table *table, const struct owner_entry *owner,
@@ -94,4 +88,4 @@ uint64_t owner_take(const struct owner_table *table, const struct owner_entry *o
 struct limit_excess owner_find_excess(const struct owner_table *table,
 				      const struct owner_entry *owner,
 				      const struct resource_total *running,
-				      const struct job_size *size, const struct job_size *kept);
+				      const struct job_size *size);

@@ -1,5 +1,5 @@
-/* The fair queue's classes, flows and submitters, which are created on demand and freed with their
- * last job. */
+/* The fair queue's selectors, classes, flows and submitters, which are created on demand and freed
+ * with their last job. */
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,167 +8,227 @@
 #include "sched/director/model/fair_queue.h"
 #include "sched/director/model/worker_group.h"
 
-static int compare_classes(const void *a, const void *b)
+static int compare_numbers(uint64_t a, uint64_t b)
 {
-	const struct job_class *x = a, *y = b;
+	return (a > b) - (a < b);
+}
+
+/* --- Selectors --- */
+
+static int compare_selectors(const void *a, const void *b)
+{
+	const struct worker_selector *x = a, *y = b;
 	int order = strcmp(x->group->name, y->group->name);
 
 	if (order == 0)
 		order = bytes_cmp(x->constraints, y->constraints);
+	return order ? order : compare_numbers(x->required_capabilities, y->required_capabilities);
+}
+
+static struct worker_selector *find_or_add_selector(struct fair_queue *queue,
+						    const struct flow_key *key)
+{
+	const struct worker_selector wanted = {.group =
+						       worker_group_ref(queue->workers, key->group),
+					       .constraints = key->constraints,
+					       .required_capabilities = key->required_capabilities};
+	struct worker_selector **found = tfind(&wanted, &queue->selectors, compare_selectors);
+
+	if (found) {
+		worker_group_unref(queue->workers, wanted.group);
+		return *found;
+	}
+	struct worker_selector *selector = must_malloc(sizeof(*selector) + key->constraints.len);
+
+	*selector = wanted;
+	selector->eligible.serial = ++queue->last_serial;
+	selector->constraints = bytes_of(selector + 1, key->constraints.len);
+	if (key->constraints.len)
+		memcpy(selector + 1, key->constraints.data, key->constraints.len);
+	found = tsearch(selector, &queue->selectors, compare_selectors);
+	must(found && *found == selector);
+	return selector;
+}
+
+static void unref_selector(struct fair_queue *queue, struct worker_selector *selector)
+{
+	if (--selector->ref_count > 0)
+		return;
+	tdelete(selector, &queue->selectors, compare_selectors);
+	worker_group_unref(queue->workers, selector->group);
+	free(selector->eligible.bits);
+	free(selector);
+}
+
+/* --- Classes --- */
+
+static int compare_classes(const void *a, const void *b)
+{
+	const struct job_class *x = a, *y = b;
+	int order = compare_numbers(x->selector->eligible.serial, y->selector->eligible.serial);
+
 	if (order == 0)
 		order = job_size_compare(&x->size, &y->size);
 	if (order == 0)
 		order = id_cmp(x->failed_worker, y->failed_worker);
-	return order ? order
-		     : (x->required_capabilities > y->required_capabilities) -
-			       (x->required_capabilities < y->required_capabilities);
+	return order ? order : id_cmp(x->pinned_worker, y->pinned_worker);
 }
 
-static struct job_class *find_or_add_class(struct fair_queue *queue, const char *group,
-					   struct bytes constraints, uint32_t required_capabilities,
-					   const struct job_size *size, struct id failed_worker)
+static struct job_class *find_or_add_class(struct fair_queue *queue, const struct flow_key *key)
 {
-	const size_t named_len = size->named ? (size->nodes ? 2 : 1) * sizeof(*size->named) : 0;
-	struct job_class key = {.group = worker_group_ref(queue->workers, group),
-				.constraints = constraints,
-				.required_capabilities = required_capabilities,
-				.size = *size,
-				.failed_worker = failed_worker};
-	struct job_class *job_class;
-	struct job_class **found = tfind(&key, &queue->classes, compare_classes);
+	struct worker_selector *selector = find_or_add_selector(queue, key);
+	const struct job_class wanted = {.selector = selector,
+					 .group = selector->group,
+					 .constraints = selector->constraints,
+					 .required_capabilities = selector->required_capabilities,
+					 .size = key->size,
+					 .failed_worker = key->failed_worker,
+					 .pinned_worker = key->pinned_worker};
+	struct job_class **found = tfind(&wanted, &queue->classes, compare_classes);
 
-	if (found) {
-		worker_group_unref(queue->workers, key.group);
+	if (found)
 		return *found;
-	}
-	job_class = must_malloc(sizeof(*job_class) + named_len + constraints.len);
-	*job_class = key;
-	job_class->serial = ++queue->last_class_serial;
-	uint8_t *tail = (uint8_t *)(job_class + 1);
-	if (size->named)
-		job_class->size.named = memcpy(tail, size->named, sizeof(*size->named));
-	job_class->node_size = job_size_per_node(&job_class->size, (void *)(tail + named_len / 2));
-	job_class->constraints = bytes_of(tail + named_len, constraints.len);
-	if (constraints.len)
-		memcpy(tail + named_len, constraints.data, constraints.len);
+	/* It is followed by the named resources of one task, and for a gang by those of a node. */
+	const size_t set_count = key->size.named ? (key->size.nodes ? 2 : 1) : 0;
+	struct job_class *job_class =
+		must_malloc(sizeof(*job_class) + set_count * sizeof(struct resource_set));
+	struct resource_set *sets = (struct resource_set *)(job_class + 1);
+
+	*job_class = wanted;
+	job_class->serial = ++queue->last_serial;
+	if (key->size.named)
+		job_class->size.named = memcpy(sets, key->size.named, sizeof(*sets));
+	job_class->node_size =
+		job_size_per_node(&job_class->size, set_count == 2 ? &sets[1] : NULL);
+	selector->ref_count++;
 	found = tsearch(job_class, &queue->classes, compare_classes);
 	must(found && *found == job_class);
 	return job_class;
 }
 
-static void free_class(struct fair_queue *queue, struct job_class *job_class)
+static void unref_class(struct fair_queue *queue, struct job_class *job_class)
 {
-	must(!job_class->is_open);
+	if (--job_class->ref_count > 0)
+		return;
 	tdelete(job_class, &queue->classes, compare_classes);
-	worker_group_unref(queue->workers, job_class->group);
+	unref_selector(queue, job_class->selector);
 	free(job_class);
 }
 
-/* A new submitter joins the end of the rotation. */
-static struct submitter *find_or_add_submitter(struct fair_queue *queue, const char *owner_key,
-					       uint32_t level)
+/* --- Submitters --- */
+
+static struct submitter *find_or_add_submitter(struct fair_queue *queue, const struct flow_key *key)
 {
-	struct owner_entry *owner = owner_table_add(&queue->owners, owner_key);
+	const uint32_t level = key->priority + (key->size.preemptible ? 0 : JOB_PRIORITY_MAX + 1);
+	struct owner_entry *owner = owner_table_add(&queue->owners, key->owner);
 	struct submitter *submitter;
 
 	LIST_FOREACH (submitter, &owner->submitters, owner_link)
 		if (submitter->level == level)
 			return submitter;
 	submitter = must_malloc(sizeof(*submitter));
-	*submitter =
-		(struct submitter){.round = ++queue->round_stamp, .owner = owner, .level = level};
+	*submitter = (struct submitter){.owner = owner, .level = level};
+	TAILQ_INIT(&submitter->waiting_flows);
 	LIST_INSERT_HEAD(&owner->submitters, submitter, owner_link);
 	return submitter;
 }
 
 static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
-	must(!submitter->is_ready);
-	if (submitter->in_blocked_list)
-		LIST_REMOVE(submitter, blocked_link);
 	LIST_REMOVE(submitter, owner_link);
 	owner_table_remove_if_unused(&queue->owners, submitter->owner);
 	free(submitter);
 }
 
+/* --- Flows --- */
+
 static int compare_flows(const void *a, const void *b)
 {
 	const struct job_flow *x = a, *y = b;
 
-	if (x->shared_class != y->shared_class)
-		return x->shared_class->serial < y->shared_class->serial ? -1 : 1;
+	if (x->job_class != y->job_class)
+		return compare_numbers(x->job_class->serial, y->job_class->serial);
 	if (x->submitter->owner != y->submitter->owner)
 		return strcmp(x->submitter->owner->key, y->submitter->owner->key);
-	return (int)x->submitter->level - (int)y->submitter->level;
+	if (x->submitter != y->submitter)
+		return compare_numbers(x->submitter->level, y->submitter->level);
+	return id_cmp(x->array, y->array);
 }
 
-static void free_flow(struct fair_queue *queue, struct job_flow *flow)
+struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const struct flow_key *key)
 {
-	must(flow->state == FLOW_EMPTY);
-	tdelete(flow, &queue->flows, compare_flows);
-	LIST_REMOVE(flow, submitter_link);
-	if (LIST_EMPTY(&flow->submitter->all_flows))
-		free_submitter(queue, flow->submitter);
-	queue->avoiding_flows -= !id_is_none(flow->shared_class->failed_worker);
-	queue->avoiding_flows -= flow->private_class != NULL;
-	if (--flow->shared_class->ref_count == 0)
-		free_class(queue, flow->shared_class);
-	free(flow->private_class);
-	free(flow->whole_worker);
-	free(flow);
-}
-
-static struct job_flow *ref_flow(struct fair_queue *queue, struct job_class *job_class,
-				 struct submitter *submitter)
-{
-	const struct job_flow key = {
-		.job_class = job_class, .shared_class = job_class, .submitter = submitter};
-	struct job_flow **found = tfind(&key, &queue->flows, compare_flows);
+	must(key->priority <= JOB_PRIORITY_MAX);
+	const struct job_flow wanted = {.job_class = find_or_add_class(queue, key),
+					.submitter = find_or_add_submitter(queue, key),
+					.array = key->array,
+					.owners = &queue->owners};
+	struct job_flow **found = tfind(&wanted, &queue->flows, compare_flows);
 
 	if (found) {
 		(*found)->ref_count++;
 		return *found;
 	}
 	struct job_flow *flow = must_malloc(sizeof(*flow));
-	*flow = key;
+
+	*flow = wanted;
 	flow->ref_count = 1;
-	flow->owners = &queue->owners;
+	flow->serial = ++queue->last_serial;
 	TAILQ_INIT(&flow->jobs);
 	LIST_INSERT_HEAD(&flow->submitter->all_flows, flow, submitter_link);
-	job_class->ref_count++;
-	queue->avoiding_flows += !id_is_none(job_class->failed_worker);
+	flow->job_class->ref_count++;
 	found = tsearch(flow, &queue->flows, compare_flows);
 	must(found && *found == flow);
 	return flow;
 }
 
-struct job_flow *fair_queue_ref_flow(struct fair_queue *queue, const char *group,
-				     struct bytes constraints, uint32_t required_capabilities,
-				     const struct job_size *size, const char *owner_key,
-				     uint32_t priority)
+static void free_flow(struct fair_queue *queue, struct job_flow *flow)
 {
-	must(priority <= JOB_PRIORITY_MAX);
-	struct job_class *job_class =
-		find_or_add_class(queue, group, constraints, required_capabilities, size, id_none);
-	const uint32_t level = size->preemptible ? priority : JOB_PRIORITY_MAX + 1 + priority;
-
-	return ref_flow(queue, job_class, find_or_add_submitter(queue, owner_key, level));
-}
-
-struct job_flow *fair_queue_ref_retry_flow(struct fair_queue *queue, const struct job_flow *flow,
-					   struct id failed_worker)
-{
-	const struct job_class *like = flow->shared_class;
-	struct job_class *job_class =
-		find_or_add_class(queue, like->group->name, like->constraints,
-				  like->required_capabilities, &like->size, failed_worker);
-
-	return ref_flow(queue, job_class, flow->submitter);
+	tdelete(flow, &queue->flows, compare_flows);
+	LIST_REMOVE(flow, submitter_link);
+	if (LIST_EMPTY(&flow->submitter->all_flows))
+		free_submitter(queue, flow->submitter);
+	unref_class(queue, flow->job_class);
+	if (flow->own)
+		free(flow->own->eligible.bits);
+	free(flow->own);
+	free(flow);
 }
 
 void fair_queue_unref_flow(struct fair_queue *queue, struct job_flow *flow)
 {
 	must(flow->ref_count > 0);
-	if (--flow->ref_count == 0)
-		free_flow(queue, flow);
+	if (--flow->ref_count > 0)
+		return;
+	must(flow->job_count == 0);
+	free_flow(queue, flow);
+}
+
+struct flow_key job_flow_key(const struct job_flow *flow)
+{
+	const struct job_class *job_class = flow->job_class;
+
+	return (struct flow_key){.group = job_class->group->name,
+				 .constraints = job_class->constraints,
+				 .required_capabilities = job_class->required_capabilities,
+				 .size = job_class->size,
+				 .failed_worker = job_class->failed_worker,
+				 .pinned_worker = job_class->pinned_worker,
+				 .array = flow->array,
+				 .owner = flow->submitter->owner->key,
+				 .priority = flow->submitter->level % (JOB_PRIORITY_MAX + 1)};
+}
+
+/* --- Lifetime --- */
+
+void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
+{
+	*queue = (struct fair_queue){.workers = workers};
+}
+
+void fair_queue_fini(struct fair_queue *queue)
+{
+	while (queue->flows)
+		free_flow(queue, *(struct job_flow **)queue->flows);
+	owner_table_fini(&queue->owners);
+	fair_queue_init(queue, queue->workers);
 }

@@ -26,15 +26,15 @@ struct worker_group {
 	char name[NAME_MAX_LEN + 1];
 	bool has_record; /* optional for `all` */
 	struct buffer encoded;
-	struct group_record record;   /* borrows from `encoded` */
-	struct id last_selected;      /* round-robin position */
-	uint32_t last_selected_index; /* lookup hint into `members` */
-	bool last_selected_dirty;     /* not yet written to a batch */
-	uint32_t active_jobs;         /* jobs using a slot; for `all`, those of every group */
-	uint32_t blocked_flows;       /* in the fair queue, blocked by max_active */
-	struct limit_hold hold;
-	uint32_t ref_count;            /* job classes in the fair queue */
-	uint64_t demand[DEMAND_COUNT]; /* as of the last demand_update() */
+	struct group_record record;       /* borrows from `encoded` */
+	struct id last_selected;          /* round-robin position */
+	uint32_t last_selected_index;     /* lookup hint into `members` */
+	bool last_selected_dirty;         /* not yet written to a batch */
+	uint32_t active_jobs;             /* jobs using a slot; for `all`, those of every group */
+	uint32_t next_preemptible_member; /* their own rotation, which is not stored */
+	uint32_t table_index;             /* as of the last snapshot */
+	uint32_t ref_count;               /* selectors in the fair queue */
+	uint64_t demand[DEMAND_COUNT];    /* as of the last demand_update() */
 
 	/* Cached by worker_group_refresh; valid for `table_version`. */
 	struct group_member *members; /* in rotation order: as listed, or by id */

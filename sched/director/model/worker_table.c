@@ -26,7 +26,6 @@ void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]
 
 static void free_entry(struct worker_entry *worker)
 {
-	free(worker->pinned_jobs);
 	free(worker->labels);
 	free(worker->certified_labels);
 	free(worker->config_mismatch);
@@ -129,7 +128,7 @@ static bool is_in_use(const struct worker_entry *worker)
 {
 	return worker->registered || worker->attached || worker->linked || worker->used_slots > 0 ||
 	       worker->pending_writes > 0 || worker->in_lease_queue || worker->in_pinned_list ||
-	       worker->allocations.hold.flow || worker_entry_is_live(worker);
+	       worker_entry_is_live(worker);
 }
 
 void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
@@ -318,17 +317,11 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 	return true;
 }
 
-struct job_queue *worker_table_pinned_queue(struct worker_table *table, struct worker_entry *worker)
+void worker_table_list_pinned(struct worker_table *table, struct worker_entry *worker)
 {
-	if (!worker->in_pinned_list) {
+	if (!worker->in_pinned_list)
 		LIST_INSERT_HEAD(&table->pinned, worker, pinned_link);
-		worker->in_pinned_list = true;
-	}
-	if (!worker->pinned_jobs) {
-		worker->pinned_jobs = must_malloc(sizeof(*worker->pinned_jobs));
-		job_queue_init(worker->pinned_jobs);
-	}
-	return worker->pinned_jobs;
+	worker->in_pinned_list = true;
 }
 
 void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker)
@@ -336,11 +329,6 @@ void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry 
 	must(worker->in_pinned_list && !LIST_EMPTY(&table->pinned));
 	LIST_REMOVE(worker, pinned_link);
 	worker->in_pinned_list = false;
-}
-
-struct queue_node *worker_entry_first_pinned(const struct worker_entry *worker)
-{
-	return worker->pinned_jobs ? job_queue_first(worker->pinned_jobs) : NULL;
 }
 
 static bool attributes_match(const struct worker_entry *worker, const struct node_info *info)
@@ -476,7 +464,7 @@ enum worker_status worker_entry_status(const struct worker_table *table,
 bool worker_entry_is_drained(const struct worker_entry *worker)
 {
 	return worker->admin.draining && worker->used_slots == 0 &&
-	       !worker_entry_first_pinned(worker);
+	       !worker_entry_has_pinned_jobs(worker);
 }
 
 static void describe_status(const struct worker_table *table, const struct worker_entry *worker,
@@ -655,9 +643,9 @@ void worker_entry_end_backoff(struct worker_entry *worker)
 	worker->shortage = NULL;
 }
 
-uint32_t worker_entry_load(const struct worker_entry *worker)
+uint32_t worker_entry_load(const struct worker_entry *worker, uint32_t used_slots)
 {
-	uint32_t load = worker->slots ? worker->used_slots * 1000 / worker->slots : 1000;
+	uint32_t load = worker->slots ? used_slots * 1000 / worker->slots : 1000;
 
 	load = load > worker->load ? load : worker->load;
 	return load < 1000 ? load : 1000;

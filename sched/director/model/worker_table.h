@@ -22,7 +22,6 @@
 #include "core/proto/node_info.h"
 #include "sched/api/workers.h"
 #include "sched/director/model/allocation.h"
-#include "sched/director/model/queue.h"
 #include "sched/job/worker_record.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/kv.h"
@@ -54,6 +53,21 @@ struct worker_extension {
 	enum extension_phase phase;
 	uint64_t serial;   /* of the change that the keeper is to confirm */
 	uint64_t until_us; /* latest expiry of an extension that the keeper may have, or 0 */
+};
+
+/* What a plan needs to know of a worker's state. */
+enum {
+	WORKER_IN_SERVICE = 1 << 0,  /* it takes jobs, apart from a brief pause */
+	WORKER_READY = 1 << 1,       /* it does so now */
+	WORKER_RUNS_PINNED = 1 << 2, /* it does not, but can start a job whose workdir it has */
+	WORKER_PREASSIGNS = 1 << 3,  /* see worker_entry_can_preassign() */
+	WORKER_AWAITED = 1 << 4,     /* it has yet to find this director */
+};
+
+/* The first job for which the last plan kept room on a worker. */
+struct worker_hold {
+	struct id job; /* id_none if there is none */
+	uint32_t level;
 };
 
 struct worker_entry {
@@ -155,26 +169,19 @@ struct worker_entry {
 	uint32_t preassigned;
 	uint64_t preassign_progress_us; /* when those last made progress */
 	uint32_t short_attempts;        /* consecutive attempts that ended quickly */
-	/* Queued jobs whose shared workdir is on this worker. Allocated on first use. */
-	struct job_queue *pinned_jobs;
+	/* Queued jobs whose shared workdir is on this worker. */
+	LIST_HEAD(, job_entry) pinned_jobs;
 	LIST_ENTRY(worker_entry) pinned_link;
 	bool in_pinned_list;
 	struct worker_allocations allocations;
 
-	/* For sched/director/placement/unblock.c. */
-	uint64_t wait_bit; /* stands for the worker in masks; shared in large clusters */
-	/* No flow that was blocked up to this serial fits: by pre-assignment, and in a free slot. */
-	uint64_t searched_serial[2];
-	uint64_t pinned_serial; /* of the first pinned job's class, at the last pass */
+	/* For the planner, as of the last turn with queued jobs. */
+	uint32_t plan_state; /* WORKER_* bits */
+	uint32_t planned_slots;
 	bool had_capacity, was_alternative;
-	uint32_t planned_state; /* what the plan depends on, at the last pass */
-
-	struct {
-		uint64_t start_us, run_us;
-	} long_job;            /* the longest recent one without a time limit */
-	uint32_t table_index;  /* while there is a timeline */
-	bool is_awaited;       /* announce_awaits_worker(), at the last pass */
-	uint64_t gang_wait_us; /* see gangs_task_ended(); 0 if it does not wait */
+	uint32_t table_index;        /* as of the last snapshot */
+	struct worker_hold holds[2]; /* from ordinary jobs, and from preemptible ones */
+	uint64_t gang_wait_us;       /* see gangs_task_ended(); 0 if it does not wait */
 };
 
 /* The records of one owner's promised results. */
@@ -190,7 +197,7 @@ struct worker_table {
 	uint32_t capacity;
 	uint8_t fingerprint[16]; /* of our cluster-wide settings; all zero disables the check */
 	char incompatible_reason[CONFIG_DIFF_MAX + 16]; /* describes the latest mismatch */
-	/* Workers with pinned jobs. Those whose queue has emptied are removed lazily. */
+	/* Workers with pinned jobs. Those that have none left are removed lazily. */
 	LIST_HEAD(, worker_entry) pinned;
 	uint32_t schema_version;                /* of the state; older workers get no new jobs */
 	TAILQ_HEAD(, worker_entry) lease_queue; /* in order of request */
@@ -198,7 +205,6 @@ struct worker_table {
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
-	uint64_t stamp_us; /* the director's batch clock, while jobs are queued */
 	/* Owners whose jobs get no worker if they save results. Sorted by hash. */
 	struct owner_records *full_records;
 	uint32_t full_record_count;
@@ -223,11 +229,13 @@ uint32_t worker_table_upper_bound(const struct worker_table *table, struct id af
  * worker must also be attached. */
 bool worker_table_supports_schema(const struct worker_table *table, uint32_t schema_version,
 				  bool require_all_attached);
-/* Return the worker's pinned queue, and add the worker to the table's `pinned` list. */
-struct job_queue *worker_table_pinned_queue(struct worker_table *table,
-					    struct worker_entry *worker);
-/* NULL if no job is pinned to the worker. */
-struct queue_node *worker_entry_first_pinned(const struct worker_entry *worker);
+/* Add the worker to the table's `pinned` list, unless it is there. */
+void worker_table_list_pinned(struct worker_table *table, struct worker_entry *worker);
+
+static inline bool worker_entry_has_pinned_jobs(const struct worker_entry *worker)
+{
+	return !LIST_EMPTY(&worker->pinned_jobs);
+}
 
 /* Apply a gossip update. Returns true if an attribute used by constraints changed; the caller must
  * then increment the table's version. */
@@ -244,17 +252,10 @@ void worker_table_set_capacity(struct worker_table *table, struct worker_entry *
 			       const struct resources *capacity);
 /* True if a job that fits only this worker should wait for it, even if it is away. */
 bool worker_entry_has_capacity(const struct worker_entry *worker);
-/* Make the next scheduling pass check the blocked jobs against this worker again. */
-static inline void worker_entry_room_changed(struct worker_entry *worker)
-{
-	worker->searched_serial[0] = worker->searched_serial[1] = 0;
-}
-
 /* Call after a change to the worker's capacity or allocations. */
 static inline void worker_entry_refresh_room(struct worker_entry *worker)
 {
 	allocations_refresh(&worker->allocations, &worker->capacity);
-	worker_entry_room_changed(worker);
 }
 
 void worker_entry_detach(struct worker_entry *worker);
@@ -299,8 +300,8 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker);
 /* The operator's reason or the worker's own, if it is out of service for one. Otherwise NULL. */
 const char *worker_entry_reject_detail(const struct worker_entry *worker);
-/* Utilization of its scarcest resource, in thousandths. */
-uint32_t worker_entry_load(const struct worker_entry *worker);
+/* Utilization of its scarcest resource if it had that many jobs, in thousandths. */
+uint32_t worker_entry_load(const struct worker_entry *worker, uint32_t used_slots);
 /* Pause assignments after the worker rejected one. `shortage` describes a resource that the machine
  * lacks, or is empty. Shortages tend to last, so their backoff doubles each time until an attempt
  * starts there. */
@@ -358,5 +359,5 @@ static inline struct worker_entry *worker_table_next_pinned(const struct worker_
 	return LIST_NEXT(worker, pinned_link);
 }
 
-/* Take a worker whose pinned queue is empty off that list. */
+/* Take a worker that has no pinned jobs off that list. */
 void worker_table_unlist_pinned(struct worker_table *table, struct worker_entry *worker);

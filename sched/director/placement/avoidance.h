@@ -4,6 +4,12 @@
 
 #include "sched/director/model/fair_queue.h"
 
+enum avoidance {
+	AVOID_NONE,
+	AVOID_PAUSED,
+	AVOID_FOR_RETRY, /* those, and the class's failed_worker */
+};
+
 /* The most that the flow's jobs would avoid if there were enough other workers. */
 enum avoidance avoidance_wanted(const struct job_flow *flow);
 /* Why the flow's jobs avoid the worker, as a phrase, or NULL if they do not. */

@@ -24,20 +24,6 @@ struct job_need fit_need_on(const struct worker_entry *worker, const struct job_
 	return need;
 }
 
-enum bottleneck fit_bottleneck(const struct worker_entry *worker, const struct job_size *size)
-{
-	const struct room *left = &worker->allocations.free;
-
-	if (!room_fits(left, &worker->capacity, &(struct job_size){.named = size->named}))
-		return BOTTLENECK_NAMED;
-	/* The larger shortfall, as a share of the worker. */
-	const struct room all = room_of(&worker->capacity);
-	const double cpu =
-		(double)(size->cpu_percent - left->cpu_percent) / (double)all.cpu_percent;
-	const double memory = (double)(size->memory - left->memory) / (double)all.memory;
-	return cpu > memory ? BOTTLENECK_CPU : BOTTLENECK_MEMORY;
-}
-
 static enum fit check_free(const struct worker_entry *worker, const struct job_need *need)
 {
 	if (worker->allocations.exclusive)
@@ -46,8 +32,6 @@ static enum fit check_free(const struct worker_entry *worker, const struct job_n
 		return FIT_NOT_IDLE;
 	if (need->size.nodes && worker->used_slots + need->size.tasks_per_node > worker->slots)
 		return FIT_NO_ROOM;
-	if (need->size.preemptible && worker->allocations.is_claimed)
-		return FIT_CLAIMED;
 	return room_fits(&worker->allocations.free, &worker->capacity, &need->size) ? FIT_OK
 										    : FIT_NO_ROOM;
 }
@@ -59,65 +43,23 @@ bool fit_exceeds_limit(const struct worker_entry *worker, const struct job_flow 
 	const struct owner_entry *owner = flow->submitter->owner;
 	const struct job_size whole = job_size_of_worker(&flow->job_class->size, &worker->capacity);
 
-	return owner_find_excess(flow->owners, owner, now ? &owner->running : NULL, &whole, NULL)
-		       .bound > BOUND_RUNNING;
+	return owner_find_excess(flow->owners, owner, now ? &owner->running : NULL, &whole).bound >
+	       BOUND_RUNNING;
 }
 
-enum fit fit_check_pinned(const struct worker_entry *worker, const struct job_entry *entry)
+static enum fit check_hold(const struct worker_entry *worker, const struct job_flow *flow)
 {
-	const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
+	const bool preemptible = flow->job_class->size.preemptible;
+	const struct worker_hold *hold = &worker->holds[preemptible];
 
-	return fit_exceeds_limit(worker, entry->flow, true) ? FIT_LIMIT : check_free(worker, &need);
+	if (id_is_none(hold->job) || hold->level < flow->submitter->level ||
+	    (flow->job_count > 0 && id_equal(hold->job, job_flow_first(flow)->id)))
+		return FIT_OK;
+	return preemptible && hold->level > JOB_PRIORITY_MAX ? FIT_CLAIMED : FIT_HELD;
 }
 
-const struct job_entry *fit_first_pinned(const struct worker_entry *worker)
-{
-	const struct job_entry *first = (const void *)worker_entry_first_pinned(worker);
-
-	if (!first || first->queue_node.priority == PRIORITY_DEFERRED)
-		return NULL;
-	return first->flow->job_class->size.preemptible ? NULL : first;
-}
-
-static bool delays_pinned(const struct worker_entry *worker, const struct job_need *need)
-{
-	const struct job_entry *first = fit_first_pinned(worker);
-
-	if (!first)
-		return false;
-	const struct job_need pinned = fit_need_on(worker, &first->flow->job_class->size);
-	struct room rest = worker->allocations.free;
-	room_subtract(&rest, &worker->capacity, &pinned.size);
-	return fit_is_possible(worker, &pinned.size) &&
-	       (pinned.alone || !room_fits(&rest, &worker->capacity, &need->size));
-}
-
-bool fit_hold_applies(const struct worker_entry *worker, const struct job_flow *flow)
-{
-	const struct worker_hold *hold = &worker->allocations.hold;
-
-	if (!hold->flow || !flow)
-		return hold->flow != NULL;
-	/* A class is blocked as a whole, so its flows must get the same answer. */
-	if (flow->job_class == hold->flow->job_class ||
-	    flow->job_class->plan_position > hold->position)
-		return false;
-	return worker_hold_binds(hold, flow->submitter);
-}
-
-static bool delays_holder(const struct worker_table *table, const struct worker_entry *worker,
-			  const struct job_need *need)
-{
-	const struct worker_hold *hold = &worker->allocations.hold;
-
-	if (worker->used_slots < worker->slots &&
-	    worker_hold_admits(hold, table->stamp_us, &need->size))
-		return false;
-	return need->alone || !worker_room_fits(worker, &hold->spare, &need->size);
-}
-
-enum fit fit_check(const struct worker_table *table, const struct worker_entry *worker,
-		   const struct job_need *need, const struct job_flow *flow)
+enum fit fit_check(const struct worker_entry *worker, const struct job_need *need,
+		   const struct job_flow *flow)
 {
 	const enum fit fit = check_free(worker, need);
 
@@ -127,10 +69,7 @@ enum fit fit_check(const struct worker_table *table, const struct worker_entry *
 		return FIT_LIMIT;
 	if (worker->gang_wait_us)
 		return FIT_GANG;
-	if (delays_pinned(worker, need))
-		return FIT_PINNED;
-	return fit_hold_applies(worker, flow) && delays_holder(table, worker, need) ? FIT_HELD
-										    : FIT_OK;
+	return flow ? check_hold(worker, flow) : FIT_OK;
 }
 
 /* --- Explanations --- */
@@ -218,12 +157,9 @@ struct fit_text fit_reason(const struct worker_entry *worker, const struct job_s
 		snprintf(
 			out.s, sizeof(out.s),
 			"the job would count as the whole worker, which is over its owner's limit");
-	} else if (fit != FIT_OK) {
-		const struct job_entry *entry =
-			fit == FIT_HELD ? job_flow_first(worker->allocations.hold.flow)
-					: fit_first_pinned(worker);
-
-		snprintf(out.s, sizeof(out.s), "keeping room for job %.8s", id_text(entry->id).s);
+	} else if (fit == FIT_HELD) {
+		snprintf(out.s, sizeof(out.s), "keeping room for job %.8s",
+			 id_text(worker->holds[size->preemptible].job).s);
 	}
 	return out;
 }

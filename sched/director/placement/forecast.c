@@ -1,65 +1,228 @@
-/* Adds the queued jobs to a timeline, one after another. */
+/* Carries out one plan after another on a snapshot. */
 #include "sched/director/placement/forecast.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
-#define FORECAST_WORK_MAX 250000u
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/director/placement/pass.h"
+#include "sched/director/placement/planner.h"
+
+/* About 40 ms. */
+#define FORECAST_WORK_MAX 2000000u
 /* This gives forecasts at most about a tenth of the time. */
-#define WORK_PER_REUSE_MS 5000u
-/* Sums of time limits end here, long before they overflow. */
-#define HORIZON_US (UINT64_C(3650) * 86400 * 1000000)
+#define WORK_PER_REUSE_US 5u
+#define CHEAP_WORK_MAX    50000u
+/* Sums of timeouts end here, long before they overflow. */
+#define HORIZON_MS (INT64_C(3650) * 86400 * 1000)
 
-static uint64_t add_job(struct timeline *timeline, const struct job_flow *flow)
+struct run {
+	struct forecast *forecast;
+	struct snapshot snapshot;
+	uint64_t work;
+	bool is_estimate; /* from here on */
+};
+
+/* Fix each task's end, so that an overdue one does not move away as the time advances. */
+static void prepare(struct run *run)
 {
-	const struct placement_requirements req =
-		placement_flow_requirements(timeline->table, flow);
-	struct span span = {.size = &flow->job_class->node_size};
-	const uint32_t nodes = MAX(span.size->nodes, 1);
+	struct snapshot *s = &run->snapshot;
+	uint32_t count = 0;
 
-	timeline_list_choices(timeline, &req);
-	if (timeline->choice_count < nodes)
-		return TIME_UNKNOWN;
-	for (uint32_t i = 0; i < timeline->choice_count; i++)
-		timeline->choices[i].start_us = timeline_room_us(
-			timeline, timeline->choices[i].line, span.size, TIME_UNKNOWN);
-	timeline_sort_choices(timeline);
-	span.start_us = timeline->choices[nodes - 1].start_us;
-	if (span.start_us > timeline->now_us + HORIZON_US)
-		return TIME_UNKNOWN;
-	span.end_us =
-		span.size->duration_us ? span.start_us + span.size->duration_us : TIME_UNKNOWN;
-	for (uint32_t i = 0; i < nodes; i++)
-		timeline_add(timeline->choices[i].line, span);
-	return span.start_us;
+	run->is_estimate = s->has_preemptible_tasks ||
+			   s->submitter_count > s->ordinary_submitters || s->lacks_flows;
+	for (uint32_t i = 0; i < s->task_count; i++) {
+		struct plan_task task = s->tasks[i];
+		const int64_t end_ms = plan_task_end_ms(&task, s->now_ms);
+
+		if (task.is_preemptible)
+			continue;
+		run->is_estimate |=
+			task.is_estimated || end_ms != end_of(task.start_ms, task.duration_ms);
+		task.duration_ms = end_ms == NEVER_MS ? NEVER_MS : end_ms - task.start_ms;
+		s->tasks[count++] = task;
+	}
+	s->task_count = count;
+	for (uint32_t i = 0; i < s->worker_count; i++) {
+		struct plan_worker *worker = &s->workers[i];
+
+		run->is_estimate |= (worker->state & WORKER_AWAITED) != 0;
+		worker->state &= WORKER_IN_SERVICE;
+		worker->state |= worker->state ? WORKER_READY : 0;
+		worker->extra_slots = 0;
+	}
+	free(s->awaited);
+	s->awaited = NULL;
 }
 
-void forecast_make(struct forecast *forecast, const struct job_index *index, uint64_t now_us)
+static void record_start(struct run *run, const struct plan_start *start)
 {
-	struct candidate candidates[PLAN_DEPTH];
-	const uint32_t count =
-		candidates_list(&index->fair_queue, PLAN_DEPTH, PLAN_DEPTH, candidates);
+	struct forecast *forecast = run->forecast;
+
+	GROW(forecast->starts, forecast->capacity, forecast->count + 1, 64);
+	forecast->starts[forecast->count++] =
+		(struct forecast_start){start->job->id, run->snapshot.now_ms, run->is_estimate};
+}
+
+static void start_job(struct run *run, const struct plan_start *start, const uint32_t *workers)
+{
+	struct snapshot *s = &run->snapshot;
+	struct plan_flow *flow = &s->flows[start->flow];
+
+	record_start(run, start);
+	run->is_estimate |= flow->is_estimated;
+	GROW(s->tasks, s->task_capacity, s->task_count + flow->nodes, 16);
+	for (uint32_t i = 0; i < flow->nodes; i++)
+		s->tasks[s->task_count++] = snapshot_task_of(s, flow, i, workers[i]);
+	if (start->member != NO_INDEX)
+		s->groups[flow->group].next_member[0] = start->member + 1;
+	job_cursor_advance(&flow->next, flow, ++s->request.stamp_us);
+	turn_record_start(&s->submitters[flow->submitter].turn, start->stamp, s->request.stamp_us);
+}
+
+/* Also drops the flows that have no job left. */
+static void update_places(struct snapshot *s)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < s->ordinary_submitters; i++) {
+		struct plan_submitter *submitter = &s->submitters[i];
+		struct plan_flow *flows = &s->flows[submitter->first_flow];
+
+		submitter->first_flow = count;
+		for (struct plan_flow *flow = flows; flow < flows + submitter->flow_count; flow++) {
+			turn_update_place(&submitter->turn, flow->next.stamp, &flow->kept);
+			if (flow->next.count > 0)
+				s->flows[count++] = *flow;
+		}
+		submitter->flow_count = count - submitter->first_flow;
+		submitter->turn.has_starts = false;
+	}
+	s->flow_count = count;
+}
+
+/* Returns true if any job started. */
+static bool plan_once(struct run *run)
+{
+	struct snapshot *s = &run->snapshot;
+	const struct pass_options options = {.starts_max = STARTS_PER_PLAN};
 	struct timeline timeline;
+	struct queue_plan plan = {0};
+
+	timeline_init(&timeline, s);
+	pass_run(&timeline, &options, &plan);
+	run->work += timeline.work + 2 * (uint64_t)(s->flow_count + s->task_count) + 32;
+	timeline_fini(&timeline);
+	for (uint32_t i = 0; i < plan.start_count; i++)
+		start_job(run, &plan.starts[i], &plan.workers[plan.starts[i].first_worker]);
+	update_places(s);
+	const bool has_started = plan.start_count > 0;
+
+	plan_fini(&plan);
+	return has_started;
+}
+
+static void charge_owners(struct snapshot *s)
+{
+	struct resource_total *totals = must_calloc(s->owner_count + 1, sizeof(*totals));
+
+	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
+		if (!task->size->preemptible)
+			resource_total_add(&totals[task->owner], task->slots, task->held);
+	for (uint32_t i = 0; i < s->owner_count; i++) {
+		fair_share_charge(&s->share, &s->owners[i].account, &totals[i]);
+		resource_total_fini(&totals[i]);
+	}
+	free(totals);
+}
+
+static int64_t next_end_ms(const struct snapshot *s)
+{
+	int64_t next_ms = NEVER_MS;
+
+	for (uint32_t i = 0; i < s->task_count; i++)
+		next_ms = MIN(next_ms, plan_task_end_ms(&s->tasks[i], s->now_ms));
+	return next_ms;
+}
+
+static void advance(struct snapshot *s, int64_t to_ms)
+{
+	uint32_t count = 0;
+
+	if (fair_share_is_on(&s->share)) {
+		charge_owners(s);
+		fair_share_advance(&s->share,
+				   s->share.now_us + 1000 * (uint64_t)(to_ms - s->now_ms));
+	}
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (plan_task_end_ms(&s->tasks[i], s->now_ms) > to_ms)
+			s->tasks[count++] = s->tasks[i];
+	s->task_count = count;
+	s->now_ms = to_ms;
+	s->request.stamp_us = MAX(s->request.stamp_us, 1000 * (uint64_t)to_ms);
+}
+
+/* Returns the result for the jobs that have not started. */
+static enum forecast_result run_forward(struct run *run)
+{
+	struct snapshot *s = &run->snapshot;
+	const int64_t horizon_ms = s->now_ms + HORIZON_MS;
+
+	while (s->flow_count > 0) {
+		/* Ranks grow exponentially with the time. */
+		if (run->work > FORECAST_WORK_MAX || s->share.scale > 1e200)
+			return FORECAST_TOO_FAR;
+		if (plan_once(run))
+			continue;
+		const int64_t next_ms = next_end_ms(s);
+
+		if (next_ms > horizon_ms && s->flow_count > 0)
+			return s->task_count > 0 ? FORECAST_ENDLESS : FORECAST_NONE;
+		advance(s, next_ms);
+	}
+	return s->lacks_flows ? FORECAST_TOO_FAR : FORECAST_NONE;
+}
+
+static int compare_starts(const void *a, const void *b)
+{
+	const struct forecast_start *x = a, *y = b;
+	const int order = id_cmp(x->job, y->job);
+
+	return order ? order : (x->start_ms > y->start_ms) - (x->start_ms < y->start_ms);
+}
+
+void forecast_fini(struct forecast *forecast)
+{
+	free(forecast->starts);
+	*forecast = (struct forecast){0};
+}
+
+void forecast_make(struct forecast *forecast, const struct plan_request *request)
+{
+	struct run run = {.forecast = forecast};
 
 	forecast->count = 0;
-	timeline_init(&timeline, index->workers, now_us);
-	for (uint32_t i = 0; i < count && timeline.work < FORECAST_WORK_MAX; i++) {
-		if (!fair_queue_allows(&index->fair_queue, candidates[i].flow, 1))
-			continue;
-		const uint64_t start_us = add_job(&timeline, candidates[i].flow);
-
-		if (start_us == TIME_UNKNOWN)
-			continue;
-		forecast->jobs[forecast->count] = ((const struct job_entry *)candidates[i].job)->id;
-		forecast->starts_us[forecast->count++] = start_us;
-	}
-	forecast->reuse_ms = timeline.work / WORK_PER_REUSE_MS;
-	timeline_fini(&timeline);
+	snapshot_take(&run.snapshot, request);
+	prepare(&run);
+	forecast->rest = run_forward(&run);
+	forecast->reuse_us = run.work < CHEAP_WORK_MAX ? 0 : run.work / WORK_PER_REUSE_US;
+	if (forecast->count > 1)
+		qsort(forecast->starts, forecast->count, sizeof(*forecast->starts), compare_starts);
+	snapshot_fini(&run.snapshot);
 }
 
-uint64_t forecast_start_us(const struct forecast *forecast, struct id job)
+enum forecast_result forecast_find(const struct forecast *forecast, const struct job_entry *job,
+				   uint64_t *start_us)
 {
-	for (uint32_t i = 0; i < forecast->count; i++)
-		if (id_equal(forecast->jobs[i], job))
-			return forecast->starts_us[i];
-	return 0;
+	uint32_t i;
+
+	*start_us = 0;
+	if (job->flow->job_class->size.preemptible)
+		return FORECAST_PREEMPTIBLE;
+	LOWER_BOUND(i, 0, forecast->count, id_cmp(forecast->starts[i].job, job->id) < 0);
+	if (i == forecast->count || !id_equal(forecast->starts[i].job, job->id))
+		return forecast->rest;
+	*start_us = 1000 * (uint64_t)forecast->starts[i].start_ms;
+	return forecast->starts[i].is_estimate ? FORECAST_ESTIMATE : FORECAST_EXACT;
 }

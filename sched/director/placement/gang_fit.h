@@ -3,10 +3,6 @@
 
 #include "sched/director/placement/placement.h"
 
-/* Store the best workers for any job, and return their number, or 0 if too few are available. */
-uint32_t placement_select_all(const struct worker_table *table,
-			      const struct placement_requirements *req,
-			      struct worker_entry *out[STEPS_MAX]);
 /* Explain why a gang waits. Returns `out`. */
 const char *gang_pending_reason(const struct worker_table *table,
 				const struct placement_requirements *req,

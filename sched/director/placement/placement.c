@@ -1,22 +1,13 @@
-/* Filters and scores workers for a job. */
+/* Filters the workers for a job. */
 #include "sched/director/placement/placement.h"
 
 #include <sys/param.h>
 
 #include "sched/director/model/constraint.h"
-#include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/choice.h"
 #include "sched/director/placement/result_room.h"
 
 /* --- filtering --- */
-
-/* With a long queue most workers are full, so both predicates test the slot count first. */
-enum worker_availability placement_availability(const struct worker_table *table,
-						const struct worker_entry *worker)
-{
-	if (worker_entry_has_free_slot(table, worker))
-		return AVAILABLE_SLOT;
-	return worker_entry_can_preassign(table, worker) ? AVAILABLE_PREASSIGN : AVAILABLE_NONE;
-}
 
 /* The capabilities of a detached worker are unknown, so it is not ruled out. */
 static bool has_capabilities(const struct worker_entry *worker,
@@ -57,11 +48,12 @@ enum placement_reject placement_check(const struct worker_table *table,
 	const enum placement_reject reject = placement_check_attributes(table, worker, req);
 	if (reject != PLACEMENT_OK)
 		return reject;
-	if (placement_availability(table, worker) <
-	    (req->allow_preassign ? AVAILABLE_PREASSIGN : AVAILABLE_SLOT))
+	if (!worker_entry_has_free_slot(table, worker))
 		return PLACEMENT_WORKER_UNAVAILABLE;
-	return fit_check(table, worker, &req->need, req->flow) == FIT_OK ? PLACEMENT_OK
-									 : PLACEMENT_NO_ROOM;
+	const enum fit fit = fit_check(worker, &req->need, req->flow);
+	const bool is_held = fit == FIT_HELD || fit == FIT_CLAIMED;
+
+	return fit == FIT_OK || (is_held && req->passes_holds) ? PLACEMENT_OK : PLACEMENT_NO_ROOM;
 }
 
 /* --- requirements --- */
@@ -109,7 +101,6 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 	const struct worker_entry *best = NULL, *over_limit = NULL;
 	uint64_t least_needed = UINT64_MAX;
 	uint32_t allowed = 0;
-	int best_rank = 0;
 
 	req.flow = NULL;
 	req.avoidance = AVOID_NONE;
@@ -121,25 +112,16 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 		if (!worker_entry_has_capacity(worker) ||
 		    placement_check_attributes(table, worker, &req) != PLACEMENT_OK)
 			continue;
-		const struct limit_excess excess =
-			owner_find_excess(owners, owner, NULL, &whole, NULL);
+		const struct limit_excess excess = owner_find_excess(owners, owner, NULL, &whole);
 
 		if (excess.bound != BOUND_NONE) {
 			over_limit = excess.needed < least_needed ? worker : over_limit;
 			least_needed = MIN(least_needed, excess.needed);
 			continue;
 		}
-		const int rank =
-			owner_find_excess(owners, owner, &owner->running, &whole, NULL).bound ==
-			BOUND_NONE;
-
 		allowed++;
-		if (!best || rank > best_rank ||
-		    (rank == best_rank &&
-		     worker->capacity.cpu_percent < best->capacity.cpu_percent)) {
+		if (!best || worker->capacity.cpu_percent < best->capacity.cpu_percent)
 			best = worker;
-			best_rank = rank;
-		}
 	}
 	return allowed < MAX(req.need.size.nodes, 1) && over_limit ? over_limit : best;
 }
@@ -176,29 +158,17 @@ static enum avoidance find_avoidance(const struct worker_table *table,
 	return req.avoidance;
 }
 
-struct placement_requirements placement_blocked_requirements(const struct job_flow *flow)
-{
-	const struct job_class *job_class = flow->job_class;
-
-	return (struct placement_requirements){
-		.group = job_class->group,
-		.constraints = job_class->constraints,
-		.required_capabilities = job_class->required_capabilities,
-		.allow_preassign = !job_class->block.needs_slot,
-		.need = job_class->block.need,
-		.flow = flow,
-		.avoidance = job_class->block.avoidance,
-	};
-}
-
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow)
 {
-	struct placement_requirements req = placement_blocked_requirements(flow);
+	const struct job_class *job_class = flow->job_class;
+	struct placement_requirements req = {.group = job_class->group,
+					     .constraints = job_class->constraints,
+					     .required_capabilities =
+						     job_class->required_capabilities,
+					     .need.size = job_class->node_size,
+					     .flow = flow};
 
-	req.allow_preassign = flow->job_class->size.nodes == 0;
-	req.avoidance = AVOID_NONE;
-	req.need = (struct job_need){.size = flow->job_class->node_size};
 	req.need = placement_find_need(table, req);
 	req.avoidance = find_avoidance(table, req);
 	return req;
@@ -212,152 +182,31 @@ bool placement_can_avoid_failing(const struct worker_table *table, const struct 
 	return has_enough_alternatives(table, &req, true);
 }
 
-struct class_block placement_block(const struct worker_table *table,
-				   const struct placement_requirements *req)
-{
-	struct class_block block = {.need = req->need,
-				    .avoidance = req->avoidance,
-				    .needs_slot = !req->allow_preassign};
-	const uint32_t nodes = req->need.size.nodes;
-	uint32_t eligible = 0;
-
-	worker_group_refresh(table, req->group);
-	for (uint32_t i = 0; i < req->group->member_count; i++) {
-		const struct worker_entry *worker = req->group->members[i].worker;
-
-		if ((block.wait_mask & worker->wait_bit) ||
-		    placement_check_attributes(table, worker, req) != PLACEMENT_OK)
-			continue;
-		if (nodes > 0) {
-			eligible += worker_entry_has_capacity(worker);
-			continue;
-		}
-		block.wait_mask |= worker->wait_bit;
-		if (worker_entry_is_schedulable(table, worker))
-			block.bottleneck = fit_bottleneck(worker, &req->need.size);
-	}
-	if (nodes > 0 && eligible >= nodes)
-		block.wait_mask = WAIT_BIT_GANG;
-	else if (block.wait_mask && job_flow_full_group(table, req->flow))
-		block.wait_mask = WAIT_BIT_GROUP;
-	return block;
-}
-
 /* --- selection --- */
 
-/* The index after the last selected member. If that worker has left a group ordered by id, the
- * index of its successor. */
-static uint32_t round_robin_start(struct worker_group *group)
+struct selection {
+	const struct worker_table *table;
+	const struct placement_requirements *req;
+};
+
+static bool read_room(void *context, const struct worker_entry *worker, struct room *left)
 {
-	bool listed = group->record.members.len > 1;
+	const struct selection *selection = context;
 
-	if (group->last_selected_index < group->member_count &&
-	    id_equal(group->members[group->last_selected_index].worker->id, group->last_selected))
-		return group->last_selected_index + 1;
-	for (group->last_selected_index = 0; group->last_selected_index < group->member_count;
-	     group->last_selected_index++) {
-		int order = id_cmp(group->members[group->last_selected_index].worker->id,
-				   group->last_selected);
-
-		if (order == 0)
-			return group->last_selected_index + 1;
-		if (order > 0 && !listed)
-			return group->last_selected_index;
-	}
-	return 0;
+	*left = worker->allocations.free;
+	left->slots = (int64_t)worker->slots - worker->used_slots;
+	return placement_check(selection->table, worker, selection->req) == PLACEMENT_OK;
 }
 
-/* Rendezvous hashing: the worker with the highest hash gets the key. Adding or removing a worker
- * moves only the keys that it wins or had. */
-static uint64_t rendezvous_hash(struct bytes key, struct id id)
-{
-	uint64_t hash = 0xcbf29ce484222325u ^ id_hash(id);
-
-	for (size_t i = 0; i < key.len; i++)
-		hash = (hash ^ key.data[i]) * 0x100000001b3u;
-	hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93u;
-	hash = (hash ^ (hash >> 32)) * 0xd6e8feb86659fd93u;
-	return hash ^ (hash >> 32);
-}
-
-/* Best fit by free GPUs, then by free CPU. An operator's policy takes its place. */
-uint32_t placement_gpu_score(const struct placement_requirements *req,
-			     const struct worker_entry *worker)
-{
-	const struct room *left = &worker->allocations.free;
-	const struct resource_set *named = req->need.size.named;
-
-	if (req->group->has_record && req->group->record.policy != POLICY_PACK_GPUS)
-		return UINT32_MAX;
-	if (!resource_set_find(&worker->capacity.named, RESOURCE_GPU))
-		return UINT32_MAX;
-	const int64_t gpus = room_units(left, &worker->capacity, RESOURCE_GPU);
-	const int64_t cores =
-		named && resource_set_find(named, RESOURCE_GPU) ? left->cpu_percent / 100 : 0;
-
-	return (uint32_t)(0x7fff - MIN(MAX(gpus, 0), 0x7fff)) << 16 |
-	       (uint32_t)(0xffff - MIN(MAX(cores, 0), 0xffff));
-}
-
-/* Higher is better. Ties are broken round-robin. */
-static uint64_t score_worker(const struct placement_requirements *req,
-			     const struct worker_entry *worker)
-{
-	if (id_equal(worker->id, req->preferred))
-		return UINT64_MAX;
-	if (req->affinity_key.len)
-		return rendezvous_hash(req->affinity_key, worker->id);
-	return req->group->record.policy == POLICY_LEAST_LOADED ? 1000 - worker_entry_load(worker)
-								: placement_gpu_score(req, worker);
-}
-
-static struct worker_entry *select_worker(const struct worker_table *table,
-					  const struct placement_requirements *req,
-					  enum worker_availability min_availability)
-{
-	struct worker_group *group = req->group;
-	bool round_robin = !req->affinity_key.len && id_is_none(req->preferred) &&
-			   group->record.policy != POLICY_LEAST_LOADED;
-	const struct group_member *best = NULL;
-	uint64_t best_score = 0;
-
-	worker_group_refresh(table, group);
-	uint32_t start = round_robin_start(group);
-	for (uint32_t i = 0; i < group->member_count; i++) {
-		const struct group_member *member =
-			&group->members[(start + i) % group->member_count];
-
-		if (best && member->priority < best->priority)
-			continue;
-		if (req->need.size.cpu_percent >
-			    MAX(member->worker->allocations.free.cpu_percent, 0) ||
-		    placement_availability(table, member->worker) < min_availability ||
-		    fit_check(table, member->worker, &req->need, req->flow) != FIT_OK ||
-		    placement_check_attributes(table, member->worker, req) != PLACEMENT_OK)
-			continue; /* the tests of placement_check, cheapest first */
-		uint64_t score = score_worker(req, member->worker);
-		if (best && member->priority == best->priority && score <= best_score)
-			continue;
-		best = member;
-		best_score = score;
-		if (round_robin && score == UINT32_MAX && member->priority == group->max_priority)
-			break; /* no later member can rank higher */
-	}
-	return best ? best->worker : NULL;
-}
-
-/* Preassigns only if no worker has a free slot. */
 struct worker_entry *placement_select(const struct worker_table *table,
 				      const struct placement_requirements *req)
 {
-	struct worker_entry *worker = select_worker(table, req, AVAILABLE_SLOT);
+	struct selection selection = {table, req};
+	uint32_t members[STEPS_MAX];
 
-	return worker || !req->allow_preassign ? worker
-					       : select_worker(table, req, AVAILABLE_PREASSIGN);
-}
-
-void placement_record_choice(struct worker_group *group, const struct worker_entry *worker)
-{
-	group->last_selected = worker->id;
-	group->last_selected_dirty = true;
+	worker_group_refresh(table, req->group);
+	if (!choice_make(req, choice_next_member(req->group),
+			 (struct room_reader){read_room, &selection}, members))
+		return NULL;
+	return req->group->members[members[0]].worker;
 }

@@ -1,7 +1,7 @@
-/* Placement: chooses the worker for a job, or explains why there is none, from the same filters.
+/* Placement: which workers can run a job, and why the others cannot.
  *
- * Workers are filtered by group, constraints, capabilities, size, failures and availability. Of the rest,
- * the highest member priority wins, then the group's policy decides, and ties go round-robin.
+ * Workers are filtered by group, constraints, capabilities, size, failures and availability.
+ * choice.h decides among the rest.
  *
  * Flow control is credit-based: a worker is never sent more attempts than the slots it offered. */
 #pragma once
@@ -10,16 +10,10 @@
 #include "sched/director/model/fair_queue.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/director/model/worker_table.h"
+#include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/fit.h"
 
 #define PLACEMENT_REASON_MAX 160u
-
-/* Whether a worker can take another job, from worst to best. */
-enum worker_availability {
-	AVAILABLE_NONE,
-	AVAILABLE_PREASSIGN, /* once a short job ends (sched/director/control/workers/preassign.c) */
-	AVAILABLE_SLOT,
-};
 
 /* What a job or step requires of its worker. */
 struct placement_requirements {
@@ -29,7 +23,7 @@ struct placement_requirements {
 	uint32_t required_capabilities;
 	struct bytes affinity_key; /* equal keys prefer the same worker; may be empty */
 	struct id preferred;       /* a worker that has the job's data, or id_none */
-	bool allow_preassign;
+	bool passes_holds; /* the plan would start the job, so reservations are not in its way */
 	struct job_need need;
 	const struct job_flow *flow; /* NULL for no job in particular */
 	enum avoidance avoidance;
@@ -52,29 +46,19 @@ enum placement_reject {
 /* What a job whose size is req.need.size needs from the workers that exist. */
 struct job_need placement_find_need(const struct worker_table *table,
 				    struct placement_requirements req);
-/* For a job that runs alone, the smallest eligible worker that is within the owner's limits, now if
- * possible. If too few are, one that is not. NULL if none is eligible. */
+/* For a job that runs alone, the smallest eligible worker that is within the owner's limits.
+ * If too few are, one that is not. NULL if none is eligible. */
 const struct worker_entry *placement_find_within_limits(const struct worker_table *table,
 							struct placement_requirements req,
 							const struct owner_table *owners,
 							const struct owner_entry *owner);
-/* Higher for a worker on which the job leaves more room for jobs that need GPUs. */
-uint32_t placement_gpu_score(const struct placement_requirements *req,
-			     const struct worker_entry *worker);
 /* The requirements common to a flow, without an affinity key. */
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow);
-/* The same as of when its class was blocked, in constant time. */
-struct placement_requirements placement_blocked_requirements(const struct job_flow *flow);
 /* Whether enough eligible workers remain without those on which the owner's jobs are failing, and
  * those that have just refused a job. */
 bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow);
-/* What to wait for after a job could not be placed. */
-struct class_block placement_block(const struct worker_table *table,
-				   const struct placement_requirements *req);
 
-enum worker_availability placement_availability(const struct worker_table *table,
-						const struct worker_entry *worker);
 /* The filters that depend neither on the group nor on the worker's current jobs. */
 enum placement_reject placement_check_attributes(const struct worker_table *table,
 						 const struct worker_entry *worker,
@@ -88,11 +72,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 				    const struct worker_entry *worker,
 				    const struct placement_requirements *req,
 				    char out[PLACEMENT_REASON_MAX]);
-/* The best worker, or NULL if none is available. The caller checks the group's max_active. */
+/* The best worker that passes them all, or NULL. */
 struct worker_entry *placement_select(const struct worker_table *table,
 				      const struct placement_requirements *req);
-/* Advance the group's round-robin position after an assignment. */
-void placement_record_choice(struct worker_group *group, const struct worker_entry *worker);
 /* Explain why such a job is waiting. Returns `out`. */
 const char *placement_pending_reason(const struct worker_table *table,
 				     const struct placement_requirements *req,

@@ -1,168 +1,365 @@
-/* Claims on the room that preemptible jobs use. */
+/* Chooses the preemptible jobs to stop. */
 #include "sched/director/placement/preemption.h"
 
+#include <string.h>
 #include <sys/param.h>
 
-#define CLAIM_US UINT64_C(60000000)
+#include "core/base/grow.h"
+#include "sched/director/placement/score.h"
+#include "sched/director/placement/worker_set.h"
 
-static const struct job_size *size_of(const struct job_entry *entry)
+/* In place of a limit's scope. */
+#define ON_WORKER SCOPE_COUNT
+
+/* The costs of using a worker. Lost work adds to the last. */
+enum { COST_FREE, COST_WAIT, COST_STOP };
+
+struct preemption {
+	const struct snapshot *snapshot;
+	struct queue_plan *plan;
+	struct timeline *planned; /* all starts and reservations of ordinary jobs */
+	/* The next three have the starts that were handled so far, beside... */
+	struct timeline ordinary;      /* ...the ordinary jobs that run */
+	struct timeline *actual;       /* ...all that run */
+	struct timeline eventual;      /* ...those that have not been told to end */
+	bool *is_leaving;              /* by task */
+	uint32_t *first_tasks;         /* by worker, and the number of tasks at the end */
+	const struct plan_task **list; /* scratch */
+};
+
+/* A job that has reached its timeout fails, and must not run again. */
+static bool is_ending(const struct snapshot *s, const struct job_entry *entry)
 {
-	return &entry->flow->job_class->size;
+	const uint64_t limit_us = entry->flow->job_class->size.duration_us;
+
+	if (limit_us > 0 && job_entry_run_us(entry, s->request.stamp_us) >= limit_us)
+		return true;
+	return entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING;
 }
 
-/* Whether the entry is preemptible, and has not been told to end. */
-static bool is_stoppable(struct job_entry *entry, uint64_t now_us)
+static void stop_job(struct preemption *p, struct job_entry *job)
 {
-	const uint64_t limit_us = size_of(entry)->duration_us;
+	const struct snapshot *s = p->snapshot;
+	struct queue_plan *plan = p->plan;
 
-	if (limit_us > 0 && job_entry_run_us(entry, now_us) >= limit_us)
-		return false;
-	return size_of(entry)->preemptible && !entry->stale && !job_entry_root(entry)->is_victim &&
-	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
+	GROW(plan->victims, plan->victim_capacity, plan->victim_count + 1, 8);
+	plan->victims[plan->victim_count++] = job;
+	for (const struct job_entry *entry = job; entry; entry = entry->next_step) {
+		if (!entry->worker)
+			continue;
+		const uint32_t *range = &p->first_tasks[entry->worker->table_index];
+
+		for (uint32_t i = range[0]; i < range[1]; i++) {
+			if (s->tasks[i].entry != entry || !s->tasks[i].is_preemptible ||
+			    p->is_leaving[i])
+				continue;
+			p->is_leaving[i] = true;
+			timeline_add_task(&p->eventual, &s->tasks[i], -1);
+		}
+	}
 }
 
-/* The work that a claim for `size` would lose, or 0 if no further job has to stop. With `victims`,
- * those jobs are added there. */
-static uint64_t find_victims(struct timeline *timeline, const struct worker_timeline *line,
-			     const struct job_size *size, struct victims *victims)
+/* Oldest first, and the tasks of a job together. */
+static int compare_tasks(const void *a, const void *b)
 {
-	struct job_entry *newest_first[SLOTS_MAX], *entry;
-	struct room room = line->unclaimed;
-	uint64_t lost_us = 0;
+	const struct job_entry *x = job_entry_root((*(const struct plan_task *const *)a)->entry);
+	const struct job_entry *y = job_entry_root((*(const struct plan_task *const *)b)->entry);
+	const uint64_t x_us = (x->next_step ? x->next_step : x)->assigned_us;
+	const uint64_t y_us = (y->next_step ? y->next_step : y)->assigned_us;
+
+	return x_us != y_us ? (x_us < y_us ? -1 : 1) : id_cmp(x->id, y->id);
+}
+
+/* The tasks that could be stopped on a worker, or within a limit. Returns their number. */
+static uint32_t list_stoppable(struct preemption *p, enum limit_scope scope, uint32_t pool)
+{
+	const struct snapshot *s = p->snapshot;
+	const uint32_t first = scope == ON_WORKER ? p->first_tasks[pool] : 0;
+	const uint32_t end = scope == ON_WORKER ? p->first_tasks[pool + 1] : s->task_count;
 	uint32_t count = 0;
 
-	timeline->work += 1 + line->worker->used_slots;
-	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-		if (is_stoppable(entry, timeline->now_us) && count < SLOTS_MAX)
-			newest_first[count++] = entry;
-	while (count > 0) {
-		struct room rest = room;
-
-		entry = newest_first[--count];
-		worker_room_take(line->worker, &rest, size_of(entry));
-		/* The tasks of one job are adjacent, and stay or stop together. */
-		while (entry->parent && count > 0 &&
-		       newest_first[count - 1]->parent == entry->parent)
-			worker_room_take(line->worker, &rest, size_of(newest_first[--count]));
-		if (worker_room_fits(line->worker, &rest, size)) {
-			room = rest;
-			continue;
-		}
-		entry = job_entry_root(entry);
-		lost_us += 1 + job_size_tasks(size_of(entry)) *
-				       (timeline->now_us - timeline_span(timeline, entry).start_us);
-		if (victims && !entry->is_victim && victims->count < VICTIMS_MAX) {
-			entry->is_victim = true;
-			victims->jobs[victims->count++] = entry;
-		}
-	}
-	return lost_us;
+	for (uint32_t i = first; i < end; i++)
+		if (s->tasks[i].is_preemptible && !p->is_leaving[i] &&
+		    (scope == ON_WORKER || s->tasks[i].limits[scope] == pool))
+			p->list[count++] = &s->tasks[i];
+	p->planned->work += end - first + 4 * (uint64_t)count;
+	qsort((void *)p->list, count, sizeof(struct plan_task *), compare_tasks);
+	return count;
 }
 
-static bool needs_spare(const struct timeline *timeline, const struct worker_timeline *line,
-			const struct job_flow *flow)
+static void task_amounts(const struct preemption *p, const struct plan_task *task,
+			 enum limit_scope scope, int64_t out[DIMS_MAX])
 {
-	return !line->holder_has_claimed && fit_hold_applies(line->worker, flow) &&
-	       !worker_hold_admits(&line->worker->allocations.hold, timeline->now_us,
-				   &flow->job_class->size);
+	if (scope == ON_WORKER)
+		(void)timeline_worker_amounts(p->planned, task, out);
+	else
+		timeline_limit_amounts(p->planned, task, scope, out);
 }
 
-static bool can_claim(const struct timeline *timeline, const struct worker_timeline *line,
-		      const struct job_flow *flow)
+static const struct profile *profile_of(const struct timeline *timeline, enum limit_scope scope,
+					uint32_t pool)
 {
-	const struct worker_entry *worker = line->worker;
-	const struct job_size *size = &flow->job_class->node_size;
-
-	if (!worker_entry_is_schedulable(timeline->table, worker) ||
-	    fit_exceeds_limit(worker, flow, true))
-		return false;
-	/* The spare room is known only for one job at a time. */
-	if (needs_spare(timeline, line, flow) &&
-	    (line->claimant || !worker_room_fits(worker, &worker->allocations.hold.spare, size)))
-		return false;
-	return worker_room_fits(worker, &line->unclaimed, size);
+	return scope == ON_WORKER ? &timeline->workers[pool].profile
+				  : &timeline->limits[pool].profile;
 }
 
-static void claim(struct timeline *timeline, struct worker_timeline *line,
-		  const struct job_flow *flow, struct victims *victims)
+/* The work that is lost if the pool is to have room for `needed`. With `stops`, it is. */
+static uint64_t clear_pool(struct preemption *p, enum limit_scope scope, uint32_t pool,
+			   const int64_t *needed, bool stops)
 {
-	if (find_victims(timeline, line, &flow->job_class->node_size, victims) > 0)
-		line->worker->allocations.preempted_us = timeline->now_us;
-	worker_room_take(line->worker, &line->unclaimed, &flow->job_class->node_size);
-	line->claimant = flow;
-	line->worker->allocations.is_claimed = true;
-}
+	const struct profile *profile = profile_of(&p->ordinary, scope, pool);
+	const uint32_t count = list_stoppable(p, scope, pool);
+	int64_t left[DIMS_MAX], rest[DIMS_MAX], amounts[DIMS_MAX];
+	uint64_t lost_ms = 0;
 
-void preemption_begin(struct timeline *timeline, struct victims *victims)
-{
-	for (uint32_t i = 0; i < timeline->table->count; i++) {
-		struct worker_timeline *line = &timeline->lines[i];
-		const struct job_entry *pinned = fit_first_pinned(line->worker);
-		const struct job_entry *entry;
+	memcpy(left, profile_free_now(profile), profile->dims * sizeof(*left));
+	for (uint32_t i = 0; i < count;) {
+		const struct plan_task *first = p->list[i];
+		struct job_entry *job = job_entry_root(first->entry);
+		bool fits = true;
 
-		line->unclaimed = worker_room_idle(line->worker);
-		timeline->work += line->worker->used_slots;
-		LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-			if (!size_of(entry)->preemptible || entry->stale)
-				worker_room_take(line->worker, &line->unclaimed, size_of(entry));
-		if (!pinned || job_flow_find_excess(pinned->flow, 1).bound != BOUND_NONE)
-			continue;
-		if (!job_flow_full_group(timeline->table, pinned->flow) &&
-		    can_claim(timeline, line, pinned->flow))
-			claim(timeline, line, pinned->flow, victims);
-		else /* other jobs must leave it room all the same */
-			worker_room_take(line->worker, &line->unclaimed, size_of(pinned));
-	}
-}
-
-bool preemption_claim(struct timeline *timeline, const struct job_flow *flow, uint32_t count,
-		      struct victims *victims)
-{
-	const struct job_size *size = &flow->job_class->node_size;
-	uint32_t usable = 0;
-
-	for (uint32_t i = 0; i < timeline->choice_count; i++) {
-		struct choice *choice = &timeline->choices[i];
-		const bool is_usable = can_claim(timeline, choice->line, flow);
-
-		choice->start_us = is_usable ? timeline->now_us : TIME_UNKNOWN;
-		choice->cost = is_usable ? find_victims(timeline, choice->line, size, NULL) : 0;
-		usable += is_usable;
-	}
-	if (usable < MAX(size->nodes, 1))
-		return false;
-	timeline_sort_choices(timeline);
-	if (size->nodes > 1) {
-		for (uint32_t i = 0; i < size->nodes; i++)
-			claim(timeline, timeline->choices[i].line, flow, victims);
-		return true;
-	}
-	for (int may_stop = 0; may_stop < 2; may_stop++)
-		for (uint32_t i = 0; i < usable; i++) {
-			struct worker_timeline *line = timeline->choices[i].line;
-
-			while (count > 0 && can_claim(timeline, line, flow) &&
-			       (may_stop || find_victims(timeline, line, size, NULL) == 0)) {
-				claim(timeline, line, flow, victims);
-				count--;
+		memcpy(rest, left, profile->dims * sizeof(*left));
+		for (; i < count && job_entry_root(p->list[i]->entry) == job; i++) {
+			task_amounts(p, p->list[i], scope, amounts);
+			for (uint32_t k = 0; k < profile->dims; k++) {
+				rest[k] -= amounts[k];
+				fits &= amounts[k] == 0 || needed[k] == 0 || rest[k] >= needed[k];
 			}
 		}
+		if (fits) {
+			memcpy(left, rest, profile->dims * sizeof(*left));
+			continue;
+		}
+		lost_ms += 1 + job_size_tasks(&job->flow->job_class->size) *
+				       (uint64_t)(p->snapshot->now_ms - first->start_ms);
+		if (stops)
+			stop_job(p, job);
+	}
+	return lost_ms;
+}
+
+/* --- The choice of workers --- */
+
+static uint64_t cost_of(struct preemption *p, const struct plan_flow *flow, uint32_t worker)
+{
+	const struct plan_task task = snapshot_task_of(p->snapshot, flow, 0, worker);
+	int64_t needed[DIMS_MAX];
+
+	task_amounts(p, &task, ON_WORKER, needed);
+	if (profile_fits_now(profile_of(p->actual, ON_WORKER, worker), 1, needed))
+		return COST_FREE;
+	if (profile_fits_now(profile_of(&p->eventual, ON_WORKER, worker), 1, needed))
+		return COST_WAIT;
+	return COST_STOP + clear_pool(p, ON_WORKER, worker, needed, false);
+}
+
+struct alternative {
+	uint32_t worker;
+	struct score score;
+	uint64_t cost;
+	bool is_chosen;
+};
+
+static struct alternative *find_cheapest(struct alternative *list, uint32_t count,
+					 struct alternative *current)
+{
+	struct alternative *best = current;
+
+	for (struct alternative *other = list; other < list + count; other++)
+		if (!other->is_chosen && other->cost < best->cost &&
+		    !score_is_better(current->score, other->score))
+			best = other;
+	return best;
+}
+
+static void move_start(struct preemption *p, const struct plan_start *start, uint32_t *workers)
+{
+	const struct snapshot *s = p->snapshot;
+	const struct plan_flow *flow = &s->flows[start->flow];
+	struct job_hints hints;
+
+	s->request.read_hints(s->request.context, start->job, &hints);
+	const struct placement_requirements req = plan_requirements(flow, &hints);
+	struct alternative *list = grow_resize(NULL, req.group->member_count + 1, sizeof(*list));
+	struct alternative *chosen[STEPS_MAX] = {NULL};
+	uint32_t count = 0;
+
+	timeline_add_job(p->planned, flow, workers, -1);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const uint32_t worker = req.group->members[i].worker->table_index;
+		uint32_t node = 0;
+
+		while (node < flow->nodes && workers[node] != worker)
+			node++;
+		if (node < flow->nodes)
+			chosen[node] = &list[count];
+		else if (!worker_set_has(flow->eligible->bits, worker) ||
+			 !plan_worker_is_ready(&s->workers[worker], flow) ||
+			 !timeline_worker_fits(p->planned, flow, worker))
+			continue;
+		const struct room left = timeline_room_now(&p->ordinary, worker);
+
+		list[count++] = (struct alternative){
+			worker, score_worker(&req, &req.group->members[i], &left),
+			cost_of(p, flow, worker), node < flow->nodes};
+	}
+	for (uint32_t node = 0; node < flow->nodes; node++) {
+		must(chosen[node]);
+		struct alternative *best = find_cheapest(list, count, chosen[node]);
+
+		chosen[node]->is_chosen = false;
+		best->is_chosen = true;
+		workers[node] = best->worker;
+	}
+	timeline_add_job(p->planned, flow, workers, 1);
+	free(list);
+}
+
+/* --- Starts --- */
+
+/* Returns false if the job has no limit in this scope. */
+static bool sum_limit_amounts(const struct preemption *p, const struct plan_flow *flow,
+			      const uint32_t *workers, enum limit_scope scope,
+			      int64_t out[DIMS_MAX])
+{
+	int64_t amounts[DIMS_MAX];
+
+	if (flow->limits[scope] == NO_INDEX)
+		return false;
+	memset(out, 0, DIMS_MAX * sizeof(*out));
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		const struct plan_task task = snapshot_task_of(p->snapshot, flow, i, workers[i]);
+
+		task_amounts(p, &task, scope, amounts);
+		for (uint32_t k = 0; k < p->snapshot->limits[flow->limits[scope]].dims; k++)
+			out[k] += amounts[k];
+	}
 	return true;
 }
 
-uint64_t preemption_keep_claims(const struct timeline *timeline)
+/* Returns true if the pool has room now. Otherwise, with `stops`, it will have. */
+static bool check_pool(struct preemption *p, enum limit_scope scope, uint32_t pool,
+		       const int64_t *needed, bool stops)
 {
-	uint64_t first_end_us = TIME_UNKNOWN;
+	if (profile_fits_now(profile_of(p->actual, scope, pool), 1, needed))
+		return true;
+	if (stops && !profile_fits_now(profile_of(&p->eventual, scope, pool), 1, needed))
+		(void)clear_pool(p, scope, pool, needed, true);
+	return false;
+}
 
-	for (uint32_t i = 0; i < timeline->table->count; i++) {
-		struct worker_entry *worker = timeline->lines[i].worker;
-		const uint64_t since_us = worker->allocations.preempted_us,
-			       end_us = since_us + CLAIM_US;
+static bool check_workers(struct preemption *p, const struct plan_start *start,
+			  const uint32_t *workers, bool stops)
+{
+	const struct plan_flow *flow = &p->snapshot->flows[start->flow];
+	int64_t needed[DIMS_MAX];
+	bool has_room = true;
 
-		if (since_us > 0 && since_us <= timeline->now_us && timeline->now_us < end_us) {
-			worker->allocations.is_claimed = true;
-			first_end_us = MIN(first_end_us, end_us);
-		}
+	for (uint32_t i = 0; i < flow->nodes && !start->is_preassigned; i++) {
+		const struct plan_task task = snapshot_task_of(p->snapshot, flow, i, workers[i]);
+
+		task_amounts(p, &task, ON_WORKER, needed);
+		has_room &= check_pool(p, ON_WORKER, workers[i], needed, stops);
 	}
-	return first_end_us;
+	return has_room;
+}
+
+/* An array's own limit counts no preemptible job, unless it is one. */
+static bool check_limits(struct preemption *p, const struct plan_flow *flow,
+			 const uint32_t *workers, bool stops)
+{
+	int64_t needed[DIMS_MAX];
+	bool has_room = true;
+
+	for (enum limit_scope scope = 0; scope < SCOPE_ARRAY; scope++)
+		if (sum_limit_amounts(p, flow, workers, scope, needed))
+			has_room &= check_pool(p, scope, flow->limits[scope], needed, stops);
+	return has_room;
+}
+
+static void handle_start(struct preemption *p, struct plan_start *start)
+{
+	const struct plan_flow *flow = &p->snapshot->flows[start->flow];
+	uint32_t *workers = &p->plan->workers[start->first_worker];
+	/* After a failover, a worker that has yet to attach may have room. */
+	const bool stops = !flow->size->never_preempts && !plan_awaits_worker(p->snapshot, flow);
+
+	if (!flow->is_pinned && !check_workers(p, start, workers, false))
+		move_start(p, start, workers);
+	const bool workers_have_room = check_workers(p, start, workers, stops);
+	const bool limits_have_room = check_limits(p, flow, workers, stops);
+
+	start->awaits_room = !workers_have_room || !limits_have_room;
+	if (start->awaits_room && !stops)
+		return;
+	timeline_add_job(&p->ordinary, flow, workers, 1);
+	timeline_add_job(p->actual, flow, workers, 1);
+	timeline_add_job(&p->eventual, flow, workers, 1);
+	for (uint32_t i = 0; i < flow->nodes && start->awaits_room; i++)
+		pool_set_holder(&p->actual->workers[workers[i]], start->job);
+}
+
+static void add_preemptible_tasks(struct timeline *timeline, const bool *is_leaving)
+{
+	const struct snapshot *s = timeline->snapshot;
+
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (s->tasks[i].is_preemptible && !(is_leaving && is_leaving[i]))
+			timeline_add_task(timeline, &s->tasks[i], 1);
+}
+
+static void handle_starts(struct timeline *ordinary, struct queue_plan *plan,
+			  struct timeline *actual)
+{
+	const struct snapshot *s = ordinary->snapshot;
+	struct preemption p = {.snapshot = s, .plan = plan, .planned = ordinary, .actual = actual};
+
+	p.is_leaving = must_calloc(s->task_count + 1, sizeof(*p.is_leaving));
+	p.first_tasks = must_calloc(s->worker_count + 1, sizeof(*p.first_tasks));
+	p.list = must_calloc(s->task_count + 1, sizeof(struct plan_task *));
+	for (uint32_t i = 0; i < s->task_count; i++) {
+		p.is_leaving[i] = s->tasks[i].is_preemptible && is_ending(s, s->tasks[i].entry);
+		p.first_tasks[s->tasks[i].worker + 1]++;
+	}
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		p.first_tasks[i + 1] += p.first_tasks[i];
+	timeline_init(&p.ordinary, s);
+	timeline_init(&p.eventual, s);
+	add_preemptible_tasks(&p.eventual, p.is_leaving);
+	for (uint32_t i = 0; i < plan->start_count; i++)
+		handle_start(&p, &plan->starts[i]);
+	ordinary->work += p.ordinary.work + p.eventual.work;
+	timeline_fini(&p.ordinary);
+	timeline_fini(&p.eventual);
+	free(p.is_leaving);
+	free(p.first_tasks);
+	free((void *)p.list);
+}
+
+/* A job that only waits for the end of a worker's brief pause may have stopped others already. */
+static void keep_imminent_room(const struct queue_plan *plan, struct timeline *actual)
+{
+	const struct snapshot *s = actual->snapshot;
+
+	for (uint32_t i = 0; i < plan->reservation_count; i++) {
+		const struct plan_reservation *reservation = &plan->reservations[i];
+		const struct plan_flow *flow = &s->flows[reservation->flow];
+		const uint32_t *workers = &plan->workers[reservation->first_worker];
+
+		if (reservation->start_ms > s->now_ms + 1)
+			continue;
+		timeline_add_job(actual, flow, workers, 1);
+		for (uint32_t k = 0; k < flow->nodes; k++)
+			pool_set_holder(&actual->workers[workers[k]], reservation->job);
+	}
+}
+
+void preemption_make_room(struct timeline *ordinary, struct queue_plan *plan,
+			  struct timeline *actual)
+{
+	timeline_init(actual, ordinary->snapshot);
+	add_preemptible_tasks(actual, NULL);
+	if (plan->start_count > 0)
+		handle_starts(ordinary, plan, actual);
+	keep_imminent_room(plan, actual);
 }

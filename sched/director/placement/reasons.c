@@ -152,7 +152,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 	case PLACEMENT_NO_ROOM:
 		append(&text, "%s",
 		       fit_reason(worker, requested_size(req),
-				  fit_check(table, worker, &req->need, req->flow))
+				  fit_check(worker, &req->need, req->flow))
 			       .s);
 		break;
 	case PLACEMENT_WORKER_UNAVAILABLE:
@@ -190,10 +190,10 @@ static void count_capable_worker(const struct worker_table *table,
 	const char *reason = worker_entry_reject_reason(table, worker);
 	uint32_t i = 0;
 
-	if (!reason && fit_check(table, worker, &req->need, req->flow) != FIT_OK) {
+	if (!reason && fit_check(worker, &req->need, req->flow) != FIT_OK) {
 		reason = "without room";
 		if (!counts->example[PLACEMENT_NO_ROOM] ||
-		    fit_check(table, worker, &req->need, req->flow) >= FIT_HELD)
+		    fit_check(worker, &req->need, req->flow) >= FIT_HELD)
 			counts->example[PLACEMENT_NO_ROOM] = worker;
 	}
 	if (worker_entry_reject_detail(worker))
@@ -373,15 +373,9 @@ static void append_avoided(const struct worker_entry *worker,
 static void append_group_limit(const struct worker_group *group, const struct job_flow *flow,
 			       struct reason_buffer *text)
 {
-	const uint32_t tasks = job_size_tasks(&flow->job_class->size);
-
-	append(text, "group %s allows %u active jobs or tasks, and has %u; ", group->name,
-	       group->record.max_active, group->active_jobs);
-	if (worker_group_allows(group, group->active_jobs + tasks))
-		append(text, "keeping room for job %.8s",
-		       id_text(job_flow_first(group->hold.flow)->id).s);
-	else
-		append(text, "the job has %u tasks", tasks);
+	append(text, "group %s allows %u active jobs or tasks, and has %u; the job has %u tasks",
+	       group->name, group->record.max_active, group->active_jobs,
+	       job_size_tasks(&flow->job_class->size));
 }
 
 const char *placement_pending_reason(const struct worker_table *table,

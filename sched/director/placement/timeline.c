@@ -1,142 +1,484 @@
-/* Reads the workers' jobs in order of their ends, and searches them for room. */
+/* Converts jobs into amounts, and searches the pools for a time at which all of them have room. */
 #include "sched/director/placement/timeline.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
+#include "sched/director/placement/fit.h"
+#include "sched/director/placement/worker_set.h"
 
-void timeline_init(struct timeline *timeline, const struct worker_table *table, uint64_t now_us)
+/* --- Pools --- */
+
+static void pool_init(struct pool *pool, int64_t now_ms, uint32_t dims, const int64_t *capacity)
 {
-	*timeline = (struct timeline){.table = table, .now_us = now_us, .work = table->count};
-	timeline->lines = must_calloc(table->count + 1, sizeof(*timeline->lines));
-	timeline->choices = must_calloc(table->count + 1, sizeof(*timeline->choices));
-	for (uint32_t i = 0; i < table->count; i++) {
-		table->entries[i]->table_index = i;
-		timeline->lines[i].worker = table->entries[i];
-		timeline->lines[i].previous_hold = table->entries[i]->allocations.hold;
-		if (!table->entries[i]->allocations.is_claimed)
-			timeline->lines[i].searched_serial = table->entries[i]->searched_serial[1];
+	*pool = (struct pool){.overdue_ms = NEVER_MS, .closed_ms = NEVER_MS};
+	profile_init(&pool->profile, now_ms, dims, capacity);
+}
+
+void pool_set_holder(struct pool *pool, const struct job_entry *job)
+{
+	if (pool->holder)
+		return;
+	pool->holder = job;
+	pool->holder_level = job->flow->submitter->level;
+}
+
+static bool is_guarded(const struct pool *pool, const struct plan_flow *flow,
+		       const int64_t *amounts)
+{
+	const int64_t *left = profile_free_now(&pool->profile);
+
+	for (uint32_t k = 0; pool->guarded && flow->is_estimated && k < pool->profile.dims; k++)
+		if (amounts[k] > 0 && pool->guarded[k] > 0 &&
+		    amounts[k] > left[k] - pool->guarded[k])
+			return true;
+	return false;
+}
+
+static bool pool_fits(const struct timeline *t, const struct pool *pool,
+		      const struct plan_flow *flow, const int64_t *amounts)
+{
+	return profile_fits_now(&pool->profile, flow->duration_ms, amounts) &&
+	       end_of(t->snapshot->now_ms, flow->duration_ms) <= pool->closed_ms &&
+	       !is_guarded(pool, flow, amounts);
+}
+
+static int64_t pool_earliest(struct timeline *t, struct pool *pool, const struct plan_flow *flow,
+			     int64_t from_ms, const int64_t *amounts)
+{
+	if (is_guarded(pool, flow, amounts))
+		from_ms = MAX(from_ms, pool->guarded_ms);
+	const int64_t start_ms =
+		profile_earliest(&pool->profile, from_ms, flow->duration_ms, amounts);
+
+	t->work += 2 + pool->profile.row_count / 4;
+	return end_of(start_ms, flow->duration_ms) <= pool->closed_ms ? start_ms : NEVER_MS;
+}
+
+/* --- Amounts --- */
+
+bool timeline_worker_amounts(const struct timeline *t, const struct plan_task *task,
+			     int64_t out[DIMS_MAX])
+{
+	const struct plan_worker *worker = &t->snapshot->workers[task->worker];
+	const struct resource_set *offered = &worker->entry->capacity.named;
+	const struct resource_set *named = task->size->named;
+	const uint32_t dims = t->workers[task->worker].profile.dims;
+	uint32_t found = 0;
+
+	out[DIM_SLOTS] = task->alone ? MAX(worker->slots, task->slots) : task->slots;
+	out[DIM_CPU] = task->size->cpu_percent;
+	out[DIM_MEMORY] = task->size->memory;
+	for (uint32_t k = DIM_NAMED; k < dims; k++) {
+		const struct resource *item =
+			named ? resource_set_find(named, offered->items[k - DIM_NAMED].name) : NULL;
+
+		out[k] = item ? item->count : 0;
+		found += item != NULL;
+	}
+	return !named || found == named->count;
+}
+
+static void limit_amounts(const struct plan_limit *limit, const struct job_size *size,
+			  uint32_t slots, uint32_t nodes, int64_t out[DIMS_MAX])
+{
+	out[DIM_SLOTS] = (int64_t)slots * nodes;
+	/* So that a sum over all tasks cannot overflow. */
+	out[DIM_CPU] = MIN(size->cpu_percent, INT64_C(1) << 50) * nodes;
+	out[DIM_MEMORY] = MIN(size->memory, INT64_C(1) << 50) * nodes;
+	for (uint32_t k = DIM_NAMED; k < limit->dims; k++) {
+		const struct resource *item =
+			size->named ? resource_set_find(size->named, limit->names[k]) : NULL;
+
+		out[k] = item ? (int64_t)item->count * nodes : 0;
 	}
 }
 
-void timeline_fini(struct timeline *timeline)
+void timeline_limit_amounts(const struct timeline *t, const struct plan_task *task,
+			    enum limit_scope scope, int64_t out[DIMS_MAX])
 {
-	for (uint32_t i = 0; i < timeline->table->count; i++)
-		free(timeline->lines[i].spans);
-	free(timeline->lines);
-	free(timeline->choices);
+	limit_amounts(&t->snapshot->limits[task->limits[scope]], task->held,
+		      scope == SCOPE_ARRAY ? 1 : task->slots, 1, out);
 }
 
-bool timeline_includes(const struct worker_table *table, const struct worker_entry *worker)
+/* Of the whole job, if each node counts as `size`. */
+static void job_amounts(const struct timeline *t, const struct plan_flow *flow,
+			enum limit_scope scope, const struct job_size *size, int64_t out[DIMS_MAX])
 {
-	return !worker->admin.disabled && !worker->shortage &&
-	       worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED;
+	limit_amounts(&t->snapshot->limits[flow->limits[scope]], size, flow->slots, flow->nodes,
+		      out);
+	if (scope == SCOPE_ARRAY)
+		out[DIM_SLOTS] = 1;
 }
 
-struct span timeline_span(const struct timeline *timeline, const struct job_entry *entry)
+static bool node_amounts(const struct timeline *t, const struct plan_flow *flow, uint32_t worker,
+			 int64_t out[DIMS_MAX])
 {
-	const struct job_size *size = &entry->flow->job_class->size;
-	const uint64_t start_us = MIN(entry->assigned_us, timeline->now_us);
-	const uint64_t limit_us = start_us + size->duration_us;
+	const struct plan_task task = {
+		.size = flow->size, .worker = worker, .slots = flow->slots, .alone = flow->alone};
 
-	if (size->duration_us == 0 || limit_us + OVERDUE_US <= timeline->now_us)
-		return (struct span){start_us, TIME_UNKNOWN, size};
-	return (struct span){start_us, MAX(limit_us, timeline->now_us + 1), size};
+	return timeline_worker_amounts(t, &task, out);
 }
 
-void timeline_list_choices(struct timeline *timeline, const struct placement_requirements *req)
+/* A job that runs alone counts against its owner's limits as if all its workers were like this one.
+ * Returns false if that is no more than its size. */
+static bool whole_amounts(const struct timeline *t, const struct plan_flow *flow, uint32_t worker,
+			  int64_t out[DIMS_MAX])
 {
-	const struct worker_table *table = timeline->table;
+	if (!flow->alone || flow->limits[SCOPE_OWNER] == NO_INDEX)
+		return false;
+	job_amounts(t, flow, SCOPE_OWNER, &t->snapshot->workers[worker].whole, out);
+	return true;
+}
 
-	timeline->choice_count = 0;
-	timeline->lacks_awaited = false;
-	worker_group_refresh(table, req->group);
-	timeline->work += 2 * (uint64_t)req->group->member_count;
-	for (uint32_t i = 0; i < req->group->member_count; i++) {
-		const struct worker_entry *worker = req->group->members[i].worker;
+struct room timeline_room_now(const struct timeline *t, uint32_t worker)
+{
+	const struct profile *profile = &t->workers[worker].profile;
+	const int64_t *left = profile_free_now(profile);
+	struct room room = {left[DIM_SLOTS], left[DIM_CPU], left[DIM_MEMORY], {0}};
 
-		if (placement_check_attributes(table, worker, req) != PLACEMENT_OK)
+	memcpy(room.units, left + DIM_NAMED, (profile->dims - DIM_NAMED) * sizeof(*left));
+	return room;
+}
+
+/* --- Taking room --- */
+
+struct use {
+	struct pool *pool;
+	int64_t amounts[DIMS_MAX];
+};
+
+/* Returns their number. */
+static uint32_t list_uses(struct timeline *t, const struct plan_task *task,
+			  struct use out[1 + SCOPE_COUNT])
+{
+	uint32_t count = 1;
+
+	out[0].pool = &t->workers[task->worker];
+	(void)timeline_worker_amounts(t, task, out[0].amounts);
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+		if (task->limits[scope] == NO_INDEX)
 			continue;
-		timeline->lacks_awaited |= worker->is_awaited;
-		if (timeline_includes(table, worker) &&
-		    worker->slots >= req->need.size.tasks_per_node)
-			timeline->choices[timeline->choice_count++] =
-				(struct choice){.line = &timeline->lines[worker->table_index]};
+		out[count].pool = &t->limits[task->limits[scope]];
+		timeline_limit_amounts(t, task, scope, out[count++].amounts);
+	}
+	t->work += 2 * (uint64_t)count;
+	return count;
+}
+
+void timeline_add_task(struct timeline *t, const struct plan_task *task, int sign)
+{
+	const int64_t now_ms = t->snapshot->now_ms, end_ms = plan_task_end_ms(task, now_ms);
+	const bool is_overdue = end_of(task->start_ms, task->duration_ms) <= now_ms;
+	struct use uses[1 + SCOPE_COUNT];
+	const uint32_t count = list_uses(t, task, uses);
+
+	for (struct use *use = uses; use < uses + count; use++) {
+		for (uint32_t k = 0; sign < 0 && k < use->pool->profile.dims; k++)
+			use->amounts[k] = -use->amounts[k];
+		profile_take(&use->pool->profile, now_ms, end_ms, use->amounts);
+		if (is_overdue)
+			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
+	}
+	t->workers[task->worker].task_count += (uint32_t)sign;
+	t->workers[task->worker].has_estimates |= task->is_estimated;
+}
+
+void timeline_add_job(struct timeline *t, const struct plan_flow *flow, const uint32_t *workers,
+		      int sign)
+{
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		const struct plan_task task = snapshot_task_of(t->snapshot, flow, i, workers[i]);
+
+		timeline_add_task(t, &task, sign);
 	}
 }
 
-static int compare_choices(const void *a, const void *b)
+static void guard(struct pool *pool, const int64_t *amounts, uint32_t times, int64_t until_ms)
 {
-	const struct choice *x = a, *y = b;
-
-	if (x->start_us != y->start_us)
-		return x->start_us < y->start_us ? -1 : 1;
-	if (x->cost != y->cost)
-		return x->cost < y->cost ? -1 : 1;
-	return (x->line > y->line) - (x->line < y->line);
+	if (!pool->guarded)
+		pool->guarded = must_calloc(pool->profile.dims, sizeof(*pool->guarded));
+	for (uint32_t k = 0; k < pool->profile.dims; k++)
+		pool->guarded[k] = MAX(pool->guarded[k], amounts[k] * times);
+	pool->guarded_ms = pool->guarded_ms ? MIN(pool->guarded_ms, until_ms) : until_ms;
 }
 
-void timeline_sort_choices(struct timeline *timeline)
+bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
+		      const struct reservation *reservation)
 {
-	timeline->work += 4 * (uint64_t)timeline->choice_count;
-	qsort(timeline->choices, timeline->choice_count, sizeof(struct choice), compare_choices);
-}
+	const int64_t start_ms = reservation->start_ms,
+		      end_ms = end_of(start_ms, flow->duration_ms);
+	const bool guards = start_ms < reservation->soon_ms;
+	const uint32_t *workers = reservation->workers;
+	struct use uses[1 + SCOPE_COUNT];
+	bool needs_overdue = false;
 
-void timeline_add(struct worker_timeline *line, struct span span)
-{
-	GROW(line->spans, line->capacity, line->count + 1, 1);
-	uint32_t at = line->count++;
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		const struct plan_task task = snapshot_task_of(t->snapshot, flow, i, workers[i]);
+		const uint32_t count = list_uses(t, &task, uses);
 
-	for (; at > 0 && line->spans[at - 1].end_us < span.end_us; at--)
-		line->spans[at] = line->spans[at - 1];
-	line->spans[at] = span;
-}
-
-static int compare_spans(const void *a, const void *b)
-{
-	const struct span *x = a, *y = b;
-
-	return (x->end_us < y->end_us) - (x->end_us > y->end_us);
-}
-
-/* A job that is pinned to the worker goes first, so it counts as if it had just started.
- * While its group is full, its end is not in sight. */
-static void read_spans(struct timeline *timeline, struct worker_timeline *line)
-{
-	const struct job_entry *pinned = fit_first_pinned(line->worker), *entry;
-
-	timeline->work += 2 * (uint64_t)line->worker->used_slots;
-	GROW(line->spans, line->capacity, 1, line->worker->used_slots + 1);
-	LIST_FOREACH (entry, &line->worker->jobs, worker_link)
-		line->spans[line->count++] = timeline_span(timeline, entry);
-	if (pinned)
-		line->spans[line->count++] = (struct span){
-			worker_group_is_full(pinned->flow->job_class->group) ? 0 : timeline->now_us,
-			TIME_UNKNOWN, &pinned->flow->job_class->size};
-	qsort(line->spans, line->count, sizeof(struct span), compare_spans);
-}
-
-/* Goes back in time from the idle worker, until a job is in the way. */
-uint64_t timeline_room_us(struct timeline *timeline, struct worker_timeline *line,
-			  const struct job_size *size, uint64_t ignored_from_us)
-{
-	struct room room = worker_room_idle(line->worker);
-
-	if (!line->spans)
-		read_spans(timeline, line);
-	timeline->work += 1 + line->count;
-	for (uint32_t i = 0; i < line->count; i++) {
-		const struct span *span = &line->spans[i];
-
-		if (job_size_preempts(size, span->size))
-			continue;
-		if (span->end_us == TIME_UNKNOWN && span->start_us >= ignored_from_us)
-			continue;
-		worker_room_take(line->worker, &room, span->size);
-		if (!worker_room_fits(line->worker, &room, size))
-			return span->end_us;
+		for (struct use *use = uses; use < uses + count; use++) {
+			profile_take(&use->pool->profile, start_ms, end_ms, use->amounts);
+			t->work += use->pool->profile.row_count / 4;
+			pool_set_holder(use->pool, reservation->job);
+			needs_overdue |= use->pool->overdue_ms <= start_ms;
+			if (guards)
+				guard(use->pool, use->amounts, use == uses ? 1 : flow->nodes,
+				      start_ms);
+		}
 	}
-	return timeline->now_us;
+	return needs_overdue;
+}
+
+/* --- Room now --- */
+
+bool timeline_limit_fits(struct timeline *t, const struct plan_flow *flow, enum limit_scope scope)
+{
+	int64_t amounts[DIMS_MAX];
+
+	if (flow->limits[scope] == NO_INDEX)
+		return true;
+	t->work += 2;
+	job_amounts(t, flow, scope, flow->size, amounts);
+	if (!pool_fits(t, &t->limits[flow->limits[scope]], flow, amounts))
+		return false;
+	if (scope != SCOPE_OWNER || !flow->alone)
+		return true;
+	WORKER_SET_FOREACH(i, flow->eligible->bits, flow->eligible->bits, t->snapshot->worker_count)
+	{
+		t->work += 2;
+		if (whole_amounts(t, flow, i, amounts) &&
+		    pool_fits(t, &t->limits[flow->limits[scope]], flow, amounts))
+			return true;
+	}
+	return false;
+}
+
+bool timeline_worker_fits(struct timeline *t, const struct plan_flow *flow, uint32_t worker)
+{
+	int64_t amounts[DIMS_MAX];
+
+	t->work++;
+	if (!node_amounts(t, flow, worker, amounts) ||
+	    !pool_fits(t, &t->workers[worker], flow, amounts))
+		return false;
+	return !whole_amounts(t, flow, worker, amounts) ||
+	       pool_fits(t, &t->limits[flow->limits[SCOPE_OWNER]], flow, amounts);
+}
+
+bool timeline_worker_can_preassign(struct timeline *t, const struct plan_flow *flow,
+				   uint32_t worker)
+{
+	const struct pool *pool = &t->workers[worker];
+	int64_t amounts[DIMS_MAX];
+
+	t->work++;
+	if (pool->holder || !node_amounts(t, flow, worker, amounts))
+		return false;
+	amounts[DIM_SLOTS] = 0;
+	return pool_fits(t, pool, flow, amounts);
+}
+
+/* --- Room later --- */
+
+bool timeline_worker_could_fit(const struct timeline *t, const struct plan_flow *flow,
+			       uint32_t worker)
+{
+	const struct plan_worker *on = &t->snapshot->workers[worker];
+
+	return on->state & WORKER_IN_SERVICE && on->slots >= flow->slots &&
+	       fit_is_possible(on->entry, flow->size);
+}
+
+static int64_t limits_earliest(struct timeline *t, const struct plan_flow *flow, int64_t from_ms)
+{
+	int64_t amounts[DIMS_MAX];
+
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT && from_ms != NEVER_MS; scope++) {
+		if (flow->limits[scope] == NO_INDEX)
+			continue;
+		job_amounts(t, flow, scope, flow->size, amounts);
+		from_ms = pool_earliest(t, &t->limits[flow->limits[scope]], flow, from_ms, amounts);
+	}
+	return from_ms;
+}
+
+static int64_t worker_earliest(struct timeline *t, const struct plan_flow *flow, uint32_t worker,
+			       int64_t from_ms)
+{
+	int64_t amounts[DIMS_MAX];
+
+	if (!node_amounts(t, flow, worker, amounts))
+		return NEVER_MS;
+	from_ms = pool_earliest(t, &t->workers[worker], flow, from_ms, amounts);
+	if (from_ms == NEVER_MS || !whole_amounts(t, flow, worker, amounts))
+		return from_ms;
+	return pool_earliest(t, &t->limits[flow->limits[SCOPE_OWNER]], flow, from_ms, amounts);
+}
+
+/* Returns their number. */
+static uint32_t list_candidates(struct timeline *t, const struct plan_flow *flow, int64_t from_ms)
+{
+	const uint64_t *eligible = flow->eligible->bits;
+	uint32_t count = 0;
+
+	if (!t->candidates)
+		t->candidates =
+			grow_resize(NULL, t->snapshot->worker_count + 1, sizeof(*t->candidates));
+	WORKER_SET_FOREACH(i, eligible, eligible, t->snapshot->worker_count)
+	{
+		if (!(t->snapshot->workers[i].state & WORKER_IN_SERVICE))
+			continue;
+		const int64_t first_ms = worker_earliest(t, flow, i, from_ms);
+
+		if (first_ms == NEVER_MS)
+			continue;
+		t->candidates[count++] =
+			(struct candidate){i, t->workers[i].task_count, first_ms, first_ms};
+	}
+	return count;
+}
+
+/* Of equally early workers, those that are busy for longest come first. The others stay free for
+ * jobs that do not end in time. */
+static int compare_candidates(const void *a, const void *b)
+{
+	const struct candidate *x = a, *y = b;
+
+	if (x->start_ms != y->start_ms)
+		return x->start_ms < y->start_ms ? -1 : 1;
+	if (x->first_ms != y->first_ms)
+		return x->first_ms > y->first_ms ? -1 : 1;
+	return (x->worker > y->worker) - (x->worker < y->worker);
+}
+
+/* Put the best `needed` candidates first. */
+static void sort_candidates(struct timeline *t, uint32_t count, uint32_t needed)
+{
+	struct candidate *list = t->candidates;
+
+	if (needed > 1) {
+		t->work += 4 * (uint64_t)count;
+		qsort(list, count, sizeof(*list), compare_candidates);
+		return;
+	}
+	for (uint32_t i = 1; i < count; i++) {
+		const struct candidate first = list[0];
+
+		if (compare_candidates(&list[i], &first) > 0)
+			continue;
+		list[0] = list[i];
+		list[i] = first;
+	}
+}
+
+/* Each limit and worker puts the start off to when it has room, until none does. */
+static int64_t find_common_start(struct timeline *t, const struct plan_flow *flow, uint32_t count,
+				 int64_t start_ms)
+{
+	for (;;) {
+		sort_candidates(t, count, flow->nodes);
+		const int64_t next_ms =
+			limits_earliest(t, flow, t->candidates[flow->nodes - 1].start_ms);
+
+		if (next_ms == start_ms || next_ms == NEVER_MS)
+			return next_ms;
+		start_ms = next_ms;
+		for (struct candidate *c = t->candidates; c < t->candidates + count; c++)
+			if (c->start_ms <= start_ms)
+				c->start_ms = worker_earliest(t, flow, c->worker, start_ms);
+	}
+}
+
+static int compare_task_counts(const void *a, const void *b)
+{
+	const struct candidate *x = a, *y = b;
+
+	if (x->task_count != y->task_count)
+		return x->task_count < y->task_count ? -1 : 1;
+	return compare_candidates(a, b);
+}
+
+/* Estimates change with each job that ends. A reservation that followed them would never empty a
+ * worker, so of those that have room soon, it takes the ones with the fewest jobs left. */
+static int64_t find_start_on_emptiest(struct timeline *t, const struct plan_flow *flow,
+				      uint32_t count, int64_t from_ms, int64_t soon_ms)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		t->candidates[i].start_ms = t->candidates[i].first_ms;
+		if (t->candidates[i].first_ms < soon_ms)
+			t->candidates[kept++] = t->candidates[i];
+	}
+	t->work += 4 * (uint64_t)kept;
+	qsort(t->candidates, kept, sizeof(*t->candidates), compare_task_counts);
+	return find_common_start(t, flow, flow->nodes, from_ms);
+}
+
+static void choose_candidates(const struct timeline *t, uint32_t count, int64_t start_ms,
+			      struct reservation *out)
+{
+	out->start_ms = start_ms;
+	for (uint32_t i = 0; i < count; i++)
+		out->workers[i] = t->candidates[i].worker;
+}
+
+bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t from_ms,
+		   struct reservation *out)
+{
+	bool has_estimates = false;
+
+	from_ms = limits_earliest(t, flow, from_ms);
+	const uint32_t count = from_ms == NEVER_MS ? 0 : list_candidates(t, flow, from_ms);
+
+	out->start_ms = NEVER_MS;
+	if (count < flow->nodes)
+		return false;
+	choose_candidates(t, flow->nodes, find_common_start(t, flow, count, from_ms), out);
+	for (uint32_t i = 0; i < flow->nodes; i++)
+		has_estimates |= t->workers[out->workers[i]].has_estimates;
+	if (has_estimates && out->start_ms < out->soon_ms) {
+		const int64_t start_ms =
+			find_start_on_emptiest(t, flow, count, from_ms, out->soon_ms);
+
+		if (start_ms < out->soon_ms)
+			choose_candidates(t, flow->nodes, start_ms, out);
+	}
+	return out->start_ms != NEVER_MS;
+}
+
+/* --- Lifetime --- */
+
+void timeline_init(struct timeline *t, const struct snapshot *s)
+{
+	*t = (struct timeline){.snapshot = s,
+			       .work = 4 * (uint64_t)(s->worker_count + s->limit_count)};
+	t->workers = grow_resize(NULL, s->worker_count + s->limit_count + 1, sizeof(struct pool));
+	t->limits = t->workers + s->worker_count;
+	for (uint32_t i = 0; i < s->worker_count; i++) {
+		const struct resources *offered = &s->workers[i].entry->capacity;
+		const struct room all = room_of(offered);
+		int64_t capacity[DIMS_MAX] = {s->workers[i].slots, all.cpu_percent, all.memory};
+
+		memcpy(capacity + DIM_NAMED, all.units, sizeof(all.units));
+		pool_init(&t->workers[i], s->now_ms, DIM_NAMED + offered->named.count, capacity);
+	}
+	for (uint32_t i = 0; i < s->limit_count; i++)
+		pool_init(&t->limits[i], s->now_ms, s->limits[i].dims, s->limits[i].capacity);
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (!s->tasks[i].is_preemptible)
+			timeline_add_task(t, &s->tasks[i], 1);
+}
+
+void timeline_fini(struct timeline *t)
+{
+	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++) {
+		profile_fini(&t->workers[i].profile);
+		free(t->workers[i].guarded);
+	}
+	free(t->workers);
+	free(t->candidates);
 }

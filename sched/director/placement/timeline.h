@@ -1,60 +1,82 @@
-/* When the jobs on each worker will end, and from that, when a waiting job will have room.
- *
- * A timeline is a snapshot for one pass over the queue. Times are batch stamps. */
+/* What is free on each worker and within each limit, from now on. Running jobs, starts and
+ * reservations all take their room here, each for its one duration. */
 #pragma once
 
-#include "sched/director/placement/placement.h"
+#include "sched/director/placement/snapshot.h"
 
-#define TIME_UNKNOWN UINT64_MAX
-/* A job that still runs this long after its time limit counts as having none. */
-#define OVERDUE_US UINT64_C(60000000)
-
-struct span {
-	uint64_t start_us, end_us; /* the end may be TIME_UNKNOWN */
-	const struct job_size *size;
+/* A worker or a limit. */
+struct pool {
+	struct profile profile;
+	int64_t overdue_ms; /* the first expected end of a job that is overdue */
+	int64_t closed_ms;  /* further jobs must end by then */
+	/* The first job for which room is kept, or NULL. */
+	const struct job_entry *holder;
+	uint32_t holder_level;
+	/* Until `guarded_ms`, jobs without a timeout must leave these amounts free. Owned. */
+	int64_t *guarded;
+	int64_t guarded_ms;
+	/* Only for a worker: of what runs there now. */
+	uint32_t task_count;
+	bool has_estimates;
 };
 
-struct worker_timeline {
-	struct worker_entry *worker;
-	struct span *spans; /* latest end first; read on first use */
-	uint32_t count, capacity;
-	/* Before this pass. */
-	struct worker_hold previous_hold;
-	uint64_t searched_serial;
-	/* See preemption.h. */
-	const struct job_flow *claimant;
-	bool holder_has_claimed;
-	struct room unclaimed;
+struct candidate {
+	uint32_t worker, task_count;
+	int64_t first_ms; /* when it first has room */
+	int64_t start_ms;
 };
 
-/* A worker that a job could use. Lower values sort first. */
-struct choice {
-	struct worker_timeline *line;
-	uint64_t start_us, cost;
+/* Jobs that outlast their estimates could put a start off for ever. So once that is `soon`, which is
+ * when most of the wait is over, they no longer get the room. A job in the way that never ends keeps
+ * the start as far off as its own age, and so ends this in turn. */
+struct reservation {
+	const struct job_entry *job;
+	int64_t soon_ms;
+	int64_t start_ms;
+	uint32_t workers[STEPS_MAX];
 };
 
 struct timeline {
-	const struct worker_table *table;
-	uint64_t now_us;
-	struct worker_timeline *lines; /* by worker_entry.table_index */
-	struct choice *choices;        /* for the job at hand */
-	uint32_t choice_count;
-	bool lacks_awaited;  /* that job could use a worker that has yet to find this director */
-	uint64_t work;       /* workers and jobs visited */
-	double highest_rank; /* of the waiting owners, with fair share */
+	const struct snapshot *snapshot;
+	struct pool *workers, *limits; /* one array */
+	struct candidate *candidates;  /* scratch */
+	uint64_t work;                 /* in steps of about 20 ns */
 };
 
-void timeline_init(struct timeline *timeline, const struct worker_table *table, uint64_t now_us);
+/* With the snapshot's tasks that are not preemptible. */
+void timeline_init(struct timeline *timeline, const struct snapshot *snapshot);
 void timeline_fini(struct timeline *timeline);
-/* Whether the worker takes jobs, apart from a brief pause. */
-bool timeline_includes(const struct worker_table *table, const struct worker_entry *worker);
-struct span timeline_span(const struct timeline *timeline, const struct job_entry *entry);
-/* Set `choices` to the workers that could run such a job if they were idle. */
-void timeline_list_choices(struct timeline *timeline, const struct placement_requirements *req);
-void timeline_sort_choices(struct timeline *timeline);
-/* When the worker has room for `size`, or TIME_UNKNOWN. This leaves out the jobs that it can
- * preempt, and those without a known end that started at or after `ignored_from_us`. */
-uint64_t timeline_room_us(struct timeline *timeline, struct worker_timeline *line,
-			  const struct job_size *size, uint64_t ignored_from_us);
-/* Add a future job. It counts from now until its end. Call timeline_room_us() first. */
-void timeline_add(struct worker_timeline *line, struct span span);
+/* Add a task that runs now, or with a `sign` of -1 take it off again. */
+void timeline_add_task(struct timeline *timeline, const struct plan_task *task, int sign);
+/* The same for all tasks of a job that starts now. */
+void timeline_add_job(struct timeline *timeline, const struct plan_flow *flow,
+		      const uint32_t *workers, int sign);
+
+/* What one node of the flow's job needs from the worker. Returns false if it lacks a resource. */
+bool timeline_worker_amounts(const struct timeline *timeline, const struct plan_task *task,
+			     int64_t out[DIMS_MAX]);
+/* What the task counts against its limit in this scope, which it must have. */
+void timeline_limit_amounts(const struct timeline *timeline, const struct plan_task *task,
+			    enum limit_scope scope, int64_t out[DIMS_MAX]);
+struct room timeline_room_now(const struct timeline *timeline, uint32_t worker);
+
+/* Whether the flow's job could start now, as far as this limit or worker is concerned. */
+bool timeline_limit_fits(struct timeline *timeline, const struct plan_flow *flow,
+			 enum limit_scope scope);
+bool timeline_worker_fits(struct timeline *timeline, const struct plan_flow *flow, uint32_t worker);
+/* The same without a slot, on a worker that has no reservation. */
+bool timeline_worker_can_preassign(struct timeline *timeline, const struct plan_flow *flow,
+				   uint32_t worker);
+/* Whether the job could be planned on the worker if that were idle. */
+bool timeline_worker_could_fit(const struct timeline *timeline, const struct plan_flow *flow,
+			       uint32_t worker);
+
+/* Set the reservation's start, from `from_ms` on, and its workers. Returns false, with a start of
+ * NEVER_MS, if there is none. */
+bool timeline_find(struct timeline *timeline, const struct plan_flow *flow, int64_t from_ms,
+		   struct reservation *reservation);
+/* Keep that room for the job. Returns true if the plan counts on the end of an overdue job. */
+bool timeline_reserve(struct timeline *timeline, const struct plan_flow *flow,
+		      const struct reservation *reservation);
+/* Name the job as the one that the pool is kept for, unless there is an earlier one. */
+void pool_set_holder(struct pool *pool, const struct job_entry *job);

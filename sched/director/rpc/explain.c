@@ -1,6 +1,6 @@
 /* Request handlers that explain placement, for `witan plan` and `witan why`.
  *
- * They use the same placement code as the scheduling loop, but assign nothing. */
+ * They make the same plan as the scheduling loop, but assign nothing. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -23,15 +23,92 @@
 /* Every row repeats the summary, and a full page must fit in a frame. */
 #define SUMMARY_TEXT_MAX 512u
 
+/* Such as "; expected to start by 2026-05-01T12:00:00Z", or why there is no such time. */
+static void append_expected_start(enum forecast_result result, uint64_t start_us, char *out,
+				  size_t size)
+{
+	static const char *const notes[] = {
+		[FORECAST_EXACT] = "",
+		[FORECAST_ESTIMATE] =
+			" (an estimate: some jobs have no timeout, or are preemptible)",
+		[FORECAST_PREEMPTIBLE] = "; a preemptible job has no expected start",
+		[FORECAST_TOO_FAR] = "; it is too far down the queue for an expected start",
+		[FORECAST_ENDLESS] = "; no expected start while jobs without a timeout run",
+		[FORECAST_NONE] = "",
+	};
+
+	if (start_us)
+		text_append(out, size, "; expected to start by %s", text_time(start_us).s);
+	text_append(out, size, "%s", notes[result]);
+}
+
+/* Such as "w1, w2 and 6 more". */
+static void append_workers(const struct job_preview *preview, char *out, size_t size)
+{
+	const uint32_t named = preview->worker_count > 4 ? 3 : preview->worker_count;
+	char name[NAME_MAX_LEN + 1];
+
+	for (uint32_t i = 0; i < named; i++)
+		text_append(out, size, "%s%s", i ? ", " : "",
+			    worker_entry_name(preview->workers[i], name));
+	if (named < preview->worker_count)
+		text_append(out, size, " and %u more", preview->worker_count - named);
+}
+
+static void describe_new_job(struct director *d, const struct job_entry *entry,
+			     const struct job_preview *preview,
+			     const struct placement_requirements *requirements, char *out,
+			     size_t size)
+{
+	char reason[REASON_TEXT_MAX];
+
+	if (preview->worker_count > 0 && !preview->awaits_room) {
+		snprintf(out, size, "it would run on ");
+		append_workers(preview, out, size);
+		if (placement_warning(requirements, reason)[0])
+			text_append(out, size, "; warning: %s", reason);
+		return;
+	}
+	snprintf(out, size, "it would wait: %s", wait_reason_queued(d, entry, reason));
+	if (preview->awaits_room && !entry->flow->job_class->size.never_preempts)
+		text_append(out, size, "; preemptible jobs in its way would be stopped");
+}
+
+/* The job's first step is in the queue for as long as this takes. */
+static void explain_new_job(struct director *d, const struct rpc_request *request,
+			    const struct job_spec *spec, const struct reply_target *reply)
+{
+	struct fair_queue *queue = &d->jobs.fair_queue;
+	struct job job = {.spec = *spec, .uid = request->uid};
+	char summary[SUMMARY_TEXT_MAX], reason[REASON_TEXT_MAX];
+	struct job_entry entry = {0};
+	struct job_preview preview;
+
+	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
+	memcpy(job.account, reply->caller.account, sizeof(job.account));
+	entry.flow = job_index_ref_flow(&d->jobs, &job);
+	fair_queue_add(queue, entry.flow, &entry.queue_node, assign_plan_request(d).stamp_us + 1);
+	assign_preview(d, &entry, spec, &preview);
+	struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry.flow);
+
+	requirements.passes_holds = preview.worker_count > 0;
+	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &job.spec, reason))
+		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
+	else
+		describe_new_job(d, &entry, &preview, &requirements, summary, sizeof(summary));
+	rpc_list_candidates(d, request, &requirements,
+			    preview.awaits_room ? NULL : preview.workers[0], summary, reply);
+	fair_queue_remove(queue, entry.flow, &entry.queue_node);
+	fair_queue_unref_flow(queue, entry.flow);
+}
+
 void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		     const struct reply_target *reply)
 {
-	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1],
-		summary[REASON_TEXT_MAX + NAME_MAX_LEN + 32];
-	struct job_entry entry = {0};
+	char reason[REASON_TEXT_MAX];
 	struct submit_request submit;
 	uint8_t code = EXIT_USAGE;
-	struct job job;
 
 	buffer_clear(&d->scratch.record);
 	if (listing_query_strip(request->arguments, &d->scratch.record) != OK ||
@@ -63,28 +140,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, code, refusal);
 		return;
 	}
-	planner_preview(&d->assign.planner, &d->jobs);
-	/* Build a temporary entry for the job's first step. */
-	job = (struct job){.spec = submit.spec, .uid = request->uid};
-	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
-	memcpy(job.account, reply->caller.account, sizeof(job.account));
-	entry.flow = job_index_ref_flow(&d->jobs, &job);
-	struct placement_requirements requirements = assign_requirements(d, &entry, &submit.spec);
-	const struct worker_entry *worker = rpc_next_worker(d, &requirements);
-	if (limit_checks_admit(d, owner_of_caller(d->map, &reply->caller), &submit.spec, reason))
-		snprintf(summary, sizeof(summary), "it would be refused: %s", reason);
-	else if (worker)
-		snprintf(summary, sizeof(summary), "it would run on %s%s%s",
-			 worker_entry_name(worker, name),
-			 placement_warning(&requirements, reason)[0] ? "; warning: " : "", reason);
-	else
-		snprintf(summary, sizeof(summary), "it would wait: %s%s",
-			 wait_reason_queued(d, &entry, reason),
-			 d->jobs.fair_queue.preemptible_running && !submit.spec.preemptible
-				 ? "; preemptible jobs in its way would be stopped"
-				 : "");
-	rpc_list_candidates(d, request, &requirements, summary, reply);
-	fair_queue_unref_flow(&d->jobs.fair_queue, entry.flow);
+	explain_new_job(d, request, &submit.spec, reply);
 }
 
 /* For example `unit on b1, lint on b2, docs is scheduled`. */
@@ -129,22 +185,38 @@ static void describe_step_wait(const struct director *d, const struct job_entry 
 		text_append(out, size, "; %s", reason);
 }
 
-static void describe_queued(const struct director *d, const struct job_entry *entry, char *out,
+static void describe_queued(struct director *d, const struct job_entry *entry, char *out,
 			    size_t size)
 {
-	const uint64_t start_us = wait_reason_expected_start_us(d, entry);
 	char reason[REASON_TEXT_MAX];
-	bool is_holder = false;
+	struct job_preview preview;
+	uint64_t start_us;
 
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		const struct worker_hold *hold = &d->workers.entries[i]->allocations.hold;
+	assign_preview(d, job_entry_queued_step(entry), NULL, &preview);
+	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
 
-		is_holder |= hold->flow && !hold->is_weak && job_flow_first(hold->flow) == entry;
-	}
+	snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
+	if (preview.awaits_room)
+		text_append(out, size, "; it starts once preemptible jobs have exited");
+	else if (preview.has_reservation)
+		text_append(out, size, "; it holds a reservation");
+	append_expected_start(result, start_us, out, size);
+}
 
-	snprintf(out, size, "it is queued: %s%s%s%s", wait_reason_queued(d, entry, reason),
-		 is_holder ? "; it holds a reservation" : "",
-		 start_us ? "; expected to start by " : "", start_us ? text_time(start_us).s : "");
+static void describe_full_array(const struct director *d, const struct job_entry *entry,
+				const struct array_state *array, char *out, size_t size)
+{
+	uint64_t start_us;
+	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
+
+	snprintf(out, size,
+		 "%u of its elements are active, and no more can start now%s; ask about one as "
+		 "ID.INDEX",
+		 array->active.count,
+		 array->active.count == array->range.max_parallel ? " because of --max-parallel"
+								  : "");
+	if (start_us)
+		append_expected_start(result, start_us, out, size);
 }
 
 static void describe_pending(const char *reason, char *out, size_t size)
@@ -153,8 +225,8 @@ static void describe_pending(const char *reason, char *out, size_t size)
 		 reason);
 }
 
-static void describe_job(const struct director *d, const struct job_entry *entry,
-			 const struct job *job, char *out, size_t size)
+static void describe_job(struct director *d, const struct job_entry *entry, const struct job *job,
+			 char *out, size_t size)
 {
 	char reason[REASON_TEXT_MAX], name[NAME_MAX_LEN + 1];
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
@@ -162,14 +234,7 @@ static void describe_job(const struct director *d, const struct job_entry *entry
 
 	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
 	    !array_state_can_start(array))
-		snprintf(
-			out, size,
-			"%u of its elements are active, and no more can start now%s; ask about one "
-			"as ID.INDEX",
-			array->active.count,
-			array->active.count == job->spec.array.max_parallel
-				? " because of --max-parallel"
-				: "");
+		describe_full_array(d, entry, array, out, size);
 	else if (job->state == JOB_QUEUED)
 		describe_queued(d, entry, out, size);
 	else if (entry->next_step && !job_state_is_ended(job->state))
@@ -223,14 +288,13 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		reply_job_gone(d, reply);
 		return;
 	}
-	planner_preview(&d->assign.planner, &d->jobs);
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
 	const struct job_entry *waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
-		requirements = assign_requirements(d, waiting, &job.spec);
-		rpc_list_candidates(d, request, &requirements, summary, reply);
+		requirements = placement_flow_requirements(&d->workers, waiting->flow);
+		rpc_list_candidates(d, request, &requirements, NULL, summary, reply);
 		return;
 	}
 	listing_init(&listing, columns, FRAME_MAX / 2);

@@ -127,7 +127,12 @@ static void list_workers(struct director *d, const struct rpc_request *request, 
 		 group_policy_names[group->record.policy], group->active_jobs);
 	if (group->record.max_active)
 		text_append(summary, sizeof(summary), " of %" PRIu32, group->record.max_active);
-	rpc_list_candidates(d, request, &requirements, summary, reply);
+	const bool may_start = failover_may_assign(d) && !worker_group_is_full(group) &&
+			       !worker_group_is_full(d->workers.groups[0]);
+
+	rpc_list_candidates(d, request, &requirements,
+			    may_start ? placement_select(&d->workers, &requirements) : NULL,
+			    summary, reply);
 }
 
 void rpc_handle_group(struct director *d, const struct rpc_request *request,

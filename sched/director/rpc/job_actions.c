@@ -496,7 +496,6 @@ static struct pending_batch *stage_set(struct director *d, struct job_entry *ent
 	const struct job changed = changed_job(job, args);
 	char text[REASON_TEXT_MAX];
 
-	planner_preview(&d->assign.planner, &d->jobs); /* jobs may arrive during the commit */
 	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
 
 	audit_if_not_owner(d, batch, job, "set", reply);

@@ -10,7 +10,6 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/placement/gang_fit.h"
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
@@ -222,9 +221,10 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	case CANDIDATE_HAS_LEFT:
 		return cell_bool(has_left_for_good(d, worker));
 	case CANDIDATE_LOAD_TEXT:
-		return cell_format(scratch, "%u%%", worker_entry_load(worker) / 10);
+		return cell_format(scratch, "%u%%",
+				   worker_entry_load(worker, worker->used_slots) / 10);
 	case CANDIDATE_LOAD:
-		return cell_number(worker_entry_load(worker) / 10);
+		return cell_number(worker_entry_load(worker, worker->used_slots) / 10);
 	case CANDIDATE_PRIORITY:
 		return row->member ? cell_number(row->member->priority) : cell_nil();
 	}
@@ -263,23 +263,11 @@ void rpc_list_workers(struct director *d, const struct rpc_request *request,
 	reply_listing(d, reply, &page.listing);
 }
 
-const struct worker_entry *rpc_next_worker(struct director *d,
-					   const struct placement_requirements *requirements)
-{
-	if (!failover_may_assign(d) || worker_group_is_full(requirements->group) ||
-	    worker_group_is_full(d->workers.groups[0]) ||
-	    (requirements->flow && !fair_queue_allows(&d->jobs.fair_queue, requirements->flow, 1)))
-		return NULL;
-	struct worker_entry *workers[STEPS_MAX];
-
-	return placement_select_all(&d->workers, requirements, workers) > 0 ? workers[0] : NULL;
-}
-
 void rpc_list_candidates(struct director *d, const struct rpc_request *request,
-			 const struct placement_requirements *requirements, const char *summary,
+			 const struct placement_requirements *requirements,
+			 const struct worker_entry *next, const char *summary,
 			 const struct reply_target *reply)
 {
-	const struct worker_entry *next = rpc_next_worker(d, requirements);
 	struct listing_page page;
 
 	if (!rpc_page_begin(d, &page, request, &candidate_view, reply))

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "sched/director/model/worker_group.h"
-#include "sched/director/placement/placement.h"
+#include "sched/director/placement/choice.h"
 #include "sched/job/spec.h"
 
 static const uint8_t no_fingerprint[16];
@@ -88,7 +88,7 @@ static inline const char *picks(struct worker_table *crew, const struct placemen
 		if (!h)
 			continue;
 		assert_int_equal(placement_check(crew, h, w), PLACEMENT_OK);
-		placement_record_choice(w->group, h);
+		choice_record(w->group, h);
 		h->used_slots++;
 	}
 	return text;

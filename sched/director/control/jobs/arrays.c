@@ -297,10 +297,8 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
 	for (uint32_t i = 0; i < count; i++)
 		array.results.released_count += results_are_released(d, pruned[i]);
-	const uint64_t holder_token = d->txn.holder_token;
-
 	struct pending_batch *batch = txn_stage_job(d, elements->entry, &array);
-	d->txn.holder_token = holder_token; /* the array stays in the queue */
+
 	elements->prune_token = batch->token;
 	job_index_requeue_array(&d->jobs, elements, elements->served_us);
 	for (uint32_t i = 0; i < count; i++) {

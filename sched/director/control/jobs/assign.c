@@ -1,126 +1,243 @@
-/* The scheduling loop: takes jobs from the fair queue and assigns them to the workers that
- * placement selects. */
+/* Tells the planner the workers' states and the jobs' preferences, and starts and stops jobs. */
 #include "sched/director/control/jobs/assign.h"
 
 #include <stdio.h>
 
-#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/api/groups.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/workers/group_records.h"
-#include "sched/director/placement/gang_fit.h"
-#include "sched/director/placement/unblock.h"
+#include "sched/director/placement/choice.h"
 #include "sched/job/gang.h"
 
-#define AWAITED_CHECK_US   UINT64_C(100000)
-#define HOLDER_COMMITS_MAX 8u
+#define AWAITED_CHECK_US UINT64_C(100000)
+#define REPORTS_WAIT_US  UINT64_C(20000)
 
-struct placement_requirements assign_requirements(const struct director *d,
-						  const struct job_entry *entry,
-						  const struct job_spec *spec)
+/* --- The planner's input --- */
+
+static void read_spec_hints(const struct job_entry *entry, const struct job_spec *spec,
+			    struct job_hints *out)
 {
-	const struct job_class *job_class = entry->flow->job_class;
-	struct placement_requirements requirements =
-		placement_flow_requirements(&d->workers, entry->flow);
+	const bool by_name = entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
 
-	requirements.allow_preassign &= spec->on_lost == ON_LOST_RESTART && !spec->preemptible &&
-					!entry->parent && job_events_allow_preassign(d, entry);
-	requirements.affinity_key = bytes_str(spec->affinity);
+	if (spec->affinity[0] || by_name)
+		memcpy(out->affinity, spec->affinity[0] ? spec->affinity : spec->name,
+		       sizeof(out->affinity));
 	if (!spec->affinity[0])
-		requirements.preferred = spec->exec_options.files.inputs.holder;
-	if (!requirements.affinity_key.len && job_class->group->record.policy == POLICY_AFFINITY)
-		requirements.affinity_key = bytes_str(spec->name);
-	return requirements;
+		out->preferred = spec->exec_options.files.inputs.holder;
 }
 
-/* Returns NULL if nothing was staged. */
-static struct pending_batch *start_job(struct director *d, struct job_entry *entry, struct job *job,
-				       struct worker_entry *const *workers)
+static void read_hints(const void *context, const struct job_entry *entry, struct job_hints *out)
 {
-	struct worker_group *group = entry->flow->job_class->group;
-	struct pending_batch *batch;
+	const struct director *d = context;
+	const bool has_hints = entry->has_affinity || entry->has_inputs ||
+			       entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
+	struct job job;
 
-	fair_queue_mark_served(&d->jobs.fair_queue, entry->flow);
-	if (job_spec_is_gang(&job->spec))
-		return gangs_assign(d, entry, job, workers);
-	if (job_is_array(job))
-		batch = arrays_start_element(d, entry, (struct element_place){.worker = workers[0]},
-					     job);
-	else
-		batch = job_attempts_assign(d, entry, workers[0], job);
-	if (batch)
-		placement_record_choice(group, workers[0]);
-	return batch;
+	*out = (struct job_hints){.may_preassign = entry->on_lost == ON_LOST_RESTART &&
+						   !entry->parent &&
+						   job_events_allow_preassign(d, entry)};
+	if (has_hints && txn_read_job(d, entry, &job) == OK)
+		read_spec_hints(entry, &job.spec, out);
 }
 
-/* Make the owner's limits count a whole worker for a job that runs alone. If none is within them,
- * the job is blocked instead, so that a new worker wakes it. */
-static void count_whole_worker(struct director *d, struct job_flow *flow,
-			       const struct placement_requirements *req)
+struct plan_request assign_plan_request(const struct director *d)
 {
-	struct owner_entry *owner = flow->submitter->owner;
-
-	if (!flow->whole_worker &&
-	    (!req->need.alone || !owner_has_size_limits(flow->owners, owner)))
-		return;
-	const struct worker_entry *worker =
-		req->need.alone
-			? placement_find_within_limits(&d->workers, *req, flow->owners, owner)
-			: NULL;
-	const struct resources counted = worker && !fit_exceeds_limit(worker, flow, false)
-						 ? worker->capacity
-						 : (struct resources){0};
-
-	d->jobs.fair_queue.version +=
-		!flow->whole_worker || !resources_equal(flow->whole_worker, &counted);
-	flow->whole_worker = grow_resize(flow->whole_worker, 1, sizeof(counted));
-	*flow->whole_worker = counted;
-	owner->waits_for_whole_worker = true;
+	return (struct plan_request){.index = (struct job_index *)&d->jobs,
+				     .stamp_us = max_u64(d->wall_us, d->txn.stamp_us),
+				     .read_hints = read_hints,
+				     .context = d};
 }
 
-/* Place one job, or block its class until a worker can take it. Returns NULL if nothing was
- * staged. */
-static struct pending_batch *assign_next(struct director *d, struct job_entry *entry,
-					 uint32_t *free_workers)
+static uint32_t plan_state_of(const struct director *d, const struct worker_entry *worker)
+{
+	const struct worker_table *table = &d->workers;
+	uint32_t state = 0;
+
+	if (!d->assign.awaits_no_worker && announce_awaits_worker(d, worker))
+		state |= WORKER_AWAITED;
+	if (!worker->admin.disabled && !worker->shortage &&
+	    worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED)
+		state |= WORKER_IN_SERVICE;
+	if (worker->gang_wait_us)
+		return state;
+	if (worker_entry_is_schedulable(table, worker))
+		return state | WORKER_READY |
+		       (worker_entry_can_preassign(table, worker) ? WORKER_PREASSIGNS : 0);
+	if (worker_entry_has_pinned_jobs(worker) && worker_entry_can_run_pinned(table, worker) &&
+	    !worker_admin_drain_expired(d, worker))
+		state |= WORKER_RUNS_PINNED;
+	return state;
+}
+
+/* Notice the changes that nothing reports to the queue. */
+static void observe_worker(struct director *d, struct worker_entry *worker)
 {
 	struct fair_queue *queue = &d->jobs.fair_queue;
-	struct worker_entry *workers[STEPS_MAX];
-	struct job_flow *flow = entry->flow;
-	struct pending_batch *batch;
+	const uint32_t state = plan_state_of(d, worker);
+	const bool has_capacity = worker_entry_has_capacity(worker);
+	const bool is_alternative = avoidance_is_alternative(&d->workers, worker);
+
+	queue->version += state != worker->plan_state;
+	d->workers.version += has_capacity != worker->had_capacity;
+	if (is_alternative != worker->was_alternative || worker->slots != worker->planned_slots)
+		fair_queue_reconsider(queue);
+	worker->plan_state = state;
+	worker->had_capacity = has_capacity;
+	worker->was_alternative = is_alternative;
+	worker->planned_slots = worker->slots;
+	if (state & WORKER_AWAITED)
+		d->assign.awaited_check_us = d->now_us + AWAITED_CHECK_US;
+}
+
+/* Returns false if no job could start, whatever it needs. */
+static bool observe_workers(struct director *d)
+{
+	bool has_room = d->jobs.fair_queue.preemptible_running > 0;
+
+	d->assign.awaits_no_worker = d->assign.awaits_no_worker || announce_wait_has_ended(d);
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		observe_worker(d, worker);
+		has_room |=
+			worker->plan_state & (WORKER_RUNS_PINNED | WORKER_PREASSIGNS) ||
+			(worker->plan_state & WORKER_READY && worker->used_slots < worker->slots);
+	}
+	return has_room;
+}
+
+/* --- Explanations --- */
+
+struct preview_context {
+	const struct director *d;
+	const struct job_entry *entry;
+	const struct job_spec *spec;
+};
+
+static void read_preview_hints(const void *context, const struct job_entry *entry,
+			       struct job_hints *out)
+{
+	const struct preview_context *preview = context;
+
+	if (entry != preview->entry || !preview->spec) {
+		read_hints(preview->d, entry, out);
+		return;
+	}
+	*out = (struct job_hints){0};
+	read_spec_hints(entry, preview->spec, out);
+}
+
+void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
+		    struct job_preview *out)
+{
+	const struct preview_context context = {d, entry, spec};
+	struct plan_request request = assign_plan_request(d);
+	struct snapshot snapshot;
+	struct queue_plan plan;
+
+	*out = (struct job_preview){0};
+	if (!failover_may_assign(d))
+		return;
+	(void)observe_workers(d);
+	request.read_hints = read_preview_hints;
+	request.context = &context;
+	planner_preview(&d->assign.planner, &request, &snapshot, &plan);
+	for (uint32_t i = 0; i < plan.reservation_count; i++)
+		out->has_reservation |= plan.reservations[i].job == entry;
+	for (uint32_t i = 0; i < plan.start_count && out->worker_count == 0; i++) {
+		const struct plan_start *start = &plan.starts[i];
+
+		if (start->job != entry)
+			continue;
+		out->awaits_room = start->awaits_room;
+		out->worker_count = snapshot.flows[start->flow].nodes;
+		for (uint32_t k = 0; k < out->worker_count; k++)
+			out->workers[k] = d->workers.entries[plan.workers[start->first_worker + k]];
+	}
+	plan_fini(&plan);
+	snapshot_fini(&snapshot);
+}
+
+/* --- Carrying out a plan --- */
+
+/* Returns NULL if nothing was staged. */
+static struct pending_batch *assign_job(struct director *d, struct job_entry *entry,
+					struct worker_entry *const *workers)
+{
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
-	/* An array's own record must be written before any of its elements. */
-	if (job_is_array(&job) && entry->pending_submit) {
-		batch = txn_stage_job(d, entry, &job);
-		admission_accept(d, entry->pending_submit, batch);
-		return batch;
-	}
-	const struct placement_requirements requirements = assign_requirements(d, entry, &job.spec);
+	if (job_spec_is_gang(&job.spec))
+		return gangs_assign(d, entry, &job, workers);
+	if (job_is_array(&job))
+		return arrays_start_element(d, entry, (struct element_place){.worker = workers[0]},
+					    &job);
+	return job_attempts_assign(d, entry, workers[0], &job);
+}
 
-	count_whole_worker(d, flow, &requirements);
-	if (fair_queue_update_class(queue, flow) || !fair_queue_is_within_limits(queue, flow))
-		return NULL; /* the queue decides again */
-	const uint32_t count = job_flow_full_group(&d->workers, flow)
-				       ? 0
-				       : placement_select_all(&d->workers, &requirements, workers);
+static void advance_rotation(const struct job_flow *flow, uint32_t member)
+{
+	struct worker_group *group = flow->job_class->group;
 
-	if (count == 0) {
-		const struct class_block block = placement_block(&d->workers, &requirements);
+	if (flow->job_class->size.preemptible)
+		group->next_preemptible_member = member + 1;
+	else
+		choice_record(group, group->members[member].worker);
+}
 
-		fair_queue_block(queue, flow->job_class, &block);
-		return NULL;
-	}
-	batch = start_job(d, entry, &job, workers);
+static struct pending_batch *start_job(struct director *d, const struct snapshot *snapshot,
+				       const struct queue_plan *plan,
+				       const struct plan_start *start)
+{
+	const struct plan_flow *flow = &snapshot->flows[start->flow];
+	struct worker_entry *workers[STEPS_MAX] = {NULL};
+
+	for (uint32_t i = 0; i < flow->nodes; i++)
+		workers[i] = snapshot->workers[plan->workers[start->first_worker + i]].entry;
+	struct pending_batch *batch = assign_job(d, start->job, workers);
+
 	if (!batch)
 		return NULL;
-	d->workers.stamp_us = d->txn.stamp_us;
-	for (uint32_t i = 0; i < count; i++)
-		*free_workers -= placement_availability(&d->workers, workers[i]) == AVAILABLE_NONE;
+	turn_record_start(&flow->flow->submitter->turn, start->stamp, d->txn.stamp_us);
+	if (start->member != NO_INDEX)
+		advance_rotation(flow->flow, start->member);
 	return batch;
+}
+
+/* A job that cannot start yet keeps its room, and is in the next plan again. */
+static void start_jobs(struct director *d, const struct snapshot *snapshot,
+		       const struct queue_plan *plan)
+{
+	struct fair_queue *queue = &d->jobs.fair_queue;
+	const uint64_t eligibility_version = queue->eligibility_version;
+	struct pending_batch *last = NULL;
+
+	/* Staging a job can move it and its parallel steps to other flows. */
+	for (uint32_t i = 0; i < plan->start_count; i++)
+		snapshot->flows[plan->starts[i].flow].flow->ref_count++;
+	for (uint32_t i = 0; i < plan->start_count && txn_has_capacity(d); i++) {
+		const struct plan_start *start = &plan->starts[i];
+
+		/* A worker that is paused for an owner gets only one job as a trial. */
+		if (queue->eligibility_version != eligibility_version)
+			break;
+		if (start->awaits_room || !job_index_may_start(&d->jobs, start->job))
+			continue;
+		struct pending_batch *batch = start_job(d, snapshot, plan, start);
+
+		last = batch ? batch : last;
+	}
+	for (uint32_t i = 0; i < plan->start_count; i++) {
+		struct job_flow *flow = snapshot->flows[plan->starts[i].flow].flow;
+
+		submitter_update_places(flow->submitter);
+		fair_queue_unref_flow(queue, flow);
+	}
+	if (last)
+		group_records_stage_cursors(d, last);
 }
 
 /* Like `job requeue`. A job that cannot be changed now is chosen again after the next commit. */
@@ -128,7 +245,6 @@ static void preempt(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
-	entry->is_victim = false;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return;
 	for (const struct job_entry *step = entry; step; step = step->next_step)
@@ -144,111 +260,57 @@ static void preempt(struct director *d, struct job_entry *entry)
 	txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
 }
 
-static bool update_plan(struct director *d)
+static void plan_and_assign(struct director *d)
 {
-	struct victims victims;
+	const struct plan_request request = assign_plan_request(d);
+	struct snapshot snapshot;
+	struct queue_plan plan;
 
-	if (!planner_update(&d->assign.planner, &d->jobs, d->now_us, &victims))
+	planner_run(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
+	start_jobs(d, &snapshot, &plan);
+	for (uint32_t i = 0; i < plan.victim_count; i++)
+		preempt(d, plan.victims[i]);
+	plan_fini(&plan);
+	snapshot_fini(&snapshot);
+}
+
+/* Tasks that end together are recorded one commit after another. A plan in between would give away
+ * part of their room. */
+static bool awaits_reports(struct director *d)
+{
+	struct assign_state *state = &d->assign;
+
+	if (d->reports.deferred_count == 0)
+		state->reports_until_us = 0;
+	else if (state->reports_until_us == 0)
+		state->reports_until_us = d->now_us + REPORTS_WAIT_US;
+	if (d->now_us >= state->reports_until_us)
 		return false;
-	for (uint32_t i = 0; i < victims.count; i++)
-		preempt(d, victims.jobs[i]);
+	state->planner.deadline_us = state->reports_until_us;
 	return true;
-}
-
-static bool may_assign(const struct director *d)
-{
-	return failover_may_assign(d) && d->assign.holder_commits == 0;
-}
-
-static void refresh_workers(struct director *d)
-{
-	/* Below the next stamp, and not below any earlier one. */
-	d->workers.stamp_us = d->wall_us > d->txn.stamp_us ? d->wall_us - 1 : d->txn.stamp_us;
-	if (d->assign.awaits_no_worker)
-		return;
-	d->assign.awaits_no_worker = announce_wait_has_ended(d);
-	for (uint32_t i = 0; i < d->workers.count; i++) {
-		d->workers.entries[i]->is_awaited =
-			announce_awaits_worker(d, d->workers.entries[i]);
-		if (d->workers.entries[i]->is_awaited)
-			d->assign.awaited_check_us = d->now_us + AWAITED_CHECK_US;
-	}
-}
-
-static void assign_jobs(struct director *d)
-{
-	struct fair_queue *queue = &d->jobs.fair_queue;
-	struct unblock_result unblocked = placement_unblock(queue);
-	uint32_t misses_left = FAILED_PLACEMENTS_PER_TURN;
-	struct pending_batch *last = NULL;
-	uint64_t planned_version = queue->version;
-
-	while (!d->assign.has_backlog && txn_has_capacity(d) &&
-	       d->assign.holder_token == d->txn.holder_token) {
-		const bool has_planned = update_plan(d);
-
-		planned_version = queue->version;
-		if (has_planned)
-			unblocked = placement_unblock(queue);
-		if (unblocked.available_workers == 0 || worker_group_is_full(d->workers.groups[0]))
-			break;
-		const struct job_entry *first = (const struct job_entry *)fair_queue_first(queue);
-
-		if (!first) {
-			d->assign.has_backlog = unblocked.has_more;
-			break;
-		}
-		struct job_flow *flow = planner_choose(queue, first->flow);
-		const bool passes = flow != first->flow && flow != queue->due_flow;
-		struct pending_batch *batch =
-			assign_next(d, job_flow_first(flow), &unblocked.available_workers);
-
-		if (batch && passes)
-			first->flow->passed_count++;
-		last = batch ? batch : last;
-		misses_left -= !batch;
-		d->assign.planner.turn_work += batch ? 0 : UINT64_C(4) * d->workers.count;
-		d->assign.has_backlog =
-			misses_left == 0 || d->assign.planner.turn_work > PASS_WORK_MAX;
-	}
-	d->assign.has_backlog |= d->assign.planner.has_plan && queue->version != planned_version;
-	if (last)
-		group_records_stage_cursors(d, last);
-}
-
-/* A job is out of the queue while a change to it is committed, and others would take its reserved
- * room. The number of such commits in a row is bounded, so that no client can stop scheduling. */
-void assign_begin_turn(struct director *d)
-{
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
-	const bool is_pending = oldest && oldest->token <= d->txn.holder_token;
-
-	d->assign.holder_commits += d->assign.holder_token != d->txn.holder_token;
-	d->assign.holder_token = d->txn.holder_token;
-	if (d->assign.holder_commits == 0 ||
-	    (is_pending && d->assign.holder_commits <= HOLDER_COMMITS_MAX))
-		return;
-	d->assign.holder_commits = 0;
-	if (!may_assign(d) || !txn_has_capacity(d))
-		return;
-	refresh_workers(d);
-	(void)update_plan(d);
 }
 
 void assign_turn(struct director *d)
 {
-	const struct fair_queue *queue = &d->jobs.fair_queue;
+	struct fair_queue *queue = &d->jobs.fair_queue;
 	struct planner *planner = &d->assign.planner;
 
 	d->assign.has_backlog = false;
-	planner->deadline_us = planner->turn_work = 0;
-	d->assign.awaited_check_us = 0;
+	planner->deadline_us = d->assign.awaited_check_us = 0;
 	gangs_turn(d);
-	if (!may_assign(d) ||
-	    (queue->count == 0 && queue->preemptible_running == 0 && !planner->has_plan))
+	if (!failover_may_assign(d) || (queue->count == 0 && !planner->has_holds))
 		return;
-	refresh_workers(d);
-	assign_jobs(d);
+	if (awaits_reports(d))
+		return;
+	const bool has_room = observe_workers(d);
+
+	if (queue->count == 0 || !has_room) {
+		planner_skip(planner, queue);
+		return;
+	}
+	if (planner_is_due(planner, queue, d->now_us) && txn_has_capacity(d))
+		plan_and_assign(d);
+	d->assign.has_backlog = planner_is_due(planner, queue, d->now_us);
 }
 
 uint64_t assign_deadline_us(const struct director *d)
@@ -265,6 +327,6 @@ uint64_t assign_deadline_us(const struct director *d)
 
 void assign_stop(struct director *d)
 {
-	fair_queue_clear_plan(&d->jobs.fair_queue);
-	d->assign = (struct assign_state){.holder_token = d->txn.holder_token};
+	planner_skip(&d->assign.planner, &d->jobs.fair_queue);
+	d->assign = (struct assign_state){0};
 }

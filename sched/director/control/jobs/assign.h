@@ -1,5 +1,4 @@
-/* The scheduling loop: takes jobs from the fair queue and assigns them to the workers that
- * placement selects. */
+/* The scheduling loop: has the planner plan the queue, and carries the plan out. */
 #pragma once
 
 #include <stdbool.h>
@@ -11,21 +10,27 @@
 struct director;
 
 struct assign_state {
-	bool has_backlog; /* the last turn stopped at a limit */
+	bool has_backlog; /* the last turn ended with a plan due */
 	struct planner planner;
 	uint64_t awaited_check_us; /* when to look again for workers that have not attached, or 0 */
-	uint64_t holder_token;     /* the last one of txn_state that has been counted */
-	uint32_t holder_commits;   /* awaited since jobs were last assigned */
+	uint64_t reports_until_us; /* until when deferred reports put off the plan, or 0 */
 	bool awaits_no_worker;     /* for the rest of this term */
 };
 
-/* What a queued job needs from its worker. The result borrows from the arguments. */
-struct placement_requirements assign_requirements(const struct director *d,
-						  const struct job_entry *entry,
-						  const struct job_spec *spec);
+/* What a plan made now has for one queued job. */
+struct job_preview {
+	const struct worker_entry *workers[STEPS_MAX]; /* where it starts */
+	uint32_t worker_count;                         /* 0 if it does not */
+	bool awaits_room;                              /* there, from preemptible jobs */
+	bool has_reservation;
+};
 
-/* Call before any job is assigned in a turn, including pinned ones. */
-void assign_begin_turn(struct director *d);
+/* What the planner needs from the director. Planning changes only caches and notes. */
+struct plan_request assign_plan_request(const struct director *d);
+/* `spec` is that of a job that has no record, and otherwise NULL. */
+void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
+		    struct job_preview *out);
+
 /* Assign queued jobs until jobs, free workers or batch capacity run out. */
 void assign_turn(struct director *d);
 uint64_t assign_deadline_us(const struct director *d);

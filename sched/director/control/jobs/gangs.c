@@ -39,13 +39,10 @@ struct pending_batch *gangs_assign(struct director *d, struct job_entry *entry, 
 	return job_attempts_assign_gang(d, entry, job, tasks);
 }
 
-static void end_wait(struct director *d, struct worker_entry *worker)
+static void end_wait(struct worker_entry *worker)
 {
-	if (!worker || !worker->gang_wait_us)
-		return;
-	worker->gang_wait_us = 0;
-	worker_entry_room_changed(worker);
-	d->jobs.fair_queue.version++;
+	if (worker)
+		worker->gang_wait_us = 0;
 }
 
 void gangs_task_ended(struct director *d, const struct job_entry *task)
@@ -56,8 +53,9 @@ void gangs_task_ended(struct director *d, const struct job_entry *task)
 		other = other->next_step;
 	if (!other) {
 		for (other = task->parent->next_step; other; other = other->next_step)
-			end_wait(d, worker_table_find(&d->workers, other->worker_id));
-	} else if (d->jobs.fair_queue.hold_count > 0 && !task->worker->gang_wait_us) {
+			end_wait(worker_table_find(&d->workers, other->worker_id));
+	} else if (d->jobs.fair_queue.count > 0 && !task->worker->gang_wait_us &&
+		   !task->flow->job_class->size.preemptible) {
 		task->worker->gang_wait_us = d->now_us + GANG_WAIT_US;
 		if (!d->gangs.wait_end_us)
 			d->gangs.wait_end_us = task->worker->gang_wait_us;
@@ -73,7 +71,7 @@ void gangs_turn(struct director *d)
 		const uint64_t end_us = d->workers.entries[i]->gang_wait_us;
 
 		if (end_us <= d->now_us)
-			end_wait(d, d->workers.entries[i]);
+			end_wait(d->workers.entries[i]);
 		else if (!d->gangs.wait_end_us || end_us < d->gangs.wait_end_us)
 			d->gangs.wait_end_us = end_us;
 	}

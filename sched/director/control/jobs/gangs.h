@@ -16,7 +16,7 @@ struct pending_batch *gangs_assign(struct director *d, struct job_entry *entry, 
 				   struct worker_entry *const *workers);
 /* Call before staging a task's result. Tasks end together, but report one by one. Small jobs would
  * take the first workers before the planner sees that a reserved job can start on all of them. So
- * while there are reservations, the worker takes no job until the gang has ended, or for a second. */
+ * while jobs wait, the worker takes no job until the gang has ended, or for a second. */
 void gangs_task_ended(struct director *d, const struct job_entry *task);
 /* Call before assigning jobs. */
 void gangs_turn(struct director *d);

@@ -1,6 +1,5 @@
-/* Scheduling of jobs that can continue only on the worker that has their shared workdir.
- *
- * They wait in that worker's own queue and go before all other jobs there. */
+/* Queued jobs that can continue only on the worker that has their shared workdir. The planner treats
+ * them like any job with one eligible worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,7 +12,7 @@ struct director;
 /* Whether the workdirs on this worker count as lost: its lease or drain deadline has expired. */
 bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker);
 
-/* Assign pinned jobs whose worker has a slot, and apply on_lost to those whose worker is lost. */
+/* Apply on_lost to those whose worker is lost. */
 void pinned_jobs_turn(struct director *d);
 
 /* The next lease expiry of a detached worker that has pinned jobs. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -23,12 +24,14 @@ void wait_reason_init(struct director *d)
 
 void wait_reason_fini(struct director *d)
 {
+	forecast_fini(&d->wait_reason_cache->forecast);
 	free(d->wait_reason_cache);
 }
 
 void wait_reason_invalidate(struct director *d)
 {
-	d->wait_reason_cache->class_serial = 0;
+	d->wait_reason_cache->flow_serial = 0;
+	d->wait_reason_cache->forecast_made_us = 0;
 }
 
 static const char *pinned_reason(const struct director *d, const struct job_entry *entry,
@@ -39,7 +42,10 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
 	char name[NAME_MAX_LEN + 1];
 
-	const enum fit fit = obstacle ? FIT_OK : fit_check_pinned(worker, entry);
+	const struct job_need need = obstacle ? (struct job_need){0}
+					      : fit_need_on(worker, &entry->flow->job_class->size);
+	const enum fit fit = obstacle ? FIT_OK : fit_check(worker, &need, entry->flow);
+
 	if (fit != FIT_OK) {
 		snprintf(out, REASON_TEXT_MAX,
 			 "no room on %.40s, which has its working directory: %.70s",
@@ -79,12 +85,9 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
 	} else {
 		struct wait_reason_cache *cache = d->wait_reason_cache;
-		const struct owner_entry *owner = entry->flow->submitter->owner;
-		const struct owner_entry *avoiding =
-			owner->streaks.suspected_count || d->workers.has_full_owner ? owner : NULL;
 
-		if (cache->class_serial != entry->flow->job_class->serial ||
-		    cache->avoiding_owner != avoiding || cache->computed_us != d->now_us ||
+		if (cache->flow_serial != entry->flow->serial || cache->computed_us != d->now_us ||
+		    cache->plan_serial != d->jobs.fair_queue.plan_serial ||
 		    cache->workers_version != d->workers.version) {
 			requirements = placement_flow_requirements(&d->workers, entry->flow);
 			if (entry->flow->job_class->size.nodes > 0)
@@ -92,8 +95,8 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 			else
 				placement_pending_reason(&d->workers, &requirements, cache->reason);
 		}
-		cache->class_serial = entry->flow->job_class->serial;
-		cache->avoiding_owner = avoiding;
+		cache->flow_serial = entry->flow->serial;
+		cache->plan_serial = d->jobs.fair_queue.plan_serial;
 		cache->computed_us = d->now_us;
 		cache->workers_version = d->workers.version;
 		memcpy(out, cache->reason, sizeof(cache->reason));
@@ -190,21 +193,33 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 	return reason;
 }
 
-uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry)
+enum forecast_result wait_reason_forecast(const struct director *d, const struct job_entry *entry,
+					  uint64_t *start_us)
 {
 	struct wait_reason_cache *cache = d->wait_reason_cache;
-	const uint64_t version = (d->jobs.fair_queue.version << 32) + d->jobs.fair_queue.count;
+	const uint64_t version = d->jobs.fair_queue.version + d->workers.version;
 
-	if (entry->state != JOB_QUEUED || !failover_may_assign(d))
-		return 0;
-	const uint64_t keep_us = cache->forecast_version == version
-					 ? FORECAST_KEEP_US
-					 : 1000 * cache->forecast.reuse_ms;
+	*start_us = 0;
+	if (entry->state != JOB_QUEUED || !entry->flow || !failover_may_assign(d))
+		return FORECAST_NONE;
+	const uint64_t reuse_us = cache->forecast.reuse_us;
+	const uint64_t keep_us =
+		cache->forecast_version == version ? max_u64(FORECAST_KEEP_US, reuse_us) : reuse_us;
 
-	if (d->now_us >= cache->forecast_made_us + keep_us) {
-		forecast_make(&cache->forecast, &d->jobs, d->wall_us);
+	if (cache->forecast_made_us == 0 || d->now_us >= cache->forecast_made_us + keep_us) {
+		const struct plan_request request = assign_plan_request(d);
+
+		forecast_make(&cache->forecast, &request);
 		cache->forecast_version = version;
 		cache->forecast_made_us = d->now_us;
 	}
-	return forecast_start_us(&cache->forecast, entry->id);
+	return forecast_find(&cache->forecast, entry, start_us);
+}
+
+uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry)
+{
+	uint64_t start_us;
+
+	(void)wait_reason_forecast(d, entry, &start_us);
+	return start_us;
 }

@@ -8,17 +8,17 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/placement/forecast.h"
+#include "sched/director/placement/placement.h"
 #include "sched/job/job.h"
 
 struct director;
 
 /* The last placement explanation. Computing one scans all workers, and a listing needs the same
- * one for every job of a class. */
+ * one for every job of a flow. */
 struct wait_reason_cache {
-	uint64_t class_serial;                    /* 0 if empty */
-	const struct owner_entry *avoiding_owner; /* if the reason is only that owner's */
+	uint64_t flow_serial; /* 0 if empty */
 	uint64_t computed_us;
-	uint64_t workers_version;
+	uint64_t workers_version, plan_serial;
 	char reason[REASON_TEXT_MAX];
 
 	struct forecast forecast;
@@ -29,7 +29,7 @@ void wait_reason_init(struct director *d);
 
 void wait_reason_fini(struct director *d);
 
-/* Call when the job index is rebuilt, which renumbers the job classes. */
+/* Call when the job index is rebuilt, which renumbers the flows. */
 void wait_reason_invalidate(struct director *d);
 
 /* Why a queued job has not been assigned. */
@@ -48,5 +48,8 @@ const char *wait_reason_unreachable(const struct director *d, const struct job_e
 /* The warning for the submitter of a job that is larger than every worker, or "". */
 void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX]);
 
-/* When a queued job should start by the wall clock, or 0 if that is unknown. */
+/* Sets when a queued job should start by the wall clock, or 0 if the result has no time. */
+enum forecast_result wait_reason_forecast(const struct director *d, const struct job_entry *entry,
+					  uint64_t *start_us);
+/* The time alone. */
 uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry);

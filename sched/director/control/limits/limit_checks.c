@@ -77,7 +77,7 @@ static const char *check_whole_worker(const struct director *d, const struct own
 	if (!worker || announce_awaits_any_worker(d))
 		return NULL;
 	const struct job_size whole = job_size_of_worker(size, &worker->capacity);
-	const struct limit_excess excess = owner_find_excess(table, entry, NULL, &whole, NULL);
+	const struct limit_excess excess = owner_find_excess(table, entry, NULL, &whole);
 	char what[48];
 
 	if (excess.bound == BOUND_NONE)
@@ -106,7 +106,7 @@ static const char *check_spec(const struct director *d, struct owner owner, stru
 	limit_checks_default_timeout(d, owner, spec);
 
 	const struct job_size size = job_size_of_whole(spec, &named);
-	excess = owner_find_excess(table, entry, NULL, &size, NULL);
+	excess = owner_find_excess(table, entry, NULL, &size);
 	if (excess.bound != BOUND_NONE)
 		return refuse(d, &owner, &excess, excess.name, text);
 	return check_whole_worker(d, &owner, spec, &size, text);
@@ -176,18 +176,43 @@ uint8_t limit_checks_retry(const struct director *d, const struct job_entry *ent
 	return d->config.admit_files(d->config.context, job->uid, limit, &files, text);
 }
 
+/* NULL unless the last plan kept room within a group's limit, which the job would have otherwise. */
+static const char *group_wait_reason(const struct director *d, const struct job_flow *flow,
+				     char text[REASON_TEXT_MAX])
+{
+	const enum limit_scope scope = flow->limit_wait.scope;
+	const struct id holder = job_flow_limit_holder(&d->jobs.fair_queue, flow, scope);
+	const struct worker_group *group =
+		scope == SCOPE_GROUP ? flow->job_class->group : d->workers.groups[0];
+
+	if (id_is_none(holder) || job_flow_full_group(&d->workers, flow))
+		return NULL;
+	snprintf(text, REASON_TEXT_MAX,
+		 "group %s allows %u active jobs or tasks, and has %u; keeping room for job %.8s",
+		 group->name, group->record.max_active, group->active_jobs, id_text(holder).s);
+	return text;
+}
+
 const char *limit_checks_wait_reason(const struct director *d, const struct job_flow *flow,
 				     char text[REASON_TEXT_MAX])
 {
 	const struct fair_queue *queue = &d->jobs.fair_queue;
 	const struct owner_entry *entry = flow->submitter->owner;
 	struct limit_excess excess =
-		owner_find_excess(&queue->owners, entry, NULL, &flow->job_class->size, NULL);
+		owner_find_excess(&queue->owners, entry, NULL, &flow->job_class->size);
 	const bool is_too_large = excess.bound != BOUND_NONE;
+	const struct id holder = job_flow_limit_holder(queue, flow, SCOPE_OWNER);
 	struct owner owner;
 
 	if (!is_too_large)
 		excess = job_flow_find_excess(flow, 1);
+	if (excess.bound == BOUND_NONE && id_is_none(holder))
+		return group_wait_reason(d, flow, text);
+	const bool is_held = excess.bound == BOUND_NONE;
+
+	/* Name the limit with the least room for such jobs. */
+	for (uint32_t count = 2; excess.bound == BOUND_NONE && count <= 1u << 12; count *= 2)
+		excess = job_flow_find_excess(flow, count);
 	if (excess.bound == BOUND_NONE || !owner_parse(d->map, entry->key, &owner))
 		return NULL;
 	const struct owner_text name = owner_text(d->map, &owner);
@@ -201,12 +226,11 @@ const char *limit_checks_wait_reason(const struct director *d, const struct job_
 			"%.40s has the limit %.27s=%.16s, and the job needs %.16s; it cannot start "
 			"until an admin raises the limit",
 			name.s, excess.name, limit.s, needed.s);
-	else if (excess.used + excess.needed <= excess.limit)
+	else if (is_held)
 		snprintf(text, REASON_TEXT_MAX,
 			 "%.40s has the limit %.27s=%.16s, with %.16s in use; keeping room for job "
 			 "%.8s",
-			 name.s, excess.name, limit.s, used.s,
-			 id_text(job_flow_first(entry->hold.flow)->id).s);
+			 name.s, excess.name, limit.s, used.s, id_text(holder).s);
 	else if (excess.bound == BOUND_RUNNING && excess.needed == 1)
 		snprintf(text, REASON_TEXT_MAX, "%.40s is at the limit running=%s, with %s running",
 			 name.s, limit.s, used.s);

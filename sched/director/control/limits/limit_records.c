@@ -17,12 +17,11 @@ static void reload(struct director *d, const char *key)
 		struct owner_entry *owner = owner_table_add(table, key);
 
 		if (owner_table_set_limits(table, owner, &limits))
-			fair_queue_reorder(queue, owner);
+			fair_queue_reconsider(queue);
 		owner_table_remove_if_unused(table, owner);
 	} else if (owner_table_set_limits(table, NULL, &limits)) {
 		share_records_configure(d);
-		for (uint32_t i = 0; i < table->count; i++)
-			fair_queue_reorder(queue, table->entries[i]);
+		fair_queue_reconsider(queue);
 	}
 }
 

@@ -12,7 +12,6 @@
 #define SAVE_INTERVAL_US     60000000u
 /* An idle owner whose use has decayed to this is forgotten. */
 #define USE_MIN_S 1e-4
-/* Far from what a float can hold, since ranks are compared as floats. */
 #define SCALE_MAX 1e6
 
 /* A new director does not know the slots of a worker until it has attached. */
@@ -53,11 +52,10 @@ static void load_use(struct director *d)
 	}
 }
 
-/* Call after ranks have fallen. */
-static void reorder_owners(struct fair_queue *queue)
+static void charge_owners(struct fair_queue *queue)
 {
 	for (uint32_t i = queue->owners.count; i-- > 0;) {
-		fair_queue_reorder(queue, queue->owners.entries[i]);
+		fair_queue_charge(queue, queue->owners.entries[i]);
 		owner_table_remove_if_unused(&queue->owners, queue->owners.entries[i]);
 	}
 }
@@ -85,7 +83,7 @@ void share_records_configure(struct director *d)
 		load_use(d);
 	}
 	d->share_records.next_save_us = 0;
-	reorder_owners(&d->jobs.fair_queue);
+	charge_owners(&d->jobs.fair_queue);
 }
 
 void share_records_move_use(struct director *d, const char *from_key, const char *to_key)
@@ -112,12 +110,11 @@ static void reset_scale(struct fair_queue *queue)
 		struct share_account *account = &queue->owners.entries[i]->share;
 
 		account->use = fair_share_use_s(share, account);
-		account->charged /= share->scale;
 		account->clock = 0;
 	}
 	share->scale = 1;
 	share->clock = 0;
-	reorder_owners(queue);
+	charge_owners(queue);
 }
 
 static void save_use(struct director *d, struct owner_entry *owner, double use_s)

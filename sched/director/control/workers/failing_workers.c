@@ -59,7 +59,7 @@ static void set_state(struct director *d, struct owner_entry *owner, struct fail
 		      enum streak_state state, int64_t due_us)
 {
 	if (state != streak->state)
-		fair_queue_reconsider(&d->jobs.fair_queue, owner);
+		fair_queue_reconsider(&d->jobs.fair_queue);
 	failure_streaks_set_state(&owner->streaks, streak, state);
 	streak->due_us = due_us;
 	schedule_check(d, due_us);
@@ -68,7 +68,7 @@ static void set_state(struct director *d, struct owner_entry *owner, struct fail
 static void end_streak(struct director *d, struct owner_entry *owner, struct failure_streak *streak)
 {
 	if (streak->state != STREAK_COUNTING)
-		fair_queue_reconsider(&d->jobs.fair_queue, owner);
+		fair_queue_reconsider(&d->jobs.fair_queue);
 	failure_streaks_remove(&owner->streaks, streak);
 	request_review(d, owner); /* which frees an owner that is no longer needed */
 }

@@ -119,9 +119,10 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
 		lease->terms = build_terms(d, worker, &graces);
-		lease->may_leave = worker->used_slots == 0 && !worker->allocations.hold.flow &&
-				   !worker->admin.disabled && !worker->admin.draining &&
-				   !result_copies_may_need(d, worker) && failover_may_assign(d);
+		lease->may_leave = worker->used_slots == 0 && id_is_none(worker->holds[0].job) &&
+				   id_is_none(worker->holds[1].job) && !worker->admin.disabled &&
+				   !worker->admin.draining && !result_copies_may_need(d, worker) &&
+				   failover_may_assign(d);
 	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));

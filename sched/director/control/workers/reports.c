@@ -10,7 +10,6 @@
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_command.h"
-#include "sched/director/placement/reservation.h"
 #include "sched/proto/end_reason.h"
 
 static void acknowledge(struct director *d, const struct peer *peer, struct attempt attempt,
@@ -46,7 +45,6 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(d, &job, report);
-	reservation_record_end(entry, d->wall_us);
 	if (entry->parent && job_spec_is_gang(&job.spec))
 		gangs_task_ended(d, entry);
 	batch = entry->resolves_image ? image_pin_record(d, entry, &job, report)

@@ -58,8 +58,7 @@ static void check_entry(const struct job_index *warm, const struct job_entry *e,
 	assert_non_null(c);
 	if (x) /* what rests does so in one of them only */
 		assert_true(e->queue_node.linked ==
-			    (e->state == JOB_QUEUED && e->pending_token == 0 &&
-			     array_state_can_start(x)));
+			    (e->state == JOB_QUEUED && array_state_count_startable(x) > 0));
 	for (; !x && e && c; e = e->next_step, c = c->next_step) {
 		assert_int_equal(e->step, c->step);
 		assert_int_equal(e->state, c->state);

@@ -48,15 +48,15 @@ static void retry_releases_a_worker_as_soon_as_it_avoids_it(void **state)
 		fake_report(w, &w->worker[0], (struct attempt){gang, task, 1}, REPORT_ENDED, 1);
 		world_pump(w);
 	}
-	submit_job(w, (struct wanted){0});
+	submit_steps(w, 1, &(struct job_spec){.timeout_ms = 60000});
 	advance(w, 3 * SECOND);
 	trace.text[0] = '\0';
 	submit_job(w, (struct wanted){0});
-	expect_trace(w, "job 4 queued");
+	expect_trace(w, "job 3 queued");
 
 	busy->admin.disabled = false;
 	world_pump(w);
-	expect_trace(w, "job 4 executing on w1, attempt 1");
+	expect_trace(w, "job 3 executing on w1, attempt 1");
 }
 
 /* Its retry must return to w1, which has its directory. */
@@ -82,7 +82,7 @@ static void pinned_job_starts_as_soon_as_its_worker_is_released(void **state)
 	fail_first_step(w, 300);
 	const struct job_entry *small = job_index_find(&d->jobs, fail_first_step(w, 0));
 
-	submit_steps(w, 1, &(struct job_spec){.reserved_cpu_percent = 200});
+	submit_steps(w, 1, &(struct job_spec){.reserved_cpu_percent = 200, .timeout_ms = 60000});
 	submit_steps(w, 1, &(struct job_spec){.priority = 1, .nodes = 1, .tasks_per_node = 4});
 	/* This job fits, but the gang has reserved w1. */
 	submit_steps(w, 1, &(struct job_spec){.reserved_cpu_percent = 100});

@@ -56,7 +56,7 @@ static struct job_entry *submit_spec(struct world *w, uint32_t uid, const struct
 static struct job_entry *submit_steps(struct world *w, uint32_t cpu_percent,
 				      const struct job_step *steps, uint32_t count)
 {
-	struct job_spec spec = {.reserved_cpu_percent = cpu_percent};
+	struct job_spec spec = {.reserved_cpu_percent = cpu_percent, .timeout_ms = HOUR_MS};
 	struct buffer encoded;
 
 	buffer_init(&encoded, JOB_TEXT_MAX);
@@ -90,12 +90,6 @@ static struct job_entry *paused_job(struct world *w, uint32_t cpu_percent)
 	return job;
 }
 
-static bool is_deferred(const struct job_entry *job)
-{
-	assert_true(job->pinned);
-	return job->queue_node.priority == PRIORITY_DEFERRED;
-}
-
 /* Unlike advance(), this gives the director no turn that it has not asked for. */
 static void run_next_turn(struct world *w)
 {
@@ -124,28 +118,13 @@ static struct job_entry *job_behind_pinned(struct world *w, const struct job_ent
 	return SUBMIT(BOB, .reserved_cpu_percent = 200, .constraints = ON_W1);
 }
 
-static void room_is_used_when_a_revised_plan_defers_a_pinned_job(void **state)
+static void room_is_used_when_an_urgent_job_takes_the_limit(void **state)
 {
 	struct world *w = world_with_four_core_workers(state);
 	const struct job_entry *pinned;
 	const struct job_entry *small = job_behind_pinned(w, &pinned);
 
-	/* It reserves Alice's limit once it has waited for half of the five seconds. */
-	SUBMIT(ALICE, .reserved_cpu_percent = 300, .constraints = ON_W2);
-	assert_int_equal(small->state, JOB_QUEUED);
-	for (int i = 0; i < 100 && !is_deferred(pinned); i++)
-		run_next_turn(w);
-	run_due_turns(w);
-	assert_int_equal(small->state, JOB_EXECUTING);
-}
-
-static void room_is_used_when_the_first_plan_defers_a_pinned_job(void **state)
-{
-	struct world *w = world_with_four_core_workers(state);
-	const struct job_entry *pinned;
-	const struct job_entry *small = job_behind_pinned(w, &pinned);
-
-	/* One waiting job needs no plan. No commit follows the arrival of the second. */
+	/* No commit follows its arrival. */
 	SUBMIT(ALICE, .reserved_cpu_percent = 300, .constraints = ON_W2, .priority = 5,
 	       .not_before_us = w->wall_us + SECOND);
 	assert_int_equal(small->state, JOB_QUEUED);
@@ -154,39 +133,8 @@ static void room_is_used_when_the_first_plan_defers_a_pinned_job(void **state)
 	assert_int_equal(small->state, JOB_EXECUTING);
 }
 
-/* While the start of `remote` is committed, its sibling `waiting` is out of w1's queue. */
-static void pinned_step_keeps_its_room_while_a_sibling_starts(void **state)
-{
-	const struct job_step steps[] = {
-		{.name = "first", .command = COMMAND},
-		{.name = "running", .command = COMMAND},
-		{.name = "waiting", .command = COMMAND, .with_previous = true},
-		{.name = "remote", .command = COMMAND, .with_previous = true, .constraints = ON_W2},
-	};
-	struct world *w = world_with_four_core_workers(state);
-	const struct job_entry *on_w2 = SUBMIT(BOB, .exclusive = true, .constraints = ON_W2);
-	const struct job_entry *parallel = submit_steps(w, 300, steps, 4);
-	const struct job_entry *later = paused_job(w, 100);
-
-	finish(w, parallel);
-	act_good(w, later->id, JOB_ACTION_RESUME, "");
-	/* With a plan, pinned jobs get a second turn after the general queue. */
-	SUBMIT(ALICE, .exclusive = true);
-	const struct job_entry *running = parallel->next_step;
-	const struct job_entry *waiting = running->next_step;
-	const struct job_entry *remote = waiting->next_step;
-
-	assert_int_equal(later->state, JOB_QUEUED);
-	finish(w, on_w2);
-	assert_int_equal(remote->state, JOB_EXECUTING);
-	assert_int_equal(later->state, JOB_QUEUED);
-	finish(w, running);
-	assert_int_equal(waiting->state, JOB_EXECUTING);
-	assert_int_equal(later->state, JOB_EXECUTING);
-}
-
 /* Alice's limit has room for the pinned job beside the wide one, but not beside the large one.
- * Which of those reserves the limit must not depend on whether the pinned job is deferred. */
+ */
 static void plan_settles_when_two_jobs_could_reserve_the_limit(void **state)
 {
 	struct world *w = world_with_four_core_workers(state);
@@ -199,19 +147,17 @@ static void plan_settles_when_two_jobs_could_reserve_the_limit(void **state)
 	SUBMIT(BOB, .reserved_cpu_percent = 400, .constraints = ON_W2, .timeout_ms = MINUTE_MS);
 	SUBMIT(ALICE, .reserved_cpu_percent = 100, .nodes = 2);
 	SUBMIT(ALICE, .reserved_cpu_percent = 300);
-	/* After this one, the wide job expects no job without a timeout to end soon. */
+	/* This one gives the jobs without a timeout an estimate. */
 	const struct job_entry *long_job = SUBMIT(BOB, .priority = 5);
 
 	advance(w, 40 * (uint64_t)SECOND);
 	finish(w, long_job);
 	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
 	run_due_turns(w);
-	assert_false(is_deferred(pinned));
 	finish(w, on_w1);
 	assert_int_equal(pinned->state, JOB_EXECUTING);
 }
 
-/* Stopping Alice's job lets her pinned one keep w1, so Bob's cannot start either. */
 static void preemptible_job_is_not_stopped_without_end(void **state)
 {
 	struct world *w = world_with_four_core_workers(state);
@@ -225,7 +171,7 @@ static void preemptible_job_is_not_stopped_without_end(void **state)
 	SUBMIT(BOB, .reserved_cpu_percent = 100, .nodes = 2);
 	assert_int_equal(w->ends, 1);
 	advance(w, 61 * (uint64_t)SECOND);
-	assert_int_equal(w->ends, 2);
+	assert_int_equal(w->ends, 1);
 }
 
 static void add_group_for_one_job(struct world *w)
@@ -240,7 +186,7 @@ static void add_group_for_one_job(struct world *w)
 	buffer_fini(&encoded);
 }
 
-static void wide_job_reserves_nothing_behind_a_pinned_job_of_a_full_group(void **state)
+static void pinned_job_of_a_full_group_keeps_no_room(void **state)
 {
 	const struct job_step steps[] = {
 		{.name = "first", .command = COMMAND},
@@ -260,9 +206,8 @@ static void wide_job_reserves_nothing_behind_a_pinned_job_of_a_full_group(void *
 	finish(w, pinned);
 	SUBMIT(BOB, .group = "single");
 	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
-	SUBMIT(BOB, .reserved_cpu_percent = 400, .nodes = 2);
-	advance(w, 30 * (uint64_t)SECOND);
-	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 100)->state, JOB_EXECUTING);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 400, .nodes = 2)->state,
+			 JOB_EXECUTING);
 }
 
 static uint32_t below(struct rng *rng, uint32_t bound)
@@ -335,12 +280,10 @@ static void director_settles_after_random_events(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		trace_test(room_is_used_when_a_revised_plan_defers_a_pinned_job),
-		trace_test(room_is_used_when_the_first_plan_defers_a_pinned_job),
-		trace_test(pinned_step_keeps_its_room_while_a_sibling_starts),
+		trace_test(room_is_used_when_an_urgent_job_takes_the_limit),
 		trace_test(plan_settles_when_two_jobs_could_reserve_the_limit),
 		trace_test(preemptible_job_is_not_stopped_without_end),
-		trace_test(wide_job_reserves_nothing_behind_a_pinned_job_of_a_full_group),
+		trace_test(pinned_job_of_a_full_group_keeps_no_room),
 		trace_test(director_settles_after_random_events),
 	};
 

@@ -46,12 +46,12 @@ static void a_busy_job_waits_in_no_queue(void **state)
 	worker_table_init(&crew, none);
 	job_index_init(&l, &crew);
 	e = job_index_update(&l, &job);
-	assert_ptr_equal(fair_queue_first(&l.fair_queue), &e->queue_node);
+	assert_true(job_index_may_start(&l, e));
 	job_index_set_pending(&l, e, 5);
-	assert_null(fair_queue_first(&l.fair_queue));
+	assert_false(job_index_may_start(&l, e));
 	assert_false(job_entry_is_committed(e));
 	job_index_set_pending(&l, e, 0);
-	assert_ptr_equal(fair_queue_first(&l.fair_queue), &e->queue_node);
+	assert_true(job_index_may_start(&l, e));
 	job_index_fini(&l);
 	worker_table_fini(&crew);
 }
@@ -101,7 +101,7 @@ static void check(const struct job_index *l, const bool *there, const enum job_s
 		if (!e)
 			continue;
 		assert_int_equal(e->state, now[n]);
-		assert_int_equal(e->queue_node.linked, e->state == JOB_QUEUED && !e->pending_token);
+		assert_int_equal(e->queue_node.linked, e->state == JOB_QUEUED);
 		assert_int_equal(e->worker != NULL, job_state_is_assigned(e->state));
 		held += e->worker != NULL;
 		active += !job_state_is_ended(e->state);
@@ -198,7 +198,6 @@ static void it_is_read_from_the_map_in_the_orders_it_keeps(void **state)
 		before = e->ended_us;
 	}
 	assert_int_equal(l.fair_queue.count, JOBS - JOBS / 3);
-	assert_int_equal(((struct job_entry *)fair_queue_first(&l.fair_queue))->priority, 2);
 	job_index_fini(&l);
 	worker_table_fini(&crew);
 	buffer_fini(&b);

@@ -213,7 +213,7 @@ static void one_key_goes_to_one_worker_and_who_leaves_moves_only_its_own(void **
 			snprintf(key, sizeof(key), "key%u", i);
 			w.affinity_key = bytes_str(key);
 			h = placement_select(&crew, &w);
-			placement_record_choice(w.group, h);
+			choice_record(w.group, h);
 			if (round == 0)
 				counts[had[i] = h->id.b[0]]++;
 			else if (had[i] == 3)
@@ -284,7 +284,7 @@ static void every_pick_is_eligible(void **state)
 			continue;
 		assert_int_equal(placement_check(&crew, h, &w), PLACEMENT_OK);
 		assert_true(h->used_slots < h->slots);
-		placement_record_choice(w.group, h);
+		choice_record(w.group, h);
 	}
 	worker_table_fini(&crew);
 }

@@ -94,7 +94,7 @@ static void job_at_its_limit_does_not_let_its_class_pass(void **state)
 
 	limit_alice(w, LIMIT_RUNNING, 1);
 	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
-	SUBMIT(ALICE, .reserved_cpu_percent = 100);
+	SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = HOUR_MS);
 	SUBMIT(CAROL, .nodes = 3);
 	const struct job_entry *later = SUBMIT(BOB, .reserved_cpu_percent = 100);
 

@@ -1,0 +1,171 @@
+/* Runs the placement filters over the workers, and caches the results. */
+#include "sched/director/placement/eligibility.h"
+
+#include <sys/param.h>
+
+#include "sched/director/placement/avoidance.h"
+#include "sched/director/placement/placement.h"
+#include "sched/director/placement/worker_set.h"
+
+static bool is_current(const struct eligible_workers *eligible, const struct worker_table *table)
+{
+	return eligible->table_version == table->version + 1;
+}
+
+static void clear(struct eligible_workers *eligible, const struct worker_table *table)
+{
+	free(eligible->bits);
+	eligible->bits = NULL;
+	eligible->table_version = table->version + 1;
+}
+
+static void add(struct eligible_workers *eligible, const struct worker_table *table,
+		const struct worker_entry *worker)
+{
+	if (!eligible->bits)
+		eligible->bits = worker_set_new(table->count);
+	worker_set_put(eligible->bits, worker->table_index, true);
+}
+
+static void filter_members(struct eligible_workers *eligible, const struct worker_table *table,
+			   const struct placement_requirements *req)
+{
+	clear(eligible, table);
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; i < req->group->member_count; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (placement_check_attributes(table, worker, req) == PLACEMENT_OK)
+			add(eligible, table, worker);
+	}
+}
+
+static void refresh_selector(const struct worker_table *table, struct worker_selector *selector)
+{
+	const struct placement_requirements req = {.group = selector->group,
+						   .constraints = selector->constraints,
+						   .required_capabilities =
+							   selector->required_capabilities};
+
+	filter_members(&selector->eligible, table, &req);
+	selector->largest = NULL;
+	selector->least_cpu_percent = selector->least_memory = INT64_MAX;
+	selector->has_full_results = false;
+	WORKER_SET_FOREACH(i, selector->eligible.bits, selector->eligible.bits, table->count)
+	{
+		const struct worker_entry *worker = table->entries[i];
+		const struct room all = room_of(&worker->capacity);
+
+		selector->least_cpu_percent = MIN(selector->least_cpu_percent, all.cpu_percent);
+		selector->least_memory = MIN(selector->least_memory, all.memory);
+		selector->has_full_results |= worker->results_are_full;
+		if (worker_entry_has_capacity(worker) &&
+		    (!selector->largest ||
+		     worker->capacity.memory > selector->largest->capacity.memory))
+			selector->largest = worker;
+	}
+}
+
+static bool may_be_oversized(const struct worker_selector *selector, const struct job_size *size)
+{
+	if (size->nodes > 0 || (size->cpu_percent <= selector->least_cpu_percent &&
+				size->memory <= selector->least_memory))
+		return false;
+	return !selector->largest || !fit_is_possible(selector->largest, size);
+}
+
+static bool needs_own(const struct fair_queue *queue, const struct job_flow *flow)
+{
+	const struct job_class *job_class = flow->job_class;
+
+	if (job_class->required_capabilities & NEEDS_RESULT_ROOM &&
+	    (queue->workers->has_full_owner || job_class->selector->has_full_results))
+		return true;
+	if (job_class->size.exclusive &&
+	    owner_has_size_limits(flow->owners, flow->submitter->owner))
+		return true;
+	return avoidance_wanted(flow) != AVOID_NONE ||
+	       may_be_oversized(job_class->selector, &job_class->size);
+}
+
+/* The job has met its constraints there once, and has nowhere else to go. */
+static void refresh_pinned(const struct worker_table *table, const struct job_flow *flow)
+{
+	const struct worker_entry *worker =
+		worker_table_find(table, flow->job_class->pinned_worker);
+
+	clear(&flow->own->eligible, table);
+	if (!worker)
+		return;
+	add(&flow->own->eligible, table, worker);
+	flow->own->need = fit_need_on(worker, &flow->job_class->size);
+	if (flow->own->need.alone)
+		flow->own->whole_worker = worker->capacity;
+}
+
+static void refresh_own(const struct worker_table *table, const struct job_flow *flow)
+{
+	const struct placement_requirements req = placement_flow_requirements(table, flow);
+	const struct owner_entry *owner = flow->submitter->owner;
+
+	filter_members(&flow->own->eligible, table, &req);
+	flow->own->need = req.need;
+	if (!req.need.alone || !owner_has_size_limits(flow->owners, owner))
+		return;
+	const struct worker_entry *worker =
+		placement_find_within_limits(table, req, flow->owners, owner);
+
+	if (worker && !fit_exceeds_limit(worker, flow, false))
+		flow->own->whole_worker = worker->capacity;
+}
+
+static bool find_own(const struct fair_queue *queue, struct job_flow *flow, int64_t *budget,
+		     struct eligibility *out)
+{
+	if (!flow->own) {
+		flow->own = must_calloc(1, sizeof(*flow->own));
+		flow->own->eligible.serial = flow->serial;
+	}
+	struct flow_eligibility *own = flow->own;
+
+	if (!is_current(&own->eligible, queue->workers) ||
+	    own->queue_version != queue->eligibility_version) {
+		if (*budget <= 0)
+			return false;
+		own->queue_version = queue->eligibility_version;
+		own->whole_worker = (struct resources){0};
+		if (id_is_none(flow->job_class->pinned_worker)) {
+			refresh_own(queue->workers, flow);
+			*budget -= 3 * (int64_t)flow->job_class->group->member_count;
+		} else {
+			refresh_pinned(queue->workers, flow);
+		}
+	}
+	*out = (struct eligibility){&own->eligible, &own->need.size, own->need.alone};
+	return true;
+}
+
+bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int64_t *budget,
+		      struct eligibility *out)
+{
+	const struct job_class *job_class = flow->job_class;
+	struct worker_selector *selector = job_class->selector;
+
+	if (!id_is_none(job_class->pinned_worker))
+		return find_own(queue, flow, budget, out);
+	if (!is_current(&selector->eligible, queue->workers)) {
+		if (*budget <= 0)
+			return false;
+		refresh_selector(queue->workers, selector);
+		*budget -= selector->group->member_count;
+	}
+	if (needs_own(queue, flow))
+		return find_own(queue, flow, budget, out);
+	if (flow->own)
+		free(flow->own->eligible.bits);
+	free(flow->own);
+	flow->own = NULL;
+	*out = (struct eligibility){&selector->eligible, &job_class->node_size,
+				    job_class->size.exclusive};
+	return true;
+}

@@ -1,0 +1,65 @@
+/* For each set of eligible workers, the smallest jobs that were missed. */
+#include "sched/director/placement/miss_cache.h"
+
+#include <string.h>
+
+void miss_cache_reset(struct miss_cache *cache, enum miss_kind kind)
+{
+	cache->kind = kind;
+	for (uint32_t i = 0; i < MISS_BUCKETS; i++)
+		cache->buckets[i].count = cache->buckets[i].next = 0;
+}
+
+static bool has_all_named(const struct resource_set *large, const struct resource_set *small)
+{
+	for (uint32_t i = 0; small && i < small->count; i++) {
+		const struct resource *item =
+			large ? resource_set_find(large, small->items[i].name) : NULL;
+
+		if (!item || item->count < small->items[i].count)
+			return false;
+	}
+	return true;
+}
+
+static bool needs_as_much(enum miss_kind kind, const struct plan_flow *large,
+			  const struct plan_flow *small)
+{
+	if (large->eligible != small->eligible || large->nodes < small->nodes ||
+	    large->slots < small->slots || large->alone < small->alone ||
+	    large->size->cpu_percent < small->size->cpu_percent ||
+	    large->size->memory < small->size->memory)
+		return false;
+	if (kind >= MISS_BY_DURATION &&
+	    (large->duration_ms < small->duration_ms || large->is_estimated < small->is_estimated))
+		return false;
+	if (kind >= MISS_BY_LIMITS &&
+	    memcmp(large->limits, small->limits, sizeof(large->limits)) != 0)
+		return false;
+	return has_all_named(large->size->named, small->size->named);
+}
+
+bool miss_cache_has(const struct miss_cache *cache, const struct plan_flow *flow)
+{
+	const struct miss_bucket *bucket = &cache->buckets[flow->eligible->serial % MISS_BUCKETS];
+
+	for (uint32_t i = 0; i < bucket->count; i++)
+		if (needs_as_much(cache->kind, flow, bucket->flows[i]))
+			return true;
+	return false;
+}
+
+void miss_cache_add(struct miss_cache *cache, const struct plan_flow *flow)
+{
+	struct miss_bucket *bucket = &cache->buckets[flow->eligible->serial % MISS_BUCKETS];
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < bucket->count; i++)
+		if (!needs_as_much(cache->kind, bucket->flows[i], flow))
+			bucket->flows[count++] = bucket->flows[i];
+	bucket->count = count;
+	if (count < MISSES_MAX)
+		bucket->flows[bucket->count++] = flow;
+	else
+		bucket->flows[bucket->next++ % MISSES_MAX] = flow;
+}

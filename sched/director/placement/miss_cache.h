@@ -1,0 +1,30 @@
+/* Remembers searches of the workers that found nothing. Room only shrinks during a pass, so the
+ * search for a job that needs at least as much can be skipped. A long queue of jobs that all differ
+ * then costs little more than its length. */
+#pragma once
+
+#include "sched/director/placement/snapshot.h"
+
+#define MISS_BUCKETS 16u
+#define MISSES_MAX   32u
+
+/* What the searches depend on, beside the eligible workers and the size. */
+enum miss_kind {
+	MISS_BY_SIZE,
+	MISS_BY_DURATION, /* as well */
+	MISS_BY_LIMITS,   /* as well as the duration */
+};
+
+struct miss_bucket {
+	uint32_t count, next;
+	const struct plan_flow *flows[MISSES_MAX];
+};
+
+struct miss_cache {
+	enum miss_kind kind;
+	struct miss_bucket buckets[MISS_BUCKETS];
+};
+
+void miss_cache_reset(struct miss_cache *cache, enum miss_kind kind);
+bool miss_cache_has(const struct miss_cache *cache, const struct plan_flow *flow);
+void miss_cache_add(struct miss_cache *cache, const struct plan_flow *flow);

@@ -1,0 +1,26 @@
+/* The queue's policy. One pass goes through the priorities, and in each:
+ *
+ *  1. In order (order.h), the first job that waits for each worker or limit starts, or reserves the
+ *     earliest time at which it can. This is EASY backfilling (Lifka), for each worker.
+ *  2. The other jobs start if they delay no reservation, the smallest first.
+ *  3. If a job of a lower priority could still start, all other jobs get reservations, in order.
+ *
+ * With fair share, less use counts like a higher priority: before step 1, all jobs start or reserve
+ * in order until only one owner is left.
+ *
+ * A job that waits for an overdue one may wait for ever, so a later job that can start before it
+ * counts as first too. A job behind one without any expected end has no start, and keeps no room. */
+#pragma once
+
+#include "sched/director/placement/plan.h"
+#include "sched/director/placement/timeline.h"
+
+struct pass_options {
+	bool preemptible;  /* which jobs to plan */
+	bool reserves_all; /* make the reservations of step 1 even if they keep no job waiting */
+	uint32_t starts_max;
+};
+
+/* Adds to the plan, and takes the room on the timeline. */
+void pass_run(struct timeline *timeline, const struct pass_options *options,
+	      struct queue_plan *plan);

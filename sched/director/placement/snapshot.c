@@ -1,0 +1,361 @@
+/* Copies what the planner needs out of the job index. */
+#include "sched/director/placement/snapshot.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/director/placement/choice.h"
+#include "sched/director/placement/worker_set.h"
+
+/* Workers to visit for eligibility, beside a few for each flow. The rest waits for the next pass. */
+#define ELIGIBILITY_BUDGET   200000
+#define ELIGIBILITY_PER_FLOW 8
+
+/* --- Limits --- */
+
+static int64_t capacity_of(uint64_t limit)
+{
+	return limit_is_number(limit) && limit < INT64_MAX ? (int64_t)limit : INT64_MAX;
+}
+
+static uint32_t add_count_limit(struct snapshot *s, int64_t count)
+{
+	GROW(s->limits, s->limit_capacity, s->limit_count + 1, 4);
+	s->limits[s->limit_count].dims = 1;
+	s->limits[s->limit_count].capacity[DIM_SLOTS] = count;
+	return s->limit_count++;
+}
+
+static void add_named_limits(struct plan_limit *limit, const struct owner_limits *limits,
+			     const struct owner_limits *overriding)
+{
+	for (uint32_t i = 0; limits && i < limits->resource_count; i++) {
+		const struct resource_limit *item = &limits->resources[i];
+
+		if (owner_limits_find_resource(overriding, item->name))
+			continue;
+		limit->names[limit->dims] = item->name;
+		limit->capacity[limit->dims++] = capacity_of(item->value);
+	}
+}
+
+static uint32_t add_owner_limit(struct snapshot *s, const struct owner_table *table,
+				const struct owner_entry *owner)
+{
+	if (LIST_EMPTY(&owner->submitters) || !owner_has_size_limits(table, owner))
+		return NO_INDEX;
+	const uint32_t index =
+		add_count_limit(s, capacity_of(owner_limit(table, owner, LIMIT_RUNNING)));
+	struct plan_limit *limit = &s->limits[index];
+
+	limit->dims = DIM_NAMED;
+	limit->capacity[DIM_CPU] = capacity_of(owner_limit(table, owner, LIMIT_CPU));
+	limit->capacity[DIM_MEMORY] = capacity_of(owner_limit(table, owner, LIMIT_MEMORY));
+	add_named_limits(limit, owner->limits, NULL);
+	add_named_limits(limit, table->defaults, owner->limits);
+	return index;
+}
+
+static void find_limits(const struct snapshot *s, const struct job_flow *flow,
+			uint32_t out[SCOPE_COUNT])
+{
+	const uint32_t group = flow->job_class->group->table_index;
+
+	out[SCOPE_OWNER] = s->owners[flow->submitter->owner->table_index].limit;
+	out[SCOPE_CLUSTER] = s->groups[0].limit;
+	out[SCOPE_GROUP] = group == 0 ? NO_INDEX : s->groups[group].limit;
+	out[SCOPE_ARRAY] = NO_INDEX;
+}
+
+/* --- Workers, groups and owners --- */
+
+static void read_workers(struct snapshot *s, const struct worker_table *table)
+{
+	s->worker_count = table->count;
+	s->workers = grow_resize(NULL, table->count + 1, sizeof(*s->workers));
+	s->awaited = worker_set_new(table->count);
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct worker_entry *worker = table->entries[i];
+		const uint32_t assigned_max = worker->slots + MIN(worker->slots, PREASSIGNED_MAX);
+
+		worker->table_index = i;
+		s->workers[i] = (struct plan_worker){
+			.entry = worker,
+			.state = worker->plan_state,
+			/* A draining worker offers none, but still finishes its pinned jobs. */
+			.slots = MAX(worker->slots, 1),
+			.whole = job_size_of_worker(&(struct job_size){0}, &worker->capacity)};
+		worker_set_put(s->awaited, i, worker->plan_state & WORKER_AWAITED);
+		if (worker->plan_state & WORKER_PREASSIGNS)
+			s->workers[i].extra_slots =
+				assigned_max - MAX(worker->used_slots, worker->slots);
+	}
+}
+
+static void read_groups(struct snapshot *s, const struct worker_table *table)
+{
+	s->group_count = table->group_count;
+	s->groups = grow_resize(NULL, table->group_count + 1, sizeof(*s->groups));
+	for (uint32_t i = 0; i < table->group_count; i++) {
+		struct worker_group *group = table->groups[i];
+		const uint32_t max_active = group->record.max_active;
+
+		group->table_index = i;
+		s->groups[i] = (struct plan_group){
+			.limit = max_active ? add_count_limit(s, max_active) : NO_INDEX};
+		if (group->ref_count == 0)
+			continue;
+		worker_group_refresh(table, group);
+		s->groups[i].next_member[0] = choice_next_member(group);
+		s->groups[i].next_member[1] = group->next_preemptible_member;
+	}
+}
+
+static void read_owners(struct snapshot *s, const struct job_index *index)
+{
+	const struct owner_table *table = &index->fair_queue.owners;
+
+	s->owner_count = table->count;
+	s->owners = grow_resize(NULL, table->count + 1, sizeof(*s->owners));
+	for (uint32_t i = 0; i < table->count; i++) {
+		struct owner_entry *owner = table->entries[i];
+		const uint64_t estimate_us =
+			run_estimates_get_us(&index->estimates, owner->key_hash);
+
+		owner->table_index = i;
+		s->owners[i] = (struct plan_owner){
+			.entry = owner,
+			.account = owner->share,
+			.limit = add_owner_limit(s, table, owner),
+			.estimate_ms =
+				estimate_us ? (int64_t)MAX(estimate_us / 1000, 1) : NEVER_MS};
+	}
+}
+
+static int64_t duration_of(const struct snapshot *s, const struct job_flow *flow)
+{
+	const uint64_t limit_us = flow->job_class->size.duration_us;
+
+	return limit_us ? (int64_t)(limit_us / 1000)
+			: s->owners[flow->submitter->owner->table_index].estimate_ms;
+}
+
+/* --- Waiting jobs --- */
+
+static void read_array(struct snapshot *s, struct plan_flow *flow, struct array_state *array)
+{
+	const uint32_t parallel_max = array_state_parallel_max(array);
+
+	flow->is_array = true;
+	flow->next.count = array_state_count_startable(array);
+	if (parallel_max == 0)
+		return;
+	/* read_tasks() adds the running elements back, so that their ends make room. */
+	flow->limits[SCOPE_ARRAY] = add_count_limit(s, (int64_t)parallel_max - array->active.count);
+	array->plan_limit = flow->limits[SCOPE_ARRAY] + 1;
+}
+
+static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submitter,
+		      const struct eligibility *eligibility)
+{
+	struct job_entry *first = job_flow_first(flow);
+	struct array_state *array = job_index_as_array(s->request.index, first);
+	const struct job_size *size = &flow->job_class->size;
+	struct plan_flow *out = &s->flows[s->flow_count++];
+
+	*out = (struct plan_flow){.flow = flow,
+				  .next = {first, first->queue_node.stamp, flow->job_count},
+				  .kept = flow->kept,
+				  .eligible = eligibility->workers,
+				  .size = eligibility->size,
+				  .alone = eligibility->alone,
+				  .nodes = MAX(size->nodes, 1),
+				  .slots = MAX(size->tasks_per_node, 1),
+				  .submitter = submitter,
+				  .group = flow->job_class->group->table_index,
+				  .duration_ms = duration_of(s, flow),
+				  .is_estimated = size->duration_us == 0,
+				  .is_pinned = !id_is_none(flow->job_class->pinned_worker)};
+	find_limits(s, flow, out->limits);
+	if (array)
+		read_array(s, out, array);
+}
+
+static int compare_submitters(const void *a, const void *b)
+{
+	const struct plan_submitter *x = a, *y = b;
+
+	if (x->level != y->level)
+		return x->level > y->level ? -1 : 1;
+	return (x->owner > y->owner) - (x->owner < y->owner);
+}
+
+static void read_submitters(struct snapshot *s)
+{
+	const struct submitter *submitter;
+
+	for (uint32_t i = 0; i < s->owner_count; i++)
+		LIST_FOREACH (submitter, &s->owners[i].entry->submitters, owner_link) {
+			if (TAILQ_EMPTY(&submitter->waiting_flows))
+				continue;
+			GROW(s->submitters, s->submitter_capacity, s->submitter_count + 1, 4);
+			s->submitters[s->submitter_count++] =
+				(struct plan_submitter){.submitter = submitter,
+							.level = submitter->level,
+							.owner = i,
+							.turn = submitter->turn};
+			s->ordinary_submitters += submitter->level > JOB_PRIORITY_MAX;
+		}
+	if (s->submitter_count > 1)
+		qsort(s->submitters, s->submitter_count, sizeof(*s->submitters),
+		      compare_submitters);
+}
+
+static void read_flows(struct snapshot *s, const struct fair_queue *queue)
+{
+	int64_t budget =
+		ELIGIBILITY_BUDGET + ELIGIBILITY_PER_FLOW * (int64_t)queue->waiting_flow_count;
+	struct eligibility eligibility;
+	struct job_flow *flow;
+
+	s->flows = grow_resize(NULL, queue->waiting_flow_count + 1, sizeof(*s->flows));
+	for (uint32_t i = 0; i < s->submitter_count; i++) {
+		struct plan_submitter *submitter = &s->submitters[i];
+
+		submitter->first_flow = s->flow_count;
+		TAILQ_FOREACH (flow, &submitter->submitter->waiting_flows, waiting_link) {
+			if (!eligibility_find(queue, flow, &budget, &eligibility))
+				s->lacks_flows = true;
+			else if (eligibility.workers->bits)
+				read_flow(s, flow, i, &eligibility);
+		}
+		submitter->flow_count = s->flow_count - submitter->first_flow;
+	}
+}
+
+/* --- Running jobs --- */
+
+static uint32_t find_array_limit(const struct snapshot *s, struct job_entry *entry)
+{
+	if (entry->parent && entry->parent->next_step != entry)
+		return NO_INDEX;
+	const struct array_state *array =
+		job_index_parent_array(s->request.index, job_entry_root(entry));
+
+	return array && array->plan_limit ? array->plan_limit - 1 : NO_INDEX;
+}
+
+static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t worker)
+{
+	const struct job_size *size = &entry->flow->job_class->size;
+
+	GROW(s->tasks, s->task_capacity, s->task_count + 1, 16);
+	struct plan_task *task = &s->tasks[s->task_count++];
+
+	*task = (struct plan_task){.entry = entry,
+				   .size = size,
+				   .held = job_entry_held_size(entry),
+				   .worker = worker,
+				   .slots = 1,
+				   .owner = entry->flow->submitter->owner->table_index,
+				   .start_ms = MIN((int64_t)(entry->assigned_us / 1000), s->now_ms),
+				   .duration_ms = duration_of(s, entry->flow),
+				   .alone = job_size_runs_alone(size, &entry->worker->capacity),
+				   .is_estimated = size->duration_us == 0,
+				   /* Only an operator can decide about a stale job. */
+				   .is_preemptible = size->preemptible && !entry->stale};
+	find_limits(s, entry->flow, task->limits);
+	task->limits[SCOPE_ARRAY] = find_array_limit(s, entry);
+	if (task->limits[SCOPE_ARRAY] != NO_INDEX)
+		s->limits[task->limits[SCOPE_ARRAY]].capacity[DIM_SLOTS]++;
+	s->workers[worker].runs_preemptible |= task->is_preemptible;
+	s->has_preemptible_tasks |= task->is_preemptible;
+}
+
+static void read_tasks(struct snapshot *s)
+{
+	struct job_entry *entry;
+
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		LIST_FOREACH (entry, &s->workers[i].entry->jobs, worker_link)
+			read_task(s, entry, i);
+}
+
+void snapshot_take(struct snapshot *s, const struct plan_request *request)
+{
+	const struct job_index *index = request->index;
+
+	*s = (struct snapshot){.request = *request,
+			       .now_ms = (int64_t)(request->stamp_us / 1000),
+			       .share = index->fair_queue.owners.share};
+	read_workers(s, index->workers);
+	read_groups(s, index->workers);
+	read_owners(s, index);
+	read_submitters(s);
+	read_flows(s, &index->fair_queue);
+	read_tasks(s);
+	for (uint32_t i = 0; i < s->flow_count; i++)
+		if (s->flows[i].is_array)
+			job_index_as_array(index, s->flows[i].next.job)->plan_limit = 0;
+}
+
+void snapshot_fini(struct snapshot *s)
+{
+	free(s->workers);
+	free(s->awaited);
+	free(s->groups);
+	free(s->owners);
+	free(s->limits);
+	free(s->tasks);
+	free(s->submitters);
+	free(s->flows);
+}
+
+/* --- Queries --- */
+
+struct plan_task snapshot_task_of(const struct snapshot *s, const struct plan_flow *flow,
+				  uint32_t node, uint32_t worker)
+{
+	const struct plan_worker *on = &s->workers[worker];
+	const bool counts_worker = flow->alone && resources_any(&on->entry->capacity);
+	struct plan_task task = {.size = flow->size,
+				 .held = counts_worker ? &on->whole : flow->size,
+				 .worker = worker,
+				 .slots = flow->slots,
+				 .owner = s->submitters[flow->submitter].owner,
+				 .start_ms = s->now_ms,
+				 .duration_ms = flow->duration_ms,
+				 .alone = flow->alone,
+				 .is_estimated = flow->is_estimated,
+				 .is_preemptible = flow->size->preemptible};
+
+	memcpy(task.limits, flow->limits, sizeof(task.limits));
+	if (node > 0)
+		task.limits[SCOPE_ARRAY] = NO_INDEX;
+	return task;
+}
+
+void job_cursor_advance(struct job_cursor *cursor, const struct plan_flow *flow, uint64_t now_us)
+{
+	must(cursor->count > 0);
+	if (--cursor->count == 0)
+		return;
+	if (flow->is_array) {
+		cursor->stamp = now_us;
+		return;
+	}
+	cursor->job = (struct job_entry *)TAILQ_NEXT(&cursor->job->queue_node, link);
+	cursor->stamp = cursor->job->queue_node.stamp;
+}
+
+int64_t plan_task_end_ms(const struct plan_task *task, int64_t now_ms)
+{
+	const int64_t due_ms = end_of(task->start_ms, task->duration_ms);
+
+	if (due_ms > now_ms)
+		return due_ms;
+	return now_ms + MAX(now_ms - (task->is_estimated ? task->start_ms : due_ms), 1);
+}
