@@ -79,6 +79,7 @@ static int build_submission(struct exec *exec, const struct command_line *line)
 		spec->constraints = buffer_bytes(&exec->constraints);
 	spec->on_lost = ON_LOST_FAIL; /* at most once per worker */
 	spec->priority = JOB_PRIORITY_MAX;
+	spec->is_exec = true;
 	error = job_spec_validate(spec);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
@@ -129,6 +130,12 @@ static void add_tasks(struct exec *exec, const struct table *plan)
 			skipped, skipped == 1 ? "worker that was" : "workers that were");
 }
 
+static void encode_plan_again(struct exec *exec)
+{
+	buffer_clear(&exec->plan_request);
+	must_ok(submit_request_encode(&exec->submission, &exec->plan_request));
+}
+
 /* An older director has no limits. Any other failure shows in the next request. */
 static void limit_priority(struct exec *exec)
 {
@@ -145,9 +152,23 @@ static void limit_priority(struct exec *exec)
 
 	if (limit.kind == CELL_U64 && limit.number < JOB_PRIORITY_MAX) {
 		exec->submission.spec.priority = (uint32_t)limit.number;
-		buffer_clear(&exec->plan_request);
-		must_ok(submit_request_encode(&exec->submission, &exec->plan_request));
+		encode_plan_again(exec);
 	}
+}
+
+static int request_plan(struct exec *exec, struct bytes *body)
+{
+	const int code = client_call(exec->client, RPC_PLAN, id_none,
+				     buffer_bytes(&exec->plan_request), REQUEST_TIMEOUT_MS, body);
+
+	if (code == EXIT_OK)
+		return code;
+	if (code != EXIT_USAGE)
+		return fail(code, "%s", exec->client->error);
+	/* The attribute is refused until the cluster's upgrade is complete. */
+	exec->submission.spec.is_exec = false;
+	encode_plan_again(exec);
+	return client_call_or_fail(exec->client, RPC_PLAN, buffer_bytes(&exec->plan_request), body);
 }
 
 static int select_workers(struct exec *exec)
@@ -156,8 +177,7 @@ static int select_workers(struct exec *exec)
 	AUTO_TABLE table = {0};
 
 	limit_priority(exec);
-	int code = client_call_or_fail(exec->client, RPC_PLAN, buffer_bytes(&exec->plan_request),
-				       &body);
+	const int code = request_plan(exec, &body);
 
 	if (code != EXIT_OK)
 		return code;

@@ -134,6 +134,34 @@ bool job_spec_is_gang(const struct job_spec *spec)
 	return spec->nodes > 1 || spec->tasks_per_node > 1;
 }
 
+bool job_spec_has_exec_options(const struct job_spec *spec)
+{
+	return spec->on_lost == ON_LOST_FAIL && spec->priority == JOB_PRIORITY_MAX &&
+	       !spec->name[0] && spec->steps.len == 0 && spec->array.step == 0 &&
+	       !job_spec_is_gang(spec) && !spec->exclusive && !spec->resources[0] &&
+	       job_spec_cpu_percent(spec) == 0 && spec->exec_options.limits.memory == 0;
+}
+
+static bool starts_with_node_id(struct bytes constraints)
+{
+	char text[ID_TEXT_LEN + 1];
+	struct unpack u;
+	struct id id;
+
+	if (unpack_init_array(&u, constraints) == 0)
+		return false;
+	struct bytes first = unpack_text(&u, JOB_TEXT_MAX);
+
+	return bytes_strip_prefix(&first, BYTES("node=")) &&
+	       bytes_to_string(first, text, sizeof(text)) && id_parse(text, &id) == OK;
+}
+
+bool job_spec_is_exec(const struct job_spec *spec)
+{
+	return spec->is_exec ||
+	       (job_spec_has_exec_options(spec) && starts_with_node_id(spec->constraints));
+}
+
 uint32_t job_spec_step_count(const struct job_spec *spec)
 {
 	if (spec->steps.len == 0 || job_spec_is_gang(spec))

@@ -68,6 +68,7 @@ struct job_spec {
 	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
 	bool exclusive;          /* no other job runs on its worker */
 	bool preemptible;
+	bool is_exec;                            /* read it with job_spec_is_exec() */
 	bool overlay;                            /* see sched/image/upload_overlay.h */
 	bool hold;                               /* submit it in the state `stopped` */
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
@@ -105,6 +106,13 @@ uint32_t job_spec_required_capabilities(const struct job_spec *spec);
 uint32_t job_spec_cpu_percent(const struct job_spec *spec);
 /* Returns NULL if the spec is valid, otherwise an error message. */
 const char *job_spec_validate(const struct job_spec *spec);
+
+/* Whether the job is one worker's part of `witan exec`. It preempts nothing, may run on a worker
+ * that is kept for GPU jobs, and its result says nothing about the worker's health. */
+bool job_spec_is_exec(const struct job_spec *spec);
+/* Before SCHEMA_EXEC, and from older clients, only its options identify `witan exec`. Its jobs then
+ * also name their worker by id, but its request for the list of workers does not. */
+bool job_spec_has_exec_options(const struct job_spec *spec);
 
 uint32_t job_spec_task_count(const struct job_spec *spec); /* at least 1 */
 /* True if it has several tasks. Each of them then counts as a step. */

@@ -37,7 +37,8 @@
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
- *        8     confirmed and deleted results; the records and removals of schedulers */
+ *        8     confirmed and deleted results; the records and removals of schedulers;
+ *              the job attribute `exec` */
 #pragma once
 
 #include <stdint.h>
@@ -81,6 +82,7 @@
 #define SCHEMA_MOVE_RETRIES   7u
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
+#define SCHEMA_EXEC           8u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);

@@ -19,6 +19,7 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 	struct job_size size = {.cpu_percent = job_spec_cpu_percent(spec),
 				.exclusive = spec->exclusive,
 				.preemptible = spec->preemptible,
+				.never_preempts = job_spec_is_exec(spec),
 				.duration_us = job_size_duration_us(spec, 0),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 

@@ -318,16 +318,6 @@ static bool exceeded_limit(const struct attempt_report *report)
 	       end_text_is_out_of_memory(report->reason);
 }
 
-/* `witan exec` names each worker by its id. Its commands often test the machine, and are meant to
- * fail on some. */
-static bool is_addressed_to(const struct job *job, struct id worker)
-{
-	const struct bytes constraints = job->spec.constraints;
-
-	return constraints.len > 0 &&
-	       memmem(constraints.data, constraints.len, id_text(worker).s, ID_TEXT_LEN) != NULL;
-}
-
 /* A worker on which only a later step fails is failing too. */
 static bool is_last_step(const struct job_entry *entry, const struct job *job)
 {
@@ -391,7 +381,8 @@ void failing_workers_observe(struct director *d, const struct job_entry *entry,
 				  .seen_us = now_us(d)};
 	const bool is_task = entry->parent && job_spec_is_gang(&job->spec);
 
-	if (is_addressed_to(job, entry->worker_id))
+	/* Such commands often test the machine, and are meant to fail on some. */
+	if (job_spec_is_exec(&job->spec))
 		return;
 	if (report->code == 0 && report->signal == 0) {
 		if (is_task && is_last_task(entry))
@@ -693,7 +684,7 @@ static void replay_job(struct director *d, const struct job *job)
 	const bool is_gang = job_spec_is_gang(&job->spec);
 
 	request_review(d, owner);
-	if (is_addressed_to(job, job->worker))
+	if (job_spec_is_exec(&job->spec))
 		return;
 	for (uint32_t i = 0; i < count; i++) {
 		struct outcome outcome = past_outcome(d, job, &attempts[i]);
