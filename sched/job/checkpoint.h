@@ -7,7 +7,8 @@
  *     the next assignment has the id      witan-files verifies and unpacks it
  *
  * The attempt thus counts as running until the copy has succeeded or failed. No later attempt can
- * start before that, a drain waits for it, and a new director starts over with the next report. */
+ * start before that, a drain waits for it, and a new director starts over with the next report.
+ * Other jobs get its slot, its resources and its share of limits from the first report. */
 #pragma once
 
 #include "sched/proto/job_files.h"

@@ -132,7 +132,8 @@ void job_index_resize_worker(struct job_index *index, struct worker_entry *worke
 	worker_table_set_capacity(index->workers, worker, capacity);
 	for (struct job_entry *entry = worker_jobs_first(worker), *older; entry; entry = older) {
 		older = worker_jobs_next(entry);
-		if (entry->allocation && (entry->allocation->runs_alone || was_unknown))
+		if (entry->allocation && !entry->has_vacated &&
+		    (entry->allocation->runs_alone || was_unknown))
 			recount_held_size(index, entry,
 					  !older || !entry->parent ||
 						  older->parent != entry->parent);
@@ -147,28 +148,41 @@ static struct job_entry *find_sibling(const struct worker_entry *worker,
 	return other && entry->parent && other->parent == entry->parent ? other : NULL;
 }
 
+void job_index_vacate(struct job_index *index, struct job_entry *entry)
+{
+	struct worker_entry *worker = entry->worker;
+
+	if (entry->has_vacated)
+		return;
+	must(worker->used_slots > 0);
+	worker_group_remove_active(index->workers, entry->flow->job_class->group);
+	fair_queue_remove_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
+	entry->has_vacated = true;
+	worker->used_slots--;
+	worker->vacated_jobs++;
+	worker->preassigned -= entry->preassigned;
+	entry->preassigned = entry->unsent = false;
+	if (entry->allocation) {
+		LIST_REMOVE(entry->allocation, link);
+		worker_entry_refresh_room(worker);
+	}
+}
+
 static void release_worker_slot(struct job_index *index, struct job_entry *entry)
 {
 	struct worker_entry *worker = entry->worker;
 
 	if (!worker)
 		return;
-	must(worker->used_slots > 0);
-	worker_group_remove_active(index->workers, entry->flow->job_class->group);
-	fair_queue_remove_running(&index->fair_queue, entry->flow, job_entry_held_size(entry));
+	job_index_vacate(index, entry);
 	LIST_REMOVE(entry, worker_link);
 	LIST_NEXT(entry, worker_link) = NULL; /* ends any iteration that still points here */
 	entry->worker = NULL;
-	worker->used_slots--;
-	worker->preassigned -= entry->preassigned;
-	entry->preassigned = entry->unsent = false;
-	if (entry->allocation) {
-		/* The task that counted for the worker may end before the others there. */
-		if (entry->allocation->held.is_per_node && find_sibling(worker, entry))
-			recount_held_size(index, find_sibling(worker, entry), true);
-		LIST_REMOVE(entry->allocation, link);
-		worker_entry_refresh_room(worker);
-	}
+	entry->has_vacated = false;
+	worker->vacated_jobs--;
+	/* The task that counted for the worker may end before the others there. */
+	if (entry->allocation && entry->allocation->held.is_per_node && find_sibling(worker, entry))
+		recount_held_size(index, find_sibling(worker, entry), true);
 }
 
 static void occupy_worker_slot(struct job_index *index, struct job_entry *entry)
@@ -446,7 +460,7 @@ static void change_flow(struct job_index *index, struct job_entry *entry, struct
 	entry->flow = flow;
 	if (entry->allocation)
 		entry->allocation->size = &flow->job_class->size;
-	if (entry->worker) {
+	if (entry->worker && !entry->has_vacated) {
 		fair_queue_remove_running(&index->fair_queue, old, job_entry_held_size(entry));
 		fair_queue_add_running(&index->fair_queue, flow, job_entry_held_size(entry));
 	}
@@ -916,6 +930,7 @@ void job_index_load(struct job_index *index, const struct kv *map, uint32_t *unr
 
 		LIST_INIT(&worker->jobs);
 		worker->used_slots = 0;
+		worker->vacated_jobs = 0;
 		worker->preassigned = 0;
 		LIST_INIT(&worker->pinned_jobs);
 	}

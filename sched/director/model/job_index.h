@@ -9,7 +9,8 @@
  *  3. A job is in the fair queue exactly while it is queued. It keeps its place and its reservation
  *     there during a change, but cannot start. If it has a shared workdir, it is also in that
  *     worker's `pinned_jobs`. A job is in the timer heap while it is scheduled with no pending change.
- *  4. A job is in a worker's list, using one slot and its allocation, exactly while it is assigned.
+ *  4. A job is in a worker's list, exactly while it is assigned. It uses one slot and its allocation,
+ *     unless it has vacated them.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
  *     the step entries instead of the job's, and they share its pending_token.
  *  6. An array is in the fair queue while it has an element left to start (array_index.h).
@@ -89,6 +90,7 @@ struct job_entry {
 	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */
 	bool is_preempted : 1;
+	bool has_vacated : 1; /* see job_index_vacate() */
 	/* Its worker reported the command's end before this director asked it to stop. */
 	bool command_ended : 1;
 	bool has_steps : 1; /* more than one */
@@ -145,6 +147,10 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 void job_index_remove(struct job_index *index, struct job_entry *entry);
 /* Set pending_token, or clear it with 0. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
+/* Give the slot, the allocation and the share of limits of an assigned job to others, because its
+ * worker has reported that its processes have exited. It stays in the worker's list. This is not
+ * stored: a new director counts the job until the worker repeats its report. */
+void job_index_vacate(struct job_index *index, struct job_entry *entry);
 /* Let a retry in retry_timers return to the worker on which it failed. */
 void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry);
 /* Give one owner's active jobs to another. Visits every job. The keys must not be an entry's own. */

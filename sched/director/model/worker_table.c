@@ -126,9 +126,9 @@ bool worker_entry_has_left(const struct worker_entry *worker)
 
 static bool is_in_use(const struct worker_entry *worker)
 {
-	return worker->registered || worker->attached || worker->linked || worker->used_slots > 0 ||
-	       worker->pending_writes > 0 || worker->in_lease_queue || worker->in_pinned_list ||
-	       worker_entry_is_live(worker);
+	return worker->registered || worker->attached || worker->linked ||
+	       worker_entry_job_count(worker) > 0 || worker->pending_writes > 0 ||
+	       worker->in_lease_queue || worker->in_pinned_list || worker_entry_is_live(worker);
 }
 
 void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
@@ -463,7 +463,7 @@ enum worker_status worker_entry_status(const struct worker_table *table,
 
 bool worker_entry_is_drained(const struct worker_entry *worker)
 {
-	return worker->admin.draining && worker->used_slots == 0 &&
+	return worker->admin.draining && worker_entry_job_count(worker) == 0 &&
 	       !worker_entry_has_pinned_jobs(worker);
 }
 
@@ -487,7 +487,7 @@ static void describe_status(const struct worker_table *table, const struct worke
 			 text_time(worker->admin.drain_deadline_us).s);
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->restarting)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "its agent was stopped or is restarting");
-	else if (status == WORKER_STATUS_DISCONNECTED && worker->used_slots > 0)
+	else if (status == WORKER_STATUS_DISCONNECTED && worker_entry_job_count(worker) > 0)
 		snprintf(out, WORKER_ENTRY_REASON_MAX,
 			 "the state of its jobs is unknown until it reconnects");
 	else if (worker_entry_has_left(worker))
@@ -535,7 +535,7 @@ bool worker_entry_is_listed(const struct worker_entry *worker)
 		worker->is_working_scheduler && worker->role_is_held && !worker->attached;
 
 	return (worker->registered || worker->attached) &&
-	       (!worker->is_scheduler || worker->slots > 0 || worker->used_slots > 0 ||
+	       (!worker->is_scheduler || worker->slots > 0 || worker_entry_job_count(worker) > 0 ||
 		worker->unhealthy || has_admin_state || is_away);
 }
 

@@ -164,6 +164,7 @@ struct worker_entry {
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;
 	uint32_t used_slots;
+	uint32_t vacated_jobs; /* those that use no slot any more; see job_index_vacate() */
 	/* How many of used_slots still wait for a real slot
 	 * (sched/director/control/workers/preassign.c). */
 	uint32_t preassigned;
@@ -256,6 +257,11 @@ bool worker_entry_has_capacity(const struct worker_entry *worker);
 static inline void worker_entry_refresh_room(struct worker_entry *worker)
 {
 	allocations_refresh(&worker->allocations, &worker->capacity);
+}
+
+static inline uint32_t worker_entry_job_count(const struct worker_entry *worker)
+{
+	return worker->used_slots + worker->vacated_jobs;
 }
 
 void worker_entry_detach(struct worker_entry *worker);

@@ -96,7 +96,7 @@ static struct listing_cell labels_cell(struct buffer *scratch, const char *label
 static bool has_left_for_good(const struct director *d, const struct worker_entry *worker)
 {
 	return (worker_entry_has_left(worker) &&
-		(worker->used_slots == 0 || worker->absence.since_us != 0)) ||
+		(worker_entry_job_count(worker) == 0 || worker->absence.since_us != 0)) ||
 	       worker_table_is_replaced(&d->workers, worker);
 }
 
@@ -162,7 +162,7 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	case CANDIDATE_SLOTS_TOTAL:
 		return cell_number(worker->slots);
 	case WORKER_JOBS:
-		return cell_number(worker->used_slots);
+		return cell_number(worker_entry_job_count(worker));
 	case WORKER_CPU_TEXT:
 		return fraction_cell(scratch, resources_cpu_text, reserved->cpu_percent,
 				     total->cpu_percent);

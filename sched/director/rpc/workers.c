@@ -24,7 +24,7 @@
 /* A worker that was removed can still have jobs with on_lost = hold. */
 static bool is_removable(const struct worker_entry *worker)
 {
-	return worker->registered || worker->is_scheduler || worker->used_slots > 0;
+	return worker->registered || worker->is_scheduler || worker_entry_job_count(worker) > 0;
 }
 
 /* A scheduler that has been down since before this node started has no entry yet. */
@@ -116,7 +116,8 @@ static const char *check_removal(const struct director *d, const struct worker_e
 		snprintf(reason, REASON_TEXT_MAX,
 			 "cannot remove the worker yet: %u job(s) may still run on %.48s; its "
 			 "lease expires in %" PRIu64 " s; see --powered-off",
-			 worker->used_slots, name, (expiry_us - d->now_us) / 1000000 + 1);
+			 worker_entry_job_count(worker), name,
+			 (expiry_us - d->now_us) / 1000000 + 1);
 	else
 		return NULL;
 	return reason;
@@ -200,7 +201,7 @@ static bool admin_state_equal(const struct worker_admin_state *a,
 static void send_status(struct director *d, const struct worker_entry *worker,
 			const struct reply_target *reply)
 {
-	struct worker_admin_response response = {.job_count = worker->used_slots,
+	struct worker_admin_response response = {.job_count = worker_entry_job_count(worker),
 						 .draining = worker->admin.draining,
 						 .has_reason = worker->admin.reason[0] != '\0'};
 

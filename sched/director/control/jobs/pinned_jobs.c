@@ -15,7 +15,8 @@ static uint64_t workdir_expiry_us(const struct director *d, const struct worker_
 
 bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker)
 {
-	if (worker_entry_has_left(worker) && !worker->registered && worker->used_slots == 0)
+	if (worker_entry_has_left(worker) && !worker->registered &&
+	    worker_entry_job_count(worker) == 0)
 		return true;
 	return worker_admin_drain_expired(d, worker) ||
 	       (!worker->attached && d->now_us >= workdir_expiry_us(d, worker));

@@ -31,7 +31,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 					   struct job *job, const struct attempt_report *report)
 {
 	struct worker_entry *worker = entry->worker;
-	const bool must_yield = drop_late_preemption(job, report);
+	const bool must_yield = drop_late_preemption(job, report) || entry->has_vacated;
 
 	job->ended_first = entry->command_ended && report_ended_by_itself(report);
 	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);

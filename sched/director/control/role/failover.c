@@ -77,7 +77,7 @@ uint32_t failover_local_attempts(const struct director *d)
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, d->config.self);
 
-	return worker ? worker->used_slots : 0;
+	return worker ? worker_entry_job_count(worker) : 0;
 }
 
 /* --- Replicated state --- */

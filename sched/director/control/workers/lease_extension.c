@@ -51,7 +51,7 @@ static void stage_extension(struct director *d, struct worker_entry *worker)
 /* Returns whether the worker needs nothing more. */
 static bool extend(struct director *d, struct worker_entry *worker)
 {
-	if (worker->used_slots == 0 || !worker->registered ||
+	if (worker_entry_job_count(worker) == 0 || !worker->registered ||
 	    worker->extension.phase == EXTENSION_GRANTED)
 		return true;
 	if (!worker->attached)
@@ -79,9 +79,9 @@ bool lease_extension_announce_outage(struct director *d)
 		if (is_new && worker->extension.phase != EXTENSION_STAGED)
 			worker->extension.phase = EXTENSION_NONE;
 		waiting += !extend(d, worker);
-		too_old += worker->attached && worker->used_slots > 0 &&
+		too_old += worker->attached && worker_entry_job_count(worker) > 0 &&
 			   !(worker->capabilities & EXEC_CAP_LEASE_TERMS);
-		away += !worker->attached && worker->used_slots > 0 &&
+		away += !worker->attached && worker_entry_job_count(worker) > 0 &&
 			!worker_entry_is_live(worker) && worker->extension.until_us <= d->now_us;
 	}
 	if (is_new && away > 0)
@@ -105,7 +105,7 @@ bool lease_extension_announce_outage(struct director *d)
 bool lease_extension_prepare_stop(struct director *d, struct worker_entry *worker)
 {
 	if (!is_enabled(d) || !worker->is_scheduler || !worker->registered ||
-	    worker->used_slots == 0 || !(worker->capabilities & EXEC_CAP_LEASE_TERMS))
+	    worker_entry_job_count(worker) == 0 || !(worker->capabilities & EXEC_CAP_LEASE_TERMS))
 		return false;
 	if (!worker->restarting) { /* else it has asked before */
 		stage_extension(d, worker);
@@ -182,7 +182,7 @@ void lease_extension_confirm(struct director *d, struct worker_entry *worker, ui
 
 static void clear_if_over(struct director *d, struct worker_entry *worker)
 {
-	if (worker->used_slots > 0 && d->now_us < worker->extension.until_us) {
+	if (worker_entry_job_count(worker) > 0 && d->now_us < worker->extension.until_us) {
 		schedule_check(d, worker->extension.until_us);
 		return;
 	}

@@ -119,7 +119,8 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
 		lease->terms = build_terms(d, worker, &graces);
-		lease->may_leave = worker->used_slots == 0 && id_is_none(worker->holds[0].job) &&
+		lease->may_leave = worker_entry_job_count(worker) == 0 &&
+				   id_is_none(worker->holds[0].job) &&
 				   id_is_none(worker->holds[1].job) && !worker->admin.disabled &&
 				   !worker->admin.draining && !result_copies_may_need(d, worker) &&
 				   failover_may_assign(d);

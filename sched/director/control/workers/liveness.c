@@ -48,13 +48,14 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 	if (!worker->attached)
 		return;
 	worker_entry_detach(worker);
-	if (d->serving && worker->used_slots > 0) /* a firewall may keep it from dialling */
+	if (d->serving &&
+	    worker_entry_job_count(worker) > 0) /* a firewall may keep it from dialling */
 		announce_retry_later(d, worker);
 	if (!worker_entry_is_live(worker))
 		worker_admin_check_after_lease(d, worker);
 	outbox_log(d->outbox, LOG_LEVEL_INFO,
 		   "worker disconnected: id=%s name=%s jobs=%u why=\"%s\"", id_text(worker->id).s,
-		   worker_entry_name(worker, name), worker->used_slots, reason);
+		   worker_entry_name(worker, name), worker_entry_job_count(worker), reason);
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
 		job_watch_notify(d, entry);
@@ -78,9 +79,9 @@ void liveness_turn(struct director *d)
 			leases_schedule_check(d, timeout_us);
 		preassign_expire(d, worker);
 		worker_registry_update_role(d, worker);
-		if (worker->used_slots > 0 && d->now_us >= expiry_us)
+		if (worker_entry_job_count(worker) > 0 && d->now_us >= expiry_us)
 			expire_lease(d, worker);
-		else if (worker->used_slots > 0)
+		else if (worker_entry_job_count(worker) > 0)
 			leases_schedule_check(d, expiry_us);
 	}
 }
@@ -140,11 +141,11 @@ void liveness_handle_member(struct director *d, const struct event *event)
 	bool was_alive = worker->has_node_info && worker->member_state == MEMBER_ALIVE;
 	/* It never attached in this epoch, so disconnect() has not logged it. */
 	if (d->serving && event->notification.member.state == MEMBER_DEAD &&
-	    worker->member_state != MEMBER_DEAD && worker->used_slots > 0 &&
+	    worker->member_state != MEMBER_DEAD && worker_entry_job_count(worker) > 0 &&
 	    worker->last_contact_us < d->serving_since_us)
 		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "worker disconnected: id=%s name=%s jobs=%u why=\"its node failed\"",
-			   id_text(worker->id).s, info->name, worker->used_slots);
+			   id_text(worker->id).s, info->name, worker_entry_job_count(worker));
 	if (worker_entry_update_member(worker, event->notification.member.state, info))
 		d->workers.version++;
 	if (!worker_entry_is_live(worker))

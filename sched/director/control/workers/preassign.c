@@ -38,7 +38,8 @@ void preassign_mark_if_full(struct director *d, struct job_entry *entry)
  * inventory omits lost attempts, so only a repeated assignment shows whether one has. */
 static bool may_withhold(const struct job_entry *entry)
 {
-	return entry->preassigned || (entry->on_lost == ON_LOST_RESTART && !entry->acknowledged);
+	return entry->preassigned ||
+	       (entry->on_lost == ON_LOST_RESTART && !entry->acknowledged && !entry->has_vacated);
 }
 
 bool preassign_claim_slot(struct director *d, struct job_entry *entry)

@@ -136,6 +136,8 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 		return; /* the worker resends it until an operator restores or discards the job */
 	if (checkpoints_delay_report(d, entry, report)) {
 		result_copies_queue_checkpoint(d, entry);
+		job_index_vacate(&d->jobs, entry);
+		start_preassigned(d, worker);
 		return;
 	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))

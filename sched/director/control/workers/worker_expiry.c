@@ -55,7 +55,8 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 {
 	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
 
-	if (worker->used_slots > 0 || worker_entry_has_pinned_jobs(worker) || !txn_has_capacity(d))
+	if (worker_entry_job_count(worker) > 0 || worker_entry_has_pinned_jobs(worker) ||
+	    !txn_has_capacity(d))
 		return RECHECK_US;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
