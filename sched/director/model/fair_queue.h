@@ -45,7 +45,8 @@ struct worker_selector {
 	struct worker_group *group;
 	struct bytes constraints;
 	uint32_t required_capabilities;
-	uint32_t ref_count; /* classes */
+	bool skips_gpu_only; /* workers that are kept for GPU jobs */
+	uint32_t ref_count;  /* classes */
 
 	struct eligible_workers eligible;
 	/* Of those. */

@@ -22,7 +22,15 @@ static int compare_selectors(const void *a, const void *b)
 
 	if (order == 0)
 		order = bytes_cmp(x->constraints, y->constraints);
+	if (order == 0)
+		order = x->skips_gpu_only - y->skips_gpu_only;
 	return order ? order : compare_numbers(x->required_capabilities, y->required_capabilities);
+}
+
+static bool may_use_gpu_only(const struct flow_key *key)
+{
+	return key->size.never_preempts || !id_is_none(key->pinned_worker) ||
+	       (key->size.named && resource_set_find(key->size.named, RESOURCE_GPU));
 }
 
 static struct worker_selector *find_or_add_selector(struct fair_queue *queue,
@@ -31,7 +39,8 @@ static struct worker_selector *find_or_add_selector(struct fair_queue *queue,
 	const struct worker_selector wanted = {.group =
 						       worker_group_ref(queue->workers, key->group),
 					       .constraints = key->constraints,
-					       .required_capabilities = key->required_capabilities};
+					       .required_capabilities = key->required_capabilities,
+					       .skips_gpu_only = !may_use_gpu_only(key)};
 	struct worker_selector **found = tfind(&wanted, &queue->selectors, compare_selectors);
 
 	if (found) {

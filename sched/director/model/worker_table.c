@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/config/selector.h"
 #include "sched/auth/certified_record.h"
 #include "sched/director/model/tailq.h"
 #include "sched/director/model/worker_group.h"
@@ -359,6 +360,9 @@ bool worker_entry_update_member(struct worker_entry *worker, enum member_state s
 	memcpy(worker->zone, info->zone, sizeof(worker->zone));
 	free(worker->labels);
 	worker->labels = info->labels[0] ? must_strdup(info->labels) : NULL;
+	const struct selector_node node = selector_node_from_info(info);
+
+	worker->is_gpu_only = selector_matches_all(&node, BYTES(GPU_ONLY_LABEL));
 	return true;
 }
 
@@ -502,6 +506,8 @@ static void describe_status(const struct worker_table *table, const struct worke
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->shortage);
 	else if (status != WORKER_STATUS_DISCONNECTED && worker->self_test_detail)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->self_test_detail);
+	if (worker->is_gpu_only)
+		text_append(out, WORKER_ENTRY_REASON_MAX, "%s" GPU_ONLY_REASON, out[0] ? "; " : "");
 }
 
 const char *worker_entry_status_reason(const struct worker_table *table,

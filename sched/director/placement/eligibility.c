@@ -45,7 +45,8 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 	const struct placement_requirements req = {.group = selector->group,
 						   .constraints = selector->constraints,
 						   .required_capabilities =
-							   selector->required_capabilities};
+							   selector->required_capabilities,
+						   .skips_gpu_only = selector->skips_gpu_only};
 
 	filter_members(&selector->eligible, table, &req);
 	selector->largest = NULL;

@@ -17,7 +17,7 @@ const char *gang_pending_reason(const struct worker_table *table,
 				char out[PLACEMENT_REASON_MAX])
 {
 	const struct job_size *size = &req->need.size;
-	uint32_t matching = 0, avoided = 0, suitable = 0, with_room = 0;
+	uint32_t matching = 0, avoided = 0, gpu_only = 0, suitable = 0, with_room = 0;
 	char note[40] = "";
 
 	worker_group_refresh(table, req->group);
@@ -28,6 +28,7 @@ const char *gang_pending_reason(const struct worker_table *table,
 
 		matching += reject == PLACEMENT_OK || reject == PLACEMENT_TOO_SMALL;
 		avoided += reject == PLACEMENT_AVOIDED;
+		gpu_only += reject == PLACEMENT_GPU_ONLY;
 		if (!could_run_tasks(table, worker, req))
 			continue;
 		suitable++;
@@ -35,6 +36,8 @@ const char *gang_pending_reason(const struct worker_table *table,
 		if (fit == FIT_HELD)
 			snprintf(note, sizeof(note), "; %.36s", fit_reason(worker, size, fit).s);
 	}
+	if (gpu_only > 0 && !note[0])
+		snprintf(note, sizeof(note), "; kept for GPU jobs: %u", gpu_only);
 	if (avoided > 0)
 		snprintf(note, sizeof(note), "; avoids %u after failures", avoided);
 	if (matching == 0 || with_room >= size->nodes || job_flow_full_group(table, req->flow))

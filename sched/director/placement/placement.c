@@ -27,6 +27,8 @@ enum placement_reject placement_check_attributes(const struct worker_table *tabl
 		return PLACEMENT_CONSTRAINT_FAILED;
 	if (table->schedulers_only && !worker->is_scheduler)
 		return PLACEMENT_NOT_SCHEDULER;
+	if (worker->is_gpu_only && req->skips_gpu_only)
+		return PLACEMENT_GPU_ONLY;
 	if (!has_capabilities(worker, req))
 		return PLACEMENT_MISSING_CAPABILITY;
 	if (!fit_is_possible(worker, &req->need.size))
@@ -166,6 +168,7 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 					     .constraints = job_class->constraints,
 					     .required_capabilities =
 						     job_class->required_capabilities,
+					     .skips_gpu_only = job_class->selector->skips_gpu_only,
 					     .need.size = job_class->node_size,
 					     .flow = flow};
 

@@ -21,6 +21,7 @@ struct placement_requirements {
 	struct bytes constraints;   /* see sched/director/model/constraint.h */
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
+	bool skips_gpu_only;
 	struct bytes affinity_key; /* equal keys prefer the same worker; may be empty */
 	struct id preferred;       /* a worker that has the job's data, or id_none */
 	bool passes_holds; /* the plan would start the job, so reservations are not in its way */
@@ -35,6 +36,7 @@ enum placement_reject {
 	PLACEMENT_CONSTRAINT_FAILED,
 	PLACEMENT_MISSING_CAPABILITY, /* for example, it cannot enforce a limit */
 	PLACEMENT_NOT_SCHEDULER,
+	PLACEMENT_GPU_ONLY,
 	PLACEMENT_TOO_SMALL,
 	PLACEMENT_OVER_LIMIT,         /* see fit_exceeds_limit */
 	PLACEMENT_AVOIDED,            /* see avoidance.h */

@@ -136,6 +136,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 	case PLACEMENT_NOT_SCHEDULER:
 		append(&text, SCHEDULERS_ONLY_REASON);
 		break;
+	case PLACEMENT_GPU_ONLY:
+		append(&text, GPU_ONLY_REASON);
+		break;
 	case PLACEMENT_TOO_SMALL:
 		append(&text, "%s", fit_too_small_reason(worker, requested_size(req)).s);
 		break;
@@ -341,6 +344,8 @@ static void append_unsuitable(const struct placement_requirements *req,
 		append(text, " (see the `resources` setting)");
 	} else if (counts->example[PLACEMENT_TOO_SMALL]) {
 		append(text, "waiting for a worker that is large enough to reconnect");
+	} else if (!incapable && counts->example[PLACEMENT_GPU_ONLY]) {
+		append(text, "every eligible worker is " GPU_ONLY_REASON);
 	} else if (!incapable) {
 		append(text, SCHEDULERS_ONLY_REASON ", and none is eligible");
 	} else if (missing_feature(incapable, req)) {
@@ -414,6 +419,7 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else
 		append_availability(&counts,
 				    group == all && req->constraints.len == 0 &&
+					    !counts.example[PLACEMENT_GPU_ONLY] &&
 					    !counts.example[PLACEMENT_TOO_SMALL] &&
 					    !counts.example[PLACEMENT_AVOIDED],
 				    &text);
