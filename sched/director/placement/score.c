@@ -16,22 +16,36 @@ static uint64_t rendezvous_hash(struct bytes key, struct id id)
 	return hash ^ (hash >> 32);
 }
 
-/* Best fit by free GPUs, then by free CPU. An operator's policy takes its place. */
-static uint32_t gpu_score(const struct placement_requirements *req,
-			  const struct worker_entry *worker, const struct room *left)
+/* Append `value` to `score` as its lowest `bits` bits, saturating. */
+static uint64_t append_field(uint64_t score, int64_t value, unsigned bits)
 {
-	const struct resource_set *named = req->need.size.named;
+	return score << bits | (uint64_t)MIN(MAX(value, 0), (INT64_C(1) << bits) - 1);
+}
+
+/* Prefers no GPUs, or else the fewest free ones. For a job that reserves anything, it then prefers
+ * the most reserved CPU and memory, so that idle workers stay idle. Those score the same whatever
+ * their size. An operator's policy takes its place. */
+static uint64_t packing_score(const struct placement_requirements *req,
+			      const struct worker_entry *worker, const struct room *left)
+{
+	enum { GPU_BITS = 12, CPU_BITS = 24, MEMORY_MIB_BITS = 28 };
+	const struct resources *capacity = &worker->capacity;
+	int64_t gpu_rank = INT64_MAX, cpu_percent = INT64_MAX, memory = INT64_MAX;
 
 	if (req->group->has_record && req->group->record.policy != POLICY_PACK_GPUS)
-		return UINT32_MAX;
-	if (!resource_set_find(&worker->capacity.named, RESOURCE_GPU))
-		return UINT32_MAX;
-	const int64_t gpus = room_units(left, &worker->capacity, RESOURCE_GPU);
-	const int64_t cores =
-		named && resource_set_find(named, RESOURCE_GPU) ? left->cpu_percent / 100 : 0;
+		return UINT64_MAX;
+	if (resource_set_find(&capacity->named, RESOURCE_GPU))
+		gpu_rank = (1 << GPU_BITS) - 2 - MAX(room_units(left, capacity, RESOURCE_GPU), 0);
+	if (job_size_any(&req->need.size)) {
+		const struct room all = room_of(capacity);
 
-	return (uint32_t)(0x7fff - MIN(MAX(gpus, 0), 0x7fff)) << 16 |
-	       (uint32_t)(0xffff - MIN(MAX(cores, 0), 0xffff));
+		cpu_percent = all.cpu_percent - left->cpu_percent;
+		memory = all.memory - left->memory;
+	}
+	uint64_t score = append_field(0, gpu_rank, GPU_BITS);
+
+	score = append_field(score, cpu_percent, CPU_BITS);
+	return append_field(score, memory >> 20, MEMORY_MIB_BITS);
 }
 
 static uint32_t used_slots(const struct worker_entry *worker, const struct room *left)
@@ -49,8 +63,8 @@ static struct score score_for_gang(const struct placement_requirements *req,
 
 	return (struct score){.rank = (uint64_t)member->priority << 32 |
 				      (UINT32_MAX - (streak ? streak->count : 0)),
-			      .fit = (uint64_t)gpu_score(req, worker, left) << 32 |
-				     (UINT32_MAX - used_slots(worker, left))};
+			      .fit = packing_score(req, worker, left),
+			      .emptiness = UINT32_MAX - used_slots(worker, left)};
 }
 
 struct score score_worker(const struct placement_requirements *req,
@@ -68,8 +82,8 @@ struct score score_worker(const struct placement_requirements *req,
 	} else if (req->group->record.policy == POLICY_LEAST_LOADED) {
 		score.fit = 1000 - worker_entry_load(worker, used_slots(worker, left));
 	} else {
-		score.fit = gpu_score(req, worker, left);
-		score.is_perfect = score.fit == UINT32_MAX && id_is_none(req->preferred) &&
+		score.fit = packing_score(req, worker, left);
+		score.is_perfect = score.fit == UINT64_MAX && id_is_none(req->preferred) &&
 				   member->priority == req->group->max_priority;
 	}
 	return score;

@@ -7,7 +7,8 @@
 /* Higher is better, field by field. */
 struct score {
 	uint64_t rank, fit;
-	bool is_perfect; /* no member can be better */
+	uint32_t emptiness; /* only for a gang */
+	bool is_perfect;    /* no member can be better */
 };
 
 /* `left` is the worker's room before the job, with its slots. */
@@ -16,5 +17,7 @@ struct score score_worker(const struct placement_requirements *req,
 
 static inline bool score_is_better(struct score a, struct score b)
 {
-	return a.rank != b.rank ? a.rank > b.rank : a.fit > b.fit;
+	if (a.rank != b.rank)
+		return a.rank > b.rank;
+	return a.fit != b.fit ? a.fit > b.fit : a.emptiness > b.emptiness;
 }
