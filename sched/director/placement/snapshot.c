@@ -281,7 +281,8 @@ static void read_tasks(struct snapshot *s)
 
 	for (uint32_t i = 0; i < s->worker_count; i++)
 		LIST_FOREACH (entry, &s->workers[i].entry->jobs, worker_link)
-			read_task(s, entry, i);
+			if (!entry->has_vacated)
+				read_task(s, entry, i);
 }
 
 void snapshot_take(struct snapshot *s, const struct plan_request *request)
