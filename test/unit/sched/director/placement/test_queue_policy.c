@@ -1,0 +1,373 @@
+/* The queue's rules on a cluster where several jobs wait, and what `why` and `plan` say about them.
+ * Workers have the director's names here, "w0" to "w3". */
+#define WORLD_WORKERS 4
+
+#include "core/base/text.h"
+#include "sched/api/limits.h"
+#include "test/unit/sched/director_trace.h"
+
+#define SECOND_MS UINT64_C(1000)
+#define MINUTE_MS (60 * SECOND_MS)
+#define HOUR_MS   (60 * MINUTE_MS)
+#define DAY_MS    (24 * HOUR_MS)
+
+/* Encoded constraints. */
+#define ON_W0 BYTES("\x91\xa7node=w0")
+#define ON_W1 BYTES("\x91\xa7node=w1")
+
+enum { ALICE = 1000, BOB };
+
+/* Each core has a slot. */
+static struct world *world_with_workers(void **state, int count, uint32_t cores)
+{
+	struct world *w = empty_world(state);
+
+	for (int i = 0; i < count; i++) {
+		w->worker[i].slots = cores;
+		w->worker[i].capacity.cpu_percent = UINT64_C(100) * cores;
+		world_member(w, i, MEMBER_ALIVE);
+		world_connect(w, i);
+	}
+	return w;
+}
+
+static void set_limit(struct world *w, const char *owner, enum limit_kind kind, uint64_t value)
+{
+	struct limit_set_request request = {.change = owner_limits_empty()};
+	struct buffer body;
+
+	snprintf(request.owner, sizeof(request.owner), "%s", owner);
+	request.change.values[kind] = value;
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_LIMIT_SET, 0, limit_set_request_encode(&request, &body), &body);
+
+	assert_int_equal(answer_of(w, call)->code, EXIT_OK);
+}
+
+static uint64_t send_spec(struct world *w, uint8_t method, uint32_t uid,
+			  const struct job_spec *spec)
+{
+	struct submit_request request = {.spec = *spec};
+	struct buffer body;
+
+	request.spec.command = BYTES("\x91\xa4true");
+	buffer_init(&body, FRAME_MAX);
+	return ask(w, method, uid, submit_request_encode(&request, &body), &body);
+}
+
+static struct job_entry *submitted(struct world *w, uint64_t call)
+{
+	return job_index_find(&w->director[w->leader]->jobs, submitted_id(w, call));
+}
+
+#define SUBMIT(uid, ...)                                                                           \
+	submitted(w, send_spec(w, RPC_SUBMIT, uid, &(struct job_spec){__VA_ARGS__}))
+#define PLAN(uid, ...) answer_of(w, send_spec(w, RPC_PLAN, uid, &(struct job_spec){__VA_ARGS__}))
+
+static void report_exit(struct world *w, const struct job_entry *job, int32_t code)
+{
+	for (int i = 0; i < WORKERS; i++)
+		if (id_equal(w->worker[i].id, job->worker_id))
+			fake_report(w, &w->worker[i], job_entry_attempt(job), REPORT_ENDED, code);
+	world_pump(w);
+}
+
+/* Jobs no longer exit when they are told to, so w->ends counts the victims. */
+static void mute_workers(struct world *w)
+{
+	for (int i = 0; i < WORKERS; i++)
+		w->worker[i].mute = true;
+}
+
+static const struct heard_answer *why(struct world *w, const struct job_entry *job)
+{
+	return answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job->id).s));
+}
+
+static bool says(const struct heard_answer *answer, const char *text)
+{
+	assert_int_equal(answer->code, EXIT_OK);
+	return memmem(answer->body, answer->len, text, strlen(text)) != NULL;
+}
+
+/* --- Reservations --- */
+
+static void every_job_of_a_higher_priority_keeps_its_room(void **state)
+{
+	struct world *w = world_with_workers(state, 3, 4);
+	const struct job_entry *running[3], *urgent[3];
+
+	for (int i = 0; i < 3; i++)
+		running[i] = SUBMIT(ALICE, .reserved_cpu_percent = 300, .timeout_ms = MINUTE_MS);
+	for (int i = 0; i < 3; i++)
+		urgent[i] = SUBMIT(ALICE, .priority = 90, .reserved_cpu_percent = 400,
+				   .timeout_ms = HOUR_MS);
+	const struct job_entry *later =
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = DAY_MS);
+
+	assert_int_equal(later->state, JOB_QUEUED);
+	for (int i = 0; i < 3; i++) {
+		report_exit(w, running[i], 0);
+		assert_int_equal(urgent[i]->state, JOB_EXECUTING);
+	}
+}
+
+static void multi_node_job_reserves_beside_a_job_that_waits_for_days(void **state)
+{
+	struct world *w = world_with_workers(state, 3, 2);
+
+	for (int i = 0; i < 2; i++)
+		SUBMIT(ALICE, .constraints = ON_W0, .reserved_cpu_percent = 200,
+		       .timeout_ms = 2 * DAY_MS);
+	const struct job_entry *running =
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = MINUTE_MS);
+	const struct job_entry *wide =
+		SUBMIT(ALICE, .nodes = 2, .reserved_cpu_percent = 200, .timeout_ms = MINUTE_MS);
+
+	advance(w, SECOND);
+	const struct job_entry *later =
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = MINUTE_MS);
+
+	assert_int_equal(later->state, JOB_QUEUED);
+	report_exit(w, running, 0);
+	assert_int_equal(wide->state, JOB_EXECUTING);
+}
+
+static enum job_state submit_three_steps(struct world *w, uint64_t step_timeout_ms)
+{
+	struct job_step steps[3];
+
+	for (int i = 0; i < 3; i++) {
+		steps[i] = three[i];
+		steps[i].timeout_ms = step_timeout_ms;
+	}
+	return submitted(w, hand_in(w, (struct plan){.step = steps, .steps = 3}))->state;
+}
+
+static void steps_are_backfilled_by_the_sum_of_their_timeouts(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 2);
+
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	SUBMIT(ALICE, .nodes = 2, .exclusive = true, .timeout_ms = MINUTE_MS);
+	assert_int_equal(submit_three_steps(w, 21 * MINUTE_MS), JOB_QUEUED);
+	assert_int_equal(submit_three_steps(w, 19 * MINUTE_MS), JOB_EXECUTING);
+}
+
+static void fair_share_keeps_no_room_behind_endless_jobs(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	set_limit(w, "default", LIMIT_FAIR_SHARE, 1);
+	SUBMIT(ALICE, .constraints = ON_W0);
+	SUBMIT(ALICE, .constraints = ON_W1);
+	advance(w, 5 * (uint64_t)SECOND);
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(SUBMIT(BOB, .exclusive = true, .timeout_ms = HOUR_MS)->state,
+				 JOB_QUEUED);
+	assert_int_equal(SUBMIT(ALICE, .timeout_ms = MINUTE_MS)->state, JOB_EXECUTING);
+}
+
+static void job_that_waits_for_days_holds_its_limit_only_from_then(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	set_limit(w, "1000", LIMIT_CPU, 400);
+	SUBMIT(BOB, .constraints = ON_W0, .reserved_cpu_percent = 400, .timeout_ms = 2 * DAY_MS);
+	SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = HOUR_MS);
+	SUBMIT(ALICE, .constraints = ON_W0, .reserved_cpu_percent = 400, .timeout_ms = HOUR_MS);
+	assert_int_equal(SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = DAY_MS)->state,
+			 JOB_EXECUTING);
+	assert_int_equal(
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = 3 * DAY_MS)->state,
+		JOB_QUEUED);
+}
+
+/* --- Preemption --- */
+
+static void jobs_that_wait_for_another_worker_prevent_no_preemption(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 2);
+
+	SUBMIT(ALICE, .constraints = ON_W0, .reserved_cpu_percent = 200, .timeout_ms = 2 * DAY_MS);
+	const struct job_entry *victim =
+		SUBMIT(ALICE, .preemptible = true, .reserved_cpu_percent = 200);
+
+	for (uint64_t i = 1; i <= 40; i++)
+		SUBMIT(ALICE, .constraints = ON_W0, .reserved_cpu_percent = 200,
+		       .timeout_ms = i * HOUR_MS);
+	mute_workers(w);
+	const struct job_entry *job =
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = MINUTE_MS);
+
+	assert_int_equal(w->ends, 1);
+	report_exit(w, victim, 143);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+/* Alice can run two jobs, and the workers have room for more. */
+static void expect_preemption_within_the_limit(struct world *w)
+{
+	const struct job_entry *older = SUBMIT(ALICE, .preemptible = true);
+
+	advance(w, SECOND);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true);
+	const struct job_entry *waiting = SUBMIT(ALICE, .preemptible = true);
+
+	mute_workers(w);
+	const struct job_entry *job = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	assert_int_equal(w->ends, 1);
+	assert_int_equal(job->state, JOB_QUEUED);
+	assert_true(says(why(w, job), "it starts once preemptible jobs have exited"));
+	report_exit(w, victim, 143);
+	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_int_equal(older->state, JOB_EXECUTING);
+	assert_int_equal(victim->state, JOB_QUEUED);
+	assert_int_equal(waiting->state, JOB_QUEUED);
+}
+
+static void job_preempts_within_its_owners_limit(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	set_limit(w, "1000", LIMIT_RUNNING, 2);
+	expect_preemption_within_the_limit(w);
+}
+
+static void job_preempts_within_max_active(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	assert_int_equal(set_group(w, "all", POLICY_ROUND_ROBIN, "", 2)->code, EXIT_OK);
+	expect_preemption_within_the_limit(w);
+}
+
+/* --- Explanations --- */
+
+static void plan_names_every_worker_of_a_multi_node_job(void **state)
+{
+	struct world *w = world_with_workers(state, 3, 1);
+
+	SUBMIT(BOB, .constraints = ON_W1);
+	assert_true(says(PLAN(ALICE, .nodes = 2), "it would run on w0, w2"));
+}
+
+/* Valid until the next call. */
+static const char *expected_at(uint64_t wall_us)
+{
+	static char text[64];
+
+	snprintf(text, sizeof(text), "; expected to start by %s", text_time(wall_us).s);
+	return text;
+}
+
+static void start_behind_timeouts_is_exact(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const uint64_t begin_us = w->wall_us;
+
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *second = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *third = SUBMIT(ALICE, .priority = 0);
+
+	advance(w, 5 * (uint64_t)SECOND);
+	assert_true(says(why(w, second), "; it holds a reservation"));
+	assert_true(says(why(w, second), expected_at(begin_us + 1000 * HOUR_MS)));
+	assert_true(says(why(w, third), expected_at(begin_us + 2000 * HOUR_MS)));
+	assert_false(says(why(w, third), "estimate"));
+}
+
+static void start_behind_a_job_without_a_timeout_is_an_estimate(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *earlier = SUBMIT(ALICE, .priority = 0);
+
+	advance(w, 30 * (uint64_t)SECOND);
+	report_exit(w, earlier, 0);
+	SUBMIT(ALICE, .priority = 0);
+	const struct job_entry *job = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	assert_true(says(why(w, job), expected_at(w->wall_us + 30 * (uint64_t)SECOND)));
+	assert_true(says(why(w, job), " (an estimate: "));
+}
+
+static void job_behind_an_unknown_end_has_no_start_and_keeps_no_room(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 2);
+
+	SUBMIT(ALICE, .priority = 0);
+	const struct job_entry *wide =
+		SUBMIT(ALICE, .priority = 1, .nodes = 2, .exclusive = true, .timeout_ms = HOUR_MS);
+
+	assert_true(says(why(w, wide), "; no expected start while jobs without a timeout run"));
+	assert_int_equal(SUBMIT(ALICE, .timeout_ms = HOUR_MS)->state, JOB_EXECUTING);
+}
+
+static void preemptible_job_has_no_expected_start(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *job = SUBMIT(ALICE, .preemptible = true, .timeout_ms = HOUR_MS);
+
+	assert_true(says(why(w, job), "; a preemptible job has no expected start"));
+}
+
+static void job_far_down_the_queue_has_no_expected_start(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(ALICE, .priority = 1, .timeout_ms = SECOND_MS,
+	       .array = {.first = 1, .last = 100000, .step = 1});
+	const struct job_entry *job = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	assert_true(says(why(w, job), "; it is too far down the queue for an expected start"));
+}
+
+static void job_without_a_worker_gets_only_its_reason(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	const struct job_entry *job = SUBMIT(ALICE, .constraints = ON_W1);
+
+	assert_true(says(why(w, job), "it is queued: "));
+	assert_false(says(why(w, job), "expected"));
+}
+
+/* The endless job is not what it waits for. */
+static void job_without_a_worker_does_not_blame_an_endless_job(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(ALICE, .priority = 0);
+	const struct job_entry *job = SUBMIT(ALICE, .constraints = ON_W1);
+
+	assert_false(says(why(w, job), "expected"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(every_job_of_a_higher_priority_keeps_its_room),
+		trace_test(multi_node_job_reserves_beside_a_job_that_waits_for_days),
+		trace_test(steps_are_backfilled_by_the_sum_of_their_timeouts),
+		trace_test(fair_share_keeps_no_room_behind_endless_jobs),
+		trace_test(job_that_waits_for_days_holds_its_limit_only_from_then),
+		trace_test(jobs_that_wait_for_another_worker_prevent_no_preemption),
+		trace_test(job_preempts_within_its_owners_limit),
+		trace_test(job_preempts_within_max_active),
+		trace_test(plan_names_every_worker_of_a_multi_node_job),
+		trace_test(start_behind_timeouts_is_exact),
+		trace_test(start_behind_a_job_without_a_timeout_is_an_estimate),
+		trace_test(job_behind_an_unknown_end_has_no_start_and_keeps_no_room),
+		trace_test(preemptible_job_has_no_expected_start),
+		trace_test(job_far_down_the_queue_has_no_expected_start),
+		trace_test(job_without_a_worker_gets_only_its_reason),
+		trace_test(job_without_a_worker_does_not_blame_an_endless_job),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
