@@ -89,6 +89,10 @@
 	X(JOB_COLUMN_EXPECTED_START, TIME, "EXPECTED START",                                       \
 	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
 	  API("expected_start_at", "When a waiting job should start; null if that is unknown"))    \
+	X(JOB_COLUMN_START_IS_ESTIMATE, BOOL, "START IS ESTIMATE",                                 \
+	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
+	  API("start_is_estimate",                                                                 \
+	      "False if only timeouts determine the expected start; null without one"))            \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
 	X(JOB_COLUMN_ON_LOST, TEXT, "ON LOST", IN_DETAIL(IN_TABLE),                                \

@@ -378,6 +378,30 @@ static struct listing_cell array_next_index(const struct director *d,
 
 /* --- Jobs --- */
 
+struct expected_start {
+	uint64_t time_us; /* 0 if there is none */
+	bool is_estimate;
+};
+
+static struct expected_start find_expected_start(const struct job_row *row)
+{
+	uint64_t time_us;
+
+	/* It only joins the queue then, and may have to wait there. */
+	if (row->job->state == JOB_SCHEDULED)
+		return (struct expected_start){row->job->due_us, true};
+	const enum forecast_result result = wait_reason_forecast(row->d, row->entry, &time_us);
+
+	return (struct expected_start){time_us, result == FORECAST_ESTIMATE};
+}
+
+static struct listing_cell start_is_estimate(const struct job_row *row)
+{
+	const struct expected_start start = find_expected_start(row);
+
+	return cell_if(start.time_us != 0, cell_bool(start.is_estimate));
+}
+
 static struct listing_cell job_cell(struct buffer *scratch, const void *context, uint32_t id)
 {
 	const struct job_row *row = context;
@@ -507,9 +531,9 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_TIMEOUT_MS:
 		return cell_optional_number(spec->timeout_ms);
 	case JOB_COLUMN_EXPECTED_START:
-		if (job->state == JOB_SCHEDULED)
-			return cell_time(job->due_us);
-		return cell_time(wait_reason_expected_start_us(row->d, row->entry));
+		return cell_time(find_expected_start(row).time_us);
+	case JOB_COLUMN_START_IS_ESTIMATE:
+		return start_is_estimate(row);
 	case JOB_COLUMN_ASSIGNED:
 		return cell_time(job->assigned_us);
 	case JOB_COLUMN_STDOUT_BYTES:

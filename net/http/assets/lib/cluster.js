@@ -43,7 +43,7 @@ import { live } from './live.js';
  *   kind: string?, line: string?, number: number?, account: string?}} Job
  * @typedef {Job & {signal: number?, cpu_time_ms: number?, peak_memory_bytes: number?, download: string?,
  *   checkpoint_attempt: number?, checkpoint_bytes: number?, checkpoint_reason: string?,
- *   replication: string?, replication_reason: string?, expected_start_at: string?,
+ *   replication: string?, replication_reason: string?, expected_start_at: string?, start_is_estimate: boolean?,
  *   service: string?, attributes: Record<string, string>, actions: string[]}} JobDetail
  * @typedef {{type?: string, format?: string, description: string, enum?: string[], $ref?: string,
  *   properties: Record<string, Schema>}} Schema

@@ -95,7 +95,7 @@ function details(job) {
     Index: job.array_index,
     Line: job.line,
     Submitted: relativeTime(job.submitted_at),
-    'Expected start': relativeTime(job.expected_start_at),
+    [job.start_is_estimate ? 'Expected start (estimate)' : 'Expected start']: relativeTime(job.expected_start_at),
     Started: relativeTime(job.started_at),
     Ended: relativeTime(job.ended_at),
     Duration: runTime(job),

@@ -215,11 +215,3 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 	}
 	return forecast_find(&cache->forecast, entry, start_us);
 }
-
-uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry)
-{
-	uint64_t start_us;
-
-	(void)wait_reason_forecast(d, entry, &start_us);
-	return start_us;
-}

@@ -51,5 +51,3 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 /* Sets when a queued job should start by the wall clock, or 0 if the result has no time. */
 enum forecast_result wait_reason_forecast(const struct director *d, const struct job_entry *entry,
 					  uint64_t *start_us);
-/* The time alone. */
-uint64_t wait_reason_expected_start_us(const struct director *d, const struct job_entry *entry);
