@@ -118,6 +118,11 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 		return;
 	}
 	const char *refusal = job_spec_validate(&submit.spec);
+
+	/* With the code of an older director, so that the client asks again without it. */
+	if (!refusal && submit.spec.is_exec && !schema_upgrade_reached(d, SCHEMA_EXEC))
+		refusal = ERROR_JOB_NEEDS_UPGRADE;
+	submit.spec.is_exec |= job_spec_has_exec_options(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (!refusal && job_spec_has_certified_constraint(&submit.spec))
 		refusal = certified_labels_check_available(d, &code);
