@@ -22,10 +22,11 @@ static bool has_all_named(const struct resource_set *large, const struct resourc
 	return true;
 }
 
-static bool needs_as_much(enum miss_kind kind, const struct plan_flow *large,
-			  const struct plan_flow *small)
+static bool needs_as_much(enum miss_kind kind, struct miss a, struct miss b)
 {
-	if (large->eligible != small->eligible || large->nodes < small->nodes ||
+	const struct plan_flow *large = a.flow, *small = b.flow;
+
+	if (large->eligible != small->eligible || a.nodes < b.nodes ||
 	    large->slots < small->slots || large->alone < small->alone ||
 	    large->size->cpu_percent < small->size->cpu_percent ||
 	    large->size->memory < small->size->memory)
@@ -44,22 +45,28 @@ bool miss_cache_has(const struct miss_cache *cache, const struct plan_flow *flow
 	const struct miss_bucket *bucket = &cache->buckets[flow->eligible->serial % MISS_BUCKETS];
 
 	for (uint32_t i = 0; i < bucket->count; i++)
-		if (needs_as_much(cache->kind, flow, bucket->flows[i]))
+		if (needs_as_much(cache->kind, (struct miss){flow, flow->nodes}, bucket->misses[i]))
 			return true;
 	return false;
 }
 
 void miss_cache_add(struct miss_cache *cache, const struct plan_flow *flow)
 {
+	miss_cache_add_nodes(cache, flow, flow->nodes);
+}
+
+void miss_cache_add_nodes(struct miss_cache *cache, const struct plan_flow *flow, uint32_t nodes)
+{
+	const struct miss miss = {flow, nodes};
 	struct miss_bucket *bucket = &cache->buckets[flow->eligible->serial % MISS_BUCKETS];
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < bucket->count; i++)
-		if (!needs_as_much(cache->kind, bucket->flows[i], flow))
-			bucket->flows[count++] = bucket->flows[i];
+		if (!needs_as_much(cache->kind, bucket->misses[i], miss))
+			bucket->misses[count++] = bucket->misses[i];
 	bucket->count = count;
 	if (count < MISSES_MAX)
-		bucket->flows[bucket->count++] = flow;
+		bucket->misses[bucket->count++] = miss;
 	else
-		bucket->flows[bucket->next++ % MISSES_MAX] = flow;
+		bucket->misses[bucket->next++ % MISSES_MAX] = miss;
 }

@@ -9,7 +9,7 @@ struct waiting {
 	const struct plan_flow *flow;
 	struct job_cursor next;
 	int64_t planned_ms; /* the start of its last reserved job, or 0 */
-	bool may_backfill;
+	bool cannot_start;  /* as far as is known */
 };
 
 /* A submitter during a pass. */

@@ -10,9 +10,10 @@
 #include "sched/director/placement/worker_set.h"
 
 /* In units of timeline.work. These bound the time of a pass, at about 4 ms for step 3 of each
- * priority, and 100 ms in all. */
+ * priority, and 100 ms in all beside a few visits to each flow. */
 #define LEVEL_WORK_MAX 200000u
 #define PASS_WORK_MAX  5000000u
+#define FLOW_WORK_MAX  40u
 /* See struct reservation. A wide job keeps many workers idle while they empty. If each in a long queue
  * did that from the start, the cluster would never catch up. */
 #define WAITS_PER_SOON      2
@@ -35,6 +36,7 @@ struct pass {
 	uint32_t *extra_slots;         /* by worker */
 	uint64_t *open;                /* the workers that may have room now */
 	uint32_t startable_end;        /* no flow from this one on can start now */
+	bool last_could_start;         /* the one before it can, and no room has been taken since */
 	struct miss_cache no_room, no_start, closed;
 
 	/* Of the current priority. A job is first for a worker or limit if it can start before that
@@ -97,7 +99,7 @@ static bool could_start(struct pass *pass, const struct waiting *waiting)
 	const struct plan_flow *flow = waiting->flow;
 	uint32_t missing = flow->nodes;
 
-	pass->timeline->work += 2;
+	pass->timeline->work += 4;
 	if (waiting->next.count == 0 || !limits_fit(pass, flow) ||
 	    miss_cache_has(&pass->no_room, flow))
 		return false;
@@ -107,16 +109,20 @@ static bool could_start(struct pass *pass, const struct waiting *waiting)
 		if (missing == 0)
 			return true;
 	}
-	miss_cache_add(&pass->no_room, flow);
+	/* Jobs of one task can be pre-assigned, and need no node info, so a gang's miss is not theirs. */
+	const uint32_t nodes_min = MIN(flow->nodes, 2);
+
+	miss_cache_add_nodes(&pass->no_room, flow, MAX(flow->nodes - missing + 1, nodes_min));
 	return false;
 }
 
 /* Room only shrinks, so each flow is ruled out once. */
 static bool any_could_start(struct pass *pass, uint32_t first_flow)
 {
-	while (pass->startable_end > first_flow &&
-	       !could_start(pass, &pass->waiting[pass->startable_end - 1]))
-		pass->startable_end--;
+	while (pass->startable_end > first_flow && !pass->last_could_start) {
+		pass->last_could_start = could_start(pass, &pass->waiting[pass->startable_end - 1]);
+		pass->startable_end -= !pass->last_could_start;
+	}
 	return pass->startable_end > first_flow;
 }
 
@@ -222,6 +228,7 @@ static void add_start(struct pass *pass, const struct plan_flow *flow, struct pl
 	plan->is_partial = plan->start_count >= pass->options->starts_max;
 
 	timeline_add_job(pass->timeline, flow, workers, 1);
+	pass->last_could_start = false;
 	pass->extra_slots[workers[0]] -= start.is_preassigned;
 	for (uint32_t i = 0; i < flow->nodes; i++)
 		update_open(pass, workers[i]);
@@ -262,6 +269,7 @@ static bool reserve(struct pass *pass, struct waiting *waiting,
 		.start_ms = reservation->start_ms,
 		.first_worker = plan_add_workers(plan, reservation->workers, flow->nodes)};
 	waiting->planned_ms = reservation->start_ms;
+	pass->last_could_start = false;
 	return timeline_reserve(pass->timeline, flow, reservation);
 }
 
@@ -362,6 +370,7 @@ static void close_pools(struct pass *pass, const struct waiting *waiting, unsign
 	const int64_t from_ms = MAX(waiting->planned_ms, pass->snapshot->now_ms);
 	const uint64_t *eligible = flow->eligible->bits;
 
+	pass->last_could_start = false;
 	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++)
 		if (scopes & 1u << scope)
 			close_pool(&pass->timeline->limits[flow->limits[scope]], waiting, from_ms);
@@ -408,9 +417,7 @@ static void reserve_if_first(struct pass *pass, struct waiting *waiting, unsigne
 
 /* --- The three steps --- */
 
-typedef bool flow_filter(struct pass *pass, const struct waiting *waiting);
-
-static struct order begin_order(struct pass *pass, enum order_kind kind, flow_filter *filter)
+static struct order begin_order(struct pass *pass, enum order_kind kind)
 {
 	struct order order = {kind, pass->level_heap, pass->submitter_end - pass->first_submitter};
 
@@ -422,7 +429,7 @@ static struct order begin_order(struct pass *pass, enum order_kind kind, flow_fi
 		contender->flows = &pass->flow_heaps[submitter->first_flow];
 		contender->flow_count = 0;
 		for (struct waiting *flow = flows; flow < flows + submitter->flow_count; flow++)
-			if (flow->next.count > 0 && filter(pass, flow))
+			if (flow->next.count > 0 && !(kind == ORDER_BY_SIZE && flow->cannot_start))
 				contender->flows[contender->flow_count++] = flow;
 		order.contenders[i - pass->first_submitter] = contender;
 	}
@@ -431,22 +438,23 @@ static struct order begin_order(struct pass *pass, enum order_kind kind, flow_fi
 	return order;
 }
 
-static bool is_any(struct pass *pass, const struct waiting *waiting)
-{
-	(void)pass;
-	(void)waiting;
-	return true;
-}
-
 static bool reservations_matter(struct pass *pass)
 {
 	return pass->options->reserves_all || any_could_start(pass, pass->first_flow);
 }
 
+static bool can_any_be_first(const struct pass *pass)
+{
+	const struct snapshot *s = pass->snapshot;
+
+	return s->limit_count > 0 || worker_set_next(pass->uncontested, pass->uncontested, 0,
+						     s->worker_count) < s->worker_count;
+}
+
 /* Returns false if nothing more can start, in any priority. */
 static bool serve_first_jobs(struct pass *pass)
 {
-	struct order order = begin_order(pass, ORDER_BY_PLACE, is_any);
+	struct order order = begin_order(pass, ORDER_BY_PLACE);
 	struct waiting *waiting;
 
 	while ((waiting = order_first(&order)) && !is_over(pass)) {
@@ -459,27 +467,27 @@ static bool serve_first_jobs(struct pass *pass)
 			continue;
 		}
 		order_drop_first(&order);
-		waiting->may_backfill = before_ms == 0 && scopes == 0;
+		waiting->cannot_start = before_ms > 0 || scopes != 0;
 		if (before_ms == 0)
 			continue;
 		if (!reservations_matter(pass))
 			return false;
 		reserve_if_first(pass, waiting, scopes, before_ms);
+		if (!can_any_be_first(pass))
+			break;
 	}
 	return true;
 }
 
-static bool may_backfill(struct pass *pass, const struct waiting *waiting)
-{
-	return waiting->may_backfill && could_start(pass, waiting);
-}
-
 static void backfill(struct pass *pass)
 {
-	struct order order = begin_order(pass, ORDER_BY_SIZE, may_backfill);
+	if (!any_could_start(pass, pass->first_flow))
+		return;
+	struct order order = begin_order(pass, ORDER_BY_SIZE);
 	struct waiting *waiting;
 
-	while ((waiting = order_first(&order)) && !is_over(pass)) {
+	while ((waiting = order_first(&order)) && !is_over(pass) &&
+	       any_could_start(pass, pass->first_flow)) {
 		if (try_start(pass, waiting))
 			order_update_first(&order);
 		else
@@ -539,7 +547,7 @@ static void plan_every_job(struct pass *pass, uint32_t first_flow, uint32_t owne
 	if (pass->submitter_end - pass->first_submitter < owners_min ||
 	    !any_could_start(pass, first_flow))
 		return;
-	struct order order = begin_order(pass, ORDER_BY_PLACE, is_any);
+	struct order order = begin_order(pass, ORDER_BY_PLACE);
 	const int64_t horizon_ms = find_horizon_ms(pass, first_flow);
 	const uint64_t work_max = pass->timeline->work + LEVEL_WORK_MAX;
 
@@ -551,6 +559,8 @@ static void plan_every_job(struct pass *pass, uint32_t first_flow, uint32_t owne
 		} else {
 			order_drop_first(&order);
 			waiting->next.count = 0;
+			pass->last_could_start &=
+				waiting != &pass->waiting[pass->startable_end - 1];
 		}
 	}
 }
@@ -575,7 +585,7 @@ static void begin_level(struct pass *pass, uint32_t first, uint32_t end)
 	for (uint32_t i = 0; i < s->worker_count + s->limit_count; i++)
 		pass->first_before_ms[i] = NEVER_MS;
 	for (uint32_t i = 0; i < s->worker_count; i++)
-		worker_set_put(pass->uncontested, i, true);
+		worker_set_put(pass->uncontested, i, s->workers[i].state & WORKER_IN_SERVICE);
 	miss_cache_reset(&pass->not_first, MISS_BY_SIZE);
 	miss_cache_reset(&pass->no_reservation, MISS_BY_LIMITS);
 	pass->timeline->work += s->worker_count / 4;
@@ -667,8 +677,9 @@ void pass_run(struct timeline *timeline, const struct pass_options *options,
 	pass.timeline = timeline;
 	pass.options = options;
 	pass.plan = plan;
+	pass.last_could_start = false;
 	pass.clock_us = s->request.stamp_us;
-	pass.work_max = timeline->work + PASS_WORK_MAX;
+	pass.work_max = timeline->work + PASS_WORK_MAX + FLOW_WORK_MAX * (uint64_t)s->flow_count;
 	pass.startable_end = s->submitters[end - 1].first_flow + s->submitters[end - 1].flow_count;
 	pass_init(&pass);
 	plan_levels(&pass, first, end);

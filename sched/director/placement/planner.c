@@ -70,8 +70,8 @@ static uint64_t make_plan(const struct plan_request *request, bool reserves_all,
 	/* Preemption reads the reservations. */
 	struct pass_options options = {.reserves_all = reserves_all || has_preemptible,
 				       .starts_max = count_starts_max(s)};
-	uint64_t work =
-		4 * (uint64_t)(s->flow_count + s->owner_count) + 2 * (uint64_t)s->task_count;
+	uint64_t work = 12 * (uint64_t)s->flow_count + 4 * (uint64_t)s->owner_count +
+			2 * (uint64_t)s->task_count;
 
 	timeline_init(&ordinary, s);
 	pass_run(&ordinary, &options, plan);

@@ -260,7 +260,7 @@ bool timeline_worker_fits(struct timeline *t, const struct plan_flow *flow, uint
 {
 	int64_t amounts[DIMS_MAX];
 
-	t->work++;
+	t->work += 3;
 	if (!node_amounts(t, flow, worker, amounts) ||
 	    !pool_fits(t, &t->workers[worker], flow, amounts))
 		return false;
