@@ -26,6 +26,7 @@ struct pass {
 	struct queue_plan *plan;
 	uint64_t clock_us; /* advances with each start */
 	uint64_t work_max;
+	int64_t horizon_ms; /* see find_horizon_ms() */
 
 	struct waiting *waiting;       /* by flow */
 	struct contender *contenders;  /* by submitter */
@@ -278,8 +279,14 @@ static int64_t find_soon_ms(const struct pass *pass, const struct waiting *waiti
 	const struct contender *contender = &pass->contenders[waiting->flow->submitter];
 	const int64_t now_ms = pass->snapshot->now_ms;
 
-	if (waiting->flow->nodes == 1)
-		return now_ms + (now_ms - (int64_t)(waiting->next.stamp / 1000)) / WAITS_PER_SOON;
+	if (waiting->flow->nodes == 1) {
+		/* An array's stamp is its last start. */
+		const uint64_t submitted_us = waiting->next.job->submitted_us;
+		const uint64_t since_us =
+			submitted_us ? MIN(submitted_us, waiting->next.stamp) : waiting->next.stamp;
+
+		return now_ms + (now_ms - (int64_t)(since_us / 1000)) / WAITS_PER_SOON;
+	}
 	const int64_t since_ms = (int64_t)(contender_waits_since_us(contender, waiting) / 1000);
 
 	return now_ms + (now_ms - since_ms) / WIDE_WAITS_PER_SOON;
@@ -495,18 +502,6 @@ static void backfill(struct pass *pass)
 	}
 }
 
-/* No job that could start now lasts beyond this, so later reservations change nothing. */
-static int64_t find_horizon_ms(struct pass *pass, uint32_t first_flow)
-{
-	int64_t longest_ms = 0;
-
-	for (uint32_t i = first_flow; i < pass->startable_end; i++)
-		if (pass->waiting[i].flow->duration_ms > longest_ms &&
-		    could_start(pass, &pass->waiting[i]))
-			longest_ms = pass->waiting[i].flow->duration_ms;
-	return end_of(pass->snapshot->now_ms, longest_ms);
-}
-
 static void close_for(struct pass *pass, const struct waiting *waiting)
 {
 	const unsigned scopes = find_full_limits(pass, waiting->flow);
@@ -519,13 +514,12 @@ static void close_for(struct pass *pass, const struct waiting *waiting)
 }
 
 /* Returns false if the flow has no further job to plan. */
-static bool reserve_next(struct pass *pass, struct waiting *waiting, int64_t horizon_ms,
-			 uint64_t work_max)
+static bool reserve_next(struct pass *pass, struct waiting *waiting, uint64_t work_max)
 {
 	const struct plan_flow *flow = waiting->flow;
 	struct reservation reservation;
 
-	if (waiting->planned_ms >= horizon_ms || miss_cache_has(&pass->no_start, flow))
+	if (waiting->planned_ms >= pass->horizon_ms || miss_cache_has(&pass->no_start, flow))
 		return false;
 	if (pass->timeline->work > work_max || awaits_worker(pass, flow)) {
 		close_for(pass, waiting);
@@ -540,21 +534,18 @@ static bool reserve_next(struct pass *pass, struct waiting *waiting, int64_t hor
 	return true;
 }
 
-/* Start or reserve every job in order, while a flow from `first_flow` on could still start and at
- * least that many owners are left. */
-static void plan_every_job(struct pass *pass, uint32_t first_flow, uint32_t owners_min)
+/* Start or reserve every job in order, while a flow from `first_flow` on could still start. */
+static void plan_every_job(struct pass *pass, uint32_t first_flow)
 {
-	if (pass->submitter_end - pass->first_submitter < owners_min ||
-	    !any_could_start(pass, first_flow))
+	if (!any_could_start(pass, first_flow))
 		return;
 	struct order order = begin_order(pass, ORDER_BY_PLACE);
-	const int64_t horizon_ms = find_horizon_ms(pass, first_flow);
 	const uint64_t work_max = pass->timeline->work + LEVEL_WORK_MAX;
 
-	while (order.count >= owners_min && !is_over(pass) && any_could_start(pass, first_flow)) {
+	while (order.count > 0 && !is_over(pass) && any_could_start(pass, first_flow)) {
 		struct waiting *waiting = order_first(&order);
 
-		if (try_start(pass, waiting) || reserve_next(pass, waiting, horizon_ms, work_max)) {
+		if (try_start(pass, waiting) || reserve_next(pass, waiting, work_max)) {
 			order_update_first(&order);
 		} else {
 			order_drop_first(&order);
@@ -596,11 +587,11 @@ static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 	for (; first < end && !is_over(pass); first = pass->submitter_end) {
 		begin_level(pass, first, end);
 		if (pass->totals)
-			plan_every_job(pass, pass->first_flow, 2);
+			plan_every_job(pass, pass->first_flow);
 		if (!reservations_matter(pass) || !serve_first_jobs(pass))
 			return;
 		backfill(pass);
-		plan_every_job(pass, pass->flow_end, 1);
+		plan_every_job(pass, pass->flow_end);
 	}
 }
 
@@ -614,6 +605,18 @@ static void read_totals(struct pass *pass)
 	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
 		if (!task->size->preemptible)
 			resource_total_add(&pass->totals[task->owner], task->slots, task->held);
+}
+
+/* A flow's jobs get no reservations beyond the sum of all flows' durations. This only spares short jobs
+ * from planning the whole of a long queue, such as that of an owner with a limit. */
+static int64_t find_horizon_ms(const struct snapshot *s, uint32_t first_flow, uint32_t flow_end)
+{
+	int64_t horizon_ms = s->now_ms;
+
+	for (uint32_t i = first_flow; i < flow_end; i++)
+		if (s->flows[i].next.count > 0)
+			horizon_ms = end_of(horizon_ms, s->flows[i].duration_ms);
+	return horizon_ms;
 }
 
 static void pass_init(struct pass *pass)
@@ -681,6 +684,7 @@ void pass_run(struct timeline *timeline, const struct pass_options *options,
 	pass.clock_us = s->request.stamp_us;
 	pass.work_max = timeline->work + PASS_WORK_MAX + FLOW_WORK_MAX * (uint64_t)s->flow_count;
 	pass.startable_end = s->submitters[end - 1].first_flow + s->submitters[end - 1].flow_count;
+	pass.horizon_ms = find_horizon_ms(s, s->submitters[first].first_flow, pass.startable_end);
 	pass_init(&pass);
 	plan_levels(&pass, first, end);
 	pass_fini(&pass);

@@ -6,7 +6,7 @@
  *  3. If a job of a lower priority could still start, all other jobs get reservations, in order.
  *
  * With fair share, less use counts like a higher priority: before step 1, all jobs start or reserve
- * in order until only one owner is left.
+ * in order.
  *
  * A job that waits for an overdue one may wait for ever, so a later job that can start before it
  * counts as first too. A job behind one without any expected end has no start, and keeps no room. */
