@@ -36,13 +36,12 @@ static void run_commit_action(struct director *d, const struct commit_action *ac
 		reply_ok(&action->reply, d->outbox);
 		break;
 	case ON_COMMIT_START_ATTEMPT:
-		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt)) {
-			/* After a checkpoint's copy, this repeats an attempt that has already run. */
-			entry->undelivered =
-				!entry->acknowledged && entry->worker &&
-				(!entry->worker->accepted || entry->worker->must_reattach);
-			worker_command_start(d, entry, false);
-		}
+		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
+			worker_command_start_committed(d, entry);
+		break;
+	case ON_COMMIT_START_STEPS:
+		if (entry)
+			worker_command_start_steps(d, job_entry_root(entry));
 		break;
 	case ON_COMMIT_END_ATTEMPT:
 		if (entry && attempt_equal(job_entry_attempt(entry), action->attempt))
@@ -147,6 +146,7 @@ static void abort_commit_action(struct director *d, const struct commit_action *
 		timeout_changes_batch_done(d, action->subject, false);
 		break;
 	case ON_COMMIT_START_ATTEMPT:
+	case ON_COMMIT_START_STEPS:
 	case ON_COMMIT_END_ATTEMPT:
 	case ON_COMMIT_RELEASE_RESULTS:
 	case ON_COMMIT_ACK_REPORT:

@@ -114,22 +114,19 @@ static bool is_yielding(const struct job *job)
 	       job->losses.last_attempt != job->attempt;
 }
 
-void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
-		     struct parallel_buffers buffers)
+static void merge_view(struct job *job, struct parallel_step *tasks, const struct job *view,
+		       bool has_result)
 {
-	struct parallel_step tasks[STEPS_MAX];
 	const bool was_lost = view->losses.count > job->losses.count;
 	const bool is_interrupted = job->state == JOB_CANCELLING || job->state == JOB_ABORTING;
 	const bool has_timed_out =
 		job->state == JOB_FAILING && strcmp(job->reason, END_TEXT_TIMEOUT) == 0;
 
 	must(view->is_step_view && !job_state_is_assigned(view->state));
-	parallel_steps_list(job, tasks);
 	tasks[view->step].state = job_state_is_ended(view->state) ? view->state : JOB_ABORTED;
 	job->usage = view->usage;
 	job->losses = view->losses;
 	job->results = view->results;
-	job->step_results = view->step_results;
 	job->rejections = MAX(job->rejections, view->rejections);
 	if (view->step == 0) {
 		job->started_us = view->started_us;
@@ -163,17 +160,56 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 	const bool may_have_run = was_lost || !job->spec.exec_options.image.awaits_pulls;
 
 	/* If other tasks may have run, even a refusal must not start the job again. */
-	if (may_have_run && !job_restarts_when_lost(job) &&
-	    (view->was_drained || step_results_at(job->step_results, view->step).attempt == 0)) {
+	if (may_have_run && !job_restarts_when_lost(job) && (view->was_drained || !has_result)) {
 		job->exit_code = job->restart_pending ? EXIT_RUN_FAILED : job->exit_code;
 		job->restart_pending = false;
 		job->losses.count = MAX(job->losses.count, 1);
 		job->losses.limit_reached = true;
 	}
+}
+
+static void store_or_end(struct job *job, struct parallel_step *tasks, uint64_t stamp_us,
+			 struct parallel_buffers buffers)
+{
 	if (follow_job_state(job, tasks) > 0)
 		store_tasks(job, tasks, buffers);
 	else
 		end_attempt(job, tasks, stamp_us);
+}
+
+void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
+		     struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+
+	parallel_steps_list(job, tasks);
+	job->step_results = view->step_results;
+	merge_view(job, tasks, view, step_results_at(job->step_results, view->step).attempt != 0);
+	store_or_end(job, tasks, stamp_us, buffers);
+}
+
+void gang_finish_tasks(struct job *job, const struct attempt_report *reports, uint32_t count,
+		       uint64_t stamp_us, struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+	struct step_result results[STEPS_MAX] = {0};
+	uint32_t result_count = step_results_list(job->step_results, results);
+	const uint32_t task_count = parallel_steps_list(job, tasks);
+	const enum job_state state = job->state;
+
+	for (uint32_t i = 0; i < count; i++) {
+		const uint32_t rank = reports[i].attempt.step;
+		struct job view = *job;
+
+		must(rank < task_count);
+		parallel_view_step(&view, &tasks[rank]);
+		results[rank] = job_finish_task(&view, &reports[i], stamp_us);
+		result_count = MAX(result_count, rank + 1);
+		merge_view(job, tasks, &view, true);
+	}
+	must(job->state == state);
+	job->step_results = step_results_encode(results, result_count, buffers.step_results);
+	store_or_end(job, tasks, stamp_us, buffers);
 }
 
 void gang_force_cancel_task(struct job *job, uint32_t rank, uint64_t stamp_us,

@@ -23,6 +23,10 @@ void gang_assign(struct job *job, struct parallel_step *tasks, uint64_t stamp_us
 /* Store the view of a task that has ended. */
 void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		     struct parallel_buffers buffers);
+/* Apply the results of different tasks at once; the job borrows from `reports`. None may be a failure
+ * that changes the job's state while other tasks run. */
+void gang_finish_tasks(struct job *job, const struct attempt_report *reports, uint32_t count,
+		       uint64_t stamp_us, struct parallel_buffers buffers);
 /* Move the job and its running tasks to JOB_ABORTING or JOB_CANCELLING. */
 void gang_terminate(struct job *job, enum job_state state, struct parallel_buffers buffers);
 /* job_force_cancel for one task, whose worker did not return. */

@@ -134,7 +134,7 @@ uint32_t job_next_step(const struct job *job, uint32_t from_step)
 
 bool job_workdir_exists(const struct job *job)
 {
-	uint32_t count = job_spec_step_count(&job->spec);
+	uint32_t count = job->step_results.len > 0 ? job_spec_step_count(&job->spec) : 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct step_result result = step_results_at(job->step_results, i);
@@ -146,8 +146,7 @@ bool job_workdir_exists(const struct job *job)
 	return false;
 }
 
-static void record_step_result(struct job *job, const struct attempt_report *report,
-			       struct buffer *scratch)
+static struct step_result step_result_of(const struct job *job, const struct attempt_report *report)
 {
 	struct step_result result = {.state = report->code == 0 && report->signal == 0 &&
 							      !job->was_drained
@@ -163,6 +162,14 @@ static void record_step_result(struct job *job, const struct attempt_report *rep
 
 	if (job->orders_steps && job->is_step_view && !job_step_has_own_placement(job, job->step))
 		result.last_attempt = job->last_attempt;
+	return result;
+}
+
+static void record_step_result(struct job *job, const struct attempt_report *report,
+			       struct buffer *scratch)
+{
+	const struct step_result result = step_result_of(job, report);
+
 	if (job_has_shared_workdir(job))
 		job->step_results =
 			step_results_set(job->step_results, job->step, &result, scratch);
@@ -516,8 +523,9 @@ bool job_advance(struct job *job, uint32_t from_step, const char *reason, uint64
 	return false;
 }
 
-bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
-			struct buffer *scratch)
+/* Everything but the step's result. Only a job that is no view needs `scratch`. */
+static bool apply_report(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
+			 struct buffer *scratch)
 {
 	must(attempt_equal(report->attempt, job_attempt(job)));
 	must(report->kind == REPORT_ENDED);
@@ -530,7 +538,6 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 	job->err_tail = report->err_tail;
 	job->usage.cpu_us += report->usage.cpu_us;
 	job->usage.peak_memory = MAX(job->usage.peak_memory, report->usage.peak_memory);
-	record_step_result(job, report, scratch);
 	/* Keep the reason: it names the user who cancelled. */
 	if (job->state == JOB_CANCELLING) {
 		job_transition(job, JOB_CANCELLED);
@@ -552,6 +559,23 @@ bool job_finish_attempt(struct job *job, const struct attempt_report *report, ui
 		return false;
 	}
 	return job_advance(job, job->step + 1, report->reason, stamp_us);
+}
+
+bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
+			struct buffer *scratch)
+{
+	record_step_result(job, report, scratch);
+	return apply_report(job, report, stamp_us, scratch);
+}
+
+struct step_result job_finish_task(struct job *view, const struct attempt_report *report,
+				   uint64_t stamp_us)
+{
+	const struct step_result result = step_result_of(view, report);
+
+	must(view->is_step_view);
+	(void)apply_report(view, report, stamp_us, NULL);
+	return result;
 }
 
 void job_complete_array(struct job *job, uint64_t stamp_us)

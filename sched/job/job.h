@@ -172,6 +172,9 @@ bool job_workdir_is_lost(const struct job *job);
  * from job_retry_backoff_us(). */
 bool job_finish_attempt(struct job *job, const struct attempt_report *report, uint64_t stamp_us,
 			struct buffer *scratch);
+/* The same for the view of a gang's task, except that the caller stores the step's result. */
+struct step_result job_finish_task(struct job *view, const struct attempt_report *report,
+				   uint64_t stamp_us);
 /* End an array whose elements have all succeeded. */
 void job_complete_array(struct job *job, uint64_t stamp_us);
 /* Fail a job that has no result, with exit code 125. */

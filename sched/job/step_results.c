@@ -57,7 +57,7 @@ struct bytes step_results_decode(struct unpack *u)
 	return n > 0 ? unpack_since(u, start) : (struct bytes){0};
 }
 
-static uint32_t decode_all(struct bytes encoded, struct step_result out[STEPS_MAX])
+uint32_t step_results_list(struct bytes encoded, struct step_result out[STEPS_MAX])
 {
 	struct unpack u;
 	const uint32_t n = unpack_init_array(&u, encoded);
@@ -79,7 +79,7 @@ struct step_result step_results_at(struct bytes encoded, uint32_t step)
 	return decode_result(&u);
 }
 
-static struct bytes encode_all(const struct step_result *results, uint32_t n, struct buffer *out)
+struct bytes step_results_encode(const struct step_result *results, uint32_t n, struct buffer *out)
 {
 	buffer_clear(out);
 	struct pack p = pack_message(out, n);
@@ -93,20 +93,20 @@ struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct 
 			      struct buffer *out)
 {
 	struct step_result results[STEPS_MAX];
-	uint32_t n = decode_all(encoded, results);
+	uint32_t n = step_results_list(encoded, results);
 
 	must(step < STEPS_MAX);
 	must(result->state != STEP_PENDING);
 	for (; n <= step; n++)
 		results[n] = (struct step_result){0};
 	results[step] = *result;
-	return encode_all(results, n, out);
+	return step_results_encode(results, n, out);
 }
 
 struct bytes step_results_reset(struct bytes encoded, struct buffer *out)
 {
 	struct step_result results[STEPS_MAX];
-	uint32_t n = decode_all(encoded, results), kept = 0;
+	uint32_t n = step_results_list(encoded, results), kept = 0;
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (results[i].state == STEP_SKIPPED)
@@ -114,5 +114,5 @@ struct bytes step_results_reset(struct bytes encoded, struct buffer *out)
 		else
 			results[i] = (struct step_result){0};
 	}
-	return kept ? encode_all(results, kept, out) : (struct bytes){0};
+	return kept ? step_results_encode(results, kept, out) : (struct bytes){0};
 }

@@ -38,6 +38,10 @@ struct step_result {
 const char *step_state_name(enum step_state state);
 /* A step without a result is STEP_PENDING. */
 struct step_result step_results_at(struct bytes encoded, uint32_t step);
+/* Returns their number. The steps beyond it are pending, and left unchanged in `out`. */
+uint32_t step_results_list(struct bytes encoded, struct step_result out[STEPS_MAX]);
+/* Replace the contents of `out`, and return them. */
+struct bytes step_results_encode(const struct step_result *results, uint32_t n, struct buffer *out);
 /* Re-encode the results into `out` with one replaced. `encoded` may point into `out`. */
 struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,
 			      struct buffer *out);

@@ -28,6 +28,7 @@ enum commit_action_kind {
 	ON_COMMIT_REPLY_SUBMITTED, /* send a submit_response */
 	ON_COMMIT_REPLY_OK,        /* send an empty success response */
 	ON_COMMIT_START_ATTEMPT,   /* send the assignment to the worker */
+	ON_COMMIT_START_STEPS,     /* likewise for each assigned step of the attempt's job */
 	ON_COMMIT_END_ATTEMPT,     /* tell the worker to kill the attempt */
 	ON_COMMIT_SET_TIMEOUT,     /* see timeout_changes.h */
 	ON_COMMIT_RELEASE_RESULTS, /* tell the workers of the job `subject` */

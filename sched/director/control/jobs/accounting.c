@@ -25,9 +25,22 @@ void accounting_fini(struct director *d)
 	free(d->accounting.charges);
 }
 
-void accounting_set_report(struct director *d, const struct attempt_report *report)
+void accounting_set_reports(struct director *d, const struct attempt_report *reports,
+			    uint32_t count)
 {
-	d->accounting.report = report;
+	d->accounting.reports = reports;
+	d->accounting.report_count = count;
+}
+
+static const struct attempt_report *find_report(const struct director *d,
+						const struct job_entry *entry)
+{
+	const struct attempt attempt = job_entry_attempt(entry);
+
+	for (uint32_t i = 0; i < d->accounting.report_count; i++)
+		if (attempt_equal(d->accounting.reports[i].attempt, attempt))
+			return &d->accounting.reports[i];
+	return NULL;
 }
 
 static uint64_t now_us(const struct director *d)
@@ -40,30 +53,34 @@ static uint64_t now_us(const struct director *d)
 
 /* --- Finding the attempts that end --- */
 
-static bool is_still_assigned(const struct job_entry *entry, const struct job *job)
-{
-	struct parallel_step step = {
-		.step = job->step, .state = job->state, .attempt = job->attempt};
+/* The steps of the record that is being staged, in order. */
+struct staged_steps {
+	struct parallel_step items[STEPS_MAX];
+	uint32_t count;
+};
 
-	if (job->parallel_steps.len > 0 &&
-	    !parallel_steps_find(job->parallel_steps, entry->step, &step))
-		return false;
-	return job_state_is_assigned(step.state) && step.step == entry->step &&
-	       step.attempt == entry->attempt;
+static void list_steps(const struct job *job, struct staged_steps *out)
+{
+	if (job->parallel_steps.len > 0) {
+		out->count = parallel_steps_list(job, out->items);
+		return;
+	}
+	out->items[0] = (struct parallel_step){
+		.step = job->step, .state = job->state, .attempt = job->attempt};
+	out->count = 1;
 }
 
-static uint64_t assigned_us(const struct director *d, const struct job_entry *entry,
-			    const struct job *job)
+static int compare_to_step(const void *number, const void *step)
 {
-	struct job applied;
+	return (int)*(const uint32_t *)number - (int)((const struct parallel_step *)step)->step;
+}
 
-	/* Only a further attempt replaces the time, so most results need no second decoding. */
-	if (!entry->parent && job_state_is_ended(job->state))
-		return job->assigned_us;
-	if (!job_record_read(d->map, entry->id, &applied) ||
-	    (entry->parent && !parallel_select_step(&applied, entry->step)))
-		return job->assigned_us;
-	return applied.assigned_us;
+static bool is_still_assigned(const struct job_entry *entry, const struct staged_steps *steps)
+{
+	const struct parallel_step *step =
+		bsearch(&entry->step, steps->items, steps->count, sizeof(*step), compare_to_step);
+
+	return step && job_state_is_assigned(step->state) && step->attempt == entry->attempt;
 }
 
 bool accounting_was_forgotten(const struct job_entry *entry, const struct attempt_report *report)
@@ -118,7 +135,7 @@ static struct past_attempt describe_attempt(const struct director *d, const stru
 					    const struct attempt_report *report)
 {
 	const uint64_t end_us = now_us(d);
-	const uint64_t first_us = MIN(assigned_us(d, entry, job), end_us);
+	const uint64_t first_us = MIN(entry->assigned_us, end_us);
 	struct past_attempt attempt = {
 		.number = entry->attempt,
 		.step = entry->step,
@@ -146,24 +163,25 @@ static uint64_t to_mib(uint64_t bytes)
 
 /* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
 static struct job_size charged_size(const struct job_entry *entry, const struct job *job,
-				    struct resource_set *named)
+				    const struct staged_steps *steps, struct resource_set *named)
 {
 	if (!entry->worker || !entry->allocation || !entry->allocation->runs_alone)
 		return job_size_of(&job->spec, named);
 	for (const struct job_entry *other = worker_jobs_first(entry->worker); other;
 	     other = worker_jobs_next(other))
 		if (entry->parent && other->parent == entry->parent &&
-		    is_still_assigned(other, job))
+		    is_still_assigned(other, steps))
 			return (struct job_size){0};
 	return *job_entry_held_size(entry);
 }
 
 static void add_charge(struct director *d, const struct job_entry *entry, const struct job *job,
-		       const struct past_attempt *attempt, const struct attempt_report *report)
+		       const struct staged_steps *steps, const struct past_attempt *attempt,
+		       const struct attempt_report *report)
 {
 	struct accounting_state *state = &d->accounting;
 	struct resource_set named;
-	const struct job_size size = charged_size(entry, job, &named);
+	const struct job_size size = charged_size(entry, job, steps, &named);
 	const struct resource *gpu =
 		size.named ? resource_set_find(size.named, RESOURCE_GPU) : NULL;
 	const uint64_t ready_ms = (job->ready_us ? job->ready_us : job->submitted_us) / 1000;
@@ -191,17 +209,16 @@ static void add_charge(struct director *d, const struct job_entry *entry, const 
 }
 
 static const struct job *end_attempt(struct director *d, const struct job_entry *entry,
-				     const struct job *job, struct job *copy)
+				     const struct job *job, const struct staged_steps *steps,
+				     struct job *copy)
 {
-	const struct attempt_report *report = d->accounting.report;
+	const struct attempt_report *report = find_report(d, entry);
 
-	if (report && !attempt_equal(report->attempt, job_entry_attempt(entry)))
-		report = NULL;
 	if (!has_started(entry, report))
 		return job;
 	const struct past_attempt attempt = describe_attempt(d, entry, job, report);
 
-	add_charge(d, entry, job, &attempt, report);
+	add_charge(d, entry, job, steps, &attempt, report);
 	if (job->state == JOB_DONE && job->history.len == 0 && !entry->parent)
 		return job;
 	*copy = *job;
@@ -220,12 +237,15 @@ static bool becomes_ready(const struct job_entry *entry, const struct job *job)
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
 				     const struct job *job, struct job *copy)
 {
+	struct staged_steps steps;
+
 	if (!schema_upgrade_reached(d, SCHEMA_USAGE))
 		return job;
+	list_steps(job, &steps);
 	for (const struct job_entry *step = entry->next_step ? entry->next_step : entry; step;
 	     step = step->next_step)
-		if (job_state_is_assigned(step->state) && !is_still_assigned(step, job))
-			job = end_attempt(d, step, job, copy);
+		if (job_state_is_assigned(step->state) && !is_still_assigned(step, &steps))
+			job = end_attempt(d, step, job, &steps, copy);
 	if (!becomes_ready(entry, job))
 		return job;
 	*copy = *job;

@@ -22,8 +22,9 @@ struct charge {
 
 struct accounting_state {
 	struct usage_ledger ledger;
-	const struct attempt_report *report; /* being handled, or NULL */
-	struct charge *charges;              /* of the change being staged */
+	const struct attempt_report *reports; /* being handled */
+	uint32_t report_count;
+	struct charge *charges; /* of the change being staged */
 	uint32_t charge_count, charge_capacity;
 	struct buffer history; /* borrowed by the job being staged */
 };
@@ -32,8 +33,9 @@ void accounting_init(struct director *d);
 void accounting_fini(struct director *d);
 /* A worker refuses to kill an attempt that it does not know, but its previous agent may have run it. */
 bool accounting_was_forgotten(const struct job_entry *entry, const struct attempt_report *report);
-/* Name the report that causes the following changes. Pass NULL afterwards. */
-void accounting_set_report(struct director *d, const struct attempt_report *report);
+/* Name the reports that cause the following changes. Pass none afterwards. */
+void accounting_set_reports(struct director *d, const struct attempt_report *reports,
+			    uint32_t count);
 /* Compare `job` with its entry, which still shows the previous state. Returns the record to stage:
  * `job`, or `copy` with the history updated. */
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,

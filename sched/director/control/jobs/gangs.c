@@ -3,6 +3,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/job/gang.h"
 
 #define GANG_WAIT_US UINT64_C(1000000)
 
@@ -45,21 +46,77 @@ static void end_wait(struct worker_entry *worker)
 		worker->gang_wait_us = 0;
 }
 
+static uint32_t count_assigned_tasks(const struct job_entry *entry)
+{
+	uint32_t count = 0;
+
+	for (const struct job_entry *task = entry->next_step; task; task = task->next_step)
+		count += task->worker != NULL;
+	return count;
+}
+
+static void end_waits(struct director *d, const struct job_entry *entry)
+{
+	for (const struct job_entry *task = entry->next_step; task; task = task->next_step)
+		end_wait(worker_table_find(&d->workers, task->worker_id));
+}
+
+static void begin_wait(struct director *d, const struct job_entry *task)
+{
+	if (d->jobs.fair_queue.count == 0 || task->worker->gang_wait_us ||
+	    task->flow->job_class->size.preemptible)
+		return;
+	task->worker->gang_wait_us = d->now_us + GANG_WAIT_US;
+	if (!d->gangs.wait_end_us)
+		d->gangs.wait_end_us = task->worker->gang_wait_us;
+}
+
 void gangs_task_ended(struct director *d, const struct job_entry *task)
 {
-	const struct job_entry *other = task->parent->next_step;
+	if (count_assigned_tasks(task->parent) == 1)
+		end_waits(d, task->parent);
+	else
+		begin_wait(d, task);
+}
 
-	while (other && (other == task || !other->worker))
-		other = other->next_step;
-	if (!other) {
-		for (other = task->parent->next_step; other; other = other->next_step)
-			end_wait(worker_table_find(&d->workers, other->worker_id));
-	} else if (d->jobs.fair_queue.count > 0 && !task->worker->gang_wait_us &&
-		   !task->flow->job_class->size.preemptible) {
-		task->worker->gang_wait_us = d->now_us + GANG_WAIT_US;
-		if (!d->gangs.wait_end_us)
-			d->gangs.wait_end_us = task->worker->gang_wait_us;
+static bool is_success(const struct attempt_report *report)
+{
+	return report->code == 0 && report->signal == 0;
+}
+
+bool gangs_result_is_independent(const struct job_entry *task, const struct attempt_report *report)
+{
+	const bool is_stopped = task->state == JOB_ABORTING || task->state == JOB_CANCELLING;
+
+	if (task->resolves_image)
+		return false;
+	/* A failure that came before the order to stop can still fail the job. */
+	return is_success(report) || (is_stopped && !task->command_ended);
+}
+
+struct pending_batch *gangs_record_results(struct director *d, struct job_entry *entry,
+					   struct job *job, const struct attempt_report *reports,
+					   uint32_t count)
+{
+	const struct attempt_report *last = &reports[count - 1];
+	const bool ends_attempt = count == count_assigned_tasks(entry);
+
+	if (ends_attempt && entry->state == JOB_EXECUTING)
+		failing_workers_observe_gang_success(
+			d, job_index_find_step(&d->jobs, last->attempt), job, last);
+	if (ends_attempt)
+		end_waits(d, entry);
+	for (uint32_t i = 0; i < count; i++) {
+		result_retention_record_report(d, job, &reports[i]);
+		if (!ends_attempt)
+			begin_wait(d, job_index_find_step(&d->jobs, reports[i].attempt));
 	}
+	gang_finish_tasks(job, reports, count, txn_stamp(d), txn_step_buffers(d));
+	accounting_set_reports(d, reports, count);
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	accounting_set_reports(d, NULL, 0);
+	return batch;
 }
 
 void gangs_turn(struct director *d)

@@ -45,13 +45,11 @@ static struct pending_batch *stage_and_start(struct director *d, struct job_entr
 					     const struct job *job)
 {
 	struct pending_batch *batch = txn_stage_job(d, root, job);
+	const struct commit_action start = {.kind = root->next_step ? ON_COMMIT_START_STEPS
+								    : ON_COMMIT_START_ATTEMPT,
+					    .attempt = job_entry_attempt(root)};
 
-	for (const struct job_entry *step = root->next_step ? root->next_step : root; step;
-	     step = step->next_step)
-		if (step->worker)
-			pending_batch_on_commit(
-				batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-							       .attempt = job_entry_attempt(step)});
+	pending_batch_on_commit(batch, &start);
 	txn_end_attempts_on_commit(batch, root);
 	return batch;
 }

@@ -71,10 +71,9 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 
 	if (entry->pending_submit)
 		admission_accept(d, entry->pending_submit, batch);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_STEPS,
+							       .attempt = job_attempt(job)});
 	for (const struct job_entry *task = entry->next_step; task; task = task->next_step) {
-		pending_batch_on_commit(
-			batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
-						       .attempt = job_entry_attempt(task)});
 		leases_extend(d, task->worker);
 		failing_workers_assigned(d, task);
 	}

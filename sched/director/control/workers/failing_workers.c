@@ -325,14 +325,6 @@ static bool is_last_step(const struct job_entry *entry, const struct job *job)
 	       job_next_step(job, job->step + 1) == job_spec_step_count(&job->spec);
 }
 
-static bool is_last_task(const struct job_entry *entry)
-{
-	for (const struct job_entry *task = entry->parent->next_step; task; task = task->next_step)
-		if (task != entry && job_state_is_assigned(task->state))
-			return false;
-	return entry->state == JOB_EXECUTING;
-}
-
 /* The first task of a multi-node job often starts the work on all nodes, as with srun or mpirun. It
  * then fails whichever node is broken, and the other tasks succeed. */
 static void record_on_all_nodes(struct director *d, const struct job_entry *entry,
@@ -368,26 +360,37 @@ static bool any_failed_on(const struct past_attempt *attempts, uint32_t count, s
 	return false;
 }
 
+static struct outcome outcome_of(const struct director *d, const struct job_entry *entry,
+				 const struct job *job, const struct attempt_report *report)
+{
+	return (struct outcome){.worker = entry->worker_id,
+				.job = job->id,
+				.array = job->array_id,
+				.submitted_us = job->submitted_us,
+				.started_us = bounded_us(report->started_wall_us),
+				.ended_us = bounded_us(report->ended_wall_us),
+				.seen_us = now_us(d)};
+}
+
+void failing_workers_observe_gang_success(struct director *d, const struct job_entry *last_task,
+					  const struct job *job,
+					  const struct attempt_report *report)
+{
+	record_on_all_nodes(d, last_task, outcome_of(d, last_task, job, report), true);
+}
+
 void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report)
 {
 	struct owner_entry *owner = entry->flow->submitter->owner;
-	struct outcome outcome = {.worker = entry->worker_id,
-				  .job = job->id,
-				  .array = job->array_id,
-				  .submitted_us = job->submitted_us,
-				  .started_us = bounded_us(report->started_wall_us),
-				  .ended_us = bounded_us(report->ended_wall_us),
-				  .seen_us = now_us(d)};
+	struct outcome outcome = outcome_of(d, entry, job, report);
 	const bool is_task = entry->parent && job_spec_is_gang(&job->spec);
 
 	/* Such commands often test the machine, and are meant to fail on some. */
 	if (job_spec_is_exec(&job->spec))
 		return;
 	if (report->code == 0 && report->signal == 0) {
-		if (is_task && is_last_task(entry))
-			record_on_all_nodes(d, entry, outcome, true);
-		else if (!is_task && is_last_step(entry, job))
+		if (!is_task && is_last_step(entry, job))
 			record_success(d, owner, &outcome);
 	} else if (entry->state == JOB_EXECUTING && !exceeded_limit(report)) {
 		struct past_attempt attempts[ATTEMPT_HISTORY_MAX];

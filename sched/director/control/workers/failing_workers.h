@@ -32,6 +32,10 @@ void failing_workers_stop(struct director *d);
 /* Call before the result of the entry's attempt is applied to `job`. */
 void failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report);
+/* Likewise when the last task of a multi-node job succeeds. Only then does it count, on all nodes. */
+void failing_workers_observe_gang_success(struct director *d, const struct job_entry *last_task,
+					  const struct job *job,
+					  const struct attempt_report *report);
 /* The worker has no room for the job's input, which counts like a quick failure. Returns whether
  * the fault is the worker's: there is a reference, and the job can wait for another worker. Call
  * once the worker is backing off. */

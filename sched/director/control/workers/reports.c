@@ -2,8 +2,10 @@
 #include "sched/director/control/workers/reports.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/image_pin.h"
@@ -33,12 +35,25 @@ void reports_committed(struct director *d, const struct commit_action *action)
 			    (entry->state == JOB_DONE || entry->state == JOB_CANCELLED));
 }
 
+/* Read the whole job, if the entry is a task of a multi-node job. */
+static bool read_gang(const struct director *d, const struct job_entry *entry, struct job *out)
+{
+	return entry && entry->parent && txn_read_job(d, entry->parent, out) == OK &&
+	       job_spec_is_gang(&out->spec);
+}
+
 static void record_result(struct director *d, struct job_entry *entry,
 			  const struct attempt_report *report, const struct peer *peer)
 {
 	struct pending_batch *batch;
 	struct job job;
 
+	if (gangs_result_is_independent(entry, report) && read_gang(d, entry, &job)) {
+		batch = gangs_record_results(d, entry->parent, &job, report, 1);
+		job_attempts_ack_on_commit(batch, report->attempt, peer);
+		d->stats.finished++;
+		return;
+	}
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	if (image_pin_intercept_report(d, entry, &job, report, peer))
@@ -58,6 +73,12 @@ static void record_result(struct director *d, struct job_entry *entry,
 static bool is_drained(const struct attempt_report *report)
 {
 	return report->kind == REPORT_ENDED && end_reason_is_drained(report->end_reason);
+}
+
+static bool is_loss(const struct attempt_report *report)
+{
+	return report->kind == REPORT_ENDED && report->code == CODE_LOST &&
+	       end_text_is_loss(report->reason);
 }
 
 /* The drain deadline ended the attempt. If it had started, on_lost applies, but not
@@ -125,6 +146,19 @@ static void start_preassigned(struct director *d, struct worker_entry *worker)
 	}
 }
 
+static void use_freed_slot(struct director *d, struct worker_entry *worker,
+			   const struct attempt_report *report)
+{
+	preassign_record_duration(worker, report->ended_wall_us - report->started_wall_us);
+	start_preassigned(d, worker);
+}
+
+static bool is_current_attempt(const struct job_entry *entry, const struct attempt_report *report)
+{
+	return entry && entry->worker && id_equal(entry->worker->id, report->node) &&
+	       attempt_equal(job_entry_attempt(entry), report->attempt);
+}
+
 /* Handle a report about the entry's current attempt, from the worker it is assigned to. */
 static void handle_current_attempt(struct director *d, struct job_entry *entry,
 				   const struct attempt_report *report, const struct peer *peer)
@@ -142,23 +176,21 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
-	else if (report->kind == REPORT_ENDED && report->code == CODE_LOST &&
-		 end_text_is_loss(report->reason))
+	else if (is_loss(report))
 		job_attempts_lose(d, entry, JOB_LOSS_ATTEMPT, report->reason, true);
 	else if (report->kind == REPORT_ENDED)
 		record_result(d, entry, report, peer);
 	else if (report->kind == REPORT_REFUSED)
 		job_attempts_handle_refusal(d, entry, report, peer);
-	if (report->kind == REPORT_ENDED) {
-		preassign_record_duration(worker, report->ended_wall_us - report->started_wall_us);
-		start_preassigned(d, worker);
-	}
+	if (report->kind == REPORT_ENDED)
+		use_freed_slot(d, worker, report);
 }
 
 /* Copy a parallel step's result until the pending batch for its job completes. Such steps often
  * end together, and the worker would resend only after two seconds. If the queue is full the
  * report is dropped. */
-static void defer_report(struct director *d, const struct peer *peer, struct bytes body)
+static void defer_report(struct director *d, const struct peer *peer, struct id job,
+			 struct bytes body)
 {
 	struct deferred_report *deferred = &d->reports.deferred[d->reports.deferred_count];
 
@@ -166,6 +198,7 @@ static void defer_report(struct director *d, const struct peer *peer, struct byt
 		return;
 	d->reports.deferred_count++;
 	deferred->peer = *peer;
+	deferred->job = job;
 	buffer_init(&deferred->body, FRAME_MAX);
 	buffer_must_append(&deferred->body, body); /* it arrived in a frame */
 }
@@ -188,8 +221,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		return;
 	}
 	struct job_entry *entry = job_index_find_step(&d->jobs, report.attempt);
-	const bool is_current = entry && entry->worker && entry->worker == worker &&
-				attempt_equal(job_entry_attempt(entry), report.attempt);
+	const bool is_current = is_current_attempt(entry, &report);
 
 	/* A start is not resent, so it counts even while a change to the job is being committed. */
 	if (is_current && report.kind == REPORT_STARTED && job_state_is_assigned(entry->state))
@@ -197,16 +229,16 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	if (is_current && report.command_ended)
 		record_command_end(d, entry);
 	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
-		defer_report(d, peer, body);
+		defer_report(d, peer, entry->id, body);
 	if (entry &&
 	    (!job_entry_is_committed(entry) || d->batches.unsent_bytes > PENDING_BYTES_MAX))
 		return; /* the worker resends it */
 	if (worker && report.kind == REPORT_STARTED)
 		worker->backoff_ms = 0;
 	if (is_current) {
-		accounting_set_report(d, &report);
+		accounting_set_reports(d, &report, 1);
 		handle_current_attempt(d, entry, &report, peer);
-		accounting_set_report(d, NULL);
+		accounting_set_reports(d, NULL, 0);
 		return;
 	}
 	if (report.kind != REPORT_ENDED && report.kind != REPORT_REFUSED)
@@ -215,15 +247,97 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 	acknowledge(d, peer, report.attempt, false);
 }
 
+/* --- Deferred reports --- */
+
+/* Results of different tasks of one job. The reports borrow from the deferred ones. */
+struct task_results {
+	struct attempt_report reports[STEPS_MAX];
+	struct peer peers[STEPS_MAX];
+	uint32_t count;
+	bool has_rank[STEPS_MAX];
+};
+
+/* The entry of the report's step, if handle_current_attempt() would record an independent result. */
+static struct job_entry *find_independent_task(const struct director *d,
+					       const struct attempt_report *report)
+{
+	struct job_entry *entry = job_index_find_step(&d->jobs, report->attempt);
+
+	if (!is_current_attempt(entry, report) || !job_entry_is_committed(entry) ||
+	    job_entry_is_stale(entry))
+		return NULL;
+	if (report->kind != REPORT_ENDED || is_drained(report) || is_loss(report))
+		return NULL;
+	if (!gangs_result_is_independent(entry, report) ||
+	    checkpoints_delay_report(d, entry, report))
+		return NULL;
+	return entry;
+}
+
+/* Take the independent results of the first report's job. */
+static void collect_results(struct director *d, struct deferred_report *deferred, uint32_t count,
+			    struct task_results *out)
+{
+	const struct id job = deferred[0].job;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct attempt_report report;
+
+		if (!id_equal(deferred[i].job, job))
+			continue;
+		must_ok(attempt_report_decode(buffer_bytes(&deferred[i].body), &report));
+		struct job_entry *task = find_independent_task(d, &report);
+
+		if (!task || out->has_rank[task->step])
+			continue;
+		task->acknowledged = true;
+		out->has_rank[task->step] = true;
+		out->peers[out->count] = deferred[i].peer;
+		out->reports[out->count++] = report;
+		deferred[i].job = id_none;
+	}
+}
+
+/* If the first report is an independent result of a gang's task, record it with all others of that
+ * gang. A change for each would cost the square of the number of tasks. */
+static void record_results_together(struct director *d, struct deferred_report *deferred,
+				    uint32_t count)
+{
+	struct attempt_report first;
+	struct job job;
+
+	must_ok(attempt_report_decode(buffer_bytes(&deferred[0].body), &first));
+	const struct job_entry *task = find_independent_task(d, &first);
+
+	if (d->batches.unsent_bytes > PENDING_BYTES_MAX || !read_gang(d, task, &job))
+		return;
+	struct task_results *results = must_calloc(1, sizeof(*results));
+
+	collect_results(d, deferred, count, results);
+	struct pending_batch *batch =
+		gangs_record_results(d, task->parent, &job, results->reports, results->count);
+
+	for (uint32_t i = 0; i < results->count; i++)
+		job_attempts_ack_on_commit(batch, results->reports[i].attempt, &results->peers[i]);
+	for (uint32_t i = 0; i < results->count; i++)
+		use_freed_slot(d, worker_table_find(&d->workers, results->reports[i].node),
+			       &results->reports[i]);
+	d->stats.finished += results->count;
+	free(results);
+}
+
 void reports_process_deferred(struct director *d)
 {
 	const uint32_t count = d->reports.deferred_count;
 
 	d->reports.deferred_count = 0; /* one that is deferred again takes a place already read */
 	for (uint32_t i = 0; i < count; i++) {
+		if (!id_is_none(d->reports.deferred[i].job))
+			record_results_together(d, &d->reports.deferred[i], count - i);
 		struct deferred_report deferred = d->reports.deferred[i];
 
-		reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body));
+		if (!id_is_none(deferred.job))
+			reports_handle(d, &deferred.peer, buffer_bytes(&deferred.body));
 		buffer_fini(&deferred.body);
 	}
 }

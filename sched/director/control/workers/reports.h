@@ -13,6 +13,7 @@ struct director;
 
 struct deferred_report {
 	struct peer peer;
+	struct id job; /* id_none once the report is recorded with an earlier one */
 	struct buffer body;
 };
 
@@ -28,8 +29,8 @@ void reports_committed(struct director *d, const struct commit_action *action);
 /* Handle the body of a report frame from `peer`. */
 void reports_handle(struct director *d, const struct peer *peer, struct bytes body);
 
-/* Retry each deferred report once; it may be deferred again. Call after a batch has committed or
- * failed. */
+/* Retry each deferred report once; it may be deferred again. Those of a multi-node job's tasks become
+ * one change. Call after a batch has committed or failed. */
 void reports_process_deferred(struct director *d);
 
 void reports_drop_deferred(struct director *d);

@@ -11,11 +11,6 @@
 #define FIRST_PORT 20000u
 #define PORT_PAIRS 5000u
 
-struct node_list {
-	char s[STEPS_MAX * (NAME_MAX_LEN + 1)];
-	size_t len;
-};
-
 static void append(struct node_list *list, const char *item)
 {
 	list->len += (size_t)snprintf(list->s + list->len, sizeof(list->s) - list->len, "%s%s",
@@ -30,40 +25,53 @@ static const char *safe_name(const struct worker_entry *worker, char out[NAME_MA
 	return out;
 }
 
-void task_environment_add(const struct worker_table *workers, const struct job *job,
-			  uint32_t port_seed, struct launch_variables *out)
+static bool has_tasks(const struct job *job)
 {
-	if (!job->spec.nodes && !job->spec.tasks_per_node)
+	return job->spec.nodes || job->spec.tasks_per_node;
+}
+
+void task_nodes_list(const struct worker_table *workers, const struct job *job,
+		     struct task_nodes *out)
+{
+	if (!has_tasks(job))
+		return;
+	const uint32_t count = job_spec_task_count(&job->spec);
+	struct parallel_step tasks[STEPS_MAX] = {{.worker = job->worker}};
+	char name[NAME_MAX_LEN + 1];
+
+	out->names.len = out->addresses.len = 0;
+	if (count > 1)
+		parallel_steps_list(job, tasks);
+	for (uint32_t rank = 0; rank < count; rank += MAX(job->spec.tasks_per_node, 1)) {
+		const struct worker_entry *worker = worker_table_find(workers, tasks[rank].worker);
+
+		append(&out->names, worker ? safe_name(worker, name) : "-");
+		append(&out->addresses, worker ? addr_ip_text(worker->addr).s : "-");
+	}
+}
+
+void task_environment_add(const struct task_nodes *nodes, const struct job *job, uint32_t port_seed,
+			  struct launch_variables *out)
+{
+	if (!has_tasks(job))
 		return;
 	const uint32_t count = job_spec_task_count(&job->spec);
 	const uint32_t per_node = MAX(job->spec.tasks_per_node, 1);
 	const uint32_t port = FIRST_PORT + 2 * (port_seed % PORT_PAIRS);
-	struct parallel_step tasks[STEPS_MAX] = {{.worker = job->worker}};
-	struct node_list names = {0}, addresses = {0};
-	char name[NAME_MAX_LEN + 1];
+	const int first_len = (int)strcspn(nodes->addresses.s, ",");
 
-	if (count > 1)
-		parallel_steps_list(job, tasks);
-	for (uint32_t rank = 0; rank < count; rank += per_node) {
-		const struct worker_entry *worker = worker_table_find(workers, tasks[rank].worker);
-
-		append(&names, worker ? safe_name(worker, name) : "-");
-		append(&addresses, worker ? addr_ip_text(worker->addr).s : "-");
-	}
-	const int first_len = (int)strcspn(addresses.s, ",");
-
-	launch_add(out, "WITAN_NODES=%s", names.s);
-	launch_add(out, "WITAN_IPS=%s", addresses.s);
+	launch_add(out, "WITAN_NODES=%s", nodes->names.s);
+	launch_add(out, "WITAN_IPS=%s", nodes->addresses.s);
 	launch_add(out, "RANK=%u", job->step);
 	launch_add(out, "WORLD_SIZE=%u", count);
 	launch_add(out, "LOCAL_RANK=%u", job->step % per_node);
 	launch_add(out, "LOCAL_WORLD_SIZE=%u", per_node);
 	launch_add(out, "NODE_RANK=%u", job->step / per_node);
-	launch_add(out, "MASTER_ADDR=%.*s", first_len, addresses.s);
+	launch_add(out, "MASTER_ADDR=%.*s", first_len, nodes->addresses.s);
 	launch_add(out, "MASTER_PORT=%u", port);
 	/* Each task is one torchrun agent, which calls that a node. */
 	launch_add(out, "PET_NNODES=%u", count);
 	launch_add(out, "PET_NODE_RANK=%u", job->step);
-	launch_add(out, "PET_MASTER_ADDR=%.*s", first_len, addresses.s);
+	launch_add(out, "PET_MASTER_ADDR=%.*s", first_len, nodes->addresses.s);
 	launch_add(out, "PET_MASTER_PORT=%u", port);
 }

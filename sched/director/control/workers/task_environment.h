@@ -4,7 +4,19 @@
 #include "sched/director/model/worker_table.h"
 #include "sched/job/launch.h"
 
-/* `job` is assigned, and a view of one task if it has several. Adds nothing unless it has `nodes` or
- * `tasks_per_node`. */
-void task_environment_add(const struct worker_table *workers, const struct job *job,
-			  uint32_t port_seed, struct launch_variables *out);
+struct node_list {
+	char s[STEPS_MAX * (NAME_MAX_LEN + 1)];
+	size_t len;
+};
+
+/* The same for all tasks of an attempt. */
+struct task_nodes {
+	struct node_list names, addresses;
+};
+
+/* `job` is assigned. Both do nothing unless it has `nodes` or `tasks_per_node`. */
+void task_nodes_list(const struct worker_table *workers, const struct job *job,
+		     struct task_nodes *out);
+/* `job` is a view of one task if it has several. */
+void task_environment_add(const struct task_nodes *nodes, const struct job *job, uint32_t port_seed,
+			  struct launch_variables *out);

@@ -53,7 +53,8 @@ static void complete_image(const struct director *d, const struct job *job,
 }
 
 static void build_assignment(struct director *d, const struct worker_entry *worker,
-			     const struct job *job, struct assignment *assignment)
+			     const struct job *job, const struct task_nodes *nodes,
+			     struct assignment *assignment)
 {
 	const struct job_step step = job_spec_step(&job->spec, job->step);
 	const uint32_t number = job_numbers_of(d, job);
@@ -64,7 +65,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	if (job->spec.timeout_ms > 0 && is_slurm_command(step.command))
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
-	task_environment_add(&d->workers, job, number + port_offset(d, job), &variables);
+	task_environment_add(nodes, job, number + port_offset(d, job), &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
 		.serial = worker->attach_serial,
@@ -140,37 +141,39 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 	assignment->options.image.outer_words = LAUNCH_SHELL_WORDS;
 }
 
-void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run)
+static bool may_send(const struct job_entry *entry)
+{
+	return entry->worker && entry->worker->accepted && !entry->worker->must_reattach &&
+	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
+}
+
+static void send_assignment(struct director *d, struct job_entry *entry, const struct job *job,
+			    const struct task_nodes *nodes, bool may_have_run)
 {
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
 	uint8_t ticket[LAUNCH_TICKET_MAX];
 	struct output_path paths[2];
-	struct job job;
 
-	if (!worker || !worker->accepted || worker->must_reattach ||
-	    (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING) ||
-	    txn_read_job(d, entry, &job) != OK)
-		return;
-	must(job.state == entry->state);
-	must(id_equal(job.worker, worker->id));
+	must(job->state == entry->state);
+	must(id_equal(job->worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
 	entry->unsent = entry->undelivered = false;
-	const bool large = job_spec_required_capabilities(&job.spec) & EXEC_CAP_LARGE_JOBS;
+	const bool large = job_spec_required_capabilities(&job->spec) & EXEC_CAP_LARGE_JOBS;
 	if (large && !outbox_has_space(d->outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
 		return;
 	}
-	build_assignment(d, worker, &job, &assignment);
+	build_assignment(d, worker, job, nodes, &assignment);
 	if (!entry->resolves_image)
-		add_supervision(d, worker, &job, paths, &assignment);
+		add_supervision(d, worker, job, paths, &assignment);
 	const char *reason = exec_options_reject_reason(&assignment.options, worker->capabilities);
 	if ((assignment.resources.count > 0 && !resources_any(&worker->capacity)) ||
 	    (large && !(worker->capabilities & EXEC_CAP_LARGE_JOBS)))
 		reason = "the worker's version does not support this job; upgrade it, and drain it "
 			 "to replace its keeper";
-	reason = reason ? reason : launch_tickets_refusal(d, worker, &job);
+	reason = reason ? reason : launch_tickets_refusal(d, worker, job);
 	if (reason && entry->acknowledged)
 		return; /* the worker has the attempt, and repeats its report */
 	/* An older worker would ignore the options, so refuse on its behalf. */
@@ -182,11 +185,61 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 		job_attempts_handle_refusal(d, entry, &report, &worker->peer);
 		return;
 	}
-	launch_tickets_attach(d, worker, &job, &assignment, ticket);
+	launch_tickets_attach(d, worker, job, &assignment, ticket);
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
 		     ENCODE_BODY(d, assignment_encode, &assignment));
 	leases_extend(d, worker);
 	d->stats.assigned++;
+}
+
+void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run)
+{
+	struct task_nodes nodes;
+	struct job job;
+
+	if (!may_send(entry) || txn_read_job(d, entry, &job) != OK)
+		return;
+	task_nodes_list(&d->workers, &job, &nodes);
+	send_assignment(d, entry, &job, &nodes, may_have_run);
+}
+
+/* After a checkpoint's copy, a commit repeats an attempt that has already run. */
+static void note_if_undelivered(struct job_entry *entry)
+{
+	entry->undelivered = !entry->acknowledged && entry->worker &&
+			     (!entry->worker->accepted || entry->worker->must_reattach);
+}
+
+void worker_command_start_committed(struct director *d, struct job_entry *entry)
+{
+	note_if_undelivered(entry);
+	worker_command_start(d, entry, false);
+}
+
+void worker_command_start_steps(struct director *d, struct job_entry *root)
+{
+	struct parallel_step steps[STEPS_MAX];
+	struct task_nodes nodes;
+	struct job job;
+
+	if (txn_read_job(d, root, &job) != OK)
+		return;
+	const uint32_t count = parallel_steps_list(&job, steps);
+
+	task_nodes_list(&d->workers, &job, &nodes);
+	for (uint32_t i = 0; i < count; i++) {
+		struct job view = job;
+
+		parallel_view_step(&view, &steps[i]);
+		/* A refusal of one step changes the others' entries. */
+		struct job_entry *entry = job_index_find_step(&d->jobs, job_attempt(&view));
+
+		if (!entry->parent || !attempt_equal(job_entry_attempt(entry), job_attempt(&view)))
+			continue;
+		note_if_undelivered(entry);
+		if (may_send(entry))
+			send_assignment(d, entry, &view, &nodes, false);
+	}
 }
 
 bool worker_command_session(struct director *d, const struct job_entry *entry,
@@ -194,8 +247,10 @@ bool worker_command_session(struct director *d, const struct job_entry *entry,
 {
 	struct assignment assignment;
 	uint8_t ticket[LAUNCH_TICKET_MAX];
+	struct task_nodes nodes;
 
-	build_assignment(d, entry->worker, job, &assignment);
+	task_nodes_list(&d->workers, job, &nodes);
+	build_assignment(d, entry->worker, job, &nodes, &assignment);
 	/* An assignment needs a command, even if it only forwards a port. */
 	assignment.command = request->command.len > 0 ? request->command : BYTES("\x91\xa1-");
 	assignment.options.session = request->spec;

@@ -16,6 +16,10 @@ struct director;
 /* Send a committed assignment, unless it has to wait for a slot. If the worker lacks a
  * capability that the job needs, stage a refusal instead, or a loss if the attempt `may_have_run`. */
 void worker_command_start(struct director *d, struct job_entry *entry, bool may_have_run);
+/* The same, when the assignment has just committed. */
+void worker_command_start_committed(struct director *d, struct job_entry *entry);
+/* Likewise for all assigned tasks or parallel steps of a job, whose record is decoded only once. */
+void worker_command_start_steps(struct director *d, struct job_entry *root);
 
 /* The name by which workers know a job's owner. It selects the isolated uid, and the quota for results. */
 struct principal_text worker_command_owner(const struct job *job);
