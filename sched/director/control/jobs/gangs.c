@@ -8,12 +8,13 @@
 #define GANG_WAIT_US UINT64_C(1000000)
 
 /* Divide the devices of a worker's tasks among them. */
-static void place_tasks(const struct worker_entry *worker, const struct job_class *job_class,
+static void place_tasks(const struct worker_entry *worker, const struct job_size *size,
 			struct parallel_step *tasks)
 {
-	const struct job_size *size = &job_class->size;
-	struct device_masks left = allocations_pick_devices(&worker->allocations, &worker->capacity,
-							    &job_class->node_size);
+	struct resource_set named;
+	const struct job_size node_size = job_size_per_node(size, &named);
+	struct device_masks left =
+		allocations_pick_devices(&worker->allocations, &worker->capacity, &node_size);
 
 	for (uint32_t i = 0; i < size->tasks_per_node; i++) {
 		tasks[i] =
@@ -29,12 +30,12 @@ static void place_tasks(const struct worker_entry *worker, const struct job_clas
 struct pending_batch *gangs_assign(struct director *d, struct job_entry *entry, struct job *job,
 				   struct worker_entry *const *workers)
 {
-	const struct job_class *job_class = entry->flow->job_class;
+	struct resource_set named;
+	const struct job_size size = job_size_of_whole(&job->spec, &named);
 	struct parallel_step tasks[STEPS_MAX];
 
-	for (uint32_t i = 0; i < job_class->size.nodes; i++)
-		place_tasks(workers[i], job_class,
-			    &tasks[(size_t)i * job_class->size.tasks_per_node]);
+	for (uint32_t i = 0; i < size.nodes; i++)
+		place_tasks(workers[i], &size, &tasks[(size_t)i * size.tasks_per_node]);
 	if (job_is_array(job))
 		return arrays_start_element(d, entry, (struct element_place){.tasks = tasks}, job);
 	return job_attempts_assign_gang(d, entry, job, tasks);
