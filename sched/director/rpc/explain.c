@@ -190,6 +190,19 @@ static void describe_step_wait(const struct director *d, const struct job_entry 
 		text_append(out, size, "; %s", reason);
 }
 
+/* Whether the flow's job could not start even if all workers were idle. */
+static bool lacks_workers(const struct worker_table *table, const struct job_flow *flow)
+{
+	const struct placement_requirements req = placement_flow_requirements(table, flow);
+	uint32_t suitable = 0;
+
+	worker_group_refresh(table, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++)
+		suitable += placement_check_attributes(table, req.group->members[i].worker, &req) ==
+			    PLACEMENT_OK;
+	return suitable == 0 || suitable < req.need.size.nodes;
+}
+
 static void describe_queued(struct director *d, const struct job_entry *entry, char *out,
 			    size_t size)
 {
@@ -205,7 +218,9 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 		text_append(out, size, "; it starts once preemptible jobs have exited");
 	else if (preview.has_reservation)
 		text_append(out, size, "; it holds a reservation");
-	append_expected_start(result, start_us, out, size);
+	/* The forecast has one reason for all jobs that it did not start. */
+	if (start_us || !entry->flow || !lacks_workers(&d->workers, entry->flow))
+		append_expected_start(result, start_us, out, size);
 }
 
 static void describe_full_array(const struct director *d, const struct job_entry *entry,

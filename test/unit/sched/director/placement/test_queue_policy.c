@@ -343,9 +343,13 @@ static void job_without_a_worker_does_not_blame_an_endless_job(void **state)
 	struct world *w = world_with_workers(state, 1, 1);
 
 	SUBMIT(ALICE, .priority = 0);
-	const struct job_entry *job = SUBMIT(ALICE, .constraints = ON_W1);
+	const struct job_entry *behind = SUBMIT(ALICE, .priority = 0);
+	const struct job_entry *elsewhere = SUBMIT(ALICE, .constraints = ON_W1);
+	const struct job_entry *too_wide = SUBMIT(ALICE, .nodes = 2);
 
-	assert_false(says(why(w, job), "expected"));
+	assert_true(says(why(w, behind), "no expected start"));
+	assert_false(says(why(w, elsewhere), "expected"));
+	assert_false(says(why(w, too_wide), "expected"));
 }
 
 int main(void)
