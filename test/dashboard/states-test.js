@@ -112,6 +112,17 @@ const JOB_STATES = [
   ['cancelling', 'Cancelling', () => interrupted('cancel'), []],
 ];
 
+await test('an expected start is marked if it is an estimate', async () => {
+  const flags = ['--on', 'node=w1', '--exclusive', '--timeout', '1h'];
+  const label = page.locator('dt', { hasText: 'Expected start' });
+  await reach(await job(SLEEP, ...flags), 'executing');
+  await ui.visit(`/jobs/${await job('true', ...flags)}`);
+  await until('an exact start', async () => await label.textContent() === 'Expected start');
+  await ui.visit(`/jobs/${await job('true', '--at', '2099-01-01T00:00:00Z')}`);
+  await ui.see('Expected start (estimate)');
+  await post('jobs/cancel?all=true');
+});
+
 for (const [name, badge, create, actions] of JOB_STATES) {
   await test(`${name}: each action that is offered works`, async () => {
     for (const action of actions.length > 0 ? actions : [null]) {
