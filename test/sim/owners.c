@@ -255,17 +255,29 @@ static bool competes_for_share(const struct owners *all, uint32_t owner)
 	return false;
 }
 
+static struct holdings holdings_at_start(const struct sim *s, const struct tracked_job *started)
+{
+	const struct owners *all = s->owners;
+	struct holdings held = all->held[started->owner];
+
+	for (const struct tracked_job *job = all->jobs; job < all->jobs + all->job_count; job++)
+		if (job != started && job->owner == started->owner && job->held.running &&
+		    truth_may_have_vacated(s, job->id))
+			add(&held, &job->held, -1);
+	return held;
+}
+
 /* After a limit is lowered, a job may still start if it needs none of that. */
 static void check_start(struct sim *s, const struct tracked_job *job)
 {
-	const struct holdings *held = &s->owners->held[job->owner];
+	const struct holdings held = holdings_at_start(s, job);
 
 	if (competes_for_share(s->owners, job->owner))
 		mix_count(s, MIX_FAIR_SHARE);
-	check(s, job, LIMIT_RUNNING, held->running);
-	check(s, job, LIMIT_CPU, job->held.cpu_percent ? held->cpu_percent : 0);
-	check(s, job, LIMIT_MEMORY, job->held.memory ? held->memory : 0);
-	check(s, job, LIMIT_KIND_COUNT, job->held.gpus ? held->gpus : 0);
+	check(s, job, LIMIT_RUNNING, held.running);
+	check(s, job, LIMIT_CPU, job->held.cpu_percent ? held.cpu_percent : 0);
+	check(s, job, LIMIT_MEMORY, job->held.memory ? held.memory : 0);
+	check(s, job, LIMIT_KIND_COUNT, job->held.gpus ? held.gpus : 0);
 }
 
 static struct holdings holdings_of(struct sim *s, const struct job *job, bool has_started)

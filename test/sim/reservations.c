@@ -77,7 +77,7 @@ static void check_worker(struct sim *s, struct id worker)
 	for (uint32_t i = 0; host && i < s->reservations->count; i++) {
 		const struct reservation *item = &s->reservations->items[i];
 
-		if (!id_equal(item->worker, worker))
+		if (!id_equal(item->worker, worker) || truth_may_have_vacated(s, item->job))
 			continue;
 		if ((item->gpus & ~free_gpus) ||
 		    (uint32_t)__builtin_popcountll(item->gpus) != item->gpu_count)

@@ -467,6 +467,8 @@ void truth_starts(struct sim *s, struct host *h, const struct attempt *a, struct
 void truth_born(struct sim *s, struct host *h, const struct attempt *a, struct epoch epoch);
 /* What no setting says is made smaller, so that ten minutes see it. */
 void truth_vary(const struct sim *s, struct host *h);
+/* Whether the job may be waiting for the copy of its checkpoint, and so needs no room. */
+bool truth_may_have_vacated(const struct sim *s, struct id id);
 void truth_gone(struct sim *s, const struct attempt *a);
 void truth_ended(struct sim *s, const struct attempt *a, int32_t status);
 

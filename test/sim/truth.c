@@ -109,6 +109,19 @@ static struct birth *birth_of(struct truth *t, const struct attempt *a)
 	return NULL;
 }
 
+bool truth_may_have_vacated(const struct sim *s, struct id id)
+{
+	struct job job;
+
+	if (!truth_job(s, id, &job) || !job.spec.checkpoint[0] || !job_state_is_assigned(job.state))
+		return false;
+	const struct attempt attempt = job_attempt(&job);
+	const struct birth *birth = birth_of(s->truth, &attempt);
+
+	/* An abort can end an attempt before it has a process. */
+	return birth ? birth->ended || birth->gone : job.state == JOB_ABORTING;
+}
+
 void truth_starts(struct sim *s, struct host *h, const struct attempt *a, struct epoch epoch)
 {
 	if (epoch_cmp(epoch, h->born) < 0)
