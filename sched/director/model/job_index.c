@@ -6,6 +6,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "sched/director/model/attempt_state.h"
 #include "sched/director/model/job_table.h"
 #include "sched/director/model/worker_group.h"
 #include "sched/job/codec.h"
@@ -160,8 +161,7 @@ void job_index_vacate(struct job_index *index, struct job_entry *entry)
 	entry->has_vacated = true;
 	worker->used_slots--;
 	worker->vacated_jobs++;
-	worker->preassigned -= entry->preassigned;
-	entry->preassigned = entry->unsent = false;
+	attempt_state_release_slot(entry);
 	if (entry->allocation) {
 		LIST_REMOVE(entry->allocation, link);
 		worker_entry_refresh_room(worker);
@@ -552,14 +552,8 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 		set_workers(index, entry, worker_to_avoid(entry, job),
 			    entry->own_placement ? id_none : job->workdir_worker);
 	update_allocation(entry, job);
-	entry->unsent = entry->unsent && job->state == JOB_EXECUTING;
-	const bool is_same_attempt = attempt_equal(job_entry_attempt(entry), job_attempt(job));
-	const bool keeps_running = is_same_attempt && job_state_is_assigned(entry->state) &&
-				   job_state_is_assigned(job->state);
+	const bool keeps_running = attempt_state_follow_record(entry, job);
 
-	if (!is_same_attempt)
-		entry->acknowledged = entry->undelivered = entry->has_pulled = false;
-	entry->command_ended &= keeps_running;
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;
@@ -573,7 +567,6 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 			   : entry->own_placement   ? id_none
 						    : job->workdir_worker;
 	entry->has_workdir = job->workdir_attempt > 0;
-	entry->is_preempted = job->preempted;
 	entry->is_retry = job->failed_tries > 0;
 	entry->replicate = job->spec.replicate;
 	entry->has_checkpoint = job->spec.checkpoint[0] != '\0';
@@ -869,7 +862,7 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 static void clear_acknowledged(struct job_entry *entry)
 {
 	for (struct job_entry *step = entry; step; step = step->next_step)
-		step->acknowledged = step->undelivered = false;
+		attempt_state_forget_delivery(step);
 }
 
 void job_index_clear_acknowledged(struct job_index *index)

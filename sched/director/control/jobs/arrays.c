@@ -37,7 +37,7 @@ static struct bytes element_environment(const struct job *array, uint32_t index,
 }
 
 /* An element that starts with parallel steps or returns to its workdir cannot simply take
- * the worker. It is queued itself, and the array pauses until that commits. */
+ * the worker. It is queued itself, in the array's place, and the array pauses until that commits. */
 static struct pending_batch *start_or_queue(struct director *d, struct array_state *elements,
 					    struct job_entry *entry, struct element_place place,
 					    struct job *job)
@@ -47,6 +47,8 @@ static struct pending_batch *start_or_queue(struct director *d, struct array_sta
 	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
 		return job_attempts_assign(d, entry, place.worker, job);
 	elements->paused = true;
+	/* Just before it, so that this start of the array does not cost the element its turn. */
+	entry->queue_us = MIN(entry->queue_us, elements->entry->queue_node.stamp - 1);
 	return txn_stage_job(d, entry, job);
 }
 
