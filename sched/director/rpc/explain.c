@@ -13,6 +13,7 @@
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/model/attempt_state.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/worker_listing.h"
@@ -148,19 +149,29 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	explain_new_job(d, request, &submit.spec, reply);
 }
 
-/* For example `unit on b1, lint on b2, docs is scheduled`. */
+/* For example `it is executing, with task 0 on w1, task 1 on w2`. For parallel steps,
+ * `unit on b1, lint on b2, docs is scheduled`. */
 static void describe_parallel_steps(const struct job_entry *entry, const struct job *job, char *out,
 				    size_t size)
 {
 	char step[STEP_LABEL_MAX], name[NAME_MAX_LEN + 1];
-	size_t len = 0;
+	const bool is_gang = job_spec_is_gang(&job->spec);
 
 	out[0] = '\0';
+	if (is_gang)
+		snprintf(out, size, "it is %s, with ",
+			 job->preempted ? "being preempted" : job_state_name(job->state));
+	const size_t intro_len = strlen(out);
+	size_t len = intro_len;
+
 	for (entry = entry->next_step; entry && len + STEP_TEXT_MAX < size;
 	     entry = entry->next_step) {
-		const char *comma = len ? ", " : "";
+		const char *comma = len > intro_len ? ", " : "";
 
-		job_step_label(job, entry->step, step);
+		if (is_gang)
+			snprintf(step, sizeof(step), "task %" PRIu32, entry->step);
+		else
+			job_step_label(job, entry->step, step);
 		if (entry->worker)
 			len += (size_t)snprintf(out + len, size - len, "%s%s on %s%s", comma, step,
 						worker_entry_name(entry->worker, name),
@@ -270,8 +281,9 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job->preempted && job->state == JOB_ABORTING ? "being preempted"
 								      : job_state_name(job->state),
 			 worker_entry_name(entry->worker, name), job->attempt,
-			 entry->command_ended ? "; its command has ended, and it is finishing"
-					      : "");
+			 job_entry_command_has_ended(entry)
+				 ? "; its command has ended, and it is finishing"
+				 : "");
 	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");
 	else if (job->state == JOB_DONE)

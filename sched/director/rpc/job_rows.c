@@ -11,6 +11,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/director/model/attempt_state.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
 #include "sched/job/attribute.h"
@@ -142,7 +143,7 @@ enum job_state job_rows_state(const struct director *d, const struct job_entry *
 			      const struct job *job)
 {
 	if (!job_is_array(job))
-		return entry->preassigned ? JOB_QUEUED : job->state;
+		return job_entry_is_preassigned(entry) ? JOB_QUEUED : job->state;
 	if (!job_state_is_ended(job->state) && job->progress.cancelled)
 		return JOB_CANCELLING;
 	struct array_counts counts = arrays_count_elements(d, entry, job);
@@ -192,7 +193,7 @@ static struct listing_cell reason_text(struct buffer *scratch, const struct job_
 		return cell_text(scratch, wait_reason_pending(d, job, reason));
 	if (job_entry_is_unknown(entry))
 		return cell_text(scratch, wait_reason_unreachable(d, entry, reason));
-	if (entry->preassigned)
+	if (job_entry_is_preassigned(entry))
 		return cell_text(scratch, "assigned; waiting for a free slot on the worker");
 	return cell_text(scratch, job->reason);
 }
@@ -216,7 +217,8 @@ static uint64_t attempt_start_us(const struct job_entry *entry)
 {
 	if (!entry || !job_state_is_assigned(entry->state))
 		return 0;
-	if (entry->started_us == 0 && !entry->acknowledged && job_entry_is_unknown(entry))
+	if (entry->started_us == 0 && !job_entry_is_acknowledged(entry) &&
+	    job_entry_is_unknown(entry))
 		return entry->assigned_us;
 	return entry->started_us;
 }

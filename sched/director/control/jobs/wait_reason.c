@@ -12,6 +12,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
+#include "sched/director/placement/size_warning.h"
 #include "sched/job/dependency.h"
 #include "sched/proto/end_reason.h"
 
@@ -115,6 +116,7 @@ void wait_reason_warning(const struct director *d, struct id job, char out[PLACE
 	const struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry->flow);
 	placement_warning(&requirements, out);
+	size_warning_describe(&d->workers, &requirements, out);
 	if (group && !worker_group_allows(group, job_size_tasks(&requirements.need.size)))
 		snprintf(out, PLACEMENT_REASON_MAX,
 			 "the job has more tasks than the max-active of group %s, and waits until "
