@@ -83,7 +83,8 @@ static struct rpc_response request_plan(const struct job_spec *spec)
 {
 	struct submit_request request = {.spec = *spec};
 
-	request.spec.command = BYTES("\x91\xa4true"); /* any encoded argv */
+	request.spec.layouts = (struct job_layouts){0}; /* which an older director refuses */
+	request.spec.command = BYTES("\x91\xa4true");   /* any encoded argv */
 	return slurm_try(RPC_PLAN, ARGUMENTS(submit_request_encode, &request), SLURM_RETRY_MS);
 }
 
@@ -236,6 +237,55 @@ static const char *set_constraints(struct placement *p)
 	return NULL;
 }
 
+/* --mem=0 asks for all of a node's memory. */
+static bool is_exclusive(const struct placement *p)
+{
+	return slurm_option(&p->options, "exclusive") ||
+	       (slurm_option(&p->options, "mem") && !p->request.memory);
+}
+
+/* A worker that reports no CPUs or memory has no such limit. */
+static uint32_t count_large_enough(const struct survey *workers, const struct slurm_shape *shape)
+{
+	uint32_t count = 0;
+
+	for (const struct worker_size *worker = workers->sizes;
+	     worker < workers->sizes + workers->names.count; worker++)
+		count += worker->gpus >= shape->node_gpus &&
+			 (worker->memory == 0 || worker->memory >= shape->node_memory) &&
+			 (worker->cpus == 0 || worker->cpus >= shape->node_cpus);
+	return count;
+}
+
+/* Leave the number of nodes to the director, from the fewest on which the job fits now. Returns false
+ * if the options fix it, or if more nodes would take more GPUs or whole workers. */
+static bool open_layout(struct placement *p)
+{
+	struct slurm_request wider = p->request;
+	const uint32_t most = MIN(wider.tasks, wider.nodes ? wider.max_nodes : STEPS_MAX);
+	struct slurm_shape shape;
+
+	if (wider.tasks_per_node || wider.gpus || wider.gpus_per_node || wider.tasks_per_gpu ||
+	    p->required.count > 0 || is_exclusive(p))
+		return false;
+	for (wider.nodes = MAX(wider.nodes, 1); wider.nodes <= most; wider.nodes++) {
+		if (slurm_request_shape(&wider, &shape) ||
+		    count_large_enough(&p->workers, &shape) < shape.nodes)
+			continue;
+		p->request = wider;
+		if (most > 1)
+			slurm_option_set(&p->options, "nodes", slurm_decimal(wider.nodes));
+		if (wider.nodes < most)
+			p->spec.layouts = (struct job_layouts){
+				.processes = wider.tasks,
+				.min_nodes = (uint16_t)wider.nodes,
+				.max_nodes = (uint16_t)most,
+				.scales_memory = wider.memory_per_cpu || wider.memory_per_gpu};
+		return true;
+	}
+	return false;
+}
+
 /* A job that does not fit on the largest workers of the partition takes more nodes, if that helps
  * and its range allows it. */
 static void spread_tasks(struct placement *p)
@@ -279,23 +329,15 @@ static uint32_t exclusive_gpus(const struct placement *p, uint32_t needed)
 	return fewest == UINT32_MAX ? needed : MAX(fewest, needed);
 }
 
-/* A worker that reports no CPUs or memory has no such limit. A job with one node runs alone on a
- * worker that has too few CPUs, and the director warns of that. */
-static bool is_large_enough(const struct worker_size *worker, const struct slurm_shape *shape)
-{
-	return worker->gpus >= shape->node_gpus &&
-	       (worker->memory == 0 || worker->memory >= shape->node_memory) &&
-	       (worker->cpus == 0 || worker->cpus >= shape->node_cpus || shape->nodes == 1);
-}
-
 /* Why the job cannot start on the present workers, or NULL. */
 static const char *find_shortage(const struct survey *workers, const struct slurm_shape *shape)
 {
-	uint32_t suitable = 0;
+	struct slurm_shape needed = *shape;
 
-	for (uint32_t i = 0; i < workers->names.count; i++)
-		suitable += is_large_enough(&workers->sizes[i], shape);
-	if (workers->names.count == 0 || suitable >= shape->nodes)
+	/* With one node, it runs alone on a worker that has too few CPUs. The director warns of that. */
+	if (shape->nodes == 1)
+		needed.node_cpus = 0;
+	if (workers->names.count == 0 || count_large_enough(workers, &needed) >= shape->nodes)
 		return NULL;
 	if (shape->node_gpus > workers->most_gpus)
 		return "no worker has that many GPUs, so the job waits for one that does";
@@ -317,7 +359,8 @@ static const char *set_resources(struct placement *p)
 		slurm_option_set(&p->options, "gres",
 				 slurm_printf("gpu:%u", p->request.gpus_per_node));
 	}
-	spread_tasks(p);
+	if (!open_layout(p))
+		spread_tasks(p);
 	const char *error = slurm_request_shape(&p->request, &shape);
 
 	if (error)
@@ -337,9 +380,7 @@ static const char *set_resources(struct placement *p)
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;
-	/* --mem=0 asks for all of a node's memory. */
-	spec->exclusive = slurm_option(&p->options, "exclusive") ||
-			  (slurm_option(&p->options, "mem") && !shape.node_memory);
+	spec->exclusive = is_exclusive(p);
 	return shape.node_gpus ? resource_request_add(spec->resources, RESOURCE_GPU,
 						      exclusive_gpus(p, shape.node_gpus))
 			       : NULL;

@@ -278,7 +278,9 @@ static const char *fill_payload(struct builder *b)
 	payload->umask = slurm_umask();
 	randombytes_buf(payload->key, sizeof(payload->key));
 	payload->key_file = (struct slurm_key_file){.path = "", .host = "", .problem = ""};
-	return b->spec->nodes ? slurm_account_key_describe(&payload->key_file) : NULL;
+	if (!b->spec->nodes && !b->spec->layouts.processes)
+		return NULL;
+	return slurm_account_key_describe(&payload->key_file);
 }
 
 static bool is_below_public_directory(const char *path)
@@ -414,7 +416,12 @@ static int send_request(const struct slurm_options *options, struct submit_reque
 	struct rpc_response response = try_submit(request, encoded);
 	struct submit_response accepted;
 
-	/* During an upgrade, the director refuses mail settings. Any other refusal will recur. */
+	/* During an upgrade, the director refuses layouts, and perhaps mail settings. Any other refusal
+	 * will recur. */
+	if (response.code == EXIT_USAGE && request->spec.layouts.processes > 0) {
+		request->spec.layouts = (struct job_layouts){0};
+		response = try_submit(request, encoded);
+	}
 	if (response.code == EXIT_USAGE && request->spec.mail_type[0]) {
 		request->spec.mail_type[0] = '\0';
 		request->spec.mail_user[0] = '\0';

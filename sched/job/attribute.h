@@ -16,6 +16,7 @@ enum attribute_type {
 	ATTRIBUTE_ARRAY,
 	ATTRIBUTE_LINES,
 	ATTRIBUTE_FILES,
+	ATTRIBUTE_LAYOUTS,
 
 	/* The scalars need no code beyond their row. */
 	ATTRIBUTE_TEXT,

@@ -87,6 +87,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "tasks_per_node", JOB(tasks_per_node), NUMBER(COUNT, 1, STEPS_MAX),
 	 EXTENSION(45, SCHEMA_BATCH_OPTIONS), .value = "N",
 	 .help = "Run it N times on each of them; every task gets a slot and the job's resources"},
+	{.name = "layouts", JOB(layouts), .type = ATTRIBUTE_LAYOUTS, EXTENSION(59, SCHEMA_LAYOUTS),
+	 .flag = "", .key = "", .api = ""},
 	{.name = "priority", JOB(priority), NUMBER(COUNT, 0, JOB_PRIORITY_MAX), .value = "N",
 	 .help = "Queue priority from 0 (default) to 100; higher runs first",
 	 .api_help = "Higher runs first (default: 0)"},

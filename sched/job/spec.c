@@ -284,6 +284,8 @@ static bool is_extension_set(const struct job_attribute *attribute, const struct
 		return spec->lines.count > 0;
 	case ATTRIBUTE_FILES:
 		return job_files_any(member);
+	case ATTRIBUTE_LAYOUTS:
+		return spec->layouts.processes > 0;
 	case ATTRIBUTE_INDIRECT:
 		break;
 	}
@@ -309,6 +311,8 @@ static void encode_extension(struct pack *p, const struct job_attribute *attribu
 		job_lines_encode(p, member);
 	else if (type == ATTRIBUTE_FILES)
 		job_files_encode(p, member);
+	else if (type == ATTRIBUTE_LAYOUTS)
+		job_layouts_encode(p, member);
 	else
 		pack_str(p, member);
 }
@@ -335,6 +339,8 @@ static void decode_extension(struct unpack *u, const struct job_attribute *attri
 		spec->lines = job_lines_decode(u);
 	else if (type == ATTRIBUTE_FILES)
 		job_files_decode(u, member);
+	else if (type == ATTRIBUTE_LAYOUTS)
+		spec->layouts = job_layouts_decode(u);
 	else if (type == ATTRIBUTE_RESOURCES)
 		resource_request_decode(u, member);
 	else

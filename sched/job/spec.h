@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/base/pack.h"
 #include "sched/job/array.h"
+#include "sched/job/layouts.h"
 #include "sched/job/lines.h"
 #include "sched/job/mail.h"
 #include "sched/proto/exec_options.h"
@@ -64,7 +65,8 @@ struct job_spec {
 	char resources[RESOURCE_REQUEST_SIZE]; /* named resources, such as "gpu=2" */
 	struct job_lines lines;                /* for the elements of an array */
 	uint32_t nodes, tasks_per_node;        /* see sched/job/gang.h; 0 means 1 */
-	uint32_t warn_signal;                  /* a position in signal_names */
+	struct job_layouts layouts;
+	uint32_t warn_signal;    /* a position in signal_names */
 	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
 	bool exclusive;          /* no other job runs on its worker */
 	bool preemptible;

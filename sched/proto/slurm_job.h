@@ -9,6 +9,9 @@
 #define SLURM_SUPERVISE   "supervise" /* its first argument */
 #define SLURM_SECRET      "SLURM"     /* every such job has a secret of this name */
 
+/* The director sets this option's value if it chooses the layout; see sched/job/layouts.h. */
+#define SLURM_NODES_OPTION "--nodes="
+
 /* From the director: the timeout in seconds, which may come from the owner's limits. */
 #define SLURM_TIMEOUT_VARIABLE "SLURM_WITAN_TIMEOUT"
 

@@ -38,7 +38,7 @@
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results; the records and removals of schedulers;
- *              the job attribute `exec` */
+ *              the job attributes `exec` and `layouts` */
 #pragma once
 
 #include <stdint.h>
@@ -80,6 +80,7 @@
 #define SCHEMA_IMAGE_OPTIONS  7u
 #define SCHEMA_PLANNING       7u
 #define SCHEMA_MOVE_RETRIES   7u
+#define SCHEMA_LAYOUTS        8u
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
 #define SCHEMA_EXEC           8u

@@ -32,6 +32,7 @@ struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_s
 {
 	struct job_size size = job_size_of(spec, named);
 
+	size.layouts = spec->layouts;
 	if (job_spec_is_gang(spec)) {
 		size.nodes = spec->nodes ? spec->nodes : 1;
 		size.tasks_per_node = job_spec_task_count(spec) / size.nodes;
@@ -59,8 +60,35 @@ struct job_size job_size_per_node(const struct job_size *size, struct resource_s
 	return total;
 }
 
+struct job_size job_size_with_nodes(const struct job_size *size, uint32_t nodes,
+				    struct resource_set *named)
+{
+	const struct job_layouts *layouts = &size->layouts;
+	struct job_size out = *size;
+
+	out.nodes = nodes > 1 ? nodes : 0;
+	out.tasks_per_node = nodes > 1;
+	out.cpu_percent = amount_of(
+		job_layouts_scale(layouts, (uint64_t)size->cpu_percent, size->nodes, nodes));
+	if (layouts->scales_memory)
+		out.memory = amount_of(
+			job_layouts_scale(layouts, (uint64_t)size->memory, size->nodes, nodes));
+	if (!size->named)
+		return out;
+	*named = *size->named;
+	for (uint32_t i = 0; i < named->count; i++)
+		named->items[i].count = (uint32_t)job_layouts_scale(layouts, named->items[i].count,
+								    size->nodes, nodes);
+	out.named = named;
+	return out;
+}
+
 int job_size_compare(const struct job_size *a, const struct job_size *b)
 {
+	const int layouts_order = job_layouts_compare(&a->layouts, &b->layouts);
+
+	if (layouts_order != 0)
+		return layouts_order;
 	if (a->nodes != b->nodes)
 		return a->nodes < b->nodes ? -1 : 1;
 	if (a->tasks_per_node != b->tasks_per_node)

@@ -16,9 +16,10 @@ struct job_size {
 	bool exclusive;                   /* it takes the whole worker */
 	bool preemptible;
 	bool never_preempts; /* it is a part of `witan exec` */
-	bool is_per_node; /* the amounts are for all tasks on one worker */
+	bool is_per_node;    /* the amounts are for all tasks on one worker */
 	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
 	uint32_t nodes, tasks_per_node;
+	struct job_layouts layouts; /* only of a whole job */
 };
 
 /* For how long the job keeps its room from this step on, or 0 if no timeout limits that. */
@@ -29,6 +30,9 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 struct job_size job_size_of_whole(const struct job_spec *spec, struct resource_set *named);
 /* The sum of a gang's tasks on one worker. It borrows `named`. */
 struct job_size job_size_per_node(const struct job_size *size, struct resource_set *named);
+/* The size in another of its `layouts`. It borrows `named`, which may be the size's own. */
+struct job_size job_size_with_nodes(const struct job_size *size, uint32_t nodes,
+				    struct resource_set *named);
 int job_size_compare(const struct job_size *a, const struct job_size *b);
 
 static inline bool job_size_any(const struct job_size *size)

@@ -8,6 +8,13 @@
 
 /* --- Jobs --- */
 
+static bool may_take_several_workers(const struct job_flow *flow)
+{
+	const struct job_size *size = &flow->job_class->size;
+
+	return size->nodes > 1 || size->layouts.processes > 0;
+}
+
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp)
 {
@@ -16,7 +23,7 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 		TAILQ_INSERT_TAIL(&flow->submitter->waiting_flows, flow, waiting_link);
 		queue->waiting_flow_count++;
 	}
-	queue->waiting_gang_count += flow->job_class->size.nodes > 1;
+	queue->waiting_gang_count += may_take_several_workers(flow);
 	queue->count++;
 	queue->version++;
 }
@@ -30,7 +37,7 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 		queue->waiting_flow_count--;
 		flow->kept = (struct kept_place){0};
 	}
-	queue->waiting_gang_count -= flow->job_class->size.nodes > 1;
+	queue->waiting_gang_count -= may_take_several_workers(flow);
 	queue->count--;
 	queue->version++;
 }

@@ -384,6 +384,18 @@ static uint32_t result_room_bits(const struct job *job)
 	return NEEDS_RESULT_ROOM;
 }
 
+/* A job that waits has its fewest nodes again, whatever its last attempt had. */
+static struct job_size size_of_record(const struct job *job, struct resource_set *named)
+{
+	if (job->is_step_view)
+		return job_size_of(&job->spec, named);
+	const struct job_size size = job_size_of_whole(&job->spec, named);
+
+	if (size.layouts.processes == 0 || job_state_is_assigned(job->state))
+		return size;
+	return job_size_with_nodes(&size, size.layouts.min_nodes, named);
+}
+
 struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
 {
 	struct resource_set named;
@@ -392,8 +404,7 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 			       .constraints = job_step_constraints(job, job->step),
 			       .required_capabilities = job_spec_required_capabilities(&job->spec) |
 							result_room_bits(job),
-			       .size = job->is_step_view ? job_size_of(&job->spec, &named)
-							 : job_size_of_whole(&job->spec, &named),
+			       .size = size_of_record(job, &named),
 			       .array = job_is_array(job) ? job->id : id_none,
 			       .owner = owner.key,
 			       .priority = job->spec.priority};
@@ -521,6 +532,17 @@ static bool has_outdated_flow(const struct job_entry *entry, const struct job *j
 		       ((job_class->required_capabilities & NEEDS_RESULT_ROOM) != 0);
 }
 
+static bool has_other_layout(const struct job_entry *entry, const struct job *job)
+{
+	if (job->spec.layouts.processes == 0 || job_state_is_ended(job->state))
+		return false;
+	struct resource_set named;
+	const struct job_size size = size_of_record(job, &named);
+	const struct job_size *old = &entry->flow->job_class->size;
+
+	return size.nodes != old->nodes || size.cpu_percent != old->cpu_percent;
+}
+
 /* A job that was cancelled says nothing about how long it would have run. */
 static void record_run(struct job_index *index, const struct job *job)
 {
@@ -543,6 +565,9 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	if (!entry->flow && !job_state_is_ended(job->state)) {
 		entry->own_placement = job_step_has_own_placement(job, job->step);
 		entry->flow = job_index_ref_flow(index, job);
+	} else if (entry->flow && has_other_layout(entry, job)) {
+		release_worker_slot(index, entry); /* at its old size */
+		change_flow(index, entry, job_index_ref_flow(index, job));
 	} else if (entry->flow && has_outdated_flow(entry, job)) {
 		change_flow(index, entry, job_index_ref_flow(index, job));
 	}

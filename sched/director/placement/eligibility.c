@@ -108,8 +108,13 @@ static void refresh_own(const struct worker_table *table, const struct job_flow 
 {
 	const struct placement_requirements req = placement_flow_requirements(table, flow);
 	const struct owner_entry *owner = flow->submitter->owner;
+	struct placement_requirements widest = req;
+	struct resource_set named;
 
-	filter_members(&flow->own->eligible, table, &req);
+	if (req.need.size.layouts.processes > 0)
+		widest.need.size = job_size_with_nodes(&req.need.size,
+						       req.need.size.layouts.max_nodes, &named);
+	filter_members(&flow->own->eligible, table, &widest);
 	flow->own->need = req.need;
 	if (!req.need.alone || !owner_has_size_limits(flow->owners, owner))
 		return;

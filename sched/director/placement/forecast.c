@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/director/placement/layout.h"
 #include "sched/director/placement/pass.h"
 #include "sched/director/placement/planner.h"
 
@@ -20,6 +21,8 @@
 struct run {
 	struct forecast *forecast;
 	struct snapshot snapshot;
+	struct plan_layout **layouts; /* owned; the started tasks borrow their sizes */
+	uint32_t layout_count;
 	uint64_t work;
 	bool is_estimate; /* from here on */
 };
@@ -65,16 +68,30 @@ static void record_start(struct run *run, const struct plan_start *start)
 		(struct forecast_start){start->job->id, run->snapshot.now_ms, run->is_estimate};
 }
 
+static const struct plan_flow *keep_layout(struct run *run, const struct plan_flow *flow,
+					   uint32_t nodes)
+{
+	if (nodes == flow->nodes)
+		return flow;
+	struct plan_layout *storage = must_malloc(sizeof(*storage));
+
+	run->layouts =
+		grow_resize(run->layouts, run->layout_count + 1, sizeof(struct plan_layout *));
+	run->layouts[run->layout_count++] = storage;
+	return layout_with_nodes(flow, nodes, storage);
+}
+
 static void start_job(struct run *run, const struct plan_start *start, const uint32_t *workers)
 {
 	struct snapshot *s = &run->snapshot;
 	struct plan_flow *flow = &s->flows[start->flow];
+	const struct plan_flow *layout = keep_layout(run, flow, start->nodes);
 
 	record_start(run, start);
 	run->is_estimate |= flow->is_estimated;
-	GROW(s->tasks, s->task_capacity, s->task_count + flow->nodes, 16);
-	for (uint32_t i = 0; i < flow->nodes; i++)
-		s->tasks[s->task_count++] = snapshot_task_of(s, flow, i, workers[i]);
+	GROW(s->tasks, s->task_capacity, s->task_count + layout->nodes, 16);
+	for (uint32_t i = 0; i < layout->nodes; i++)
+		s->tasks[s->task_count++] = snapshot_task_of(s, layout, i, workers[i]);
 	if (start->member != NO_INDEX)
 		s->groups[flow->group].next_member[0] = start->member + 1;
 	job_cursor_advance(&flow->next, flow, ++s->request.stamp_us);
@@ -210,6 +227,9 @@ void forecast_make(struct forecast *forecast, const struct plan_request *request
 	if (forecast->count > 1)
 		qsort(forecast->starts, forecast->count, sizeof(*forecast->starts), compare_starts);
 	snapshot_fini(&run.snapshot);
+	for (uint32_t i = 0; i < run.layout_count; i++)
+		free(run.layouts[i]);
+	free((void *)run.layouts);
 }
 
 enum forecast_result forecast_find(const struct forecast *forecast, const struct job_entry *job,

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "sched/director/placement/layout.h"
+
 void miss_cache_reset(struct miss_cache *cache, enum miss_kind kind)
 {
 	cache->kind = kind;
@@ -30,6 +32,9 @@ static bool needs_as_much(enum miss_kind kind, struct miss a, struct miss b)
 	    large->slots < small->slots || large->alone < small->alone ||
 	    large->size->cpu_percent < small->size->cpu_percent ||
 	    large->size->memory < small->size->memory)
+		return false;
+	if ((layout_is_open(large) || layout_is_open(small)) &&
+	    job_layouts_compare(&large->size->layouts, &small->size->layouts) != 0)
 		return false;
 	if (kind >= MISS_BY_DURATION &&
 	    (large->duration_ms < small->duration_ms || large->is_estimated < small->is_estimated))

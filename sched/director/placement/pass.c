@@ -5,6 +5,7 @@
 
 #include "core/base/grow.h"
 #include "sched/director/placement/choice.h"
+#include "sched/director/placement/layout.h"
 #include "sched/director/placement/miss_cache.h"
 #include "sched/director/placement/order.h"
 #include "sched/director/placement/worker_set.h"
@@ -76,6 +77,16 @@ static bool limits_fit(struct pass *pass, const struct plan_flow *flow)
 	return true;
 }
 
+/* The scopes, as bits, of the limits that the job waits for. If none, it waits for workers. */
+static unsigned find_full_limits(struct pass *pass, const struct plan_flow *flow)
+{
+	unsigned scopes = 0;
+
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++)
+		scopes |= (unsigned)!timeline_limit_fits(pass->timeline, flow, scope) << scope;
+	return scopes;
+}
+
 static bool has_room(struct pass *pass, const struct plan_flow *flow, uint32_t worker)
 {
 	return plan_worker_is_ready(&pass->snapshot->workers[worker], flow) &&
@@ -85,7 +96,7 @@ static bool has_room(struct pass *pass, const struct plan_flow *flow, uint32_t w
 static bool could_be_preassigned(const struct plan_flow *flow)
 {
 	return flow->size->nodes == 0 && !flow->alone && !flow->is_pinned &&
-	       !flow->size->preemptible;
+	       !flow->size->preemptible && !layout_is_open(flow);
 }
 
 static bool can_preassign(struct pass *pass, const struct plan_flow *flow, uint32_t worker)
@@ -95,26 +106,65 @@ static bool can_preassign(struct pass *pass, const struct plan_flow *flow, uint3
 }
 
 /* Pre-assignment counts, although the job may turn out not to allow it. */
-static bool could_start(struct pass *pass, const struct waiting *waiting)
+static uint32_t count_missing_workers(struct pass *pass, const struct plan_flow *flow)
 {
-	const struct plan_flow *flow = waiting->flow;
 	uint32_t missing = flow->nodes;
 
-	pass->timeline->work += 4;
-	if (waiting->next.count == 0 || !limits_fit(pass, flow) ||
-	    miss_cache_has(&pass->no_room, flow))
-		return false;
 	WORKER_SET_FOREACH(i, flow->eligible->bits, pass->open, pass->snapshot->worker_count)
 	{
 		missing -= has_room(pass, flow, i) || can_preassign(pass, flow, i);
 		if (missing == 0)
-			return true;
+			break;
 	}
+	return missing;
+}
+
+static uint32_t choose_nodes_now(struct pass *pass, const struct plan_flow *flow)
+{
+	struct plan_layout storage;
+	bool lacks_only_workers = true;
+
+	if (miss_cache_has(&pass->no_room, flow))
+		return 0;
+	for (const struct plan_flow *layout = flow; layout;
+	     layout = layout_next(flow, layout, &storage)) {
+		pass->timeline->work += 4;
+		if (layout == flow ? !limits_fit(pass, flow) : find_full_limits(pass, layout) != 0)
+			lacks_only_workers = false;
+		else if (count_missing_workers(pass, layout) == 0)
+			return layout->nodes;
+	}
+	if (lacks_only_workers)
+		miss_cache_add(&pass->no_room, flow);
+	return 0;
+}
+
+/* The fewest nodes on which the job could start now, or 0. */
+static uint32_t count_nodes_now(struct pass *pass, const struct waiting *waiting)
+{
+	const struct plan_flow *flow = waiting->flow;
+
+	pass->timeline->work += 4;
+	if (waiting->next.count == 0)
+		return 0;
+	if (layout_is_open(flow))
+		return choose_nodes_now(pass, flow);
+	if (!limits_fit(pass, flow) || miss_cache_has(&pass->no_room, flow))
+		return 0;
+	const uint32_t missing = count_missing_workers(pass, flow);
+
+	if (missing == 0)
+		return flow->nodes;
 	/* Jobs of one task can be pre-assigned, and need no node info, so a gang's miss is not theirs. */
 	const uint32_t nodes_min = MIN(flow->nodes, 2);
 
 	miss_cache_add_nodes(&pass->no_room, flow, MAX(flow->nodes - missing + 1, nodes_min));
-	return false;
+	return 0;
+}
+
+static bool could_start(struct pass *pass, const struct waiting *waiting)
+{
+	return count_nodes_now(pass, waiting) > 0;
 }
 
 /* Room only shrinks, so each flow is ruled out once. */
@@ -141,9 +191,11 @@ static double rank_of(const struct pass *pass, uint32_t owner)
 }
 
 /* The job's owner goes behind the others. */
-static void end_turn(struct pass *pass, struct waiting *waiting, const uint32_t *workers)
+static void end_turn(struct pass *pass, struct waiting *waiting, uint32_t nodes,
+		     const uint32_t *workers)
 {
-	const struct plan_flow *flow = waiting->flow;
+	struct plan_layout storage;
+	const struct plan_flow *flow = layout_with_nodes(waiting->flow, nodes, &storage);
 	const uint32_t owner = pass->snapshot->submitters[flow->submitter].owner;
 	struct contender *contender = &pass->contenders[flow->submitter];
 
@@ -240,17 +292,22 @@ static void add_start(struct pass *pass, const struct plan_flow *flow, struct pl
 
 static bool try_start(struct pass *pass, struct waiting *waiting)
 {
-	const struct plan_flow *flow = waiting->flow;
-	struct plan_start start = {.flow = (uint32_t)(flow - pass->snapshot->flows),
+	struct plan_start start = {.flow = (uint32_t)(waiting->flow - pass->snapshot->flows),
+				   .nodes = count_nodes_now(pass, waiting),
 				   .job = waiting->next.job,
 				   .stamp = waiting->next.stamp,
 				   .member = NO_INDEX};
 	uint32_t workers[STEPS_MAX];
+	struct plan_layout storage;
 
-	if (!could_start(pass, waiting) || !choose_workers(pass, flow, &start, workers))
+	if (start.nodes == 0)
+		return false;
+	const struct plan_flow *flow = layout_with_nodes(waiting->flow, start.nodes, &storage);
+
+	if (!choose_workers(pass, flow, &start, workers))
 		return false;
 	add_start(pass, flow, start, workers);
-	end_turn(pass, waiting, workers);
+	end_turn(pass, waiting, start.nodes, workers);
 	return true;
 }
 
@@ -260,12 +317,15 @@ static bool try_start(struct pass *pass, struct waiting *waiting)
 static bool reserve(struct pass *pass, struct waiting *waiting,
 		    const struct reservation *reservation)
 {
-	const struct plan_flow *flow = waiting->flow;
+	struct plan_layout storage;
+	const struct plan_flow *flow =
+		layout_with_nodes(waiting->flow, reservation->nodes, &storage);
 	struct queue_plan *plan = pass->plan;
 
 	GROW(plan->reservations, plan->reservation_capacity, plan->reservation_count + 1, 4);
 	plan->reservations[plan->reservation_count++] = (struct plan_reservation){
-		.flow = (uint32_t)(flow - pass->snapshot->flows),
+		.flow = (uint32_t)(waiting->flow - pass->snapshot->flows),
+		.nodes = flow->nodes,
 		.job = reservation->job,
 		.start_ms = reservation->start_ms,
 		.first_worker = plan_add_workers(plan, reservation->workers, flow->nodes)};
@@ -274,12 +334,12 @@ static bool reserve(struct pass *pass, struct waiting *waiting,
 	return timeline_reserve(pass->timeline, flow, reservation);
 }
 
-static int64_t find_soon_ms(const struct pass *pass, const struct waiting *waiting)
+static int64_t find_soon_ms(const struct pass *pass, const struct waiting *waiting, uint32_t nodes)
 {
 	const struct contender *contender = &pass->contenders[waiting->flow->submitter];
 	const int64_t now_ms = pass->snapshot->now_ms;
 
-	if (waiting->flow->nodes == 1) {
+	if (nodes == 1) {
 		/* An array's stamp is its last start. */
 		const uint64_t submitted_us = waiting->next.job->submitted_us;
 		const uint64_t since_us =
@@ -294,23 +354,22 @@ static int64_t find_soon_ms(const struct pass *pass, const struct waiting *waiti
 
 static bool find_start(struct pass *pass, const struct waiting *waiting, struct reservation *out)
 {
-	const int64_t now_ms = pass->snapshot->now_ms;
-
-	out->job = waiting->next.job;
-	out->soon_ms = find_soon_ms(pass, waiting);
+	const struct plan_flow *flow = waiting->flow;
 	/* A job that could start now would have, unless its worker is in a brief pause. */
-	return timeline_find(pass->timeline, waiting->flow, MAX(now_ms + 1, waiting->planned_ms),
-			     out);
-}
+	const int64_t from_ms = MAX(pass->snapshot->now_ms + 1, waiting->planned_ms);
+	struct plan_layout storage;
+	struct reservation found;
 
-/* The scopes, as bits, of the limits that the job waits for. If none, it waits for workers. */
-static unsigned find_full_limits(struct pass *pass, const struct plan_flow *flow)
-{
-	unsigned scopes = 0;
-
-	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++)
-		scopes |= (unsigned)!timeline_limit_fits(pass->timeline, flow, scope) << scope;
-	return scopes;
+	found.job = waiting->next.job;
+	out->start_ms = NEVER_MS;
+	for (const struct plan_flow *layout = flow; layout;
+	     layout = layout_next(flow, layout, &storage)) {
+		found.soon_ms = find_soon_ms(pass, waiting, layout->nodes);
+		if (timeline_find(pass->timeline, layout, from_ms, &found) &&
+		    found.start_ms < out->start_ms)
+			*out = found;
+	}
+	return out->start_ms != NEVER_MS;
 }
 
 static int64_t *limit_first_before(const struct pass *pass, const struct plan_flow *flow,
@@ -329,10 +388,13 @@ static int64_t first_before_ms(struct pass *pass, const struct plan_flow *flow, 
 			latest_ms = MAX(latest_ms, *limit_first_before(pass, flow, scope));
 	if (scopes != 0 || miss_cache_has(&pass->not_first, flow))
 		return latest_ms;
+	struct plan_layout storage;
+	const struct plan_flow *widest = layout_widest(flow, &storage);
+
 	WORKER_SET_FOREACH(i, flow->eligible->bits, pass->uncontested, pass->snapshot->worker_count)
 	{
 		pass->timeline->work++;
-		if (timeline_worker_could_fit(pass->timeline, flow, i))
+		if (timeline_worker_could_fit(pass->timeline, widest, i))
 			latest_ms = MAX(latest_ms, pass->first_before_ms[i]);
 		if (latest_ms == NEVER_MS)
 			break;
@@ -355,9 +417,12 @@ static void mark_first(struct pass *pass, const struct plan_flow *flow, unsigned
 	}
 	if (scopes != 0)
 		return;
+	struct plan_layout storage;
+	const struct plan_flow *widest = layout_widest(flow, &storage);
+
 	WORKER_SET_FOREACH(i, flow->eligible->bits, pass->uncontested, pass->snapshot->worker_count)
 	{
-		if (!timeline_worker_could_fit(pass->timeline, flow, i))
+		if (!timeline_worker_could_fit(pass->timeline, widest, i))
 			continue;
 		pass->first_before_ms[i] = MIN(pass->first_before_ms[i], before_ms);
 		worker_set_put(pass->uncontested, i, before_ms > 0);
@@ -373,7 +438,8 @@ static void close_pool(struct pool *pool, const struct waiting *waiting, int64_t
 /* For a job that cannot be planned: keep all later ones from whatever it could come to need. */
 static void close_pools(struct pass *pass, const struct waiting *waiting, unsigned scopes)
 {
-	const struct plan_flow *flow = waiting->flow;
+	struct plan_layout storage;
+	const struct plan_flow *flow = layout_widest(waiting->flow, &storage);
 	const int64_t from_ms = MAX(waiting->planned_ms, pass->snapshot->now_ms);
 	const uint64_t *eligible = flow->eligible->bits;
 
@@ -530,7 +596,7 @@ static bool reserve_next(struct pass *pass, struct waiting *waiting, uint64_t wo
 		return false;
 	}
 	(void)reserve(pass, waiting, &reservation);
-	end_turn(pass, waiting, reservation.workers);
+	end_turn(pass, waiting, reservation.nodes, reservation.workers);
 	return true;
 }
 

@@ -8,6 +8,8 @@
  * With fair share, less use counts like a higher priority: before step 1, all jobs start or reserve
  * in order.
  *
+ * A job with several layouts (layout.h) takes the fewest nodes with which it starts earliest.
+ *
  * A job that waits for an overdue one may wait for ever, so a later job that can start before it
  * counts as first too. A job behind one without any expected end has no start, and keeps no room. */
 #pragma once

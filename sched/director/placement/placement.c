@@ -73,7 +73,8 @@ struct job_need placement_find_need(const struct worker_table *table,
 	const struct job_size size = req.need.size;
 	struct job_need best = req.need;
 
-	if (size.nodes > 0 || !job_size_any(&size)) /* a gang never gets less than it asks for */
+	/* A job that can have several nodes never gets less than it asks for. */
+	if (size.nodes > 0 || size.layouts.processes > 0 || !job_size_any(&size))
 		return (struct job_need){.size = size, .alone = size.exclusive};
 	req.flow = NULL;
 	worker_group_refresh(table, req.group);

@@ -8,6 +8,7 @@ struct plan_start {
 	uint32_t flow;
 	struct job_entry *job; /* for an element, its array */
 	uint64_t stamp;
+	uint32_t nodes;        /* see layout.h */
 	uint32_t first_worker; /* in the plan's `workers`; it has one for each node */
 	uint32_t member;       /* the group's rotation continues behind this one, or NO_INDEX */
 	bool is_preassigned;
@@ -18,7 +19,7 @@ struct plan_reservation {
 	uint32_t flow;
 	const struct job_entry *job;
 	int64_t start_ms;
-	uint32_t first_worker; /* as for a start */
+	uint32_t nodes, first_worker; /* as for a start */
 };
 
 /* A flow whose job would fit within a limit, but for a reservation there. */

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "core/base/grow.h"
+#include "sched/director/placement/layout.h"
 #include "sched/director/placement/score.h"
 #include "sched/director/placement/worker_set.h"
 
@@ -172,10 +173,10 @@ static struct alternative *find_cheapest(struct alternative *list, uint32_t coun
 	return best;
 }
 
-static void move_start(struct preemption *p, const struct plan_start *start, uint32_t *workers)
+static void move_start(struct preemption *p, const struct plan_start *start,
+		       const struct plan_flow *flow, uint32_t *workers)
 {
 	const struct snapshot *s = p->snapshot;
-	const struct plan_flow *flow = &s->flows[start->flow];
 	struct job_hints hints;
 
 	s->request.read_hints(s->request.context, start->job, &hints);
@@ -249,9 +250,8 @@ static bool check_pool(struct preemption *p, enum limit_scope scope, uint32_t po
 }
 
 static bool check_workers(struct preemption *p, const struct plan_start *start,
-			  const uint32_t *workers, bool stops)
+			  const struct plan_flow *flow, const uint32_t *workers, bool stops)
 {
-	const struct plan_flow *flow = &p->snapshot->flows[start->flow];
 	int64_t needed[DIMS_MAX];
 	bool has_room = true;
 
@@ -279,14 +279,16 @@ static bool check_limits(struct preemption *p, const struct plan_flow *flow,
 
 static void handle_start(struct preemption *p, struct plan_start *start)
 {
-	const struct plan_flow *flow = &p->snapshot->flows[start->flow];
+	struct plan_layout storage;
+	const struct plan_flow *flow =
+		layout_with_nodes(&p->snapshot->flows[start->flow], start->nodes, &storage);
 	uint32_t *workers = &p->plan->workers[start->first_worker];
 	/* After a failover, a worker that has yet to attach may have room. */
 	const bool stops = !flow->size->never_preempts && !plan_awaits_worker(p->snapshot, flow);
 
-	if (!flow->is_pinned && !check_workers(p, start, workers, false))
-		move_start(p, start, workers);
-	const bool workers_have_room = check_workers(p, start, workers, stops);
+	if (!flow->is_pinned && !check_workers(p, start, flow, workers, false))
+		move_start(p, start, flow, workers);
+	const bool workers_have_room = check_workers(p, start, flow, workers, stops);
 	const bool limits_have_room = check_limits(p, flow, workers, stops);
 
 	start->awaits_room = !workers_have_room || !limits_have_room;
@@ -343,7 +345,9 @@ static void keep_imminent_room(const struct queue_plan *plan, struct timeline *a
 
 	for (uint32_t i = 0; i < plan->reservation_count; i++) {
 		const struct plan_reservation *reservation = &plan->reservations[i];
-		const struct plan_flow *flow = &s->flows[reservation->flow];
+		struct plan_layout storage;
+		const struct plan_flow *flow = layout_with_nodes(&s->flows[reservation->flow],
+								 reservation->nodes, &storage);
 		const uint32_t *workers = &plan->workers[reservation->first_worker];
 
 		if (reservation->start_ms > s->now_ms + 1)

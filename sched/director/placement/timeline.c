@@ -422,6 +422,7 @@ static void choose_candidates(const struct timeline *t, uint32_t count, int64_t 
 			      struct reservation *out)
 {
 	out->start_ms = start_ms;
+	out->nodes = count;
 	for (uint32_t i = 0; i < count; i++)
 		out->workers[i] = t->candidates[i].worker;
 }

@@ -33,6 +33,7 @@ struct reservation {
 	const struct job_entry *job;
 	int64_t soon_ms;
 	int64_t start_ms;
+	uint32_t nodes;
 	uint32_t workers[STEPS_MAX];
 };
 

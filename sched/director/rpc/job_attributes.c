@@ -78,6 +78,9 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 		cell_text(text, spec->resources);
 	else if (a->type == ATTRIBUTE_ARRAY && spec->array.step > 0)
 		cell_text(text, job_array_text(&spec->array).s);
+	else if (a->type == ATTRIBUTE_LAYOUTS && spec->layouts.processes > 0)
+		cell_format(text, "%u processes on %u to %u nodes", spec->layouts.processes,
+			    spec->layouts.min_nodes, spec->layouts.max_nodes);
 	else if (a->type == ATTRIBUTE_LINES && spec->lines.count > 0)
 		cell_format(text, "%" PRIu32 " lines", spec->lines.count);
 	else if (a->type == ATTRIBUTE_FILES)

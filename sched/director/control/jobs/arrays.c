@@ -56,6 +56,7 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 					   const struct job *array, struct element_place place)
 {
 	struct job_entry *entry = job_list_first(&elements->to_retry);
+	AUTO_BUFFER command = BUFFER_INIT(JOB_RECORD_MAX);
 	struct job job;
 
 	/* Pass over elements that an operator action is changing. */
@@ -70,6 +71,7 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 	/* It was placed with these, which `job set` may have changed. */
 	job.spec.timeout_ms = array->spec.timeout_ms;
 	job.spec.priority = array->spec.priority;
+	job_layouts_apply(&job, job_spec_task_count(&array->spec), &command);
 	return start_or_queue(d, elements, entry, place, &job);
 }
 

@@ -153,7 +153,7 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 		if (start->job != entry)
 			continue;
 		out->awaits_room = start->awaits_room;
-		out->worker_count = snapshot.flows[start->flow].nodes;
+		out->worker_count = start->nodes;
 		for (uint32_t k = 0; k < out->worker_count; k++)
 			out->workers[k] = d->workers.entries[plan.workers[start->first_worker + k]];
 	}
@@ -165,11 +165,13 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 
 /* Returns NULL if nothing was staged. */
 static struct pending_batch *assign_job(struct director *d, struct job_entry *entry,
-					struct worker_entry *const *workers)
+					struct worker_entry *const *workers, uint32_t nodes)
 {
+	AUTO_BUFFER command = BUFFER_INIT(JOB_RECORD_MAX);
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
+	job_layouts_apply(&job, nodes, &command);
 	if (job_spec_is_gang(&job.spec))
 		return gangs_assign(d, entry, &job, workers);
 	if (job_is_array(&job))
@@ -195,9 +197,9 @@ static struct pending_batch *start_job(struct director *d, const struct snapshot
 	const struct plan_flow *flow = &snapshot->flows[start->flow];
 	struct worker_entry *workers[STEPS_MAX] = {NULL};
 
-	for (uint32_t i = 0; i < flow->nodes; i++)
+	for (uint32_t i = 0; i < start->nodes; i++)
 		workers[i] = snapshot->workers[plan->workers[start->first_worker + i]].entry;
-	struct pending_batch *batch = assign_job(d, start->job, workers);
+	struct pending_batch *batch = assign_job(d, start->job, workers, start->nodes);
 
 	if (!batch)
 		return NULL;

@@ -100,6 +100,7 @@ static struct job job_with_everything(void)
 				   .resources = "gpu=2",
 				   .array = {.first = 1, .last = 3, .step = 1},
 				   .lines.count = 3,
+				   .layouts = {4, 1, 3},
 				   .mail_user = "ann@example.org"}};
 
 	job.spec.exec_options.secrets = BYTES("\222\243KEY\304\002pw");
@@ -114,13 +115,25 @@ static struct job job_with_everything(void)
 static void every_compound_attribute_is_shown(void **state)
 {
 	/* Those without a value have a listing of their own, or are part of another. */
-	static const char *const expected[][2] = {
-		{"command", ""},          {"steps", ""},        {"gpus", ""},
-		{"upload_id", ""},        {"env", "X Y"},       {"secret", "KEY"},
-		{"mount", "/a:/b"},       {"on", "k=v"},        {"resources", "gpu=2"},
-		{"upload", "5 bytes"},    {"stdin", "6 bytes"}, {"array", "1-3"},
-		{"each_line", "3 lines"}, {"download", "a b"},  {"input", "n3:out"},
-		{"after", "n1"},          {"after_ok", "n2"},   {NULL, NULL}};
+	static const char *const expected[][2] = {{"command", ""},
+						  {"steps", ""},
+						  {"gpus", ""},
+						  {"upload_id", ""},
+						  {"env", "X Y"},
+						  {"secret", "KEY"},
+						  {"mount", "/a:/b"},
+						  {"on", "k=v"},
+						  {"resources", "gpu=2"},
+						  {"upload", "5 bytes"},
+						  {"stdin", "6 bytes"},
+						  {"array", "1-3"},
+						  {"each_line", "3 lines"},
+						  {"download", "a b"},
+						  {"input", "n3:out"},
+						  {"after", "n1"},
+						  {"after_ok", "n2"},
+						  {"layouts", "4 processes on 1 to 3 nodes"},
+						  {NULL, NULL}};
 	const struct job job = job_with_everything();
 
 	(void)state;
