@@ -20,6 +20,7 @@
 
 #include "core/base/crc.h"
 #include "sched/director/model/array_index.h"
+#include "sched/director/model/attempt_state.h"
 #include "sched/director/model/dependency_index.h"
 #include "sched/director/model/fair_queue.h"
 #include "sched/director/model/job_history.h"
@@ -70,18 +71,15 @@ struct job_entry {
 	uint32_t attempt;
 	uint8_t on_lost; /* enum on_lost */
 	uint8_t priority;
-	bool acknowledged : 1; /* the worker has confirmed the attempt to this director */
-	bool undelivered : 1;  /* this director committed the attempt, and has not sent it */
-	bool has_pulled : 1;   /* this task waits for the other tasks' pulls */
+	uint8_t delivery; /* enum delivery */
+	uint8_t ending;   /* enum ending */
 	bool ended;
-	bool has_workdir;   /* the job has a shared workdir */
-	bool is_retry;      /* the current step has failed before */
-	bool pinned;        /* in the `pinned_jobs` of worker_id */
-	bool preassigned;   /* the assignment is withheld until a slot is free */
-	bool unsent;        /* pre-assigned by this director, and no worker or client knows of it */
-	bool own_placement; /* see job_step_has_own_placement */
-	bool stale;         /* assigned before its worker was removed and registered again */
-	bool resolves_image;            /* see ATTEMPT_RESOLVES_IMAGE */
+	bool has_workdir;    /* the job has a shared workdir */
+	bool is_retry;       /* the current step has failed before */
+	bool pinned;         /* in the `pinned_jobs` of worker_id */
+	bool own_placement;  /* see job_step_has_own_placement */
+	bool stale;          /* assigned before its worker was removed and registered again */
+	bool resolves_image; /* see ATTEMPT_RESOLVES_IMAGE */
 	bool owner_session_audited : 1; /* by this director */
 	bool replicate : 1, has_inputs : 1, has_moved_results : 1, has_checkpoint : 1;
 	unsigned results_fate : 2; /* enum results_fate */
@@ -89,11 +87,8 @@ struct job_entry {
 	bool copy_queued : 1;      /* for result_copies.c */
 	unsigned copy_retry : 2;   /* enum copy_retry */
 	bool retry_wait_ended : 1; /* for this attempt number */
-	bool is_preempted : 1;
-	bool has_vacated : 1; /* see job_index_vacate() */
-	/* Its worker reported the command's end before this director asked it to stop. */
-	bool command_ended : 1;
-	bool has_steps : 1; /* more than one */
+	bool has_vacated : 1;      /* see job_index_vacate() */
+	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	bool counts_as_queued; /* in its owner's `queued` */

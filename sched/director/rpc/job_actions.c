@@ -257,7 +257,7 @@ static const char *check_action(const struct director *d, const struct job_entry
 static bool all_commands_have_ended(const struct job_entry *entry)
 {
 	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step)
-		if (job_state_is_assigned(entry->state) && !entry->command_ended)
+		if (job_state_is_assigned(entry->state) && !job_entry_command_has_ended(entry))
 			return false;
 	return true;
 }

@@ -67,7 +67,8 @@ void job_attempts_listing(const struct director *d, const struct rpc_request *re
 	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
 		struct job step = *job;
 
-		if (entry->unsent || (entry->parent && !parallel_select_step(&step, entry->step)) ||
+		if (entry->delivery == DELIVERY_PREASSIGNED ||
+		    (entry->parent && !parallel_select_step(&step, entry->step)) ||
 		    !job_state_is_assigned(step.state))
 			continue;
 		const struct attempt_row row = {

@@ -45,7 +45,8 @@ struct listing_cell job_kinds_cell(struct buffer *scratch, const struct director
 
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry)) {
-		if (entry->preassigned || txn_read_job(d, entry, &job) != OK || !job.spec.kind[0])
+		if (job_entry_is_preassigned(entry) || txn_read_job(d, entry, &job) != OK ||
+		    !job.spec.kind[0])
 			continue;
 		GROW(kinds, capacity, count + 1, 16);
 		memcpy(kinds[count++].name, job.spec.kind, sizeof(job.spec.kind));

@@ -63,7 +63,8 @@ static bool may_match(const struct scan *scan, const struct job_entry *entry)
 			: parent && !scan->page->query.worker[0])
 		return false;
 	/* In these cases the entry's state may differ from the one that users see. */
-	if (entry->pending_token || entry->preassigned || job_index_as_array(index, entry))
+	if (entry->pending_token || job_entry_is_preassigned(entry) ||
+	    job_index_as_array(index, entry))
 		return true;
 	return scan->states & 1u << entry->state;
 }

@@ -12,9 +12,9 @@
 static bool check_worker(struct director *d, const struct job_entry *entry,
 			 const struct reply_target *reply)
 {
-	if (!entry->worker || !entry->worker->accepted || entry->preassigned)
+	if (!entry->worker || !entry->worker->accepted || job_entry_is_preassigned(entry))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     entry->preassigned
+			     job_entry_is_preassigned(entry)
 				     ? "the job is waiting for a slot"
 				     : "the job's worker is not connected to the director");
 	else if (!(entry->worker->capabilities & EXEC_CAP_SESSIONS))

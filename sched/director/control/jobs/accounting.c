@@ -93,7 +93,7 @@ bool accounting_was_forgotten(const struct job_entry *entry, const struct attemp
 static bool has_started(const struct job_entry *entry, const struct attempt_report *report)
 {
 	if (!report || accounting_was_forgotten(entry, report))
-		return !entry->preassigned;
+		return !job_entry_is_preassigned(entry);
 	if (report->kind == REPORT_REFUSED)
 		return report->code == CODE_LOST || report->code == REFUSAL_DAMAGED_FILES;
 	if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) && report->code != 0 &&
@@ -109,13 +109,13 @@ static enum attempt_cause cause_of(const struct job_entry *entry,
 		return ATTEMPT_LOST;
 	if (entry->state == JOB_CANCELLING)
 		return ATTEMPT_CANCELLED;
-	if (entry->is_preempted && !report_ended_by_itself(report))
+	if (job_entry_is_preempted(entry) && !report_ended_by_itself(report))
 		return ATTEMPT_PREEMPTED;
 	if (report->end_reason == END_REASON_DRAINED)
 		return ATTEMPT_DRAINED;
 	if (report->code == 0 && report->signal == 0)
 		return ATTEMPT_SUCCEEDED;
-	if (entry->state == JOB_ABORTING && !entry->is_preempted)
+	if (entry->state == JOB_ABORTING && !job_entry_is_preempted(entry))
 		return ATTEMPT_ABORTED;
 	if (strcmp(report->reason, END_TEXT_TIMEOUT) == 0)
 		return ATTEMPT_TIMEOUT;

@@ -92,7 +92,7 @@ bool gangs_result_is_independent(const struct job_entry *task, const struct atte
 	if (task->resolves_image)
 		return false;
 	/* A failure that came before the order to stop can still fail the job. */
-	return is_success(report) || (is_stopped && !task->command_ended);
+	return is_success(report) || (is_stopped && !job_entry_command_has_ended(task));
 }
 
 struct pending_batch *gangs_record_results(struct director *d, struct job_entry *entry,

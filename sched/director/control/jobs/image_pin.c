@@ -66,7 +66,8 @@ static bool would_refuse(const struct director *d, const struct worker_entry *wo
 
 static bool is_ready(const struct director *d, const struct job_entry *task)
 {
-	return task->has_pulled && task->worker->attached && !would_refuse(d, task->worker);
+	return task->delivery == DELIVERY_PULLED && task->worker->attached &&
+	       !would_refuse(d, task->worker);
 }
 
 bool image_pin_intercept_report(struct director *d, struct job_entry *entry, struct job *job,
@@ -81,7 +82,7 @@ bool image_pin_intercept_report(struct director *d, struct job_entry *entry, str
 		job_attempts_ack_on_commit(txn_stage_job(d, entry, job), report->attempt, peer);
 		return true;
 	}
-	entry->has_pulled = true;
+	delivery_move(entry, DELIVERY_PULLED);
 	for (const struct job_entry *task = job_entry_root(entry)->next_step; task;
 	     task = task->next_step)
 		if (task->worker && !is_ready(d, task))

@@ -98,7 +98,7 @@ void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_los
 	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return;
-	if (!entry->preassigned) /* else the worker never saw it */
+	if (!job_entry_is_preassigned(entry)) /* else the worker never saw it */
 		job_count_loss(&job, d->config.max_lost_attempts);
 	job_mark_lost(&job, scope, reason, txn_stamp(d), &d->scratch.step_results);
 	d->stats.lost++;

@@ -30,7 +30,7 @@ static enum err read_visible_job(const struct director *d, const struct job_entr
 	enum err err = txn_read_job(d, entry, job);
 
 	if (err == OK && job->state == JOB_EXECUTING &&
-	    (entry->unsent || entry->attempt < job->attempt))
+	    (entry->delivery == DELIVERY_PREASSIGNED || entry->attempt < job->attempt))
 		job_withdraw(job);
 	return err;
 }

@@ -33,7 +33,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	struct worker_entry *worker = entry->worker;
 	const bool must_yield = drop_late_preemption(job, report) || entry->has_vacated;
 
-	job->ended_first = entry->command_ended && report_ended_by_itself(report);
+	job->ended_first = job_entry_command_has_ended(entry) && report_ended_by_itself(report);
 	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);
 
 	if (continues && (must_yield || !may_continue(d, worker))) {

@@ -74,7 +74,8 @@ static const struct asked_attempt *find_answer(const struct timeout_request *req
  * the committed record. */
 bool timeout_changes_affect(const struct job_entry *entry, const struct job_spec *spec)
 {
-	return entry->worker && !entry->preassigned && !entry->has_pulled &&
+	return entry->worker && !job_entry_is_preassigned(entry) &&
+	       entry->delivery != DELIVERY_PULLED &&
 	       job_spec_step(spec, entry->step).timeout_ms == 0;
 }
 

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/state/schema_version.h"
@@ -23,7 +22,6 @@ void attach_reset_sessions(struct director *d)
 		worker->powered_off = false; /* it may have returned to another director */
 		worker->confirmed_boot = 0;
 		worker->stale_decision = STALE_JOBS_UNDECIDED;
-		preassign_reset(worker);
 	}
 	job_index_clear_acknowledged(&d->jobs);
 }
@@ -77,7 +75,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 	if (!job_entry_is_committed(entry)) {
 		worker->must_reattach = true;
 	} else if (item) {
-		entry->acknowledged = true;
+		delivery_acknowledge(entry);
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
 		    item->state != HELD_ENDED)
 			worker_command_cancel(d, entry);
@@ -89,14 +87,16 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 		return; /* absence from an incomplete inventory proves nothing */
 	} else if (from_earlier_boot) {
 		worker->inventory_unconfirmed = true;
-	} else if (!entry->acknowledged && same_agent) {
+	} else if (!job_entry_is_acknowledged(entry) && same_agent) {
 		/* The agent never got the assignment, or took this inventory before the previous
 		 * director's assignment arrived. Repeat the command that fits the job's state,
 		 * with the same attempt number; the worker answers correctly in both cases. */
-		worker_command_start(d, entry, !entry->undelivered);
+		worker_command_start(d, entry,
+				     entry->delivery != DELIVERY_UNDELIVERED &&
+					     entry->delivery != DELIVERY_PREASSIGNED);
 		timeout_changes_send(d, entry);
 		worker_command_cancel(d, entry);
-	} else if (entry->undelivered) {
+	} else if (entry->delivery == DELIVERY_UNDELIVERED) {
 		const struct attempt_report refusal = {.attempt = job_entry_attempt(entry),
 						       .code = REFUSAL_WORKER_FAULT,
 						       .reason = "its agent was restarting"};

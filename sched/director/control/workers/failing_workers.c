@@ -86,7 +86,7 @@ static struct owner_text name_of(const struct director *d, const struct owner_en
 
 static bool belongs_to(const struct job_entry *entry, const struct owner_entry *owner)
 {
-	return entry->flow->submitter->owner == owner && !entry->preassigned;
+	return entry->flow->submitter->owner == owner && !job_entry_is_preassigned(entry);
 }
 
 /* An attempt that lasts this long has not met whatever made the others fail. */

@@ -87,8 +87,8 @@ uint64_t leases_last_expiry_us(const struct director *d, const struct worker_ent
  * changes the stamp that a stale attempt's grace depends on. */
 static bool may_have_terms(const struct job_entry *entry)
 {
-	return !entry->preassigned && !job_entry_is_stale(entry) &&
-	       (entry->acknowledged || job_entry_is_committed(entry));
+	return !job_entry_is_preassigned(entry) && !job_entry_is_stale(entry) &&
+	       (job_entry_is_acknowledged(entry) || job_entry_is_committed(entry));
 }
 
 static struct lease_terms build_terms(struct director *d, struct worker_entry *worker,

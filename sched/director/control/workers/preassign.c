@@ -10,18 +10,19 @@
  * finishes the jobs whose workdir it has. */
 static bool has_slot(const struct worker_entry *worker, const struct job_entry *entry)
 {
-	uint32_t sent = worker->used_slots - worker->preassigned - !entry->preassigned;
+	uint32_t sent = worker->used_slots - worker->preassigned - !job_entry_is_preassigned(entry);
 
-	return (worker->slots == 0 && !entry->unsent) || sent < worker->slots;
+	return (worker->slots == 0 && entry->delivery != DELIVERY_PREASSIGNED) ||
+	       sent < worker->slots;
 }
 
-static void mark(struct director *d, struct job_entry *entry)
+static void mark(struct director *d, struct job_entry *entry, enum delivery delivery)
 {
 	struct worker_entry *worker = entry->worker;
 
-	if (worker->preassigned++ == 0)
+	if (worker->preassigned == 0)
 		worker->preassign_progress_us = d->now_us;
-	entry->preassigned = true;
+	delivery_move(entry, delivery);
 	leases_schedule_check(d, worker->preassign_progress_us + PREASSIGN_TIMEOUT_US);
 }
 
@@ -30,16 +31,16 @@ void preassign_mark_if_full(struct director *d, struct job_entry *entry)
 	if (!entry->worker || entry->worker->slots == 0 ||
 	    entry->worker->used_slots <= entry->worker->slots)
 		return;
-	mark(d, entry);
-	entry->unsent = true;
+	mark(d, entry, DELIVERY_PREASSIGNED);
 }
 
 /* A withheld assignment is requeued after a while, which repeats a job that has already run. An
  * inventory omits lost attempts, so only a repeated assignment shows whether one has. */
 static bool may_withhold(const struct job_entry *entry)
 {
-	return entry->preassigned ||
-	       (entry->on_lost == ON_LOST_RESTART && !entry->acknowledged && !entry->has_vacated);
+	return job_entry_is_preassigned(entry) ||
+	       (entry->on_lost == ON_LOST_RESTART && !job_entry_is_acknowledged(entry) &&
+		!entry->has_vacated);
 }
 
 bool preassign_claim_slot(struct director *d, struct job_entry *entry)
@@ -47,13 +48,13 @@ bool preassign_claim_slot(struct director *d, struct job_entry *entry)
 	struct worker_entry *worker = entry->worker;
 
 	if (has_slot(worker, entry) || !may_withhold(entry)) {
-		worker->preassigned -= entry->preassigned;
-		entry->preassigned = false;
+		if (!job_entry_is_acknowledged(entry))
+			delivery_move(entry, DELIVERY_UNCONFIRMED);
 		worker->preassign_progress_us = d->now_us;
 		return true;
 	}
-	if (!entry->preassigned)
-		mark(d, entry);
+	if (!job_entry_is_preassigned(entry))
+		mark(d, entry, DELIVERY_WITHHELD);
 	return false;
 }
 
@@ -72,7 +73,8 @@ static struct job_entry *oldest_preassigned(const struct worker_entry *worker)
 
 	for (struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		first = entry->preassigned && job_entry_is_committed(entry) ? entry : first;
+		first = job_entry_is_preassigned(entry) && job_entry_is_committed(entry) ? entry
+											 : first;
 	return first;
 }
 
@@ -97,10 +99,10 @@ void preassign_expire(struct director *d, struct worker_entry *worker)
 		struct job job;
 
 		next = worker_jobs_next(entry);
-		if (!entry->preassigned || !job_entry_is_committed(entry) ||
+		if (!job_entry_is_preassigned(entry) || !job_entry_is_committed(entry) ||
 		    entry->state != JOB_EXECUTING || txn_read_job(d, entry, &job) != OK)
 			continue;
-		if (entry->unsent)
+		if (entry->delivery == DELIVERY_PREASSIGNED)
 			job_withdraw(&job);
 		else
 			job_requeue(&job, "no slot was free in time");
@@ -108,12 +110,4 @@ void preassign_expire(struct director *d, struct worker_entry *worker)
 	}
 	if (worker->preassigned > 0)
 		leases_schedule_check(d, d->now_us + PREASSIGN_TIMEOUT_US);
-}
-
-void preassign_reset(struct worker_entry *worker)
-{
-	for (struct job_entry *entry = worker_jobs_first(worker); entry;
-	     entry = worker_jobs_next(entry))
-		entry->preassigned = entry->unsent = false;
-	worker->preassigned = 0;
 }

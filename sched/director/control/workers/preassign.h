@@ -20,8 +20,8 @@ struct director;
 /* Call for a new assignment. Marks it as pre-assigned if it exceeds the worker's slots. */
 void preassign_mark_if_full(struct director *d, struct job_entry *entry);
 
-/* Returns true if the entry's assignment may be sent now. Otherwise marks it as pre-assigned.
- * One that must not be requeued goes even to a full worker, which reports or refuses it. */
+/* Returns true if the entry's assignment is to be sent now, and then counts it as sent. Otherwise
+ * withholds it. One that must not be requeued goes even to a full worker, which reports or refuses it. */
 bool preassign_claim_slot(struct director *d, struct job_entry *entry);
 
 /* Record how long an attempt ran. A worker qualifies for pre-assignment after as many consecutive
@@ -34,7 +34,3 @@ struct job_entry *preassign_next(const struct director *d, const struct worker_e
 /* Requeue the worker's pre-assigned jobs if none has been sent in time, and schedule the next
  * check. */
 void preassign_expire(struct director *d, struct worker_entry *worker);
-
-/* Clear the marks of an earlier epoch. Another director may have sent the assignments since; the
- * worker's inventory will show that. */
-void preassign_reset(struct worker_entry *worker);

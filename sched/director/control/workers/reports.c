@@ -119,7 +119,7 @@ static bool drain_stops_other_task(const struct director *d, const struct job_en
 	if (!entry->parent)
 		return false;
 	for (const struct job_entry *task = entry->parent->next_step; task; task = task->next_step)
-		if (task != entry && task->worker && !task->command_ended &&
+		if (task != entry && task->worker && !job_entry_command_has_ended(task) &&
 		    worker_admin_drain_expired(d, task->worker))
 			return true;
 	return false;
@@ -129,8 +129,8 @@ static bool drain_stops_other_task(const struct director *d, const struct job_en
 static void record_command_end(const struct director *d, struct job_entry *entry)
 {
 	if ((entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING) &&
-	    !drain_stops_other_task(d, entry))
-		entry->command_ended = true;
+	    entry->ending == ENDING_NONE && !drain_stops_other_task(d, entry))
+		ending_move(entry, ENDING_COMMAND_ENDED);
 }
 
 /* Send pre-assigned jobs into the slots that are now free. */
@@ -140,7 +140,7 @@ static void start_preassigned(struct director *d, struct worker_entry *worker)
 
 	while ((entry = preassign_next(d, worker))) {
 		worker_command_start(d, entry, false);
-		if (entry->preassigned)
+		if (job_entry_is_preassigned(entry))
 			return;             /* it could not be sent */
 		job_watch_notify(d, entry); /* it appeared queued until now */
 	}
@@ -165,7 +165,10 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 {
 	struct worker_entry *worker = entry->worker;
 
-	entry->acknowledged = report->kind != REPORT_REFUSED;
+	if (report->kind != REPORT_REFUSED)
+		delivery_acknowledge(entry);
+	else if (job_entry_is_acknowledged(entry))
+		delivery_move(entry, DELIVERY_UNCONFIRMED);
 	if (job_entry_is_stale(entry))
 		return; /* the worker resends it until an operator restores or discards the job */
 	if (checkpoints_delay_report(d, entry, report)) {
@@ -290,7 +293,7 @@ static void collect_results(struct director *d, struct deferred_report *deferred
 
 		if (!task || out->has_rank[task->step])
 			continue;
-		task->acknowledged = true;
+		delivery_acknowledge(task);
 		out->has_rank[task->step] = true;
 		out->peers[out->count] = deferred[i].peer;
 		out->reports[out->count++] = report;

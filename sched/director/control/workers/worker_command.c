@@ -159,7 +159,6 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 	must(id_equal(job->worker, worker->id));
 	if (!preassign_claim_slot(d, entry))
 		return;
-	entry->unsent = entry->undelivered = false;
 	const bool large = job_spec_required_capabilities(&job->spec) & EXEC_CAP_LARGE_JOBS;
 	if (large && !outbox_has_space(d->outbox)) {
 		announce_require_reattach(d, worker); /* the assignment is repeated then */
@@ -174,7 +173,7 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 		reason = "the worker's version does not support this job; upgrade it, and drain it "
 			 "to replace its keeper";
 	reason = reason ? reason : launch_tickets_refusal(d, worker, job);
-	if (reason && entry->acknowledged)
+	if (reason && job_entry_is_acknowledged(entry))
 		return; /* the worker has the attempt, and repeats its report */
 	/* An older worker would ignore the options, so refuse on its behalf. */
 	if (reason) {
@@ -206,8 +205,9 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 /* After a checkpoint's copy, a commit repeats an attempt that has already run. */
 static void note_if_undelivered(struct job_entry *entry)
 {
-	entry->undelivered = !entry->acknowledged && entry->worker &&
-			     (!entry->worker->accepted || entry->worker->must_reattach);
+	if (entry->delivery == DELIVERY_UNCONFIRMED && entry->worker &&
+	    (!entry->worker->accepted || entry->worker->must_reattach))
+		delivery_move(entry, DELIVERY_UNDELIVERED);
 }
 
 void worker_command_start_committed(struct director *d, struct job_entry *entry)
@@ -289,8 +289,8 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 
 	if (!worker->accepted)
 		return;
-	if (entry && entry->attempt == attempt.number)
-		entry->unsent = false;
+	if (entry && entry->attempt == attempt.number && entry->delivery == DELIVERY_PREASSIGNED)
+		delivery_move(entry, DELIVERY_WITHHELD);
 	snprintf(request.reason, sizeof(request.reason), "%s", reason);
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_KILL, 0,
 		     ENCODE_BODY(d, kill_request_encode, &request));
@@ -301,7 +301,7 @@ static const char *kill_reason(const struct job_entry *entry)
 {
 	if (entry->state == JOB_CANCELLING)
 		return END_TEXT_CANCELLED;
-	if (entry->is_preempted)
+	if (job_entry_is_preempted(entry))
 		return JOB_REASON_PREEMPTED;
 	return entry->parent && entry->parent->state == JOB_FAILING ? "another task has failed"
 								    : END_TEXT_ABORTED;
