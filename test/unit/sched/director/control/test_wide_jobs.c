@@ -1,0 +1,189 @@
+/* Jobs with several tasks or parallel steps: their results, their place and their size. */
+#define WORLD_WORKERS 4
+
+#include "sched/job/attempt_history.h"
+#include "test/unit/sched/director_trace.h"
+
+static struct world *world_with_workers(void **state, int count, uint32_t slots)
+{
+	struct world *w = empty_world(state);
+
+	for (int i = 0; i < count; i++) {
+		w->worker[i].slots = slots;
+		w->worker[i].capacity.cpu_percent = UINT64_C(100) * slots;
+		world_member(w, i, MEMBER_ALIVE);
+		world_connect(w, i);
+	}
+	return w;
+}
+
+static struct submit_response submit_spec(struct world *w, uint32_t uid, struct job_spec spec)
+{
+	struct submit_request request = {.spec = spec};
+	struct submit_response response;
+	struct buffer body;
+
+	if (spec.steps.len == 0)
+		request.spec.command = BYTES("\x91\xa4true");
+	buffer_init(&body, FRAME_MAX);
+	const struct heard_answer *answer = answer_of(
+		w, ask(w, RPC_SUBMIT, uid, submit_request_encode(&request, &body), &body));
+
+	assert_int_equal(answer->code, EXIT_OK);
+	assert_int_equal(submit_response_decode(bytes_of(answer->body, answer->len), &response),
+			 OK);
+	return response;
+}
+
+#define SUBMIT(uid, ...) submit_spec(w, uid, (struct job_spec){__VA_ARGS__})
+
+/* The director gets the report with the next world_pump(). */
+static void report_exit(struct world *w, struct id job, uint32_t rank, int32_t code)
+{
+	const struct attempt attempt = {job, rank, 1};
+
+	for (struct fake *f = w->worker; f < w->worker + WORKERS; f++)
+		for (uint32_t i = 0; i < f->count; i++)
+			if (attempt_equal(f->held[i].attempt, attempt)) {
+				f->held[i].state = HELD_ENDED;
+				fake_report(w, f, attempt, REPORT_ENDED, code);
+			}
+}
+
+static struct job read_job(struct world *w, struct id id)
+{
+	struct job job;
+
+	assert_true(job_record_read(w->kv, id, &job));
+	return job;
+}
+
+static void expect_exit_codes(const struct job *job, const int32_t *codes, uint32_t count)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+
+	assert_int_equal(attempt_history_list(job->history, attempts), count);
+	for (uint32_t i = 0; i < count; i++) {
+		assert_int_equal(attempts[i].exit_code, codes[attempts[i].step]);
+		assert_int_equal(step_results_at(job->step_results, i).attempt, 1);
+		assert_int_equal(step_results_at(job->step_results, i).exit_code, codes[i]);
+	}
+}
+
+static void results_that_arrive_during_a_commit_share_the_next(void **state)
+{
+	struct world *w = world_with_workers(state, 4, 2);
+	const struct id id = SUBMIT(1000, .nodes = 4, .tasks_per_node = 2).job;
+	const uint32_t commits = w->commits;
+	const int32_t codes[8] = {0};
+
+	for (uint32_t rank = 0; rank < 8; rank++) {
+		report_exit(w, id, rank, 0);
+		if (rank == 3)
+			report_exit(w, id, rank, 0); /* a worker resends its results */
+	}
+	world_pump(w);
+	const struct job job = read_job(w, id);
+
+	assert_int_equal(job.state, JOB_DONE);
+	assert_int_equal(w->commits - commits, 2);
+	expect_exit_codes(&job, codes, 8);
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(w->worker[i].count, 0); /* all were acknowledged */
+}
+
+static void first_failure_decides_among_results_that_arrive_together(void **state)
+{
+	struct world *w = world_with_workers(state, 3, 2);
+	const struct id id = SUBMIT(1000, .nodes = 3, .tasks_per_node = 2).job;
+	const int32_t codes[] = {0, 7, 0, 9, 143, 0};
+	const uint32_t commits = w->commits;
+
+	for (uint32_t rank = 0; rank < 6; rank++)
+		report_exit(w, id, rank, codes[rank]);
+	world_pump(w);
+	const struct job job = read_job(w, id);
+
+	assert_int_equal(job.state, JOB_FAILED);
+	assert_int_equal(job.exit_code, 7);
+	assert_int_equal(w->commits - commits, 3);
+	expect_exit_codes(&job, codes, 6);
+}
+
+static uint64_t reserved_percent_ms(struct world *w)
+{
+	struct bytes key = state_key_prefix(STATE_USAGE), name, value;
+	struct usage_row row;
+	uint64_t sum = 0;
+
+	while (kv_next(w->kv, key, &key, &value) == OK && state_key_kind(key, &name) == STATE_USAGE)
+		while (name.data[0] != USAGE_COUNTS && usage_row_take(&value, &row))
+			sum += row.totals.cpu_reserved_percent_ms;
+	return sum;
+}
+
+static void exclusive_worker_is_charged_once_until_its_last_task_ends(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 4);
+	const struct id id = SUBMIT(1000, .nodes = 1, .tasks_per_node = 4, .exclusive = true).job;
+
+	advance(w, 5 * SECOND);
+	for (uint32_t rank = 0; rank < 4; rank++) {
+		w->brief = rank != 2; /* a millisecond, or else a second */
+		report_exit(w, id, rank, 0);
+	}
+	world_pump(w);
+	assert_int_equal(reserved_percent_ms(w), 400 * 1000);
+}
+
+static void element_with_parallel_steps_keeps_the_place_of_its_array(void **state)
+{
+	const struct job_step both[] = {{.command = BYTES("\x91\xa4true")},
+					{.command = BYTES("\x91\xa4true"), .with_previous = true}};
+	AUTO_BUFFER steps = BUFFER_INIT(FRAME_MAX);
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct id running = SUBMIT(1002, .priority = 0).job;
+
+	assert_int_equal(job_steps_encode(both, 2, &steps), OK);
+	const struct id array = SUBMIT(1000, .steps = buffer_bytes(&steps),
+				       .array = {.first = 1, .last = 2, .step = 1})
+					.job;
+	const struct id own_later = SUBMIT(1000, .priority = 0).job;
+	const struct id other_later = SUBMIT(1001, .priority = 0).job;
+
+	report_exit(w, running, 0, 0);
+	world_pump(w);
+	assert_int_equal(read_job(w, job_array_element_id(array, 1)).state, JOB_EXECUTING);
+	assert_int_equal(read_job(w, own_later).state, JOB_QUEUED);
+	assert_int_equal(read_job(w, other_later).state, JOB_QUEUED);
+}
+
+static void job_that_can_never_fit_gets_a_warning(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	assert_string_equal(SUBMIT(1000, .nodes = 2, .reserved_cpu_percent = 400).warning, "");
+	assert_string_equal(SUBMIT(1000, .nodes = 2, .tasks_per_node = 4).warning, "");
+	assert_string_equal(
+		SUBMIT(1000, .nodes = 3).warning,
+		"the job waits until more workers join: it needs 3, and only 2 can run it");
+	assert_non_null(strstr(SUBMIT(1000, .nodes = 2, .reserved_cpu_percent = 500).warning,
+			       "no eligible worker is large enough (w1: needs 5 CPU, has 4)"));
+	assert_non_null(strstr(SUBMIT(1000, .nodes = 2, .tasks_per_node = 5).warning,
+			       "needs 5 slots, has 4"));
+	assert_non_null(
+		strstr(SUBMIT(1000, .reserved_cpu_percent = 500).warning, "runs there alone"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(results_that_arrive_during_a_commit_share_the_next),
+		trace_test(first_failure_decides_among_results_that_arrive_together),
+		trace_test(exclusive_worker_is_charged_once_until_its_last_task_ends),
+		trace_test(element_with_parallel_steps_keeps_the_place_of_its_array),
+		trace_test(job_that_can_never_fit_gets_a_warning),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
