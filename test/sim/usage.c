@@ -62,6 +62,9 @@ static uint64_t held_cpu_percent(struct sim *s, const struct job *before, const 
 	struct parallel_step ended = {.worker = before->worker}, others[STEPS_MAX];
 	const uint32_t count =
 		after->parallel_steps.len > 0 ? parallel_steps_list(after, others) : 0;
+	struct parallel_step earlier[STEPS_MAX];
+	const uint32_t earlier_count =
+		before->parallel_steps.len > 0 ? parallel_steps_list(before, earlier) : 0;
 
 	if (before->parallel_steps.len > 0)
 		(void)parallel_steps_find(before->parallel_steps, step, &ended);
@@ -72,6 +75,11 @@ static uint64_t held_cpu_percent(struct sim *s, const struct job *before, const 
 	for (uint32_t i = 0; i < count; i++)
 		if (others[i].step != step && job_state_is_assigned(others[i].state) &&
 		    id_equal(others[i].worker, ended.worker))
+			return 0;
+	/* Of the tasks that end in one change, the highest rank stands for the last. */
+	for (uint32_t i = 0; i < earlier_count; i++)
+		if (earlier[i].step > step && job_state_is_assigned(earlier[i].state) &&
+		    id_equal(earlier[i].worker, ended.worker))
 			return 0;
 	return UINT64_C(100) * whole->cpus;
 }

@@ -161,18 +161,36 @@ static uint64_t to_mib(uint64_t bytes)
 	return (bytes >> 20) + (bytes % (1u << 20) > 0);
 }
 
-/* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
-static struct job_size charged_size(const struct job_entry *entry, const struct job *job,
-				    const struct staged_steps *steps, struct resource_set *named)
+/* For two tasks on one worker whose ends are in the same change. */
+static bool ended_later(const struct director *d, const struct job_entry *a,
+			const struct job_entry *b)
 {
+	const struct attempt_report *x = find_report(d, a), *y = find_report(d, b);
+
+	if (x && y && x->ended_wall_us != y->ended_wall_us)
+		return x->ended_wall_us > y->ended_wall_us;
+	return a->step > b->step;
+}
+
+/* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
+static struct job_size charged_size(const struct director *d, const struct job_entry *entry,
+				    const struct job *job, const struct staged_steps *steps,
+				    struct resource_set *named)
+{
+	const struct job_entry *holder = entry;
+
 	if (!entry->worker || !entry->allocation || !entry->allocation->runs_alone)
 		return job_size_of(&job->spec, named);
 	for (const struct job_entry *other = worker_jobs_first(entry->worker); other;
-	     other = worker_jobs_next(other))
-		if (entry->parent && other->parent == entry->parent &&
-		    is_still_assigned(other, steps))
+	     other = worker_jobs_next(other)) {
+		if (!entry->parent || other->parent != entry->parent || other == entry)
+			continue;
+		if (is_still_assigned(other, steps) || ended_later(d, other, entry))
 			return (struct job_size){0};
-	return *job_entry_held_size(entry);
+		if (other->allocation && other->allocation->held.is_per_node)
+			holder = other;
+	}
+	return *job_entry_held_size(holder);
 }
 
 static void add_charge(struct director *d, const struct job_entry *entry, const struct job *job,
@@ -181,7 +199,7 @@ static void add_charge(struct director *d, const struct job_entry *entry, const 
 {
 	struct accounting_state *state = &d->accounting;
 	struct resource_set named;
-	const struct job_size size = charged_size(entry, job, steps, &named);
+	const struct job_size size = charged_size(d, entry, job, steps, &named);
 	const struct resource *gpu =
 		size.named ? resource_set_find(size.named, RESOURCE_GPU) : NULL;
 	const uint64_t ready_ms = (job->ready_us ? job->ready_us : job->submitted_us) / 1000;
