@@ -52,7 +52,8 @@ struct job_entry {
 		uint64_t
 			started_us; /* while it is assigned; 0 until its worker reports the start */
 	};
-	uint64_t assigned_us; /* the stamp of the current attempt's assignment */
+	uint64_t assigned_us;  /* the stamp of the current attempt's assignment */
+	uint64_t run_start_us; /* that, less the time that earlier steps ran */
 	uint64_t ended_us;
 	uint32_t results_keep_s; /* 0 if its workers did not say */
 	uint32_t record_size;    /* estimated, and only if it has results */
