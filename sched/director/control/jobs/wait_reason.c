@@ -60,6 +60,16 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 	return out;
 }
 
+/* The reason describes only the job's fewest nodes. */
+static void append_layouts(const struct job_layouts *layouts, char reason[PLACEMENT_REASON_MAX])
+{
+	const size_t len = strlen(reason);
+
+	if (layouts->processes > 0)
+		snprintf(reason + len, PLACEMENT_REASON_MAX - len,
+			 "; may spread over up to %u workers", layouts->max_nodes);
+}
+
 const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
 			       char out[REASON_TEXT_MAX])
 {
@@ -95,6 +105,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 				gang_pending_reason(&d->workers, &requirements, cache->reason);
 			else
 				placement_pending_reason(&d->workers, &requirements, cache->reason);
+			append_layouts(&entry->flow->job_class->size.layouts, cache->reason);
 		}
 		cache->flow_serial = entry->flow->serial;
 		cache->plan_serial = d->jobs.fair_queue.plan_serial;
