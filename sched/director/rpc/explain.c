@@ -246,8 +246,7 @@ static void describe_full_array(const struct director *d, const struct job_entry
 		 array->active.count,
 		 array->active.count == array->range.max_parallel ? " because of --max-parallel"
 								  : "");
-	if (start_us)
-		append_expected_start(result, start_us, out, size);
+	append_expected_start(result, start_us, out, size);
 }
 
 static void describe_pending(const char *reason, char *out, size_t size)
