@@ -329,26 +329,6 @@ static uint32_t exclusive_gpus(const struct placement *p, uint32_t needed)
 	return fewest == UINT32_MAX ? needed : MAX(fewest, needed);
 }
 
-/* Why the job cannot start on the present workers, or NULL. */
-static const char *find_shortage(const struct survey *workers, const struct slurm_shape *shape)
-{
-	struct slurm_shape needed = *shape;
-
-	/* With one node, it runs alone on a worker that has too few CPUs. The director warns of that. */
-	if (shape->nodes == 1)
-		needed.node_cpus = 0;
-	if (workers->names.count == 0 || count_large_enough(workers, &needed) >= shape->nodes)
-		return NULL;
-	if (shape->node_gpus > workers->most_gpus)
-		return "no worker has that many GPUs, so the job waits for one that does";
-	if (workers->most_cpus > 0 && shape->node_cpus > workers->most_cpus)
-		return slurm_printf(
-			"the job needs %u CPUs on each node, but no worker has more than %u, "
-			"so it waits for larger ones",
-			shape->node_cpus, workers->most_cpus);
-	return "there are too few suitable workers, so the job waits for more";
-}
-
 static const char *set_resources(struct placement *p)
 {
 	struct job_spec *spec = &p->spec;
@@ -373,10 +353,6 @@ static const char *set_resources(struct placement *p)
 		return slurm_printf("--nodelist must name exactly the job's %u nodes; use "
 				    "--exclude or a partition",
 				    shape.nodes);
-	const char *shortage = find_shortage(&p->workers, &shape);
-
-	if (shortage)
-		words_add(&p->warnings, shortage);
 	spec->nodes = shape.nodes > 1 ? shape.nodes : 0;
 	spec->reserved_cpu_percent = 100 * shape.node_cpus;
 	spec->exec_options.limits.memory = shape.node_memory;
