@@ -39,28 +39,58 @@ static void append_shortage(const struct worker_entry *worker, const struct job_
 			    size->tasks_per_node, worker->slots);
 }
 
+/* Counts no further than the job needs. `too_small` is set to one of the others, if there are any. */
+static uint32_t count_large_enough(const struct placement_requirements *req,
+				   const struct job_size *size,
+				   const struct worker_entry **too_small)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < req->group->member_count && count < MAX(size->nodes, 1); i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (!is_eligible(worker, req))
+			continue;
+		if (has_too_little_capacity(worker, size) || has_too_few_slots(worker, size))
+			*too_small = worker;
+		else
+			count++;
+	}
+	return count;
+}
+
+static bool fits_on_more_nodes(const struct placement_requirements *req)
+{
+	const struct job_size *fewest = &req->flow->job_class->size;
+	const struct worker_entry *too_small;
+
+	if (fewest->layouts.processes == 0)
+		return false;
+	for (uint32_t nodes = job_layouts_next(&fewest->layouts, MAX(fewest->nodes, 1)); nodes > 0;
+	     nodes = job_layouts_next(&fewest->layouts, nodes)) {
+		struct resource_set named, node_named;
+		const struct job_size size = job_size_with_nodes(fewest, nodes, &named);
+		const struct job_size node_size = job_size_per_node(&size, &node_named);
+
+		if (count_large_enough(req, &node_size, &too_small) == nodes)
+			return true;
+	}
+	return false;
+}
+
 void size_warning_describe(const struct worker_table *table,
 			   const struct placement_requirements *req, char out[PLACEMENT_REASON_MAX])
 {
 	const struct job_size *size = &req->need.size;
 	const uint32_t needed = MAX(size->nodes, 1);
 	const struct worker_entry *too_small = NULL;
-	uint32_t large_enough = 0;
 
 	if (size->nodes == 0 && !job_size_any(size))
 		return;
 	worker_group_refresh(table, req->group);
-	for (uint32_t i = 0; i < req->group->member_count && large_enough < needed; i++) {
-		const struct worker_entry *worker = req->group->members[i].worker;
+	const uint32_t large_enough = count_large_enough(req, size, &too_small);
 
-		if (!is_eligible(worker, req))
-			continue;
-		if (has_too_little_capacity(worker, size) || has_too_few_slots(worker, size))
-			too_small = worker;
-		else
-			large_enough++;
-	}
-	if (large_enough == needed || (large_enough == 0 && !too_small))
+	if (large_enough == needed || (large_enough == 0 && !too_small) || fits_on_more_nodes(req))
 		return;
 	snprintf(out, PLACEMENT_REASON_MAX, "the job waits until more workers join: ");
 	if (large_enough == 0)

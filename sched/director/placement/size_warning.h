@@ -4,7 +4,7 @@
 
 #include "sched/director/placement/placement.h"
 
-/* Leaves `out` unchanged if the job fits, or if no worker meets its constraints. */
+/* `req` is a flow's. Leaves `out` unchanged if the job fits in any of its layouts, or if no worker meets its constraints. */
 void size_warning_describe(const struct worker_table *table,
 			   const struct placement_requirements *req,
 			   char out[PLACEMENT_REASON_MAX]);

@@ -173,6 +173,11 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 			       "needs 5 slots, has 4"));
 	assert_non_null(
 		strstr(SUBMIT(1000, .reserved_cpu_percent = 500).warning, "runs there alone"));
+	assert_string_equal(SUBMIT(1000, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800).warning,
+			    "");
+	assert_non_null(
+		strstr(SUBMIT(1000, .layouts = {9, 1, 3}, .reserved_cpu_percent = 900).warning,
+		       "waits until more workers join"));
 }
 
 int main(void)
