@@ -12,6 +12,7 @@
 #include "cli/job/bulk_action.h"
 #include "cli/job/download.h"
 #include "cli/job/limit_flags.h"
+#include "cli/job/set_warning.h"
 #include "cli/job/upload.h"
 #include "cli/job/wait.h"
 #include "sched/api/files.h"
@@ -327,10 +328,14 @@ static int run_set(struct command_context *ctx)
 	request.priority = (uint32_t)number;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
 	request.all_elements = option_is_set(ctx->line, "--all-elements");
+	struct bytes body;
 	const int code = client_call_or_fail(ctx->client, RPC_JOB_SET,
-					     ARGUMENTS(job_set_request_encode, &request), NULL);
+					     ARGUMENTS(job_set_request_encode, &request), &body);
 
-	return code == EXIT_OK && request.all_elements ? set_started_elements(ctx, request) : code;
+	if (code != EXIT_OK)
+		return code;
+	set_warning_print(request.prefix, body);
+	return request.all_elements ? set_started_elements(ctx, request) : EXIT_OK;
 }
 
 #define JOB_ARGUMENT(value_kind)                                                                   \

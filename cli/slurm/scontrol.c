@@ -7,6 +7,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/job/set_warning.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/jobs.h"
@@ -27,6 +28,8 @@ static int send_change(const char *verb, const char *id, enum rpc_method method,
 
 	if (response.code != EXIT_OK)
 		return slurm_fail("cannot %s job %s: %s", verb, id, slurm_copy(response.error));
+	if (method == RPC_JOB_SET)
+		set_warning_print(id, response.body);
 	return 0;
 }
 

@@ -158,7 +158,7 @@ struct rpc_method_info {
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,               \
 	  .for_jobs = true)                                                                        \
-	/* job_set_request -> nothing */                                                           \
+	/* job_set_request -> nothing or job_set_response */                                       \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                   \
 	  .repeatable = true, .for_jobs = true)                                                    \
 	/* job_action_request -> nothing */                                                        \

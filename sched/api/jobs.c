@@ -38,6 +38,8 @@ CODEC(job_set_request,
       FIELD_U64(timeout_ms),
       FIELDS_IF_SET(FIELD_BOOL(all_elements)));
 
+CODEC(job_set_response, FIELD_STR(warning));
+
 CODEC(job_action_request,
       FIELD_STR(prefix),
       FIELD_ENUM(action, JOB_ACTION_COUNT),

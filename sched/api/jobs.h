@@ -27,7 +27,7 @@ MUST_USE enum err submit_response_decode(struct bytes body, struct submit_respon
 MUST_USE enum err job_request_encode(const char *prefix, struct buffer *out);
 MUST_USE enum err job_request_decode(struct bytes body, char prefix[JOB_REF_LEN + 1]);
 
-/* --- RPC_JOB_SET: [prefix, has_priority, priority, timeout_ms, all_elements] -> empty --- */
+/* --- RPC_JOB_SET: [prefix, has_priority, priority, timeout_ms, all_elements] -> empty or [warning] --- */
 
 struct job_set_request {
 	char prefix[JOB_REF_LEN + 1];
@@ -39,6 +39,14 @@ struct job_set_request {
 
 MUST_USE enum err job_set_request_encode(const struct job_set_request *request, struct buffer *out);
 MUST_USE enum err job_set_request_decode(struct bytes body, struct job_set_request *out);
+
+struct job_set_response {
+	char warning[192];
+};
+
+MUST_USE enum err job_set_response_encode(const struct job_set_response *response,
+					  struct buffer *out);
+MUST_USE enum err job_set_response_decode(struct bytes body, struct job_set_response *out);
 
 /* --- RPC_JOB_ACTION: [prefix, action, step] -> empty --- */
 

@@ -52,6 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	AGAIN(job_list_request, job_list_request, body);
 	AGAIN(job_wait_request, job_wait_request, body);
 	AGAIN(job_set_request, job_set_request, body);
+	AGAIN(job_set_response, job_set_response, body);
 	AGAIN(job_action_request, job_action_request, body);
 	AGAIN(job_status, job_status, body);
 	AGAIN(idempotency_record, idempotency_record, body);
