@@ -1,7 +1,10 @@
 /* How the keeper tells a job's supervisors that the job's timeout has changed: it holds a read lock on
  * the pipe that is the job's standard output, and the lock's range holds the two values. Every job has
- * that pipe, whichever account and namespaces it has, and no job can alter the lock. Nothing reports a
- * change, so a reader looks every DEADLINE_POLL_MS, and before it acts. */
+ * that pipe, whichever account and namespaces it has. Nothing reports a change, so a reader looks every
+ * DEADLINE_POLL_MS, and before it acts.
+ *
+ * A job can imitate or prevent the notice with a lock of its own. That affects only its own warning and
+ * messages: the keeper never waits for the lock, and never reads a deadline from it. */
 #pragma once
 
 #include <fcntl.h>
