@@ -183,6 +183,7 @@ void timeline_add_task(struct timeline *t, const struct plan_task *task, int sig
 			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
 	}
 	t->workers[task->worker].task_count += (uint32_t)sign;
+	t->workers[task->worker].alone_count += task->alone ? (uint32_t)sign : 0;
 	t->workers[task->worker].has_estimates |= task->is_estimated;
 }
 
@@ -275,7 +276,7 @@ bool timeline_worker_can_preassign(struct timeline *t, const struct plan_flow *f
 	int64_t amounts[DIMS_MAX];
 
 	t->work++;
-	if (pool->holder || !node_amounts(t, flow, worker, amounts))
+	if (pool->holder || pool->alone_count > 0 || !node_amounts(t, flow, worker, amounts))
 		return false;
 	amounts[DIM_SLOTS] = 0;
 	return pool_fits(t, pool, flow, amounts);

@@ -16,7 +16,7 @@ struct pool {
 	int64_t *guarded;
 	int64_t guarded_ms;
 	/* Only for a worker: of what runs there now. */
-	uint32_t task_count;
+	uint32_t task_count, alone_count;
 	bool has_estimates;
 };
 
