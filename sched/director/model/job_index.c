@@ -543,6 +543,26 @@ static bool has_other_layout(const struct job_entry *entry, const struct job *jo
 	return size.nodes != old->nodes || size.cpu_percent != old->cpu_percent;
 }
 
+/* Sequential steps are one run, without the pauses between them. */
+static uint64_t run_start_us(const struct job *job)
+{
+	uint64_t start_us = job->assigned_us, until_us = job->assigned_us;
+
+	if (job->is_step_view || job_spec_is_gang(&job->spec))
+		return start_us;
+	for (uint32_t i = job->step; i-- > 0;) {
+		const struct step_result result = step_results_at(job->step_results, i);
+
+		/* Of steps that overlap, only one counts. */
+		if (result.started_us == 0 || result.started_us > result.ended_us ||
+		    result.ended_us > until_us)
+			continue;
+		start_us -= result.ended_us - result.started_us;
+		until_us = result.started_us;
+	}
+	return start_us;
+}
+
 /* A job that was cancelled says nothing about how long it would have run. */
 static void record_run(struct job_index *index, const struct job *job)
 {
@@ -552,7 +572,7 @@ static void record_run(struct job_index *index, const struct job *job)
 		return;
 	run_estimates_record(&index->estimates,
 			     owner_key_hash(OWNER_OF(index->workers->map, job).key),
-			     job->assigned_us, job->ended_us);
+			     run_start_us(job), job->ended_us);
 }
 
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
@@ -608,6 +628,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	else if (!keeps_running)
 		entry->started_us = 0;
 	entry->assigned_us = job->assigned_us;
+	entry->run_start_us = run_start_us(job);
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
 	copy_results(index, entry, job);

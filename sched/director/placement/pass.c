@@ -648,15 +648,32 @@ static void begin_level(struct pass *pass, uint32_t first, uint32_t end)
 	pass->timeline->work += s->worker_count / 4;
 }
 
+/* The owners of the jobs that step 1 has reserved will have had their turns. */
+static void end_reserved_turns(struct pass *pass, uint32_t first_reservation)
+{
+	const struct queue_plan *plan = pass->plan;
+
+	for (uint32_t i = first_reservation; i < plan->reservation_count; i++) {
+		const struct plan_flow *flow = &pass->snapshot->flows[plan->reservations[i].flow];
+		struct contender *contender = &pass->contenders[flow->submitter];
+
+		contender->last_start_us = ++pass->clock_us;
+		contender->has_started = true;
+	}
+}
+
 static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 {
 	for (; first < end && !is_over(pass); first = pass->submitter_end) {
 		begin_level(pass, first, end);
 		if (pass->totals)
 			plan_every_job(pass, pass->first_flow);
+		const uint32_t first_reservation = pass->plan->reservation_count;
+
 		if (!reservations_matter(pass) || !serve_first_jobs(pass))
 			return;
 		backfill(pass);
+		end_reserved_turns(pass, first_reservation);
 		plan_every_job(pass, pass->flow_end);
 	}
 }

@@ -251,6 +251,8 @@ static uint32_t find_array_limit(const struct snapshot *s, struct job_entry *ent
 static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t worker)
 {
 	const struct job_size *size = &entry->flow->job_class->size;
+	/* A limit is that of the remaining steps, but an estimate is for all of them. */
+	const uint64_t start_us = size->duration_us ? entry->assigned_us : entry->run_start_us;
 
 	GROW(s->tasks, s->task_capacity, s->task_count + 1, 16);
 	struct plan_task *task = &s->tasks[s->task_count++];
@@ -261,7 +263,7 @@ static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t work
 				   .worker = worker,
 				   .slots = 1,
 				   .owner = entry->flow->submitter->owner->table_index,
-				   .start_ms = MIN((int64_t)(entry->assigned_us / 1000), s->now_ms),
+				   .start_ms = MIN((int64_t)(start_us / 1000), s->now_ms),
 				   .duration_ms = duration_of(s, entry->flow),
 				   .alone = job_size_runs_alone(size, &entry->worker->capacity),
 				   .is_estimated = size->duration_us == 0,
