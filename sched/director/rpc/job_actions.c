@@ -18,6 +18,7 @@
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/job/gang.h"
 #include "sched/job/launch.h"
+#include "sched/proto/slurm_job.h"
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
@@ -387,15 +388,38 @@ static void run_requeue(struct director *d, struct job_entry *entry, struct job 
 
 /* --- Changing the priority or timeout --- */
 
+static bool has_slurm_signal(const struct job_spec *spec)
+{
+	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
+
+	return is_slurm_command(command) &&
+	       memmem(command.data, command.len, option.data, option.len);
+}
+
+/* A worker that cannot confirm a timeout neither moves a warning nor says that it is too late. */
+static const char *check_older_worker(const struct director *d, const struct job_entry *step,
+				      const struct job_spec *spec)
+{
+	if (!(step->worker->capabilities & EXEC_CAP_SET_TIMEOUT))
+		return "the job runs under an older agent or keeper, which cannot change its "
+		       "timeout";
+	if (spec->warn_before_ms > 0 || has_slurm_signal(spec))
+		return "the job runs under an older agent or keeper, which cannot move its warning";
+	if (job_entry_has_timed_out(step, spec, d->wall_us))
+		return "the job has reached its timeout, and is being stopped";
+	return NULL;
+}
+
 /* Why the running attempt of `step` cannot take the new timeout, or NULL. */
-static const char *check_attempt_timeout(const struct job_entry *step, const struct job_spec *old,
-					 const struct job_spec *changed)
+static const char *check_attempt_timeout(const struct director *d, const struct job_entry *step,
+					 const struct job_spec *old, const struct job_spec *changed)
 {
 	const bool has_warning = job_spec_warn_after_ms(old, step->step) > 0;
 
+	if (changed->timeout_ms == old->timeout_ms)
+		return NULL;
 	if (!(step->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT))
-		return "the job runs under an older agent or keeper, which cannot confirm a new "
-		       "timeout";
+		return check_older_worker(d, step, old);
 	if (has_warning && old->terminal[0])
 		return "cannot move the warning of a job that runs on a terminal";
 	if (!has_warning && job_spec_warn_after_ms(changed, step->step) > 0)
@@ -416,7 +440,7 @@ static const char *check_timeout(const struct director *d, const struct job_entr
 			continue;
 		if (wait_reason_unreachable(d, entry, text))
 			return text;
-		const char *reason = check_attempt_timeout(step, spec, changed);
+		const char *reason = check_attempt_timeout(d, step, spec, changed);
 
 		if (reason)
 			return reason;
@@ -445,8 +469,7 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 		return "the array is being cancelled";
 	if (!may_retry && !args->all_elements && arrays_count_elements(d, entry, job).waiting == 0)
 		return "the array has no new elements left to start; use --all-elements, or name "
-		       "one "
-		       "element as ID.INDEX";
+		       "one element as ID.INDEX";
 	return NULL;
 }
 
