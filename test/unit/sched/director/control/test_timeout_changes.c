@@ -40,7 +40,11 @@ static void receive_timeout(struct world *w, struct fake *f, struct bytes body)
 	struct keeper_model *keeper = &keepers[f - w->worker];
 
 	assert_true(keeper->unread_count < UNREAD_MAX);
-	assert_int_equal(timeout_change_decode(body, &keeper->unread[keeper->unread_count++]), OK);
+	struct timeout_change *change = &keeper->unread[keeper->unread_count++];
+
+	assert_int_equal(timeout_change_decode(body, change), OK);
+	if (!(f->can_hold & EXEC_CAP_CONFIRM_TIMEOUT))
+		change->serial = 0;
 	if (!keeper->is_frozen)
 		read_changes(w, f);
 }
@@ -186,13 +190,41 @@ static void shorter_timeout_that_is_lost_after_its_commit_arrives_later(void **s
 	expect_everywhere(w, HOUR_MS);
 }
 
-static void worker_that_cannot_confirm_gets_no_change(void **state)
+static void make_older(struct world *w, uint32_t task)
+{
+	w->worker[task].can_hold = EXEC_CAP_SET_TIMEOUT;
+	world_connect(w, (int)task);
+}
+
+static void older_worker_gets_the_change_with_a_warning(void **state)
+{
+	struct world *w = world_with_job(state);
+	struct job_set_response response;
+
+	assert_int_equal(set_timeout(w, 6 * HOUR_MS)->len, 0);
+	make_older(w, 1);
+	for (uint64_t hours = 1; hours <= 9; hours += 8) {
+		const struct heard_answer *answer = set_timeout(w, hours * HOUR_MS);
+		const struct bytes body = {answer->body, answer->len};
+
+		expect_answer(answer, EXIT_OK, "");
+		expect_everywhere(w, hours * HOUR_MS);
+		assert_int_equal(job_set_response_decode(body, &response), OK);
+		assert_non_null(strstr(response.warning, "w1 has an older"));
+	}
+}
+
+static void other_workers_must_still_confirm(void **state)
 {
 	struct world *w = world_with_job(state);
 
-	w->worker[1].can_hold = EXEC_CAP_SET_TIMEOUT;
-	connect_worker(w, "w2");
-	expect_answer(set_timeout(w, 9 * HOUR_MS), EXIT_ERROR, "cannot confirm");
+	make_older(w, 1);
+	keepers[0].is_frozen = true;
+	const struct heard_answer *answer = set_timeout(w, 9 * HOUR_MS);
+
+	advance(w, CONFIRM_US);
+	expect_answer(answer, EXIT_ERROR, "w0 has not confirmed");
+	thaw(w, 0);
 	expect_everywhere(w, 5 * HOUR_MS);
 }
 
@@ -297,7 +329,8 @@ int main(void)
 		trace_test(extension_after_the_timeout_is_refused),
 		trace_test(worker_that_attaches_again_keeps_the_offer),
 		trace_test(shorter_timeout_that_is_lost_after_its_commit_arrives_later),
-		trace_test(worker_that_cannot_confirm_gets_no_change),
+		trace_test(older_worker_gets_the_change_with_a_warning),
+		trace_test(other_workers_must_still_confirm),
 		trace_test(rules_hold_under_random_faults),
 	};
 
