@@ -107,11 +107,9 @@ struct pending_batch *gangs_record_results(struct director *d, struct job_entry 
 			d, job_index_find_step(&d->jobs, last->attempt), job, last);
 	if (ends_attempt)
 		end_waits(d, entry);
-	for (uint32_t i = 0; i < count; i++) {
-		result_retention_record_report(d, job, &reports[i]);
-		if (!ends_attempt)
+	else
+		for (uint32_t i = 0; i < count; i++)
 			begin_wait(d, job_index_find_step(&d->jobs, reports[i].attempt));
-	}
 	gang_finish_tasks(job, reports, count, txn_stamp(d), txn_step_buffers(d));
 	accounting_set_reports(d, reports, count);
 	struct pending_batch *batch = txn_stage_job(d, entry, job);

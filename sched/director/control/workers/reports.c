@@ -42,6 +42,19 @@ static bool read_gang(const struct director *d, const struct job_entry *entry, s
 	       job_spec_is_gang(&out->spec);
 }
 
+static void record_task_results(struct director *d, struct job_entry *root, struct job *job,
+				const struct attempt_report *reports, const struct peer *peers,
+				uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		result_retention_record_report(d, job, &reports[i]);
+	struct pending_batch *batch = gangs_record_results(d, root, job, reports, count);
+
+	for (uint32_t i = 0; i < count; i++)
+		job_attempts_ack_on_commit(batch, reports[i].attempt, &peers[i]);
+	d->stats.finished += count;
+}
+
 static void record_result(struct director *d, struct job_entry *entry,
 			  const struct attempt_report *report, const struct peer *peer)
 {
@@ -49,9 +62,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	struct job job;
 
 	if (gangs_result_is_independent(entry, report) && read_gang(d, entry, &job)) {
-		batch = gangs_record_results(d, entry->parent, &job, report, 1);
-		job_attempts_ack_on_commit(batch, report->attempt, peer);
-		d->stats.finished++;
+		record_task_results(d, entry->parent, &job, report, peer, 1);
 		return;
 	}
 	if (txn_read_job(d, entry, &job) != OK)
@@ -317,15 +328,11 @@ static void record_results_together(struct director *d, struct deferred_report *
 	struct task_results *results = must_calloc(1, sizeof(*results));
 
 	collect_results(d, deferred, count, results);
-	struct pending_batch *batch =
-		gangs_record_results(d, task->parent, &job, results->reports, results->count);
-
-	for (uint32_t i = 0; i < results->count; i++)
-		job_attempts_ack_on_commit(batch, results->reports[i].attempt, &results->peers[i]);
+	record_task_results(d, task->parent, &job, results->reports, results->peers,
+			    results->count);
 	for (uint32_t i = 0; i < results->count; i++)
 		use_freed_slot(d, worker_table_find(&d->workers, results->reports[i].node),
 			       &results->reports[i]);
-	d->stats.finished += results->count;
 	free(results);
 }
 

@@ -180,6 +180,22 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 		       "waits until more workers join"));
 }
 
+static void exclusive_job_gets_no_preassigned_neighbour(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+
+	w->brief = true;
+	for (int i = 0; i < 2; i++) {
+		report_exit(w, SUBMIT(1000, .on_lost = ON_LOST_RESTART).job, 0, 0);
+		world_pump(w);
+	}
+	const struct id exclusive = SUBMIT(1000, .exclusive = true).job;
+	const struct id small = SUBMIT(1000, .on_lost = ON_LOST_RESTART).job;
+
+	assert_int_equal(read_job(w, exclusive).state, JOB_EXECUTING);
+	assert_int_equal(read_job(w, small).state, JOB_QUEUED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +204,7 @@ int main(void)
 		trace_test(exclusive_worker_is_charged_once_until_its_last_task_ends),
 		trace_test(element_with_parallel_steps_keeps_the_place_of_its_array),
 		trace_test(job_that_can_never_fit_gets_a_warning),
+		trace_test(exclusive_job_gets_no_preassigned_neighbour),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
