@@ -26,7 +26,7 @@ FEATURES = {
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
-    "Arrays, the queue and listings": ("queue", "array listing* queue scheduling", "", "sched/api"),
+    "Arrays, the queue and listings": ("queue", "array listing* new-timeout queue scarce-room scheduling", "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),
@@ -43,8 +43,8 @@ FEATURES = {
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "agent-cluster dev dist-scripts hosts reload",
-                                  "dist fleet image package quick_start source three_machines", "core/config"),
+    "Installation and settings": ("installation", "agent-cluster agent-roles dev dist-scripts hosts reload",
+                                  "agent dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
 
