@@ -96,8 +96,11 @@ static void list_remove(struct job_index *index, struct job_entry *entry)
 	must(list->count > 0);
 	TAILQ_REMOVE(&list->entries, entry, link);
 	list->count--;
-	if (array)
-		array_index_list_changed(&index->arrays, array, list, -1);
+	if (!array)
+		return;
+	array_index_list_changed(&index->arrays, array, list, -1);
+	if (list == &array->active) /* that makes room within its max_parallel */
+		index->fair_queue.version++;
 }
 
 /* Count the whole worker for the entry if its job runs alone, unless a sibling task does that. */
