@@ -118,3 +118,9 @@ void order_drop_first(struct order *order)
 	first->flows[0] = first->flows[--first->flow_count];
 	restore_heaps(order);
 }
+
+void order_drop_first_contender(struct order *order)
+{
+	order->contenders[0]->flow_count = 0;
+	restore_heaps(order);
+}

@@ -42,3 +42,5 @@ struct waiting *order_first(const struct order *order);
 /* Call after a change to the first flow or its contender. A flow without jobs leaves the order. */
 void order_update_first(struct order *order);
 void order_drop_first(struct order *order);
+/* With all its flows. */
+void order_drop_first_contender(struct order *order);

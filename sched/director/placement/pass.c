@@ -11,9 +11,10 @@
 #include "sched/director/placement/worker_set.h"
 
 /* In units of timeline.work. These bound the time of a pass, at about 4 ms for step 3 of each
- * priority, and 100 ms in all beside a few visits to each flow. */
+ * priority, and 100 ms for one owner's jobs beside a few visits to each flow. A pass may take twice
+ * that, so that those jobs keep nobody else's from starting. */
 #define LEVEL_WORK_MAX 200000u
-#define PASS_WORK_MAX  5000000u
+#define OWNER_WORK_MAX 5000000u
 #define FLOW_WORK_MAX  40u
 /* See struct reservation. A wide job keeps many workers idle while they empty. If each in a long queue
  * did that from the start, the cluster would never catch up. */
@@ -26,14 +27,18 @@ struct pass {
 	const struct pass_options *options;
 	struct queue_plan *plan;
 	uint64_t clock_us; /* advances with each start */
-	uint64_t work_max;
-	int64_t horizon_ms; /* see find_horizon_ms() */
+	uint64_t work_max, owner_work_max;
+	uint64_t lookahead_work; /* spent in any_could_start(), and charged to no owner */
+	uint64_t charged_work;   /* the part of the timeline's work that is accounted for */
+	uint32_t current_owner;  /* who is charged for the rest */
+	int64_t horizon_ms;      /* see find_horizon_ms() */
 
 	struct waiting *waiting;       /* by flow */
 	struct contender *contenders;  /* by submitter */
 	struct waiting **flow_heaps;   /* by flow */
 	struct contender **level_heap; /* by submitter */
 	struct resource_total *totals; /* by owner, with fair share: running and planned */
+	uint64_t *owner_work;          /* by owner */
 	uint32_t *next_members;        /* by group */
 	uint32_t *extra_slots;         /* by worker */
 	uint64_t *open;                /* the workers that may have room now */
@@ -53,6 +58,22 @@ struct pass {
 static bool is_over(const struct pass *pass)
 {
 	return pass->plan->is_partial || pass->timeline->work > pass->work_max;
+}
+
+/* The first flow of an owner that has not used up its work, or NULL. */
+static struct waiting *next_waiting(struct pass *pass, struct order *order)
+{
+	struct waiting *waiting;
+
+	pass->owner_work[pass->current_owner] += pass->timeline->work - pass->charged_work;
+	pass->charged_work = pass->timeline->work;
+	while (!is_over(pass) && (waiting = order_first(order))) {
+		pass->current_owner = pass->snapshot->submitters[waiting->flow->submitter].owner;
+		if (pass->owner_work[pass->current_owner] <= pass->owner_work_max)
+			return waiting;
+		order_drop_first_contender(order);
+	}
+	return NULL;
 }
 
 /* --- Room now --- */
@@ -167,12 +188,18 @@ static bool could_start(struct pass *pass, const struct waiting *waiting)
 	return count_nodes_now(pass, waiting) > 0;
 }
 
-/* Room only shrinks, so each flow is ruled out once. */
+/* Room only shrinks, so each flow is ruled out once. This is meant to save work, so if it takes too
+ * much, the answer is true. */
 static bool any_could_start(struct pass *pass, uint32_t first_flow)
 {
-	while (pass->startable_end > first_flow && !pass->last_could_start) {
+	while (pass->startable_end > first_flow && !pass->last_could_start &&
+	       pass->lookahead_work < pass->owner_work_max / 2) {
+		const uint64_t work_before = pass->timeline->work;
+
 		pass->last_could_start = could_start(pass, &pass->waiting[pass->startable_end - 1]);
 		pass->startable_end -= !pass->last_could_start;
+		pass->lookahead_work += pass->timeline->work - work_before;
+		pass->charged_work += pass->timeline->work - work_before;
 	}
 	return pass->startable_end > first_flow;
 }
@@ -530,12 +557,13 @@ static bool serve_first_jobs(struct pass *pass)
 	struct order order = begin_order(pass, ORDER_BY_PLACE);
 	struct waiting *waiting;
 
-	while ((waiting = order_first(&order)) && !is_over(pass)) {
+	while ((waiting = next_waiting(pass, &order))) {
 		const unsigned scopes = find_full_limits(pass, waiting->flow);
 		const int64_t before_ms = first_before_ms(pass, waiting->flow, scopes);
 
 		pass->timeline->work += 8;
-		if (before_ms > 0 && try_start(pass, waiting)) {
+		/* A worker that is out of service has no first job, but finishes its pinned ones. */
+		if ((before_ms > 0 || waiting->flow->is_pinned) && try_start(pass, waiting)) {
 			order_update_first(&order);
 			continue;
 		}
@@ -559,8 +587,7 @@ static void backfill(struct pass *pass)
 	struct order order = begin_order(pass, ORDER_BY_SIZE);
 	struct waiting *waiting;
 
-	while ((waiting = order_first(&order)) && !is_over(pass) &&
-	       any_could_start(pass, pass->first_flow)) {
+	while ((waiting = next_waiting(pass, &order)) && any_could_start(pass, pass->first_flow)) {
 		if (try_start(pass, waiting))
 			order_update_first(&order);
 		else
@@ -607,10 +634,9 @@ static void plan_every_job(struct pass *pass, uint32_t first_flow)
 		return;
 	struct order order = begin_order(pass, ORDER_BY_PLACE);
 	const uint64_t work_max = pass->timeline->work + LEVEL_WORK_MAX;
+	struct waiting *waiting;
 
-	while (order.count > 0 && !is_over(pass) && any_could_start(pass, first_flow)) {
-		struct waiting *waiting = order_first(&order);
-
+	while ((waiting = next_waiting(pass, &order)) && any_could_start(pass, first_flow)) {
 		if (try_start(pass, waiting) || reserve_next(pass, waiting, work_max)) {
 			order_update_first(&order);
 		} else {
@@ -716,6 +742,7 @@ static void pass_init(struct pass *pass)
 		grow_resize(NULL, s->worker_count + s->limit_count + 1, sizeof(int64_t));
 	pass->open = worker_set_new(s->worker_count);
 	pass->uncontested = worker_set_new(s->worker_count);
+	pass->owner_work = must_calloc(s->owner_count, sizeof(*pass->owner_work));
 	pass->totals = NULL;
 	for (uint32_t i = 0; i < s->flow_count; i++)
 		pass->waiting[i] = (struct waiting){.flow = &s->flows[i], .next = s->flows[i].next};
@@ -738,6 +765,7 @@ static void pass_fini(struct pass *pass)
 	for (uint32_t i = 0; pass->totals && i < pass->snapshot->owner_count; i++)
 		resource_total_fini(&pass->totals[i]);
 	free(pass->totals);
+	free(pass->owner_work);
 	free(pass->waiting);
 	free(pass->flow_heaps);
 	free(pass->contenders);
@@ -765,7 +793,11 @@ void pass_run(struct timeline *timeline, const struct pass_options *options,
 	pass.plan = plan;
 	pass.last_could_start = false;
 	pass.clock_us = s->request.stamp_us;
-	pass.work_max = timeline->work + PASS_WORK_MAX + FLOW_WORK_MAX * (uint64_t)s->flow_count;
+	pass.owner_work_max = OWNER_WORK_MAX + FLOW_WORK_MAX * (uint64_t)s->flow_count;
+	pass.work_max = timeline->work + 2 * pass.owner_work_max;
+	pass.lookahead_work = 0;
+	pass.charged_work = timeline->work;
+	pass.current_owner = s->submitters[first].owner;
 	pass.startable_end = s->submitters[end - 1].first_flow + s->submitters[end - 1].flow_count;
 	pass.horizon_ms = find_horizon_ms(s, s->submitters[first].first_flow, pass.startable_end);
 	pass_init(&pass);
