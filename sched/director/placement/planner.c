@@ -8,6 +8,8 @@
 
 /* This gives plans about a tenth of the time. */
 #define WORK_PER_US 5u
+/* And this gives previews half. Some submissions need one. */
+#define PREVIEW_WORK_PER_US 25u
 /* How far they may exceed that. */
 #define BURST_US      UINT64_C(500000)
 #define REVIEW_MIN_MS 1000
@@ -57,14 +59,12 @@ static uint32_t count_starts_max(const struct snapshot *s)
 }
 
 /* Returns the work that it took. */
-static uint64_t make_plan(const struct plan_request *request, bool reserves_all, struct snapshot *s,
-			  struct queue_plan *plan)
+static uint64_t run_passes(const struct snapshot *s, bool reserves_all, struct queue_plan *plan)
 {
 	struct timeline ordinary, actual;
 
-	snapshot_take(s, request);
 	*plan = (struct queue_plan){0};
-	clear_notes(&request->index->fair_queue);
+	clear_notes(&s->request.index->fair_queue);
 	const bool has_preemptible =
 		s->has_preemptible_tasks || s->submitter_count > s->ordinary_submitters;
 	/* Preemption reads the reservations. */
@@ -92,11 +92,55 @@ static uint64_t make_plan(const struct plan_request *request, bool reserves_all,
 	return work;
 }
 
-void planner_preview(struct planner *planner, const struct plan_request *request,
+static bool has_waiting_exec(const struct snapshot *s, const struct queue_plan *plan)
+{
+	for (uint32_t i = 0; i < plan->start_count; i++)
+		if (plan->starts[i].awaits_room &&
+		    s->flows[plan->starts[i].flow].size->never_preempts)
+			return true;
+	return false;
+}
+
+static void drop_waiting_execs(struct snapshot *s, const struct queue_plan *plan)
+{
+	for (uint32_t i = 0; i < s->flow_count; i++)
+		if (s->flows[i].size->never_preempts)
+			s->flows[i].next.count = 0;
+	for (uint32_t i = 0; i < plan->start_count; i++) {
+		struct plan_flow *flow = &s->flows[plan->starts[i].flow];
+
+		flow->next.count += flow->size->never_preempts && !plan->starts[i].awaits_room;
+	}
+}
+
+/* Returns the work that it took. */
+static uint64_t make_plan(const struct plan_request *request, bool reserves_all, struct snapshot *s,
+			  struct queue_plan *plan)
+{
+	snapshot_take(s, request);
+	const uint64_t work = run_passes(s, reserves_all, plan);
+
+	if (!has_waiting_exec(s, plan))
+		return work;
+	/* It may wait for ever, so it must not take room that another job would preempt for. */
+	drop_waiting_execs(s, plan);
+	plan_fini(plan);
+	return work + run_passes(s, reserves_all, plan);
+}
+
+bool planner_may_preview(const struct planner *planner, uint64_t now_us)
+{
+	return planner->previews_charged_us <= now_us + BURST_US;
+}
+
+void planner_preview(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		     struct snapshot *snapshot, struct queue_plan *plan)
 {
+	const uint64_t work = make_plan(request, true, snapshot, plan);
+
 	planner->has_holds = true;
-	(void)make_plan(request, true, snapshot, plan);
+	planner->previews_charged_us =
+		MAX(planner->previews_charged_us, now_us) + work / PREVIEW_WORK_PER_US;
 }
 
 /* Only overdue jobs change a plan by themselves. Returns the time until they should, or 0. */

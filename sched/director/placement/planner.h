@@ -18,6 +18,7 @@ struct planner {
 	uint64_t version, table_version; /* the queue's and the workers', at the last plan */
 	uint64_t review_us;              /* when that is out of date even without a change, or 0 */
 	uint64_t charged_us;             /* plans have used their share of the time until then */
+	uint64_t previews_charged_us;    /* likewise; they have a share of their own */
 	uint64_t deadline_us;            /* when to call planner_is_due() again, or 0 */
 };
 
@@ -27,6 +28,8 @@ void planner_run(struct planner *planner, const struct plan_request *request, ui
 		 struct snapshot *snapshot, struct queue_plan *plan);
 /* In place of planner_run(), if no job can start. */
 void planner_skip(struct planner *planner, struct fair_queue *queue);
+/* False while previews have used their share of the time. */
+bool planner_may_preview(const struct planner *planner, uint64_t now_us);
 /* Make a plan with all its reservations, for an explanation. */
-void planner_preview(struct planner *planner, const struct plan_request *request,
+void planner_preview(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		     struct snapshot *snapshot, struct queue_plan *plan);

@@ -24,6 +24,8 @@
 /* Every row repeats the summary, and a full page must fit in a frame. */
 #define SUMMARY_TEXT_MAX 512u
 
+#define ERROR_BUSY       "the director is busy explaining a long queue; try again"
+
 /* Such as "; expected to start by 2026-05-01T12:00:00Z", or why there is no such time. */
 static void append_expected_start(enum forecast_result result, uint64_t start_us, char *out,
 				  size_t size)
@@ -141,6 +143,10 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	if (!refusal && announce_awaits_any_worker(d)) { /* `witan exec` would leave them out */
 		code = EXIT_NO_DIRECTOR;
 		refusal = ERROR_WORKERS_AWAITED;
+	}
+	if (!refusal && !planner_may_preview(&d->assign.planner, d->now_us)) {
+		code = EXIT_NO_DIRECTOR;
+		refusal = ERROR_BUSY;
 	}
 	if (refusal) {
 		reply_refuse(d, reply, code, refusal);
@@ -317,6 +323,10 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		return;
 	if (txn_read_job(d, entry, &job) != OK) {
 		reply_job_gone(d, reply);
+		return;
+	}
+	if (job.state == JOB_QUEUED && !planner_may_preview(&d->assign.planner, d->now_us)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_BUSY);
 		return;
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));

@@ -144,7 +144,7 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 	(void)observe_workers(d);
 	request.read_hints = read_preview_hints;
 	request.context = &context;
-	planner_preview(&d->assign.planner, &request, &snapshot, &plan);
+	planner_preview(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
 	for (uint32_t i = 0; i < plan.reservation_count; i++)
 		out->has_reservation |= plan.reservations[i].job == entry;
 	for (uint32_t i = 0; i < plan.start_count && out->worker_count == 0; i++) {
@@ -209,6 +209,16 @@ static struct pending_batch *start_job(struct director *d, const struct snapshot
 	return batch;
 }
 
+/* If a start before it has not happened, a pre-assigned job would get that one's slot. */
+static bool would_take_free_slot(const struct snapshot *snapshot, const struct queue_plan *plan,
+				 const struct plan_start *start)
+{
+	const struct worker_entry *worker =
+		snapshot->workers[plan->workers[start->first_worker]].entry;
+
+	return start->is_preassigned && worker->used_slots < worker->slots;
+}
+
 /* A job that cannot start yet keeps its room, and is in the next plan again. */
 static void start_jobs(struct director *d, const struct snapshot *snapshot,
 		       const struct queue_plan *plan)
@@ -226,7 +236,8 @@ static void start_jobs(struct director *d, const struct snapshot *snapshot,
 		/* A worker that is paused for an owner gets only one job as a trial. */
 		if (queue->eligibility_version != eligibility_version)
 			break;
-		if (start->awaits_room || !job_index_may_start(&d->jobs, start->job))
+		if (start->awaits_room || !job_index_may_start(&d->jobs, start->job) ||
+		    would_take_free_slot(snapshot, plan, start))
 			continue;
 		struct pending_batch *batch = start_job(d, snapshot, plan, start);
 
