@@ -12,6 +12,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/workers/group_records.h"
+#include "sched/director/placement/size_warning.h"
 #include "sched/job/codec.h"
 #include "sched/job/idempotency.h"
 #include "sched/job/launch.h"
@@ -132,11 +133,36 @@ const char *admission_check_capacity(const struct director *d, char out[REASON_T
 	return check_capacity(d, out);
 }
 
+/* The warning for the submitter of a job that cannot run as it asks, or "". */
+static void describe_warning(const struct director *d, struct id job,
+			     char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	out[0] = '\0';
+	if (!entry || !entry->flow)
+		return;
+	const struct worker_group *group = job_flow_full_group(&d->workers, entry->flow);
+	const struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, entry->flow);
+	placement_warning(&requirements, out);
+	size_warning_describe(&d->workers, &requirements, out);
+	if (group && !worker_group_allows(group, job_size_tasks(&requirements.need.size)))
+		snprintf(out, PLACEMENT_REASON_MAX,
+			 "the job has more tasks than the max-active of group %s, and waits until "
+			 "an admin raises that",
+			 group->name);
+	if (owner_limit(&d->jobs.fair_queue.owners, entry->flow->submitter->owner, LIMIT_RUNNING) ==
+	    0)
+		snprintf(out, PLACEMENT_REASON_MAX,
+			 "your limit is running=0, so the job waits until an admin raises it");
+}
+
 static void send_job_id(struct director *d, struct id job, const struct reply_target *reply)
 {
 	struct submit_response response = {.job = job, .position = d->txn.applied_position};
 
-	wait_reason_warning(d, job, response.warning);
+	describe_warning(d, job, response.warning);
 	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), d->outbox);
 }
 

@@ -12,7 +12,6 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
-#include "sched/director/placement/size_warning.h"
 #include "sched/job/dependency.h"
 #include "sched/proto/end_reason.h"
 
@@ -114,29 +113,6 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		memcpy(out, cache->reason, sizeof(cache->reason));
 	}
 	return out;
-}
-
-void wait_reason_warning(const struct director *d, struct id job, char out[PLACEMENT_REASON_MAX])
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, job);
-
-	out[0] = '\0';
-	if (!entry || !entry->flow)
-		return;
-	const struct worker_group *group = job_flow_full_group(&d->workers, entry->flow);
-	const struct placement_requirements requirements =
-		placement_flow_requirements(&d->workers, entry->flow);
-	placement_warning(&requirements, out);
-	size_warning_describe(&d->workers, &requirements, out);
-	if (group && !worker_group_allows(group, job_size_tasks(&requirements.need.size)))
-		snprintf(out, PLACEMENT_REASON_MAX,
-			 "the job has more tasks than the max-active of group %s, and waits until "
-			 "an admin raises that",
-			 group->name);
-	if (owner_limit(&d->jobs.fair_queue.owners, entry->flow->submitter->owner, LIMIT_RUNNING) ==
-	    0)
-		snprintf(out, PLACEMENT_REASON_MAX,
-			 "your limit is running=0, so the job waits until an admin raises it");
 }
 
 const char *wait_reason_pending(const struct director *d, const struct job *job,
