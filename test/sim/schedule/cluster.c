@@ -10,20 +10,26 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/api/column_reader.h"
+#include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
+#include "sched/api/worker_columns.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
+#include "test/sim/schedule/requests.h"
 
 #define LEASE_US     (240 * HOUR_US)
 #define WALL_BASE_US UINT64_C(1700000000000000)
-#define FIRST_UID    1000u
+#define ROOT_UID     0u
+/* The id of a submission is the index of its job, plus 1. Other requests have this one. */
+#define CALL_ID UINT32_MAX
 /* Node numbers, after those of the workers. */
 #define CLIENT   WORKERS_MAX
 #define DIRECTOR (WORKERS_MAX + 1)
 
 static struct peer peer_of(uint32_t node)
 {
-	return (struct peer){.id = {{1, (uint8_t)(node >> 8), (uint8_t)node}}, .link = node + 1};
+	return (struct peer){.id = node_id(node), .link = node + 1};
 }
 
 static void step(struct cluster *c, struct event event)
@@ -46,17 +52,12 @@ static void send_frame(struct cluster *c, uint32_t node, uint8_t type, enum err 
 			       .frame = {.peer = peer_of(node),
 					 .purpose = PURPOSE_RPC,
 					 .type = type,
-					 .request_id = type == FRAME_REQUEST ? c->submitted : 0,
+					 .request_id = type == FRAME_REQUEST ? c->request_id : 0,
 					 .body = buffer_bytes(&c->body)}});
 	buffer_clear(&c->body);
 }
 
 /* --- Workers --- */
-
-uint32_t cluster_task_cores(const struct cluster *c, const struct workload_job *job)
-{
-	return job->exclusive ? c->workload->cores : MAX(job->cores, 1);
-}
 
 static void report(struct cluster *c, const struct task *task, enum report_kind kind)
 {
@@ -64,90 +65,132 @@ static void report(struct cluster *c, const struct task *task, enum report_kind 
 					    .attempt = task->attempt,
 					    .kind = kind,
 					    .code = task->was_killed ? 143 : 0,
-					    .started_wall_us = WALL_BASE_US + task->job->start_us,
+					    .started_wall_us = WALL_BASE_US + task->start_us,
 					    .ended_wall_us = WALL_BASE_US + c->now_us};
 
 	send_frame(c, task->worker, FRAME_REPORT, attempt_report_encode(&body, &c->body));
 }
 
+static void record_start(struct cluster *c, struct workload_job *job, uint32_t worker)
+{
+	if (job->start_us != c->now_us)
+		job->workers = job->spared = 0;
+	job->start_us = c->now_us;
+	if (c->workload->workers > WORKER_KINDS_MAX)
+		return;
+	for (uint32_t i = 0; i < c->running.count; i++)
+		if (c->running.items[i].job->preemptible)
+			job->spared |= 1u << c->running.items[i].worker;
+	job->workers |= 1u << worker;
+	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++)
+		job->has_preempted |= c->killed_us[i] == c->now_us;
+}
+
 static void start_task(struct cluster *c, uint32_t worker, struct bytes body)
 {
 	struct assignment assignment;
-	uint32_t cores = 0;
-	const enum err err = assignment_decode(body, &assignment);
 
-	must(err == OK);
+	must_ok(assignment_decode(body, &assignment));
 	const uint32_t index = id_map_find(&c->job_indexes, assignment.attempt.job);
 
 	if (index == ID_MAP_NONE)
-		errx(1, "an unknown job was assigned");
+		errx(EXIT_INVARIANT, "an unknown job was assigned");
 	struct workload_job *job = &c->workload->jobs[index];
+	const struct resource *gpus = resource_set_find(&assignment.resources, RESOURCE_GPU);
+	const struct task task = {.job = job,
+				  .attempt = assignment.attempt,
+				  .worker = worker,
+				  .gpu_devices = gpus ? gpus->devices : 0,
+				  .start_us = c->now_us,
+				  .end_us = job->run_us == NEVER
+						    ? NEVER
+						    : c->now_us + job->run_us / MAX(job->steps, 1)};
+	const char *excess = room_find_excess(c->workload, &c->running, &task);
 
-	job->start_us = c->now_us;
-	GROW(c->tasks, c->task_capacity, c->task_count + 1, 64);
-	c->tasks[c->task_count++] = (struct task){.job = job,
-						  .attempt = assignment.attempt,
-						  .worker = worker,
-						  .end_us = c->now_us + job->run_us};
-	for (uint32_t i = 0; i < c->task_count; i++)
-		if (c->tasks[i].worker == worker)
-			cores += cluster_task_cores(c, c->tasks[i].job);
-	if (cores > c->workload->cores)
-		errx(1, "job %u takes worker %u to %u cores", index, worker, cores);
-	report(c, &c->tasks[c->task_count - 1], REPORT_STARTED);
+	if (excess)
+		errx(EXIT_INVARIANT, "job %u starts on w%u at %.3f s, and %s", index, worker,
+		     seconds(c->now_us), excess);
+	if (!job->steps || task.attempt.step == 0)
+		record_start(c, job, worker);
+	GROW(c->running.items, c->running.capacity, c->running.count + 1, 64);
+	c->running.items[c->running.count++] = task;
+	report(c, &task, REPORT_STARTED);
 }
 
-/* A task takes a second to exit. */
 static void kill_task(struct cluster *c, struct bytes body)
 {
 	struct kill_request request;
-	const enum err err = kill_request_decode(body, &request);
 
-	must(err == OK);
-	for (struct task *task = c->tasks; task < c->tasks + c->task_count; task++) {
+	must_ok(kill_request_decode(body, &request));
+	for (uint32_t i = 0; i < c->running.count; i++) {
+		struct task *task = &c->running.items[i];
+
+		task->job->has_preempted |= task->job->start_us == c->now_us;
 		if (!attempt_equal(task->attempt, request.attempt) || task->was_killed)
 			continue;
 		if (!task->job->preemptible)
-			errx(1, "job %td is stopped, but is not preemptible",
+			errx(EXIT_INVARIANT, "job %td is stopped, but is not preemptible",
 			     task->job - c->workload->jobs);
-		task->end_us = MIN(task->end_us, c->now_us + SECOND_US);
+		task->end_us = MIN(task->end_us, c->now_us + c->workload->exit_us);
 		task->was_killed = true;
-		c->killed_tasks++;
+		if (task->worker < WORKER_KINDS_MAX)
+			c->killed_us[task->worker] = c->now_us;
 	}
 }
 
 static void attach(struct cluster *c, uint32_t worker)
 {
+	const uint32_t *capacity = room_capacity(c->workload, worker)->of;
 	struct attach_request request = {.node = peer_of(worker).id,
 					 .boot = 1,
 					 .serial = c->term,
-					 .slots = c->workload->cores,
-					 .capacity.cpu_percent = UINT64_C(100) * c->workload->cores,
+					 .slots = capacity[SLOTS],
+					 .capacity.cpu_percent = UINT64_C(100) * capacity[CORES],
+					 .capacity.memory = (uint64_t)capacity[MEMORY_GIB] << 30,
+					 .capabilities = EXEC_CAPS_BASIC,
 					 .complete = true,
 					 .schema_version = SCHEMA_LATEST};
 
-	for (uint32_t i = 0; i < c->task_count; i++)
-		if (c->tasks[i].worker == worker)
+	if (capacity[GPUS])
+		request.capacity.named = (struct resource_set){
+			1, {{RESOURCE_GPU, capacity[GPUS], (UINT64_C(1) << capacity[GPUS]) - 1}}};
+	for (uint32_t i = 0; i < c->running.count; i++)
+		if (c->running.items[i].worker == worker)
 			request.held[request.held_count++] =
-				(struct held_attempt){c->tasks[i].attempt, HELD_RUNNING};
+				(struct held_attempt){c->running.items[i].attempt, HELD_RUNNING};
 	send_frame(c, worker, FRAME_ATTACH, attach_request_encode(&request, &c->body));
 }
 
 /* --- The director's effects --- */
 
+static void record_ids(struct cluster *c, uint32_t first, struct bytes body)
+{
+	const uint32_t count = workload_array_size(c->workload, first);
+	struct submit_response response;
+
+	must_ok(submit_response_decode(body, &response));
+	for (uint32_t i = 0; i < count; i++) {
+		const struct id id = c->workload->jobs[first].array
+					     ? job_array_element_id(response.job, i)
+					     : response.job;
+
+		c->job_ids[first + i] = response.job;
+		must_ok(id_map_add(&c->job_indexes, id, first + i));
+	}
+}
+
 static void accept_response(struct cluster *c, const struct effect *effect)
 {
 	struct rpc_response response;
-	struct submit_response submitted;
-	enum err err = rpc_response_decode(effect->frame.body, &response);
 
-	must(err == OK);
+	must_ok(rpc_response_decode(effect->frame.body, &response));
 	if (response.code != EXIT_OK)
-		errx(1, "a job was refused: %.*s", (int)response.error.len, response.error.data);
-	err = submit_response_decode(response.body, &submitted);
-	must(err == OK);
-	err = id_map_add(&c->job_indexes, submitted.job, (uint32_t)effect->frame.request_id - 1);
-	must(err == OK);
+		errx(EXIT_REFUSED, "a request was refused: %.*s", (int)response.error.len,
+		     response.error.data);
+	if (effect->frame.request_id == CALL_ID)
+		must_ok(buffer_append(&c->response, response.body));
+	else
+		record_ids(c, (uint32_t)effect->frame.request_id - 1, response.body);
 }
 
 static void run_store(struct cluster *c, struct notification request)
@@ -221,7 +264,95 @@ static void settle(struct cluster *c)
 			deliver(c, outbox_at(effects, k));
 		outbox_clear(effects);
 	}
-	errx(1, "the director never becomes idle");
+	errx(EXIT_INVARIANT, "the director never becomes idle");
+}
+
+/* --- The client --- */
+
+static void send_request(struct cluster *c, uint8_t method, uint32_t uid, struct buffer *arguments)
+{
+	const struct rpc_request request = {.method = method,
+					    .uid = uid,
+					    .arguments = buffer_bytes(arguments),
+					    .typed_cells = true};
+
+	send_frame(c, CLIENT, FRAME_REQUEST, rpc_request_encode(&request, &c->body));
+	buffer_clear(arguments);
+}
+
+/* Leaves the body of the response in c->response. */
+static void call(struct cluster *c, uint8_t method, struct buffer *arguments)
+{
+	buffer_clear(&c->response);
+	c->request_id = CALL_ID;
+	send_request(c, method, ROOT_UID, arguments);
+	settle(c);
+}
+
+static void set_groups_and_limits(struct cluster *c)
+{
+	const struct workload *workload = c->workload;
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+
+	for (uint32_t i = 0; i < WORKLOAD_GROUPS_MAX; i++) {
+		if (!workload->groups[i].members && !workload->groups[i].max_active)
+			continue;
+		request_group(workload, i, &arguments);
+		call(c, RPC_GROUP_SET, &arguments);
+	}
+	for (uint32_t i = 0; i < LIMITED_OWNERS_MAX; i++) {
+		if (!amounts_any(workload->limits[i]))
+			continue;
+		request_limits(workload, i, &arguments);
+		call(c, RPC_LIMIT_SET, &arguments);
+	}
+	if (workload->fair_share) {
+		request_fair_share(&arguments);
+		call(c, RPC_LIMIT_SET, &arguments);
+	}
+}
+
+static void submit_next(struct cluster *c)
+{
+	const uint32_t first = c->submitted;
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+
+	c->submitted += workload_array_size(c->workload, first);
+	c->request_id = first + 1;
+	request_submit(c->workload, first, &arguments);
+	send_request(c, RPC_SUBMIT, FIRST_UID + c->workload->jobs[first].owner, &arguments);
+}
+
+/* The first row's cell. It borrows from c->response. */
+static struct listing_cell ask(struct cluster *c, uint8_t method, uint32_t job,
+			       const struct column *column)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+	AUTO_TABLE table = {0};
+
+	must_ok(job_request_encode(id_text(c->job_ids[job]).s, &arguments));
+	call(c, method, &arguments);
+	must_ok(table_decode(buffer_bytes(&c->response), &table));
+	return column_read(&table, 0, column);
+}
+
+bool cluster_why_says(struct cluster *c, uint32_t job, const char *text)
+{
+	const struct bytes answer =
+		ask(c, RPC_JOB_EXPLAIN, job, &worker_columns[CANDIDATE_ANSWER]).text;
+
+	return memmem(answer.data, answer.len, text, strlen(text)) != NULL;
+}
+
+uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job)
+{
+	const struct listing_cell cell =
+		ask(c, RPC_JOB, job, &job_columns[JOB_COLUMN_EXPECTED_START]);
+
+	if (cell.kind == CELL_NIL)
+		return NEVER;
+	/* The director's time stamps are unique, and so may be some microseconds off. */
+	return (cell.number - WALL_BASE_US + 500) / 1000 * 1000;
 }
 
 /* --- Events --- */
@@ -269,27 +400,6 @@ static void renew_leases(struct cluster *c)
 	}
 }
 
-static void submit(struct cluster *c, const struct workload_job *job)
-{
-	const struct submit_request request = {.spec = {.command = BYTES("\x91\xa4true"),
-							.timeout_ms = (job->limit_us + 999) / 1000,
-							.nodes = job->nodes > 1 ? job->nodes : 0,
-							.reserved_cpu_percent = 100 * job->cores,
-							.preemptible = job->preemptible,
-							.exclusive = job->exclusive}};
-	struct buffer arguments;
-
-	buffer_init(&arguments, FRAME_MAX);
-	const enum err err = submit_request_encode(&request, &arguments);
-	const struct rpc_request call = {.method = RPC_SUBMIT,
-					 .uid = FIRST_UID + job->owner,
-					 .arguments = buffer_bytes(&arguments)};
-
-	must(err == OK);
-	send_frame(c, CLIENT, FRAME_REQUEST, rpc_request_encode(&call, &c->body));
-	buffer_fini(&arguments);
-}
-
 static uint64_t next_submit_us(const struct cluster *c)
 {
 	return c->submitted < c->workload->count ? c->workload->jobs[c->submitted].submit_us
@@ -299,24 +409,27 @@ static uint64_t next_submit_us(const struct cluster *c)
 static void submit_due_jobs(struct cluster *c)
 {
 	while (next_submit_us(c) <= c->now_us) {
-		submit(c, &c->workload->jobs[c->submitted++]);
-		if (c->submitted % 64 == 0)
+		submit_next(c);
+		if (c->submitted % 64 == 0 && !c->workload->is_batched)
 			settle(c);
 	}
 	settle(c);
 }
 
-/* The director takes a turn after each report, as it does when they come from real workers. */
+/* With real workers, the director usually takes a turn after each report. */
 static void end_due_tasks(struct cluster *c)
 {
-	for (uint32_t i = c->task_count; i-- > 0;) {
-		if (c->tasks[i].end_us > c->now_us)
-			continue;
-		const struct task task = c->tasks[i];
+	for (uint32_t i = 0; i < c->running.count;) {
+		const struct task task = c->running.items[i];
 
-		c->tasks[i] = c->tasks[--c->task_count];
+		if (task.end_us > c->now_us) {
+			i++;
+			continue;
+		}
+		REMOVE_AT(c->running.items, c->running.count, i);
 		report(c, &task, REPORT_ENDED);
-		settle(c);
+		if (!c->workload->is_batched)
+			settle(c);
 	}
 }
 
@@ -324,39 +437,64 @@ static uint64_t next_job_event_us(const struct cluster *c)
 {
 	uint64_t next_us = next_submit_us(c);
 
-	for (uint32_t i = 0; i < c->task_count; i++)
-		next_us = MIN(next_us, c->tasks[i].end_us);
+	for (uint32_t i = 0; i < c->running.count; i++)
+		next_us = MIN(next_us, c->running.items[i].end_us);
 	return next_us;
+}
+
+static uint64_t next_extra_event_us(const struct cluster *c)
+{
+	return c->extra_events_us ? *c->extra_events_us : NEVER;
+}
+
+static void cause_plan(struct cluster *c)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+
+	request_unused_limit((uint32_t)c->position, &arguments);
+	c->request_id = CALL_ID;
+	send_request(c, RPC_LIMIT_SET, ROOT_UID, &arguments);
 }
 
 static void run_events(struct cluster *c)
 {
+	const struct workload *workload = c->workload;
+	const uint64_t until_us = workload->until_us ? workload->until_us : NEVER;
 	uint64_t renewal_us = 0, busy_us = 0;
-	uint64_t failover_us = c->failover_interval_us ? c->failover_interval_us : NEVER;
 
-	while (!c->until_us || c->now_us < c->until_us) {
+	c->next_failover_us =
+		workload->failover_interval_us ? workload->failover_interval_us : NEVER;
+	while (!c->is_finished && c->now_us < until_us) {
 		const uint64_t event_us = next_job_event_us(c);
 		const uint32_t queued = director_stats(c->director).queued;
 
 		if (event_us == NEVER && queued == 0)
 			return;
-		const uint64_t timer_us = deadline_us(c);
+		const uint64_t timer_us =
+			MIN(deadline_us(c), MIN(until_us, next_extra_event_us(c)));
 
-		c->now_us = MIN(MIN(event_us, timer_us), MIN(renewal_us, failover_us));
-		if (c->task_count > 0 || queued == 0)
+		c->now_us = MIN(MIN(event_us, timer_us), MIN(renewal_us, c->next_failover_us));
+		if (c->running.count > 0 || queued == 0)
 			busy_us = c->now_us;
 		if (c->now_us > busy_us + 2 * SECOND_US)
-			errx(1, "%u jobs wait in an idle cluster", queued);
-		if (c->now_us == failover_us) {
+			errx(EXIT_INVARIANT, "%u jobs wait in an idle cluster at %.3f s", queued,
+			     seconds(busy_us));
+		if (c->now_us == c->next_failover_us) {
 			start_director(c);
-			failover_us += c->failover_interval_us;
+			c->next_failover_us += workload->failover_interval_us;
 		}
 		if (c->now_us == renewal_us) {
 			renew_leases(c);
 			renewal_us += LEASE_US / 4;
 		}
-		end_due_tasks(c);
-		submit_due_jobs(c);
+		if (c->now_us == next_extra_event_us(c))
+			c->extra_events_us++;
+		if (c->always_plans)
+			cause_plan(c);
+		do { /* a stopped task may exit at once */
+			end_due_tasks(c);
+			submit_due_jobs(c);
+		} while (next_job_event_us(c) <= c->now_us);
 		if (c->observe)
 			c->observe(c);
 	}
@@ -364,20 +502,30 @@ static void run_events(struct cluster *c)
 
 void cluster_run(struct cluster *c)
 {
-	for (uint32_t i = 0; i < c->workload->count; i++)
+	for (uint32_t i = 0; i < c->workload->count; i++) {
 		c->workload->jobs[i].start_us = NEVER;
+		c->workload->jobs[i].workers = 0;
+		c->workload->jobs[i].has_preempted = false;
+	}
+	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++)
+		c->killed_us[i] = NEVER;
 	c->map = kv_open(STATE_MAX);
 	c->outbox = outbox_open();
 	c->delivering = outbox_open();
+	c->job_ids = grow_resize(NULL, c->workload->count, sizeof(*c->job_ids));
 	buffer_init(&c->body, FRAME_MAX);
+	buffer_init(&c->response, FRAME_MAX);
 	id_map_init(&c->job_indexes, c->workload->count);
 	start_director(c);
+	set_groups_and_limits(c);
 	run_events(c);
 	director_close(c->director);
 	id_map_fini(&c->job_indexes);
+	buffer_fini(&c->response);
 	buffer_fini(&c->body);
 	outbox_close(c->delivering);
 	outbox_close(c->outbox);
 	kv_close(c->map);
-	free(c->tasks);
+	free(c->job_ids);
+	free(c->running.items);
 }

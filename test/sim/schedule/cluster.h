@@ -5,40 +5,46 @@
 #include "core/base/id_map.h"
 #include "sched/director/director.h"
 #include "sched/proto/worker_protocol.h"
-#include "test/sim/schedule/workload.h"
+#include "test/sim/schedule/room.h"
 
-struct task {
-	struct workload_job *job;
-	struct attempt attempt;
-	uint32_t worker;
-	uint64_t end_us;
-	bool was_killed;
-};
+/* Exit codes. A check that fails exits with 1. */
+#define EXIT_INVARIANT 3
+#define EXIT_REFUSED   4
 
 struct cluster {
 	/* Set by the caller. All but the first are optional. */
 	struct workload *workload;
-	uint64_t until_us;
-	uint64_t failover_interval_us;
 	void (*observe)(struct cluster *c); /* called whenever time is about to pass */
+	void *context;
+	/* At every event, a request without effect on the jobs causes a new plan. */
+	bool always_plans;
+	const uint64_t *extra_events_us; /* ascending, and ending with NEVER */
+
+	/* `observe` may change these. */
+	bool is_finished;
+	uint64_t next_failover_us;
 
 	uint64_t now_us;
 	uint32_t submitted; /* jobs of the workload */
-	struct task *tasks; /* the running ones */
-	uint32_t task_count, task_capacity;
-	uint32_t killed_tasks;
+	struct tasks running;
 	uint64_t longest_turn_us, total_turn_us, turns; /* CPU time */
 
 	struct director *director;
 	struct kv *map;
 	struct outbox *outbox, *delivering;
-	struct buffer body;
+	struct buffer body, response;
+	struct id *job_ids; /* for an element, that of its array */
 	struct id_map job_indexes;
+	uint64_t killed_us[WORKER_KINDS_MAX]; /* when a task was last stopped there */
 	uint64_t term, position;
+	uint32_t request_id; /* of the request that is being sent */
 };
 
-/* Run until every job has ended, and set their start_us. Exits if the director stalls, over-reserves
- * a worker, or stops a job that is not preemptible. */
+/* Run until every job has ended, and set their results. Exits if the director stalls, exceeds a worker
+ * or a limit, or stops a job that is not preemptible. */
 void cluster_run(struct cluster *c);
-/* The cores that one of the job's tasks keeps from others. */
-uint32_t cluster_task_cores(const struct cluster *c, const struct workload_job *job);
+/* For `observe`: what `witan job show` gives as the expected start, or NEVER. For an element of an
+ * array, it is that of the array's next element. */
+uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job);
+/* Likewise, whether the answer of `witan why` contains the text. */
+bool cluster_why_says(struct cluster *c, uint32_t job, const char *text);

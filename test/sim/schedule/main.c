@@ -6,17 +6,18 @@
 #include <sys/param.h>
 
 #include "core/base/text.h"
-#include "test/sim/schedule/checks.h"
+#include "test/sim/schedule/check.h"
 #include "test/sim/schedule/cluster.h"
 #include "test/sim/schedule/reference.h"
+#include "test/sim/schedule/trace.h"
 
 /* Shorter jobs count as this long in the slowdown. */
 #define SLOWDOWN_BOUND_US (600 * SECOND_US)
 
 struct options {
-	const char *trace;
+	const char *trace, *check;
 	uint32_t speed, seed, seeds;
-	bool owners, no_limits, large;
+	bool owners, no_limits, large, shrink;
 };
 
 struct waits {
@@ -81,10 +82,9 @@ static void ignore_submission_turns(struct cluster *c)
 static void measure_large_queue(void)
 {
 	struct workload workload = workload_generate(1, 110000, 1000, 16);
-	struct cluster c = {.workload = &workload,
-			    .until_us = 120 * SECOND_US,
-			    .observe = ignore_submission_turns};
+	struct cluster c = {.workload = &workload, .observe = ignore_submission_turns};
 
+	workload.until_us = 120 * SECOND_US;
 	for (uint32_t i = 0; i < workload.count; i++) {
 		struct workload_job *job = &workload.jobs[i];
 
@@ -113,7 +113,9 @@ static struct options parse_options(int argc, char **argv)
 {
 	static const struct option names[] = {{"speed", required_argument, NULL, 'x'},
 					      {"seed", required_argument, NULL, 's'},
+					      {"seeds", required_argument, NULL, 'N'},
 					      {"check", required_argument, NULL, 'c'},
+					      {"shrink", no_argument, NULL, 'r'},
 					      {"owners", no_argument, NULL, 'o'},
 					      {"no-limits", no_argument, NULL, 'n'},
 					      {"large", no_argument, NULL, 'l'},
@@ -126,8 +128,12 @@ static struct options parse_options(int argc, char **argv)
 			options.speed = parse_number(optarg);
 		else if (option == 's')
 			options.seed = parse_number(optarg);
-		else if (option == 'c')
+		else if (option == 'N')
 			options.seeds = parse_number(optarg);
+		else if (option == 'c')
+			options.check = optarg;
+		else if (option == 'r')
+			options.shrink = true;
 		else if (option == 'o')
 			options.owners = true;
 		else if (option == 'n')
@@ -145,10 +151,11 @@ int main(int argc, char **argv)
 {
 	const struct options options = parse_options(argc, argv);
 
-	if (options.seeds > 0) {
-		for (uint32_t i = 0; i < options.seeds; i++)
-			checks_run((uint64_t)options.seed + i);
-		printf("%u seeds passed\n", options.seeds);
+	if (options.check) {
+		check_run(&(struct check_options){.name = options.check,
+						  .first_seed = options.seed,
+						  .seeds = options.seeds,
+						  .shrink = options.shrink});
 	} else if (options.large) {
 		measure_large_queue();
 	} else if (options.trace) {

@@ -1,143 +1,151 @@
-/* Reads and generates workloads. */
+/* Edits and prints workloads. */
 #include "test/sim/schedule/workload.h"
 
-#include <err.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "core/base/grow.h"
-#include "core/base/limits.h"
-#include "core/base/rng.h"
 
-#define LOAD_PERCENT 75u
+struct workload workload_uniform(uint32_t workers, uint32_t cores)
+{
+	struct workload workload = {.workers = workers, .exit_us = SECOND_US};
 
-/* The columns of the Standard Workload Format. An unknown value is -1. */
-enum swf_field {
-	SWF_SUBMIT = 1,
-	SWF_RUN = 3,
-	SWF_ALLOCATED = 4,
-	SWF_REQUESTED = 7,
-	SWF_LIMIT = 8,
-	SWF_USER = 11,
-	SWF_FIELDS_READ,
-};
+	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++)
+		workload.kinds[i] = (struct amounts){{[SLOTS] = cores, [CORES] = cores}};
+	return workload;
+}
 
 void workload_add(struct workload *workload, struct workload_job job)
 {
-	GROW(workload->jobs, workload->capacity, workload->count + 1, 64);
+	uint32_t at = workload->count;
+
+	while (at > 0 && workload->jobs[at - 1].submit_us > job.submit_us)
+		at--;
 	job.start_us = NEVER;
-	workload->jobs[workload->count++] = job;
+	GROW(workload->jobs, workload->capacity, workload->count + 1, 64);
+	INSERT_AT(workload->jobs, workload->count, at, job);
 }
 
-static bool parse_fields(char *line, double fields[SWF_FIELDS_READ])
+struct workload workload_copy(const struct workload *workload)
 {
-	for (int i = 0; i < SWF_FIELDS_READ; i++) {
-		const char *start = line;
+	struct workload copy = *workload;
 
-		fields[i] = strtod(start, &line);
-		if (line == start || !(fields[i] >= -1 && fields[i] <= UINT32_MAX))
-			return false;
-	}
-	return fields[SWF_SUBMIT] >= 0;
+	copy.jobs = grow_resize(NULL, workload->capacity, sizeof(*copy.jobs));
+	memcpy(copy.jobs, workload->jobs, workload->count * sizeof(*copy.jobs));
+	return copy;
 }
 
-/* A job that outlasted its limit gets its run time as the limit. Returns false to skip the job. */
-static bool add_row(struct workload *workload, const double fields[SWF_FIELDS_READ])
+void workload_remove(struct workload *workload, uint32_t first, uint32_t count)
 {
-	const double nodes = fields[fields[SWF_REQUESTED] > 0 ? SWF_REQUESTED : SWF_ALLOCATED];
-
-	if (fields[SWF_RUN] < 1 || nodes < 1 || nodes > MIN(workload->workers, STEPS_MAX))
-		return false;
-	workload_add(
-		workload,
-		(struct workload_job){
-			.submit_us = (uint64_t)fields[SWF_SUBMIT] * SECOND_US,
-			.run_us = (uint64_t)fields[SWF_RUN] * SECOND_US,
-			.limit_us = (uint64_t)MAX(fields[SWF_LIMIT], fields[SWF_RUN]) * SECOND_US,
-			.nodes = (uint32_t)nodes,
-			.owner = (uint32_t)MAX(fields[SWF_USER], 0)});
-	return true;
+	workload->count -= count;
+	memmove(&workload->jobs[first], &workload->jobs[first + count],
+		(workload->count - first) * sizeof(*workload->jobs));
 }
 
-static void read_comment(struct workload *workload, const char *line)
+uint32_t workload_array_size(const struct workload *workload, uint32_t first)
 {
-	if (!strstr(line, "MaxProcs:") && !strstr(line, "MaxNodes:"))
+	const uint32_t array = workload->jobs[first].array;
+	uint32_t end = first + 1;
+
+	while (array && end < workload->count && workload->jobs[end].array == array)
+		end++;
+	return end - first;
+}
+
+bool workload_jobs_are_alike(const struct workload_job *a, const struct workload_job *b)
+{
+	return a->owner == b->owner && a->priority == b->priority && a->limit_us == b->limit_us &&
+	       a->nodes == b->nodes && a->tasks_per_node == b->tasks_per_node &&
+	       a->cores == b->cores && a->memory_gib == b->memory_gib && a->gpus == b->gpus &&
+	       a->steps == b->steps && a->group == b->group && a->excluded == b->excluded &&
+	       a->exclusive == b->exclusive && a->preemptible == b->preemptible;
+}
+
+static void print_number(const char *name, uint32_t value)
+{
+	if (value)
+		printf(" %s=%u", name, value);
+}
+
+static void print_time(const char *name, uint64_t time_us)
+{
+	if (time_us == NEVER)
+		printf(" %s=never", name);
+	else if (time_us)
+		printf(" %s=%.9gs", name, seconds(time_us));
+}
+
+static void print_workers(const char *name, uint32_t workers)
+{
+	if (workers)
+		printf(" %s=", name);
+	for (; workers; workers &= workers - 1)
+		printf("w%d%s", __builtin_ctz(workers), workers & (workers - 1) ? "," : "");
+}
+
+static void print_amounts(const char *prefix, uint32_t index, struct amounts amounts)
+{
+	static const char *const names[] = {"slots", "cores", "memory_gib", "gpus"};
+
+	if (!amounts_any(amounts))
 		return;
-	const unsigned long count = strtoul(strchr(line, ':') + 1, NULL, 10);
-
-	if (count > WORKERS_MAX)
-		errx(1, "the trace has more than %u processors", WORKERS_MAX);
-	workload->workers = MAX(workload->workers, (uint32_t)count);
+	printf("%s%u:", prefix, index);
+	for (enum amount i = 0; i < AMOUNT_COUNT; i++)
+		print_number(names[i], amounts.of[i]);
+	printf("\n");
 }
 
-struct workload workload_read(const char *path)
+static void print_job(uint32_t index, const struct workload_job *job)
 {
-	struct workload workload = {.cores = 1};
-	FILE *file = fopen(path, "r");
-	double fields[SWF_FIELDS_READ], last_submit = 0;
-	uint32_t skipped = 0;
-	char line[4096];
+	printf("job %u:", index);
+	print_time("submit", job->submit_us);
+	print_time("run", job->run_us);
+	print_time("timeout", job->limit_us);
+	print_number("owner", job->owner);
+	print_number("priority", job->priority);
+	print_number("nodes", job->nodes > 1 ? job->nodes : 0);
+	print_number("tasks_per_node", job->tasks_per_node);
+	print_number("cores", job->cores);
+	print_number("memory_gib", job->memory_gib);
+	print_number("gpus", job->gpus);
+	print_number("steps", job->steps);
+	print_number("group", job->group);
+	print_workers("excluded", job->excluded);
+	print_number("array", job->array);
+	print_number("max_parallel", job->max_parallel);
+	print_number("exclusive", job->exclusive);
+	print_number("preemptible", job->preemptible);
+	print_number("exec", job->is_exec);
+	if (job->start_us != NEVER) {
+		printf(" -> starts at %.9gs", seconds(job->start_us));
+		print_workers("workers", job->workers);
+	}
+	printf("\n");
+}
 
-	if (!file)
-		err(1, "%s", path);
-	for (uint32_t number = 1; fgets(line, sizeof(line), file); number++) {
-		const char first = line[strspn(line, " \t\r\n")];
+void workload_print(const struct workload *workload)
+{
+	printf("cluster: workers=%u", workload->workers);
+	print_number("fair_share", workload->fair_share);
+	print_number("batched", workload->is_batched);
+	print_time("failover_interval", workload->failover_interval_us);
+	print_time("exit", workload->exit_us);
+	print_time("until", workload->until_us);
+	printf("\n");
+	for (uint32_t i = 0; i < MIN(workload->workers, WORKER_KINDS_MAX); i++)
+		print_amounts("w", i, workload->kinds[i]);
+	for (uint32_t i = 0; i < WORKLOAD_GROUPS_MAX; i++) {
+		const struct workload_group *group = &workload->groups[i];
 
-		if (first == ';' || first == '\0') {
-			read_comment(&workload, line);
+		if (!group->members && !group->max_active)
 			continue;
-		}
-		if (!parse_fields(line, fields))
-			errx(1, "%s:%u: not in the Standard Workload Format", path, number);
-		if (fields[SWF_SUBMIT] < last_submit)
-			errx(1, "%s:%u: the jobs are not in order of submission", path, number);
-		last_submit = fields[SWF_SUBMIT];
-		skipped += !add_row(&workload, fields);
+		printf("group %u: %s", i, group_policy_names[group->policy]);
+		print_workers("members", group->members);
+		print_number("max_active", group->max_active);
+		printf("\n");
 	}
-	fclose(file);
-	if (workload.count == 0)
-		errx(1, "%s has no usable job, or no MaxProcs line", path);
-	printf("%u jobs on %u workers; skipped %u that never ran or are too wide\n", workload.count,
-	       workload.workers, skipped);
-	return workload;
-}
-
-/* From 1 to `max`, with about as many below each power of two as above it. */
-static uint32_t draw_log_uniform(struct rng *rng, uint32_t max)
-{
-	const uint32_t low = 1u << rng_below(rng, 32 - (uint32_t)__builtin_clz(max));
-
-	return (uint32_t)rng_between(rng, low, MIN(2 * low - 1, max));
-}
-
-struct workload workload_generate(uint64_t seed, uint32_t count, uint32_t workers, uint32_t cores)
-{
-	struct workload workload = {.workers = workers, .cores = cores};
-	uint64_t work_us = 0, now_us = 0;
-	struct rng rng;
-
-	rng_init(&rng, seed);
-	for (uint32_t i = 0; i < count; i++) {
-		struct workload_job job = {.run_us = 60 * SECOND_US * draw_log_uniform(&rng, 1440)};
-
-		job.limit_us = job.run_us * draw_log_uniform(&rng, 7);
-		job.nodes =
-			rng_below(&rng, 3) ? draw_log_uniform(&rng, MIN(workers, STEPS_MAX)) : 1;
-		job.owner = draw_log_uniform(&rng, 31);
-		if (cores > 1) {
-			job.cores = draw_log_uniform(&rng, cores);
-			job.exclusive = rng_below(&rng, 16) == 0;
-		}
-		work_us += job.run_us * job.nodes * (job.exclusive ? cores : MAX(job.cores, 1));
-		workload_add(&workload, job);
-	}
-	const uint64_t gap_us = work_us / workers / cores / count * 100 / LOAD_PERCENT;
-
-	for (uint32_t i = 0; i < count; i++) {
-		now_us += rng_below(&rng, 2 * gap_us);
-		workload.jobs[i].submit_us = now_us;
-	}
-	return workload;
+	for (uint32_t i = 0; i < LIMITED_OWNERS_MAX; i++)
+		print_amounts("limits of owner ", i, workload->limits[i]);
+	for (uint32_t i = 0; i < workload->count; i++)
+		print_job(i, &workload->jobs[i]);
 }

@@ -1,0 +1,143 @@
+/* The expected start is exact if no job arrives, and jobs run until their timeouts. Otherwise it is
+ * marked as an estimate, or absent with the reason. */
+#include <err.h>
+#include <stdlib.h>
+
+#include "core/base/must.h"
+#include "test/sim/schedule/check.h"
+#include "test/sim/schedule/cluster.h"
+#include "test/sim/schedule/random.h"
+
+#define QUESTION_ROUNDS 3u
+/* So many waiting jobs must all have an expected start. */
+#define SHORT_QUEUE 16u
+
+struct answers {
+	bool must_be_exact;
+	uint64_t *starts_us; /* for each job; 0 if it had no exact one */
+	uint64_t next_round_us;
+	uint32_t rounds, estimates;
+};
+
+static struct workload draw(struct rng *rng, bool is_exact)
+{
+	struct workload workload = random_cluster(rng);
+	struct job_mix mix = random_exact_mix(rng);
+
+	workload.is_batched = true;
+	workload.failover_interval_us /= 10;
+	mix.to_us = LONGEST_US;
+	/* The end of a step causes a plan that the forecast lacks, and by then the use has changed. */
+	if (workload.fair_share)
+		mix.steps_percent = 0;
+	if (!is_exact) {
+		mix.untimed_percent = 10 * (uint32_t)rng_below(rng, 4);
+		mix.preemptible_percent = 10 * (uint32_t)rng_below(rng, 3);
+	}
+	random_add_jobs(rng, &workload, &mix, random_job_count(rng));
+	return workload;
+}
+
+static struct workload draw_timeouts(struct rng *rng)
+{
+	return draw(rng, true);
+}
+
+static struct workload draw_any(struct rng *rng)
+{
+	return draw(rng, false);
+}
+
+/* Of an array, only the next element has an expected start. */
+static bool can_ask(const struct workload *workload, uint32_t index)
+{
+	const struct workload_job *job = &workload->jobs[index];
+
+	if (job->start_us != NEVER)
+		return false;
+	return !job->array || index == 0 || job[-1].array != job->array ||
+	       job[-1].start_us != NEVER;
+}
+
+static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
+{
+	struct answers *answers = c->context;
+	const uint64_t start_us = cluster_expected_start_us(c, job);
+
+	if (start_us == NEVER) {
+		if (answers->must_be_exact && waiting <= SHORT_QUEUE)
+			errx(1, "job %u has no expected start at %.3f s", job, seconds(c->now_us));
+		if (!cluster_why_says(c, job, "expected start"))
+			errx(1, "at %.3f s, `why` does not say why job %u has no expected start",
+			     seconds(c->now_us), job);
+		return;
+	}
+	if (start_us < c->now_us)
+		errx(1, "at %.3f s, job %u is expected in the past", seconds(c->now_us), job);
+	if (cluster_why_says(c, job, "an estimate")) {
+		if (answers->must_be_exact)
+			errx(1, "job %u has only an estimate at %.3f s", job, seconds(c->now_us));
+		answers->estimates++;
+		return;
+	}
+	if (answers->starts_us[job] && start_us != answers->starts_us[job])
+		errx(1, "job %u was expected at %.3f s, but at %.3f s it is expected at %.3f s",
+		     job, seconds(answers->starts_us[job]), seconds(c->now_us), seconds(start_us));
+	answers->starts_us[job] = start_us;
+}
+
+static void ask_in_rounds(struct cluster *c)
+{
+	struct answers *answers = c->context;
+	uint32_t waiting = 0;
+
+	if (c->submitted < c->workload->count || c->now_us < answers->next_round_us ||
+	    answers->rounds == QUESTION_ROUNDS)
+		return;
+	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds);
+	answers->rounds++;
+	c->next_failover_us = NEVER; /* a new director does not know whose turn it is */
+	for (uint32_t i = 0; i < c->submitted; i++)
+		waiting += c->workload->jobs[i].start_us == NEVER;
+	for (uint32_t i = 0; i < c->submitted; i++)
+		if (can_ask(c->workload, i))
+			ask(c, i, waiting);
+}
+
+/* The precondition is an estimate, or else a start that follows from those of other waiting jobs. */
+static bool check_answers(struct workload *workload, bool must_be_exact)
+{
+	struct answers answers = {.must_be_exact = must_be_exact,
+				  .starts_us = must_calloc(workload->count, sizeof(uint64_t))};
+	const uint64_t asked_us = workload->jobs[workload->count - 1].submit_us;
+	bool is_distant = false;
+
+	cluster_run(&(struct cluster){
+		.workload = workload, .observe = ask_in_rounds, .context = &answers});
+	for (uint32_t i = 0; i < workload->count; i++) {
+		const uint64_t expected_us = answers.starts_us[i];
+
+		if (expected_us && expected_us != workload->jobs[i].start_us)
+			errx(1, "job %u was expected at %.3f s, but starts at %.3f s", i,
+			     seconds(expected_us), seconds(workload->jobs[i].start_us));
+		is_distant |= expected_us > asked_us + LONGEST_US;
+	}
+	free(answers.starts_us);
+	return must_be_exact ? is_distant : answers.estimates > 0;
+}
+
+static bool expected_start_is_exact(struct workload *workload)
+{
+	return check_answers(workload, true);
+}
+
+static bool estimates_are_marked(struct workload *workload)
+{
+	return check_answers(workload, false);
+}
+
+const struct check forecast_checks[] = {
+	{"forecast.exact", 100, draw_timeouts, expected_start_is_exact},
+	{"forecast.marked", 100, draw_any, estimates_are_marked},
+	{0},
+};
