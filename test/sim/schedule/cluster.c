@@ -32,11 +32,23 @@ static struct peer peer_of(uint32_t node)
 	return (struct peer){.id = node_id(node), .link = node + 1};
 }
 
+static uint64_t cpu_time_us(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+	return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
+}
+
 static void step(struct cluster *c, struct event event)
 {
+	const uint64_t start_us = c->times_events ? cpu_time_us() : 0;
+
 	event.now_us = SECOND_US + c->now_us;
 	event.wall_us = WALL_BASE_US + c->now_us;
 	director_step(c->director, &event, c->outbox);
+	if (c->times_events)
+		c->total_event_us += cpu_time_us() - start_us;
 }
 
 static void notify(struct cluster *c, struct notification notification)
@@ -222,14 +234,6 @@ static void deliver(struct cluster *c, const struct effect *effect)
 		start_task(c, (uint32_t)effect->frame.peer.link - 1, effect->frame.body);
 	else if (effect->frame.type == FRAME_KILL)
 		kill_task(c, effect->frame.body);
-}
-
-static uint64_t cpu_time_us(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-	return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
 }
 
 static void turn(struct cluster *c)

@@ -22,12 +22,14 @@ struct cluster {
 
 	/* `observe` may change these. */
 	bool is_finished;
+	bool times_events;
 	uint64_t next_failover_us;
 
 	uint64_t now_us;
 	uint32_t submitted; /* jobs of the workload */
 	struct tasks running;
 	uint64_t longest_turn_us, total_turn_us, turns; /* CPU time */
+	uint64_t total_event_us;                        /* likewise, while times_events */
 
 	struct director *director;
 	struct kv *map;

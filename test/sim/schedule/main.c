@@ -10,6 +10,7 @@
 #include "test/sim/schedule/cluster.h"
 #include "test/sim/schedule/reference.h"
 #include "test/sim/schedule/trace.h"
+#include "test/sim/schedule/wide_jobs.h"
 
 /* Shorter jobs count as this long in the slowdown. */
 #define SLOWDOWN_BOUND_US (600 * SECOND_US)
@@ -17,7 +18,7 @@
 struct options {
 	const char *trace, *check;
 	uint32_t speed, seed, seeds;
-	bool owners, no_limits, large, shrink;
+	bool owners, no_limits, large, wide, shrink;
 };
 
 struct waits {
@@ -111,15 +112,12 @@ static uint32_t parse_number(const char *text)
 
 static struct options parse_options(int argc, char **argv)
 {
-	static const struct option names[] = {{"speed", required_argument, NULL, 'x'},
-					      {"seed", required_argument, NULL, 's'},
-					      {"seeds", required_argument, NULL, 'N'},
-					      {"check", required_argument, NULL, 'c'},
-					      {"shrink", no_argument, NULL, 'r'},
-					      {"owners", no_argument, NULL, 'o'},
-					      {"no-limits", no_argument, NULL, 'n'},
-					      {"large", no_argument, NULL, 'l'},
-					      {0}};
+	static const struct option names[] = {
+		{"speed", required_argument, NULL, 'x'}, {"seed", required_argument, NULL, 's'},
+		{"seeds", required_argument, NULL, 'N'}, {"check", required_argument, NULL, 'c'},
+		{"shrink", no_argument, NULL, 'r'},      {"owners", no_argument, NULL, 'o'},
+		{"no-limits", no_argument, NULL, 'n'},   {"large", no_argument, NULL, 'l'},
+		{"wide", no_argument, NULL, 'w'},        {0}};
 	struct options options = {.speed = 1, .seed = 1};
 	int option;
 
@@ -140,6 +138,8 @@ static struct options parse_options(int argc, char **argv)
 			options.no_limits = true;
 		else if (option == 'l')
 			options.large = true;
+		else if (option == 'w')
+			options.wide = true;
 		else
 			errx(2, "see test/sim/README.md for the options");
 	}
@@ -158,6 +158,8 @@ int main(int argc, char **argv)
 						  .shrink = options.shrink});
 	} else if (options.large) {
 		measure_large_queue();
+	} else if (options.wide) {
+		wide_jobs_measure();
 	} else if (options.trace) {
 		compare(workload_read(options.trace), &options);
 	} else {
