@@ -196,6 +196,16 @@ static void exclusive_job_gets_no_preassigned_neighbour(void **state)
 	assert_int_equal(read_job(w, small).state, JOB_QUEUED);
 }
 
+static void why_names_each_task_by_its_rank(void **state)
+{
+	const char *expected = "it is executing, with task 0 on w0, task 1 on w0";
+	struct world *w = world_with_workers(state, 1, 2);
+	const struct id id = SUBMIT(1000, .nodes = 1, .tasks_per_node = 2).job;
+	const struct heard_answer *why = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(id).s));
+
+	assert_non_null(memmem(why->body, why->len, expected, strlen(expected)));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -205,6 +215,7 @@ int main(void)
 		trace_test(element_with_parallel_steps_keeps_the_place_of_its_array),
 		trace_test(job_that_can_never_fit_gets_a_warning),
 		trace_test(exclusive_job_gets_no_preassigned_neighbour),
+		trace_test(why_names_each_task_by_its_rank),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
