@@ -26,7 +26,8 @@ FEATURES = {
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
-    "Arrays, the queue and listings": ("queue", "array listing* new-timeout queue scarce-room scheduling", "", "sched/api"),
+    "Arrays, the queue and listings": ("queue", "array listing* new-timeout queue scarce-room scheduling",
+                                       "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),
