@@ -10,9 +10,10 @@
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/worker_set.h"
 
-/* Workers to visit for eligibility, beside a few for each flow. The rest waits for the next pass. */
-#define ELIGIBILITY_BUDGET   200000
-#define ELIGIBILITY_PER_FLOW 8
+/* Workers to visit for eligibility, beside a few for each flow. A submitter may use half of what is
+ * left, so that its jobs do not keep those of others out. The rest waits for the next pass. */
+#define ELIGIBILITY_BUDGET   400000
+#define ELIGIBILITY_PER_FLOW 16
 
 /* --- Limits --- */
 
@@ -224,15 +225,18 @@ static void read_flows(struct snapshot *s, const struct fair_queue *queue)
 	s->flows = grow_resize(NULL, queue->waiting_flow_count + 1, sizeof(*s->flows));
 	for (uint32_t i = 0; i < s->submitter_count; i++) {
 		struct plan_submitter *submitter = &s->submitters[i];
+		int64_t share = budget / 2;
 
+		budget -= share;
 		submitter->first_flow = s->flow_count;
 		TAILQ_FOREACH (flow, &submitter->submitter->waiting_flows, waiting_link) {
-			if (!eligibility_find(queue, flow, &budget, &eligibility))
+			if (!eligibility_find(queue, flow, &share, &eligibility))
 				s->lacks_flows = true;
 			else if (eligibility.workers->bits)
 				read_flow(s, flow, i, &eligibility);
 		}
 		submitter->flow_count = s->flow_count - submitter->first_flow;
+		budget += share;
 	}
 }
 

@@ -1,0 +1,228 @@
+/* Jobs that must start, or must not, whatever else waits. Workers are named "w0" and up. */
+#define WORLD_WORKERS 100
+
+#include "test/unit/sched/director_trace.h"
+
+#define MINUTE_MS UINT64_C(60000)
+#define HOUR_MS   (60 * MINUTE_MS)
+#define COMMAND   BYTES("\x91\xa4true")
+#define ON_W0     BYTES("\x91\xa7node=w0")
+#define ON_W1     BYTES("\x91\xa7node=w1")
+
+enum { ALICE = 1000, BOB };
+
+static struct world *world_with_workers(void **state, int count, uint32_t slots)
+{
+	struct world *w = empty_world(state);
+
+	for (int i = 0; i < count; i++) {
+		w->worker[i].slots = slots;
+		w->worker[i].capacity.cpu_percent = UINT64_C(100) * slots;
+		world_member(w, i, MEMBER_ALIVE);
+		world_connect(w, i);
+	}
+	advance(w, 10 * (uint64_t)SECOND);
+	return w;
+}
+
+static uint64_t send_spec(struct world *w, uint8_t method, uint32_t uid,
+			  const struct job_spec *spec)
+{
+	struct submit_request request = {.spec = *spec};
+	struct buffer body;
+
+	if (spec->steps.len == 0)
+		request.spec.command = COMMAND;
+	buffer_init(&body, FRAME_MAX);
+	return ask(w, method, uid, submit_request_encode(&request, &body), &body);
+}
+
+static struct job_entry *find(const struct world *w, struct id id)
+{
+	return job_index_find(&w->director[w->leader]->jobs, id);
+}
+
+#define SUBMIT(uid, ...)                                                                           \
+	find(w, submitted_id(w, send_spec(w, RPC_SUBMIT, uid, &(struct job_spec){__VA_ARGS__})))
+
+static void report_exit(struct world *w, const struct job_entry *job, int32_t code)
+{
+	assert_int_equal(job->state, JOB_EXECUTING);
+	for (int i = 0; i < WORKERS; i++)
+		if (id_equal(w->worker[i].id, job->worker_id))
+			end_job(w, i, job->id, code);
+	world_pump(w);
+}
+
+static void no_job_is_preassigned_beside_an_exclusive_one(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+
+	w->brief = true;
+	for (int i = 0; i < 2; i++)
+		report_exit(w, SUBMIT(ALICE, .on_lost = ON_LOST_RESTART), 0);
+	const struct job_entry *exclusive = SUBMIT(ALICE, .exclusive = true);
+
+	assert_true(exclusive->worker->plan_state & WORKER_PREASSIGNS);
+	assert_int_equal(SUBMIT(BOB, .on_lost = ON_LOST_RESTART)->state, JOB_QUEUED);
+}
+
+static void preassigned_job_takes_no_slot_of_a_job_that_awaits_a_preemption(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+
+	w->brief = true;
+	report_exit(w, SUBMIT(ALICE, .constraints = ON_W0), 0);
+	SUBMIT(ALICE, .preemptible = true, .constraints = ON_W1);
+	w->worker[1].mute = true;
+	assert_int_equal(SUBMIT(ALICE, .nodes = 2, .priority = 90)->state, JOB_QUEUED);
+	assert_int_equal(w->ends, 1);
+	assert_int_equal(SUBMIT(BOB, .on_lost = ON_LOST_RESTART)->state, JOB_QUEUED);
+}
+
+static void array_continues_when_an_element_is_cancelled_in_backoff(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+	const struct job_step step = {.command = COMMAND, .retries = 1, .backoff_ms = MINUTE_MS};
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+	assert_int_equal(job_steps_encode(&step, 1, &encoded), OK);
+	const struct id array =
+		SUBMIT(ALICE, .steps = buffer_bytes(&encoded),
+		       .array = {.first = 1, .last = 2, .step = 1, .max_parallel = 1})
+			->id;
+	const struct id first = job_array_element_id(array, 1);
+
+	end_job(w, 0, first, 1);
+	assert_int_equal(find(w, first)->state, JOB_SCHEDULED);
+	assert_null(find(w, job_array_element_id(array, 2)));
+	assert_int_equal(answer_of(w, cancel(w, first))->code, EXIT_OK);
+	advance(w, SECOND);
+	assert_non_null(find(w, job_array_element_id(array, 2)));
+}
+
+/* Its second step can run only on the worker of the first. */
+static struct job_entry *job_paused_after_one_step(struct world *w)
+{
+	const struct job_step steps[] = {
+		{.name = "first", .command = COMMAND},
+		{.name = "second", .command = COMMAND, .pause_before = true},
+	};
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
+	struct job_entry *job = SUBMIT(ALICE, .steps = buffer_bytes(&encoded));
+
+	report_exit(w, job, 0);
+	return job;
+}
+
+static void step_on_a_draining_worker_keeps_its_turn_within_a_limit(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 2);
+	const struct job_entry *pinned = job_paused_after_one_step(w);
+
+	assert_int_equal(set_group(w, GROUP_ALL, POLICY_ROUND_ROBIN, "", 1)->code, EXIT_OK);
+	assert_int_equal(decide(w, "drain", "w0")->code, EXIT_OK);
+	const struct job_entry *running = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	assert_true(pinned->pinned);
+	report_exit(w, running, 0);
+	assert_int_equal(pinned->state, JOB_EXECUTING);
+}
+
+static void waiting_exec_keeps_no_job_from_preempting(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true);
+	const struct job_entry *exec = SUBMIT(BOB, .is_exec = true, .priority = JOB_PRIORITY_MAX);
+
+	assert_int_equal(victim->state, JOB_EXECUTING);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+
+	advance(w, SECOND);
+	report_exit(w, exec, 0);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+/* Each has a constraint of its own, so the planner learns nothing from one about the next. */
+static void submit_jobs_that_never_fit(struct world *w, uint32_t count)
+{
+	w->director[w->leader]->config.jobs_max = JOBS_MAX;
+	for (uint32_t i = 0; i < count; i++) {
+		char text[32];
+		const char *const constraint = text;
+		AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+		snprintf(text, sizeof(text), "rack!=%u", i);
+		assert_int_equal(string_array_encode(&constraint, 1, &encoded), OK);
+		SUBMIT(ALICE, .nodes = WORKERS + 1, .constraints = buffer_bytes(&encoded));
+	}
+}
+
+static void one_owner_cannot_use_up_the_work_of_a_plan(void **state)
+{
+	struct world *w = world_with_workers(state, WORKERS, 1);
+
+	submit_jobs_that_never_fit(w, 12000);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+
+	for (int i = 0; i < 15 && job->state == JOB_QUEUED; i++)
+		advance(w, SECOND);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+static void one_owner_cannot_use_up_the_checks_of_constraints(void **state)
+{
+	struct world *w = world_with_workers(state, WORKERS, 1);
+	struct director *d = w->director[w->leader];
+	struct snapshot snapshot;
+
+	submit_jobs_that_never_fit(w, 6000);
+	SUBMIT(BOB, .nodes = WORKERS + 1);
+	d->workers.version++; /* as when a worker joins */
+	const struct plan_request request = assign_plan_request(d);
+
+	snapshot_take(&snapshot, &request);
+	assert_true(snapshot.lacks_flows);
+	assert_int_equal(snapshot.submitter_count, 2);
+	assert_int_equal(snapshot.submitters[1].flow_count, 1);
+	snapshot_fini(&snapshot);
+}
+
+static uint8_t ask_for_plan(struct world *w)
+{
+	return answer_of(w, send_spec(w, RPC_PLAN, BOB, &(struct job_spec){0}))->code;
+}
+
+static void explanations_take_a_bounded_share_of_the_time(void **state)
+{
+	struct world *w = world_with_workers(state, WORKERS, 1);
+	uint32_t answered = 0;
+
+	submit_jobs_that_never_fit(w, 1000);
+	while (answered < 100 && ask_for_plan(w) == EXIT_OK)
+		answered++;
+	assert_in_range(answered, 2, 99);
+	assert_int_equal(ask_for_plan(w), EXIT_NO_DIRECTOR);
+	advance(w, SECOND);
+	assert_int_equal(ask_for_plan(w), EXIT_OK);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(no_job_is_preassigned_beside_an_exclusive_one),
+		trace_test(preassigned_job_takes_no_slot_of_a_job_that_awaits_a_preemption),
+		trace_test(array_continues_when_an_element_is_cancelled_in_backoff),
+		trace_test(step_on_a_draining_worker_keeps_its_turn_within_a_limit),
+		trace_test(waiting_exec_keeps_no_job_from_preempting),
+		trace_test(one_owner_cannot_use_up_the_work_of_a_plan),
+		trace_test(one_owner_cannot_use_up_the_checks_of_constraints),
+		trace_test(explanations_take_a_bounded_share_of_the_time),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
