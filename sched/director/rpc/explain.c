@@ -11,6 +11,7 @@
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/attempt_state.h"
@@ -90,7 +91,7 @@ static void explain_new_job(struct director *d, const struct rpc_request *reques
 	memcpy(job.owner, reply->caller.name, sizeof(job.owner));
 	memcpy(job.account, reply->caller.account, sizeof(job.account));
 	entry.flow = job_index_ref_flow(&d->jobs, &job);
-	fair_queue_add(queue, entry.flow, &entry.queue_node, assign_plan_request(d).stamp_us + 1);
+	fair_queue_add(queue, entry.flow, &entry.queue_node, plan_request_of(d).stamp_us + 1);
 	assign_preview(d, &entry, spec, &preview);
 	struct placement_requirements requirements =
 		placement_flow_requirements(&d->workers, entry.flow);

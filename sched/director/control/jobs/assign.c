@@ -1,13 +1,13 @@
-/* Tells the planner the workers' states and the jobs' preferences, and starts and stops jobs. */
+/* Tells the planner the workers' states, and starts and stops jobs. */
 #include "sched/director/control/jobs/assign.h"
 
 #include <stdio.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/api/groups.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/placement/choice.h"
 #include "sched/job/gang.h"
@@ -16,40 +16,6 @@
 #define REPORTS_WAIT_US  UINT64_C(20000)
 
 /* --- The planner's input --- */
-
-static void read_spec_hints(const struct job_entry *entry, const struct job_spec *spec,
-			    struct job_hints *out)
-{
-	const bool by_name = entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
-
-	if (spec->affinity[0] || by_name)
-		memcpy(out->affinity, spec->affinity[0] ? spec->affinity : spec->name,
-		       sizeof(out->affinity));
-	if (!spec->affinity[0])
-		out->preferred = spec->exec_options.files.inputs.holder;
-}
-
-static void read_hints(const void *context, const struct job_entry *entry, struct job_hints *out)
-{
-	const struct director *d = context;
-	const bool has_hints = entry->has_affinity || entry->has_inputs ||
-			       entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
-	struct job job;
-
-	*out = (struct job_hints){.may_preassign = entry->on_lost == ON_LOST_RESTART &&
-						   !entry->parent &&
-						   job_events_allow_preassign(d, entry)};
-	if (has_hints && txn_read_job(d, entry, &job) == OK)
-		read_spec_hints(entry, &job.spec, out);
-}
-
-struct plan_request assign_plan_request(const struct director *d)
-{
-	return (struct plan_request){.index = (struct job_index *)&d->jobs,
-				     .stamp_us = max_u64(d->wall_us, d->txn.stamp_us),
-				     .read_hints = read_hints,
-				     .context = d};
-}
 
 static uint32_t plan_state_of(const struct director *d, const struct worker_entry *worker)
 {
@@ -123,18 +89,18 @@ static void read_preview_hints(const void *context, const struct job_entry *entr
 	const struct preview_context *preview = context;
 
 	if (entry != preview->entry || !preview->spec) {
-		read_hints(preview->d, entry, out);
+		plan_request_read_hints(preview->d, entry, out);
 		return;
 	}
 	*out = (struct job_hints){0};
-	read_spec_hints(entry, preview->spec, out);
+	plan_request_read_spec_hints(entry, preview->spec, out);
 }
 
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
 		    struct job_preview *out)
 {
 	const struct preview_context context = {d, entry, spec};
-	struct plan_request request = assign_plan_request(d);
+	struct plan_request request = plan_request_of(d);
 	struct snapshot snapshot;
 	struct queue_plan plan;
 
@@ -275,7 +241,7 @@ static void preempt(struct director *d, struct job_entry *entry)
 
 static void plan_and_assign(struct director *d)
 {
-	const struct plan_request request = assign_plan_request(d);
+	const struct plan_request request = plan_request_of(d);
 	struct snapshot snapshot;
 	struct queue_plan plan;
 

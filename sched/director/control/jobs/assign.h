@@ -25,8 +25,6 @@ struct job_preview {
 	bool has_reservation;
 };
 
-/* What the planner needs from the director. Planning changes only caches and notes. */
-struct plan_request assign_plan_request(const struct director *d);
 /* `spec` is that of a job that has no record, and otherwise NULL. */
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
 		    struct job_preview *out);

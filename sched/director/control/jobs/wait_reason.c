@@ -9,6 +9,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
@@ -196,7 +197,7 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 		cache->forecast_version == version ? max_u64(FORECAST_KEEP_US, reuse_us) : reuse_us;
 
 	if (cache->forecast_made_us == 0 || d->now_us >= cache->forecast_made_us + keep_us) {
-		const struct plan_request request = assign_plan_request(d);
+		const struct plan_request request = plan_request_of(d);
 
 		forecast_make(&cache->forecast, &request);
 		cache->forecast_version = version;

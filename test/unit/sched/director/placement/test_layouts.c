@@ -2,6 +2,7 @@
 #include "core/base/rng.h"
 #include "sched/api/limits.h"
 #include "sched/director/control/jobs/assign.h"
+#include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/placement/forecast.h"
 #include "test/unit/sched/director_trace.h"
 
@@ -173,7 +174,7 @@ static void earliest_layout_is_reserved_and_forecast(void **state)
 	assert_int_equal(longer->state, JOB_QUEUED);
 	assert_int_equal(shorter->state, JOB_EXECUTING);
 
-	const struct plan_request request = assign_plan_request(d);
+	const struct plan_request request = plan_request_of(d);
 
 	forecast_make(&forecast, &request);
 	assert_int_equal(forecast_find(&forecast, job, &start_us), FORECAST_EXACT);

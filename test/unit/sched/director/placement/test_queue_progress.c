@@ -1,6 +1,7 @@
 /* Jobs that must start, or must not, whatever else waits. Workers are named "w0" and up. */
 #define WORLD_WORKERS 100
 
+#include "sched/director/control/jobs/plan_request.h"
 #include "test/unit/sched/director_trace.h"
 
 #define MINUTE_MS UINT64_C(60000)
@@ -183,7 +184,7 @@ static void one_owner_cannot_use_up_the_checks_of_constraints(void **state)
 	submit_jobs_that_never_fit(w, 6000);
 	SUBMIT(BOB, .nodes = WORKERS + 1);
 	d->workers.version++; /* as when a worker joins */
-	const struct plan_request request = assign_plan_request(d);
+	const struct plan_request request = plan_request_of(d);
 
 	snapshot_take(&snapshot, &request);
 	assert_true(snapshot.lacks_flows);
