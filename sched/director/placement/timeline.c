@@ -37,12 +37,27 @@ static bool is_guarded(const struct pool *pool, const struct plan_flow *flow,
 	return false;
 }
 
+/* Whether the job, started now, would delay a higher priority if estimates turned out too short. */
+static bool risks_higher(const struct timeline *t, const struct pool *pool,
+			 const struct plan_flow *flow, const int64_t *amounts)
+{
+	if (!flow->is_estimated || pool->higher_ms == 0)
+		return false;
+	const int64_t *left = profile_free_at(&pool->profile, pool->higher_ms);
+
+	for (uint32_t k = 0; pool->outlasting && k < pool->profile.dims; k++)
+		if (amounts[k] > 0 && amounts[k] > left[k] - pool->outlasting[k])
+			return true;
+	return !profile_fits_now(&pool->profile, pool->higher_ms + 1 - t->snapshot->now_ms,
+				 amounts);
+}
+
 static bool pool_fits(const struct timeline *t, const struct pool *pool,
 		      const struct plan_flow *flow, const int64_t *amounts)
 {
 	return profile_fits_now(&pool->profile, flow->duration_ms, amounts) &&
 	       end_of(t->snapshot->now_ms, flow->duration_ms) <= pool->closed_ms &&
-	       !is_guarded(pool, flow, amounts);
+	       !is_guarded(pool, flow, amounts) && !risks_higher(t, pool, flow, amounts);
 }
 
 static int64_t pool_earliest(struct timeline *t, struct pool *pool, const struct plan_flow *flow,
@@ -50,6 +65,8 @@ static int64_t pool_earliest(struct timeline *t, struct pool *pool, const struct
 {
 	if (is_guarded(pool, flow, amounts))
 		from_ms = MAX(from_ms, pool->guarded_ms);
+	if (risks_higher(t, pool, flow, amounts))
+		from_ms = MAX(from_ms, pool->higher_ms);
 	const int64_t start_ms =
 		profile_earliest(&pool->profile, from_ms, flow->duration_ms, amounts);
 
@@ -168,6 +185,16 @@ static uint32_t list_uses(struct timeline *t, const struct plan_task *task,
 	return count;
 }
 
+static void add_outlasting(const struct use *use)
+{
+	struct pool *pool = use->pool;
+
+	if (!pool->outlasting)
+		pool->outlasting = must_calloc(pool->profile.dims, sizeof(*pool->outlasting));
+	for (uint32_t k = 0; k < pool->profile.dims; k++)
+		pool->outlasting[k] += use->amounts[k];
+}
+
 void timeline_add_task(struct timeline *t, const struct plan_task *task, int sign)
 {
 	const int64_t now_ms = t->snapshot->now_ms, end_ms = plan_task_end_ms(task, now_ms);
@@ -179,6 +206,8 @@ void timeline_add_task(struct timeline *t, const struct plan_task *task, int sig
 		for (uint32_t k = 0; sign < 0 && k < use->pool->profile.dims; k++)
 			use->amounts[k] = -use->amounts[k];
 		profile_take(&use->pool->profile, now_ms, end_ms, use->amounts);
+		if (task->is_estimated && end_ms <= use->pool->higher_ms)
+			add_outlasting(use);
 		if (is_overdue)
 			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
 	}
@@ -206,6 +235,24 @@ static void guard(struct pool *pool, const int64_t *amounts, uint32_t times, int
 	pool->guarded_ms = pool->guarded_ms ? MIN(pool->guarded_ms, until_ms) : until_ms;
 }
 
+static void mark_firm(struct timeline *t, const struct plan_flow *flow,
+		      const struct reservation *reservation)
+{
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		struct pool *pool = &t->workers[reservation->workers[i]];
+
+		pool->firm_ms = MAX(pool->firm_ms, reservation->start_ms);
+	}
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+		if (flow->limits[scope] == NO_INDEX)
+			continue;
+		struct pool *pool = &t->limits[flow->limits[scope]];
+
+		pool->firm_ms = MAX(pool->firm_ms, reservation->start_ms);
+	}
+	t->has_new_firm = true;
+}
+
 bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 		      const struct reservation *reservation)
 {
@@ -230,7 +277,33 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 				      start_ms);
 		}
 	}
+	if (!needs_overdue)
+		mark_firm(t, flow, reservation);
 	return needs_overdue;
+}
+
+void timeline_begin_priority(struct timeline *t, bool has_preemptible_tasks)
+{
+	const struct snapshot *s = t->snapshot;
+	struct use uses[1 + SCOPE_COUNT];
+
+	if (!t->has_new_firm)
+		return;
+	t->has_new_firm = false;
+	for (uint32_t i = 0; i < s->task_count; i++) {
+		const struct plan_task *task = &s->tasks[i];
+
+		if (!task->is_estimated || (task->is_preemptible && !has_preemptible_tasks))
+			continue;
+		const int64_t end_ms = plan_task_end_ms(task, s->now_ms);
+		const uint32_t count = list_uses(t, task, uses);
+
+		for (struct use *use = uses; use < uses + count; use++)
+			if (use->pool->higher_ms < end_ms && end_ms <= use->pool->firm_ms)
+				add_outlasting(use);
+	}
+	for (uint32_t i = 0; i < s->worker_count + s->limit_count; i++)
+		t->workers[i].higher_ms = t->workers[i].firm_ms;
 }
 
 /* --- Room now --- */
@@ -480,6 +553,7 @@ void timeline_fini(struct timeline *t)
 	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++) {
 		profile_fini(&t->workers[i].profile);
 		free(t->workers[i].guarded);
+		free(t->workers[i].outlasting);
 	}
 	free(t->workers);
 	free(t->candidates);

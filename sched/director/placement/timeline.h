@@ -15,6 +15,10 @@ struct pool {
 	/* Until `guarded_ms`, jobs without a timeout must leave these amounts free. Owned. */
 	int64_t *guarded;
 	int64_t guarded_ms;
+	/* The latest reserved start that counts on no overdue job, or 0: in any priority, and in those
+	 * above the current one. Jobs without a timeout are assumed to be still running at the latter. */
+	int64_t firm_ms, higher_ms;
+	int64_t *outlasting; /* the amounts that this adds to the profile then; owned, or NULL */
 	/* Only for a worker: of what runs there now. */
 	uint32_t task_count, alone_count;
 	bool has_estimates;
@@ -41,6 +45,7 @@ struct timeline {
 	const struct snapshot *snapshot;
 	struct pool *workers, *limits; /* one array */
 	struct candidate *candidates;  /* scratch */
+	bool has_new_firm;             /* a pool's firm_ms may be after its higher_ms */
 	uint64_t work;                 /* in steps of about 20 ns */
 };
 
@@ -79,5 +84,7 @@ bool timeline_find(struct timeline *timeline, const struct plan_flow *flow, int6
 /* Keep that room for the job. Returns true if the plan counts on the end of an overdue job. */
 bool timeline_reserve(struct timeline *timeline, const struct plan_flow *flow,
 		      const struct reservation *reservation);
+/* From here on, the reservations so far are of a higher priority. */
+void timeline_begin_priority(struct timeline *timeline, bool has_preemptible_tasks);
 /* Name the job as the one that the pool is kept for, unless there is an earlier one. */
 void pool_set_holder(struct pool *pool, const struct job_entry *job);

@@ -148,6 +148,21 @@ static void waiting_exec_keeps_no_job_from_preempting(void **state)
 	assert_int_equal(job->state, JOB_EXECUTING);
 }
 
+/* In an hour, an urgent job takes three of the four cores. Two are free until then. */
+static void estimates_pass_no_reservation_of_a_higher_priority(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 4);
+
+	report_exit(w, SUBMIT(BOB, .reserved_cpu_percent = 100), 0);
+	SUBMIT(ALICE, .reserved_cpu_percent = 200, .timeout_ms = HOUR_MS);
+	SUBMIT(ALICE, .reserved_cpu_percent = 300, .timeout_ms = HOUR_MS, .priority = 90);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 200)->state, JOB_QUEUED);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 100)->state, JOB_EXECUTING);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 100)->state, JOB_QUEUED);
+	assert_int_equal(SUBMIT(BOB, .reserved_cpu_percent = 100, .priority = 90)->state,
+			 JOB_EXECUTING);
+}
+
 /* Each has a constraint of its own, so the planner learns nothing from one about the next. */
 static void submit_jobs_that_never_fit(struct world *w, uint32_t count)
 {
@@ -220,6 +235,7 @@ int main(void)
 		trace_test(array_continues_when_an_element_is_cancelled_in_backoff),
 		trace_test(step_on_a_draining_worker_keeps_its_turn_within_a_limit),
 		trace_test(waiting_exec_keeps_no_job_from_preempting),
+		trace_test(estimates_pass_no_reservation_of_a_higher_priority),
 		trace_test(one_owner_cannot_use_up_the_work_of_a_plan),
 		trace_test(one_owner_cannot_use_up_the_checks_of_constraints),
 		trace_test(explanations_take_a_bounded_share_of_the_time),
