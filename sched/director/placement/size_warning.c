@@ -26,23 +26,32 @@ static bool has_too_little_capacity(const struct worker_entry *worker, const str
 	return resources_any(&worker->capacity) && !fit_is_possible(worker, size);
 }
 
-static void append_shortage(const struct worker_entry *worker, const struct job_size *size,
+static bool is_kept_from(const struct worker_entry *worker,
+			 const struct placement_requirements *req)
+{
+	return worker->is_gpu_only && req->skips_gpu_only;
+}
+
+static void append_shortage(const struct worker_entry *worker,
+			    const struct placement_requirements *req,
 			    char out[PLACEMENT_REASON_MAX])
 {
+	const struct job_size *size = &req->need.size;
 	char name[NAME_MAX_LEN + 1];
 
 	text_append(out, PLACEMENT_REASON_MAX, " (%s: ", worker_entry_name(worker, name));
-	if (has_too_little_capacity(worker, size))
+	if (is_kept_from(worker, req))
+		text_append(out, PLACEMENT_REASON_MAX, "kept for GPU jobs)");
+	else if (has_too_little_capacity(worker, size))
 		text_append(out, PLACEMENT_REASON_MAX, "%s)", fit_too_small_reason(worker, size).s);
 	else
 		text_append(out, PLACEMENT_REASON_MAX, "needs %u slots, has %u)",
 			    size->tasks_per_node, worker->slots);
 }
 
-/* Counts no further than the job needs. `too_small` is set to one of the others, if there are any. */
-static uint32_t count_large_enough(const struct placement_requirements *req,
-				   const struct job_size *size,
-				   const struct worker_entry **too_small)
+/* Counts no further than the job needs. `unsuitable` is set to one of the others, if there are any. */
+static uint32_t count_suitable(const struct placement_requirements *req,
+			       const struct job_size *size, const struct worker_entry **unsuitable)
 {
 	uint32_t count = 0;
 
@@ -51,8 +60,9 @@ static uint32_t count_large_enough(const struct placement_requirements *req,
 
 		if (!is_eligible(worker, req))
 			continue;
-		if (has_too_little_capacity(worker, size) || has_too_few_slots(worker, size))
-			*too_small = worker;
+		if (is_kept_from(worker, req) || has_too_little_capacity(worker, size) ||
+		    has_too_few_slots(worker, size))
+			*unsuitable = worker;
 		else
 			count++;
 	}
@@ -62,7 +72,7 @@ static uint32_t count_large_enough(const struct placement_requirements *req,
 static bool fits_on_more_nodes(const struct placement_requirements *req)
 {
 	const struct job_size *fewest = &req->flow->job_class->size;
-	const struct worker_entry *too_small;
+	const struct worker_entry *unsuitable;
 
 	if (fewest->layouts.processes == 0)
 		return false;
@@ -72,7 +82,7 @@ static bool fits_on_more_nodes(const struct placement_requirements *req)
 		const struct job_size size = job_size_with_nodes(fewest, nodes, &named);
 		const struct job_size node_size = job_size_per_node(&size, &node_named);
 
-		if (count_large_enough(req, &node_size, &too_small) == nodes)
+		if (count_suitable(req, &node_size, &unsuitable) == nodes)
 			return true;
 	}
 	return false;
@@ -83,21 +93,23 @@ void size_warning_describe(const struct worker_table *table,
 {
 	const struct job_size *size = &req->need.size;
 	const uint32_t needed = MAX(size->nodes, 1);
-	const struct worker_entry *too_small = NULL;
+	const struct worker_entry *unsuitable = NULL;
 
-	if (size->nodes == 0 && !job_size_any(size))
+	if (size->nodes == 0 && !job_size_any(size) && !req->skips_gpu_only)
 		return;
 	worker_group_refresh(table, req->group);
-	const uint32_t large_enough = count_large_enough(req, size, &too_small);
+	const uint32_t suitable = count_suitable(req, size, &unsuitable);
 
-	if (large_enough == needed || (large_enough == 0 && !too_small) || fits_on_more_nodes(req))
+	if (suitable == needed || (suitable == 0 && !unsuitable) || fits_on_more_nodes(req))
 		return;
 	snprintf(out, PLACEMENT_REASON_MAX, "the job waits until more workers join: ");
-	if (large_enough == 0)
+	if (suitable == 0 && is_kept_from(unsuitable, req))
+		text_append(out, PLACEMENT_REASON_MAX, "no eligible worker can run it");
+	else if (suitable == 0)
 		text_append(out, PLACEMENT_REASON_MAX, "no eligible worker is large enough");
 	else
 		text_append(out, PLACEMENT_REASON_MAX, "it needs %u, and only %u can run it",
-			    needed, large_enough);
-	if (too_small)
-		append_shortage(too_small, size, out);
+			    needed, suitable);
+	if (unsuitable)
+		append_shortage(unsuitable, req, out);
 }

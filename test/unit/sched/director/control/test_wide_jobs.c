@@ -180,6 +180,36 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 		       "waits until more workers join"));
 }
 
+static void keep_for_gpu_jobs(struct world *w, int i)
+{
+	struct node_info info = {
+		.id = w->worker[i].id, .roles = ROLE_WORKER, .labels = GPU_ONLY_LABEL};
+	const struct notification update = {
+		.kind = NOTIFY_MEMBER,
+		.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &info}};
+
+	snprintf(info.name, sizeof(info.name), "w%d", i);
+	for (int d = 0; d < DIRECTORS; d++)
+		world_tell(w, d, &update);
+	world_pump(w);
+}
+
+static void job_that_needs_a_gpu_only_worker_gets_a_warning(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	keep_for_gpu_jobs(w, 0);
+	assert_string_equal(SUBMIT(1000, .priority = 0).warning, "");
+	assert_non_null(strstr(SUBMIT(1000, .nodes = 2).warning,
+			       "it needs 2, and only 1 can run it (w0: kept for GPU jobs)"));
+	assert_non_null(
+		strstr(SUBMIT(1000, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800).warning,
+		       "waits until more workers join"));
+	keep_for_gpu_jobs(w, 1);
+	assert_non_null(strstr(SUBMIT(1000, .priority = 0).warning,
+			       "no eligible worker can run it (w1: kept for GPU jobs)"));
+}
+
 static void exclusive_job_gets_no_preassigned_neighbour(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 2);
@@ -214,6 +244,7 @@ int main(void)
 		trace_test(exclusive_worker_is_charged_once_until_its_last_task_ends),
 		trace_test(element_with_parallel_steps_keeps_the_place_of_its_array),
 		trace_test(job_that_can_never_fit_gets_a_warning),
+		trace_test(job_that_needs_a_gpu_only_worker_gets_a_warning),
 		trace_test(exclusive_job_gets_no_preassigned_neighbour),
 		trace_test(why_names_each_task_by_its_rank),
 	};
