@@ -66,14 +66,15 @@ static struct workload draw_arrays(struct rng *rng)
 	struct job_mix mix = random_mix(rng);
 	const uint32_t count = random_job_count(rng), arrays = (uint32_t)rng_between(rng, 1, 3);
 
-	workload.exit_us = 0; /* an array would start its elements in a different order */
+	/* An ordinary job that waits for a preemption is planned again, and an array then differs. */
+	mix.preemptible_percent = 0;
 	mix.array_percent = 0;
 	mix.first_owner = arrays;
 	random_add_jobs(rng, &workload, &mix, count / 2);
 	mix.owners = 1;
 	/* A new director would put a preempted element behind the rest of its array. */
-	if (workload.failover_interval_us)
-		mix.preemptible_percent = 0;
+	if (!workload.failover_interval_us && random_percent(rng, 25))
+		mix.preemptible_percent = 100;
 	for (mix.first_owner = 0; mix.first_owner < arrays; mix.first_owner++) {
 		struct workload_job job = random_job(rng, &workload, &mix);
 
@@ -102,6 +103,17 @@ static bool arrays_are_separate(const struct workload *workload)
 	return true;
 }
 
+/* Such a job goes ahead while the array is being committed, and the array is planned again. */
+static bool job_starts_at_submission(const struct workload *workload, const struct workload *single)
+{
+	for (uint32_t i = 0; i < workload->count; i += workload_array_size(workload, i))
+		for (uint32_t k = 0; k < workload->count && workload->jobs[i].array; k++)
+			if (workload->jobs[k].array != workload->jobs[i].array &&
+			    single->jobs[k].start_us == workload->jobs[i].submit_us)
+				return true;
+	return false;
+}
+
 static bool elements_count_as_jobs(struct workload *workload)
 {
 	bool has_reordered = false;
@@ -113,9 +125,12 @@ static bool elements_count_as_jobs(struct workload *workload)
 	for (uint32_t i = 0; i < single.count; i++)
 		single.jobs[i].array = 0;
 	compare_run(workload, &single);
-	compare_expect_same(workload, &single, "with single jobs for arrays");
+	const bool is_comparable = !job_starts_at_submission(workload, &single);
+
+	if (is_comparable)
+		compare_expect_same(workload, &single, "with single jobs for arrays");
 	free(single.jobs);
-	for (uint32_t i = 0; i < workload->count && !has_reordered; i++)
+	for (uint32_t i = 0; i < workload->count && is_comparable && !has_reordered; i++)
 		has_reordered =
 			workload->jobs[i].array && was_reordered(workload, &workload->jobs[i]);
 	return has_reordered;

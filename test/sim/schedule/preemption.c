@@ -49,18 +49,8 @@ static bool has_moved(const struct workload_job *job, const struct workload_job 
 	return job->start_us == was->start_us && (was->workers & ~job->workers & job->spared);
 }
 
-/* While one job waits for a preemption, the other starts first. That changes whose turn it is, among
- * their owners or their workers. */
-static bool order_matters(const struct workload *workload, const struct workload_job *a,
-			  const struct workload_job *b)
-{
-	return (a->owner == b->owner ? workload->fair_share : a->priority == b->priority) ||
-	       ((room_eligible(workload, a) & room_eligible(workload, b)) &&
-		(!room_is_pinned(workload, a) || !room_is_pinned(workload, b))) ||
-	       (a->group == b->group && !room_is_pinned(workload, a));
-}
-
-/* From this time on, the runs may differ. */
+/* From this time on, the runs may differ. A job that waits for a preemption is planned again. If
+ * another has started meanwhile, the turns and the reservations are no longer the same. */
 static uint64_t find_divergence_us(const struct workload *workload, const struct workload *without)
 {
 	uint64_t first_us = NEVER;
@@ -68,13 +58,18 @@ static uint64_t find_divergence_us(const struct workload *workload, const struct
 	for (uint32_t i = 0; i < workload->count; i++) {
 		const struct workload_job *job = &workload->jobs[i], *was = &without->jobs[i];
 
-		if (job->preemptible || job->start_us >= first_us)
+		if (job->preemptible)
+			continue;
+		/* A new director starts jobs before all workers have attached, but stops none. */
+		if (workload->failover_interval_us && was->start_us > 0 &&
+		    was->start_us % workload->failover_interval_us == 0)
+			first_us = MIN(first_us, was->start_us);
+		if (job->start_us >= first_us)
 			continue;
 		if (has_moved(job, was))
 			first_us = job->start_us;
 		for (uint32_t k = 0; k < workload->count && job->has_preempted; k++)
-			if (k != i && without->jobs[k].start_us == job->start_us &&
-			    order_matters(workload, job, &without->jobs[k]))
+			if (k != i && without->jobs[k].start_us == job->start_us)
 				first_us = job->start_us;
 	}
 	return first_us;
