@@ -629,7 +629,7 @@ static const char *check_sizes(const struct job_spec *spec)
 
 static const char *check_tasks(const struct job_spec *spec)
 {
-	if (!spec->nodes && !spec->tasks_per_node)
+	if (!spec->nodes && !spec->tasks_per_node && spec->layouts.processes == 0)
 		return NULL;
 	if (count_items(spec->env) > ARGV_MAX - LAUNCH_VARIABLES_MAX)
 		return "a job with `nodes` or `tasks_per_node` has at most 1,000 environment "

@@ -123,6 +123,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	}
 	const char *refusal = job_spec_validate(&submit.spec);
 
+	refusal = refusal ? refusal : job_layouts_validate(&submit.spec);
 	/* With the code of an older director, so that the client asks again without it. */
 	if (!refusal && submit.spec.is_exec && !schema_upgrade_reached(d, SCHEMA_EXEC))
 		refusal = ERROR_JOB_NEEDS_UPGRADE;

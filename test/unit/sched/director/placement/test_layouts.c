@@ -281,6 +281,37 @@ static void uneven_shares_are_refused(void **state)
 	assert_int_equal(answer_of(w, ask_submit(w, ALICE, &spec))->code, EXIT_USAGE);
 }
 
+static void plan_refuses_uneven_shares(void **state)
+{
+	struct world *w = WORLD(4, 4, 4);
+	const struct submit_request request = {.spec = {.command = BYTES("\x91\xa4true"),
+							.layouts = {3, 1, 3},
+							.reserved_cpu_percent = 400}};
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_PLAN, ALICE, submit_request_encode(&request, &body), &body);
+
+	assert_int_equal(answer_of(w, call)->code, EXIT_USAGE);
+}
+
+/* Otherwise the tasks would start without the variables that name their rank and their nodes. */
+static void environment_must_leave_room_for_the_tasks_variables(void **state)
+{
+	struct job_spec spec = {PROCESSES(4), .command = BYTES("\x91\xa4true")};
+	AUTO_BUFFER env = BUFFER_INIT(FRAME_MAX);
+	struct pack p = pack_message(&env, ARGV_MAX);
+
+	(void)state;
+	for (uint32_t i = 0; i < ARGV_MAX; i++)
+		pack_str(&p, "A=1");
+	spec.env = buffer_bytes(&env);
+	assert_non_null(job_spec_validate(&spec));
+	spec.layouts = (struct job_layouts){0};
+	assert_null(job_spec_validate(&spec));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -294,6 +325,8 @@ int main(void)
 		trace_test(retried_element_chooses_again),
 		trace_test(new_director_knows_the_last_layout),
 		trace_test(uneven_shares_are_refused),
+		trace_test(plan_refuses_uneven_shares),
+		cmocka_unit_test(environment_must_leave_room_for_the_tasks_variables),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
