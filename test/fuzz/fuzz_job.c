@@ -38,6 +38,25 @@ static void fuzz_home(struct bytes body)
 		must(strcmp(workdir_path(job, run).s, "spool/") > 0 && run > 0);
 }
 
+/* A job is valid in each of its layouts, and returns to the amounts that it asked for. */
+static void fuzz_layouts(const struct job_spec *spec)
+{
+	if (spec->layouts.processes == 0 || job_layouts_validate(spec))
+		return;
+	for (uint32_t nodes = spec->layouts.min_nodes; nodes > 0;
+	     nodes = job_layouts_next(&spec->layouts, nodes)) {
+		AUTO_BUFFER wider = BUFFER_INIT(JOB_RECORD_MAX);
+		AUTO_BUFFER fewest = BUFFER_INIT(JOB_RECORD_MAX);
+		struct job job = {.spec = *spec};
+
+		job_layouts_apply(&job, nodes, &wider);
+		must(job_spec_validate(&job.spec) == NULL);
+		job_layouts_apply(&job, spec->layouts.min_nodes, &fewest);
+		must(job.spec.reserved_cpu_percent == spec->reserved_cpu_percent);
+		must(job.spec.exec_options.limits.memory == spec->exec_options.limits.memory);
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size), name;
@@ -60,7 +79,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (submit_request_decode(body, &submit) == OK) {
 		uint64_t made_us;
 
-		(void)job_spec_validate(&submit.spec);
+		if (!job_spec_validate(&submit.spec))
+			fuzz_layouts(&submit.spec);
 		(void)idempotency_key_time(submit.key, &made_us);
 	}
 	if (job_request_decode(body, prefix) == OK)
