@@ -179,7 +179,8 @@ void file_clients_draw(struct sim *s, struct job_spec *spec, struct buffer *step
 		client->has_results = true;
 	}
 	/* The director refuses a checkpoint for several tasks or steps. */
-	if (mix_has(s, MIX_CHECKPOINTS) && !job_spec_is_gang(spec) && rng_below(rng, 2)) {
+	if (mix_has(s, MIX_CHECKPOINTS) && !job_spec_is_gang(spec) &&
+	    spec->layouts.processes == 0 && rng_below(rng, 2)) {
 		snprintf(spec->checkpoint, sizeof(spec->checkpoint), "state");
 		if (steps->len > 0)
 			replace_with_retried_step(rng, steps);

@@ -2,19 +2,39 @@
  * shows as a job that has not ended when the run does. */
 #include "test/sim/gangs.h"
 
+#include <sys/param.h>
+
 #include "sched/job/parallel_steps.h"
 
 #define INVARIANT "11: a multi-node job has all its tasks or none"
+
+/* Only the largest hosts can run it alone, so its attempts often differ in their nodes. */
+static void open_layout(struct job_spec *spec)
+{
+	const uint32_t processes = 6; /* each layout takes as much of its owner's limit */
+
+	spec->layouts =
+		(struct job_layouts){.processes = processes, .min_nodes = 1, .max_nodes = 3};
+	spec->reserved_cpu_percent = 100 * processes;
+	spec->exec_options.limits.cpu_percent = 0;
+	spec->exec_options.limits.memory /= 2;
+	spec->resources[0] = '\0';
+}
 
 void gangs_draw(struct rng *rng, struct job_spec *spec, struct buffer *steps)
 {
 	struct resource_limits *limits = &spec->exec_options.limits;
 
+	if (spec->on_lost == ON_LOST_HOLD) /* it would keep its workers from the others */
+		spec->on_lost = ON_LOST_RESTART;
+	if (rng_below(rng, 3) == 0) {
+		buffer_clear(steps);
+		open_layout(spec);
+		return;
+	}
 	spec->nodes = 1 + (uint32_t)rng_below(rng, 2);
 	spec->tasks_per_node = spec->resources[0] ? 1 : 1 + (uint32_t)rng_below(rng, 4);
 	spec->exclusive = rng_below(rng, 8) == 0;
-	if (spec->on_lost == ON_LOST_HOLD) /* it would keep its workers from the others */
-		spec->on_lost = ON_LOST_RESTART;
 	limits->cpu_percent /= spec->tasks_per_node;
 	limits->memory /= UINT64_C(2) * spec->tasks_per_node;
 	if (steps->len == 0)
@@ -37,7 +57,8 @@ void gangs_check_record(struct sim *s, const struct job *was, const struct job *
 
 	if (!job_spec_is_gang(&is->spec) || is->parallel_steps.len == 0)
 		return;
-	const uint32_t count = parallel_steps_list(is, tasks), per_node = is->spec.tasks_per_node;
+	const uint32_t count = parallel_steps_list(is, tasks);
+	const uint32_t per_node = MAX(is->spec.tasks_per_node, 1);
 	const bool starts = !was || was->attempt != is->attempt;
 
 	for (uint32_t i = 0; i < count; i++) {
@@ -59,13 +80,14 @@ void gangs_check_record(struct sim *s, const struct job *was, const struct job *
 
 void gangs_check_start(struct sim *s, const struct job *job, struct attempt attempt)
 {
+	const uint32_t tasks_max =
+		MAX(job_spec_task_count(&job->spec), job->spec.layouts.max_nodes);
 	struct attempt earlier = {.job = attempt.job};
 
-	if (!job_spec_is_gang(&job->spec))
+	if (tasks_max < 2)
 		return;
 	for (earlier.number = 1; earlier.number < attempt.number; earlier.number++)
-		for (earlier.step = 0; earlier.step < job_spec_task_count(&job->spec);
-		     earlier.step++)
+		for (earlier.step = 0; earlier.step < tasks_max; earlier.step++)
 			if (household_runs(s, earlier))
 				sim_break(
 					s, "3: two attempts never overlap",

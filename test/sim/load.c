@@ -450,7 +450,8 @@ static void told_cancelled(struct sim *s, struct user *u)
 
 static bool is_cared_for(const struct user *u)
 {
-	return u->steps.len > 0 || u->submit.spec.array.step > 0;
+	return u->steps.len > 0 || u->submit.spec.array.step > 0 ||
+	       u->submit.spec.layouts.processes > 0;
 }
 
 /* What stands still is resumed, and what failed tried again or passed over: true when he asks for that now. */

@@ -242,7 +242,7 @@ static void check_admission(struct sim *s, const struct tracked_job *tracked, co
 	check(s, tracked, LIMIT_PRIORITY, job->spec.priority);
 	check(s, tracked, LIMIT_MAX_TIMEOUT,
 	      job->spec.timeout_ms ? job->spec.timeout_ms : 1000 * HOUR_MS);
-	check(s, tracked, LIMIT_CPU, job->spec.exec_options.limits.cpu_percent);
+	check(s, tracked, LIMIT_CPU, job_spec_cpu_percent(&job->spec));
 }
 
 static bool competes_for_share(const struct owners *all, uint32_t owner)
@@ -295,7 +295,7 @@ static struct holdings holdings_of(struct sim *s, const struct job *job, bool ha
 
 		held.running++;
 		if (!whole) {
-			held.cpu_percent += job->spec.exec_options.limits.cpu_percent;
+			held.cpu_percent += job_spec_cpu_percent(&job->spec);
 			held.memory += job->spec.exec_options.limits.memory;
 			held.gpus += gpus ? strtoul(gpus + 1, NULL, 10) : 0;
 		} else if (whole != counted) {

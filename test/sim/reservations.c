@@ -115,7 +115,8 @@ void reservations_record(struct sim *s, const struct job *job)
 		all->items[all->count++] = (struct reservation){
 			.job = job->id,
 			.worker = steps[i].worker,
-			.limits = job->spec.exec_options.limits,
+			.limits = {.cpu_percent = job_spec_cpu_percent(&job->spec),
+				   .memory = job->spec.exec_options.limits.memory},
 			.gpu_count = gpus ? (uint32_t)strtoul(gpus + 1, NULL, 10) : 0,
 			.gpus = steps[i].devices.masks[0]};
 		check_worker(s, steps[i].worker);

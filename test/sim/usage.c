@@ -71,7 +71,7 @@ static uint64_t held_cpu_percent(struct sim *s, const struct job *before, const 
 	const struct config *whole = reservations_whole_worker(s, before, ended.worker);
 
 	if (!whole)
-		return before->spec.exec_options.limits.cpu_percent;
+		return job_spec_cpu_percent(&before->spec);
 	for (uint32_t i = 0; i < count; i++)
 		if (others[i].step != step && job_state_is_assigned(others[i].state) &&
 		    id_equal(others[i].worker, ended.worker))
