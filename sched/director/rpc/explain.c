@@ -216,9 +216,12 @@ static bool lacks_workers(const struct worker_table *table, const struct job_flo
 	uint32_t suitable = 0;
 
 	worker_group_refresh(table, req.group);
-	for (uint32_t i = 0; i < req.group->member_count; i++)
-		suitable += placement_check_attributes(table, req.group->members[i].worker, &req) ==
-			    PLACEMENT_OK;
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		suitable += worker->slots > 0 && worker->slots >= req.need.size.tasks_per_node &&
+			    placement_check_attributes(table, worker, &req) == PLACEMENT_OK;
+	}
 	return suitable == 0 || suitable < req.need.size.nodes;
 }
 
