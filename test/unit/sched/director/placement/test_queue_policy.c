@@ -346,9 +346,14 @@ static void job_without_a_worker_does_not_blame_an_endless_job(void **state)
 	const struct job_entry *behind = SUBMIT(ALICE, .priority = 0);
 	const struct job_entry *elsewhere = SUBMIT(ALICE, .constraints = ON_W1);
 	const struct job_entry *too_wide = SUBMIT(ALICE, .nodes = 2);
+	const struct job_entry *too_many_tasks = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = 2);
 
 	assert_true(says(why(w, behind), "no expected start"));
 	assert_false(says(why(w, elsewhere), "expected"));
+	assert_false(says(why(w, too_wide), "expected"));
+	assert_false(says(why(w, too_many_tasks), "expected"));
+	/* A member that offers no slots does not count. */
+	world_member(w, 1, MEMBER_ALIVE);
 	assert_false(says(why(w, too_wide), "expected"));
 }
 
