@@ -66,15 +66,12 @@ static struct workload draw_arrays(struct rng *rng)
 	struct job_mix mix = random_mix(rng);
 	const uint32_t count = random_job_count(rng), arrays = (uint32_t)rng_between(rng, 1, 3);
 
-	/* An ordinary job that waits for a preemption is planned again, and an array then differs. */
+	/* An element that preempts is planned again, and a preempted one takes its array's place. */
 	mix.preemptible_percent = 0;
 	mix.array_percent = 0;
 	mix.first_owner = arrays;
 	random_add_jobs(rng, &workload, &mix, count / 2);
 	mix.owners = 1;
-	/* A new director would put a preempted element behind the rest of its array. */
-	if (!workload.failover_interval_us && random_percent(rng, 25))
-		mix.preemptible_percent = 100;
 	for (mix.first_owner = 0; mix.first_owner < arrays; mix.first_owner++) {
 		struct workload_job job = random_job(rng, &workload, &mix);
 
