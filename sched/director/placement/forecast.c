@@ -27,6 +27,13 @@ struct run {
 	bool is_estimate; /* from here on */
 };
 
+/* Ranks change all the time, so the plan that follows a step's end can start other jobs. */
+static bool hides_plans(const struct snapshot *s, const struct job_entry *job)
+{
+	return fair_share_is_on(&s->share) && job->has_steps &&
+	       job->flow->job_class->size.nodes == 0 && !job->parent;
+}
+
 /* Fix each task's end, so that an overdue one does not move away as the time advances. */
 static void prepare(struct run *run)
 {
@@ -41,8 +48,8 @@ static void prepare(struct run *run)
 
 		if (task.is_preemptible)
 			continue;
-		run->is_estimate |=
-			task.is_estimated || end_ms != end_of(task.start_ms, task.duration_ms);
+		run->is_estimate |= task.is_estimated || hides_plans(s, task.entry) ||
+				    end_ms != end_of(task.start_ms, task.duration_ms);
 		task.duration_ms = end_ms == NEVER_MS ? NEVER_MS : end_ms - task.start_ms;
 		s->tasks[count++] = task;
 	}
@@ -88,7 +95,7 @@ static void start_job(struct run *run, const struct plan_start *start, const uin
 	const struct plan_flow *layout = keep_layout(run, flow, start->nodes);
 
 	record_start(run, start);
-	run->is_estimate |= flow->is_estimated;
+	run->is_estimate |= flow->is_estimated || hides_plans(s, start->job);
 	GROW(s->tasks, s->task_capacity, s->task_count + layout->nodes, 16);
 	for (uint32_t i = 0; i < layout->nodes; i++)
 		s->tasks[s->task_count++] = snapshot_task_of(s, layout, i, workers[i]);

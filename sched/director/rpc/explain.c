@@ -34,7 +34,7 @@ static void append_expected_start(enum forecast_result result, uint64_t start_us
 	static const char *const notes[] = {
 		[FORECAST_EXACT] = "",
 		[FORECAST_ESTIMATE] =
-			" (an estimate: some jobs have no timeout, or are preemptible)",
+			" (an estimate: some jobs are preemptible, or have steps or no timeout)",
 		[FORECAST_PREEMPTIBLE] = "; a preemptible job has no expected start",
 		[FORECAST_TOO_FAR] = "; it is too far down the queue for an expected start",
 		[FORECAST_ENDLESS] = "; no expected start while jobs without a timeout run",
