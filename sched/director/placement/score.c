@@ -71,12 +71,12 @@ struct score score_worker(const struct placement_requirements *req,
 			  const struct group_member *member, const struct room *left)
 {
 	const struct worker_entry *worker = member->worker;
-	struct score score = {.rank = member->priority};
+	struct score score = {.rank = 2 * (uint64_t)member->priority};
 
 	if (req->need.size.nodes > 0)
 		return score_for_gang(req, member, left);
 	if (id_equal(worker->id, req->preferred)) {
-		score.fit = UINT64_MAX;
+		score.rank++; /* above any fit, but below the next priority */
 	} else if (req->affinity_key.len) {
 		score.fit = rendezvous_hash(req->affinity_key, worker->id);
 	} else if (req->group->record.policy == POLICY_LEAST_LOADED) {
