@@ -92,6 +92,7 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 	const uint32_t old_count = list_assigned(before, old);
 	const uint32_t count = list_assigned(after, current);
 	const bool has_result = after->usage.cpu_us != before->usage.cpu_us;
+	uint32_t ended_count = 0;
 
 	for (uint32_t i = 0; i < old_count; i++) {
 		uint32_t j = 0;
@@ -104,12 +105,13 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 		const bool started = has_started(s, &old[i]);
 		const uint64_t cpu_us = started ? usage_cpu_us(&old[i]) : 0;
 
-		expect(&expected->attempts, 1, has_result);
+		/* One change can also end the tasks that were aborted before their start. */
+		expect(&expected->attempts, 1, has_result && started);
 		expect(&expected->cpu_us, cpu_us, has_result);
 		expect(&expected->array_cpu_us, job_is_element(before) ? cpu_us : 0, has_result);
 		/* A job with an earlier result must not count again. One with a lost task may have
 		 * counted already. */
-		if (before->usage.cpu_us == 0)
+		if (before->usage.cpu_us == 0 && ended_count++ == 0)
 			expect(&expected->jobs, 1,
 			       has_result && before->attempt == 1 && before->step == 0 &&
 				       old_count >= job_spec_task_count(&before->spec));
