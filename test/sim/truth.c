@@ -45,7 +45,12 @@ struct birth {
 	bool recorded; /* its end is known to the cluster, or a person had it begun again */
 };
 
+#define KILLED_EARLY_MAX 64u
+
 struct truth {
+	/* The latest attempts whose process was killed before exec. */
+	struct attempt killed_early[KILLED_EARLY_MAX];
+	uint32_t killed_early_count;
 	struct id store;  /* the only one; none: not yet born */
 	struct place *at; /* position i stands at i - 1 */
 	uint64_t count, room;
@@ -118,6 +123,9 @@ bool truth_may_have_vacated(const struct sim *s, struct id id)
 	const struct attempt attempt = job_attempt(&job);
 	const struct birth *birth = birth_of(s->truth, &attempt);
 
+	for (uint32_t i = 0; !birth && i < KILLED_EARLY_MAX; i++)
+		if (attempt_equal(s->truth->killed_early[i], attempt))
+			return true;
 	/* An abort can end an attempt before it has a process. */
 	return birth ? birth->ended || birth->gone : job.state == JOB_ABORTING;
 }
@@ -214,6 +222,8 @@ void truth_ended(struct sim *s, const struct attempt *a, int32_t status)
 	if (b) {
 		b->ended = true;
 		b->status = status;
+	} else {
+		s->truth->killed_early[s->truth->killed_early_count++ % KILLED_EARLY_MAX] = *a;
 	}
 }
 
