@@ -373,6 +373,22 @@ static bool load_current_credentials(const struct join *join, struct credentials
 	return true;
 }
 
+/* Discovery finds any member, and that one may have stopped since. */
+static int check_schedulers(struct join *join)
+{
+	int code = member_check_schedulers(&join->invite.ring, join->contact);
+
+	for (int retries = 2; code == EXIT_UNAVAILABLE && retries > 0; retries--) {
+		if (join->invite.is_secure || !join->search.used_discovery)
+			break;
+		code = find_contact(join);
+		if (code != EXIT_OK)
+			break;
+		code = member_check_schedulers(&join->invite.ring, join->contact);
+	}
+	return code;
+}
+
 static int install_keys(struct join *join, bool start, bool *enrolled)
 {
 	struct credentials credentials = {0};
@@ -386,7 +402,7 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;
 	if (code == EXIT_OK && join->config->role == ROLE_MEMBER)
-		code = member_check_schedulers(&join->invite.ring, join->contact);
+		code = check_schedulers(join);
 	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
 		code = database_setup_prepare(join->config, &join->invite.ring,
 					      DATABASE_SETUP_JOIN);
