@@ -376,17 +376,17 @@ static bool load_current_credentials(const struct join *join, struct credentials
 /* Discovery finds any member, and that one may have stopped since. */
 static int check_schedulers(struct join *join)
 {
-	int code = member_check_schedulers(&join->invite.ring, join->contact);
+	int retries = !join->invite.is_secure && join->search.used_discovery ? 3 : 0;
 
-	for (int retries = 2; code == EXIT_UNAVAILABLE && retries > 0; retries--) {
-		if (join->invite.is_secure || !join->search.used_discovery)
-			break;
+	for (;; retries--) {
+		int code = member_check_schedulers(&join->invite.ring, join->contact, retries > 0);
+
+		if (code != EXIT_UNAVAILABLE || retries == 0)
+			return code;
 		code = find_contact(join);
 		if (code != EXIT_OK)
-			break;
-		code = member_check_schedulers(&join->invite.ring, join->contact);
+			return code;
 	}
-	return code;
 }
 
 static int install_keys(struct join *join, bool start, bool *enrolled)

@@ -31,7 +31,7 @@ static int check_row(const struct table *members, uint32_t row)
 		    name, version);
 }
 
-int member_check_schedulers(const struct keyring *keyring, struct addr contact)
+int member_check_schedulers(const struct keyring *keyring, struct addr contact, bool may_retry)
 {
 	const struct members_request request = {.view = VIEW_ALL};
 	struct remote remote;
@@ -39,13 +39,17 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 	AUTO_TABLE members = {0};
 
 	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
-		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
-			    addr_text(contact).s);
+		return may_retry ? EXIT_UNAVAILABLE
+				 : fail(EXIT_UNAVAILABLE,
+					"cannot connect to %s for the list of members",
+					addr_text(contact).s);
 	int code = remote_call(&remote, RPC_MEMBERS, id_none,
 			       ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body);
 
 	if (code != EXIT_OK) {
-		fail(code, "cannot list the members of %s: %s", addr_text(contact).s, remote.error);
+		if (!may_retry || code != EXIT_UNAVAILABLE)
+			fail(code, "cannot list the members of %s: %s", addr_text(contact).s,
+			     remote.error);
 	} else if (table_decode(buffer_bytes(&body), &members) != OK) {
 		code = fail_bad_response();
 	} else {

@@ -5,4 +5,5 @@
 #include "core/proto/identity.h"
 
 /* Fails with a message if `contact` lists a scheduler that would take the node for a worker. */
-int member_check_schedulers(const struct keyring *keyring, struct addr contact);
+/* With `may_retry`, nothing is printed for EXIT_UNAVAILABLE. */
+int member_check_schedulers(const struct keyring *keyring, struct addr contact, bool may_retry);
