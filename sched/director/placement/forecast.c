@@ -149,11 +149,8 @@ static bool plan_once(struct run *run)
 
 static void charge_owners(struct snapshot *s)
 {
-	struct resource_total *totals = must_calloc(s->owner_count + 1, sizeof(*totals));
+	struct resource_total *totals = snapshot_owner_totals(s);
 
-	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
-		if (!task->size->preemptible)
-			resource_total_add(&totals[task->owner], task->slots, task->held);
 	for (uint32_t i = 0; i < s->owner_count; i++) {
 		fair_share_charge(&s->share, &s->owners[i].account, &totals[i]);
 		resource_total_fini(&totals[i]);

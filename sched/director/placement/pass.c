@@ -198,16 +198,6 @@ static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 
 /* --- Lifetime --- */
 
-static void read_totals(struct pass *pass)
-{
-	const struct snapshot *s = pass->snapshot;
-
-	pass->totals = must_calloc(s->owner_count + 1, sizeof(*pass->totals));
-	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
-		if (!task->size->preemptible)
-			resource_total_add(&pass->totals[task->owner], task->slots, task->held);
-}
-
 /* A flow's jobs get no reservations beyond the sum of all flows' durations. This only spares short jobs
  * from planning the whole of a long queue, such as that of an owner with a limit. */
 static int64_t find_horizon_ms(const struct snapshot *s, uint32_t first_flow, uint32_t flow_end)
@@ -246,7 +236,7 @@ static void pass_init(struct pass *pass)
 		pass_update_open(pass, i);
 	}
 	if (fair_share_is_on(&s->share) && !pass->options->preemptible)
-		read_totals(pass);
+		pass->totals = snapshot_owner_totals(s);
 	miss_cache_reset(&pass->no_room, MISS_BY_DURATION);
 	miss_cache_reset(&pass->no_start, MISS_BY_LIMITS);
 	miss_cache_reset(&pass->closed, MISS_BY_SIZE);

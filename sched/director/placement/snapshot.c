@@ -345,6 +345,16 @@ struct plan_task snapshot_task_of(const struct snapshot *s, const struct plan_fl
 	return task;
 }
 
+struct resource_total *snapshot_owner_totals(const struct snapshot *s)
+{
+	struct resource_total *totals = must_calloc(s->owner_count + 1, sizeof(*totals));
+
+	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
+		if (!task->size->preemptible)
+			resource_total_add(&totals[task->owner], task->slots, task->held);
+	return totals;
+}
+
 void job_cursor_advance(struct job_cursor *cursor, const struct plan_flow *flow, uint64_t now_us)
 {
 	must(cursor->count > 0);

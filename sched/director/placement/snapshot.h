@@ -122,6 +122,8 @@ void snapshot_fini(struct snapshot *snapshot);
 /* What the flow's next job would run on its `node`-th worker, from now. */
 struct plan_task snapshot_task_of(const struct snapshot *snapshot, const struct plan_flow *flow,
 				  uint32_t node, uint32_t worker);
+/* What each owner's running tasks count for fair share. The caller owns the array and its items. */
+struct resource_total *snapshot_owner_totals(const struct snapshot *snapshot);
 /* Pass the first job. An array then goes behind its owner's other jobs. */
 void job_cursor_advance(struct job_cursor *cursor, const struct plan_flow *flow, uint64_t now_us);
 /* When the task is expected to end. One that has outlived its estimate runs as long again. One that
