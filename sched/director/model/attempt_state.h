@@ -1,6 +1,6 @@
 /* What the director knows about an entry's attempt beyond the job's record: how far the assignment
- * has got, and what came first, the command's end or a preemption. Neither is stored, so both begin
- * anew with each attempt and on each director. attempt_state.c lists the allowed transitions. */
+ * has got, and what came first, the command's end or a preemption. Neither is stored, so both are
+ * reset for each attempt and on each new director. attempt_state.c lists the allowed transitions. */
 #pragma once
 
 #include <stdbool.h>
