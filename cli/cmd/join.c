@@ -52,6 +52,7 @@ struct join {
 	bool contact_is_scheduler; /* it also gossips on the schedulers' port */
 	struct addr own_addr;      /* the node's private address, or none */
 	struct addr source;        /* that address as the contact sees it, or none */
+	struct buffer members;     /* the contact's list; see fetch_members() */
 	uint64_t schedulers;
 	uint32_t failover_schedulers; /* how many a failover needs */
 	const char *role;
@@ -134,7 +135,29 @@ static int check_existing_keyring(struct join *join)
 
 /* --- finding a contact --- */
 
-/* Shared-key mode: any member will do. Gets its RPC port and role, and the number of schedulers. */
+/* The role that the user, an earlier join or the invite has chosen, or 0. */
+static uint8_t chosen_role(const struct join *join)
+{
+	const uint8_t origin = join->config->origin[SETTING_role];
+
+	if (origin == ORIGIN_FLAG || (join->has_keyring && origin == ORIGIN_FILE))
+		return (uint8_t)join->config->role;
+	return join->invite.roles == INVITE_ANY_ROLE ? 0 : join->invite.roles;
+}
+
+/* Only a member-only node needs the list, for the schedulers' versions. */
+static bool fetch_members(struct join *join, struct remote *remote)
+{
+	if (chosen_role(join) != ROLE_MEMBER ||
+	    member_check_fetch(remote, &join->members) == EXIT_OK)
+		return true;
+	contact_set_error(&join->search, "cannot list the members of %s: %s",
+			  addr_text(remote->addr).s, remote->error);
+	return false;
+}
+
+/* Shared-key mode: any member will do. Gets its RPC port and role, and the number of schedulers.
+ * If it stops meanwhile, the search goes on. */
 static bool accept_member(void *context, struct addr addr)
 {
 	struct join *join = context;
@@ -154,8 +177,10 @@ static bool accept_member(void *context, struct addr addr)
 	if (code != EXIT_OK)
 		contact_set_error(&join->search, "cannot get the status of %s: %s",
 				  addr_text(addr).s, remote.error);
+	const bool has_answered = code == EXIT_OK && fetch_members(join, &remote);
+
 	remote_close(&remote);
-	if (code != EXIT_OK)
+	if (!has_answered)
 		return false;
 	(void)row_text(status, 0, status_columns[STATUS_ROLE].name, role, sizeof(role));
 	join->contact_is_scheduler = !strcmp(role, ROLE_TEXT_SCHEDULER);
@@ -300,16 +325,6 @@ static struct cluster_store query_store(const struct join *join)
 	return store;
 }
 
-/* The role that the user, an earlier join or the invite has chosen, or 0. */
-static uint8_t chosen_role(const struct join *join)
-{
-	const uint8_t origin = join->config->origin[SETTING_role];
-
-	if (origin == ORIGIN_FLAG || (join->has_keyring && origin == ORIGIN_FILE))
-		return (uint8_t)join->config->role;
-	return join->invite.roles == INVITE_ANY_ROLE ? 0 : join->invite.roles;
-}
-
 /* A scheduler needs the settings of the cluster's store, which an invite does not carry. */
 static int choose_role(struct join *join)
 {
@@ -373,20 +388,12 @@ static bool load_current_credentials(const struct join *join, struct credentials
 	return true;
 }
 
-/* Discovery finds any member, and that one may have stopped since. */
-static int check_schedulers(struct join *join)
+static int check_schedulers(const struct join *join)
 {
-	int retries = !join->invite.is_secure && join->search.used_discovery ? 3 : 0;
-
-	for (;; retries--) {
-		int code = member_check_schedulers(&join->invite.ring, join->contact, retries > 0);
-
-		if (code != EXIT_UNAVAILABLE || retries == 0)
-			return code;
-		code = find_contact(join);
-		if (code != EXIT_OK)
-			return code;
-	}
+	/* The search could not ask for the list, which takes the key that enrolment brings. */
+	if (join->invite.is_secure)
+		return member_check_schedulers(&join->invite.ring, join->contact);
+	return member_check_list(buffer_bytes(&join->members));
 }
 
 static int install_keys(struct join *join, bool start, bool *enrolled)
@@ -483,7 +490,7 @@ static void explain_worker_role(const struct join *join)
 static int run_join(struct command_context *ctx)
 {
 	const bool start = !option_is_set(ctx->line, "--no-start");
-	struct join join = {.config = ctx->config};
+	struct join join = {.config = ctx->config, .members = BUFFER_INIT(FRAME_MAX)};
 	int code = read_invite(writable_argument(ctx), &join.invite);
 
 	if (code == EXIT_OK)
@@ -500,6 +507,7 @@ static int run_join(struct command_context *ctx)
 		code = verify_join(&join);
 	if (code == EXIT_OK && !strcmp(join.role, "worker"))
 		explain_worker_role(&join);
+	buffer_fini(&join.members);
 	sodium_memzero(&join.invite, sizeof(join.invite));
 	return code;
 }

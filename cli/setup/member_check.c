@@ -5,7 +5,6 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
-#include "cli/client/remote.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
@@ -31,31 +30,41 @@ static int check_row(const struct table *members, uint32_t row)
 		    name, version);
 }
 
-int member_check_schedulers(const struct keyring *keyring, struct addr contact, bool may_retry)
+int member_check_fetch(struct remote *remote, struct buffer *members)
 {
 	const struct members_request request = {.view = VIEW_ALL};
+
+	buffer_clear(members);
+	return remote_call(remote, RPC_MEMBERS, id_none,
+			   ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, members);
+}
+
+int member_check_list(struct bytes members)
+{
+	AUTO_TABLE table = {0};
+	int code = EXIT_OK;
+
+	if (table_decode(members, &table) != OK)
+		return fail_bad_response();
+	for (uint32_t row = 0; row < table.row_count && code == EXIT_OK; row++)
+		code = check_row(&table, row);
+	return code;
+}
+
+int member_check_schedulers(const struct keyring *keyring, struct addr contact)
+{
 	struct remote remote;
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
-	AUTO_TABLE members = {0};
+	AUTO_BUFFER members = BUFFER_INIT(FRAME_MAX);
 
 	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
-		return may_retry ? EXIT_UNAVAILABLE
-				 : fail(EXIT_UNAVAILABLE,
-					"cannot connect to %s for the list of members",
-					addr_text(contact).s);
-	int code = remote_call(&remote, RPC_MEMBERS, id_none,
-			       ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, &body);
+		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
+			    addr_text(contact).s);
+	int code = member_check_fetch(&remote, &members);
 
-	if (code != EXIT_OK) {
-		if (!may_retry || code != EXIT_UNAVAILABLE)
-			fail(code, "cannot list the members of %s: %s", addr_text(contact).s,
-			     remote.error);
-	} else if (table_decode(buffer_bytes(&body), &members) != OK) {
-		code = fail_bad_response();
-	} else {
-		for (uint32_t row = 0; row < members.row_count && code == EXIT_OK; row++)
-			code = check_row(&members, row);
-	}
+	if (code == EXIT_OK)
+		code = member_check_list(buffer_bytes(&members));
+	else
+		fail(code, "cannot list the members of %s: %s", addr_text(contact).s, remote.error);
 	remote_close(&remote);
 	return code;
 }

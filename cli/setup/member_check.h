@@ -1,9 +1,11 @@
 /* The check that a cluster is new enough for a member-only node. */
 #pragma once
 
-#include "core/base/addr.h"
-#include "core/proto/identity.h"
+#include "cli/client/remote.h"
 
-/* Fails with a message if `contact` lists a scheduler that would take the node for a worker.
- * With `may_retry`, nothing is printed for EXIT_UNAVAILABLE. */
-int member_check_schedulers(const struct keyring *keyring, struct addr contact, bool may_retry);
+/* Replaces `members` with the peer's member list. Returns as remote_call() does. */
+MUST_USE int member_check_fetch(struct remote *remote, struct buffer *members);
+/* Fails with a message if `members` lists a scheduler that would take the node for a worker. */
+int member_check_list(struct bytes members);
+/* Connects to `contact`, and checks its member list. */
+int member_check_schedulers(const struct keyring *keyring, struct addr contact);
