@@ -63,10 +63,9 @@ struct supervisor {
 	uint32_t step_count;
 	/* These times are on the keeper's clock; see keeper_clock_ms(). */
 	int64_t started_ms;
-	int64_t deadline_ms; /* 0: no time limit */
-	int64_t warned_ms;   /* when --signal was last sent; 0: never */
-	int notice_fd;       /* the job's original standard output; see deadline_notice.h */
-	bool has_notice;     /* the deadline is the keeper's own */
+	int64_t first_deadline_ms; /* 0: no time limit */
+	uint64_t warned_ms;        /* when --signal was last sent; 0: never */
+	const struct deadline_notice *notice;
 	struct slurm_join join;
 	bool is_terminating, is_out_of_memory, lacks_login;
 };
@@ -487,43 +486,38 @@ static bool reap_children(struct supervisor *s, int *status)
 	return false;
 }
 
-static void update_deadline(struct supervisor *s)
+/* Returns 0 if the job has no time limit. */
+static int64_t current_deadline_ms(const struct supervisor *s)
 {
-	struct deadline_notice notice;
+	const uint64_t changed_ms = s->notice->deadline_ms;
 
-	if (!deadline_notice_read(s->notice_fd, &notice))
-		return;
-	s->deadline_ms = (int64_t)notice.deadline_ms;
-	s->has_notice = true;
+	return changed_ms > 0 ? (int64_t)changed_ms : s->first_deadline_ms;
 }
 
-/* Returns the timeout for poll(). An extension beyond the last warning brings a further one. */
-static int warn_if_due(struct supervisor *s)
+/* Sends --signal if it is due. Returns the timeout for poll(). */
+static int warn_job(struct supervisor *s)
 {
+	const int64_t deadline_ms = current_deadline_ms(s);
+
 	if (!s->request.warning.number)
 		return INT_MAX;
-	update_deadline(s);
-	if (s->deadline_ms == 0)
+	if (deadline_ms == 0)
 		return DEADLINE_POLL_MS;
-	const int64_t now_ms = keeper_clock_ms();
-	const int64_t due_ms = MAX(s->deadline_ms - INT64_C(1000) * s->request.warning_s,
-				   s->started_ms + INT64_C(1000) * EARLIEST_WARNING_S);
+	const uint64_t now_ms = (uint64_t)keeper_clock_ms();
+	const uint64_t due_ms = (uint64_t)MAX(deadline_ms - INT64_C(1000) * s->request.warning_s,
+					      s->started_ms + INT64_C(1000) * EARLIEST_WARNING_S);
 
-	if (now_ms < due_ms)
-		return (int)MIN(due_ms - now_ms, DEADLINE_POLL_MS);
-	if (s->warned_ms < due_ms) {
-		s->warned_ms = now_ms;
+	if (deadline_warning_take(due_ms, now_ms, &s->warned_ms))
 		deliver(s, s->request.warning);
-	}
-	return DEADLINE_POLL_MS;
+	return deadline_warning_wait_ms(due_ms, now_ms);
 }
 
-static bool has_reached_deadline(struct supervisor *s)
+static bool has_reached_deadline(const struct supervisor *s)
 {
-	update_deadline(s);
-	const int64_t skew_ms = s->has_notice && s->shape.nodes == 1 ? 0 : START_SKEW_MS;
+	const bool is_exact = s->notice->deadline_ms > 0 && s->shape.nodes == 1;
+	const int64_t deadline_ms = current_deadline_ms(s);
 
-	return s->deadline_ms > 0 && keeper_clock_ms() >= s->deadline_ms - skew_ms;
+	return deadline_ms > 0 && keeper_clock_ms() >= deadline_ms - (is_exact ? 0 : START_SKEW_MS);
 }
 
 /* The keeper has sent SIGTERM to every process of the job. */
@@ -614,8 +608,8 @@ static int serve(struct supervisor *s)
 	for (;;) {
 		struct pollfd fds[2 + SLURM_LISTENER_FDS] = {{s->signal_fd, POLLIN, 0},
 							     {s->peers[0].fd, POLLIN, 0}};
-		int timeout_ms = orphaned_ms ? timeout_until(orphaned_ms + ORPHAN_TIMEOUT_MS)
-					     : warn_if_due(s);
+		int timeout_ms =
+			orphaned_ms ? timeout_until(orphaned_ms + ORPHAN_TIMEOUT_MS) : warn_job(s);
 		const nfds_t count = slurm_listener_prepare(&s->listener, fds + 2, &timeout_ms);
 
 		poll(fds, 2 + count, timeout_ms);
@@ -661,7 +655,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 
 	if (limit_s == 0) /* from an older director */
 		limit_s = (int64_t)s->request.minutes * 60;
-	s->deadline_ms = limit_s > 0 ? s->started_ms + limit_s * 1000 : 0;
+	s->first_deadline_ms = limit_s > 0 ? s->started_ms + limit_s * 1000 : 0;
 	if (!getcwd(directory, sizeof(directory)))
 		return slurm_fail("cannot find the job's directory: %s", strerror(errno));
 	s->directory = slurm_printf("%s", directory);
@@ -688,7 +682,7 @@ int supervisor_run(const struct words *command)
 	static struct supervisor s;
 
 	s.started_ms = keeper_clock_ms();
-	s.notice_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	s.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
 	if (prepare(&s, command) != 0)
 		return report_failed_start(&s);
 	s.signal_fd = slurm_catch_signals();

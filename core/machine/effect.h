@@ -100,6 +100,7 @@ struct spawn_request {
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
 	bool has_image, uses_image_cache;
+	bool reads_deadline; /* see core/os/deadline_notice.h */
 
 	struct id job;
 	uint32_t attempt;

@@ -475,6 +475,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		.is_wrapped = exec_command_is_wrapped(&message->spawn.options),
 		.uses_image_cache = exec_options_use_image_cache(&message->spawn.options),
 		.has_image = message->spawn.options.image.reference[0],
+		.reads_deadline = slot->reads_deadline && !session_joins_attempt(session),
 		.launch_order = message->spawn.launch_order,
 		.secrets = message->spawn.options.secrets,
 		.files = encode_files(outbox_scratch(outbox), &message->spawn.options.files)};

@@ -33,7 +33,7 @@ struct command {
 	pid_t pid;
 	int status;
 	int signal_fd;
-	struct deadline_notice notice; /* the latest */
+	const struct deadline_notice *notice; /* NULL if the job has no warning */
 	uint64_t earliest_warning_ms;
 	uint64_t warned_ms; /* when the last warning was sent; 0: never */
 	bool has_exited, was_terminated;
@@ -232,34 +232,30 @@ static bool feed_stdin(struct command *c)
 }
 
 /* The warning keeps its distance from the deadline. */
-static uint64_t warning_time_ms(struct command *c)
+static uint64_t warning_time_ms(const struct command *c)
 {
 	const struct job_plan *plan = c->plan;
+	const uint64_t deadline_ms = c->notice->deadline_ms;
+	const uint64_t first_timeout_ms = c->notice->first_timeout_ms;
 
-	(void)deadline_notice_read(STDOUT_FILENO, &c->notice);
-	if (c->notice.first_timeout_ms <= plan->warn_after_ms) /* there has been no notice */
+	if (deadline_ms == 0 || first_timeout_ms <= plan->warn_after_ms)
 		return max_u64(plan->started_ms + plan->warn_after_ms, c->earliest_warning_ms);
-	const uint64_t before_ms = c->notice.first_timeout_ms - plan->warn_after_ms;
+	const uint64_t before_ms = first_timeout_ms - plan->warn_after_ms;
 
-	return max_u64(c->notice.deadline_ms, c->earliest_warning_ms + before_ms) - before_ms;
+	return max_u64(deadline_ms, c->earliest_warning_ms + before_ms) - before_ms;
 }
 
-/* Returns the timeout for poll(). A job that is being stopped already is left to save its work. One
- * that has been warned is warned again if an extension has moved that time beyond the last warning. */
-static int warn_if_due(struct command *c)
+/* Returns the timeout for poll(). A job that is being stopped already is left to save its work. */
+static int warn_command(struct command *c)
 {
 	if (!c->plan->warn_signal || c->was_terminated)
 		return -1;
 	const uint64_t now_ms = clock_now_us() / 1000, due_ms = warning_time_ms(c);
 
-	if (now_ms < due_ms)
-		return (int)min_u64(due_ms - now_ms, DEADLINE_POLL_MS);
-	if (c->warned_ms < due_ms) {
-		c->warned_ms = now_ms;
-		if (kill(c->pid, c->plan->warn_signal) != 0)
-			report("cannot send the job's warning: %s", strerror(errno));
-	}
-	return DEADLINE_POLL_MS;
+	if (deadline_warning_take(due_ms, now_ms, &c->warned_ms) &&
+	    kill(c->pid, c->plan->warn_signal) != 0)
+		report("cannot send the job's warning: %s", strerror(errno));
+	return deadline_warning_wait_ms(due_ms, now_ms);
 }
 
 /* A shell reports its child's fatal signal as an exit code. */
@@ -291,6 +287,8 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 	struct command c = {.plan = plan, .read_stdin = read_stdin};
 	const int switch_fd = image ? attempt_image_watch_switches(image) : -1;
 
+	if (plan->warn_signal) /* otherwise the notice is for a supervisor that the command starts */
+		c.notice = deadline_notice_take(DEADLINE_NOTICE_FD);
 	if (!start_child(&c, image)) {
 		report("cannot start the job's command: %s", strerror(errno));
 		return (struct command_end){W_EXITCODE(EXIT_RUN_FAILED, 0), STOP_EXITED};
@@ -302,7 +300,7 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 				       {.fd = c.signal_fd, .events = POLLIN},
 				       {.fd = switch_fd, .events = POLLIN}};
 
-		(void)poll(fds, 3, warn_if_due(&c));
+		(void)poll(fds, 3, warn_command(&c));
 		if (fds[2].revents)
 			id_filter_explain_switch(switch_fd);
 		if (fds[0].revents && !feed_stdin(&c)) {

@@ -420,8 +420,6 @@ static const char *check_attempt_timeout(const struct director *d, const struct 
 		return NULL;
 	if (!(step->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT))
 		return check_older_worker(d, step, old);
-	if (has_warning && old->terminal[0])
-		return "cannot move the warning of a job that runs on a terminal";
 	if (!has_warning && job_spec_warn_after_ms(changed, step->step) > 0)
 		return "the running step would need a warning, but its timeout has been too short "
 		       "for --warn-before";

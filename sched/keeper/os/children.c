@@ -76,7 +76,8 @@ struct child {
 	uint64_t started_us;
 	struct output_pump pump;
 	struct output_watch output;
-	int launcher_fd; /* if tree.supervisor is set */
+	struct deadline_notice *notice; /* may be NULL */
+	int launcher_fd;                /* if tree.supervisor is set */
 	bool shares_workdir;
 	bool has_files;
 	bool has_supervisor;    /* see sched/supervisor */
@@ -189,6 +190,7 @@ void children_close(struct children *c)
 	for (struct child *child = LIST_FIRST(&c->running), *next; child != NULL; child = next) {
 		next = LIST_NEXT(child, link);
 		output_pump_close(&child->pump);
+		deadline_notice_close(child->notice);
 		usage_sampler_remove(c->sampler, child->probe);
 		free(child);
 	}
@@ -304,6 +306,7 @@ static void add_running_child(struct children *c, struct child *child,
 	if (result->supervisor != 0)
 		launcher_client_add_job(c->launcher_client, child->token, child->launcher_fd);
 	child->pump = result->pump;
+	child->notice = result->notice;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
 	child->probe = usage_sampler_add(c->sampler, &child->tree,
 					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
@@ -403,12 +406,13 @@ int32_t children_next_command_end(struct children *c)
 	return child->tree.leader;
 }
 
-bool children_post_deadline(struct children *c, const struct moved_deadline *moved)
+void children_post_deadline(struct children *c, const struct moved_deadline *moved)
 {
 	const struct child *child = find_child(c, moved->pid);
-	const struct deadline_notice notice = {moved->deadline_us / 1000, moved->first_timeout_ms};
 
-	return child == NULL || deadline_notice_post(child->pump.pipe_fds[STREAM_OUT], notice);
+	if (child != NULL && child->notice != NULL)
+		deadline_notice_post(child->notice, moved->deadline_us / 1000,
+				     moved->first_timeout_ms);
 }
 
 void children_kill(struct children *c, int32_t pid, int signal)
@@ -732,6 +736,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 		janitor_schedule_sweep(&c->janitor, now_us);
 	if (child->has_limits)
 		resource_limits_reset(&c->controllers, child->tree.cgroup);
+	deadline_notice_close(child->notice);
 	remove_child(c, child);
 	if (c->next_sweep_us == UINT64_MAX && has_children(0))
 		c->next_sweep_us = LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;

@@ -133,10 +133,7 @@ static void dispatch(struct keeper_daemon *d, const struct event *event)
 
 	keeper_step(d->keeper, event, d->outbox);
 	while (keeper_take_moved_deadline(d->keeper, &moved))
-		if (!children_post_deadline(d->children, &moved))
-			outbox_log(d->outbox, LOG_LEVEL_WARN,
-				   "cannot move a job's warning: pid=%d why=\"%s\"", (int)moved.pid,
-				   strerror(errno));
+		children_post_deadline(d->children, &moved);
 	execute_effects(d, event);
 }
 

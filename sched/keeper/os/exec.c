@@ -17,6 +17,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
+#include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/device_filter.h"
@@ -34,6 +35,8 @@
 
 static_assert(SECRET_FIRST_FD + SECRETS_MAX < HIGH_FD,
 	      "staged secrets must not overlap their target descriptors");
+static_assert(DEADLINE_NOTICE_FD == FILES_UPLOAD_FD + HELPER_DEADLINE,
+	      "the helper's descriptors must be consecutive");
 
 struct launcher {
 	struct job_user default_user;
@@ -204,6 +207,19 @@ static bool create_secret_fds(struct launch_plan *plan)
 	return true;
 }
 
+static bool create_deadline_notice(struct launch_plan *plan)
+{
+	if (!plan->spawn->reads_deadline)
+		return true;
+	const int fd = fd_move_up(memfd_create("witan-deadline", MFD_CLOEXEC | MFD_ALLOW_SEALING),
+				  HIGH_FD);
+
+	plan->helper_fds[HELPER_DEADLINE] = fd;
+	if (fd >= 0)
+		plan->notice = deadline_notice_create(fd);
+	return plan->notice != NULL || os_error_set(&plan->error, "memfd for the deadline", "");
+}
+
 static bool prepare_cgroups(struct launch_plan *plan)
 {
 	const char *cgroup = plan->spawn->cgroup;
@@ -269,7 +285,7 @@ static bool prepare_resources(struct launch_plan *plan)
 					plan->isolated ? geteuid() : plan->user.uid,
 					plan->inotify_fd, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
-	return create_secret_fds(plan) &&
+	return create_secret_fds(plan) && create_deadline_notice(plan) &&
 	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&
 	       prepare_cgroups(plan);
 }
@@ -411,8 +427,12 @@ struct launch_result launch_run(struct launch_plan *plan)
 	result.cgroup_cpu_us = cpu_us;
 	launch_plan_close_fds(plan);
 	result.pump = plan->pump;
-	if (result.err != OK)
+	if (result.err == OK) {
+		result.notice = plan->notice;
+	} else {
 		output_pump_close(&result.pump);
+		deadline_notice_close(plan->notice);
+	}
 	return result;
 }
 
@@ -429,6 +449,7 @@ void launch_plan_reset(struct launch_plan *plan)
 	plan->pump =
 		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
+	plan->notice = NULL;
 	plan->cgroup_fd = -1;
 	plan->image_fd = plan->image_range_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
@@ -530,5 +551,6 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	out->error = plan->error;
 	launch_plan_close_fds(plan);
 	output_pump_close(&plan->pump);
+	deadline_notice_close(plan->notice);
 	return false;
 }

@@ -12,6 +12,7 @@
 #include "sched/keeper/os/output_pump.h"
 #include "sched/keeper/os/resource_limits.h"
 
+struct deadline_notice;
 struct launcher;
 struct launcher_client;
 
@@ -45,6 +46,7 @@ struct launch_result {
 	uint64_t cgroup_cpu_us; /* cgroup_cpu_us() before the launch */
 	/* On success the caller owns the pump. It borrows the spawn's output paths. */
 	struct output_pump pump;
+	struct deadline_notice *notice; /* likewise owned; NULL unless the job reads its deadline */
 };
 
 /* The prepared inputs of one launch. A plan is reusable and caches its last user lookup. */

@@ -18,6 +18,7 @@ enum helper_fd {
 	HELPER_BUNDLE,
 	HELPER_RESTORE,
 	HELPER_SAVE,
+	HELPER_DEADLINE, /* see core/os/deadline_notice.h */
 	HELPER_FD_COUNT,
 };
 

@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/exec_child.h"
@@ -107,6 +108,14 @@ static bool adopt_helper_files(struct launch_plan *plan, const int fds[HELPER_FD
 	return true;
 }
 
+/* It only moves the job's warning, and the keeper decides the timeout anyway. */
+static bool adopt_deadline_notice(struct launch_plan *plan, int fd, uid_t keeper_uid)
+{
+	if (fd < 0 || !is_plain_file(describe(fd, keeper_uid)) || !deadline_notice_is_at(fd))
+		return true;
+	return copy(plan, fd, HIGH_FD, &plan->helper_fds[HELPER_DEADLINE]);
+}
+
 static bool open_program(struct launch_plan *plan, const char *name, int *out)
 {
 	char path[PATH_MAX];
@@ -132,7 +141,8 @@ bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT
 
 	if (exec_command_is_wrapped(options) && !open_program(plan, IMAGE_HELPER, &plan->image_fd))
 		return false;
-	if (!adopt_helper_files(plan, helpers, keeper_uid, options))
+	if (!adopt_helper_files(plan, helpers, keeper_uid, options) ||
+	    !adopt_deadline_notice(plan, helpers[HELPER_DEADLINE], keeper_uid))
 		return false;
 	return (!has_files ||
 		open_program(plan, FILES_HELPER, &plan->helper_fds[HELPER_PROGRAM])) &&

@@ -170,23 +170,35 @@ static void supervisor_is_told_of_a_change_before_its_start(void **state)
 	expect_notice(30);
 }
 
-static void notice_passes_through_a_pipe(void **state)
+static void only_the_keeper_can_change_the_notice(void **state)
 {
-	const struct deadline_notice notices[] = {
-		{5000, 0}, {4000, 2000}, {UINT64_MAX / 1000, UINT64_MAX / 2000}};
-	struct deadline_notice read;
-	int fds[2];
+	const int fd = memfd_create("deadline", MFD_ALLOW_SEALING);
+	struct deadline_notice *notice = deadline_notice_create(fd);
 
 	(void)state;
-	assert_int_equal(pipe(fds), 0);
-	assert_false(deadline_notice_read(fds[1], &read));
-	for (size_t i = 0; i < sizeof(notices) / sizeof(*notices); i++) {
-		assert_true(deadline_notice_post(fds[0], notices[i]));
-		assert_true(deadline_notice_read(fds[1], &read));
-		assert_memory_equal(&read, &notices[i], sizeof(read));
-	}
-	close(fds[0]);
-	close(fds[1]);
+	assert_non_null(notice);
+	assert_int_equal(pwrite(fd, "x", 1, 0), -1);
+	assert_int_equal(ftruncate(fd, 0), -1);
+	assert_ptr_equal(mmap(NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0), MAP_FAILED);
+	const struct deadline_notice *seen = deadline_notice_take(fd);
+
+	assert_int_equal(fcntl(fd, F_GETFD), -1);
+	assert_int_equal(seen->deadline_ms, 0);
+	deadline_notice_post(notice, 4000, 2000);
+	assert_int_equal(seen->deadline_ms, 4000);
+	assert_int_equal(seen->first_timeout_ms, 2000);
+	deadline_notice_close(notice);
+}
+
+static void another_descriptor_is_no_notice(void **state)
+{
+	const int fd = memfd_create("other", 0);
+
+	(void)state;
+	assert_int_equal(write(fd, "a file of sufficient size", 25), 25);
+	assert_int_equal(deadline_notice_take(fd)->deadline_ms, 0);
+	assert_int_equal(close(fd), 0);
+	assert_int_equal(deadline_notice_take(fd)->deadline_ms, 0);
 }
 
 #define keeper_test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -198,7 +210,8 @@ int main(void)
 		keeper_test(older_agent_gets_no_answer),
 		keeper_test(supervisor_is_told_of_each_real_change),
 		keeper_test(supervisor_is_told_of_a_change_before_its_start),
-		cmocka_unit_test(notice_passes_through_a_pipe),
+		cmocka_unit_test(only_the_keeper_can_change_the_notice),
+		cmocka_unit_test(another_descriptor_is_no_notice),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
