@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
@@ -28,7 +29,21 @@ static const char *config_path_from_args(int argc, char **argv)
 	return explicit_path && explicit_path[0] ? explicit_path : NULL;
 }
 
-static int load_file(struct config *c, const char *explicit_path, bool allow_missing,
+static bool allows_missing_file(const struct command *command)
+{
+	return command->settings == SETTINGS_SETUP || command->settings == SETTINGS_DEV;
+}
+
+static struct config_needs needs_of(const struct command *command)
+{
+	static const enum setting_id to_find_socket[] = {SETTING_socket, SETTING_data_dir,
+							 SETTING_role, SETTING_COUNT};
+
+	return (struct config_needs){
+		.settings = command->settings == SETTINGS_CLIENT ? to_find_socket : NULL};
+}
+
+static int load_file(struct config *c, const struct command *command, const char *explicit_path,
 		     char error[CONFIG_ERROR_MAX])
 {
 	const char *path = explicit_path ? explicit_path : CONFIG_FILE;
@@ -39,7 +54,7 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 	if (!path[0])
 		return fail_into(error, EXIT_USAGE, "--config takes the path of a file");
 	enum err err = file_read(path, &text);
-	if (err == ERR_NOT_FOUND && (!explicit_path || allow_missing))
+	if (err == ERR_NOT_FOUND && (!explicit_path || allows_missing_file(command)))
 		err = OK;
 	else if (err == ERR_DENIED && !explicit_path)
 		code = fail_into(error, EXIT_DENIED, "%s: permission denied: %s", path,
@@ -49,8 +64,11 @@ static int load_file(struct config *c, const char *explicit_path, bool allow_mis
 				 path);
 	else if (err)
 		code = fail_into(error, EXIT_CONFIG, "%s: %s", path, err_text(err));
-	else if (config_parse_file(c, path, buffer_bytes(&text), error) != OK)
+	else if (config_parse_needed(c, path, buffer_bytes(&text), needs_of(command), error) != OK)
 		code = EXIT_CONFIG;
+	/* Programs that call sbatch often parse its standard error too. */
+	else if (c->skipped_error[0] && isatty(STDERR_FILENO))
+		fail(0, "warning: %s", c->skipped_error);
 	return code;
 }
 
@@ -67,11 +85,6 @@ static int apply_overrides(struct config *c, const struct command *command, int 
 static bool reads_system_file(const struct command *command)
 {
 	return command->settings != SETTINGS_AGENT && command->settings != SETTINGS_DEV;
-}
-
-static bool allows_missing_file(const struct command *command)
-{
-	return command->settings == SETTINGS_SETUP || command->settings == SETTINGS_DEV;
 }
 
 static bool starts_node(const struct command *command)
@@ -108,7 +121,7 @@ static int load_sources(struct config *c, const struct command *command, int arg
 
 	config_init(c);
 	if (path || reads_system_file(command))
-		code = load_file(c, path, allows_missing_file(command), error);
+		code = load_file(c, command, path, error);
 	/* A user with an agent need not be able to read the system's file. */
 	if (code != EXIT_OK && (path || code != EXIT_DENIED))
 		return code;

@@ -46,6 +46,8 @@ int store_init_run(struct command_context *ctx)
 		if (value && config_set(config, option->name + 2, value, ORIGIN_FLAG, error) != OK)
 			return fail(EXIT_CONFIG, "%s", error);
 	}
+	if (config->skipped_error[0])
+		return fail(EXIT_CONFIG, "%s", config->skipped_error);
 	if (config->store == CONFIG_STORE_EMBEDDED)
 		return fail(EXIT_CONFIG, "the embedded store is created by `witan init`; to create "
 					 "a DynamoDB table, add --store=dynamodb");

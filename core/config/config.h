@@ -381,6 +381,8 @@ struct config {
 	uint8_t origin[SETTING_COUNT];  /* enum config_origin */
 	uint32_t line[SETTING_COUNT];   /* line number, for ORIGIN_FILE */
 	char path[CONFIG_PATH_MAX + 1]; /* the file that was parsed last */
+	/* The first error that config_parse_needed() skipped, or "". config_check() reports it. */
+	char skipped_error[CONFIG_ERROR_MAX];
 };
 
 enum setting_type {
@@ -421,9 +423,15 @@ void config_init(struct config *c);
  * before the bad one are already applied, so the caller must discard `c`. */
 MUST_USE enum err config_parse_file(struct config *c, const char *path, struct bytes text,
 				    char error[CONFIG_ERROR_MAX]);
-/* The same, but skips the settings that this version lacks. */
-MUST_USE enum err config_parse_later_file(struct config *c, const char *path, struct bytes text,
-					  char error[CONFIG_ERROR_MAX]);
+/* What a program that uses only a few settings needs of the file. */
+struct config_needs {
+	const enum setting_id *settings; /* ends with SETTING_COUNT */
+	bool is_later_file;              /* it may have settings that this version lacks */
+};
+/* The same, but an invalid line is an error only if it names a needed setting, or seems meant to.
+ * Other invalid lines are skipped, so that they do not stop a program to which they do not matter. */
+MUST_USE enum err config_parse_needed(struct config *c, const char *path, struct bytes text,
+				      struct config_needs needs, char error[CONFIG_ERROR_MAX]);
 /* Apply the WITAN_* variables of the NULL-terminated `environ`. */
 MUST_USE enum err config_parse_env(struct config *c, const char *const *environ,
 				   char error[CONFIG_ERROR_MAX]);

@@ -385,6 +385,14 @@ static void check_database(const struct config *c, struct verdict *v)
 		check_dynamodb(c, v);
 }
 
+static void check_whole_file(const struct config *c, struct verdict *v)
+{
+	if (c->skipped_error[0] == '\0')
+		return;
+	memcpy(v->error, c->skipped_error, CONFIG_ERROR_MAX);
+	v->err = ERR_USAGE;
+}
+
 enum err config_check_database(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	struct verdict v = {.error = error};
@@ -450,6 +458,7 @@ enum err config_check(const struct config *c, char error[CONFIG_ERROR_MAX])
 {
 	struct verdict v = {.error = error};
 
+	check_whole_file(c, &v);
 	check_role(c, &v);
 	check_discovery(c, &v);
 	check_kubernetes(c, &v);

@@ -80,14 +80,13 @@ struct file_reader {
 	struct config *config;
 	const char *path;
 	char section[32];
-	bool skips_unknown;
+	struct config_needs needs; /* without `settings`, all are needed */
 	char *error;
 };
 
-static enum err visit_entry(void *context, const struct ini_entry *entry)
+static enum err apply_line(struct file_reader *r, const struct ini_entry *entry)
 {
-	struct file_reader *r = context;
-	char location[CONFIG_LOCATION_MAX], name[64];
+	char location[CONFIG_LOCATION_MAX];
 
 	(void)snprintf(location, sizeof(location), "%.*s:%u", (int)CONFIG_PATH_MAX, r->path,
 		       entry->line);
@@ -96,21 +95,62 @@ static enum err visit_entry(void *context, const struct ini_entry *entry)
 	if (entry->kind == INI_SECTION)
 		return check_section(copy_string(entry->name, r->section, sizeof(r->section)),
 				     location, r->error);
-	if (r->skips_unknown &&
-	    !config_find(copy_string(text_trim(entry->name), name, sizeof(name))))
-		return OK;
 	return apply_entry(r->config, r->section, entry, location, r->error);
 }
 
-static enum err parse_file(struct config *c, const char *path, struct bytes text,
-			   bool skips_unknown, char error[CONFIG_ERROR_MAX])
+/* The setting that an invalid line was probably meant for, or NULL. */
+static const struct setting *intended_setting(const struct file_reader *r,
+					      const struct ini_entry *entry)
 {
-	struct file_reader reader = {
-		.config = c, .path = path, .skips_unknown = skips_unknown, .error = error};
+	char name[64];
+
+	if (entry->kind == INI_SECTION)
+		return NULL;
+	copy_string(text_trim(entry->kind == INI_INVALID ? entry->value : entry->name), name,
+		    sizeof(name));
+	if (entry->kind == INI_INVALID)
+		name[strcspn(name, " \t")] = '\0';
+	const struct setting *setting = config_find(name);
+
+	if (setting || r->needs.is_later_file)
+		return setting;
+	const char *suggestion = suggest_closest(name, config_names());
+
+	return suggestion ? config_find(suggestion) : NULL;
+}
+
+static bool is_needed(const struct file_reader *r, const struct ini_entry *entry)
+{
+	if (!r->needs.settings)
+		return true;
+	const struct setting *setting = intended_setting(r, entry);
+
+	for (const enum setting_id *id = r->needs.settings; setting && *id != SETTING_COUNT; id++)
+		if (*id == setting->id)
+			return true;
+	return false;
+}
+
+static enum err visit_entry(void *context, const struct ini_entry *entry)
+{
+	struct file_reader *r = context;
+	const enum err err = apply_line(r, entry);
+
+	if (err == OK || is_needed(r, entry))
+		return err;
+	if (r->config->skipped_error[0] == '\0')
+		(void)snprintf(r->config->skipped_error, CONFIG_ERROR_MAX, "%s", r->error);
+	return OK;
+}
+
+enum err config_parse_needed(struct config *c, const char *path, struct bytes text,
+			     struct config_needs needs, char error[CONFIG_ERROR_MAX])
+{
+	struct file_reader reader = {.config = c, .path = path, .needs = needs, .error = error};
 	AUTO_BUFFER normalized = {0};
 	const char *problem = text_file_copy(text, &normalized);
 	enum err err = problem ? config_error(error, path, "%s", problem)
-			       : ini_read(buffer_bytes(&normalized), visit_entry, &reader);
+			       : ini_read_all(buffer_bytes(&normalized), visit_entry, &reader);
 
 	(void)snprintf(c->path, sizeof(c->path), "%.*s", (int)CONFIG_PATH_MAX, path);
 	return err;
@@ -119,13 +159,7 @@ static enum err parse_file(struct config *c, const char *path, struct bytes text
 enum err config_parse_file(struct config *c, const char *path, struct bytes text,
 			   char error[CONFIG_ERROR_MAX])
 {
-	return parse_file(c, path, text, false, error);
-}
-
-enum err config_parse_later_file(struct config *c, const char *path, struct bytes text,
-				 char error[CONFIG_ERROR_MAX])
-{
-	return parse_file(c, path, text, true, error);
+	return config_parse_needed(c, path, text, (struct config_needs){0}, error);
 }
 
 enum err config_write_default(struct buffer *out)

@@ -20,18 +20,19 @@ struct parser {
 	void *context;
 	enum err result;
 	bool stopped;
+	bool skips_invalid;
 };
 
 static void emit(struct parser *p, struct ini_entry entry)
 {
 	entry.line = p->line_number;
 	p->result = p->visit(p->context, &entry);
-	p->stopped = p->result != OK || entry.kind == INI_INVALID;
+	p->stopped = p->result != OK || (entry.kind == INI_INVALID && !p->skips_invalid);
 }
 
 static void reject(struct parser *p, const char *error)
 {
-	emit(p, (struct ini_entry){.kind = INI_INVALID, .error = error});
+	emit(p, (struct ini_entry){.kind = INI_INVALID, .value = p->line, .error = error});
 }
 
 static struct bytes trim(struct bytes text)
@@ -70,10 +71,14 @@ static char *read_line(char *out, int size, void *parser)
 		out[i] = p->line.data[i] == '\v' || p->line.data[i] == '\f' ? '?'
 									    : (char)p->line.data[i];
 	out[p->line.len] = '\0';
-	if (strlen(out) != p->line.len)
+	const bool has_nul = strlen(out) != p->line.len;
+
+	if (has_nul)
 		reject(p, "found a NUL byte: this is not a text file");
 	else if (out[0] == '[')
 		emit_section(p);
+	if (has_nul || out[0] == '[')
+		out[0] = '\0'; /* already reported */
 	return p->stopped ? NULL : out;
 }
 
@@ -98,9 +103,10 @@ static int emit_value(void *parser, const char *section, const char *name, const
 	return 1;
 }
 
-enum err ini_read(struct bytes text, ini_visit *visit, void *context)
+static enum err parse(struct bytes text, ini_visit *visit, void *context, bool skips_invalid)
 {
-	struct parser p = {.unread = text, .visit = visit, .context = context};
+	struct parser p = {
+		.unread = text, .visit = visit, .context = context, .skips_invalid = skips_invalid};
 
 	must(text.len <= INT_MAX - LINE_OVERHEAD);
 	bytes_strip_prefix(&p.unread, BYTES("\xef\xbb\xbf"));
@@ -110,9 +116,22 @@ enum err ini_read(struct bytes text, ini_visit *visit, void *context)
 	ini_stop_on_first_error = true;
 	ini_use_stack = false;
 	ini_max_line = ini_initial_alloc = (int)text.len + LINE_OVERHEAD;
-	int bad_line = ini_parse_stream(read_line, &p, emit_value, &p);
-	must(bad_line >= 0); /* out of memory */
-	if (bad_line > 0)
-		reject(&p, "expected [section] or name = value");
+	while (!p.stopped && p.unread.len > 0) {
+		const int bad_line = ini_parse_stream(read_line, &p, emit_value, &p);
+
+		must(bad_line >= 0); /* out of memory */
+		if (bad_line > 0)
+			reject(&p, "expected [section] or name = value");
+	}
 	return p.result;
+}
+
+enum err ini_read(struct bytes text, ini_visit *visit, void *context)
+{
+	return parse(text, visit, context, false);
+}
+
+enum err ini_read_all(struct bytes text, ini_visit *visit, void *context)
+{
+	return parse(text, visit, context, true);
 }

@@ -17,7 +17,7 @@
 enum ini_kind {
 	INI_SECTION, /* name */
 	INI_VALUE,   /* name, value */
-	INI_INVALID, /* error */
+	INI_INVALID, /* error; the value is the whole line */
 };
 
 /* `name` and `value` point into the parsed text and live as long as it does. */
@@ -33,3 +33,5 @@ typedef enum err ini_visit(void *context, const struct ini_entry *entry);
 /* Call `visit` for each entry, until it fails or has seen an INI_INVALID. Returns its last result.
  * Not reentrant: inih's options are global. */
 MUST_USE enum err ini_read(struct bytes text, ini_visit *visit, void *context);
+/* The same, but continues after an INI_INVALID for which `visit` returns OK. */
+MUST_USE enum err ini_read_all(struct bytes text, ini_visit *visit, void *context);

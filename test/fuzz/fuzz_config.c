@@ -12,6 +12,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static char value[8448];
 	char why[CONFIG_ERROR_MAX] = "";
 
+	static const enum setting_id needed[] = {SETTING_socket, SETTING_COUNT};
+
+	config_init(&c);
+	if (config_parse_needed(&c, "f", bytes_of(data, size),
+				(struct config_needs){.settings = needed}, why) != OK)
+		must(why[0] != '\0');
+	why[0] = '\0';
 	config_init(&c);
 	config_init(&again);
 	if (config_parse_file(&c, "f", bytes_of(data, size), why) != OK) {

@@ -18,6 +18,15 @@
 
 enum { CONFIG_FILE, TRUST_FILE, FILE_COUNT };
 
+/* Every setting that parse_config() reads. A mistake in another does not stop jobs. */
+static const enum setting_id needed_settings[] = {
+	SETTING_job_account,         SETTING_job_root,
+	SETTING_job_min_uid,         SETTING_job_setuid,
+	SETTING_job_open_files,      SETTING_job_locked_memory,
+	SETTING_job_subordinate_ids, SETTING_job_stack_size,
+	SETTING_launcher_dir,        SETTING_COUNT,
+};
+
 bool program_was_replaced(pid_t pid)
 {
 	static const char suffix[] = " (deleted)";
@@ -53,9 +62,9 @@ static bool parse_config(struct launcher_settings *s, struct bytes text)
 
 	config_init(config);
 	/* The supervisor of a long job must still open sessions once the file has later settings. */
-	const bool valid = (program_was_replaced(getpid())
-				    ? config_parse_later_file(config, path, text, error)
-				    : config_parse_file(config, path, text, error)) == OK;
+	const struct config_needs needs = {.settings = needed_settings,
+					   .is_later_file = program_was_replaced(getpid())};
+	const bool valid = config_parse_needed(config, path, text, needs, error) == OK;
 
 	s->policy.allows_accounts = config->job_account == JOB_ACCOUNT_SUBMITTER;
 	s->policy.allows_root = config->job_root;
