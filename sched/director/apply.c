@@ -105,7 +105,7 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 	/* On the active director, this is a rolled-back batch that committed after all. Its
 	 * commands were never sent, so reconcile with the workers' inventories. */
 	for (; d->serving && entry; entry = entry->next_step)
-		if (entry->worker && entry->worker->attached)
+		if (entry->worker && worker_entry_is_attached(entry->worker))
 			announce_to_worker(d, entry->worker);
 }
 

@@ -396,7 +396,8 @@ bool director_workers_support(const struct director *d, uint32_t base, uint32_t 
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
-		if (worker->attached && (worker->capabilities & (base | wanted)) == base)
+		if (worker_entry_is_attached(worker) &&
+		    (worker->capabilities & (base | wanted)) == base)
 			return false;
 	}
 	return true;

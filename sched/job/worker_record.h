@@ -23,6 +23,16 @@ struct worker_admin_state {
 	char reason[WORKER_ADMIN_REASON_MAX + 1];
 };
 
+static inline bool worker_admin_is_draining(const struct worker_admin_state *admin)
+{
+	return admin->draining;
+}
+
+static inline bool worker_admin_is_disabled(const struct worker_admin_state *admin)
+{
+	return admin->disabled;
+}
+
 /* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). Older directors
  * ignore it, and drop it when they rewrite the record. */
 struct worker_absence {

@@ -77,7 +77,7 @@ static uint32_t attached(struct sim *s)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; h && i < h->node->director->workers.count; i++)
-		count += h->node->director->workers.entries[i]->accepted;
+		count += worker_entry_is_accepted(h->node->director->workers.entries[i]);
 	return count;
 }
 

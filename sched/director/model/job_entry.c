@@ -56,7 +56,7 @@ bool job_entry_is_committed(const struct job_entry *entry)
 static bool is_unreachable(const struct job_entry *entry)
 {
 	return job_state_is_assigned(entry->state) &&
-	       (!entry->worker || !entry->worker->attached || entry->stale);
+	       (!entry->worker || !worker_entry_is_attached(entry->worker) || entry->stale);
 }
 
 const struct job_entry *job_entry_unreachable_step(const struct job_entry *entry)

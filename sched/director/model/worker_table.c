@@ -17,6 +17,39 @@
 
 #define LEASE_MARGIN_US 200000u
 
+#define STATE(state)    (1u << (state))
+/* A worker can disconnect, or repeat its attach request, at any time. */
+#define SESSION_ENDS (STATE(WORKER_SESSION_DETACHED) | STATE(WORKER_SESSION_ATTACHING))
+
+static const unsigned allowed_next_session[] = {
+	[WORKER_SESSION_DETACHED] = SESSION_ENDS,
+	[WORKER_SESSION_ATTACHING] = SESSION_ENDS | STATE(WORKER_SESSION_RECONCILED),
+	[WORKER_SESSION_RECONCILED] = SESSION_ENDS | STATE(WORKER_SESSION_UNCONFIRMED) |
+				      STATE(WORKER_SESSION_MUST_REATTACH),
+	[WORKER_SESSION_UNCONFIRMED] = SESSION_ENDS | STATE(WORKER_SESSION_MUST_REATTACH),
+	[WORKER_SESSION_MUST_REATTACH] = SESSION_ENDS | STATE(WORKER_SESSION_MUST_REATTACH),
+};
+
+static const unsigned allowed_next_lease_request[] = {
+	[LEASE_REQUEST_NONE] = STATE(LEASE_REQUEST_QUEUED),
+	[LEASE_REQUEST_QUEUED] = STATE(LEASE_REQUEST_NONE) | STATE(LEASE_REQUEST_WITHDRAWN),
+	[LEASE_REQUEST_WITHDRAWN] = STATE(LEASE_REQUEST_NONE),
+};
+
+static void move_lease_request(struct worker_entry *worker, enum lease_request_state next)
+{
+	must(allowed_next_lease_request[worker->lease_request] & STATE(next));
+	worker->lease_request = next;
+}
+
+void worker_entry_move_session(struct worker_entry *worker, enum worker_session next)
+{
+	must(allowed_next_session[worker->session] & STATE(next));
+	worker->session = next;
+	if ((STATE(next) & SESSION_ENDS) && worker->lease_request == LEASE_REQUEST_QUEUED)
+		move_lease_request(worker, LEASE_REQUEST_WITHDRAWN);
+}
+
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16])
 {
 	*table = (struct worker_table){0};
@@ -76,7 +109,7 @@ bool worker_table_is_removed(const struct worker_table *table, struct id id)
 {
 	const struct worker_entry *worker = worker_table_find(table, id);
 
-	return !worker || (!worker->registered && !worker->attached);
+	return !worker || (!worker->registered && !worker_entry_is_attached(worker));
 }
 
 struct worker_entry *worker_table_add(struct worker_table *table, struct id id)
@@ -120,16 +153,17 @@ bool worker_entry_is_live(const struct worker_entry *worker)
 
 bool worker_entry_has_left(const struct worker_entry *worker)
 {
-	if (worker->attached)
+	if (worker_entry_is_attached(worker))
 		return false;
 	return worker->has_node_info ? worker->member_state == MEMBER_LEFT : worker->absence.left;
 }
 
 static bool is_in_use(const struct worker_entry *worker)
 {
-	return worker->registered || worker->attached || worker->linked ||
-	       worker_entry_job_count(worker) > 0 || worker->pending_writes > 0 ||
-	       worker->in_lease_queue || worker->in_pinned_list || worker_entry_is_live(worker);
+	return worker->registered || worker_entry_is_attached(worker) ||
+	       worker_entry_is_linked(worker) || worker_entry_job_count(worker) > 0 ||
+	       worker->pending_writes > 0 || worker->lease_request != LEASE_REQUEST_NONE ||
+	       worker->in_pinned_list || worker_entry_is_live(worker);
 }
 
 void worker_table_remove_if_unused(struct worker_table *table, struct worker_entry *worker)
@@ -163,7 +197,8 @@ static uint32_t match(const struct worker_table *table, const char *text, bool b
 
 static bool is_running(const struct worker_entry *worker)
 {
-	return worker->has_node_info ? worker_entry_is_live(worker) : worker->attached;
+	return worker->has_node_info ? worker_entry_is_live(worker)
+				     : worker_entry_is_attached(worker);
 }
 
 bool worker_table_is_replaced(const struct worker_table *table, const struct worker_entry *worker)
@@ -253,20 +288,18 @@ uint32_t worker_table_upper_bound(const struct worker_table *table, struct id af
 
 static void lease_queue_remove(struct worker_table *table, struct worker_entry *worker)
 {
-	must(worker->in_lease_queue);
+	move_lease_request(worker, LEASE_REQUEST_NONE);
 	TAILQ_REMOVE(&table->lease_queue, worker, lease_link);
-	worker->in_lease_queue = false;
 }
 
 void worker_table_request_lease(struct worker_table *table, struct worker_entry *worker,
 				uint64_t lease_requested_us)
 {
-	if (worker->in_lease_queue)
+	if (worker->lease_request != LEASE_REQUEST_NONE)
 		lease_queue_remove(table, worker);
-	worker->wants_lease = true;
+	move_lease_request(worker, LEASE_REQUEST_QUEUED);
 	worker->lease_requested_us = lease_requested_us;
 	worker->lease_fence = 0;
-	worker->in_lease_queue = true;
 	TAILQ_INSERT_TAIL(&table->lease_queue, worker, lease_link);
 }
 
@@ -289,10 +322,10 @@ struct worker_entry *worker_table_pop_fenced(struct worker_table *table, uint64_
 
 	while ((worker = TAILQ_FIRST(&table->lease_queue)) && worker->lease_fence != 0 &&
 	       worker->lease_fence <= token) {
-		bool confirmed = worker->wants_lease && worker->lease_fence == token;
+		bool confirmed = worker->lease_request == LEASE_REQUEST_QUEUED &&
+				 worker->lease_fence == token;
 
 		lease_queue_remove(table, worker);
-		worker->wants_lease = false;
 		if (confirmed)
 			return worker;
 	}
@@ -309,9 +342,9 @@ bool worker_table_supports_schema(const struct worker_table *table, uint32_t sch
 			worker->has_node_info
 				? worker->is_worker && worker->member_state == MEMBER_ALIVE
 				: worker->registered;
-		const bool expected = !worker->attached && may_be_alive;
+		const bool expected = !worker_entry_is_attached(worker) && may_be_alive;
 
-		if ((worker->attached && worker->schema_version < schema_version) ||
+		if ((worker_entry_is_attached(worker) && worker->schema_version < schema_version) ||
 		    (require_all_attached && expected))
 			return false;
 	}
@@ -381,10 +414,8 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 {
 	must(id_equal(worker->id, attach->node));
 	must(attach->slots <= SLOTS_MAX);
-	worker->attached = true;
+	worker_entry_move_session(worker, WORKER_SESSION_ATTACHING);
 	worker->powered_off = false;
-	worker->accepted = false;
-	worker->linked = peer->link != 0;
 	worker->peer = *peer;
 	if (!worker->has_node_info) /* a worker can attach before gossip has told of it */
 		worker->addr = peer->addr;
@@ -408,12 +439,9 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->schema_version = attach->schema_version;
 	worker->last_contact_us = now_us;
 	worker->lease_start_us = now_us;
-	worker->wants_lease = false;
 	worker_entry_end_backoff(worker);
 	worker->restarting = false;
 	worker->needs_announcement = false;
-	worker->must_reattach = false;
-	worker->inventory_unconfirmed = false;
 }
 
 void worker_table_set_capacity(struct worker_table *table, struct worker_entry *worker,
@@ -428,20 +456,18 @@ void worker_table_set_capacity(struct worker_table *table, struct worker_entry *
 bool worker_entry_has_capacity(const struct worker_entry *worker)
 {
 	return worker_entry_is_listed(worker) ||
-	       (worker->registered && !worker->attached && worker_entry_is_live(worker));
+	       (worker->registered && !worker_entry_is_attached(worker) &&
+		worker_entry_is_live(worker));
 }
 
 void worker_entry_detach(struct worker_entry *worker)
 {
-	worker->attached = false;
-	worker->accepted = false;
-	worker->wants_lease = false;
-	worker->must_reattach = false;
+	worker_entry_move_session(worker, WORKER_SESSION_DETACHED);
 }
 
 bool worker_entry_is_reconciled(const struct worker_entry *worker)
 {
-	return worker->accepted && !worker->must_reattach && !worker->inventory_unconfirmed;
+	return worker->session == WORKER_SESSION_RECONCILED;
 }
 
 enum worker_status worker_entry_status(const struct worker_table *table,
@@ -449,7 +475,7 @@ enum worker_status worker_entry_status(const struct worker_table *table,
 {
 	static const uint8_t none[16];
 
-	if (!worker->attached || !worker->registered)
+	if (!worker_entry_is_attached(worker) || !worker->registered)
 		return WORKER_STATUS_DISCONNECTED;
 	if (worker->config_mismatch)
 		return WORKER_STATUS_INCOMPATIBLE;
@@ -459,15 +485,15 @@ enum worker_status worker_entry_status(const struct worker_table *table,
 		return WORKER_STATUS_INCOMPATIBLE;
 	if (worker->schema_version < table->schema_version)
 		return WORKER_STATUS_INCOMPATIBLE;
-	if (worker->unhealthy && !worker->admin.draining)
+	if (worker->unhealthy && !worker_entry_is_draining(worker))
 		return WORKER_STATUS_UNHEALTHY;
-	return worker->slots == 0 || worker->admin.draining ? WORKER_STATUS_DRAINING
-							    : WORKER_STATUS_CONNECTED;
+	return worker->slots == 0 || worker_entry_is_draining(worker) ? WORKER_STATUS_DRAINING
+								      : WORKER_STATUS_CONNECTED;
 }
 
 bool worker_entry_is_drained(const struct worker_entry *worker)
 {
-	return worker->admin.draining && worker_entry_job_count(worker) == 0 &&
+	return worker_entry_is_draining(worker) && worker_entry_job_count(worker) == 0 &&
 	       !worker_entry_has_pinned_jobs(worker);
 }
 
@@ -485,7 +511,7 @@ static void describe_status(const struct worker_table *table, const struct worke
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->keeper_problem &&
 		 worker_entry_is_live(worker))
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->keeper_problem);
-	else if (worker->admin.draining && !worker_entry_is_drained(worker) &&
+	else if (worker_entry_is_draining(worker) && !worker_entry_is_drained(worker) &&
 		 worker->admin.drain_deadline_us)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "draining until %s",
 			 text_time(worker->admin.drain_deadline_us).s);
@@ -530,17 +556,18 @@ const char *worker_entry_reject_detail(const struct worker_entry *worker)
 {
 	if (worker->admin.reason[0] != '\0')
 		return worker->admin.reason;
-	return worker->attached && worker->unhealthy ? worker->self_test_detail : NULL;
+	return worker_entry_is_attached(worker) && worker->unhealthy ? worker->self_test_detail
+								     : NULL;
 }
 
 bool worker_entry_is_listed(const struct worker_entry *worker)
 {
 	/* An operator has to see the admin state in order to undo it. */
-	bool has_admin_state = worker->admin.disabled || worker->admin.draining;
-	const bool is_away =
-		worker->is_working_scheduler && worker->role_is_held && !worker->attached;
+	bool has_admin_state = worker_entry_is_disabled(worker) || worker_entry_is_draining(worker);
+	const bool is_away = worker->is_working_scheduler && worker->role_is_held &&
+			     !worker_entry_is_attached(worker);
 
-	return (worker->registered || worker->attached) &&
+	return (worker->registered || worker_entry_is_attached(worker)) &&
 	       (!worker->is_scheduler || worker->slots > 0 || worker_entry_job_count(worker) > 0 ||
 		worker->unhealthy || has_admin_state || is_away);
 }
@@ -556,7 +583,7 @@ bool worker_entry_is_schedulable(const struct worker_table *table,
 				 const struct worker_entry *worker)
 {
 	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
-	       !worker->admin.disabled && is_ready(worker);
+	       !worker_entry_is_disabled(worker) && is_ready(worker);
 }
 
 bool worker_entry_has_free_slot(const struct worker_table *table, const struct worker_entry *worker)
@@ -567,7 +594,7 @@ bool worker_entry_has_free_slot(const struct worker_table *table, const struct w
 bool worker_entry_is_full(const struct worker_table *table, const struct worker_entry *worker)
 {
 	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
-	       !worker->admin.disabled && worker->used_slots >= worker->slots;
+	       !worker_entry_is_disabled(worker) && worker->used_slots >= worker->slots;
 }
 
 bool worker_entry_can_preassign(const struct worker_table *table, const struct worker_entry *worker)
@@ -595,7 +622,7 @@ bool worker_entry_can_run_pinned(const struct worker_table *table,
 	if (status == WORKER_STATUS_UNHEALTHY)
 		return worker->finishes_jobs && worker->used_slots == 0;
 	return (status == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
-	       (status == WORKER_STATUS_CONNECTED && worker->admin.disabled &&
+	       (status == WORKER_STATUS_CONNECTED && worker_entry_is_disabled(worker) &&
 		worker->used_slots < worker->slots);
 }
 
@@ -613,7 +640,7 @@ const char *worker_entry_reject_reason(const struct worker_table *table,
 		return "unhealthy: " SELF_TEST_NO_ACCOUNTS;
 	if (status != WORKER_STATUS_CONNECTED)
 		return worker_status_name(status);
-	if (worker->admin.disabled)
+	if (worker_entry_is_disabled(worker))
 		return "disabled";
 	if (worker_entry_is_full(table, worker))
 		return "full";

@@ -35,6 +35,24 @@
 struct job_entry;    /* sched/director/model/job_index.h */
 struct worker_group; /* sched/director/model/worker_group.h */
 
+/* A worker's session with this director. The allowed transitions are in worker_table.c. */
+enum worker_session {
+	WORKER_SESSION_DETACHED,
+	WORKER_SESSION_ATTACHING, /* the response to its attach request waits for its registration */
+	/* In the remaining states it is accepted: the response was sent, and commands may follow. */
+	WORKER_SESSION_RECONCILED,  /* its inventory agrees with the job index */
+	WORKER_SESSION_UNCONFIRMED, /* its inventory may be from an agent that has exited */
+	/* Its inventory must be reconciled again, for example because one of its jobs had an
+	 * uncommitted change when it attached. */
+	WORKER_SESSION_MUST_REATTACH,
+};
+
+enum lease_request_state {
+	LEASE_REQUEST_NONE,
+	LEASE_REQUEST_QUEUED,
+	LEASE_REQUEST_WITHDRAWN, /* its session has ended, but it is still in the lease queue */
+};
+
 /* An operator's decision about the jobs that a removed worker came back with. */
 enum stale_job_decision {
 	STALE_JOBS_UNDECIDED,
@@ -107,13 +125,8 @@ struct worker_entry {
 	uint64_t saved_bundle;
 
 	/* Session with this director. */
-	bool linked; /* peer.link is open */
-	bool attached;
-	bool accepted; /* the attach response was sent, so assignments may follow */
-	/* Its inventory must be reconciled again, for example because one of its jobs had an
-	 * uncommitted change when it attached. */
-	bool must_reattach;
-	bool backing_off; /* it recently rejected an assignment */
+	enum worker_session session; /* change it with worker_entry_move_session() */
+	bool backing_off;            /* it recently rejected an assignment */
 	uint64_t backoff_until_us;
 	/* Length of the last backoff for a resource shortage, or 0. */
 	uint32_t backoff_ms;
@@ -122,12 +135,11 @@ struct worker_entry {
 	char *keeper_problem;     /* why it could not ask its keeper at its last attach, or NULL */
 	bool restarting;          /* its agent announced a restart */
 	bool needs_announcement;  /* the director's announcement may have been lost */
-	struct peer peer;
+	struct peer peer;         /* `link` is 0 unless a link is open */
 	uint64_t boot;
-	uint64_t attach_serial;     /* of the latest attach request in `boot` */
-	bool inventory_unconfirmed; /* that request may be from an agent that has exited */
-	bool machine_rebooted;      /* and not all its jobs are reconciled with that yet */
-	uint64_t confirmed_boot;    /* an unconfirmed boot that proved to be alive */
+	uint64_t attach_serial;  /* of the latest attach request in `boot` */
+	bool machine_rebooted;   /* and not all its jobs are reconciled with that yet */
+	uint64_t confirmed_boot; /* an unconfirmed boot that proved to be alive */
 	enum stale_job_decision stale_decision;
 	uint32_t slots;
 	/* The cluster-wide settings that differ, as text, or NULL. */
@@ -154,8 +166,7 @@ struct worker_entry {
 	uint32_t load;                      /* in thousandths, from the last lease request */
 	uint32_t cpu_sample, memory_sample; /* as in that request */
 	uint64_t lease_fence;               /* fence that must complete before the grant, or 0 */
-	bool wants_lease;
-	bool in_lease_queue; /* may stay set after wants_lease is cleared */
+	enum lease_request_state lease_request;
 	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* highest version that the worker supports */
 	/* Its quota for results; see sched/proto/result_room.h. */
@@ -216,6 +227,39 @@ struct worker_table {
 	bool schedulers_only; /* distributed_execution = no */
 };
 
+/* True from its attach request until it disconnects. */
+static inline bool worker_entry_is_attached(const struct worker_entry *worker)
+{
+	return worker->session != WORKER_SESSION_DETACHED;
+}
+
+/* True once its attach request has been answered. */
+static inline bool worker_entry_is_accepted(const struct worker_entry *worker)
+{
+	return worker_entry_is_attached(worker) && worker->session != WORKER_SESSION_ATTACHING;
+}
+
+static inline bool worker_entry_must_reattach(const struct worker_entry *worker)
+{
+	return worker->session == WORKER_SESSION_MUST_REATTACH;
+}
+
+/* A link can be open before the worker attaches, and between two sessions. */
+static inline bool worker_entry_is_linked(const struct worker_entry *worker)
+{
+	return worker->peer.link != 0;
+}
+
+static inline bool worker_entry_is_draining(const struct worker_entry *worker)
+{
+	return worker_admin_is_draining(&worker->admin);
+}
+
+static inline bool worker_entry_is_disabled(const struct worker_entry *worker)
+{
+	return worker_admin_is_disabled(&worker->admin);
+}
+
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);
 void worker_table_fini(struct worker_table *table);
 struct worker_entry *worker_table_find(const struct worker_table *table, struct id id);
@@ -267,6 +311,7 @@ static inline uint32_t worker_entry_job_count(const struct worker_entry *worker)
 	return worker->used_slots + worker->vacated_jobs;
 }
 
+void worker_entry_move_session(struct worker_entry *worker, enum worker_session next);
 void worker_entry_detach(struct worker_entry *worker);
 /* True if the worker is attached and its inventory has been fully checked against the job index. */
 bool worker_entry_is_reconciled(const struct worker_entry *worker);

@@ -28,9 +28,9 @@ const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidan
 /* After a failover the workers attach one by one, and the first must not seem to be the only one. */
 bool avoidance_is_alternative(const struct worker_table *table, const struct worker_entry *worker)
 {
-	if (worker->admin.disabled || worker->admin.draining)
+	if (worker_entry_is_disabled(worker) || worker_entry_is_draining(worker))
 		return false;
-	if (worker->attached)
+	if (worker_entry_is_attached(worker))
 		return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED;
 	return worker->registered &&
 	       (worker->used_slots > 0 || (worker->is_worker && worker_entry_is_live(worker)));

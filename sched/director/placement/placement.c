@@ -13,7 +13,7 @@
 static bool has_capabilities(const struct worker_entry *worker,
 			     const struct placement_requirements *req)
 {
-	return !worker->attached ||
+	return !worker_entry_is_attached(worker) ||
 	       (req->required_capabilities & ~(worker->capabilities | RESULT_ROOM_BITS)) == 0;
 }
 
@@ -140,7 +140,7 @@ static bool has_enough_alternatives(const struct worker_table *table,
 	for (uint32_t i = 0; missing > 0 && i < req->group->member_count; i++) {
 		const struct worker_entry *worker = req->group->members[i].worker;
 
-		if (worker->attached && worker->slots < size->tasks_per_node)
+		if (worker_entry_is_attached(worker) && worker->slots < size->tasks_per_node)
 			continue;
 		if (without_failing &&
 		    (worker->backing_off || failure_streaks_is_failing(streaks, worker->id)))

@@ -197,11 +197,11 @@ static void revoke_node(struct change *c)
 /* Why the node prevents a conversion, or NULL. */
 static const char *conversion_obstacle(const struct change *c, const struct worker_entry *node)
 {
-	if (node->attached && node->schema_version < SCHEMA_SECURE)
+	if (worker_entry_is_attached(node) && node->schema_version < SCHEMA_SECURE)
 		return "runs an older release; upgrade it first";
 	if (is_scheduler(c->d, node) && c->bundle.scheduler_count == CONVERTED_SCHEDULERS_MAX)
 		return "exceeds the number of schedulers that can be converted; remove it first";
-	if (c->args.force || c->bundle.mode == TRUST_CONVERTING || node->attached ||
+	if (c->args.force || c->bundle.mode == TRUST_CONVERTING || worker_entry_is_attached(node) ||
 	    ((node->is_scheduler || is_member_only(node)) && worker_entry_is_live(node)))
 		return NULL;
 	return "is not connected and would be locked out; start it, run `witan node remove`, or "

@@ -12,7 +12,8 @@
 static bool check_worker(struct director *d, const struct job_entry *entry,
 			 const struct reply_target *reply)
 {
-	if (!entry->worker || !entry->worker->accepted || job_entry_is_preassigned(entry))
+	if (!entry->worker || !worker_entry_is_accepted(entry->worker) ||
+	    job_entry_is_preassigned(entry))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     job_entry_is_preassigned(entry)
 				     ? "the job is waiting for a slot"

@@ -42,7 +42,8 @@ static const char *gossip_state(const struct worker_entry *worker)
 {
 	if (worker_entry_has_left(worker))
 		return MEMBER_TEXT_LEFT;
-	if (worker->has_node_info ? worker->member_state == MEMBER_DEAD : !worker->attached)
+	if (worker->has_node_info ? worker->member_state == MEMBER_DEAD
+				  : !worker_entry_is_attached(worker))
 		return MEMBER_TEXT_DEAD;
 	return MEMBER_TEXT_ALIVE;
 }
@@ -146,11 +147,11 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 	case WORKER_STATE_TEXT:
 		return cell_format(scratch, "%s%s",
 				   drained ? WORKER_TEXT_DRAINED : worker_status_name(status),
-				   worker->admin.disabled ? WORKER_TEXT_DISABLED : "");
+				   worker_entry_is_disabled(worker) ? WORKER_TEXT_DISABLED : "");
 	case WORKER_STATUS:
 		return cell_text(scratch, worker_status_name(status));
 	case WORKER_ENABLED:
-		return cell_bool(!worker->admin.disabled);
+		return cell_bool(!worker_entry_is_disabled(worker));
 	case WORKER_DRAINED:
 		return cell_bool(drained);
 	case WORKER_SLOTS_TEXT:

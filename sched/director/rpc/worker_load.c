@@ -8,7 +8,8 @@
 
 static struct listing_cell percent(const struct worker_entry *worker, uint32_t sample)
 {
-	return cell_if(worker->attached && sample > 0, cell_number((sample - 1 + 5) / 10));
+	return cell_if(worker_entry_is_attached(worker) && sample > 0,
+		       cell_number((sample - 1 + 5) / 10));
 }
 
 static struct listing_cell load_cell(struct buffer *scratch, const void *row, uint32_t column)

@@ -81,7 +81,7 @@ static bool is_connected(const struct director *d, const struct worker_entry *wo
 {
 	const struct standby *standby = standbys_find(d, worker->id);
 
-	if (worker->attached || id_equal(worker->id, d->config.self))
+	if (worker_entry_is_attached(worker) || id_equal(worker->id, d->config.self))
 		return true;
 	if (standby && standby->reachable && !worker_entry_has_left(worker))
 		return true;
@@ -97,7 +97,7 @@ static const char *check_removal(const struct director *d, const struct worker_e
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (powered_off && worker->attached)
+	if (powered_off && worker_entry_is_attached(worker))
 		snprintf(reason, REASON_TEXT_MAX,
 			 "%.64s still counts as connected; if it has just lost power, try again in "
 			 "%u s",
@@ -202,7 +202,7 @@ static void send_status(struct director *d, const struct worker_entry *worker,
 			const struct reply_target *reply)
 {
 	struct worker_admin_response response = {.job_count = worker_entry_job_count(worker),
-						 .draining = worker->admin.draining,
+						 .draining = worker_entry_is_draining(worker),
 						 .has_reason = worker->admin.reason[0] != '\0'};
 
 	worker_entry_name(worker, response.name);

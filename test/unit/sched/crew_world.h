@@ -32,7 +32,7 @@ static inline struct worker_entry *hand(struct worker_table *crew, uint8_t n, ui
 		crew->version++;
 	h->registered = true;
 	worker_entry_attach(h, &a, &(struct peer){.id = h->id, .link = n}, 0);
-	h->accepted = true;
+	worker_entry_move_session(h, WORKER_SESSION_RECONCILED);
 	return h;
 }
 

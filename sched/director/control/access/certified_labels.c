@@ -41,8 +41,8 @@ static void make_room(struct director *d)
 		memcpy(node.b, name.data, sizeof(node.b));
 		const struct worker_entry *worker = worker_table_find(&d->workers, node);
 
-		if (!worker ||
-		    !(worker->registered || worker->attached || worker_entry_is_live(worker))) {
+		if (!worker || !(worker->registered || worker_entry_is_attached(worker) ||
+				 worker_entry_is_live(worker))) {
 			oldest_us = record.certified_us;
 			oldest = node;
 		}

@@ -52,7 +52,7 @@ bool key_rotation_is_confirmed(const struct director *d, const struct worker_ent
 
 bool key_rotation_is_online(const struct worker_entry *node)
 {
-	return node->attached || worker_entry_is_live(node);
+	return worker_entry_is_attached(node) || worker_entry_is_live(node);
 }
 
 bool key_rotation_is_member(const struct director *d, const struct worker_entry *node)
@@ -71,7 +71,8 @@ static void notify_nodes(struct director *d)
 
 		if (!key_rotation_is_confirmed(d, node) && key_rotation_is_online(node) &&
 		    key_rotation_is_member(d, node))
-			outbox_send_request(d->outbox, node->attached ? &node->peer : &to,
+			outbox_send_request(d->outbox,
+					    worker_entry_is_attached(node) ? &node->peer : &to,
 					    PURPOSE_RPC, 0, &notice);
 	}
 	d->key_rotation.notify_us = d->now_us + SECOND_US;

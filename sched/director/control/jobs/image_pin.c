@@ -66,7 +66,7 @@ static bool would_refuse(const struct director *d, const struct worker_entry *wo
 
 static bool is_ready(const struct director *d, const struct job_entry *task)
 {
-	return task->delivery == DELIVERY_PULLED && task->worker->attached &&
+	return task->delivery == DELIVERY_PULLED && worker_entry_is_attached(task->worker) &&
 	       !would_refuse(d, task->worker);
 }
 
@@ -114,7 +114,7 @@ static void update_worker_boots(struct director *d, const struct job_entry *root
 	for (const struct job_entry *entry = root->next_step; entry; entry = entry->next_step)
 		for (uint32_t i = 0; i < count; i++)
 			if (steps[i].step == entry->step && entry->worker &&
-			    entry->worker->attached)
+			    worker_entry_is_attached(entry->worker))
 				steps[i].worker_boot = entry->worker->boot;
 	job->parallel_steps = parallel_steps_encode(job->restart_pending, steps, count,
 						    txn_step_buffers(d).parallel_steps);

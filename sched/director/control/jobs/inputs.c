@@ -155,7 +155,7 @@ static void explain_group(const struct director *d, const struct input_group *gr
 
 	if (group->index != INPUT_NO_INDEX)
 		snprintf(index, sizeof(index), ".%u", group->index);
-	if (group->state == COPY_UNREACHABLE && worker && !worker->attached)
+	if (group->state == COPY_UNREACHABLE && worker && !worker_entry_is_attached(worker))
 		snprintf(reason, JOB_REASON_MAX,
 			 "waits for worker %.48s, which has the files of input job %.8s%s",
 			 worker_entry_name(worker, name), id_text(group->input).s, index);

@@ -19,7 +19,7 @@ bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_en
 	    worker_entry_job_count(worker) == 0)
 		return true;
 	return worker_admin_drain_expired(d, worker) ||
-	       (!worker->attached && d->now_us >= workdir_expiry_us(d, worker));
+	       (!worker_entry_is_attached(worker) && d->now_us >= workdir_expiry_us(d, worker));
 }
 
 /* Apply on_lost to the jobs that wait for a lost worker. */
@@ -66,7 +66,7 @@ uint64_t pinned_jobs_deadline_us(const struct director *d)
 
 	for (const struct worker_entry *worker = worker_table_first_pinned(&d->workers); worker;
 	     worker = worker_table_next_pinned(worker)) {
-		if (worker->attached || !worker_entry_has_pinned_jobs(worker))
+		if (worker_entry_is_attached(worker) || !worker_entry_has_pinned_jobs(worker))
 			continue;
 		const uint64_t expiry_us = workdir_expiry_us(d, worker);
 

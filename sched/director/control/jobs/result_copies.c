@@ -162,7 +162,7 @@ static const struct worker_entry *attached_worker(const struct director *d, stru
 {
 	const struct worker_entry *worker = worker_table_find(&d->workers, id);
 
-	return worker && worker->attached ? worker : NULL;
+	return worker && worker_entry_is_attached(worker) ? worker : NULL;
 }
 
 static bool lacks_copy(enum copy_state state)

@@ -311,8 +311,8 @@ static bool would_wait_forever(const struct director *d, const struct job_flow *
 			placement_check_attributes(&d->workers, worker, &req);
 
 		if (!worker_entry_is_schedulable(&d->workers, worker) &&
-		    !(worker->registered && worker->is_worker && !worker->attached &&
-		      worker_entry_is_live(worker)))
+		    !(worker->registered && worker->is_worker &&
+		      !worker_entry_is_attached(worker) && worker_entry_is_live(worker)))
 			continue;
 		usable += reject == PLACEMENT_OK || (reject == PLACEMENT_NO_RESULT_ROOM &&
 						     !is_filled_by_arrays(d, worker, flow));

@@ -116,7 +116,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	for (const struct result_source *source = sources; source < sources + count; source++) {
 		const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
 
-		if (worker && worker->accepted && !source->was_lost &&
+		if (worker && worker_entry_is_accepted(worker) && !source->was_lost &&
 		    wanted_state(d, entry, source->attempt, false, UINT32_MAX) == RESULT_PROMISED)
 			results_request_chunk(&worker->peer, PURPOSE_RPC, 0,
 					      (struct results_chunk){worker->id, source->attempt, 0,
@@ -198,7 +198,8 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
 	struct result_checks checks, answer = {.is_answer = true};
 
-	if (!worker || !worker->accepted || result_checks_decode(event->frame.body, &checks) != OK)
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    result_checks_decode(event->frame.body, &checks) != OK)
 		return;
 	result_quota_set_room(d, worker, &checks.room);
 	for (uint32_t i = 0; i < checks.count; i++) {
@@ -221,7 +222,7 @@ static void notify_source(struct director *d, const struct job_entry *entry,
 	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
 	const enum result_state state = wanted_state(d, entry, source->attempt, false, UINT32_MAX);
 
-	if (!worker || !worker->accepted || state == RESULT_PROMISED)
+	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_PROMISED)
 		return;
 	if (worker->schema_version >= SCHEMA_RETENTION)
 		send_states(d, worker,
@@ -251,7 +252,7 @@ static void notify_all_workers(struct director *d, enum check_scope scope)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		const struct worker_entry *worker = d->workers.entries[i];
 
-		if (worker->accepted && worker->schema_version >= SCHEMA_RETENTION)
+		if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_RETENTION)
 			send_states(d, worker, &(struct result_checks){.check_again = scope});
 	}
 }

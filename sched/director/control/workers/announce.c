@@ -10,9 +10,11 @@
 
 bool announce_is_needed(const struct worker_entry *worker)
 {
-	bool alive = worker->has_node_info ? worker->member_state == MEMBER_ALIVE : worker->linked;
+	bool alive = worker->has_node_info ? worker->member_state == MEMBER_ALIVE
+					   : worker_entry_is_linked(worker);
 
-	return !worker->attached && alive && (worker->is_worker || worker->registered);
+	return !worker_entry_is_attached(worker) && alive &&
+	       (worker->is_worker || worker->registered);
 }
 
 bool announce_wait_has_ended(const struct director *d)
@@ -24,7 +26,7 @@ bool announce_awaits_worker(const struct director *d, const struct worker_entry 
 {
 	if (announce_wait_has_ended(d))
 		return false;
-	if (!worker->registered || worker->attached ||
+	if (!worker->registered || worker_entry_is_attached(worker) ||
 	    worker->last_contact_us >= d->serving_since_us)
 		return false;
 	/* A scheduler that has restarted may not have heard of the worker by gossip yet. */
@@ -44,7 +46,7 @@ void announce_to_worker(struct director *d, struct worker_entry *worker)
 	struct director_announce message = {.fence = d->fence};
 
 	must(d->serving);
-	if (!worker->linked)
+	if (!worker_entry_is_linked(worker))
 		worker->peer = (struct peer){.id = worker->id, .addr = worker->addr};
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ANNOUNCE, 0,
 		     ENCODE_BODY(d, director_announce_encode, &message));
@@ -121,7 +123,12 @@ void announce_reattach(struct director *d, struct worker_entry *worker)
 
 void announce_require_reattach(struct director *d, struct worker_entry *worker)
 {
-	worker->must_reattach = true;
+	if (!worker_entry_is_accepted(worker)) { /* no command waits for an answer from it */
+		worker_entry_detach(worker);
+		announce_retry_later(d, worker);
+		return;
+	}
+	worker_entry_move_session(worker, WORKER_SESSION_MUST_REATTACH);
 	d->announce.reattach_pending = true;
 }
 
@@ -133,7 +140,7 @@ void announce_reattach_flagged(struct director *d)
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
-		if (worker->must_reattach)
+		if (worker_entry_must_reattach(worker))
 			announce_reattach(d, worker);
 	}
 }

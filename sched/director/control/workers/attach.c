@@ -73,7 +73,7 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 	char reason[JOB_REASON_MAX];
 
 	if (!job_entry_is_committed(entry)) {
-		worker->must_reattach = true;
+		announce_require_reattach(d, worker);
 	} else if (item) {
 		delivery_acknowledge(entry);
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
@@ -86,7 +86,8 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 	} else if (!attach->complete && (!rebooted || same_agent)) {
 		return; /* absence from an incomplete inventory proves nothing */
 	} else if (from_earlier_boot) {
-		worker->inventory_unconfirmed = true;
+		if (worker_entry_is_reconciled(worker))
+			worker_entry_move_session(worker, WORKER_SESSION_UNCONFIRMED);
 	} else if (!job_entry_is_acknowledged(entry) && same_agent) {
 		/* The agent never got the assignment, or took this inventory before the previous
 		 * director's assignment arrived. Repeat the command that fits the job's state,
@@ -124,7 +125,7 @@ static void kill_stray_attempts(struct director *d, struct worker_entry *worker,
 		     attempt_equal(job_entry_attempt(entry), item->attempt)))
 			continue;
 		if (entry && !job_entry_is_committed(entry)) {
-			worker->must_reattach = true;
+			announce_require_reattach(d, worker);
 			continue;
 		}
 		worker_command_kill(d, worker, item->attempt, true,
@@ -141,8 +142,6 @@ static void reconcile_inventory(struct director *d, struct worker_entry *worker,
 		reconcile_attempt(d, worker, entry, attach, rebooted);
 	}
 	kill_stray_attempts(d, worker, attach);
-	if (worker->must_reattach)
-		announce_require_reattach(d, worker);
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
 		job_watch_notify(d, entry);
@@ -183,15 +182,15 @@ void attach_registration_committed(struct director *d, const struct commit_actio
 	struct worker_entry *worker = worker_table_find(&d->workers, action->subject);
 	char name[NAME_MAX_LEN + 1];
 
-	if (!worker || !worker->attached || !worker->registered ||
+	if (!worker || !worker_entry_is_attached(worker) || !worker->registered ||
 	    worker->peer.link != action->reply.peer.link)
 		return; /* it disconnected or left in the meantime */
 	send_response(d, &action->reply.peer, worker->attach_serial, "");
-	if (worker->accepted)
+	if (worker_entry_is_accepted(worker))
 		return; /* it repeated its request before the commit */
 	outbox_log(d->outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
 		   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
-	worker->accepted = true;
+	worker_entry_move_session(worker, WORKER_SESSION_RECONCILED);
 	/* Its attempts predate a removal or belong to another store. Now that it is registered,
 	 * a second attach reconciles them. */
 	if (worker->attached_with_attempts)
@@ -277,8 +276,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 	}
 	worker->attach_error = NULL;
 	registered = worker->registered;
-	unchanged =
-		worker->accepted && worker->boot == attach.boot && worker->slots == attach.slots;
+	unchanged = worker_entry_is_accepted(worker) && worker->boot == attach.boot &&
+		    worker->slots == attach.slots;
 	rebooted = registered && memcmp(worker->machine_boot, attach.machine_boot, 16) != 0;
 	if (attach.schema_version < SCHEMA_WORKLOADS)
 		attach.capabilities &= EXEC_CAPS_BASIC;
@@ -296,13 +295,13 @@ void attach_handle_request(struct director *d, const struct event *event)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_CONFIRM_TIMEOUT;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
-	if (!worker->attached || worker->capabilities != attach.capabilities)
+	if (!worker_entry_is_attached(worker) || worker->capabilities != attach.capabilities)
 		d->workers.version++;
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
 		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
 	result_quota_set_room(d, worker, &attach.result_room);
-	if (worker->absence.since_us || worker->admin.draining)
+	if (worker->absence.since_us || worker_entry_is_draining(worker))
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach);
 	leases_schedule_check(d, worker_entry_contact_deadline_us(worker, d->config.lease_ms));
@@ -311,7 +310,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 		stage_registration(d, worker, peer, !registered);
 	if (!registered)
 		return;
-	worker->accepted = true;
+	worker_entry_move_session(worker, WORKER_SESSION_RECONCILED);
 	send_response(d, peer, attach.serial, "");
 	if (!unchanged)
 		outbox_log(d->outbox, LOG_LEVEL_INFO,

@@ -102,7 +102,7 @@ static bool has_survivor(const struct director *d, const struct owner_entry *own
 	const struct worker_entry *worker = worker_table_find(&d->workers, streak->worker);
 	const int64_t last_start_us = now_us(d) - streak->clock_offset_us - survival_us(streak);
 
-	if (!worker || !worker->attached)
+	if (!worker || !worker_entry_is_attached(worker))
 		return false;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))

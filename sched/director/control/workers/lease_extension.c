@@ -54,7 +54,7 @@ static bool extend(struct director *d, struct worker_entry *worker)
 	if (worker_entry_job_count(worker) == 0 || !worker->registered ||
 	    worker->extension.phase == EXTENSION_GRANTED)
 		return true;
-	if (!worker->attached)
+	if (!worker_entry_is_attached(worker))
 		return !worker_entry_is_live(worker);
 	if (!(worker->capabilities & EXEC_CAP_LEASE_TERMS))
 		return true;
@@ -79,9 +79,9 @@ bool lease_extension_announce_outage(struct director *d)
 		if (is_new && worker->extension.phase != EXTENSION_STAGED)
 			worker->extension.phase = EXTENSION_NONE;
 		waiting += !extend(d, worker);
-		too_old += worker->attached && worker_entry_job_count(worker) > 0 &&
+		too_old += worker_entry_is_attached(worker) && worker_entry_job_count(worker) > 0 &&
 			   !(worker->capabilities & EXEC_CAP_LEASE_TERMS);
-		away += !worker->attached && worker_entry_job_count(worker) > 0 &&
+		away += !worker_entry_is_attached(worker) && worker_entry_job_count(worker) > 0 &&
 			!worker_entry_is_live(worker) && worker->extension.until_us <= d->now_us;
 	}
 	if (is_new && away > 0)
@@ -134,7 +134,7 @@ void lease_extension_write_done(struct director *d, struct id worker_id, bool co
 	begin_change(d, worker, EXTENSION_GRANTING);
 	const bool grant_follows = worker->restarting && worker->pending_writes > 0;
 
-	if (worker->attached && !grant_follows)
+	if (worker_entry_is_attached(worker) && !grant_follows)
 		announce_reattach(d, worker);
 }
 

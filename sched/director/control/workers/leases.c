@@ -119,11 +119,11 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
 		lease->terms = build_terms(d, worker, &graces);
-		lease->may_leave = worker_entry_job_count(worker) == 0 &&
-				   id_is_none(worker->holds[0].job) &&
-				   id_is_none(worker->holds[1].job) && !worker->admin.disabled &&
-				   !worker->admin.draining && !result_copies_may_need(d, worker) &&
-				   failover_may_assign(d);
+		lease->may_leave =
+			worker_entry_job_count(worker) == 0 && id_is_none(worker->holds[0].job) &&
+			id_is_none(worker->holds[1].job) && !worker_entry_is_disabled(worker) &&
+			!worker_entry_is_draining(worker) && !result_copies_may_need(d, worker) &&
+			failover_may_assign(d);
 	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));
@@ -161,7 +161,8 @@ void leases_handle_request(struct director *d, const struct event *event)
 	    !id_equal(request.node, event->frame.peer.id))
 		return;
 	struct worker_entry *worker = worker_table_find(&d->workers, request.node);
-	if (!worker || !worker->attached || worker->peer.link != event->frame.peer.link) {
+	if (!worker || !worker_entry_is_attached(worker) ||
+	    worker->peer.link != event->frame.peer.link) {
 		/* Only an attached worker is known to hold no attempt that was given up. One
 		 * that uses a different link also attaches again, so that both sides agree on
 		 * the link. */
@@ -174,14 +175,14 @@ void leases_handle_request(struct director *d, const struct event *event)
 	worker->cpu_sample = request.cpu_sample;
 	worker->memory_sample = request.memory_sample;
 	/* The request proves that this boot is alive, so its next inventory can be trusted. */
-	if (worker->inventory_unconfirmed) {
+	if (worker->session == WORKER_SESSION_UNCONFIRMED) {
 		worker->confirmed_boot = worker->boot;
 		announce_reattach(d, worker);
 		return;
 	}
 	lease_extension_confirm(d, worker, request.extension_serial);
 	outage_grace_update(d, worker);
-	if (worker->must_reattach ||
+	if (worker_entry_must_reattach(worker) ||
 	    (request.restarting && stage_restart_grace(d, worker, request.sent_us)))
 		return;
 	worker_table_request_lease(&d->workers, worker, request.sent_us);
@@ -214,7 +215,7 @@ void leases_fence_done(struct director *d, uint64_t token, enum err err)
 
 		if (err != OK)
 			continue; /* the worker retries */
-		must(worker->attached);
+		must(worker_entry_is_attached(worker));
 		send_grant(d, worker, &lease);
 	}
 }
@@ -227,7 +228,7 @@ void leases_grant_restart_grace(struct director *d, const struct commit_action *
 		.sent_us = action->reply.request_id,
 		.lease_ms = (uint32_t)max_u64(d->config.restart_grace_ms, d->config.lease_ms)};
 
-	if (!worker || !worker->attached)
+	if (!worker || !worker_entry_is_attached(worker))
 		return;
 	send_grant(d, worker, &lease);
 	worker_entry_renew_grace(worker, d->now_us);

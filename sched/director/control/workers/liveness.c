@@ -45,7 +45,7 @@ static void disconnect(struct director *d, struct worker_entry *worker, const ch
 {
 	char name[NAME_MAX_LEN + 1];
 
-	if (!worker->attached)
+	if (!worker_entry_is_attached(worker))
 		return;
 	worker_entry_detach(worker);
 	if (d->serving &&
@@ -70,12 +70,12 @@ void liveness_turn(struct director *d)
 		uint64_t expiry_us = worker_entry_lease_expiry_us(worker, d->config.lease_ms);
 		uint64_t timeout_us = worker_entry_contact_deadline_us(worker, d->config.lease_ms);
 
-		if (worker->attached && d->now_us >= timeout_us) {
+		if (worker_entry_is_attached(worker) && d->now_us >= timeout_us) {
 			outbox_close_link(d->outbox, &worker->peer, PURPOSE_RPC);
-			worker->linked = false;
+			worker->peer.link = 0;
 			disconnect(d, worker, "it stopped renewing its lease");
 		}
-		if (worker->attached)
+		if (worker_entry_is_attached(worker))
 			leases_schedule_check(d, timeout_us);
 		preassign_expire(d, worker);
 		worker_registry_update_role(d, worker);
@@ -92,13 +92,12 @@ void liveness_turn(struct director *d)
 static void handle_link_down(struct director *d, struct worker_entry *worker,
 			     const struct event *event)
 {
-	bool is_current_link = worker->linked && worker->peer.link == event->link.peer.link;
+	bool is_current_link =
+		worker_entry_is_linked(worker) && worker->peer.link == event->link.peer.link;
 
-	if (is_current_link) {
-		worker->linked = false;
+	if (is_current_link)
 		worker->peer.link = 0;
-	}
-	if (is_current_link && worker->attached) {
+	if (is_current_link && worker_entry_is_attached(worker)) {
 		disconnect(d, worker,
 			   event->link.broken ? "its connection broke" : "its connection ended");
 	} else if (!d->serving || !announce_is_needed(worker)) {
@@ -119,9 +118,8 @@ void liveness_handle_link(struct director *d, const struct event *event)
 		return;
 	if (!event->link.up) {
 		handle_link_down(d, worker, event);
-	} else if (!worker->attached && (worker->is_worker || worker->registered)) {
+	} else if (!worker_entry_is_attached(worker) && (worker->is_worker || worker->registered)) {
 		worker->peer = *peer;
-		worker->linked = true;
 		if (d->serving)
 			announce_to_worker(d, worker);
 	}
@@ -153,6 +151,6 @@ void liveness_handle_member(struct director *d, const struct event *event)
 	else if (worker->absence.since_us)
 		worker_admin_check_now(d);
 	if (d->serving && (worker->is_worker || worker->registered) &&
-	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker->attached)
+	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker_entry_is_attached(worker))
 		announce_to_worker(d, worker);
 }

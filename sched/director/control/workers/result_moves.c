@@ -15,7 +15,7 @@ static void send_states(struct director *d, const struct peer *to, struct result
 
 void result_moves_remind(struct director *d, const struct worker_entry *worker)
 {
-	if (worker->accepted && worker->schema_version >= SCHEMA_CHECKPOINTS)
+	if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_CHECKPOINTS)
 		send_states(d, &worker->peer, &(struct result_moves){0});
 }
 
@@ -129,7 +129,8 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 
 	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0)
 		return;
-	if (!worker || !worker->accepted || !(worker->admin.draining || moves.is_leaving))
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    !(worker_entry_is_draining(worker) || moves.is_leaving))
 		return;
 	if (moves.round != worker->move_round) {
 		worker->move_round = moves.round;

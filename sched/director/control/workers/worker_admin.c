@@ -23,7 +23,7 @@ void worker_admin_check_now(struct director *d)
 
 bool worker_admin_drain_expired(const struct director *d, const struct worker_entry *worker)
 {
-	return worker->admin.draining && worker->admin.drain_deadline_us &&
+	return worker_entry_is_draining(worker) && worker->admin.drain_deadline_us &&
 	       d->wall_us >= worker->admin.drain_deadline_us;
 }
 
@@ -77,9 +77,9 @@ void worker_admin_turn(struct director *d)
 
 		if (worker_admin_drain_expired(d, worker))
 			end_drained_attempts(d, worker);
-		else if (worker->admin.draining && worker->admin.drain_deadline_us)
+		else if (worker_entry_is_draining(worker) && worker->admin.drain_deadline_us)
 			schedule_check(d, worker->admin.drain_deadline_us - d->wall_us);
-		if (worker->admin.draining && worker->attached) {
+		if (worker_entry_is_draining(worker) && worker_entry_is_attached(worker)) {
 			result_moves_remind(d, worker);
 			schedule_check(d, MOVE_REMINDER_US);
 		}

@@ -143,7 +143,8 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 
 static bool may_send(const struct job_entry *entry)
 {
-	return entry->worker && entry->worker->accepted && !entry->worker->must_reattach &&
+	return entry->worker && worker_entry_is_accepted(entry->worker) &&
+	       !worker_entry_must_reattach(entry->worker) &&
 	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
 }
 
@@ -206,7 +207,7 @@ void worker_command_start(struct director *d, struct job_entry *entry, bool may_
 static void note_if_undelivered(struct job_entry *entry)
 {
 	if (entry->delivery == DELIVERY_UNCONFIRMED && entry->worker &&
-	    (!entry->worker->accepted || entry->worker->must_reattach))
+	    (!worker_entry_is_accepted(entry->worker) || worker_entry_must_reattach(entry->worker)))
 		delivery_move(entry, DELIVERY_UNDELIVERED);
 }
 
@@ -275,7 +276,7 @@ void worker_command_set_timeout(struct director *d, const struct job_entry *entr
 	const struct timeout_change change = {d->fence, job_entry_attempt(entry), timeout_ms,
 					      serial};
 
-	if (worker->accepted && (worker->capabilities & EXEC_CAP_SET_TIMEOUT) &&
+	if (worker_entry_is_accepted(worker) && (worker->capabilities & EXEC_CAP_SET_TIMEOUT) &&
 	    schema_upgrade_reached(d, SCHEMA_PLANNING))
 		outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_TIMEOUT, 0,
 			     ENCODE_BODY(d, timeout_change_encode, &change));
@@ -287,7 +288,7 @@ void worker_command_kill(struct director *d, const struct worker_entry *worker,
 	struct kill_request request = {.fence = d->fence, .attempt = attempt, .force = force};
 	struct job_entry *entry = job_index_find(&d->jobs, attempt.job);
 
-	if (!worker->accepted)
+	if (!worker_entry_is_accepted(worker))
 		return;
 	if (entry && entry->attempt == attempt.number && entry->delivery == DELIVERY_PREASSIGNED)
 		delivery_move(entry, DELIVERY_WITHHELD);

@@ -86,7 +86,7 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 
 	if (!worker->registered || worker->pending_writes > 0)
 		return UINT64_MAX;
-	if (worker->attached || worker_entry_is_live(worker))
+	if (worker_entry_is_attached(worker) || worker_entry_is_live(worker))
 		return since_us ? mark_present(d, worker) : UINT64_MAX;
 
 	/* This also gives every worker one lease to find a new director. */
@@ -97,7 +97,7 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 		return RECHECK_US;
 	if (since_us == 0)
 		return mark_absent(d, worker);
-	if (d->config.worker_expiry_s == 0 || worker->admin.disabled)
+	if (d->config.worker_expiry_s == 0 || worker_entry_is_disabled(worker))
 		return UINT64_MAX;
 
 	const uint64_t due_us = since_us + d->config.worker_expiry_s * UINT64_C(1000000);

@@ -46,7 +46,8 @@ void worker_registry_update_role(struct director *d, struct worker_entry *worker
 {
 	const bool is_working = worker->is_scheduler && worker->runs_jobs;
 
-	if (!worker->accepted || !worker->registered || worker->is_working_scheduler == is_working)
+	if (!worker_entry_is_accepted(worker) || !worker->registered ||
+	    worker->is_working_scheduler == is_working)
 		return;
 	if (!schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
 		return;
@@ -64,7 +65,7 @@ static void unregister(struct director *d, struct worker_entry *worker)
 	worker->extension_ms = 0;
 	worker->extension = (struct worker_extension){0};
 	/* A worker that attached while its removal was pending has to register again. */
-	if (worker->attached)
+	if (worker_entry_is_attached(worker))
 		announce_require_reattach(d, worker);
 	worker_table_remove_if_unused(&d->workers, worker);
 }
@@ -100,7 +101,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->absence = record.absence;
 	worker->extension_ms = record.extension_ms;
 	worker->is_working_scheduler = record.is_working_scheduler;
-	if (!d->serving || !worker->attached)
+	if (!d->serving || !worker_entry_is_attached(worker))
 		job_index_resize_worker(&d->jobs, worker, &record.capacity);
 	memcpy(worker->machine_boot, record.machine_boot, sizeof(worker->machine_boot));
 }

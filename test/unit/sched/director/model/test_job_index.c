@@ -74,7 +74,7 @@ static void a_held_job_takes_a_slot_until_it_ends(void **state)
 	assert_ptr_equal(e->worker, h);
 	assert_int_equal(h->used_slots, 1);
 	assert_true(job_entry_is_unknown(e)); /* nobody is attached */
-	h->attached = true;
+	worker_entry_move_session(h, WORKER_SESSION_ATTACHING);
 	assert_false(job_entry_is_unknown(e));
 	job_fail(&job, "why", 3);
 	job_index_update(&l, &job);

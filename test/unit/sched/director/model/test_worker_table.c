@@ -43,7 +43,7 @@ static void beyond_its_bound_only_who_is_gone_makes_room(void **state)
 static void who_does_not_answer_gets_nothing_and_that_is_shown(void **state)
 {
 	struct worker_entry h = {
-		.attached = true, .registered = true, .accepted = true, .slots = 4};
+		.session = WORKER_SESSION_RECONCILED, .registered = true, .slots = 4};
 	char why[WORKER_ENTRY_REASON_MAX];
 	struct worker_table crew;
 
@@ -93,7 +93,7 @@ static struct worker_entry *attached(struct worker_table *crew, uint32_t n, uint
 
 	h->registered = true;
 	worker_entry_attach(h, &a, &peer, 1000);
-	h->accepted = true;
+	worker_entry_move_session(h, WORKER_SESSION_RECONCILED);
 	return h;
 }
 
@@ -118,9 +118,9 @@ static void a_hand_is_free_only_when_nothing_speaks_against_it(void **state)
 	h->used_slots = 1;
 	assert_false(worker_entry_has_free_slot(&crew, h));
 	h->used_slots = 0;
-	h->accepted = false;
+	worker_entry_move_session(h, WORKER_SESSION_ATTACHING);
 	assert_false(worker_entry_has_free_slot(&crew, h));
-	h->accepted = true;
+	worker_entry_move_session(h, WORKER_SESSION_RECONCILED);
 	facts.fingerprint[0] = 2;
 	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
 	assert_int_equal(worker_entry_status(&crew, h), WORKER_STATUS_INCOMPATIBLE);
@@ -158,7 +158,8 @@ static void a_schedulers_own_worker_counts_while_it_offers_or_runs_something(voi
 	h->slots = 0;
 	worker_entry_update_member(h, MEMBER_ALIVE, &facts);
 	assert_true(worker_entry_is_listed(h));
-	h->registered = h->attached = false;
+	h->registered = false;
+	worker_entry_detach(h);
 	assert_false(worker_entry_is_listed(h));
 	worker_table_fini(&crew);
 }
@@ -218,7 +219,7 @@ static void who_waits_for_a_fence_that_never_ended_asks_again(void **state)
 	worker_table_request_lease(&crew, h, 10);
 	worker_table_set_lease_fence(&crew, 1);
 	assert_null(worker_table_pop_fenced(&crew, 2));
-	assert_false(h->wants_lease);
+	assert_int_not_equal(h->lease_request, LEASE_REQUEST_QUEUED);
 	worker_table_request_lease(&crew, h, 20);
 	worker_table_set_lease_fence(&crew, 3);
 	assert_ptr_equal(worker_table_pop_fenced(&crew, 3), h);
