@@ -263,6 +263,16 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time between two runs of health_check")                                                 \
 	X(jobs, NUMBER, health_check_timeout_s, "30", 1, 3600, RELOAD,                             \
 	  "Time after which health_check is killed and counts as failed")                          \
+	X(jobs, TEXT, prolog, "", 0, CONFIG_PATH_MAX, PLAIN, \
+	  "Shell command that runs on this worker before each attempt") \
+	X(jobs, TEXT, epilog, "", 0, CONFIG_PATH_MAX, PLAIN, \
+	  "Shell command that runs on this worker after each attempt") \
+	X(jobs, NUMBER, hook_timeout_s, "60", 1, 600, PLAIN, \
+	  "Time after which prolog or epilog is killed and counts as failed") \
+	X(jobs, FLAG, hook_root, "no", 0, 1, PLAIN, \
+	  "Run prolog and epilog as root, in secure mode") \
+	X(jobs, FLAG, private_tmpdir, "no", 0, 1, PLAIN, \
+	  "Give each attempt its own TMPDIR, which is removed at its end") \
 	X(jobs, NUMBER, max_lost_attempts, "5", 0, 1000000, PLAIN,                                 \
 	  "Attempts lost with their worker or keeper before a job fails; 0: no limit")                                                                           \
 	X(jobs, NUMBER, worker_expiry_s, "86400", 0, 31536000, PLAIN,                              \
