@@ -56,6 +56,10 @@ struct rpc_method_info {
 	bool node_only;  /* nodes call it for themselves, and no user may */
 	bool repeatable; /* a client may send it again, to any scheduler, if the response is lost */
 	enum rpc_second_try second_try;
+	/* A change that clients send with an idempotency key, and so may send again. See
+	 * sched/director/control/change_keys.h. */
+	bool keyed;
+	bool unsafe_without_key; /* if the cluster is too old for keys, it could take effect twice */
 	enum rpc_cost cost;
 	bool may_name_node; /* ROUTE_LOCAL: goes to the node named in the request, if any */
 	bool for_worker;    /* ROUTE_NODE: the node's worker serves it */
@@ -110,9 +114,11 @@ struct rpc_method_info {
 	/* -> listing of one row: that node's store */                                             \
 	X(RPC_STORE_STATUS, 39, ROUTE_NODE, ACCESS_VIEWER, .repeatable = true)                     \
 	/* switchover_request -> role_change */                                                    \
-	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW)                    \
+	X(RPC_SWITCH_OVER, 27, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true,     \
+	  .unsafe_without_key = true)                                                              \
 	/* drill_request -> the epoch, or role_change */                                           \
-	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW)                          \
+	X(RPC_DRILL, 29, ROUTE_DIRECTOR, ACCESS_ADMIN, .cost = COST_SLOW, .keyed = true,           \
+	  .unsafe_without_key = true)                                                              \
 	/* recovery_request -> recovery_response */                                                \
 	X(RPC_CONFIRM_LOSS, 7, ROUTE_LOCAL, ACCESS_ADMIN, .cost = COST_SLOW)                       \
 	/* recovery_request -> recovery_response */                                                \
@@ -154,16 +160,16 @@ struct rpc_method_info {
 	  .cost = COST_LONG_POLL)                                                                  \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_CANCEL, 26, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
-	  .repeatable = true, .for_jobs = true)                                                    \
+	  .repeatable = true, .for_jobs = true, .keyed = true)                                     \
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,               \
-	  .for_jobs = true)                                                                        \
+	  .for_jobs = true, .keyed = true, .unsafe_without_key = true)                             \
 	/* job_set_request -> nothing or job_set_response */                                       \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                   \
 	  .repeatable = true, .for_jobs = true)                                                    \
 	/* job_action_request -> nothing */                                                        \
 	X(RPC_JOB_ACTION, 50, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                 \
-	  .for_jobs = true)                                                                        \
+	  .for_jobs = true, .keyed = true, .unsafe_without_key = true)                             \
 	/* session_open_request -> nothing (sched/proto/session_protocol.h) */                     \
 	X(RPC_SESSION_OPEN, 200, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,              \
 	  .cost = COST_SMALL, .for_jobs = true)                                                    \
@@ -179,7 +185,7 @@ struct rpc_method_info {
 	X(RPC_WORKERS, 21, ROUTE_DIRECTOR, ACCESS_VIEWER, .peer = PEER_WORKER, .repeatable = true) \
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
 	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER,                 \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
 	/* -> listing */                                                                           \
 	X(RPC_GROUPS, 82, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
 	/* group_request -> listing of its workers */                                              \
@@ -187,14 +193,15 @@ struct rpc_method_info {
 	/* group_set_request -> nothing */                                                         \
 	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                     \
 	/* group_request -> nothing */                                                             \
-	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_NOT_FOUND)  \
+	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_NOT_FOUND,  \
+	  .keyed = true)                                                                           \
                                                                                                    \
 	/* --- owners' limits --- */                                                               \
 	/* limits_request -> listing */                                                            \
 	X(RPC_LIMITS, 170, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* limit_set_request -> nothing */                                                         \
 	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
                                                                                                    \
 	/* --- services and the calendar --- */                                                    \
 	/* -> listing */                                                                           \
@@ -205,7 +212,7 @@ struct rpc_method_info {
 	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                \
 	/* service_request -> nothing */                                                           \
 	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                 \
-	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
+	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
 	/* service_submit_request -> submit_response */                                            \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)             \
 	/* -> listing */                                                                           \
@@ -216,7 +223,7 @@ struct rpc_method_info {
 	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
 	/* calendar_request -> nothing */                                                          \
 	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                \
-	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
+	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
 	/* calendar_request -> nothing */                                                          \
 	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)             \
                                                                                                    \
@@ -262,20 +269,21 @@ struct rpc_method_info {
 	/* access_request -> nothing */                                                            \
 	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                  \
 	/* -> nothing; ends the caller's session, but leaves a named token valid */                \
-	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .second_try = SECOND_TRY_MAY_FAIL)       \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .second_try = SECOND_TRY_MAY_FAIL,       \
+	  .keyed = true)                                                                           \
 	/* -> listing */                                                                           \
 	X(RPC_USERS, 105, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)    \
 	/* access_request -> nothing */                                                            \
 	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true) \
 	/* access_request -> nothing; below admin, only the caller's own */                        \
 	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true,               \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
 	/* access_request -> nothing */                                                            \
 	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
 	/* access_request -> nothing */                                                            \
 	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
-	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
+	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
 	/* -> listing */                                                                           \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)   \
 	/* access_request -> nothing */                                                            \
@@ -283,16 +291,16 @@ struct rpc_method_info {
 	  .repeatable = true)                                                                      \
 	/* access_request -> nothing */                                                            \
 	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                 \
-	  .second_try = SECOND_TRY_NOT_FOUND)                                                      \
+	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
 	/* link_request -> nothing */                                                              \
 	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
 	/* -> listing */                                                                           \
 	X(RPC_LOGIN_NODES, 167, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
 	  .repeatable = true)                                                                      \
 	/* login_node_request -> nothing */                                                        \
 	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,            \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
                                                                                                    \
 	/* --- keys and enrolment --- */                                                           \
 	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */  \
@@ -303,7 +311,7 @@ struct rpc_method_info {
 	X(RPC_KEYS, 122, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
 	/* keys_request -> nothing */                                                              \
 	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
-	  .second_try = SECOND_TRY_MAY_FAIL)                                                       \
+	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
 	/* -> enrol_info */                                                                        \
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_ENROLLING)                   \
 	/* -> listing */                                                                           \
@@ -328,6 +336,8 @@ enum rpc_method {
 
 /* Takes the place of the method in a request with a token, so no method can have this number. */
 #define RPC_TOKEN_MARKER 127u
+/* Likewise in a request with an idempotency key. */
+#define RPC_KEY_MARKER 126u
 
 /* The row of an unknown method is all zero, which grants nothing. */
 const struct rpc_method_info *rpc_method_info(uint8_t method);

@@ -84,6 +84,8 @@
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
 #define SCHEMA_EXEC           8u
+#define SCHEMA_CHANGE_KEYS    8u
+#define SCHEMA_REAL_ENDS      8u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
