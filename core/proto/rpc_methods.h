@@ -94,6 +94,10 @@ struct rpc_method_info {
 	X(RPC_LABELS, 14, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                          \
 	/* label_request -> as RPC_LABELS, once the change is durable */                           \
 	X(RPC_LABELS_CHANGE, 15, ROUTE_LOCAL, ACCESS_NONE)                                         \
+	/* -> listing (sched/api/problem.h): the cluster's problems; then, this node's alone */    \
+	X(RPC_PROBLEMS, 42, ROUTE_SCHEDULER, ACCESS_VIEWER, .peer = PEER_WORKER,                   \
+	  .repeatable = true)                                                                      \
+	X(RPC_NODE_PROBLEMS, 43, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                   \
 	/* -> https_status */                                                                      \
 	X(RPC_HTTPS_STATUS, 13, ROUTE_LOCAL, ACCESS_VIEWER, .repeatable = true)                    \
 	/* udp_check_request -> udp_check_response */                                              \
