@@ -319,6 +319,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Run jobs on all workers; no: only on schedulers. Set it on every scheduler")            \
 	X(jobs, CHOICE, in_process_worker, "auto", 0, 0, PLAIN,                                    \
 	  "Run jobs on this scheduler: auto (only while there is no worker), yes or no")           \
+	X(jobs, FLAG, join_drained, "no", 0, 1, PLAIN,                                             \
+	  "Register with the cluster as drained, and take no jobs until `witan node enable`")      \
 	X(jobs, TEXT, job_user, "", 0, NAME_MAX_LEN, PLAIN,                                        \
 	  "User that jobs run as; empty: the node's user, except that root uses witan if it "      \
 	  "exists")                                                                                \

@@ -187,6 +187,8 @@ struct rpc_method_info {
 	/* --- workers and groups --- */                                                           \
 	/* -> listing */                                                                           \
 	X(RPC_WORKERS, 21, ROUTE_DIRECTOR, ACCESS_VIEWER, .peer = PEER_WORKER, .repeatable = true) \
+	/* -> listing (sched/api/drain_columns.h) */                                               \
+	X(RPC_DRAINS, 149, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
 	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER,                 \
 	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
