@@ -85,6 +85,7 @@
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
 #define SCHEMA_EXEC           8u
+#define SCHEMA_PAUSES         8u
 #define SCHEMA_DRAINS         8u
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
