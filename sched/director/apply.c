@@ -205,6 +205,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_INVITE:
 		case STATE_USAGE:
 		case STATE_SHARE:
+		case STATE_PAUSE:
 		case STATE_LINES:
 		case STATE_NUMBERS:
 		case STATE_GRACE:

@@ -19,6 +19,7 @@ static const char *const prefixes[] = {
 	[STATE_FIRED] = "fired/",
 	[STATE_LIMIT] = "limit/",
 	[STATE_SHARE] = "share/",
+	[STATE_PAUSE] = "pause/",
 	[STATE_MANUAL_RUN] = "manual/",
 	[STATE_GROUP] = "group/",
 	[STATE_GROUP_ROUND_ROBIN] = "turn/",

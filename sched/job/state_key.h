@@ -15,6 +15,7 @@
  *     group/NAME      sched/api/groups.h
  *     limit/OWNER     sched/auth/owner_limits.h
  *     share/OWNER     sched/api/limits.h
+ *     pause/...       sched/director/model/failure_streak.h
  *     turn/NAME       id of the worker last selected in a group; `turn` for the group `all`
  *     role, held      sched/director/model/role_codec.h
  *     audit/STAMP     sched/director/model/audit.h
@@ -53,6 +54,7 @@ enum state_kind {
 	STATE_AUDIT,
 	STATE_LIMIT,
 	STATE_SHARE,
+	STATE_PAUSE,
 	STATE_GROUP,
 	STATE_GROUP_ROUND_ROBIN,
 	STATE_SERVICE,
