@@ -214,6 +214,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_CALENDAR_FAILED:
 		case STATE_REMOVAL:
 		case STATE_SCHEDULER:
+		case STATE_DRAIN:
 		case STATE_TRUST:
 		case STATE_KIND_COUNT:
 			break;

@@ -39,6 +39,7 @@ static const char *const prefixes[] = {
 	[STATE_CALENDAR_FAILED] = "failed/",
 	[STATE_REMOVAL] = "removed/",
 	[STATE_SCHEDULER] = "scheduler/",
+	[STATE_DRAIN] = "drain/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

@@ -4,6 +4,7 @@
  *     worker/ID       sched/job/worker_record.h
  *     scheduler/ID    sched/director/control/workers/scheduler_records.h
  *     removed/ID      sched/director/control/workers/removals.h
+ *     drain/NAME      sched/director/control/workers/drains.h
  *     key/KEY         sched/job/idempotency.h
  *     lines/ID+N      sched/job/lines.h
  *     copy/ID+STEP    sched/job/result_copy.h
@@ -77,6 +78,7 @@ enum state_kind {
 	STATE_CALENDAR_FAILED,
 	STATE_REMOVAL,
 	STATE_SCHEDULER,
+	STATE_DRAIN,
 	STATE_KIND_COUNT,
 };
 
