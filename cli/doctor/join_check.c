@@ -68,32 +68,49 @@ static bool is_joined(void *context, struct bytes status)
 	       fault_tolerance_parse(progress->tolerance) == FAULT_TOLERANCE_REDUNDANT;
 }
 
-/* Check one gossip port. Prints `9081 udp tcp ok`, or an error with a hint. */
+/* The results for the contact's ports, in the form `8081 tcp ok, 9081 udp tcp ok`. */
+struct port_results {
+	char text[96];
+};
+
+static void add_result(struct port_results *results, uint16_t port, const char *result)
+{
+	const size_t len = strlen(results->text);
+
+	snprintf(results->text + len, sizeof(results->text) - len, "%s%u %s", len ? ", " : "", port,
+		 result);
+}
+
+/* Check one gossip port. Prints an error with a hint if it is blocked. */
 static int check_view(const struct join_check *join, const struct port_check_local *local,
-		      struct remote *remote, struct id contact, enum view view)
+		      struct remote *remote, struct id contact, enum view view,
+		      struct port_results *results)
 {
 	struct port_check check = port_check_run(local, remote, contact, join->contact, view);
 	struct connect_hint hint;
 
 	if (port_check_failure(&check, 0, &hint)) {
-		printf(", %u blocked\n", check.peer_addr.port);
+		add_result(results, check.peer_addr.port, "blocked");
+		printf("checked: %s\n", results->text);
 		fflush(stdout);
 		return fail(EXIT_UNAVAILABLE, "%s %s. %s", addr_text(check.peer_addr).s,
 			    hint.problem, hint.fix);
 	}
-	printf(", %u %stcp ok", check.peer_addr.port, check.udp_checked ? "udp " : "");
+	add_result(results, check.peer_addr.port, check.udp_checked ? "udp tcp ok" : "tcp ok");
 	return EXIT_OK;
 }
 
 /* Only a warning: the node works through the connections that it opens itself. */
-static void check_inbound(const struct join_check *join, const struct port_check_local *local,
+static bool check_inbound(const struct join_check *join, const struct port_check_local *local,
 			  struct remote *remote)
 {
 	struct connect_hint hint;
 
-	if (!port_check_inbound_tcp(remote, local->id, config_advertised(join->config, local->addr),
-				    join->is_secure, &hint))
-		fprintf(stderr, "witan: %s. %s\n", hint.problem, hint.fix);
+	if (port_check_inbound_tcp(remote, local->id, config_advertised(join->config, local->addr),
+				   join->is_secure, &hint))
+		return true;
+	fprintf(stderr, "witan: %s. %s\n", hint.problem, hint.fix);
+	return false;
 }
 
 /* Check each of the contact's ports that this node needs. */
@@ -101,13 +118,14 @@ static int check_ports(const struct join_check *join, struct port_check_local *l
 {
 	bool both_schedulers = join->contact_is_scheduler && (join->config->role & ROLE_SCHEDULER);
 	AUTO_BUFFER status = BUFFER_INIT(FRAME_MAX);
+	struct port_results results = {""};
 	struct remote remote;
 
 	enum connect_result result =
 		remote_open(&remote, local->ring, local->addr, join->contact, CONNECT_TIMEOUT_MS);
 	if (result != CONNECT_OK)
 		return fail(EXIT_UNAVAILABLE, "%s", hint_describe_failure(result, join->contact).s);
-	printf("checked both ways: %u tcp ok", join->contact.port);
+	add_result(&results, join->contact.port, "tcp ok");
 	int code = remote_call(&remote, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, CONNECT_TIMEOUT_MS,
 			       &status);
 	struct id contact = row_id(buffer_bytes(&status), 0, status_columns[STATUS_ID].name);
@@ -115,11 +133,13 @@ static int check_ports(const struct join_check *join, struct port_check_local *l
 		fail(code, "cannot get the status of %s: %s", addr_text(join->contact).s,
 		     remote.error);
 	if (code == EXIT_OK && both_schedulers)
-		code = check_view(join, local, &remote, contact, VIEW_SCHEDULERS);
+		code = check_view(join, local, &remote, contact, VIEW_SCHEDULERS, &results);
 	if (code == EXIT_OK)
-		code = check_view(join, local, &remote, contact, VIEW_ALL);
+		code = check_view(join, local, &remote, contact, VIEW_ALL, &results);
 	if (code == EXIT_OK)
-		check_inbound(join, local, &remote);
+		printf("checked %s: %s",
+		       check_inbound(join, local, &remote) ? "both ways" : "outbound only",
+		       results.text);
 	remote_close(&remote);
 	return code;
 }
