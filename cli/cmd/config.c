@@ -11,6 +11,7 @@
 #include "cli/cmd/common.h"
 #include "cli/doctor/account_warnings.h"
 #include "cli/doctor/logind.h"
+#include "cli/setup/config_change.h"
 #include "cli/setup/install.h"
 #include "cli/setup/launcher_trust.h"
 
@@ -79,10 +80,33 @@ static void warn_about_accounts(struct command_context *ctx)
 			"`sudo witan doctor` on a scheduler");
 }
 
+static int save_and_apply(struct command_context *ctx, struct config_change *change,
+			  bool needs_restart)
+{
+	const struct config *config = ctx->config;
+	int code = EXIT_OK;
+	bool changed;
+
+	if (config->origin[SETTING_job_account] == ORIGIN_FLAG ||
+	    config->origin[SETTING_job_root] == ORIGIN_FLAG)
+		code = launcher_trust_install(change->install, config, NULL, &needs_restart);
+	if (code == EXIT_OK)
+		code = install_configure(change->install, config, NULL, &changed);
+	if (code != EXIT_OK)
+		return code;
+	printf("saved in %s\n", change->install->config_path);
+	(void)fflush(stdout);
+	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
+	    config->job_account == JOB_ACCOUNT_SUBMITTER)
+		warn_about_accounts(ctx);
+	return needs_restart ? config_change_restart(change) : run_reload(ctx);
+}
+
 static int run_set(struct command_context *ctx)
 {
 	const struct config *config = ctx->config;
-	bool has_flag = false, needs_restart = false, changed;
+	bool has_flag = false, needs_restart = false;
+	struct config_change change;
 	struct install install;
 
 	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {
@@ -101,19 +125,13 @@ static int run_set(struct command_context *ctx)
 		return fail(EXIT_USAGE, "to change the role, use `witan join --role`");
 	int code = install_locate(&install, config, NULL);
 
-	if (code == EXIT_OK && (config->origin[SETTING_job_account] == ORIGIN_FLAG ||
-				config->origin[SETTING_job_root] == ORIGIN_FLAG))
-		code = launcher_trust_install(&install, config, NULL, &needs_restart);
-	if (code == EXIT_OK)
-		code = install_configure(&install, config, NULL, &changed);
 	if (code != EXIT_OK)
 		return code;
-	printf("saved in %s\n", install.config_path);
-	(void)fflush(stdout);
-	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
-	    config->job_account == JOB_ACCOUNT_SUBMITTER)
-		warn_about_accounts(ctx);
-	return needs_restart ? install_restart(&install) : run_reload(ctx);
+	code = config_change_begin(&change, &install);
+	if (code == EXIT_OK)
+		code = save_and_apply(ctx, &change, needs_restart);
+	config_change_end(&change);
+	return code;
 }
 
 static int run_default(struct command_context *ctx)
@@ -157,7 +175,9 @@ static const struct command subcommands[] = {
 		.summary = "Save settings in the configuration file, and apply them",
 		.description = "Saves the settings given as flags and reloads the local node. If "
 			       "one of them needs a restart, restarts its systemd unit instead; "
-			       "running jobs continue.",
+			       "running jobs continue. If the node then does not work, restores "
+			       "the previous "
+			       "settings and exits with 78.",
 		.examples = {"sudo witan config set --in_process_worker=yes"},
 		.run = run_set,
 	},

@@ -275,7 +275,7 @@ int install_configure(const struct install *install, const struct config *c, con
 		   : EXIT_OK;
 }
 
-static int systemctl(const char *verb, const char *unit, bool show_errors)
+int install_systemctl(const char *verb, const char *unit, bool show_errors)
 {
 	pid_t pid = fork();
 	int status = 0;
@@ -291,24 +291,9 @@ static int systemctl(const char *verb, const char *unit, bool show_errors)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-int install_restart(const struct install *install)
+bool install_is_used_by_units(const struct install *install)
 {
-	static const char *const units[] = {"scheduler.service", "worker.service",
-					    "member.service"};
-
-	if (!install->has_systemd || strcmp(install->config_path, CONFIG_FILE) != 0) {
-		puts("restart the node to apply the change");
-		return EXIT_OK;
-	}
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		if (systemctl("is-active", units[i], false) != 0)
-			continue;
-		if (systemctl("restart", units[i], true) != 0)
-			return fail(EXIT_ERROR, "%s did not restart; see journalctl -u %s",
-				    units[i], units[i]);
-		printf("restarted %s\n", units[i]);
-	}
-	return EXIT_OK;
+	return install->has_systemd && strcmp(install->config_path, CONFIG_FILE) == 0;
 }
 
 bool install_unit_runs_as_witan(const char *unit)
@@ -368,9 +353,9 @@ int install_start(const struct install *install, const struct config *c, const c
 	}
 	/* The unit becomes ready once the node listens. Clear any earlier failure first; that fails
 	 * harmlessly if the unit is not loaded. */
-	(void)systemctl("reset-failed", unit, false);
-	if (systemctl("enable", unit, true) != 0 ||
-	    systemctl(restart ? "restart" : "start", unit, true) != 0)
+	(void)install_systemctl("reset-failed", unit, false);
+	if (install_systemctl("enable", unit, true) != 0 ||
+	    install_systemctl(restart ? "restart" : "start", unit, true) != 0)
 		return fail(EXIT_ERROR, "%s did not start; see journalctl -u %s", unit, unit);
 	return install_wait_for_status(c, NULL, NULL, STATUS_TIMEOUT_MS);
 }

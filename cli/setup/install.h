@@ -47,9 +47,10 @@ int install_configure(const struct install *install, const struct config *c, con
  * `restart` is set. Without systemd, print the command to run. c->role must match `role`. */
 int install_start(const struct install *install, const struct config *c, const char *role,
 		  bool restart);
-/* Restart whichever unit is running. Without systemd, or for a file that the units do not read, ask
- * the user to. */
-int install_restart(const struct install *install);
+/* Run `systemctl VERB UNIT`. Returns its exit code, or -1. */
+int install_systemctl(const char *verb, const char *unit, bool show_errors);
+/* True if systemd's units read this configuration file. */
+bool install_is_used_by_units(const struct install *install);
 /* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(const char *unit);
 /* Poll the local node's status until `is_ready` accepts it. NULL accepts any status. If

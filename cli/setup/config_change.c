@@ -1,0 +1,210 @@
+/* A change has failed if the node does less after it than before. */
+#include "cli/setup/config_change.h"
+
+#include <fcntl.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/files.h"
+#include "cli/base/retry.h"
+#include "cli/base/settings.h"
+#include "cli/client/local.h"
+#include "cli/format/listing_reader.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/proto/node_columns.h"
+#include "sched/api/health.h"
+
+#define RETURN_TIMEOUT_MS 30000
+#define STATUS_TIMEOUT_MS 10000
+#define POLL_INTERVAL_MS  100
+
+/* From worst to best. */
+enum service_level {
+	SERVICE_SILENT,
+	SERVICE_ANSWERS,
+	SERVICE_AVAILABLE, /* its health is ok or degraded */
+};
+
+struct node_report {
+	enum service_level level;
+	char problem[256];
+};
+
+int config_change_begin(struct config_change *change, const struct install *install)
+{
+	char directory[PATH_MAX];
+
+	*change = (struct config_change){.install = install,
+					 .previous = BUFFER_INIT(CONFIG_FILE_MAX)};
+	/* The file itself is replaced by each change. */
+	memcpy(directory, install->config_path, sizeof(directory));
+	change->lock_fd = open(dirname(directory), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (change->lock_fd >= 0 && flock(change->lock_fd, LOCK_EX | LOCK_NB) != 0) {
+		fail(0, "waiting for another change of %s", install->config_path);
+		(void)flock(change->lock_fd, LOCK_EX);
+	}
+	const enum err err = file_read(install->config_path, &change->previous);
+
+	if (err != OK && err != ERR_NOT_FOUND)
+		return fail(EXIT_CONFIG, "%s: %s", install->config_path, err_text(err));
+	return EXIT_OK;
+}
+
+void config_change_end(struct config_change *change)
+{
+	if (change->lock_fd >= 0)
+		close(change->lock_fd);
+	buffer_fini(&change->previous);
+}
+
+static struct node_report read_report(const struct table *status)
+{
+	const struct listing_cell ready = column_read(status, 0, &status_columns[STATUS_READY]);
+	const struct bytes health = column_read(status, 0, &status_columns[STATUS_HEALTH]).text;
+	const struct bytes problem = column_read(status, 0, &status_columns[STATUS_PROBLEM]).text;
+	const bool is_unavailable =
+		bytes_equal(health, bytes_str(health_level_name(HEALTH_UNAVAILABLE)));
+	struct node_report report = {.level = SERVICE_ANSWERS, .problem = "it is not ready"};
+
+	if (ready.number != 0 && !is_unavailable)
+		report.level = SERVICE_AVAILABLE;
+	if (problem.len > 0)
+		(void)bytes_to_string(problem, report.problem, sizeof(report.problem));
+	return report;
+}
+
+static struct node_report ask_node(const struct config *config)
+{
+	struct node_report report = {.level = SERVICE_SILENT, .problem = "it does not answer"};
+	struct bytes encoded = {0};
+	AUTO_TABLE status = {0};
+	struct client client;
+
+	if (client_open(&client, config) == EXIT_OK &&
+	    client_call(&client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
+			&encoded) == EXIT_OK &&
+	    table_decode(encoded, &status) == OK && status.row_count > 0)
+		report = read_report(&status);
+	client_close(&client);
+	return report;
+}
+
+/* Poll the node that runs with the file `text` until it reaches `wanted`, or the time is over. */
+static struct node_report await_level(struct bytes text, const char *role,
+				      enum service_level wanted)
+{
+	struct config *config = must_malloc(sizeof(*config));
+	struct node_report report = {.level = SERVICE_SILENT, .problem = "its file is invalid"};
+	char error[CONFIG_ERROR_MAX];
+
+	config_init(config);
+	if (config_parse_file(config, "", text, error) == OK &&
+	    config_set(config, "role", role, ORIGIN_FLAG, error) == OK) {
+		/* A worker is not ready before its first health check has ended. */
+		const int64_t check_s =
+			config->health_check[0] ? config->health_check_timeout_s : 0;
+		const struct retry retry =
+			retry_begin(RETURN_TIMEOUT_MS + check_s * 1000, POLL_INTERVAL_MS);
+
+		do
+			report = ask_node(config);
+		while (report.level < wanted && retry_wait(&retry));
+	}
+	free(config);
+	return report;
+}
+
+/* The node's own words: before its log is open, it writes errors to stderr. */
+static void print_errors(const char *role, time_t since)
+{
+	char command[256];
+
+	snprintf(command, sizeof(command),
+		 "journalctl --sync; journalctl -q --no-pager -o cat -u %s.service --since=@%lld | "
+		 "grep -E '^witan: |cannot |waiting for ' | uniq | tail -n 3 >&2",
+		 role, (long long)since);
+	(void)!system(command);
+}
+
+static int undo(const struct config_change *change, const char *role, const char *unit,
+		enum service_level before, const char *problem)
+{
+	const struct install *install = change->install;
+	const struct bytes previous = buffer_bytes(&change->previous);
+	const enum err err = file_write(install->config_path, previous, 0640, install->group);
+
+	if (err != OK)
+		return fail(EXIT_ERROR,
+			    "%s does not work with the new settings (%s), and %s cannot be "
+			    "restored: %s",
+			    unit, problem, install->config_path, err_text(err));
+	if (install_systemctl("restart", unit, true) != 0 ||
+	    await_level(previous, role, before).level < before)
+		return fail(EXIT_ERROR,
+			    "%s does not work with the new settings (%s), nor with the previous "
+			    "ones, which are restored; see `witan doctor` and `journalctl -u %s`",
+			    unit, problem, role);
+	return fail(EXIT_CONFIG,
+		    "%s did not work with the new settings (%s), and runs with the previous ones "
+		    "again; see `journalctl -u %s`. To keep the change regardless, edit %s",
+		    unit, problem, role, install->config_path);
+}
+
+static int restart_role(const struct config_change *change, const char *role)
+{
+	AUTO_BUFFER text = BUFFER_INIT(CONFIG_FILE_MAX);
+	const time_t started = time(NULL);
+	struct node_report after = {.problem = "it does not start"};
+	char unit[32];
+
+	snprintf(unit, sizeof(unit), "%s.service", role);
+	if (install_systemctl("is-active", unit, false) != 0)
+		return EXIT_OK;
+	const enum err err = file_read(change->install->config_path, &text);
+
+	if (err != OK)
+		return fail(EXIT_CONFIG, "%s: %s", change->install->config_path, err_text(err));
+	const enum service_level before =
+		await_level(buffer_bytes(&change->previous), role, SERVICE_SILENT).level;
+	const bool has_started = install_systemctl("restart", unit, false) == 0;
+
+	if (has_started)
+		after = await_level(buffer_bytes(&text), role, before);
+	if (has_started && after.level >= before) {
+		printf("restarted %s\n", unit);
+		return EXIT_OK;
+	}
+	print_errors(role, started);
+	return undo(change, role, unit, before, after.problem);
+}
+
+int config_change_restart(const struct config_change *change)
+{
+	static const char *const roles[] = {"scheduler", "worker", "member"};
+	static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+	sigset_t blocked, previous;
+	int code = EXIT_OK;
+
+	if (!install_is_used_by_units(change->install)) {
+		puts("restart the node to apply the change");
+		return EXIT_OK;
+	}
+	/* A lost SSH session must not leave the node down. */
+	sigemptyset(&blocked);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		sigaddset(&blocked, signals[i]);
+	sigprocmask(SIG_BLOCK, &blocked, &previous);
+	for (size_t i = 0; i < sizeof(roles) / sizeof(*roles) && code == EXIT_OK; i++)
+		code = restart_role(change, roles[i]);
+	(void)fflush(stdout);
+	sigprocmask(SIG_SETMASK, &previous, NULL);
+	return code;
+}
