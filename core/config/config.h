@@ -307,6 +307,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Unused ids for the users of images: FIRST-LAST, none or auto (if accounts are local)") \
 	X(jobs, FLAG, job_root, "no", 0, 1, PLAIN, \
 	  "Let admins run jobs as root on this node, with --user root, in secure mode") \
+	X(jobs, TEXT, reboot_command, "", 0, CONFIG_PATH_MAX, PLAIN, \
+	  "Shell command that root runs for `witan node reboot`, in secure mode; empty: refuse") \
 	X(jobs, TEXT, launcher_dir, "/var/lib/witan-launcher", 1, CONFIG_PATH_MAX, PLAIN, \
 	  "Directory for the working directories of jobs that run as their submitter or as root") \
 	X(jobs, TEXT, job_open_files, "", 0, 32, PLAIN, \

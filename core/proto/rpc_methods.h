@@ -192,6 +192,10 @@ struct rpc_method_info {
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
 	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER,                 \
 	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	/* reboot_request -> nothing */                                                            \
+	X(RPC_REBOOT, 76, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)         \
+	/* -> listing */                                                                           \
+	X(RPC_REBOOTS, 77, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* -> listing */                                                                           \
 	X(RPC_GROUPS, 82, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
 	/* group_request -> listing of its workers */                                              \

@@ -38,6 +38,7 @@
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results; the records and removals of schedulers;
+ *              reboots in worker records;
  *              the job attributes `exec` and `layouts`; the drains of removed workers, a drain's
  *              user and time, and an admin's `exec` */
 #pragma once
@@ -85,6 +86,7 @@
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
 #define SCHEMA_EXEC           8u
+#define SCHEMA_REBOOTS        8u
 #define SCHEMA_PAUSES         8u
 #define SCHEMA_DRAINS         8u
 #define SCHEMA_CHANGE_KEYS    8u
