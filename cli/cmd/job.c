@@ -304,7 +304,8 @@ static int set_started_elements(struct command_context *ctx, struct job_set_requ
 			      .arguments = ARGUMENTS(job_list_request_encode,
 						     &(struct job_list_request){.all = true}),
 			      .query.states = job_action_default_states(JOB_ACTION_STOP) |
-					      1u << JOB_STOPPING | 1u << JOB_STOPPED};
+					      1u << JOB_STOPPING | 1u << JOB_STOPPED |
+					      1u << JOB_FAILING | 1u << JOB_ABORTING};
 
 	snprintf(pages.query.array, sizeof(pages.query.array), "%s", change.prefix);
 	change.all_elements = false;

@@ -455,10 +455,12 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 			     const struct job *job, const struct job_set_request *args)
 {
 	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
+	/* It may run again, as after a preemption. */
+	const bool is_being_stopped = job->state == JOB_FAILING || job->state == JOB_ABORTING;
 	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
 
-	if (reason && reason[0] && !may_retry)
-		return reason; /* it has ended, or is ending */
+	if (reason && reason[0] && !may_retry && !is_being_stopped)
+		return reason; /* it has ended, or is being cancelled */
 	if (may_retry && check_element_action(d, entry, JOB_ACTION_RETRY))
 		return "this element cannot be retried on its own; change the whole array instead";
 	if (!job_is_array(job))
@@ -484,8 +486,8 @@ static struct job changed_job(const struct job *job, const struct job_set_reques
 
 static bool is_extension(const struct job *job, const struct job_set_request *args)
 {
-	return job_state_is_assigned(job->state) && job->spec.timeout_ms > 0 &&
-	       args->timeout_ms > job->spec.timeout_ms;
+	return job_state_is_assigned(job->state) && job->state != JOB_ABORTING &&
+	       job->spec.timeout_ms > 0 && args->timeout_ms > job->spec.timeout_ms;
 }
 
 /* Returns true if it has refused the change. */

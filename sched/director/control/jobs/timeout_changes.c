@@ -71,11 +71,11 @@ static const struct asked_attempt *find_answer(const struct timeout_request *req
 /* --- Asking the workers --- */
 
 /* A withheld assignment, and that of a task which waits for the others' pulls, is built later from
- * the committed record. */
+ * the committed record. An attempt that is being aborted ends whatever its timeout. */
 bool timeout_changes_affect(const struct job_entry *entry, const struct job_spec *spec)
 {
 	return entry->worker && !job_entry_is_preassigned(entry) &&
-	       entry->delivery != DELIVERY_PULLED &&
+	       entry->delivery != DELIVERY_PULLED && entry->state != JOB_ABORTING &&
 	       job_spec_step(spec, entry->step).timeout_ms == 0;
 }
 
