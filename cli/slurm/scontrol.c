@@ -57,8 +57,10 @@ static int set_time_limit(const struct slurm_job *job, const char *text)
 		exit(slurm_fail("TimeLimit takes a time such as 2:00:00 or +30, not `%s`", text));
 	const uint64_t base_s = is_relative ? job->limit_s : 0, change_s = minutes * 60ull;
 
-	if ((is_relative && base_s == 0) || (text[0] == '-' && change_s >= base_s))
+	if (is_relative && base_s == 0)
 		return slurm_fail("job %s has no time limit that can change by %s", id, text);
+	if (text[0] == '-' && change_s >= base_s)
+		return slurm_fail("TimeLimit=%s would leave job %s no time", text, id);
 	request.timeout_ms = (text[0] == '-' ? base_s - change_s : base_s + change_s) * 1000;
 	snprintf(request.prefix, sizeof(request.prefix), "n%u", job->number);
 	return send_change("update", id, RPC_JOB_SET, ARGUMENTS(job_set_request_encode, &request));
