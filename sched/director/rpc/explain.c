@@ -236,9 +236,11 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
 
 	snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
-	if (preview.awaits_room)
+	if (preview.awaits_room) { /* the forecast allows them no time for that */
 		text_append(out, size, "; it starts once preemptible jobs have exited");
-	else if (preview.has_reservation)
+		return;
+	}
+	if (preview.has_reservation)
 		text_append(out, size, "; it holds a reservation");
 	/* The forecast has one reason for all jobs that it did not start. */
 	if (start_us || !entry->flow || !lacks_workers(&d->workers, entry->flow))

@@ -203,5 +203,8 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 		cache->forecast_version = version;
 		cache->forecast_made_us = d->now_us;
 	}
-	return forecast_find(&cache->forecast, entry, start_us);
+	const enum forecast_result result = forecast_find(&cache->forecast, entry, start_us);
+
+	*start_us = (*start_us + 999999) / 1000000 * 1000000; /* it is shown in whole seconds */
+	return result;
 }

@@ -45,6 +45,7 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 const char *wait_reason_unreachable(const struct director *d, const struct job_entry *entry,
 				    char reason[REASON_TEXT_MAX]);
 
-/* Sets when a queued job should start by the wall clock, or 0 if the result has no time. */
+/* Sets when a queued job should start by the wall clock, rounded up to a second, or 0 if the result
+ * has no time. */
 enum forecast_result wait_reason_forecast(const struct director *d, const struct job_entry *entry,
 					  uint64_t *start_us);

@@ -221,6 +221,7 @@ static void expect_preemption_within_the_limit(struct world *w)
 	assert_int_equal(w->ends, 1);
 	assert_int_equal(job->state, JOB_QUEUED);
 	assert_true(says(why(w, job), "it starts once preemptible jobs have exited"));
+	assert_false(says(why(w, job), "expected to start"));
 	report_exit(w, victim, 143);
 	assert_int_equal(job->state, JOB_EXECUTING);
 	assert_int_equal(older->state, JOB_EXECUTING);
@@ -259,7 +260,8 @@ static const char *expected_at(uint64_t wall_us)
 {
 	static char text[64];
 
-	snprintf(text, sizeof(text), "; expected to start by %s", text_time(wall_us).s);
+	snprintf(text, sizeof(text), "; expected to start by %s",
+		 text_time(wall_us + SECOND - 1).s);
 	return text;
 }
 
@@ -277,6 +279,19 @@ static void start_behind_timeouts_is_exact(void **state)
 	assert_true(says(why(w, second), expected_at(begin_us + 1000 * HOUR_MS)));
 	assert_true(says(why(w, third), expected_at(begin_us + 2000 * HOUR_MS)));
 	assert_false(says(why(w, third), "estimate"));
+}
+
+static void expected_start_is_never_too_early(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	advance(w, SECOND - w->wall_us % SECOND);
+	const uint64_t begin_us = w->wall_us;
+
+	SUBMIT(ALICE, .timeout_ms = MINUTE_MS + 400);
+	const struct job_entry *job = SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+
+	assert_true(says(why(w, job), text_time(begin_us + 61 * (uint64_t)SECOND).s));
 }
 
 static void start_behind_a_job_without_a_timeout_is_an_estimate(void **state)
@@ -370,6 +385,7 @@ int main(void)
 		trace_test(job_preempts_within_max_active),
 		trace_test(plan_names_every_worker_of_a_multi_node_job),
 		trace_test(start_behind_timeouts_is_exact),
+		trace_test(expected_start_is_never_too_early),
 		trace_test(start_behind_a_job_without_a_timeout_is_an_estimate),
 		trace_test(job_behind_an_unknown_end_has_no_start_and_keeps_no_room),
 		trace_test(preemptible_job_has_no_expected_start),
