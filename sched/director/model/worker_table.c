@@ -373,6 +373,20 @@ static bool attributes_match(const struct worker_entry *worker, const struct nod
 	       strcmp(worker->labels ? worker->labels : "", info->labels) == 0;
 }
 
+/* A value that is misspelled does not open the worker to all jobs. */
+static bool is_kept_for_gpu_jobs(const struct node_info *info)
+{
+	const struct selector_node node = selector_node_from_info(info);
+	char text[sizeof(info->labels)];
+	struct bytes value;
+	bool is_kept;
+
+	if (!selector_node_value(&node, BYTES(GPU_ONLY_LABEL), &value))
+		return false;
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(value));
+	return text_to_bool(text, &is_kept) != OK || is_kept;
+}
+
 bool worker_entry_update_member(struct worker_entry *worker, enum member_state state,
 				const struct node_info *info)
 {
@@ -393,9 +407,7 @@ bool worker_entry_update_member(struct worker_entry *worker, enum member_state s
 	memcpy(worker->zone, info->zone, sizeof(worker->zone));
 	free(worker->labels);
 	worker->labels = info->labels[0] ? must_strdup(info->labels) : NULL;
-	const struct selector_node node = selector_node_from_info(info);
-
-	worker->is_gpu_only = selector_matches_all(&node, BYTES(GPU_ONLY_LABEL));
+	worker->is_gpu_only = is_kept_for_gpu_jobs(info);
 	return true;
 }
 

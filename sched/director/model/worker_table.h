@@ -28,8 +28,8 @@
 
 #define PREASSIGNED_MAX        16u /* per worker */
 
-#define GPU_ONLY_LABEL         "gpu_only=yes"
-#define GPU_ONLY_REASON        "kept for GPU jobs (" GPU_ONLY_LABEL ")"
+#define GPU_ONLY_LABEL         "gpu_only"
+#define GPU_ONLY_REASON        "kept for GPU jobs (label " GPU_ONLY_LABEL ")"
 #define SCHEDULERS_ONLY_REASON "distributed_execution = no keeps jobs on schedulers"
 
 struct job_entry;    /* sched/director/model/job_index.h */
@@ -96,7 +96,7 @@ struct worker_entry {
 	/* From gossip. */
 	bool is_worker;
 	bool is_scheduler;
-	bool is_gpu_only; /* it has GPU_ONLY_LABEL */
+	bool is_gpu_only; /* by GPU_ONLY_LABEL */
 	enum member_state member_state;
 	char name[NAME_MAX_LEN + 1];
 	char version[VERSION_MAX_LEN + 1];

@@ -12,13 +12,23 @@ static bool could_run_tasks(const struct worker_table *table, const struct worke
 	       placement_check_attributes(table, worker, req) == PLACEMENT_OK;
 }
 
+/* The most that it runs on one of its fewest workers. Slurm's supervisor is one task of the gang
+ * whatever it starts, so the result is 1 for a Slurm job with a fixed layout. */
+static uint32_t tasks_on_worker(const struct job_size *size)
+{
+	if (size->layouts.processes == 0)
+		return size->tasks_per_node;
+	return (size->layouts.processes + size->nodes - 1) / size->nodes;
+}
+
 const char *gang_pending_reason(const struct worker_table *table,
 				const struct placement_requirements *req,
 				char out[PLACEMENT_REASON_MAX])
 {
 	const struct job_size *size = &req->need.size;
 	uint32_t matching = 0, avoided = 0, gpu_only = 0, suitable = 0, with_room = 0;
-	char note[40] = "";
+	uint32_t out_of_service = 0;
+	char note[40] = "", each[32] = "";
 
 	worker_group_refresh(table, req->group);
 	for (uint32_t i = 0; i < req->group->member_count; i++) {
@@ -29,6 +39,8 @@ const char *gang_pending_reason(const struct worker_table *table,
 		matching += reject == PLACEMENT_OK || reject == PLACEMENT_TOO_SMALL;
 		avoided += reject == PLACEMENT_AVOIDED;
 		gpu_only += reject == PLACEMENT_GPU_ONLY;
+		out_of_service += reject == PLACEMENT_OK && worker_entry_is_listed(worker) &&
+				  !worker_entry_is_schedulable(table, worker);
 		if (!could_run_tasks(table, worker, req))
 			continue;
 		suitable++;
@@ -36,16 +48,19 @@ const char *gang_pending_reason(const struct worker_table *table,
 		if (fit == FIT_HELD)
 			snprintf(note, sizeof(note), "; %.36s", fit_reason(worker, size, fit).s);
 	}
+	if (out_of_service > 0 && suitable < size->nodes)
+		snprintf(note, sizeof(note), "; out of service: %u", out_of_service);
 	if (gpu_only > 0 && !note[0])
 		snprintf(note, sizeof(note), "; kept for GPU jobs: %u", gpu_only);
 	if (avoided > 0)
 		snprintf(note, sizeof(note), "; avoids %u after failures", avoided);
 	if (matching == 0 || with_room >= size->nodes || job_flow_full_group(table, req->flow))
 		return placement_pending_reason(table, req, out);
+	if (tasks_on_worker(size) > 1)
+		snprintf(each, sizeof(each), " for %u tasks each", tasks_on_worker(size));
 	snprintf(out, PLACEMENT_REASON_MAX,
-		 "needs %u worker%s with room for %u task%s each; connected and large enough: %u, "
+		 "needs %u worker%s with room%s; in service and large enough: %u, "
 		 "with room now: %u%s",
-		 size->nodes, size->nodes == 1 ? "" : "s", size->tasks_per_node,
-		 size->tasks_per_node == 1 ? "" : "s", suitable, with_room, note);
+		 size->nodes, size->nodes == 1 ? "" : "s", each, suitable, with_room, note);
 	return out;
 }

@@ -180,15 +180,15 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 		       "waits until more workers join"));
 }
 
-static void keep_for_gpu_jobs(struct world *w, int i)
+static void set_labels(struct world *w, int i, const char *labels)
 {
-	struct node_info info = {
-		.id = w->worker[i].id, .roles = ROLE_WORKER, .labels = GPU_ONLY_LABEL};
+	struct node_info info = {.id = w->worker[i].id, .roles = ROLE_WORKER};
 	const struct notification update = {
 		.kind = NOTIFY_MEMBER,
 		.member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &info}};
 
 	snprintf(info.name, sizeof(info.name), "w%d", i);
+	snprintf(info.labels, sizeof(info.labels), "%s", labels);
 	for (int d = 0; d < DIRECTORS; d++)
 		world_tell(w, d, &update);
 	world_pump(w);
@@ -198,16 +198,61 @@ static void job_that_needs_a_gpu_only_worker_gets_a_warning(void **state)
 {
 	struct world *w = world_with_workers(state, 2, 4);
 
-	keep_for_gpu_jobs(w, 0);
+	set_labels(w, 0, "gpu_only=yes");
 	assert_string_equal(SUBMIT(1000, .priority = 0).warning, "");
 	assert_non_null(strstr(SUBMIT(1000, .nodes = 2).warning,
 			       "it needs 2, and only 1 can run it (w0: kept for GPU jobs)"));
 	assert_non_null(
 		strstr(SUBMIT(1000, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800).warning,
 		       "waits until more workers join"));
-	keep_for_gpu_jobs(w, 1);
+	set_labels(w, 1, "gpu_only=yes");
 	assert_non_null(strstr(SUBMIT(1000, .priority = 0).warning,
 			       "no eligible worker can run it (w1: kept for GPU jobs)"));
+}
+
+static void gpu_only_takes_any_value_but_a_no(void **state)
+{
+	const char *const kept[] = {"gpu_only=true", "a=b,gpu_only=On", "gpu_only=1",
+				    "gpu_only=ture"};
+	const char *const open[] = {"gpu_only=no", "gpu_only=FALSE", "gpu_only=0", "gpu_only2=yes"};
+	struct world *w = world_with_workers(state, 1, 4);
+
+	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++) {
+		set_labels(w, 0, kept[i]);
+		assert_non_null(strstr(SUBMIT(1000, .priority = 0).warning, "kept for GPU jobs"));
+		set_labels(w, 0, open[i]);
+		assert_string_equal(SUBMIT(1000, .priority = 0).warning, "");
+	}
+}
+
+static bool why_says(struct world *w, struct id job, const char *text)
+{
+	const struct heard_answer *why =
+		answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
+
+	return memmem(why->body, why->len, text, strlen(text)) != NULL;
+}
+
+static void why_counts_the_tasks_for_each_worker(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	SUBMIT(1000, .nodes = 2, .exclusive = true);
+	assert_true(why_says(
+		w, SUBMIT(1000, .nodes = 2, .layouts = {7, 2, 7}, .reserved_cpu_percent = 400).job,
+		"needs 2 workers with room for 4 tasks each;"));
+	assert_true(why_says(w, SUBMIT(1000, .nodes = 2, .tasks_per_node = 3).job,
+			     "needs 2 workers with room for 3 tasks each;"));
+	assert_true(why_says(w, SUBMIT(1000, .nodes = 2).job, "needs 2 workers with room;"));
+}
+
+static void why_counts_the_workers_that_are_out_of_service(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+
+	world_cut(w, 1);
+	assert_true(why_says(w, SUBMIT(1000, .nodes = 2).job,
+			     "large enough: 1, with room now: 1; out of service: 1"));
 }
 
 static void exclusive_job_gets_no_preassigned_neighbour(void **state)
@@ -231,9 +276,8 @@ static void why_names_each_task_by_its_rank(void **state)
 	const char *expected = "it is executing, with task 0 on w0, task 1 on w0";
 	struct world *w = world_with_workers(state, 1, 2);
 	const struct id id = SUBMIT(1000, .nodes = 1, .tasks_per_node = 2).job;
-	const struct heard_answer *why = answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(id).s));
 
-	assert_non_null(memmem(why->body, why->len, expected, strlen(expected)));
+	assert_true(why_says(w, id, expected));
 }
 
 int main(void)
@@ -245,6 +289,9 @@ int main(void)
 		trace_test(element_with_parallel_steps_keeps_the_place_of_its_array),
 		trace_test(job_that_can_never_fit_gets_a_warning),
 		trace_test(job_that_needs_a_gpu_only_worker_gets_a_warning),
+		trace_test(gpu_only_takes_any_value_but_a_no),
+		trace_test(why_counts_the_tasks_for_each_worker),
+		trace_test(why_counts_the_workers_that_are_out_of_service),
 		trace_test(exclusive_job_gets_no_preassigned_neighbour),
 		trace_test(why_names_each_task_by_its_rank),
 	};
