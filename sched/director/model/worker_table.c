@@ -497,6 +497,8 @@ enum worker_status worker_entry_status(const struct worker_table *table,
 		return WORKER_STATUS_INCOMPATIBLE;
 	if (worker->schema_version < table->schema_version)
 		return WORKER_STATUS_INCOMPATIBLE;
+	if (reboot_state_takes_no_jobs(worker->reboot.state) && !worker->unhealthy)
+		return WORKER_STATUS_DRAINING;
 	if (worker->unhealthy && !worker_entry_is_draining(worker))
 		return WORKER_STATUS_UNHEALTHY;
 	return worker->slots == 0 || worker_entry_is_draining(worker) ? WORKER_STATUS_DRAINING
@@ -507,6 +509,16 @@ bool worker_entry_is_drained(const struct worker_entry *worker)
 {
 	return worker_entry_is_draining(worker) && worker_entry_job_count(worker) == 0 &&
 	       !worker_entry_has_pinned_jobs(worker);
+}
+
+static void describe_reboot(const struct worker_reboot *reboot, char out[WORKER_ENTRY_REASON_MAX])
+{
+	const char *detail =
+		reboot->state == REBOOT_FAILED ? reboot->failure : reboot->options.reason;
+
+	snprintf(out, WORKER_ENTRY_REASON_MAX, "%s%s%s",
+		 reboot->state == REBOOT_FAILED ? "reboot failed" : "reboot", detail[0] ? ": " : "",
+		 detail);
 }
 
 static void describe_status(const struct worker_table *table, const struct worker_entry *worker,
@@ -523,6 +535,8 @@ static void describe_status(const struct worker_table *table, const struct worke
 	else if (status == WORKER_STATUS_DISCONNECTED && worker->keeper_problem &&
 		 worker_entry_is_live(worker))
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "%s", worker->keeper_problem);
+	else if (reboot_state_takes_no_jobs(worker->reboot.state))
+		describe_reboot(&worker->reboot, out);
 	else if (worker_entry_is_draining(worker) && !worker_entry_is_drained(worker) &&
 		 worker->admin.drain_deadline_us)
 		snprintf(out, WORKER_ENTRY_REASON_MAX, "draining until %s",
@@ -568,6 +582,8 @@ const char *worker_entry_reject_detail(const struct worker_entry *worker)
 {
 	if (worker->admin.reason[0] != '\0')
 		return worker->admin.reason;
+	if (reboot_state_takes_no_jobs(worker->reboot.state))
+		return "for a reboot";
 	return worker_entry_is_attached(worker) && worker->unhealthy ? worker->self_test_detail
 								     : NULL;
 }
@@ -587,7 +603,7 @@ bool worker_entry_is_listed(const struct worker_entry *worker)
 static bool is_ready(const struct worker_entry *worker)
 {
 	return worker_entry_is_reconciled(worker) && !worker->backing_off && !worker->restarting &&
-	       !worker->pending_writes &&
+	       !worker->pending_writes && worker->reboot.state != REBOOT_RESTARTING &&
 	       (!worker->has_node_info || worker->member_state == MEMBER_ALIVE);
 }
 

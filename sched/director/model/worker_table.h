@@ -22,6 +22,7 @@
 #include "core/proto/node_info.h"
 #include "sched/api/workers.h"
 #include "sched/director/model/allocation.h"
+#include "sched/job/worker_reboot.h"
 #include "sched/job/worker_record.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/kv.h"
@@ -113,6 +114,7 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
+	struct worker_reboot reboot;
 	uint32_t extension_ms;
 	bool is_working_scheduler;
 	bool role_is_held;         /* this director holds its role for it */
