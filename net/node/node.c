@@ -179,6 +179,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_MOVE_REQUEST:
 	case FRAME_RESULT_CHECKS:
 	case FRAME_TIMEOUT_ANSWER:
+	case FRAME_REBOOT_FAILED:
 	case FRAME_LEASE_REQUEST:
 		step_component(n, COMPONENT_DIRECTOR, event);
 		break;
@@ -198,6 +199,7 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_KILL:
 	case FRAME_TIMEOUT:
 	case FRAME_SESSION:
+	case FRAME_REBOOT:
 	case FRAME_MOVE_STATES:
 	case FRAME_RESULT_STATES:
 		step_component(n, COMPONENT_WORKER, event);

@@ -10,6 +10,16 @@ CODEC_ADAPTERS(names, struct bytes, pack_raw(p, *value),
 	       *value = unpack_strings(u, 0, REBOOT_NODES_MAX));
 CODEC_TYPE(options, struct reboot_options, reboot_options_pack, reboot_options_unpack);
 
+enum err reboot_nodes_encode(const char *const *names, uint32_t count, struct buffer *out)
+{
+	struct pack p = pack_to(out);
+
+	pack_array(&p, count);
+	for (uint32_t i = 0; i < count; i++)
+		pack_str(&p, names[i]);
+	return pack_end(&p);
+}
+
 static enum err check_options(const struct reboot_request *request)
 {
 	const struct reboot_options *options = &request->options;

@@ -24,6 +24,7 @@ struct reboot_request {
 	struct reboot_options options; /* only for REBOOT_ACTION_START */
 };
 
+MUST_USE enum err reboot_nodes_encode(const char *const *names, uint32_t count, struct buffer *out);
 MUST_USE enum err reboot_request_encode(const struct reboot_request *request, struct buffer *out);
 /* `nodes` borrows from `body`. */
 MUST_USE enum err reboot_request_decode(struct bytes body, struct reboot_request *out);

@@ -2,6 +2,7 @@
 #include "sched/launcher/check.h"
 
 #include "sched/proto/node_name.h"
+#include "sched/proto/reboot_protocol.h"
 
 #define NOBODY_UID 65534u
 #define NO_UID_16  65535u
@@ -14,15 +15,11 @@ static bool is_from_this_boot(const struct launch_policy *policy,
 	       (policy->container_started_s != 0 && ticket->issued_s > policy->container_started_s);
 }
 
-const char *launch_check_order(const struct launch_policy *policy, struct bytes order,
-			       uint64_t now_s, struct checked_launch *out)
+/* Whether a scheduler permitted something on this node and now. */
+static const char *check_ticket(const struct launch_policy *policy, struct bytes encoded,
+				uint64_t now_s, struct launch_ticket *ticket)
 {
-	const struct launch_ticket *ticket = &out->ticket;
-	uint8_t digest[LAUNCH_DIGEST_SIZE];
-
-	if (launch_order_decode(order, &out->order) != OK)
-		return "the launch order is malformed";
-	if (launch_ticket_open(out->order.ticket, policy->trust.ca_key, &out->ticket) != OK)
+	if (launch_ticket_open(encoded, policy->trust.ca_key, ticket) != OK)
 		return "the launch ticket is not signed by the cluster in " LAUNCHER_TRUST_FILE;
 	if (!id_equal(ticket->node, policy->trust.node))
 		return "the launch ticket is for another node than the one in " LAUNCHER_TRUST_FILE;
@@ -34,6 +31,21 @@ const char *launch_check_order(const struct launch_policy *policy, struct bytes 
 	if (ticket->issued_s > now_s + LAUNCH_TICKET_LIFETIME_S)
 		return "the launch ticket is not valid yet; compare this node's clock with the "
 		       "director's";
+	return NULL;
+}
+
+const char *launch_check_order(const struct launch_policy *policy, struct bytes order,
+			       uint64_t now_s, struct checked_launch *out)
+{
+	const struct launch_ticket *ticket = &out->ticket;
+	uint8_t digest[LAUNCH_DIGEST_SIZE];
+
+	if (launch_order_decode(order, &out->order) != OK)
+		return "the launch order is malformed";
+	const char *reason = check_ticket(policy, out->order.ticket, now_s, &out->ticket);
+
+	if (reason != NULL)
+		return reason;
 	launch_digest(out->order.description, digest);
 	if (memcmp(digest, ticket->digest, sizeof(digest)) != 0)
 		return "the job differs from the one in its launch ticket";
@@ -43,6 +55,24 @@ const char *launch_check_order(const struct launch_policy *policy, struct bytes 
 		strcpy(out->order.node_name, "_");
 	node_name_sanitize(out->order.node_name);
 	return NULL;
+}
+
+const char *launch_check_reboot(const struct launch_policy *policy, struct bytes order,
+				uint64_t now_s, struct launch_ticket *out)
+{
+	struct reboot_message message;
+	uint8_t digest[LAUNCH_DIGEST_SIZE];
+
+	if (reboot_message_decode(order, &message) != OK)
+		return "the order to reboot is malformed";
+	const char *reason = check_ticket(policy, message.ticket, now_s, out);
+
+	if (reason != NULL)
+		return reason;
+	reboot_digest(message.serial, digest);
+	if (memcmp(digest, out->digest, sizeof(digest)) != 0)
+		return "the launch ticket is not for this reboot";
+	return policy->allows_reboot ? NULL : "this worker has no reboot_command";
 }
 
 static bool is_for_root(const struct launch_ticket *ticket)

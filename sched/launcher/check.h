@@ -12,6 +12,7 @@ struct launch_policy {
 	uint64_t container_started_s;
 	bool allows_accounts; /* job_account = submitter */
 	bool allows_root;     /* job_root */
+	bool allows_reboot;   /* reboot_command */
 	uint32_t min_uid;     /* job_min_uid */
 	uint32_t node_uid;    /* the user of the agent and the keeper */
 };
@@ -28,6 +29,9 @@ struct checked_launch {
 /* Whether a scheduler permitted exactly this, on this node and now. Replays pass. */
 const char *launch_check_order(const struct launch_policy *policy, struct bytes order,
 			       uint64_t now_s, struct checked_launch *out);
+/* The same for an encoded struct reboot_message, which the settings must allow too. */
+const char *launch_check_reboot(const struct launch_policy *policy, struct bytes order,
+				uint64_t now_s, struct launch_ticket *out);
 /* Whether the settings allow the ticket's account, before it is looked up. */
 const char *launch_check_account(const struct launch_policy *policy,
 				 const struct launch_ticket *ticket);

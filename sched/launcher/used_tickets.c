@@ -3,6 +3,8 @@
 
 #include "core/base/minmax.h"
 
+const char ticket_was_used[] = "the launch ticket was already used";
+
 const char *used_tickets_add(struct used_tickets *table, const struct launch_ticket *ticket)
 {
 	const uint32_t index = get_u32(ticket->digest) % USED_TICKET_BUCKETS;
@@ -11,7 +13,7 @@ const char *used_tickets_add(struct used_tickets *table, const struct launch_tic
 
 	for (uint32_t i = 0; i < USED_TICKET_WAYS; i++) {
 		if (memcmp(tickets[i].digest, ticket->digest, sizeof(tickets[i].digest)) == 0)
-			return "the launch ticket was already used";
+			return ticket_was_used;
 		if (tickets[i].issued_s < oldest->issued_s)
 			oldest = &tickets[i];
 	}

@@ -24,5 +24,7 @@ struct used_tickets {
 	} buckets[USED_TICKET_BUCKETS];
 };
 
-/* Record the launch. Returns NULL, or else why it may not happen. */
+extern const char ticket_was_used[];
+
+/* Record the launch. Returns NULL, or else why it may not happen, such as `ticket_was_used`. */
 const char *used_tickets_add(struct used_tickets *table, const struct launch_ticket *ticket);

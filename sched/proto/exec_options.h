@@ -70,6 +70,7 @@ enum {
 	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
 	/* The keeper and the agent answer a new timeout, and the keeper moves the warning. */
 	EXEC_CAP_CONFIRM_TIMEOUT = 1 << 28,
+	EXEC_CAP_REBOOT = 1 << 29, /* not an option: the launcher has a reboot_command */
 };
 
 /* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */

@@ -19,7 +19,7 @@ CODEC(launch_order,
       FIELDS_IF_SET(FIELD_BOOL(has_kill_after), FIELD_U32(kill_after_ms)));
 
 CODEC(launcher_request,
-      FIELD_ENUM(type, LAUNCHER_SIGNAL + 1),
+      FIELD_ENUM(type, LAUNCHER_REBOOT + 1),
       FIELD_U32(fd_mask),
       FIELD_ID(node),
       FIELD_BIN(order, KEEPER_FRAME_MAX),

@@ -9,6 +9,8 @@
  *   START + a socket to reply on   ->   adds the helper of a session to the running job
  *   SIGNAL {force}                 ->
  *                                  <-   EXITED, once all the job's processes are gone
+ *   REBOOT {order}                 ->
+ *                                  <-   READY, REFUSED or FAILED, once reboot_command has ended
  *
  * Closing the connection kills the job. Frames are those of keeper_protocol.h. The launcher trusts
  * nothing in a request except what the ticket covers. */
@@ -39,6 +41,7 @@ enum launcher_request_type {
 	LAUNCHER_PROBE,
 	LAUNCHER_START,
 	LAUNCHER_SIGNAL,
+	LAUNCHER_REBOOT,
 };
 
 enum launcher_reply_type {
@@ -64,7 +67,7 @@ struct launcher_request {
 	enum launcher_request_type type;
 	uint32_t fd_mask;     /* a bit for each enum launcher_fd that is attached, in that order */
 	struct id node;       /* PROBE */
-	struct bytes order;   /* START: an encoded struct launch_order */
+	struct bytes order;   /* START: a launch_order; REBOOT: a reboot_message */
 	uint64_t deadline_us; /* START: CLOCK_BOOTTIME after which the job must not start */
 	bool force;           /* SIGNAL: SIGKILL instead of SIGTERM */
 	bool warns_of_oom;    /* SIGNAL: SLURM_OUT_OF_MEMORY_SIGNAL instead, to the first process */
@@ -72,7 +75,7 @@ struct launcher_request {
 
 struct launcher_reply {
 	enum launcher_reply_type type;
-	uint32_t capabilities; /* READY: EXEC_CAP_ACCOUNTS and EXEC_CAP_ROOT */
+	uint32_t capabilities; /* READY: EXEC_CAP_ACCOUNTS, _ROOT and _REBOOT */
 	char reason[128];      /* REFUSED, FAILED */
 	bool workdir_missing;  /* REFUSED: that of earlier steps is gone */
 	bool not_found;        /* FAILED: the program does not exist */

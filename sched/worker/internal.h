@@ -17,6 +17,7 @@
 #include "sched/worker/host_load.h"
 #include "sched/worker/moves.h"
 #include "sched/worker/output_server.h"
+#include "sched/worker/reboot.h"
 #include "sched/worker/result_checks.h"
 #include "sched/worker/sessions.h"
 #include "sched/worker/spool.h"
@@ -95,6 +96,7 @@ struct worker {
 		uint64_t since_us, warned_us, withdrawn_us;
 	} idle;
 	struct session_refusals session_refusals;
+	struct passed_reboot reboot;
 	struct workdir_table workdirs;
 	struct disk_space space;
 	struct health_check health_check;

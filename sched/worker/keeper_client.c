@@ -664,6 +664,8 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	struct spool_entry *entry;
 	enum err err = keeper_message_decode(body, &message);
 
+	if (err == ERR_VERSION && reboot_handle_keeper_message(w, body, outbox))
+		return;
 	if (err != OK) {
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "cannot decode a message from the keeper: ignoring it err=\"%s\"",

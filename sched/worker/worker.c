@@ -558,6 +558,9 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_SESSION:
 		worker_start_session(w, event, outbox);
 		break;
+	case FRAME_REBOOT:
+		reboot_handle_order(w, event, outbox);
+		break;
 	case FRAME_MOVE_STATES:
 		moves_handle_states(w, event, outbox);
 		break;
@@ -577,6 +580,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_MOVE_REQUEST:
 	case FRAME_RESULT_CHECKS:
 	case FRAME_TIMEOUT_ANSWER:
+	case FRAME_REBOOT_FAILED:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
 	case FRAME_RESPONSE:

@@ -290,9 +290,9 @@ static bool stay_as_revoked_scheduler(struct trial *t, bool permitted)
 static bool send_orders(struct trial *t, bool permitted)
 {
 	static const uint8_t orders[] = {
-		FRAME_SESSION,    FRAME_ASSIGNMENT,      FRAME_KILL,
-		FRAME_ANNOUNCE,   FRAME_ATTACH_RESPONSE, FRAME_LEASE_GRANT,
-		FRAME_REPORT_ACK, FRAME_MOVE_STATES,     FRAME_RESULT_STATES};
+		FRAME_SESSION,         FRAME_ASSIGNMENT,  FRAME_KILL,       FRAME_ANNOUNCE,
+		FRAME_ATTACH_RESPONSE, FRAME_LEASE_GRANT, FRAME_REPORT_ACK, FRAME_MOVE_STATES,
+		FRAME_RESULT_STATES,   FRAME_REBOOT};
 
 	for (size_t i = 0; i < sizeof(orders); i++)
 		trial_send_frame(t, actor(t, permitted), t->runner, PURPOSE_RPC, orders[i]);

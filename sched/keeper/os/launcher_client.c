@@ -45,6 +45,8 @@ struct launcher_client {
 	struct launcher_status status;
 	bool status_changed;
 	bool was_used;
+	int reboot_fd; /* -1: no reboot is waiting for its answer */
+	struct reboot_message reboot_answer;
 };
 
 static int set_events(const struct launcher_client *c, int operation, int fd, uint32_t events)
@@ -193,6 +195,7 @@ struct launcher_client *launcher_client_open(const char *node, const char *data_
 	snprintf(c->spool, sizeof(c->spool), "%s/spool", data_dir);
 	c->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	must(c->epoll_fd >= 0);
+	c->reboot_fd = -1;
 	send_probe(c, clock_now_us());
 	if (c->probe_fd >= 0 &&
 	    poll(&(struct pollfd){.fd = c->probe_fd, .events = POLLIN}, 1, FIRST_PROBE_WAIT_MS) > 0)
@@ -206,6 +209,7 @@ void launcher_client_close(struct launcher_client *c)
 		return;
 	close_idle_connections(c);
 	fd_close(c->probe_fd);
+	fd_close(c->reboot_fd);
 	close(c->epoll_fd);
 	free(c->idle_fds);
 	free(c);
@@ -214,6 +218,49 @@ void launcher_client_close(struct launcher_client *c)
 int launcher_client_fd(const struct launcher_client *c)
 {
 	return c->was_used ? c->epoll_fd : -1;
+}
+
+/* --- Reboots --- */
+
+bool launcher_client_reboot(struct launcher_client *c, struct bytes message)
+{
+	struct launcher_request request = {.type = LAUNCHER_REBOOT, .order = message};
+	struct reboot_message order;
+
+	if (reboot_message_decode(message, &order) != OK)
+		return false;
+	if (c->reboot_fd >= 0)
+		disconnect(c, c->reboot_fd);
+	c->reboot_answer =
+		(struct reboot_message){.type = KEEPER_REBOOT_FAILED, .serial = order.serial};
+	c->reboot_fd = open_connection(c);
+	if (c->reboot_fd < 0) {
+		strcpy(c->reboot_answer.failure, "cannot connect to " LAUNCHER_SOCKET);
+		return true;
+	}
+	(void)launcher_send_request(c->reboot_fd, &request, NULL);
+	watch(c, c->reboot_fd);
+	return true;
+}
+
+/* A launcher that ends without an answer may have been stopped by the shutdown. */
+static void receive_reboot_answer(struct launcher_client *c)
+{
+	struct launcher_reply reply;
+
+	if (launcher_receive_reply(c->reboot_fd, &reply) && reply.type != LAUNCHER_READY)
+		memcpy(c->reboot_answer.failure, reply.reason, sizeof(c->reboot_answer.failure));
+	disconnect(c, c->reboot_fd);
+	c->reboot_fd = -1;
+}
+
+bool launcher_client_take_reboot_failure(struct launcher_client *c, struct reboot_message *out)
+{
+	if (c->reboot_answer.failure[0] == '\0')
+		return false;
+	*out = c->reboot_answer;
+	c->reboot_answer.failure[0] = '\0';
+	return true;
 }
 
 /* --- Jobs --- */
@@ -334,9 +381,12 @@ int launcher_client_next_exit(struct launcher_client *c)
 	struct epoll_event event;
 
 	while (c->was_used && epoll_wait(c->epoll_fd, &event, 1, 0) == 1) {
-		if (event.data.fd != c->probe_fd)
+		if (event.data.fd == c->probe_fd)
+			receive_probe_answer(c);
+		else if (event.data.fd == c->reboot_fd)
+			receive_reboot_answer(c);
+		else
 			return event.data.fd;
-		receive_probe_answer(c);
 	}
 	return -1;
 }

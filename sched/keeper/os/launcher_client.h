@@ -4,6 +4,7 @@
 
 #include "sched/keeper/os/exec.h"
 #include "sched/proto/launcher_protocol.h"
+#include "sched/proto/reboot_protocol.h"
 #include "sched/proto/self_test.h"
 
 struct launcher_client;
@@ -27,6 +28,11 @@ uint64_t launcher_client_deadline_us(const struct launcher_client *c);
 void launcher_client_turn(struct launcher_client *c, uint64_t now_us);
 /* True, once, if the status has changed. */
 bool launcher_client_take_status(struct launcher_client *c, struct launcher_status *out);
+
+/* Pass on the agent's message if it is KEEPER_REBOOT, and otherwise return false. Does not wait. */
+bool launcher_client_reboot(struct launcher_client *c, struct bytes message);
+/* True, once, if that reboot has failed. `out` is the message for the agent. */
+bool launcher_client_take_reboot_failure(struct launcher_client *c, struct reboot_message *out);
 
 /* Returns a connection for the plan's job, or -1, which launcher_client_start() reports. */
 int launcher_client_connect(struct launcher_client *c, const struct launch_plan *plan);

@@ -32,7 +32,6 @@
 #define ACCOUNT_VARIABLES 2u
 
 #define USER_PATH         "/usr/local/bin:/usr/bin:/bin"
-#define ROOT_PATH         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 static __attribute__((format(printf, 3, 4))) bool set_reply(struct launcher_reply *out,
 							    enum launcher_reply_type type,
@@ -97,7 +96,7 @@ bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal)
 	       set_reply(refusal, LAUNCHER_REFUSED, "%s", error.text);
 }
 
-static const char *use_ticket(const struct job_starter *s, const struct launch_ticket *ticket)
+const char *job_starter_use_ticket(const struct job_starter *s, const struct launch_ticket *ticket)
 {
 	if (flock(s->used_fd, LOCK_EX) != 0)
 		return "cannot lock " USED_TICKETS_FILE;
@@ -307,7 +306,7 @@ static bool admit(struct job_starter *s, struct bytes order, const int fds[LAUNC
 		return set_reply(out, LAUNCHER_FAILED, "%s %s", ticket->account, problem);
 	if (!descriptors_adopt(s->plan, fds, policy->node_uid, &launch->assignment.options))
 		return set_reply(out, LAUNCHER_REFUSED, "%s", s->plan->error.text);
-	return passes(use_ticket(s, ticket), LAUNCHER_REFUSED, out);
+	return passes(job_starter_use_ticket(s, ticket), LAUNCHER_REFUSED, out);
 }
 
 static void log_refusal(const struct launcher_reply *reply)

@@ -7,6 +7,8 @@
 #include "sched/launcher/os/workdirs.h"
 #include "sched/launcher/used_tickets.h"
 
+#define ROOT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 /* What the launches on one connection share. */
 struct job_starter {
 	struct launcher_settings settings;
@@ -25,6 +27,8 @@ struct job_starter {
 void job_starter_init(struct job_starter *s, const char *config_path, const struct ucred *keeper);
 /* Bring the settings and files up to date. On failure, fills `refusal`. */
 bool job_starter_prepare(struct job_starter *s, struct launcher_reply *refusal);
+/* After job_starter_prepare(). Returns NULL, or else why the ticket may not be used. */
+const char *job_starter_use_ticket(const struct job_starter *s, const struct launch_ticket *ticket);
 /* Returns LAUNCHER_STARTED, LAUNCHER_REFUSED or LAUNCHER_FAILED. Borrows `fds`, which have no
  * LAUNCHER_FD_REPLY. No job may be running. */
 struct launcher_reply job_start(struct job_starter *s, const struct launcher_request *request,

@@ -68,6 +68,8 @@ static bool parse_config(struct launcher_settings *s, struct bytes text)
 
 	s->policy.allows_accounts = config->job_account == JOB_ACCOUNT_SUBMITTER;
 	s->policy.allows_root = config->job_root;
+	s->policy.allows_reboot = config->reboot_command[0] != '\0';
+	memcpy(s->reboot_command, config->reboot_command, sizeof(s->reboot_command));
 	s->policy.min_uid = config->job_min_uid;
 	s->allows_setuid = config->job_setuid;
 	(void)reserved_ids_parse(config->job_subordinate_ids, &s->subordinate_ids);

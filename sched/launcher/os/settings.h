@@ -15,6 +15,7 @@ struct launcher_settings {
 	struct reserved_ids subordinate_ids;
 	struct job_rlimits rlimits;
 	char directory[CONFIG_PATH_MAX + 1];
+	char reboot_command[CONFIG_PATH_MAX + 1];
 	char error[128]; /* "" if the rest is valid */
 
 	char paths[2][PATH_MAX]; /* the configuration file and the trust file */

@@ -20,6 +20,7 @@
 #include "sched/keeper/os/process_tree.h"
 #include "sched/keeper/os/procfs.h"
 #include "sched/launcher/os/job_start.h"
+#include "sched/launcher/os/reboot.h"
 #include "sched/proto/slurm_job.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
@@ -228,7 +229,8 @@ static struct launcher_reply answer_probe(struct supervisor *s, struct id node, 
 	s->was_probed = true;
 	workdirs_discard_unused(&s->starter.workdirs, spool_fd);
 	reply.capabilities = (policy->allows_accounts ? EXEC_CAP_ACCOUNTS : 0u) |
-			     (policy->allows_root ? EXEC_CAP_ROOT : 0u);
+			     (policy->allows_root ? EXEC_CAP_ROOT : 0u) |
+			     (policy->allows_reboot ? EXEC_CAP_REBOOT : 0u);
 	return reply;
 }
 
@@ -246,9 +248,12 @@ static void handle_request(struct supervisor *s)
 		release_request(s, fds);
 		return;
 	}
-	reply = request.type == LAUNCHER_START
-			? job_start(&s->starter, &request, fds)
-			: answer_probe(s, request.node, fds[LAUNCHER_FD_SPOOL]);
+	if (request.type == LAUNCHER_START)
+		reply = job_start(&s->starter, &request, fds);
+	else if (request.type == LAUNCHER_REBOOT)
+		reply = reboot_run(&s->starter, request.order);
+	else
+		reply = answer_probe(s, request.node, fds[LAUNCHER_FD_SPOOL]);
 	release_request(s, fds);
 	send_reply(s, &reply);
 	if (reply.type == LAUNCHER_STARTED)
