@@ -42,14 +42,27 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 	queue->version++;
 }
 
+/* The first job that has yet to have its turn, or NULL. */
+static const struct queue_node *first_undecided(const struct job_flow *flow)
+{
+	const struct queue_node *node = TAILQ_FIRST(&flow->jobs);
+
+	for (uint32_t i = 0; i < flow->postponed_count && node && id_is_none(flow->array); i++)
+		node = TAILQ_NEXT(node, link);
+	return node;
+}
+
 void submitter_update_places(struct submitter *submitter)
 {
 	struct job_flow *flow;
 
 	if (!submitter->turn.has_starts)
 		return;
-	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link)
-		turn_update_place(&submitter->turn, TAILQ_FIRST(&flow->jobs)->stamp, &flow->kept);
+	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link) {
+		const struct queue_node *node = first_undecided(flow);
+
+		turn_update_place(&submitter->turn, node ? node->stamp : UINT64_MAX, &flow->kept);
+	}
 	submitter->turn.has_starts = false;
 }
 

@@ -16,6 +16,7 @@
 
 #include "core/base/bytes.h"
 #include "sched/director/model/owner_table.h"
+#include "sched/director/model/postponed_starts.h"
 #include "sched/director/model/stamp_list.h"
 #include "sched/director/model/turn.h"
 #include "sched/director/model/worker_table.h"
@@ -97,7 +98,9 @@ struct job_flow {
 	struct id array; /* id_none unless this is an array's flow */
 	LIST_ENTRY(job_flow) submitter_link;
 	TAILQ_ENTRY(job_flow) waiting_link; /* while it has a job */
-	struct kept_place kept;             /* of its first job */
+	uint32_t postponed_count;           /* its first jobs, in the queue's `postponed` */
+	uint32_t plan_index;                /* in the last snapshot that had it */
+	struct kept_place kept;             /* of the first job after those */
 	struct flow_eligibility *own;       /* owned; NULL until it is needed */
 	struct limit_wait limit_wait;
 	const struct owner_table *owners;
@@ -120,6 +123,7 @@ struct fair_queue {
 	uint32_t count; /* of jobs; an array is one */
 	uint32_t waiting_flow_count, waiting_gang_count;
 	uint32_t preemptible_running;
+	struct postponed_starts postponed;
 
 	uint64_t version; /* incremented by each change that could affect the plan */
 	/* Incremented when a flow's own eligibility may have changed, but the worker table has not. */
@@ -150,7 +154,7 @@ struct flow_key job_flow_key(const struct job_flow *flow);
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp);
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node);
-/* Call after turn_record_start(), once the started jobs have left the queue. */
+/* Call after turn_record_start(), once the started jobs have left the queue or are postponed. */
 void submitter_update_places(struct submitter *submitter);
 /* Forget the turns and places that lie after `wall_us`. */
 void fair_queue_rewind(struct fair_queue *queue, uint64_t wall_us);

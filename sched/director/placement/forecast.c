@@ -99,6 +99,10 @@ static void start_job(struct run *run, const struct plan_start *start, const uin
 	GROW(s->tasks, s->task_capacity, s->task_count + layout->nodes, 16);
 	for (uint32_t i = 0; i < layout->nodes; i++)
 		s->tasks[s->task_count++] = snapshot_task_of(s, layout, i, workers[i]);
+	if (start->was_postponed) {
+		job_cursor_advance(&flow->next, flow, flow->next.stamp);
+		return;
+	}
 	if (start->member != NO_INDEX)
 		s->groups[flow->group].next_member[0] = start->member + 1;
 	job_cursor_advance(&flow->next, flow, ++s->request.stamp_us);
@@ -140,6 +144,7 @@ static bool plan_once(struct run *run)
 	timeline_fini(&timeline);
 	for (uint32_t i = 0; i < plan.start_count; i++)
 		start_job(run, &plan.starts[i], &plan.workers[plan.starts[i].first_worker]);
+	s->postponed = NULL;
 	update_places(s);
 	const bool has_started = plan.start_count > 0;
 

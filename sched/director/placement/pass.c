@@ -200,12 +200,13 @@ static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 
 /* A flow's jobs get no reservations beyond the sum of all flows' durations. This only spares short jobs
  * from planning the whole of a long queue, such as that of an owner with a limit. */
-static int64_t find_horizon_ms(const struct snapshot *s, uint32_t first_flow, uint32_t flow_end)
+static int64_t find_horizon_ms(const struct pass *pass, uint32_t first_flow)
 {
+	const struct snapshot *s = pass->snapshot;
 	int64_t horizon_ms = s->now_ms;
 
-	for (uint32_t i = first_flow; i < flow_end; i++)
-		if (s->flows[i].next.count > 0)
+	for (uint32_t i = first_flow; i < pass->startable_end; i++)
+		if (pass->waiting[i].next.count > 0)
 			horizon_ms = end_of(horizon_ms, s->flows[i].duration_ms);
 	return horizon_ms;
 }
@@ -281,8 +282,9 @@ void pass_run(struct timeline *timeline, const struct pass_options *options,
 	pass.charged_work = timeline->work;
 	pass.current_owner = s->submitters[first].owner;
 	pass.startable_end = s->submitters[end - 1].first_flow + s->submitters[end - 1].flow_count;
-	pass.horizon_ms = find_horizon_ms(s, s->submitters[first].first_flow, pass.startable_end);
 	pass_init(&pass);
+	pass_resume_starts(&pass);
+	pass.horizon_ms = find_horizon_ms(&pass, s->submitters[first].first_flow);
 	plan_levels(&pass, first, end);
 	pass_fini(&pass);
 }

@@ -1,4 +1,5 @@
-/* The queue's policy. One pass goes through the priorities, and in each:
+/* The queue's policy. One pass begins with the starts that the last plan had to postpone. It then goes
+ * through the priorities, and in each:
  *
  *  1. In order (order.h), the first job that waits for each worker or limit starts, or reserves the
  *     earliest time at which it can. This is EASY backfilling (Lifka), for each worker.

@@ -146,6 +146,15 @@ double pass_rank_of(const struct pass *pass, uint32_t owner)
 			       owner_weight(table, s->owners[owner].entry));
 }
 
+static void add_use(struct pass *pass, const struct plan_flow *flow, const uint32_t *workers)
+{
+	const uint32_t owner = pass->snapshot->submitters[flow->submitter].owner;
+
+	for (uint32_t i = 0; pass->totals && i < flow->nodes; i++)
+		resource_total_add(&pass->totals[owner], flow->slots,
+				   snapshot_task_of(pass->snapshot, flow, i, workers[i]).held);
+}
+
 void pass_end_turn(struct pass *pass, struct waiting *waiting, uint32_t nodes,
 		   const uint32_t *workers)
 {
@@ -154,9 +163,7 @@ void pass_end_turn(struct pass *pass, struct waiting *waiting, uint32_t nodes,
 	const uint32_t owner = pass->snapshot->submitters[flow->submitter].owner;
 	struct contender *contender = &pass->contenders[flow->submitter];
 
-	for (uint32_t i = 0; pass->totals && i < flow->nodes; i++)
-		resource_total_add(&pass->totals[owner], flow->slots,
-				   snapshot_task_of(pass->snapshot, flow, i, workers[i]).held);
+	add_use(pass, flow, workers);
 	contender->rank = pass_rank_of(pass, owner);
 	contender->last_start_us = ++pass->clock_us;
 	contender->has_started = true;
@@ -264,4 +271,76 @@ bool pass_try_start(struct pass *pass, struct waiting *waiting)
 	add_start(pass, flow, start, workers);
 	pass_end_turn(pass, waiting, start.nodes, workers);
 	return true;
+}
+
+/* --- Postponed starts --- */
+
+/* NULL unless the job is still the next of a flow in this pass. */
+static struct waiting *find_postponed_job(struct pass *pass, const struct postponed_start *start)
+{
+	const struct snapshot *s = pass->snapshot;
+	const uint32_t index = start->flow->plan_index;
+
+	if (index >= s->flow_count || s->flows[index].flow != start->flow ||
+	    s->flows[index].size->preemptible != pass->options->preemptible)
+		return NULL;
+	struct waiting *waiting = &pass->waiting[index];
+
+	return waiting->next.count > 0 && id_equal(waiting->next.job->id, start->job) ? waiting
+										      : NULL;
+}
+
+/* Returns false unless all of them can still take the job. */
+static bool find_postponed_workers(struct pass *pass, const struct plan_flow *flow,
+				   const struct id *ids, uint32_t workers[STEPS_MAX])
+{
+	const struct snapshot *s = pass->snapshot;
+
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		const struct worker_entry *entry =
+			worker_table_find(s->request.index->workers, ids[i]);
+
+		if (!entry || !worker_set_has(flow->eligible->bits, entry->table_index))
+			return false;
+		workers[i] = entry->table_index;
+		/* That wait ends in a moment, and the start is not carried out before. */
+		if (!entry->gang_wait_us && !plan_worker_is_ready(&s->workers[workers[i]], flow))
+			return false;
+		if (!timeline_worker_fits(pass->timeline, flow, workers[i]))
+			return false;
+	}
+	return true;
+}
+
+static void resume_start(struct pass *pass, const struct postponed_start *postponed)
+{
+	struct waiting *waiting = find_postponed_job(pass, postponed);
+	uint32_t workers[STEPS_MAX] = {0};
+	struct plan_layout storage;
+
+	if (!waiting ||
+	    (postponed->nodes != waiting->flow->nodes && !layout_is_open(waiting->flow)))
+		return;
+	const struct plan_flow *flow = layout_with_nodes(waiting->flow, postponed->nodes, &storage);
+	const struct plan_start start = {.flow = postponed->flow->plan_index,
+					 .nodes = postponed->nodes,
+					 .job = waiting->next.job,
+					 .stamp = postponed->stamp,
+					 .member = NO_INDEX,
+					 .was_postponed = true};
+
+	if (pass_find_full_limits(pass, flow) != 0 ||
+	    !find_postponed_workers(pass, flow, postponed->workers, workers))
+		return;
+	add_start(pass, flow, start, workers);
+	add_use(pass, flow, workers);
+	job_cursor_advance(&waiting->next, flow, waiting->next.stamp);
+}
+
+void pass_resume_starts(struct pass *pass)
+{
+	const struct postponed_starts *postponed = pass->snapshot->postponed;
+
+	for (uint32_t i = 0; postponed && i < postponed->count; i++)
+		resume_start(pass, &postponed->items[i]);
 }

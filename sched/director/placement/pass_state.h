@@ -52,6 +52,8 @@ void pass_end_turn(struct pass *pass, struct waiting *waiting, uint32_t nodes,
 		   const uint32_t *workers);
 void pass_update_open(struct pass *pass, uint32_t worker);
 bool pass_try_start(struct pass *pass, struct waiting *waiting);
+/* Add those of the snapshot's postponed starts that are still possible. */
+void pass_resume_starts(struct pass *pass);
 
 /* --- pass_reservations.c --- */
 

@@ -12,7 +12,8 @@ struct plan_start {
 	uint32_t first_worker; /* in the plan's `workers`; it has one for each node */
 	uint32_t member;       /* the group's rotation continues behind this one, or NO_INDEX */
 	bool is_preassigned;
-	bool awaits_room; /* that preemptible jobs still have */
+	bool was_postponed; /* by an earlier plan, in which it had its turn */
+	bool awaits_room;   /* that preemptible jobs still have */
 };
 
 struct plan_reservation {

@@ -1,9 +1,9 @@
 /* Plans the queue: pass.h has the policy, timeline.h the room, and preemption.h what is stopped.
  *
  * Ordinary jobs are planned first, as if preemptible ones did not exist. Those then get what is
- * really free. Each plan is made afresh from a snapshot, and nothing of it is stored: it only leaves
- * notes on the workers and flows, for explanations. Plans take a bounded share of the director's
- * time, so with a very long queue jobs start in batches. */
+ * really free. Each plan is made afresh from a snapshot. Only its starts are final, even if they are
+ * postponed (postponed_starts.h); the rest leaves notes on the workers and flows, for explanations.
+ * Plans take a bounded share of the director's time, so with a very long queue jobs start in batches. */
 #pragma once
 
 #include "sched/director/placement/plan.h"

@@ -165,8 +165,9 @@ static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submit
 	struct job_entry *first = job_flow_first(flow);
 	struct array_state *array = job_index_as_array(s->request.index, first);
 	const struct job_size *size = &flow->job_class->size;
-	struct plan_flow *out = &s->flows[s->flow_count++];
+	struct plan_flow *out = &s->flows[s->flow_count];
 
+	flow->plan_index = s->flow_count++;
 	*out = (struct plan_flow){.flow = flow,
 				  .next = {first, first->queue_node.stamp, flow->job_count},
 				  .kept = flow->kept,
@@ -297,7 +298,8 @@ void snapshot_take(struct snapshot *s, const struct plan_request *request)
 
 	*s = (struct snapshot){.request = *request,
 			       .now_ms = (int64_t)(request->stamp_us / 1000),
-			       .share = index->fair_queue.owners.share};
+			       .share = index->fair_queue.owners.share,
+			       .postponed = &index->fair_queue.postponed};
 	read_workers(s, index->workers);
 	read_groups(s, index->workers);
 	read_owners(s, index);

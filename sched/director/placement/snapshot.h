@@ -112,7 +112,8 @@ struct snapshot {
 	uint32_t worker_count, group_count, owner_count, limit_count, task_count, submitter_count;
 	uint32_t flow_count;
 	uint32_t limit_capacity, task_capacity, submitter_capacity;
-	uint32_t ordinary_submitters; /* these come first */
+	uint32_t ordinary_submitters;             /* these come first */
+	const struct postponed_starts *postponed; /* NULL once a forecast has started them */
 	bool has_preemptible_tasks;
 	bool lacks_flows; /* whose eligibility has yet to be computed */
 };

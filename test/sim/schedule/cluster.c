@@ -94,8 +94,13 @@ static void record_start(struct cluster *c, struct workload_job *job, uint32_t w
 		if (c->running.items[i].job->preemptible)
 			job->spared |= 1u << c->running.items[i].worker;
 	job->workers |= 1u << worker;
-	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++)
-		job->has_preempted |= c->killed_us[i] == c->now_us;
+	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++) {
+		if (c->killed_us[i] != c->now_us)
+			continue;
+		job->has_preempted = true;
+		job->spared |=
+			1u << i; /* it may have been stopped for a limit, or for another job */
+	}
 }
 
 static void start_task(struct cluster *c, uint32_t worker, struct bytes body)

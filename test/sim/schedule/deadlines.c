@@ -10,8 +10,9 @@
 
 struct entry {
 	const struct workload_job *job;
-	uint32_t needs;
+	uint64_t needs;
 	uint64_t deadline_us; /* or NEVER */
+	uint64_t set_us;      /* when it got that deadline */
 	struct deadline_stats stats;
 };
 
@@ -35,10 +36,30 @@ static bool has_started(const struct entry *entry)
 	return entry->job->start_us != NEVER;
 }
 
+/* Whether a job that starts now may have waited for stopped tasks to exit. */
+static bool follows_preemption(const struct cluster *c)
+{
+	for (uint32_t i = 0; i < c->workload->workers && c->workload->exit_us > 0; i++)
+		if (c->killed_us[i] != NEVER && c->killed_us[i] + c->workload->exit_us >= c->now_us)
+			return true;
+	return false;
+}
+
+/* A competitor's start may have been decided before the deadline was set, or else be late. */
+static void allow_for_preemption(const struct cluster *c, struct entry *entry)
+{
+	if (entry->deadline_us == NEVER || !follows_preemption(c))
+		return;
+	if (entry->set_us + c->workload->exit_us >= c->now_us)
+		entry->deadline_us = NEVER;
+	else
+		entry->deadline_us += c->workload->exit_us;
+}
+
 static void update_deadline(const struct cluster *c, const struct queue *queue, struct entry *entry)
 {
 	const struct workload_job *job = entry->job;
-	bool is_cancelled = false;
+	bool is_cancelled = false, was_overtaken = false;
 	uint32_t ahead = 0;
 
 	for (const struct entry *other = queue->entries; other < queue->entries + queue->count;
@@ -48,6 +69,7 @@ static void update_deadline(const struct cluster *c, const struct queue *queue, 
 		if (!(other->needs & entry->needs)) {
 			ahead += other < entry && other->job->priority >= job->priority;
 		} else if (has_started(other)) {
+			was_overtaken = true;
 			is_cancelled |= !goes_before(job, other->job) || !other->job->limit_us;
 			entry->stats.was_passed |= other->job->priority < job->priority;
 		} else if (!goes_before(job, other->job)) {
@@ -55,13 +77,18 @@ static void update_deadline(const struct cluster *c, const struct queue *queue, 
 			return;
 		}
 	}
+	if (was_overtaken)
+		allow_for_preemption(c, entry);
 	if (is_cancelled || entry->deadline_us == NEVER) {
 		entry->deadline_us = NEVER;
 		entry->stats = (struct deadline_stats){.most_ahead = ahead};
 	}
 	const uint64_t earliest_us = room_earliest_us(c->workload, &c->running, job, c->now_us);
 
-	entry->deadline_us = MIN(entry->deadline_us, earliest_us);
+	if (earliest_us < entry->deadline_us) {
+		entry->deadline_us = earliest_us;
+		entry->set_us = c->now_us;
+	}
 	for (uint32_t i = 0; i < c->workload->workers && earliest_us == c->now_us; i++)
 		entry->stats.has_preempted |= c->killed_us[i] == c->now_us;
 }

@@ -4,7 +4,8 @@
  * worker or a limit: by its priority, or as the older job of the same owner. It must start when the
  * timeouts of the running jobs have made room, plus the time for preempted tasks to exit. Only two
  * things cancel that deadline: a competitor that may go before it, and the start of a competitor
- * without a timeout. */
+ * without a timeout. A competitor that preempts counts as started when it does so, but then runs
+ * later by the time that its victims take to exit. */
 #pragma once
 
 #include "test/sim/schedule/workload.h"

@@ -6,6 +6,7 @@
 #include "test/sim/schedule/check.h"
 #include "test/sim/schedule/cluster.h"
 #include "test/sim/schedule/compare.h"
+#include "test/sim/schedule/requests.h"
 
 #define W0 1u
 #define W1 2u
@@ -175,6 +176,80 @@ static bool spared_job_delays_later_job(struct workload *workload)
 	return expect_delay(workload, (struct delay){0, 2, 66, 12});
 }
 
+/* Preemptible jobs. Job 1 waits for job 0 to exit. A new director does not know that, and gives the
+ * room to job 2. */
+static struct workload draw_failover(struct rng *rng)
+{
+	struct workload workload = cluster_of(1, 1);
+
+	(void)rng;
+	workload.exit_us = KILL_AFTER_US;
+	workload.failover_interval_us = 100 * SECOND_US + SECOND_US / 2;
+	add(&workload, 0, 600, (struct workload_job){.preemptible = true});
+	add(&workload, 99, 60, (struct workload_job){0});
+	add(&workload, 100, 60, (struct workload_job){.priority = 1});
+	return workload;
+}
+
+static bool failover_forgets_postponed_start(struct workload *workload)
+{
+	if (!expect_delay(workload, (struct delay){0, 1, 161, 99}))
+		return false;
+	workload->failover_interval_us = 0;
+	return expect_delay(workload, (struct delay){0, 1, 101, 99});
+}
+
+/* Preemptible jobs. Job 3 just fits before job 2's reservation, but has to wait for job 1 to exit. */
+static struct workload draw_late_backfill(struct rng *rng)
+{
+	struct workload workload = cluster_of(2, 1);
+
+	(void)rng;
+	workload.exit_us = KILL_AFTER_US;
+	add(&workload, 0, 72, (struct workload_job){.excluded = W1});
+	add(&workload, 0, 600, (struct workload_job){.preemptible = true, .excluded = W0});
+	add(&workload, 6, 60, (struct workload_job){.priority = 1, .nodes = 2});
+	add(&workload, 12, 60, (struct workload_job){0});
+	return workload;
+}
+
+static bool late_backfill_delays_reservation(struct workload *workload)
+{
+	return expect_delay(workload, (struct delay){1, 2, 74, 72});
+}
+
+/* Form. Job 2 preempts the first element. A new director knows only when that was created, and so
+ * puts it behind the second. As a single job it stays ahead. */
+static struct workload draw_preempted_element(struct rng *rng)
+{
+	struct workload workload = cluster_of(1, 1);
+
+	(void)rng;
+	workload.failover_interval_us = 50 * SECOND_US;
+	for (uint32_t i = 0; i < 2; i++)
+		add(&workload, 1, 60, (struct workload_job){.array = 1, .preemptible = true});
+	add(&workload, 6, 60, (struct workload_job){.owner = 1});
+	return workload;
+}
+
+static bool failover_reorders_elements(struct workload *workload)
+{
+	struct workload single = workload_copy(workload);
+
+	for (uint32_t i = 0; i < single.count; i++)
+		single.jobs[i].array = 0;
+	compare_run(workload, &single);
+	if (workload->jobs[0].start_us != 126 * SECOND_US ||
+	    single.jobs[0].start_us != 66 * SECOND_US)
+		errx(1,
+		     "the first element restarts at %.3f s, and as a single job at %.3f s; "
+		     "expected "
+		     "126 and 66 s",
+		     seconds(workload->jobs[0].start_us), seconds(single.jobs[0].start_us));
+	free(single.jobs);
+	return true;
+}
+
 /* The expected start. By the end of job 0's first step, its owner has used more than the other, so
  * job 3 passes job 2. The forecast makes no plan at that time. */
 static struct workload draw_step_end(struct rng *rng)
@@ -220,6 +295,9 @@ const struct check exception_checks[] = {
 	{"exception.share", 1, draw_heavy_owner, heavy_owner_waits},
 	{"exception.turn", 1, draw_turn, turn_delays_unrelated_job},
 	{"exception.spared", 1, draw_spared, spared_job_delays_later_job},
+	{"exception.failover", 1, draw_failover, failover_forgets_postponed_start},
+	{"exception.backfill", 1, draw_late_backfill, late_backfill_delays_reservation},
+	{"exception.element", 1, draw_preempted_element, failover_reorders_elements},
 	{"exception.step", 1, draw_step_end, step_end_moves_start},
 	{0},
 };

@@ -59,19 +59,20 @@ static bool steps_count_as_their_sum(struct workload *workload)
 }
 
 /* An array takes turns with its owner's other jobs, so each has an owner of its own here. It joins the
- * queue one commit later than a single job would, so nothing else happens at that instant. */
+ * queue one commit later than a single job would, so no other job arrives or ends at that instant. */
 static struct workload draw_arrays(struct rng *rng)
 {
 	struct workload workload = random_cluster(rng);
 	struct job_mix mix = random_mix(rng);
 	const uint32_t count = random_job_count(rng), arrays = (uint32_t)rng_between(rng, 1, 3);
 
-	/* An element that preempts is planned again, and a preempted one takes its array's place. */
-	mix.preemptible_percent = 0;
+	workload.exit_us = 0; /* or an element that starts at once would get the lower index */
 	mix.array_percent = 0;
 	mix.first_owner = arrays;
 	random_add_jobs(rng, &workload, &mix, count / 2);
 	mix.owners = 1;
+	if (workload.failover_interval_us) /* see exception.element */
+		mix.preemptible_percent = 0;
 	for (mix.first_owner = 0; mix.first_owner < arrays; mix.first_owner++) {
 		struct workload_job job = random_job(rng, &workload, &mix);
 
@@ -100,17 +101,6 @@ static bool arrays_are_separate(const struct workload *workload)
 	return true;
 }
 
-/* Such a job goes ahead while the array is being committed, and the array is planned again. */
-static bool job_starts_at_submission(const struct workload *workload, const struct workload *single)
-{
-	for (uint32_t i = 0; i < workload->count; i += workload_array_size(workload, i))
-		for (uint32_t k = 0; k < workload->count && workload->jobs[i].array; k++)
-			if (workload->jobs[k].array != workload->jobs[i].array &&
-			    single->jobs[k].start_us == workload->jobs[i].submit_us)
-				return true;
-	return false;
-}
-
 static bool elements_count_as_jobs(struct workload *workload)
 {
 	bool has_reordered = false;
@@ -122,12 +112,9 @@ static bool elements_count_as_jobs(struct workload *workload)
 	for (uint32_t i = 0; i < single.count; i++)
 		single.jobs[i].array = 0;
 	compare_run(workload, &single);
-	const bool is_comparable = !job_starts_at_submission(workload, &single);
-
-	if (is_comparable)
-		compare_expect_same(workload, &single, "with single jobs for arrays");
+	compare_expect_same(workload, &single, "with single jobs for arrays");
 	free(single.jobs);
-	for (uint32_t i = 0; i < workload->count && is_comparable && !has_reordered; i++)
+	for (uint32_t i = 0; i < workload->count && !has_reordered; i++)
 		has_reordered =
 			workload->jobs[i].array && was_reordered(workload, &workload->jobs[i]);
 	return has_reordered;

@@ -65,7 +65,7 @@ static bool is_other(const struct workload *workload, const struct workload_job 
 
 static bool parts_are_separate(const struct workload *workload)
 {
-	uint32_t needs[2] = {0}, owners[2] = {0};
+	uint64_t needs[2] = {0}, owners[2] = {0};
 
 	for (const struct workload_job *job = workload->jobs;
 	     job < workload->jobs + workload->count; job++) {

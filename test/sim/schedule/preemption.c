@@ -43,35 +43,21 @@ static bool is_preemptible(const struct workload *workload, const struct workloa
 	return job->preemptible;
 }
 
-/* The job got another worker, and a preemptible job kept the one that it would have had. */
+/* The job got another worker, and a preemptible job had the one that it would have had. */
 static bool has_moved(const struct workload_job *job, const struct workload_job *was)
 {
 	return job->start_us == was->start_us && (was->workers & ~job->workers & job->spared);
 }
 
-/* From this time on, the runs may differ. A job that waits for a preemption is planned again. If
- * another has started meanwhile, the turns and the reservations are no longer the same. */
+/* From this time on, the runs may differ: see exception.spared. */
 static uint64_t find_divergence_us(const struct workload *workload, const struct workload *without)
 {
 	uint64_t first_us = NEVER;
 
-	for (uint32_t i = 0; i < workload->count; i++) {
-		const struct workload_job *job = &workload->jobs[i], *was = &without->jobs[i];
-
-		if (job->preemptible)
-			continue;
-		/* A new director starts jobs before all workers have attached, but stops none. */
-		if (workload->failover_interval_us && was->start_us > 0 &&
-		    was->start_us % workload->failover_interval_us == 0)
-			first_us = MIN(first_us, was->start_us);
-		if (job->start_us >= first_us)
-			continue;
-		if (has_moved(job, was))
-			first_us = job->start_us;
-		for (uint32_t k = 0; k < workload->count && job->has_preempted; k++)
-			if (k != i && without->jobs[k].start_us == job->start_us)
-				first_us = job->start_us;
-	}
+	for (uint32_t i = 0; i < workload->count; i++)
+		if (!workload->jobs[i].preemptible &&
+		    has_moved(&workload->jobs[i], &without->jobs[i]))
+			first_us = MIN(first_us, workload->jobs[i].start_us);
 	return first_us;
 }
 

@@ -6,6 +6,8 @@
 #include "test/sim/schedule/requests.h"
 #include "test/sim/schedule/room.h"
 
+#define RANDOM_WORKERS_MAX 8u
+
 bool random_percent(struct rng *rng, uint32_t percent)
 {
 	return rng_below(rng, 100) < percent;
@@ -46,7 +48,7 @@ static struct amounts draw_limits(struct rng *rng)
 
 struct workload random_cluster(struct rng *rng)
 {
-	struct workload workload = {.workers = between(rng, 2, WORKER_KINDS_MAX)};
+	struct workload workload = {.workers = between(rng, 2, RANDOM_WORKERS_MAX)};
 	const uint32_t limited_percent = sometimes(rng, 60, 30, 100);
 	const bool is_uniform = random_percent(rng, 25);
 

@@ -129,11 +129,11 @@ bool room_is_pinned(const struct workload *workload, const struct workload_job *
 	return (uint32_t)__builtin_popcount(room_eligible(workload, job)) <= job->nodes;
 }
 
-uint32_t room_needs(const struct workload *workload, const struct workload_job *job)
+uint64_t room_needs(const struct workload *workload, const struct workload_job *job)
 {
-	const uint32_t first_group = 1u << WORKER_KINDS_MAX;
-	const uint32_t first_owner = first_group << WORKLOAD_GROUPS_MAX;
-	uint32_t needs = room_eligible(workload, job);
+	const uint64_t first_group = 1u << WORKER_KINDS_MAX;
+	const uint64_t first_owner = first_group << WORKLOAD_GROUPS_MAX;
+	uint64_t needs = room_eligible(workload, job);
 
 	if (workload->groups[0].max_active)
 		needs |= first_group;

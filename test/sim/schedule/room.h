@@ -30,7 +30,7 @@ uint32_t room_eligible(const struct workload *workload, const struct workload_jo
 /* Whether it needs all of them. */
 bool room_is_pinned(const struct workload *workload, const struct workload_job *job);
 /* The eligible workers, and a bit for each limit that the job counts towards. Two jobs compete if these overlap. */
-uint32_t room_needs(const struct workload *workload, const struct workload_job *job);
+uint64_t room_needs(const struct workload *workload, const struct workload_job *job);
 /* Whether the job fits when nothing runs. */
 bool room_fits_alone(const struct workload *workload, const struct workload_job *job);
 /* Whether it fits at that time, if the running jobs last until their timeouts, or for ever without

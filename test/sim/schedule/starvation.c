@@ -176,15 +176,15 @@ static bool waits(const struct workload_job *job)
 
 /* The workers and limits that may be held for a start that can happen: those of the jobs that wait
  * only for jobs that end, and those of their competitors, whose starts may then be planned too. */
-static uint32_t find_held(const struct cluster *c)
+static uint64_t find_held(const struct cluster *c)
 {
-	uint32_t held = 0, before;
+	uint64_t held = 0, before;
 
 	do {
 		before = held;
 		for (uint32_t i = 0; i < c->submitted; i++) {
 			const struct workload_job *job = &c->workload->jobs[i];
-			const uint32_t needs = waits(job) ? room_needs(c->workload, job) : 0;
+			const uint64_t needs = waits(job) ? room_needs(c->workload, job) : 0;
 
 			if ((needs & ~held) &&
 			    room_fits_eventually(c->workload, &c->running, job) &&
@@ -220,7 +220,7 @@ static void check_idling(struct cluster *c)
 		idling->since_us = NEVER;
 		return;
 	}
-	const uint32_t held = find_held(c);
+	const uint64_t held = find_held(c);
 	bool has_started = false;
 
 	for (uint32_t i = 0; i < c->submitted; i++) {

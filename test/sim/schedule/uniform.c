@@ -1,77 +1,24 @@
 /* Two checks on up to 16 equal workers, with jobs of seconds to days. */
 #include <err.h>
-#include <sys/param.h>
 
 #include "test/sim/schedule/check.h"
 #include "test/sim/schedule/cluster.h"
+#include "test/sim/schedule/deadlines.h"
 #include "test/sim/schedule/trace.h"
 
-#define WORKER_COUNT_MAX 16u
-/* For preempted tasks to exit, and for the last tasks of a job to follow the first. */
-#define TOLERANCE_US (5 * SECOND_US)
 /* The length of a stream, in its longest runs. */
 #define STREAM_UNITS 30u
-
-struct oldest_job {
-	uint32_t index;       /* it waits, and is not preemptible */
-	uint64_t promised_us; /* the earliest start that the limits have guaranteed it */
-};
 
 static uint32_t worker_cores(const struct workload *workload)
 {
 	return workload->kinds[0].of[CORES];
 }
 
-static uint32_t task_cores(const struct workload *workload, const struct workload_job *job)
-{
-	return job->exclusive ? worker_cores(workload) : MAX(job->cores, 1);
-}
-
 static struct workload draw_workers(struct rng *rng)
 {
-	const uint32_t workers = (uint32_t)rng_between(rng, 2, WORKER_COUNT_MAX);
+	const uint32_t workers = (uint32_t)rng_between(rng, 2, WORKER_KINDS_MAX);
 
 	return workload_uniform(workers, 1u << rng_below(rng, 4));
-}
-
-/* Whether the job has room at that time, if all tasks run to their limits or are preempted. */
-static bool fits_at(const struct cluster *c, const struct workload_job *job, uint64_t time_us)
-{
-	const struct task *tasks = c->running.items;
-	uint32_t used[WORKER_COUNT_MAX] = {0}, nodes = 0;
-
-	for (const struct task *task = tasks; task < tasks + c->running.count; task++)
-		if (!task->job->preemptible && task->job->start_us + task->job->limit_us > time_us)
-			used[task->worker] += task_cores(c->workload, task->job);
-	for (uint32_t i = 0; i < c->workload->workers; i++)
-		nodes += used[i] + task_cores(c->workload, job) <= worker_cores(c->workload);
-	return nodes >= job->nodes;
-}
-
-static void check_oldest_job(struct cluster *c)
-{
-	const struct workload_job *jobs = c->workload->jobs;
-	struct oldest_job *oldest = c->context;
-
-	if (oldest->promised_us != NEVER && c->now_us > oldest->promised_us + TOLERANCE_US)
-		errx(1, "job %u could start at %.3f s, but waits at %.3f s", oldest->index,
-		     seconds(oldest->promised_us), seconds(c->now_us));
-	while (oldest->index < c->submitted &&
-	       (jobs[oldest->index].start_us != NEVER || jobs[oldest->index].preemptible)) {
-		oldest->index++;
-		oldest->promised_us = NEVER;
-	}
-	if (oldest->index == c->submitted)
-		return;
-	if (fits_at(c, &jobs[oldest->index], c->now_us))
-		oldest->promised_us = MIN(oldest->promised_us, c->now_us);
-	for (uint32_t i = 0; i < c->running.count; i++) {
-		const struct workload_job *running = c->running.items[i].job;
-		const uint64_t end_us = running->start_us + running->limit_us;
-
-		if (end_us < oldest->promised_us && fits_at(c, &jobs[oldest->index], end_us))
-			oldest->promised_us = end_us;
-	}
 }
 
 static struct workload draw_trace(struct rng *rng)
@@ -91,11 +38,9 @@ static struct workload draw_trace(struct rng *rng)
 
 static bool backfilling_never_delays_the_oldest_job(struct workload *workload)
 {
-	struct oldest_job oldest = {.promised_us = NEVER};
 	bool has_backfilled = false;
 
-	cluster_run(&(struct cluster){
-		.workload = workload, .observe = check_oldest_job, .context = &oldest});
+	(void)deadlines_check(workload); /* with one owner and priority, the oldest job is first */
 	for (const struct workload_job *job = workload->jobs + 1;
 	     job < workload->jobs + workload->count; job++)
 		has_backfilled |= !job[-1].preemptible && job->start_us < job[-1].start_us;

@@ -11,7 +11,7 @@
 #define HOUR_US             (3600 * SECOND_US)
 #define NEVER               UINT64_MAX
 
-#define WORKER_KINDS_MAX    8u
+#define WORKER_KINDS_MAX    16u
 #define WORKLOAD_GROUPS_MAX 4u
 #define LIMITED_OWNERS_MAX  16u
 
@@ -54,7 +54,7 @@ struct workload_job {
 	/* The result, of its last attempt. */
 	uint64_t start_us;  /* or NEVER */
 	uint32_t workers;   /* a bit for each of the first WORKER_KINDS_MAX that it got */
-	uint32_t spared;    /* likewise for those on which preemptible tasks then ran */
+	uint32_t spared;    /* likewise for those with preemptible tasks at that instant */
 	bool has_preempted; /* a preemptible job was stopped at that instant */
 };
 

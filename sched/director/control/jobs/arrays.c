@@ -42,13 +42,13 @@ static struct pending_batch *start_or_queue(struct director *d, struct array_sta
 					    struct job_entry *entry, struct element_place place,
 					    struct job *job)
 {
+	/* If it has to wait, now or after a preemption, it goes before the rest of its array. */
+	entry->queue_us = MIN(entry->queue_us, elements->entry->queue_node.stamp - 1);
 	if (place.tasks)
 		return job_attempts_assign_gang(d, entry, job, place.tasks);
 	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
 		return job_attempts_assign(d, entry, place.worker, job);
 	elements->paused = true;
-	/* Just before it, so that this start of the array does not cost the element its turn. */
-	entry->queue_us = MIN(entry->queue_us, elements->entry->queue_node.stamp - 1);
 	return txn_stage_job(d, entry, job);
 }
 

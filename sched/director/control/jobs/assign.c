@@ -2,6 +2,7 @@
 #include "sched/director/control/jobs/assign.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -156,36 +157,111 @@ static void advance_rotation(const struct job_flow *flow, uint32_t member)
 		choice_record(group, group->members[member].worker);
 }
 
+static void record_turn(struct director *d, struct job_flow *flow, const struct plan_start *start)
+{
+	turn_record_start(&flow->submitter->turn, start->stamp, d->txn.stamp_us);
+	if (start->member != NO_INDEX)
+		advance_rotation(flow, start->member);
+}
+
+static struct worker_entry *worker_of(const struct snapshot *snapshot,
+				      const struct queue_plan *plan, const struct plan_start *start,
+				      uint32_t node)
+{
+	return snapshot->workers[plan->workers[start->first_worker + node]].entry;
+}
+
+/* The element gets the place that its array had then, and the array stays where it is now. */
+static struct pending_batch *assign_postponed_element(struct director *d, struct array_state *array,
+						      const struct plan_start *start,
+						      struct worker_entry *const *workers)
+{
+	const uint64_t served_us = array->served_us;
+
+	job_index_requeue_array(&d->jobs, array, start->stamp);
+	struct pending_batch *batch = assign_job(d, start->job, workers, start->nodes);
+
+	job_index_requeue_array(&d->jobs, array, served_us);
+	return batch;
+}
+
 static struct pending_batch *start_job(struct director *d, const struct snapshot *snapshot,
 				       const struct queue_plan *plan,
 				       const struct plan_start *start)
 {
-	const struct plan_flow *flow = &snapshot->flows[start->flow];
+	struct array_state *array = job_index_as_array(&d->jobs, start->job);
 	struct worker_entry *workers[STEPS_MAX] = {NULL};
 
 	for (uint32_t i = 0; i < start->nodes; i++)
-		workers[i] = snapshot->workers[plan->workers[start->first_worker + i]].entry;
+		workers[i] = worker_of(snapshot, plan, start, i);
+	if (array && start->was_postponed)
+		return assign_postponed_element(d, array, start, workers);
 	struct pending_batch *batch = assign_job(d, start->job, workers, start->nodes);
 
-	if (!batch)
-		return NULL;
-	turn_record_start(&flow->flow->submitter->turn, start->stamp, d->txn.stamp_us);
-	if (start->member != NO_INDEX)
-		advance_rotation(flow->flow, start->member);
+	if (batch && !start->was_postponed)
+		record_turn(d, snapshot->flows[start->flow].flow, start);
 	return batch;
+}
+
+/* The first time, the job takes its turn as if it had started. */
+static void postpone_start(struct director *d, const struct snapshot *snapshot,
+			   const struct queue_plan *plan, const struct plan_start *start)
+{
+	struct array_state *array = job_index_as_array(&d->jobs, start->job);
+	const struct postponed_start postponed = {
+		.flow = snapshot->flows[start->flow].flow,
+		.job = start->job->id,
+		.stamp = start->was_postponed ? start->stamp : start->job->queue_node.stamp,
+		.nodes = start->nodes,
+		.workers = must_calloc(start->nodes, sizeof(struct id))};
+
+	for (uint32_t i = 0; i < start->nodes; i++)
+		postponed.workers[i] = worker_of(snapshot, plan, start, i)->id;
+	postponed_starts_add(&d->jobs.fair_queue, postponed);
+	if (start->was_postponed)
+		return;
+	const uint64_t stamp_us = txn_stamp(d);
+
+	if (array)
+		job_index_requeue_array(&d->jobs, array, stamp_us);
+	record_turn(d, postponed.flow, start);
+}
+
+/* Whether the start is certain, but has to wait. One that stops no job may wait for ever. */
+static bool must_postpone(const struct snapshot *snapshot, const struct plan_start *start)
+{
+	const struct plan_flow *flow = &snapshot->flows[start->flow];
+
+	if (start->is_preassigned || flow->size->never_preempts)
+		return false;
+	return start->awaits_room || (flow->is_array && start->job->pending_submit);
+}
+
+static bool awaits_gang(const struct snapshot *snapshot, const struct queue_plan *plan,
+			const struct plan_start *start)
+{
+	for (uint32_t i = 0; i < start->nodes; i++)
+		if (worker_of(snapshot, plan, start, i)->gang_wait_us)
+			return true;
+	return false;
 }
 
 /* If a start before it has not happened, a pre-assigned job would get that one's slot. */
 static bool would_take_free_slot(const struct snapshot *snapshot, const struct queue_plan *plan,
 				 const struct plan_start *start)
 {
-	const struct worker_entry *worker =
-		snapshot->workers[plan->workers[start->first_worker]].entry;
+	const struct worker_entry *worker = worker_of(snapshot, plan, start, 0);
 
 	return start->is_preassigned && worker->used_slots < worker->slots;
 }
 
-/* A job that cannot start yet keeps its room, and is in the next plan again. */
+static bool can_start_now(const struct director *d, const struct snapshot *snapshot,
+			  const struct queue_plan *plan, const struct plan_start *start)
+{
+	return !start->awaits_room && job_index_may_start(&d->jobs, start->job) &&
+	       !would_take_free_slot(snapshot, plan, start) && !awaits_gang(snapshot, plan, start);
+}
+
 static void start_jobs(struct director *d, const struct snapshot *snapshot,
 		       const struct queue_plan *plan)
 {
@@ -196,18 +272,20 @@ static void start_jobs(struct director *d, const struct snapshot *snapshot,
 	/* Staging a job can move it and its parallel steps to other flows. */
 	for (uint32_t i = 0; i < plan->start_count; i++)
 		snapshot->flows[plan->starts[i].flow].flow->ref_count++;
-	for (uint32_t i = 0; i < plan->start_count && txn_has_capacity(d); i++) {
+	postponed_starts_clear(queue);
+	for (uint32_t i = 0; i < plan->start_count; i++) {
 		const struct plan_start *start = &plan->starts[i];
-
 		/* A worker that is paused for an owner gets only one job as a trial. */
-		if (queue->eligibility_version != eligibility_version)
-			break;
-		if (start->awaits_room || !job_index_may_start(&d->jobs, start->job) ||
-		    would_take_free_slot(snapshot, plan, start))
-			continue;
-		struct pending_batch *batch = start_job(d, snapshot, plan, start);
+		const bool is_valid =
+			txn_has_capacity(d) && queue->eligibility_version == eligibility_version;
 
-		last = batch ? batch : last;
+		if (is_valid && can_start_now(d, snapshot, plan, start)) {
+			struct pending_batch *batch = start_job(d, snapshot, plan, start);
+
+			last = batch ? batch : last;
+		} else if (start->was_postponed || (is_valid && must_postpone(snapshot, start))) {
+			postpone_start(d, snapshot, plan, start);
+		}
 	}
 	for (uint32_t i = 0; i < plan->start_count; i++) {
 		struct job_flow *flow = snapshot->flows[plan->starts[i].flow].flow;
@@ -283,6 +361,8 @@ void assign_turn(struct director *d)
 		return;
 	const bool has_room = observe_workers(d);
 
+	if (queue->count == 0)
+		postponed_starts_clear(queue);
 	if (queue->count == 0 || !has_room) {
 		planner_skip(planner, queue);
 		return;
@@ -306,6 +386,7 @@ uint64_t assign_deadline_us(const struct director *d)
 
 void assign_stop(struct director *d)
 {
+	postponed_starts_clear(&d->jobs.fair_queue);
 	planner_skip(&d->assign.planner, &d->jobs.fair_queue);
 	d->assign = (struct assign_state){0};
 }
