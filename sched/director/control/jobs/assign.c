@@ -25,7 +25,7 @@ static uint32_t plan_state_of(const struct director *d, const struct worker_entr
 
 	if (!d->assign.awaits_no_worker && announce_awaits_worker(d, worker))
 		state |= WORKER_AWAITED;
-	if (!worker->admin.disabled && !worker->shortage &&
+	if (!worker_entry_is_disabled(worker) && !worker->shortage &&
 	    worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED)
 		state |= WORKER_IN_SERVICE;
 	if (worker->gang_wait_us)
