@@ -80,6 +80,8 @@ static int compare_classes(const void *a, const void *b)
 		order = job_size_compare(&x->size, &y->size);
 	if (order == 0)
 		order = id_cmp(x->failed_worker, y->failed_worker);
+	if (order == 0)
+		order = bytes_cmp(x->refusers, y->refusers);
 	return order ? order : id_cmp(x->pinned_worker, y->pinned_worker);
 }
 
@@ -92,19 +94,24 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const struc
 					 .required_capabilities = selector->required_capabilities,
 					 .size = key->size,
 					 .failed_worker = key->failed_worker,
+					 .refusers = key->refusers,
 					 .pinned_worker = key->pinned_worker};
 	struct job_class **found = tfind(&wanted, &queue->classes, compare_classes);
 
 	if (found)
 		return *found;
-	/* It is followed by the named resources of one task, and for a gang by those of a node. */
+	/* It is followed by the named resources of one task, for a gang by those of a node, and then by
+	 * the refusers. */
 	const size_t set_count = key->size.named ? (key->size.nodes ? 2 : 1) : 0;
-	struct job_class *job_class =
-		must_malloc(sizeof(*job_class) + set_count * sizeof(struct resource_set));
+	struct job_class *job_class = must_malloc(
+		sizeof(*job_class) + set_count * sizeof(struct resource_set) + key->refusers.len);
 	struct resource_set *sets = (struct resource_set *)(job_class + 1);
 
 	*job_class = wanted;
 	job_class->serial = ++queue->last_serial;
+	if (key->refusers.len > 0)
+		job_class->refusers.data =
+			memcpy(sets + set_count, key->refusers.data, key->refusers.len);
 	if (key->size.named)
 		job_class->size.named = memcpy(sets, key->size.named, sizeof(*sets));
 	job_class->node_size =
@@ -221,6 +228,7 @@ struct flow_key job_flow_key(const struct job_flow *flow)
 				 .required_capabilities = job_class->required_capabilities,
 				 .size = job_class->size,
 				 .failed_worker = job_class->failed_worker,
+				 .refusers = job_class->refusers,
 				 .pinned_worker = job_class->pinned_worker,
 				 .array = flow->array,
 				 .owner = flow->submitter->owner->key,
