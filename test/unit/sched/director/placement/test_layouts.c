@@ -1,49 +1,23 @@
 /* Jobs that leave their number of nodes to the planner. */
 #include "core/base/rng.h"
-#include "sched/api/limits.h"
 #include "sched/director/control/jobs/assign.h"
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/placement/forecast.h"
-#include "test/unit/sched/director_trace.h"
+#include "test/unit/sched/director_queue.h"
 
-#define HOUR_MS 3600000u
-#define MIB     (UINT64_C(1) << 20)
-
-enum { ALICE = 1000, BOB };
+#define MIB (UINT64_C(1) << 20)
 
 static struct world *world_with_cores(void **state, const uint32_t cores[3])
 {
-	static const char *const names[] = {"w1", "w2", "w3"};
 	struct world *w = empty_world(state);
 
-	for (int i = 0; i < 3; i++) {
-		w->worker[i].slots = 8;
-		w->worker[i].capacity.cpu_percent = 100 * (uint64_t)cores[i];
-		world_member(w, i, MEMBER_ALIVE);
-		connect_worker(w, names[i]);
-	}
+	for (int i = 0; i < 3; i++)
+		add_worker(w, i, 8, cores[i]);
 	return w;
 }
 
 #define WORLD(...) world_with_cores(state, (const uint32_t[]){__VA_ARGS__})
 
-static uint64_t ask_submit(struct world *w, uint32_t uid, const struct job_spec *spec)
-{
-	struct submit_request request = {.spec = *spec};
-	struct buffer body;
-
-	request.spec.command = BYTES("\x91\xa4true");
-	buffer_init(&body, FRAME_MAX);
-	return ask(w, RPC_SUBMIT, uid, submit_request_encode(&request, &body), &body);
-}
-
-static struct job_entry *submit_spec(struct world *w, uint32_t uid, const struct job_spec *spec)
-{
-	return job_index_find(&w->director[w->leader]->jobs,
-			      submitted_id(w, ask_submit(w, uid, spec)));
-}
-
-#define SUBMIT(uid, ...) submit_spec(w, uid, &(struct job_spec){__VA_ARGS__})
 /* Of one core each, on one to three nodes. */
 #define PROCESSES(count) .layouts = {count, 1, 3}, .reserved_cpu_percent = 100 * (count)
 
@@ -68,14 +42,6 @@ static int64_t free_cores(struct world *w, int worker)
 	return worker_table_find(&w->director[w->leader]->workers, w->worker[worker].id)
 		       ->allocations.free.cpu_percent /
 	       100;
-}
-
-static void finish(struct world *w, const struct job_entry *job)
-{
-	for (int i = 0; i < WORKERS; i++)
-		if (id_equal(w->worker[i].id, job->worker_id))
-			fake_report(w, &w->worker[i], job_entry_attempt(job), REPORT_ENDED, 0);
-	world_pump(w);
 }
 
 static void job_takes_the_fewest_nodes_that_have_room(void **state)
@@ -107,17 +73,17 @@ static void job_takes_the_fewest_nodes_that_have_room(void **state)
 		seen[expected]++;
 		for (int i = 0; i < 3; i++) {
 			assert_true(free_cores(w, i) >= 0);
-			finish(w, others[i]);
+			report_exit(w, others[i], 0);
 		}
 		while (job->next_step) {
 			const struct job_entry *task = job->next_step;
 
 			while (task->state != JOB_EXECUTING)
 				task = task->next_step;
-			finish(w, task);
+			report_exit(w, task, 0);
 		}
 		if (!job->ended)
-			finish(w, job);
+			report_exit(w, job, 0);
 		assert_int_equal(free_cores(w, 0) + free_cores(w, 1) + free_cores(w, 2), 24);
 	}
 	for (int nodes = 0; nodes < 4; nodes++)
@@ -183,8 +149,8 @@ static void earliest_layout_is_reserved_and_forecast(void **state)
 	assert_int_equal(start_us / 1000, first->assigned_us / 1000 + HOUR_MS);
 	assert_int_equal(next_start_us / 1000, start_us / 1000 + HOUR_MS);
 
-	finish(w, shorter);
-	finish(w, first);
+	report_exit(w, shorter, 0);
+	report_exit(w, first, 0);
 	assert_int_equal(nodes_of(w, job), 2);
 }
 
@@ -201,7 +167,7 @@ static void layout_must_fit_the_owners_limit(void **state)
 	const struct job_entry *job = SUBMIT(ALICE, PROCESSES(5));
 
 	assert_int_equal(nodes_of(w, job), 0); /* two nodes would reserve 6 cores */
-	finish(w, other);
+	report_exit(w, other, 0);
 	assert_int_equal(nodes_of(w, job), 1);
 }
 
@@ -262,7 +228,7 @@ static void new_director_knows_the_last_layout(void **state)
 	const struct job_entry *other = SUBMIT(BOB, .reserved_cpu_percent = 400);
 	const struct job_entry *job = SUBMIT(ALICE, PROCESSES(4));
 
-	finish(w, other);
+	report_exit(w, other, 0);
 	disconnect(w, "w3"); /* which has one of its two tasks */
 	advance(w, 120 * (uint64_t)SECOND);
 	assert_int_equal(nodes_of(w, job), 1);
@@ -278,7 +244,7 @@ static void uneven_shares_are_refused(void **state)
 	struct world *w = WORLD(4, 4, 4);
 	const struct job_spec spec = {.layouts = {3, 1, 3}, .reserved_cpu_percent = 400};
 
-	assert_int_equal(answer_of(w, ask_submit(w, ALICE, &spec))->code, EXIT_USAGE);
+	assert_int_equal(answer_of(w, send_spec(w, RPC_SUBMIT, ALICE, &spec))->code, EXIT_USAGE);
 }
 
 static void plan_refuses_uneven_shares(void **state)

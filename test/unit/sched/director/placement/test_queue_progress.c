@@ -1,59 +1,8 @@
-/* Jobs that must start, or must not, whatever else waits. Workers are named "w0" and up. */
+/* Jobs that must start, or must not, whatever else waits. */
 #define WORLD_WORKERS 100
 
 #include "sched/director/control/jobs/plan_request.h"
-#include "test/unit/sched/director_trace.h"
-
-#define MINUTE_MS UINT64_C(60000)
-#define HOUR_MS   (60 * MINUTE_MS)
-#define COMMAND   BYTES("\x91\xa4true")
-#define ON_W0     BYTES("\x91\xa7node=w0")
-#define ON_W1     BYTES("\x91\xa7node=w1")
-
-enum { ALICE = 1000, BOB };
-
-static struct world *world_with_workers(void **state, int count, uint32_t slots)
-{
-	struct world *w = empty_world(state);
-
-	for (int i = 0; i < count; i++) {
-		w->worker[i].slots = slots;
-		w->worker[i].capacity.cpu_percent = UINT64_C(100) * slots;
-		world_member(w, i, MEMBER_ALIVE);
-		world_connect(w, i);
-	}
-	advance(w, 10 * (uint64_t)SECOND);
-	return w;
-}
-
-static uint64_t send_spec(struct world *w, uint8_t method, uint32_t uid,
-			  const struct job_spec *spec)
-{
-	struct submit_request request = {.spec = *spec};
-	struct buffer body;
-
-	if (spec->steps.len == 0)
-		request.spec.command = COMMAND;
-	buffer_init(&body, FRAME_MAX);
-	return ask(w, method, uid, submit_request_encode(&request, &body), &body);
-}
-
-static struct job_entry *find(const struct world *w, struct id id)
-{
-	return job_index_find(&w->director[w->leader]->jobs, id);
-}
-
-#define SUBMIT(uid, ...)                                                                           \
-	find(w, submitted_id(w, send_spec(w, RPC_SUBMIT, uid, &(struct job_spec){__VA_ARGS__})))
-
-static void report_exit(struct world *w, const struct job_entry *job, int32_t code)
-{
-	assert_int_equal(job->state, JOB_EXECUTING);
-	for (int i = 0; i < WORKERS; i++)
-		if (id_equal(w->worker[i].id, job->worker_id))
-			end_job(w, i, job->id, code);
-	world_pump(w);
-}
+#include "test/unit/sched/director_queue.h"
 
 static void no_job_is_preassigned_beside_an_exclusive_one(void **state)
 {
@@ -95,11 +44,11 @@ static void array_continues_when_an_element_is_cancelled_in_backoff(void **state
 	const struct id first = job_array_element_id(array, 1);
 
 	end_job(w, 0, first, 1);
-	assert_int_equal(find(w, first)->state, JOB_SCHEDULED);
-	assert_null(find(w, job_array_element_id(array, 2)));
+	assert_int_equal(find_job(w, first)->state, JOB_SCHEDULED);
+	assert_null(find_job(w, job_array_element_id(array, 2)));
 	assert_int_equal(answer_of(w, cancel(w, first))->code, EXIT_OK);
 	advance(w, SECOND);
-	assert_non_null(find(w, job_array_element_id(array, 2)));
+	assert_non_null(find_job(w, job_array_element_id(array, 2)));
 }
 
 /* Its second step can run only on the worker of the first. */
@@ -144,8 +93,9 @@ static void waiting_exec_keeps_no_job_from_preempting(void **state)
 	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
 
 	advance(w, SECOND);
-	report_exit(w, exec, 0);
 	assert_int_equal(job->state, JOB_EXECUTING);
+	report_exit(w, job, 0);
+	assert_int_equal(exec->state, JOB_EXECUTING);
 }
 
 /* In an hour, an urgent job takes three of the four cores. Two are free until then. */
@@ -210,7 +160,7 @@ static void one_owner_cannot_use_up_the_checks_of_constraints(void **state)
 
 static uint8_t ask_for_plan(struct world *w)
 {
-	return answer_of(w, send_spec(w, RPC_PLAN, BOB, &(struct job_spec){0}))->code;
+	return PLAN(BOB, 0)->code;
 }
 
 static void explanations_take_a_bounded_share_of_the_time(void **state)
