@@ -1,0 +1,91 @@
+/* Jobs that wait for preemptible ones to exit. */
+#include "test/unit/sched/director_queue.h"
+
+static void urgent_job_takes_no_room_that_was_made_for_another(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true);
+
+	mute_workers(w);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+	const struct job_entry *urgent = SUBMIT(CAROL, .priority = 90, .timeout_ms = MINUTE_MS);
+
+	assert_true(says(why(w, job), "it starts once preemptible jobs have exited"));
+	assert_true(says(why(w, urgent), "it holds a reservation"));
+	report_exit(w, victim, 143);
+	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_int_equal(urgent->state, JOB_QUEUED);
+}
+
+static void room_of_a_cancelled_job_goes_to_the_first_in_line(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true);
+
+	mute_workers(w);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+	const struct job_entry *alike = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+	const struct job_entry *urgent = SUBMIT(CAROL, .priority = 90);
+
+	assert_int_equal(answer_of(w, cancel(w, job->id))->code, EXIT_OK);
+	report_exit(w, victim, 143);
+	assert_int_equal(urgent->state, JOB_EXECUTING);
+	assert_int_equal(alike->state, JOB_QUEUED);
+}
+
+static void job_is_planned_again_if_its_worker_is_drained(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+
+	SUBMIT(ALICE, .preemptible = true, .constraints = ON_W0);
+	const struct job_entry *other = SUBMIT(ALICE, .constraints = ON_W1);
+
+	w->worker[0].mute = true;
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+
+	assert_int_equal(decide(w, "drain", "w0")->code, EXIT_OK);
+	report_exit(w, other, 0);
+	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_true(id_equal(job->worker_id, w->worker[1].id));
+}
+
+static void job_takes_an_equal_worker_that_is_free_sooner(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+
+	SUBMIT(ALICE, .preemptible = true, .constraints = ON_W0);
+	const struct job_entry *other = SUBMIT(ALICE, .constraints = ON_W1);
+
+	w->worker[0].mute = true;
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+
+	assert_int_equal(job->state, JOB_QUEUED);
+	report_exit(w, other, 0);
+	assert_int_equal(job->state, JOB_EXECUTING);
+}
+
+static void lowered_limit_applies_to_a_job_that_has_preempted(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true);
+
+	mute_workers(w);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+
+	set_limit(w, "1001", LIMIT_RUNNING, 0);
+	report_exit(w, victim, 143);
+	assert_int_equal(job->state, JOB_QUEUED);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(urgent_job_takes_no_room_that_was_made_for_another),
+		trace_test(room_of_a_cancelled_job_goes_to_the_first_in_line),
+		trace_test(job_is_planned_again_if_its_worker_is_drained),
+		trace_test(job_takes_an_equal_worker_that_is_free_sooner),
+		trace_test(lowered_limit_applies_to_a_job_that_has_preempted),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
