@@ -275,7 +275,7 @@ static bool dispatch_messages(struct keeper_daemon *d)
 		struct event event = make_event(EVENT_AGENT);
 		event.agent.up = true;
 		event.agent.body = body;
-		if (!apply_rlimits(d, body))
+		if (!apply_rlimits(d, body) && !launcher_client_reboot(d->launcher, body))
 			dispatch(d, &event);
 		offset += consumed;
 	}
@@ -391,6 +391,18 @@ static void update_launcher_status(struct keeper_daemon *d)
 		shutdown(d->agent_fd, SHUT_RDWR);
 }
 
+static void report_reboot_failure(struct keeper_daemon *d)
+{
+	struct reboot_message failure;
+
+	if (!launcher_client_take_reboot_failure(d->launcher, &failure))
+		return;
+	AUTO_BUFFER body = BUFFER_INIT(KEEPER_FRAME_MAX);
+
+	must_ok(reboot_message_encode(&failure, &body));
+	queue_message(d, buffer_bytes(&body), false);
+}
+
 static void poll_once(struct keeper_daemon *d)
 {
 	const bool coalescing = d->coalescing && d->out.len > 0,
@@ -428,6 +440,7 @@ static void poll_once(struct keeper_daemon *d)
 		handle_activation(d);
 	update_launcher_status(d);
 	children_flush_signals(d->children, clock_now_us());
+	report_reboot_failure(d);
 	if (coalescing || !d->coalescing)
 		flush_to_agent(d);
 }
