@@ -634,6 +634,25 @@ bool worker_entry_can_preassign(const struct worker_table *table, const struct w
 	       worker_entry_is_schedulable(table, worker);
 }
 
+uint32_t worker_entry_pinned_slots(const struct worker_table *table,
+				   const struct worker_entry *worker)
+{
+	const enum worker_status status = worker_entry_status(table, worker);
+
+	if (!is_ready(worker))
+		return 0;
+	/* A settings mismatch is tolerated here; an old version is not. */
+	if (status == WORKER_STATUS_INCOMPATIBLE)
+		return worker->config_mismatch && worker->schema_version >= table->schema_version
+			       ? worker->slots
+			       : 0;
+	if (status == WORKER_STATUS_UNHEALTHY)
+		return worker->finishes_jobs ? 1 : 0;
+	if (status == WORKER_STATUS_DRAINING)
+		return 1;
+	return status == WORKER_STATUS_CONNECTED ? worker->slots : 0;
+}
+
 bool worker_entry_can_run_pinned(const struct worker_table *table,
 				 const struct worker_entry *worker)
 {

@@ -347,6 +347,10 @@ bool worker_entry_is_full(const struct worker_table *table, const struct worker_
  * allowed only while its jobs are short, so that the wait is too. */
 bool worker_entry_can_preassign(const struct worker_table *table,
 				const struct worker_entry *worker);
+/* How many next steps of jobs whose workdir it has the worker can run at once. Disabled, draining and
+ * unhealthy workers still finish such jobs; the last two run them one at a time. */
+uint32_t worker_entry_pinned_slots(const struct worker_table *table,
+				   const struct worker_entry *worker);
 /* True if the worker can run the next step of a job whose workdir it has. Disabled, draining and
  * unhealthy workers still finish such jobs; the last two run them one at a time. */
 bool worker_entry_can_run_pinned(const struct worker_table *table,
