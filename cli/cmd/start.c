@@ -103,6 +103,16 @@ static bool reload(void *context, uint64_t wall_us)
 	return changes.applied[0] != '\0';
 }
 
+static bool check_config(void *context, char error[CONFIG_ERROR_MAX])
+{
+	const struct command_context *ctx = ((const struct agent *)context)->ctx;
+	struct config *loaded = must_malloc(sizeof(*loaded));
+	const bool is_valid = settings_reload(loaded, ctx->line->root, ctx->argc, ctx->argv, error);
+
+	free(loaded);
+	return is_valid;
+}
+
 /* Keep keys out of core dumps and, if RLIMIT_MEMLOCK allows, out of swap. */
 static void protect_secrets(struct credentials *credentials, struct identity *identity)
 {
@@ -312,6 +322,7 @@ int start_node(struct command_context *ctx, const struct start_options *start)
 		.log = write_log,
 		.reload = reload,
 		.check_address = check_address,
+		.check_config = check_config,
 		.log_queue = agent.log,
 	};
 	set_role(&options);

@@ -14,7 +14,7 @@
 
 struct cluster_status {
 	char state[256], held[256];
-	const struct health_description *health;
+	const struct problem_description *health;
 };
 
 static void ask_scheduler(struct client *c, uint64_t members, struct cluster_status *out)

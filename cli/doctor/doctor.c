@@ -47,7 +47,7 @@ static void check_cluster(struct doctor *d)
 	(void)row_text(listing, 0, director_columns[DIRECTOR_FAULT_TOLERANCE].name, survives,
 		       sizeof(survives));
 	const enum health_condition condition = director_row_condition(listing, d->member_count);
-	const struct health_description *health = health_describe(condition);
+	const struct problem_description *health = health_describe(condition);
 	if (condition == CONDITION_DATABASE_FAULT && !config_uses_database(d->config))
 		finding_skipped(f, "database",
 				"give doctor the same store settings as the scheduler");

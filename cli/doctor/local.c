@@ -170,7 +170,7 @@ static void check_node_address(struct doctor *d, struct bytes status)
 
 static void check_old_scheduler(struct doctor *d, struct bytes status)
 {
-	const struct health_description *old = health_describe(CONDITION_OLD_SCHEDULER);
+	const struct problem_description *old = health_describe(CONDITION_OLD_SCHEDULER);
 	char problem[128];
 
 	if (row_text(status, 0, status_columns[STATUS_PROBLEM].name, problem, sizeof(problem)) &&

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/swim.h"
+#include "net/node/host_problems.h"
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "net/transport/link.h"
@@ -26,9 +27,9 @@ static bool is_udp_blocked(const struct node *n)
 	       (n->views[VIEW_SCHEDULERS] && swim_udp_is_blocked(n->views[VIEW_SCHEDULERS]));
 }
 
-static enum health_condition assess_as_scheduler(const struct node *n, struct store_quorum quorum)
+static struct health_facts collect_facts(const struct node *n, struct store_quorum quorum)
 {
-	const struct health_facts facts = {
+	return (struct health_facts){
 		.state = n->lifecycle.role.state,
 		.external = n->external != NULL,
 		.split_brain = quorum.split_brain,
@@ -41,16 +42,26 @@ static enum health_condition assess_as_scheduler(const struct node *n, struct st
 		.members =
 			quorum.tolerance > 0 ? 0 : swim_count(n->views[VIEW_ALL], 0, ROLE_MEMBER),
 	};
+}
 
-	if (n->embedded && embedded_damage(n->embedded)[0])
-		return CONDITION_STORE_DAMAGED;
-	const enum health_condition condition = health_assess(&facts);
+static enum health_condition assess_cluster(const struct node *n, const struct health_facts *facts)
+{
+	const enum health_condition condition = health_assess(facts);
 	const bool is_leaderless = condition == CONDITION_NO_DIRECTOR ||
 				   condition == CONDITION_NO_QUORUM ||
 				   condition == CONDITION_LOSS_UNCONFIRMED;
 
 	/* The relay follows a director, so only this replica is out of date. */
 	return is_leaderless && is_relayed(n) ? CONDITION_RELAYED : condition;
+}
+
+static enum health_condition assess_as_scheduler(const struct node *n, struct store_quorum quorum)
+{
+	const struct health_facts facts = collect_facts(n, quorum);
+
+	if (n->embedded && embedded_damage(n->embedded)[0])
+		return CONDITION_STORE_DAMAGED;
+	return assess_cluster(n, &facts);
 }
 
 /* Gossip notices a silent director long before the session times out. */
@@ -81,19 +92,21 @@ static bool has_failed_self_test(const struct node *n)
 				     worker.self_test.result == SELF_TEST_DEGRADED);
 }
 
-/* A network fault also outranks the lack of a spare voter, which may be permanent. */
+/* This node's own faults outrank the lack of a spare voter, which may be permanent. */
 static enum health_condition assess_node(const struct node *n, enum health_condition cluster)
 {
+	const bool is_cluster_fine = cluster == CONDITION_OK || cluster == CONDITION_NO_REDUNDANCY;
+
 	/* On a dedicated worker, this is also why it has no director. */
 	if (n->worker && worker_health(n->worker).keeper_problem[0] != '\0' &&
-	    (cluster == CONDITION_OK || !n->director))
+	    (is_cluster_fine || !n->director))
 		return CONDITION_SELF_TEST_FAILED;
-	if (cluster == CONDITION_OK && has_failed_self_test(n))
-		return CONDITION_SELF_TEST_FAILED;
-	if (cluster == CONDITION_OK && n->worker && worker_health(n->worker).problem[0] != '\0')
-		return CONDITION_UNHEALTHY;
-	if (cluster != CONDITION_OK && cluster != CONDITION_NO_REDUNDANCY)
+	if (!is_cluster_fine)
 		return cluster;
+	if (has_failed_self_test(n))
+		return CONDITION_SELF_TEST_FAILED;
+	if (host_disk_is_full(n) || (n->worker && worker_health(n->worker).problem[0] != '\0'))
+		return CONDITION_UNHEALTHY;
 	if (is_relayed(n))
 		return CONDITION_RELAYED;
 	return is_udp_blocked(n) ? CONDITION_UDP_BLOCKED : cluster;
@@ -115,9 +128,81 @@ struct node_health node_health(const struct node *n)
 	return health;
 }
 
+/* --- The conditions as problems. The worker and the host list the causes of the other two. --- */
+
+static void add_condition(const struct node *n, enum health_condition condition,
+			  struct problem_list *list)
+{
+	if (condition == CONDITION_OK)
+		return;
+	const enum problem_kind kind = health_problem_kind(condition);
+	const bool is_own = !n->director || problem_describe(kind)->scope == PROBLEM_SCOPE_NODE;
+	const char *detail = problem_describe(kind)->problem;
+	char held[ROLE_HELD_TEXT_MAX];
+
+	if (condition == CONDITION_HELD)
+		detail = role_held_text(&n->lifecycle.role.held, held);
+	if (condition == CONDITION_DATABASE_FAULT && external_problem(n->external))
+		detail = external_problem(n->external);
+	problem_add(list, kind, is_own ? "" : PROBLEM_SUBJECT_CLUSTER, "%s", detail);
+}
+
+static void list_down_voters(const struct store_description *store, struct problem_list *list)
+{
+	const uint32_t count_before = list->count;
+
+	for (uint32_t i = 0; i < store->member_count; i++) {
+		const struct store_member *member = &store->members[i];
+		const struct id_text id = id_text(member->node);
+
+		if (member->votes && !member->healthy)
+			problem_add_plain(list, PROBLEM_VOTER_DOWN,
+					  member->name[0] != '\0' ? member->name : id.s)
+				->node = member->node;
+	}
+	if (list->count == count_before)
+		problem_add_plain(list, PROBLEM_VOTER_DOWN, PROBLEM_SUBJECT_CLUSTER);
+}
+
+/* The health model names only the most serious condition, so it is asked again without each fact
+ * that can hide another. A missing spare voter is left to the missing voter that causes it. */
+static void list_cluster(const struct node *n, struct problem_list *list)
+{
+	struct store_description store;
+
+	store_describe(n->store, n->now_us, &store);
+	struct health_facts facts = collect_facts(n, store.quorum);
+
+	if (facts.split_brain)
+		add_condition(n, CONDITION_SPLIT_BRAIN, list);
+	if (facts.voter_down && !facts.external) {
+		list_down_voters(&store, list);
+		facts.tolerates_failure = true;
+	}
+	facts.split_brain = false;
+	facts.voter_down = false;
+	add_condition(n, assess_cluster(n, &facts), list);
+}
+
+void node_health_list_problems(const struct node *n, struct problem_list *list)
+{
+	if (n->director)
+		list_cluster(n, list);
+	else
+		add_condition(n, node_health(n).cluster, list);
+	if (n->embedded && embedded_damage(n->embedded)[0] && n->director)
+		problem_add(list, PROBLEM_STORE_DAMAGED, "", "%s", embedded_damage(n->embedded));
+	if (is_relayed(n))
+		add_condition(n, CONDITION_RELAYED, list);
+	if (is_udp_blocked(n))
+		add_condition(n, CONDITION_UDP_BLOCKED, list);
+}
+
+/* --- The status line --- */
+
 static void format_status_line(const struct node *n, char *out, size_t size)
 {
-	const struct health_description *health = health_describe(node_health(n).condition);
+	const struct problem_description *health = health_describe(node_health(n).condition);
 	const struct node_info *director =
 		swim_node_info(n->views[VIEW_ALL], routing_director_id(n));
 	const char *store_problem = n->external ? external_problem(n->external) : NULL;

@@ -14,6 +14,8 @@ struct node_health {
 };
 
 struct node_health node_health(const struct node *n);
+/* Add every condition that applies. */
+void node_health_list_problems(const struct node *n, struct problem_list *list);
 /* Report the status line if it has changed. */
 void node_health_turn(struct node *n);
 /* Wakes a scheduler that hears nothing, so that it notices the silence. */

@@ -12,6 +12,7 @@
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
 #include "net/node/planned_stop.h"
+#include "net/node/problems.h"
 #include "net/node/session_relay.h"
 #include "net/node/user_events.h"
 #include "net/rpc/router.h"
@@ -146,6 +147,7 @@ struct node {
 	machine_size_fn *machine_size;
 	bool has_keeper_capacity;         /* the capacity was detected again once the keeper ran */
 	const struct https_status *https; /* may be NULL */
+	const struct host_status *host;   /* likewise */
 
 	/* This node's own state. */
 	struct node_info info;
@@ -175,6 +177,7 @@ struct node {
 	struct director_relay director_relay;
 	struct planned_stop planned_stop;
 	struct leave_check leave_check;
+	struct node_problems problems;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */
 	bool owns_info_cache;

@@ -332,6 +332,10 @@ void local_rpc_handle(struct node *n, const struct event *event, const struct rp
 		else
 			handle_shutdown(n, event, request);
 		break;
+	case RPC_PROBLEMS:
+	case RPC_NODE_PROBLEMS:
+		node_problems_handle_request(n, event, request);
+		break;
 	case RPC_HTTPS_STATUS:
 		handle_https_status(n, event);
 		break;

@@ -204,6 +204,9 @@ static void route_frame(struct node *n, const struct event *event)
 	case FRAME_RESULT_STATES:
 		step_component(n, COMPONENT_WORKER, event);
 		break;
+	case FRAME_PROBLEMS:
+		problem_reports_handle_frame(n, event);
+		break;
 	case FRAME_STOP_REQUEST:
 		planned_stop_handle_request(n, event);
 		break;
@@ -617,6 +620,7 @@ void node_turn(struct node *n, uint64_t now_us, uint64_t wall_us, struct outbox 
 		lifecycle_turn(n);
 		director_relay_turn(n, apply_backoff(n));
 		node_health_turn(n);
+		node_problems_turn(n);
 		node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 		drain_queues(n);
 		routing_turn(n);
@@ -642,6 +646,7 @@ uint64_t node_deadline_us(const struct node *n)
 	uint64_t earliest_us = min_u64(links_deadline_us(n->links), node_health_deadline_us(n));
 
 	earliest_us = min_u64(earliest_us, director_relay_deadline_us(n));
+	earliest_us = min_u64(earliest_us, node_problems_deadline_us(n));
 	for (enum component component = 0; component < COMPONENT_COUNT; component++)
 		earliest_us = min_u64(earliest_us, component_deadline_us(n, component));
 	return earliest_us;

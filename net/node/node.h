@@ -12,6 +12,7 @@
 #include "core/machine/outbox.h"
 #include "core/proto/credentials.h"
 #include "net/node/capacity.h"
+#include "net/node/host_status.h"
 
 struct node;
 
@@ -41,6 +42,7 @@ struct node_options {
 	struct node_info_cache *info_cache;
 	struct addr addr;                 /* private address, with the RPC port */
 	const struct https_status *https; /* kept current by the driver; may be NULL */
+	const struct host_status *host;   /* likewise */
 	uint32_t schema_version;          /* highest supported; 0 for SCHEMA_LATEST */
 	bool self_restarted;              /* the previous boot ended with EXIT_RESTART */
 	bool automatic_role;              /* these two are as in struct embedded_config */

@@ -20,7 +20,7 @@
 struct status_row {
 	const struct node *node;
 	struct worker_health worker;
-	const struct health_description *health;
+	const struct problem_description *health;
 };
 
 static const char *director_name(const struct node *n)

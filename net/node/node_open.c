@@ -397,6 +397,7 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 	n->machine_size = options->machine_size;
 	n->uid = options->uid;
 	n->https = options->https;
+	n->host = options->host;
 	n->now_us = options->now_us;
 	n->wall_us = options->wall_us;
 	n->effects = outbox_open();
@@ -472,6 +473,7 @@ void node_close(struct node *n)
 	router_close(n->router);
 	udp_checks_fini(&n->udp_checks);
 	buffer_fini(&n->leave_check.results);
+	node_problems_fini(&n->problems);
 	member_waiters_fini(&n->member_waiters);
 	session_relay_fini(&n->session_relay);
 	event_history_fini(&n->history);

@@ -14,6 +14,7 @@
 
 #define CHECK_INTERVAL_MS  1000u
 #define FD_LOG_INTERVAL_MS 60000u
+#define RECENT_MS          30000u
 
 __attribute__((format(printf, 3, 4))) static void monitor_log(const struct host_monitor *monitor,
 							      enum log_level level,
@@ -101,17 +102,43 @@ static void check_log(struct host_monitor *monitor)
 	signal_node(monitor, SIGNAL_LOG_MEMBERS);
 }
 
+static bool has_grown_lately(struct recent_count *count, uint64_t total, uint64_t now_ms)
+{
+	if (total != count->total)
+		*count = (struct recent_count){.total = total, .until_ms = now_ms + RECENT_MS};
+	return now_ms < count->until_ms;
+}
+
+static void update_status(struct host_monitor *monitor)
+{
+	const uint64_t *totals = monitor->sink.metrics->values;
+	const uint64_t now_ms = uv_now(monitor->timer.loop);
+	struct host_status *status = &monitor->status;
+
+	status->lacks_address = monitor->address_missing_s > 0;
+	status->lacks_descriptors =
+		has_grown_lately(&monitor->fd_shortages, totals[METRIC_FD_SHORTAGES], now_ms);
+	status->drops_log_entries =
+		has_grown_lately(&monitor->dropped_log_entries, totals[METRIC_LOG_DROPPED], now_ms);
+	file_monitor_tick(&monitor->files);
+}
+
 static void on_timer(uv_timer_t *timer)
 {
 	check_log(timer->data);
 	check_descriptors(timer->data);
 	check_address(timer->data);
+	update_status(timer->data);
 }
 
 void host_monitor_open(struct host_monitor *monitor, uv_loop_t *loop,
-		       const struct loop_options *options, struct event_sink sink)
+		       const struct loop_options *options, struct event_sink sink,
+		       struct blocking_pool *pool)
 {
 	*monitor = (struct host_monitor){.options = options, .sink = sink};
+	monitor->files =
+		(struct file_monitor){.pool = pool, .options = options, .status = &monitor->status};
+	file_monitor_tick(&monitor->files);
 	uv_timer_init(loop, &monitor->timer);
 	monitor->timer.data = monitor;
 	uv_timer_start(&monitor->timer, on_timer, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS);

@@ -320,7 +320,8 @@ static void open_signals_and_timers(struct event_loop *loop)
 	uv_timer_init(&loop->drivers.loop, &loop->watchdog_timer);
 	uv_timer_init(&loop->drivers.loop, &loop->trim_timer);
 	loop->trim_timer.data = loop;
-	host_monitor_open(&loop->monitor, &loop->drivers.loop, loop->options, loop->drivers.sink);
+	host_monitor_open(&loop->monitor, &loop->drivers.loop, loop->options, loop->drivers.sink,
+			  loop->drivers.pool);
 	if (loop->options->roles & ROLE_SCHEDULER)
 		uv_timer_start(&loop->trim_timer, trim_heap_if_worthwhile, TRIM_INTERVAL_MS,
 			       TRIM_INTERVAL_MS);
@@ -396,6 +397,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 		.is_container_main = container_ends_with_this_process(),
 		.metrics = &loop->metrics,
 		.https = &loop->https.status,
+		.host = &loop->monitor.status,
 	};
 
 	if (getrandom(&node_options.seed, sizeof node_options.seed, 0) !=

@@ -51,6 +51,9 @@ struct loop_options {
 	/* Called with `log_context` each second; may be NULL. `missing_s` counts the calls since `addr`
 	 * left the machine. Returns true if the node should restart at another address. */
 	bool (*check_address)(void *context, uint32_t missing_s);
+	/* Called with `log_context` when the configuration file has changed; may be NULL. Returns false,
+	 * with the reason in `error`, if a reload would be refused. */
+	bool (*check_config)(void *context, char error[CONFIG_ERROR_MAX]);
 	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
 };
 

@@ -7,64 +7,25 @@
 
 #define REDUNDANT_MEMBERS_MIN 3u /* a cluster of this size could survive the loss of a node */
 
-static const struct health_description descriptions[CONDITION_COUNT] = {
-	[CONDITION_OK] = {"ok", HEALTH_OK, "", ""},
-	[CONDITION_SELF_TEST_FAILED] = {"self-test-failed", HEALTH_DEGRADED,
-					"this node failed its job self-test", "witan doctor"},
-	[CONDITION_UNHEALTHY] = {"unhealthy", HEALTH_DEGRADED,
-				 "this node's disk is full, or its health check fails",
-				 "`witan workers` shows the reason"},
-	[CONDITION_UDP_BLOCKED] = {"udp-blocked", HEALTH_DEGRADED,
-				   "UDP to or from this node is blocked, so gossip uses TCP",
-				   "allow UDP on the gossip ports; `witan doctor` tests them"},
-	[CONDITION_RELAYED] = {"relayed", HEALTH_DEGRADED,
-			       "this node reaches the director only through another scheduler",
-			       "repair the network path to the director; `witan doctor` tests it"},
-	[CONDITION_OLD_SCHEDULER] =
-		{"old-scheduler", HEALTH_DEGRADED,
-		 "a scheduler older than 0.3 takes this node for a worker",
-		 "upgrade the schedulers; `witan members -o wide` has their versions"},
-	[CONDITION_NO_REDUNDANCY] = {"no-redundancy", HEALTH_DEGRADED, "there is no spare voter",
-				     "start another scheduler: witan scheduler"},
-	[CONDITION_NO_STANDBY] = {"no-standby", HEALTH_DEGRADED, "no standby can take over",
-				  "start or repair a second scheduler"},
-	[CONDITION_VOTER_DOWN] = {"voter-down", HEALTH_DEGRADED,
-				  "a voter is unreachable or cannot write",
-				  "find the missing voter: witan director"},
-	[CONDITION_HELD] = {"held", HEALTH_UNAVAILABLE,
-			    "scheduling is paused because the director was stopped",
-			    "start the stopped director again, or witan director switch-over"},
-	[CONDITION_ISOLATED] = {"isolated", HEALTH_UNAVAILABLE, "this node sees no other member",
-				"witan doctor"},
-	[CONDITION_NO_DIRECTOR] = {"no-director", HEALTH_UNAVAILABLE, "no director is reachable",
-				   "start a scheduler"},
-	[CONDITION_NO_QUORUM] = {"no-quorum", HEALTH_UNAVAILABLE,
-				 "too few voters are reachable and able to write",
-				 "restart the missing voters; `witan director` lists them"},
-	[CONDITION_LOSS_UNCONFIRMED] = {"loss-unconfirmed", HEALTH_UNAVAILABLE,
-					"too few voters are reachable",
-					"restart the missing voters; if they are permanently lost: "
-					"witan director confirm-loss"},
-	[CONDITION_SPLIT_BRAIN] = {"split-brain", HEALTH_UNAVAILABLE,
-				   "scheduling is paused because two generations exist",
-				   "run `witan store`, then retire one"},
-	[CONDITION_NO_STORE] = {"empty", HEALTH_UNAVAILABLE,
-				"the scheduler has no cluster state yet",
-				"start the machine where `witan init` ran, or the others that run "
-				"`witan agent`; see the log"},
-	[CONDITION_DISK_FAULT] =
-		{"fault", HEALTH_UNAVAILABLE, "the scheduler's disk is full, stalled or has failed",
-		 "check that scheduler's disk and log (of a service: journalctl -u scheduler)"},
-	[CONDITION_DATABASE_FAULT] =
-		{"database-fault", HEALTH_UNAVAILABLE, "the scheduler cannot use its database",
-		 "`witan store` shows the cause; `witan doctor` tests the connection"},
-	[CONDITION_STORE_DAMAGED] =
-		{"store-damaged", HEALTH_UNAVAILABLE,
-		 "the scheduler's replica is damaged; keep its store/, and run `witan doctor` "
-		 "there",
-		 "keep store/, and start the other voters; if they have no quorum, stop this node "
-		 "and run `witan director confirm-loss` on an intact scheduler; if none is left, "
-		 "stop it and run `witan store salvage --check`"},
+static const enum problem_kind kinds[CONDITION_COUNT] = {
+	[CONDITION_SELF_TEST_FAILED] = PROBLEM_SELF_TEST_FAILED,
+	[CONDITION_UNHEALTHY] = PROBLEM_UNHEALTHY,
+	[CONDITION_UDP_BLOCKED] = PROBLEM_UDP_BLOCKED,
+	[CONDITION_RELAYED] = PROBLEM_RELAYED,
+	[CONDITION_OLD_SCHEDULER] = PROBLEM_OLD_SCHEDULER,
+	[CONDITION_NO_REDUNDANCY] = PROBLEM_NO_REDUNDANCY,
+	[CONDITION_NO_STANDBY] = PROBLEM_NO_STANDBY,
+	[CONDITION_VOTER_DOWN] = PROBLEM_VOTER_DOWN,
+	[CONDITION_HELD] = PROBLEM_HELD,
+	[CONDITION_ISOLATED] = PROBLEM_ISOLATED,
+	[CONDITION_NO_DIRECTOR] = PROBLEM_NO_DIRECTOR,
+	[CONDITION_NO_QUORUM] = PROBLEM_NO_QUORUM,
+	[CONDITION_LOSS_UNCONFIRMED] = PROBLEM_LOSS_UNCONFIRMED,
+	[CONDITION_SPLIT_BRAIN] = PROBLEM_SPLIT_BRAIN,
+	[CONDITION_NO_STORE] = PROBLEM_NO_STORE,
+	[CONDITION_DISK_FAULT] = PROBLEM_DISK_FAULT,
+	[CONDITION_DATABASE_FAULT] = PROBLEM_DATABASE_FAULT,
+	[CONDITION_STORE_DAMAGED] = PROBLEM_STORE_DAMAGED,
 };
 
 /* There is no quorum, and a scheduler that is gone matters only if it was the last standby. */
@@ -109,16 +70,23 @@ enum health_condition health_assess(const struct health_facts *facts)
 	return CONDITION_OK;
 }
 
-const struct health_description *health_describe(enum health_condition condition)
+const struct problem_description *health_describe(enum health_condition condition)
 {
-	must(condition < CONDITION_COUNT);
-	return &descriptions[condition];
+	static const struct problem_description ok = {.name = "ok", .problem = "", .fix = ""};
+
+	return condition == CONDITION_OK ? &ok : problem_describe(health_problem_kind(condition));
+}
+
+enum problem_kind health_problem_kind(enum health_condition condition)
+{
+	must(condition > CONDITION_OK && condition < CONDITION_COUNT);
+	return kinds[condition];
 }
 
 bool health_condition_parse(const char *name, enum health_condition *out)
 {
 	for (enum health_condition condition = 0; condition < CONDITION_COUNT; condition++) {
-		if (strcmp(name, descriptions[condition].name) == 0) {
+		if (strcmp(name, health_describe(condition)->name) == 0) {
 			*out = condition;
 			return true;
 		}

@@ -1,17 +1,13 @@
 /* The health model: reduces what a node knows to one condition. `witan status`, `witan director`,
- * `witan doctor`, the supervisor's status line and the metrics all report that condition. */
+ * the supervisor's status line and the metrics all report that condition. Each is also a kind of
+ * problem (problem.h), and that list has all that apply. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "sched/api/problem.h"
 #include "sched/api/role.h"
-
-enum health_level {
-	HEALTH_OK,
-	HEALTH_DEGRADED,    /* jobs are scheduled, but something needs repair */
-	HEALTH_UNAVAILABLE, /* jobs are not scheduled, or this node cannot take part */
-};
 
 enum health_condition {
 	CONDITION_OK,
@@ -36,13 +32,6 @@ enum health_condition {
 	CONDITION_COUNT,
 };
 
-struct health_description {
-	const char *name; /* wire format */
-	enum health_level level;
-	const char *problem; /* "" for CONDITION_OK */
-	const char *fix;
-};
-
 /* What a scheduler knows about the cluster. */
 struct health_facts {
 	enum role_state state;
@@ -58,7 +47,9 @@ struct health_facts {
 
 /* The most serious condition that applies to the cluster. */
 enum health_condition health_assess(const struct health_facts *facts);
-const struct health_description *health_describe(enum health_condition condition);
+const struct problem_description *health_describe(enum health_condition condition);
+/* Not for CONDITION_OK. */
+enum problem_kind health_problem_kind(enum health_condition condition);
 /* Returns false, leaving `out` unchanged, for an unknown name. */
 bool health_condition_parse(const char *name, enum health_condition *out);
 const char *health_level_name(enum health_level level);

@@ -162,6 +162,10 @@ struct director_worker_counts director_count_workers(const struct director *d);
 /* Update each group's `demand`, and return the table of the groups. Also works on a standby. */
 const struct worker_table *director_demand(struct director *d);
 
+/* Add what is wrong now (sched/api/problem.h). Visits every worker, flow and calendar entry. */
+struct problem_list;
+void director_list_problems(const struct director *d, struct problem_list *list);
+
 struct director_calendar_entry {
 	char name[NAME_MAX_LEN + 1];
 	bool has_failed; /* its latest result is a failure */

@@ -5,8 +5,15 @@
 
 #define DISK_RESERVE_BYTES   (UINT64_C(16) << 20)
 #define DISK_RESERVE_DIVISOR 16u /* for a small disk */
+#define DISK_FULL_BYTES      (UINT64_C(1) << 20)
 
 static inline uint64_t disk_reserve_bytes(uint64_t disk_size)
 {
 	return min_u64(DISK_RESERVE_BYTES, disk_size / DISK_RESERVE_DIVISOR);
+}
+
+/* With less free space, the disk counts as full. */
+static inline uint64_t disk_full_bytes(uint64_t disk_size)
+{
+	return min_u64(DISK_FULL_BYTES, disk_size / DISK_RESERVE_DIVISOR);
 }

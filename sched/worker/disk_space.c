@@ -10,8 +10,6 @@
  * half that age, so that they do not wait. */
 #define SAMPLE_AGE_MAX_US UINT64_C(200000)
 #define SAMPLE_WAIT_US    UINT64_C(1000000) /* a slow disk delays a job no longer */
-#define DISK_FULL_BYTES   (UINT64_C(1) << 20)
-#define DISK_FULL_DIVISOR 16u /* for a disk so small that it would always be full */
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
@@ -81,8 +79,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 		w->space.next_eviction_us = w->now_us + INTERVAL_US / 2;
 		output_retention_handle_free_space(w, free_bytes, outbox);
 	}
-	const uint64_t min_bytes = min_u64(DISK_FULL_BYTES, w->space.disk_size / DISK_FULL_DIVISOR);
-	const bool is_full = free_bytes > 0 && free_bytes < min_bytes;
+	const bool is_full = free_bytes > 0 && free_bytes < disk_full_bytes(w->space.disk_size);
 
 	if (is_full && !w->space.is_full)
 		outbox_log(outbox, LOG_LEVEL_WARN, "worker is unhealthy: why=\"%s\"",

@@ -583,6 +583,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 	case FRAME_REBOOT_FAILED:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
+	case FRAME_PROBLEMS:
 	case FRAME_RESPONSE:
 		break; /* not for a worker */
 	}

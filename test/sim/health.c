@@ -101,7 +101,7 @@ static void check_not_optimistic(const struct outage *outage, const struct host 
 static void check_exact(const struct outage *outage, const struct host *host)
 {
 	const struct node_health health = node_health(host->node);
-	const struct health_description *report = health_describe(health.condition);
+	const struct problem_description *report = health_describe(health.condition);
 	const struct host *director = check_director(outage->sim);
 	const char *line = host->node->status_line;
 	bool available = director && is_usable(outage, host, director) &&

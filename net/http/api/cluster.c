@@ -37,7 +37,7 @@ static void on_health(struct api_call *call, struct bytes body)
 	json_auto_t *row = api_listing_source(body, api_director.response);
 
 	(void)health_condition_parse(value_string(row, "condition"), &condition);
-	const struct health_description *health = health_describe(condition);
+	const struct problem_description *health = health_describe(condition);
 
 	api_respond(call, json_pack("{s:s,s:s,s:s,s:s}", "health", health_level_name(health->level),
 				    "condition", health->name, "problem", health->problem, "fix",

@@ -1,0 +1,10 @@
+/* The problems of a node's machine and services: its disk, configuration, address and listeners. */
+#pragma once
+
+#include "sched/api/problem.h"
+
+struct node;
+
+void host_list_problems(struct node *n, struct problem_list *list);
+/* Whether the data directory's disk has no room, or no inodes. */
+bool host_disk_is_full(const struct node *n);

@@ -1,0 +1,22 @@
+/* What the I/O drivers have last seen of the machine. Zeroed, it shows nothing wrong. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/config/config.h"
+
+/* The data directory's file system. A total is 0 if it states none. */
+struct host_disk {
+	uint64_t total_bytes, free_bytes;
+	uint64_t total_inodes, free_inodes;
+	const char *failure; /* a constant phrase, such as "is read-only"; else NULL */
+};
+
+struct host_status {
+	struct host_disk disk;
+	bool lacks_address;
+	bool lacks_descriptors; /* this and the next: lately */
+	bool drops_log_entries;
+	char config_error[CONFIG_ERROR_MAX]; /* why the files would not load now; else "" */
+};

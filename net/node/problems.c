@@ -1,0 +1,124 @@
+/* Asks the sources of problems, and assembles the list. */
+#include "net/node/problems.h"
+
+#include <string.h>
+
+#include "net/node/health.h"
+#include "net/node/host_problems.h"
+#include "net/node/internal.h"
+#include "sched/api/problem_listing.h"
+#include "sched/director/director.h"
+#include "sched/worker/worker.h"
+
+/* A check is due after the first. A node that nothing else wakes sleeps until the second. */
+#define CHECK_INTERVAL_US     (2 * SECOND_US)
+#define CHECK_INTERVAL_MAX_US (5 * SECOND_US)
+#define RISK_LOG_INTERVAL_US  (60 * SECOND_US)
+
+void node_problems_fini(struct node_problems *problems)
+{
+	problem_list_fini(&problems->found);
+	problem_reports_fini(&problems->reports);
+}
+
+static void ask_sources(struct node *n, struct problem_list *list)
+{
+	node_health_list_problems(n, list);
+	host_list_problems(n, list);
+	if (n->worker)
+		worker_list_problems(n->worker, n->now_us, n->wall_us, list);
+	if (n->director)
+		director_list_problems(n->director, list);
+}
+
+static void check(struct node *n)
+{
+	struct node_problems *problems = &n->problems;
+	struct problem_list list = {0};
+	AUTO_PROBLEMS previous = {0};
+
+	ask_sources(n, &list);
+	for (uint32_t i = 0; i < list.count; i++) {
+		if (list.items[i].subject[0] != '\0')
+			continue;
+		memcpy(list.items[i].subject, n->info.name, sizeof(n->info.name));
+		list.items[i].node = n->info.id;
+	}
+	problem_list_finish(&list);
+	for (uint32_t i = 0; i < problems->found.count; i++)
+		problem_list_put(&previous, &problems->found.items[i]);
+	if (n->lifecycle.is_director) /* so that its predecessor's problems keep their start */
+		problem_reports_take_directors(&problems->reports, &previous);
+	problem_list_finish(&previous);
+	problem_list_keep_starts(&list, &previous, n->now_us, n->wall_us);
+	problem_list_fini(&problems->found);
+	problems->found = list;
+}
+
+/* In an outage, a worker's log may be all that an operator can see. */
+static void log_jobs_at_risk(struct node *n)
+{
+	struct node_problems *problems = &n->problems;
+
+	for (uint32_t i = 0; i < problems->found.count; i++) {
+		const struct problem *problem = &problems->found.items[i];
+
+		if (problem->kind != PROBLEM_JOBS_AT_RISK || problem->due_us > n->now_us)
+			continue;
+		if (problems->risk_logged_us == 0 ||
+		    n->now_us >= problems->risk_logged_us + RISK_LOG_INTERVAL_US) {
+			outbox_log(n->effects, LOG_LEVEL_WARN, "%s", problem->detail);
+			problems->risk_logged_us = n->now_us;
+		}
+		return;
+	}
+	problems->risk_logged_us = 0;
+}
+
+void node_problems_turn(struct node *n)
+{
+	if (n->lifecycle.state >= LIFECYCLE_LEAVING)
+		return;
+	if (n->now_us < n->problems.reports.checked_us + CHECK_INTERVAL_US &&
+	    n->problems.reports.was_director == n->lifecycle.is_director)
+		return;
+	check(n);
+	log_jobs_at_risk(n);
+	problem_reports_turn(n, &n->problems.found);
+}
+
+uint64_t node_problems_deadline_us(const struct node *n)
+{
+	if (n->lifecycle.state >= LIFECYCLE_LEAVING)
+		return UINT64_MAX;
+	return n->problems.reports.checked_us + CHECK_INTERVAL_MAX_US;
+}
+
+static void add_found(struct node *n, struct problem_list *out)
+{
+	check(n);
+	for (uint32_t i = 0; i < n->problems.found.count; i++)
+		if (n->problems.found.items[i].due_us <= n->now_us)
+			problem_list_put(out, &n->problems.found.items[i]);
+}
+
+void node_problems_list(struct node *n, struct problem_list *out)
+{
+	add_found(n, out);
+	problem_reports_list(n, out);
+	problem_list_finish(out);
+}
+
+void node_problems_handle_request(struct node *n, const struct event *event,
+				  const struct rpc_request *request)
+{
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+	AUTO_PROBLEMS list = {0};
+
+	add_found(n, &list);
+	if (request->method == RPC_PROBLEMS)
+		problem_reports_list(n, &list);
+	problem_list_finish(&list);
+	must_ok(problem_list_encode(&list, &body));
+	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
+}

@@ -1,0 +1,96 @@
+/* Measures the disk, and checks the configuration file when it has changed. */
+#include "net/uv/file_monitor.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "core/base/must.h"
+
+#define INTERVAL_S 5u
+#define HANG_S     20u
+
+struct measurement {
+	struct blocking_task task;
+	struct file_monitor *monitor;
+	char *data_dir, *config_path; /* copies, because a hung thread outlives the loop */
+	struct host_disk disk;
+	uint64_t config_stamp;
+};
+
+static struct host_disk measure_disk(const char *path)
+{
+	struct statvfs fs;
+
+	if (statvfs(path, &fs) != 0)
+		return (struct host_disk){.failure = "cannot be read"};
+	return (struct host_disk){.total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize,
+				  .free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize,
+				  .total_inodes = fs.f_files,
+				  .free_inodes = fs.f_favail,
+				  .failure = fs.f_flag & ST_RDONLY ? "is read-only" : NULL};
+}
+
+static uint64_t stamp_of(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return UINT64_MAX;
+	return (uint64_t)st.st_ctim.tv_sec * 1000000000 + (uint64_t)st.st_ctim.tv_nsec + st.st_ino +
+	       (uint64_t)st.st_size;
+}
+
+static void measure(struct blocking_task *task)
+{
+	struct measurement *measurement = (struct measurement *)task;
+
+	measurement->disk = measure_disk(measurement->data_dir);
+	measurement->config_stamp = stamp_of(measurement->config_path);
+}
+
+static void apply(struct file_monitor *monitor, const struct measurement *measurement)
+{
+	const struct loop_options *options = monitor->options;
+	struct host_status *status = monitor->status;
+	const bool has_changed =
+		monitor->config_stamp != 0 && monitor->config_stamp != measurement->config_stamp;
+
+	monitor->is_measuring = false;
+	monitor->config_stamp = measurement->config_stamp;
+	status->disk = measurement->disk;
+	if (options->check_config && (has_changed || status->config_error[0] != '\0') &&
+	    options->check_config(options->log_context, status->config_error))
+		status->config_error[0] = '\0';
+}
+
+static void finish(struct blocking_task *task, bool cancelled)
+{
+	struct measurement *measurement = (struct measurement *)task;
+
+	if (!cancelled)
+		apply(measurement->monitor, measurement);
+	free(measurement->data_dir);
+	free(measurement->config_path);
+	free(measurement);
+}
+
+void file_monitor_tick(struct file_monitor *monitor)
+{
+	if (monitor->is_measuring && monitor->ticks >= HANG_S)
+		monitor->status->disk.failure = "does not respond";
+	if (monitor->is_measuring || (monitor->ticks > 0 && monitor->ticks < INTERVAL_S)) {
+		monitor->ticks++;
+		return;
+	}
+	struct measurement *measurement = must_malloc(sizeof(*measurement));
+
+	*measurement =
+		(struct measurement){.task = {.run = measure, .done = finish},
+				     .monitor = monitor,
+				     .data_dir = must_strdup(monitor->options->root),
+				     .config_path = must_strdup(monitor->options->config->path)};
+	monitor->is_measuring = true;
+	monitor->ticks = 1;
+	blocking_pool_submit(monitor->pool, &measurement->task);
+}

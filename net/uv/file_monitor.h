@@ -1,0 +1,20 @@
+/* Periodic checks of the data directory's file system and of the configuration file. They run on
+ * another thread, because either may hang. */
+#pragma once
+
+#include "net/node/host_status.h"
+#include "net/uv/blocking_pool.h"
+#include "net/uv/loop.h"
+
+/* Zeroed, except for the first three members, it is ready. The pool must be closed before it goes. */
+struct file_monitor {
+	struct blocking_pool *pool;
+	const struct loop_options *options;
+	struct host_status *status;
+	bool is_measuring;
+	uint32_t ticks;        /* since the last measurement began; 0 before the first */
+	uint64_t config_stamp; /* changes with the file; 0 before the first measurement */
+};
+
+/* Call once a second. */
+void file_monitor_tick(struct file_monitor *monitor);

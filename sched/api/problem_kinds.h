@@ -1,0 +1,159 @@
+/* The table of the kinds of problem. sched/api/problem.h explains how to add one.
+ *
+ * The columns are: id, name, scope, severity, the problem in general terms, the remedy, and other
+ * members of struct problem_description by name. The name is wire format, and a label of a metric.
+ * In a remedy, NAME stands for the entry's subject, and NODE_ID for the short id of its node. */
+#pragma once
+
+/* clang-format off */
+#define PROBLEM_KINDS(X) \
+	/* --- the conditions of sched/api/health.h --- */ \
+	X(PROBLEM_SPLIT_BRAIN, "split-brain", VIEW, CRITICAL, \
+	  "scheduling is paused because two generations exist", \
+	  "run `witan store`, then retire one", .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_LOSS_UNCONFIRMED, "loss-unconfirmed", VIEW, CRITICAL, \
+	  "too few voters are reachable", \
+	  "restart the missing voters; if they are permanently lost: witan director confirm-loss", \
+	  .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_NO_QUORUM, "no-quorum", VIEW, CRITICAL, \
+	  "too few voters are reachable and able to write", \
+	  "restart the missing voters; `witan director` lists them", .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_NO_DIRECTOR, "no-director", VIEW, CRITICAL, "no director is reachable", \
+	  "start a scheduler", .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_HELD, "held", VIEW, CRITICAL, \
+	  "scheduling is paused because the director was stopped", \
+	  "start the stopped director again, or witan director switch-over", \
+	  .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_ISOLATED, "isolated", VIEW, CRITICAL, "this node sees no other member", \
+	  "witan doctor", .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_NO_STORE, "empty", NODE, CRITICAL, "the scheduler has no cluster state yet", \
+	  "start the machine where `witan init` ran, or the others that run `witan agent`; see the log", \
+	  .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_DISK_FAULT, "fault", NODE, CRITICAL, \
+	  "the scheduler's disk is full, stalled or has failed", \
+	  "check that scheduler's disk and log (of a service: journalctl -u scheduler)", \
+	  .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_DATABASE_FAULT, "database-fault", NODE, CRITICAL, \
+	  "the scheduler cannot use its database", \
+	  "`witan store` shows the cause; `witan doctor` tests the connection", \
+	  .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_STORE_DAMAGED, "store-damaged", NODE, CRITICAL, \
+	  "the scheduler's replica is damaged; keep its store/, and run `witan doctor` there", \
+	  "keep store/, and start the other voters; if they have no quorum, stop this node and run " \
+	  "`witan director confirm-loss` on an intact scheduler; if none is left, stop it and run " \
+	  "`witan store salvage --check`", .level = HEALTH_UNAVAILABLE) \
+	X(PROBLEM_VOTER_DOWN, "voter-down", VIEW, ERROR, "a voter is unreachable or cannot write", \
+	  "find the missing voter: witan director", .level = HEALTH_DEGRADED) \
+	X(PROBLEM_NO_STANDBY, "no-standby", VIEW, ERROR, "no standby can take over", \
+	  "start or repair a second scheduler", .level = HEALTH_DEGRADED) \
+	X(PROBLEM_NO_REDUNDANCY, "no-redundancy", VIEW, ERROR, "there is no spare voter", \
+	  "start another scheduler: witan scheduler", .level = HEALTH_DEGRADED) \
+	X(PROBLEM_SELF_TEST_FAILED, "self-test-failed", NODE, ERROR, \
+	  "this node failed its job self-test", "run `witan doctor` on that machine", \
+	  .level = HEALTH_DEGRADED) \
+	X(PROBLEM_UNHEALTHY, "unhealthy", NODE, ERROR, \
+	  "this node's disk is full, or its health check fails", \
+	  "fix the cause; the worker then takes jobs again by itself", .level = HEALTH_DEGRADED) \
+	X(PROBLEM_UDP_BLOCKED, "udp-blocked", NODE, ERROR, \
+	  "UDP to or from this node is blocked, so gossip uses TCP", \
+	  "allow UDP on the gossip ports; `witan doctor` tests them", .level = HEALTH_DEGRADED) \
+	X(PROBLEM_RELAYED, "relayed", NODE, ERROR, \
+	  "this node reaches the director only through another scheduler", \
+	  "repair the network path to the director; `witan doctor` tests it", \
+	  .level = HEALTH_DEGRADED) \
+	X(PROBLEM_OLD_SCHEDULER, "old-scheduler", NODE, ERROR, \
+	  "a scheduler older than 0.3 takes this node for a worker", \
+	  "upgrade the schedulers; `witan members -o wide` has their versions", \
+	  .level = HEALTH_DEGRADED) \
+	\
+	/* --- a node's machine --- */ \
+	X(PROBLEM_DISK_FULL, "disk-full", NODE, ERROR, "the disk of its data directory is full", \
+	  "free some space on that disk") \
+	X(PROBLEM_DISK_LOW, "disk-low", NODE, WARNING, \
+	  "the disk of its data directory is nearly full", "free some space on that disk") \
+	X(PROBLEM_INODES_FULL, "inodes-full", NODE, ERROR, \
+	  "the disk of its data directory has no free inodes", \
+	  "delete files on that disk; `du --inodes -x` finds them") \
+	X(PROBLEM_INODES_LOW, "inodes-low", NODE, WARNING, \
+	  "the disk of its data directory has few free inodes", \
+	  "delete files on that disk; `du --inodes -x` finds them") \
+	X(PROBLEM_STORE_RESERVE, "store-reserve", NODE, ERROR, \
+	  "its replica stops once the reserved log space is used up", \
+	  "free some space on the disk of its data directory now") \
+	X(PROBLEM_DATA_DIR_FAILED, "data-dir-failed", NODE, ERROR, \
+	  "its data directory is read-only, hangs or has failed", \
+	  "see `dmesg` there, and repair or remount the file system") \
+	X(PROBLEM_CONFIG_INVALID, "config-invalid", NODE, ERROR, \
+	  "its configuration is invalid, so it can neither reload nor restart", \
+	  "correct the file; `witan doctor` there checks it") \
+	X(PROBLEM_ADDRESS_LOST, "address-lost", NODE, ERROR, \
+	  "its private address is gone from the machine", \
+	  "restore the address, or restart the node to select another") \
+	X(PROBLEM_CLONED, "cloned", NODE, ERROR, "another node runs with its identity", \
+	  "stop the clone, empty its data directory, and join it again") \
+	X(PROBLEM_NO_DESCRIPTORS, "no-descriptors", NODE, ERROR, \
+	  "it is out of file descriptors, and refuses connections", \
+	  "raise LimitNOFILE in its systemd unit, or ulimit -n") \
+	X(PROBLEM_LOG_FAILING, "log-failing", NODE, WARNING, "it is losing log entries", \
+	  "free some space for its log, or repair the program that reads it") \
+	X(PROBLEM_DISCOVERY_FAILED, "discovery-failed", NODE, WARNING, \
+	  "a discovery mechanism fails", "see `witan discovery` there", .after_s = 20) \
+	X(PROBLEM_HTTPS_FAILED, "https-failed", NODE, ERROR, "it cannot serve the HTTPS API", \
+	  "correct this, then restart the scheduler") \
+	X(PROBLEM_CERTIFICATE_EXPIRING, "certificate-expiring", NODE, ERROR, \
+	  "a certificate expires within a week", "renew public_cert_file, then reload the scheduler") \
+	X(PROBLEM_CLOCK_SKEW, "clock-skew", NODE, WARNING, "its clock differs from the director's", \
+	  "on both machines: sudo timedatectl set-ntp true") \
+	X(PROBLEM_JOBS_AT_RISK, "jobs-at-risk", NODE, ERROR, \
+	  "it has no director, so its jobs will be killed", \
+	  "start a scheduler, or repair the network path to it, before then", .after_s = 3) \
+	\
+	/* --- nodes, as a scheduler sees them --- */ \
+	X(PROBLEM_SCHEDULER_DOWN, "scheduler-down", VIEW, ERROR, "down or unreachable", \
+	  "start it, or if it is gone: witan node remove NODE_ID") \
+	X(PROBLEM_WORKER_DOWN, "worker-down", VIEW, ERROR, "down or unreachable", \
+	  "start it, or if it is gone: witan node remove NODE_ID") \
+	X(PROBLEM_WORKER_DISCONNECTED, "worker-disconnected", DIRECTOR, ERROR, \
+	  "not connected to the director", "run `witan doctor` on that machine", .after_s = 5) \
+	X(PROBLEM_WORKER_INCOMPATIBLE, "worker-incompatible", DIRECTOR, ERROR, \
+	  "its settings or its version differ from the director's", \
+	  "match the director's settings and version there") \
+	X(PROBLEM_WORKER_UNHEALTHY, "worker-unhealthy", DIRECTOR, ERROR, \
+	  "a worker of an earlier release is unhealthy", "run `witan doctor` on that machine") \
+	X(PROBLEM_WORKER_REFUSING, "worker-refusing", DIRECTOR, WARNING, \
+	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again") \
+	X(PROBLEM_STALE_JOBS, "stale-jobs", DIRECTOR, ERROR, "it came back after removal with jobs", \
+	  "witan node restore NODE_ID, or witan node discard NODE_ID") \
+	X(PROBLEM_UPGRADE_UNFINISHED, "upgrade-unfinished", VIEW, WARNING, \
+	  "newer features are off until every node is upgraded", \
+	  "upgrade and restart the other nodes; `witan members -o wide` has their versions", \
+	  .after_s = 30) \
+	X(PROBLEM_OLD_KEEPER, "old-keeper", NODE, WARNING, \
+	  "the keeper of an earlier release still runs, so jobs there lack newer features", \
+	  "witan node drain NAME --wait --force, then witan node enable NAME", .after_s = 30) \
+	\
+	/* --- jobs --- */ \
+	X(PROBLEM_NO_WORKER, "no-worker", DIRECTOR, WARNING, \
+	  "jobs are queued, and no worker in service can run them", \
+	  "add or enable a worker that fits, or cancel them; `witan why` explains each", \
+	  .after_s = 30) \
+	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
+	  "jobs that save results wait for room", \
+	  "fetch or delete results: see `witan node results`") \
+	X(PROBLEM_STATE_FULL, "state-full", DIRECTOR, ERROR, \
+	  "the cluster is near its limit of jobs or of state, where it refuses submissions", \
+	  "let the queue drain, or cancel jobs") \
+	X(PROBLEM_CALENDAR_FAILED, "calendar-failed", DIRECTOR, WARNING, "its latest run failed", \
+	  "correct the cause, then: witan calendar run NAME") \
+	X(PROBLEM_CALENDAR_BLOCKED, "calendar-blocked", DIRECTOR, WARNING, \
+	  "its runs are skipped, because an earlier one has not ended", \
+	  "cancel that job if it hangs, and give the entry a timeout", .after_s = 10) \
+	X(PROBLEM_SERVICE_FAILING, "service-failing", DIRECTOR, WARNING, "its latest runs all failed", \
+	  "see the logs of its jobs; then run it, or put it again") \
+	\
+	/* --- the list itself --- */ \
+	X(PROBLEM_OTHER, "other", NODE, ERROR, "a problem that only a newer release can name", \
+	  "upgrade this node") \
+	X(PROBLEM_UNKNOWN, "unknown", VIEW, UNKNOWN, "part of the list cannot be known", \
+	  "fix the other problems first")
+/* clang-format on */

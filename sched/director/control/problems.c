@@ -1,0 +1,17 @@
+/* Asks the director's modules for their entries of the problem list. */
+#include "sched/api/problem.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/queue_problems.h"
+#include "sched/director/control/services/calendar_problems.h"
+#include "sched/director/control/workers/worker_problems.h"
+
+void director_list_problems(const struct director *d, struct problem_list *list)
+{
+	/* A standby knows these too, so their kinds have PROBLEM_SCOPE_VIEW. */
+	worker_problems_list_nodes(d, list);
+	if (!d->serving)
+		return;
+	worker_problems_list_sessions(d, list);
+	queue_problems_list(d, list);
+	calendar_problems_list(d, list);
+}

@@ -1,0 +1,129 @@
+/* Lists the nodes that are down, out of service or out of date. */
+#include "sched/director/control/workers/worker_problems.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "sched/director/control/context.h"
+
+struct problem *worker_problems_add(struct problem_list *list, enum problem_kind kind,
+				    const struct worker_entry *worker, const char *detail)
+{
+	char name[NAME_MAX_LEN + 1];
+	struct problem *problem =
+		problem_add(list, kind, worker_entry_name(worker, name), "%s",
+			    detail[0] != '\0' ? detail : problem_describe(kind)->problem);
+
+	problem->node = worker->id;
+	return problem;
+}
+
+/* A node that was shut down or disabled may be absent. */
+static bool is_expected(const struct worker_entry *node)
+{
+	return node->registered && !worker_entry_is_disabled(node) && !worker_entry_has_left(node);
+}
+
+/* After a restart of this node, gossip no longer knows of one that was already dead. */
+static bool is_down(const struct worker_entry *node)
+{
+	if (node->has_node_info)
+		return node->member_state == MEMBER_DEAD;
+	return !worker_entry_is_attached(node) && node->absence.since_us != 0;
+}
+
+struct version_tally {
+	uint32_t count;
+	const struct worker_entry *example;
+};
+
+static void count_node(struct version_tally *tally, const struct worker_entry *node)
+{
+	if (tally->count++ == 0)
+		tally->example = node;
+}
+
+static void list_versions(const struct director *d, struct problem_list *list)
+{
+	struct version_tally different = {0}, silent = {0};
+	struct problem *problem;
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *node = d->workers.entries[i];
+
+		if (!worker_entry_is_live(node) || (!node->is_worker && !node->is_scheduler) ||
+		    strcmp(node->version, WITAN_VERSION) == 0)
+			continue;
+		count_node(&different, node);
+		if (!node_version_reports_problems(node->version))
+			count_node(&silent, node);
+	}
+	if (different.count > 0)
+		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
+			    "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
+			    different.count, different.example->name, different.example->version);
+	else if (d->serving && schema_version_read(d->map) < d->config.schema_version)
+		problem_add(
+			list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
+			"the state stays at level %u until an absent voter is upgraded or removed",
+			schema_version_read(d->map));
+	if (silent.count == 0)
+		return;
+	problem = problem_add(list, PROBLEM_UNKNOWN, "older nodes",
+			      "%u node(s), such as %s, are too old to report their own problems",
+			      silent.count, silent.example->name);
+	snprintf(problem->remedy, sizeof(problem->remedy),
+		 "upgrade them; until then, run `witan doctor` there");
+}
+
+void worker_problems_list_nodes(const struct director *d, struct problem_list *list)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *node = d->workers.entries[i];
+		const enum problem_kind kind =
+			node->is_scheduler ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
+
+		if (is_down(node) && is_expected(node))
+			worker_problems_add(list, kind, node, "")->since_us =
+				node->absence.since_us;
+	}
+	list_versions(d, list);
+}
+
+static bool has_stale_jobs(const struct worker_entry *worker)
+{
+	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
+	     entry = worker_jobs_next(entry))
+		if (job_entry_is_stale(entry))
+			return true;
+	return false;
+}
+
+static void list_session(const struct director *d, const struct worker_entry *worker,
+			 struct problem_list *list)
+{
+	const enum worker_status status = worker_entry_status(&d->workers, worker);
+	char reason[WORKER_ENTRY_REASON_MAX];
+
+	if (has_stale_jobs(worker))
+		worker_problems_add(list, PROBLEM_STALE_JOBS, worker, "");
+	if (worker_entry_is_attached(worker) && worker->unhealthy && worker->has_node_info &&
+	    !node_version_reports_problems(worker->version))
+		worker_problems_add(list, PROBLEM_WORKER_UNHEALTHY, worker,
+				    worker->self_test_detail ? worker->self_test_detail : "");
+	if (!is_expected(worker) || is_down(worker))
+		return;
+	if (status == WORKER_STATUS_DISCONNECTED)
+		worker_problems_add(list, PROBLEM_WORKER_DISCONNECTED, worker, "");
+	if (status == WORKER_STATUS_INCOMPATIBLE)
+		worker_problems_add(list, PROBLEM_WORKER_INCOMPATIBLE, worker,
+				    worker_entry_status_reason(&d->workers, worker, reason));
+	if (worker_entry_is_attached(worker) && worker->shortage)
+		worker_problems_add(list, PROBLEM_WORKER_REFUSING, worker, worker->shortage);
+}
+
+void worker_problems_list_sessions(const struct director *d, struct problem_list *list)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		list_session(d, d->workers.entries[i], list);
+}
