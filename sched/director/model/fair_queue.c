@@ -139,12 +139,12 @@ struct job_size job_flow_counted_size(const struct job_flow *flow)
 	return flow->own ? job_size_of_worker(size, &flow->own->whole_worker) : *size;
 }
 
-struct limit_excess job_flow_find_excess(const struct job_flow *flow, uint32_t count)
+struct limit_excess job_flow_find_excess(const struct job_flow *flow)
 {
 	const struct owner_entry *owner = flow->submitter->owner;
 	struct job_size size = job_flow_counted_size(flow);
 
-	size.nodes = MAX(size.nodes, 1) * count;
+	size.nodes = MAX(size.nodes, 1);
 	size.tasks_per_node = MAX(size.tasks_per_node, 1);
 	return owner_find_excess(flow->owners, owner, &owner->running, &size);
 }
@@ -153,9 +153,10 @@ struct id job_flow_limit_holder(const struct fair_queue *queue, const struct job
 				enum limit_scope scope)
 {
 	const struct limit_wait *wait = &flow->limit_wait;
+	const bool is_current = wait->plan_serial == queue->plan_serial &&
+				wait->eligibility_version == queue->eligibility_version;
 
-	return wait->plan_serial == queue->plan_serial && wait->scope == scope ? wait->holder
-									       : id_none;
+	return is_current && wait->scope == scope ? wait->holder : id_none;
 }
 
 const struct worker_group *job_flow_full_group(const struct worker_table *table,

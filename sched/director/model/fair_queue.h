@@ -84,8 +84,9 @@ enum limit_scope { SCOPE_OWNER, SCOPE_CLUSTER, SCOPE_GROUP, SCOPE_ARRAY, SCOPE_C
 
 /* A reservation within a limit that kept a flow's first job from starting. */
 struct limit_wait {
-	uint64_t plan_serial; /* valid if it is the queue's */
+	uint64_t plan_serial, eligibility_version; /* valid while these are the queue's */
 	enum limit_scope scope;
+	enum owner_bound bound; /* for SCOPE_OWNER: what there was too little of */
 	struct id holder;
 };
 
@@ -173,8 +174,8 @@ void fair_queue_reconsider(struct fair_queue *queue);
 
 /* What the owner's limits count for the flow's next job. It borrows from the flow. */
 struct job_size job_flow_counted_size(const struct job_flow *flow);
-/* The owner's limit that `count` such jobs would exceed beside the running ones, or BOUND_NONE. */
-struct limit_excess job_flow_find_excess(const struct job_flow *flow, uint32_t count);
+/* The owner's limit that the job would exceed beside the running ones, or BOUND_NONE. */
+struct limit_excess job_flow_find_excess(const struct job_flow *flow);
 /* The job for which the last plan kept room within such a limit of the flow, or id_none. */
 struct id job_flow_limit_holder(const struct fair_queue *queue, const struct job_flow *flow,
 				enum limit_scope scope);

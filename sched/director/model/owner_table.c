@@ -156,6 +156,12 @@ static struct limit_excess describe_bound(const struct owner_table *table,
 								    : running->memory};
 }
 
+struct limit_excess owner_describe_bound(const struct owner_table *table,
+					 const struct owner_entry *owner, enum owner_bound bound)
+{
+	return describe_bound(table, owner, &owner->running, bound);
+}
+
 /* The tasks of a multi-node job start together. */
 static uint64_t amount_needed(const struct limit_excess *excess, const struct job_size *size)
 {

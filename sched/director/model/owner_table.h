@@ -83,6 +83,9 @@ uint64_t owner_weight(const struct owner_table *table, const struct owner_entry 
  * includes them. */
 uint64_t owner_take(const struct owner_table *table, const struct owner_entry *owner,
 		    const struct job_size *size, uint64_t count, uint64_t taken[BOUND_COUNT]);
+/* The limit and its use. The bound must be one that the owner has. */
+struct limit_excess owner_describe_bound(const struct owner_table *table,
+					 const struct owner_entry *owner, enum owner_bound bound);
 /* The first limit that such a job would exceed beside `running`, or BOUND_NONE. With NULL, only
  * the job's size is compared. */
 struct limit_excess owner_find_excess(const struct owner_table *table,

@@ -22,7 +22,8 @@ static bool limits_fit(struct pass *pass, const struct plan_flow *flow)
 			GROW(plan->limit_waits, plan->limit_wait_capacity,
 			     plan->limit_wait_count + 1, 8);
 			plan->limit_waits[plan->limit_wait_count++] = (struct plan_limit_wait){
-				(uint32_t)(flow - pass->snapshot->flows), scope, holder};
+				(uint32_t)(flow - pass->snapshot->flows), scope,
+				timeline_find_short_bound(pass->timeline, flow, scope), holder};
 		}
 		return false;
 	}

@@ -27,6 +27,7 @@ struct plan_reservation {
 struct plan_limit_wait {
 	uint32_t flow;
 	enum limit_scope scope;
+	enum owner_bound bound;
 	const struct job_entry *holder;
 };
 

@@ -43,9 +43,12 @@ static void note_limit_waits(const struct snapshot *s, const struct queue_plan *
 		const struct plan_limit_wait *wait = &plan->limit_waits[i];
 		struct job_flow *flow = s->flows[wait->flow].flow;
 
-		flow->limit_wait = (struct limit_wait){.plan_serial = queue->plan_serial,
-						       .scope = wait->scope,
-						       .holder = wait->holder->id};
+		flow->limit_wait =
+			(struct limit_wait){.plan_serial = queue->plan_serial,
+					    .eligibility_version = queue->eligibility_version,
+					    .bound = wait->bound,
+					    .scope = wait->scope,
+					    .holder = wait->holder->id};
 	}
 }
 

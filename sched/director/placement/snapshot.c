@@ -27,11 +27,12 @@ static uint32_t add_count_limit(struct snapshot *s, int64_t count)
 	GROW(s->limits, s->limit_capacity, s->limit_count + 1, 4);
 	s->limits[s->limit_count].dims = 1;
 	s->limits[s->limit_count].capacity[DIM_SLOTS] = count;
+	s->limits[s->limit_count].bounds[DIM_SLOTS] = BOUND_RUNNING;
 	return s->limit_count++;
 }
 
 static void add_named_limits(struct plan_limit *limit, const struct owner_limits *limits,
-			     const struct owner_limits *overriding)
+			     enum owner_bound first_bound, const struct owner_limits *overriding)
 {
 	for (uint32_t i = 0; limits && i < limits->resource_count; i++) {
 		const struct resource_limit *item = &limits->resources[i];
@@ -39,6 +40,7 @@ static void add_named_limits(struct plan_limit *limit, const struct owner_limits
 		if (owner_limits_find_resource(overriding, item->name))
 			continue;
 		limit->names[limit->dims] = item->name;
+		limit->bounds[limit->dims] = first_bound + i;
 		limit->capacity[limit->dims++] = capacity_of(item->value);
 	}
 }
@@ -55,8 +57,10 @@ static uint32_t add_owner_limit(struct snapshot *s, const struct owner_table *ta
 	limit->dims = DIM_NAMED;
 	limit->capacity[DIM_CPU] = capacity_of(owner_limit(table, owner, LIMIT_CPU));
 	limit->capacity[DIM_MEMORY] = capacity_of(owner_limit(table, owner, LIMIT_MEMORY));
-	add_named_limits(limit, owner->limits, NULL);
-	add_named_limits(limit, table->defaults, owner->limits);
+	limit->bounds[DIM_CPU] = BOUND_CPU;
+	limit->bounds[DIM_MEMORY] = BOUND_MEMORY;
+	add_named_limits(limit, owner->limits, BOUND_NAMED, NULL);
+	add_named_limits(limit, table->defaults, BOUND_NAMED + LIMIT_RESOURCES_MAX, owner->limits);
 	return index;
 }
 

@@ -26,6 +26,7 @@ struct plan_limit {
 	uint32_t dims;
 	int64_t capacity[DIMS_MAX];
 	const char *names[DIMS_MAX];
+	enum owner_bound bounds[DIMS_MAX];
 };
 
 struct plan_owner {

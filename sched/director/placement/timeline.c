@@ -330,6 +330,34 @@ bool timeline_limit_fits(struct timeline *t, const struct plan_flow *flow, enum 
 	return false;
 }
 
+enum owner_bound timeline_find_short_bound(struct timeline *t, const struct plan_flow *flow,
+					   enum limit_scope scope)
+{
+	const struct plan_limit *limit = &t->snapshot->limits[flow->limits[scope]];
+	const struct pool *pool = &t->limits[flow->limits[scope]];
+	const uint64_t *eligible = flow->eligible->bits;
+	int64_t amounts[DIMS_MAX], one[DIMS_MAX] = {0};
+	enum owner_bound found = BOUND_RUNNING;
+
+	job_amounts(t, flow, scope, flow->size, amounts);
+	/* Then it runs alone, and each of its workers is too large. */
+	if (pool_fits(t, pool, flow, amounts))
+		(void)whole_amounts(
+			t, flow, worker_set_next(eligible, eligible, 0, t->snapshot->worker_count),
+			amounts);
+	/* A closed pool has too little of everything, including what the job does not use. */
+	for (uint32_t k = 0; k < limit->dims; k++) {
+		if (limit->capacity[k] == INT64_MAX)
+			continue;
+		found = limit->bounds[k];
+		one[k] = amounts[k];
+		t->work += 2;
+		if (one[k] > 0 && !pool_fits(t, pool, flow, one))
+			break;
+	}
+	return found;
+}
+
 bool timeline_worker_fits(struct timeline *t, const struct plan_flow *flow, uint32_t worker)
 {
 	int64_t amounts[DIMS_MAX];

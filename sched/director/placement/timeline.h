@@ -73,6 +73,9 @@ bool timeline_worker_fits(struct timeline *timeline, const struct plan_flow *flo
 /* The same without a slot, on a worker that has no reservation. */
 bool timeline_worker_can_preassign(struct timeline *timeline, const struct plan_flow *flow,
 				   uint32_t worker);
+/* For a limit that the job does not fit: the amount of which it has too little. */
+enum owner_bound timeline_find_short_bound(struct timeline *timeline, const struct plan_flow *flow,
+					   enum limit_scope scope);
 /* Whether the job could be planned on the worker if that were idle. */
 bool timeline_worker_could_fit(const struct timeline *timeline, const struct plan_flow *flow,
 			       uint32_t worker);

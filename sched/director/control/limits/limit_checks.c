@@ -205,15 +205,14 @@ const char *limit_checks_wait_reason(const struct director *d, const struct job_
 	struct owner owner;
 
 	if (!is_too_large)
-		excess = job_flow_find_excess(flow, 1);
+		excess = job_flow_find_excess(flow);
 	if (excess.bound == BOUND_NONE && id_is_none(holder))
 		return group_wait_reason(d, flow, text);
 	const bool is_held = excess.bound == BOUND_NONE;
 
-	/* Name the limit with the least room for such jobs. */
-	for (uint32_t count = 2; excess.bound == BOUND_NONE && count <= 1u << 12; count *= 2)
-		excess = job_flow_find_excess(flow, count);
-	if (excess.bound == BOUND_NONE || !owner_parse(d->map, entry->key, &owner))
+	if (is_held)
+		excess = owner_describe_bound(&queue->owners, entry, flow->limit_wait.bound);
+	if (!owner_parse(d->map, entry->key, &owner))
 		return NULL;
 	const struct owner_text name = owner_text(d->map, &owner);
 	const struct text_short limit = limit_text(excess.unit, excess.limit),

@@ -2,32 +2,12 @@
 #define WORLD_WORKERS 4
 
 #include "sched/job/attempt_history.h"
-#include "test/unit/sched/director_trace.h"
+#include "test/unit/sched/director_queue.h"
 
-static struct world *world_with_workers(void **state, int count, uint32_t slots)
+static struct submit_response response_to(struct world *w, uint64_t call)
 {
-	struct world *w = empty_world(state);
-
-	for (int i = 0; i < count; i++) {
-		w->worker[i].slots = slots;
-		w->worker[i].capacity.cpu_percent = UINT64_C(100) * slots;
-		world_member(w, i, MEMBER_ALIVE);
-		world_connect(w, i);
-	}
-	return w;
-}
-
-static struct submit_response submit_spec(struct world *w, uint32_t uid, struct job_spec spec)
-{
-	struct submit_request request = {.spec = spec};
+	const struct heard_answer *answer = answer_of(w, call);
 	struct submit_response response;
-	struct buffer body;
-
-	if (spec.steps.len == 0)
-		request.spec.command = BYTES("\x91\xa4true");
-	buffer_init(&body, FRAME_MAX);
-	const struct heard_answer *answer = answer_of(
-		w, ask(w, RPC_SUBMIT, uid, submit_request_encode(&request, &body), &body));
 
 	assert_int_equal(answer->code, EXIT_OK);
 	assert_int_equal(submit_response_decode(bytes_of(answer->body, answer->len), &response),
@@ -35,19 +15,11 @@ static struct submit_response submit_spec(struct world *w, uint32_t uid, struct 
 	return response;
 }
 
-#define SUBMIT(uid, ...) submit_spec(w, uid, (struct job_spec){__VA_ARGS__})
+#define WARNING(uid, ...) response_to(w, SEND(RPC_SUBMIT, uid, __VA_ARGS__)).warning
 
-/* The director gets the report with the next world_pump(). */
-static void report_exit(struct world *w, struct id job, uint32_t rank, int32_t code)
+static void end_task(struct world *w, struct id job, uint32_t rank, int32_t code)
 {
-	const struct attempt attempt = {job, rank, 1};
-
-	for (struct fake *f = w->worker; f < w->worker + WORKERS; f++)
-		for (uint32_t i = 0; i < f->count; i++)
-			if (attempt_equal(f->held[i].attempt, attempt)) {
-				f->held[i].state = HELD_ENDED;
-				fake_report(w, f, attempt, REPORT_ENDED, code);
-			}
+	end_attempt(w, (struct attempt){job, rank, 1}, code);
 }
 
 static struct job read_job(struct world *w, struct id id)
@@ -73,14 +45,14 @@ static void expect_exit_codes(const struct job *job, const int32_t *codes, uint3
 static void results_that_arrive_during_a_commit_share_the_next(void **state)
 {
 	struct world *w = world_with_workers(state, 4, 2);
-	const struct id id = SUBMIT(1000, .nodes = 4, .tasks_per_node = 2).job;
+	const struct id id = SUBMIT(ALICE, .nodes = 4, .tasks_per_node = 2)->id;
 	const uint32_t commits = w->commits;
 	const int32_t codes[8] = {0};
 
 	for (uint32_t rank = 0; rank < 8; rank++) {
-		report_exit(w, id, rank, 0);
+		end_task(w, id, rank, 0);
 		if (rank == 3)
-			report_exit(w, id, rank, 0); /* a worker resends its results */
+			end_task(w, id, rank, 0); /* a worker resends its results */
 	}
 	world_pump(w);
 	const struct job job = read_job(w, id);
@@ -95,12 +67,12 @@ static void results_that_arrive_during_a_commit_share_the_next(void **state)
 static void first_failure_decides_among_results_that_arrive_together(void **state)
 {
 	struct world *w = world_with_workers(state, 3, 2);
-	const struct id id = SUBMIT(1000, .nodes = 3, .tasks_per_node = 2).job;
+	const struct id id = SUBMIT(ALICE, .nodes = 3, .tasks_per_node = 2)->id;
 	const int32_t codes[] = {0, 7, 0, 9, 143, 0};
 	const uint32_t commits = w->commits;
 
 	for (uint32_t rank = 0; rank < 6; rank++)
-		report_exit(w, id, rank, codes[rank]);
+		end_task(w, id, rank, codes[rank]);
 	world_pump(w);
 	const struct job job = read_job(w, id);
 
@@ -125,12 +97,12 @@ static uint64_t reserved_percent_ms(struct world *w)
 static void exclusive_worker_is_charged_once_until_its_last_task_ends(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 4);
-	const struct id id = SUBMIT(1000, .nodes = 1, .tasks_per_node = 4, .exclusive = true).job;
+	const struct id id = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = 4, .exclusive = true)->id;
 
 	advance(w, 5 * SECOND);
 	for (uint32_t rank = 0; rank < 4; rank++) {
 		w->brief = rank != 2; /* a millisecond, or else a second */
-		report_exit(w, id, rank, 0);
+		end_task(w, id, rank, 0);
 	}
 	world_pump(w);
 	assert_int_equal(reserved_percent_ms(w), 400 * 1000);
@@ -142,16 +114,16 @@ static void element_with_parallel_steps_keeps_the_place_of_its_array(void **stat
 					{.command = BYTES("\x91\xa4true"), .with_previous = true}};
 	AUTO_BUFFER steps = BUFFER_INIT(FRAME_MAX);
 	struct world *w = world_with_workers(state, 1, 1);
-	const struct id running = SUBMIT(1002, .priority = 0).job;
+	const struct id running = SUBMIT(CAROL, .priority = 0)->id;
 
 	assert_int_equal(job_steps_encode(both, 2, &steps), OK);
-	const struct id array = SUBMIT(1000, .steps = buffer_bytes(&steps),
+	const struct id array = SUBMIT(ALICE, .steps = buffer_bytes(&steps),
 				       .array = {.first = 1, .last = 2, .step = 1})
-					.job;
-	const struct id own_later = SUBMIT(1000, .priority = 0).job;
-	const struct id other_later = SUBMIT(1001, .priority = 0).job;
+					->id;
+	const struct id own_later = SUBMIT(ALICE, .priority = 0)->id;
+	const struct id other_later = SUBMIT(BOB, .priority = 0)->id;
 
-	report_exit(w, running, 0, 0);
+	end_task(w, running, 0, 0);
 	world_pump(w);
 	assert_int_equal(read_job(w, job_array_element_id(array, 1)).state, JOB_EXECUTING);
 	assert_int_equal(read_job(w, own_later).state, JOB_QUEUED);
@@ -162,22 +134,19 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 {
 	struct world *w = world_with_workers(state, 2, 4);
 
-	assert_string_equal(SUBMIT(1000, .nodes = 2, .reserved_cpu_percent = 400).warning, "");
-	assert_string_equal(SUBMIT(1000, .nodes = 2, .tasks_per_node = 4).warning, "");
+	assert_string_equal(WARNING(ALICE, .nodes = 2, .reserved_cpu_percent = 400), "");
+	assert_string_equal(WARNING(ALICE, .nodes = 2, .tasks_per_node = 4), "");
 	assert_string_equal(
-		SUBMIT(1000, .nodes = 3).warning,
+		WARNING(ALICE, .nodes = 3),
 		"the job waits until more workers join: it needs 3, and only 2 can run it");
-	assert_non_null(strstr(SUBMIT(1000, .nodes = 2, .reserved_cpu_percent = 500).warning,
+	assert_non_null(strstr(WARNING(ALICE, .nodes = 2, .reserved_cpu_percent = 500),
 			       "no eligible worker is large enough (w1: needs 5 CPU, has 4)"));
-	assert_non_null(strstr(SUBMIT(1000, .nodes = 2, .tasks_per_node = 5).warning,
-			       "needs 5 slots, has 4"));
 	assert_non_null(
-		strstr(SUBMIT(1000, .reserved_cpu_percent = 500).warning, "runs there alone"));
-	assert_string_equal(SUBMIT(1000, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800).warning,
-			    "");
-	assert_non_null(
-		strstr(SUBMIT(1000, .layouts = {9, 1, 3}, .reserved_cpu_percent = 900).warning,
-		       "waits until more workers join"));
+		strstr(WARNING(ALICE, .nodes = 2, .tasks_per_node = 5), "needs 5 slots, has 4"));
+	assert_non_null(strstr(WARNING(ALICE, .reserved_cpu_percent = 500), "runs there alone"));
+	assert_string_equal(WARNING(ALICE, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800), "");
+	assert_non_null(strstr(WARNING(ALICE, .layouts = {9, 1, 3}, .reserved_cpu_percent = 900),
+			       "waits until more workers join"));
 }
 
 static void set_labels(struct world *w, int i, const char *labels)
@@ -199,14 +168,13 @@ static void job_that_needs_a_gpu_only_worker_gets_a_warning(void **state)
 	struct world *w = world_with_workers(state, 2, 4);
 
 	set_labels(w, 0, "gpu_only=yes");
-	assert_string_equal(SUBMIT(1000, .priority = 0).warning, "");
-	assert_non_null(strstr(SUBMIT(1000, .nodes = 2).warning,
+	assert_string_equal(WARNING(ALICE, .priority = 0), "");
+	assert_non_null(strstr(WARNING(ALICE, .nodes = 2),
 			       "it needs 2, and only 1 can run it (w0: kept for GPU jobs)"));
-	assert_non_null(
-		strstr(SUBMIT(1000, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800).warning,
-		       "waits until more workers join"));
+	assert_non_null(strstr(WARNING(ALICE, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800),
+			       "waits until more workers join"));
 	set_labels(w, 1, "gpu_only=yes");
-	assert_non_null(strstr(SUBMIT(1000, .priority = 0).warning,
+	assert_non_null(strstr(WARNING(ALICE, .priority = 0),
 			       "no eligible worker can run it (w1: kept for GPU jobs)"));
 }
 
@@ -219,31 +187,28 @@ static void gpu_only_takes_any_value_but_a_no(void **state)
 
 	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++) {
 		set_labels(w, 0, kept[i]);
-		assert_non_null(strstr(SUBMIT(1000, .priority = 0).warning, "kept for GPU jobs"));
+		assert_non_null(strstr(WARNING(ALICE, .priority = 0), "kept for GPU jobs"));
 		set_labels(w, 0, open[i]);
-		assert_string_equal(SUBMIT(1000, .priority = 0).warning, "");
+		assert_string_equal(WARNING(ALICE, .priority = 0), "");
 	}
 }
 
 static bool why_says(struct world *w, struct id job, const char *text)
 {
-	const struct heard_answer *why =
-		answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, id_text(job).s));
-
-	return memmem(why->body, why->len, text, strlen(text)) != NULL;
+	return says(why(w, find_job(w, job)), text);
 }
 
 static void why_counts_the_tasks_for_each_worker(void **state)
 {
 	struct world *w = world_with_workers(state, 2, 4);
 
-	SUBMIT(1000, .nodes = 2, .exclusive = true);
+	SUBMIT(ALICE, .nodes = 2, .exclusive = true);
 	assert_true(why_says(
-		w, SUBMIT(1000, .nodes = 2, .layouts = {7, 2, 7}, .reserved_cpu_percent = 400).job,
+		w, SUBMIT(ALICE, .nodes = 2, .layouts = {7, 2, 7}, .reserved_cpu_percent = 400)->id,
 		"needs 2 workers with room for 4 tasks each;"));
-	assert_true(why_says(w, SUBMIT(1000, .nodes = 2, .tasks_per_node = 3).job,
+	assert_true(why_says(w, SUBMIT(ALICE, .nodes = 2, .tasks_per_node = 3)->id,
 			     "needs 2 workers with room for 3 tasks each;"));
-	assert_true(why_says(w, SUBMIT(1000, .nodes = 2).job, "needs 2 workers with room;"));
+	assert_true(why_says(w, SUBMIT(ALICE, .nodes = 2)->id, "needs 2 workers with room;"));
 }
 
 static void why_counts_the_workers_that_are_out_of_service(void **state)
@@ -251,7 +216,7 @@ static void why_counts_the_workers_that_are_out_of_service(void **state)
 	struct world *w = world_with_workers(state, 2, 4);
 
 	world_cut(w, 1);
-	assert_true(why_says(w, SUBMIT(1000, .nodes = 2).job,
+	assert_true(why_says(w, SUBMIT(ALICE, .nodes = 2)->id,
 			     "large enough: 1, with room now: 1; out of service: 1"));
 }
 
@@ -261,11 +226,11 @@ static void exclusive_job_gets_no_preassigned_neighbour(void **state)
 
 	w->brief = true;
 	for (int i = 0; i < 2; i++) {
-		report_exit(w, SUBMIT(1000, .on_lost = ON_LOST_RESTART).job, 0, 0);
+		end_task(w, SUBMIT(ALICE, .on_lost = ON_LOST_RESTART)->id, 0, 0);
 		world_pump(w);
 	}
-	const struct id exclusive = SUBMIT(1000, .exclusive = true).job;
-	const struct id small = SUBMIT(1000, .on_lost = ON_LOST_RESTART).job;
+	const struct id exclusive = SUBMIT(ALICE, .exclusive = true)->id;
+	const struct id small = SUBMIT(ALICE, .on_lost = ON_LOST_RESTART)->id;
 
 	assert_int_equal(read_job(w, exclusive).state, JOB_EXECUTING);
 	assert_int_equal(read_job(w, small).state, JOB_QUEUED);
@@ -275,7 +240,7 @@ static void why_names_each_task_by_its_rank(void **state)
 {
 	const char *expected = "it is executing, with task 0 on w0, task 1 on w0";
 	struct world *w = world_with_workers(state, 1, 2);
-	const struct id id = SUBMIT(1000, .nodes = 1, .tasks_per_node = 2).job;
+	const struct id id = SUBMIT(ALICE, .nodes = 1, .tasks_per_node = 2)->id;
 
 	assert_true(why_says(w, id, expected));
 }

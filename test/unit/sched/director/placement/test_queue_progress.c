@@ -113,6 +113,21 @@ static void estimates_pass_no_reservation_of_a_higher_priority(void **state)
 			 JOB_EXECUTING);
 }
 
+/* The job would be the second of three, but it is the cores that are kept. */
+static void why_names_the_limit_within_which_room_is_kept(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 16);
+
+	set_limit(w, "1000", LIMIT_RUNNING, 3);
+	set_limit(w, "1000", LIMIT_CPU, 1000);
+	SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = MINUTE_MS);
+	SUBMIT(ALICE, .reserved_cpu_percent = 1000, .timeout_ms = HOUR_MS);
+	const struct job_entry *job =
+		SUBMIT(ALICE, .reserved_cpu_percent = 100, .timeout_ms = DAY_MS);
+
+	assert_true(says(why(w, job), "has the limit cpu=10, with 1 in use; keeping room for job"));
+}
+
 /* Each has a constraint of its own, so the planner learns nothing from one about the next. */
 static void submit_jobs_that_never_fit(struct world *w, uint32_t count)
 {
@@ -186,6 +201,7 @@ int main(void)
 		trace_test(step_on_a_draining_worker_keeps_its_turn_within_a_limit),
 		trace_test(waiting_exec_keeps_no_job_from_preempting),
 		trace_test(estimates_pass_no_reservation_of_a_higher_priority),
+		trace_test(why_names_the_limit_within_which_room_is_kept),
 		trace_test(one_owner_cannot_use_up_the_work_of_a_plan),
 		trace_test(one_owner_cannot_use_up_the_checks_of_constraints),
 		trace_test(explanations_take_a_bounded_share_of_the_time),
