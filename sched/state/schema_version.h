@@ -85,6 +85,7 @@
 #define SCHEMA_LAYOUTS        8u
 #define SCHEMA_RETENTION      8u
 #define SCHEMA_REMOVALS       8u
+#define SCHEMA_STREAKS        8u
 #define SCHEMA_EXEC           8u
 #define SCHEMA_REBOOTS        8u
 #define SCHEMA_PAUSES         8u
