@@ -196,6 +196,13 @@ struct rpc_method_info {
 	X(RPC_REBOOT, 76, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)         \
 	/* -> listing */                                                                           \
 	X(RPC_REBOOTS, 77, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
+	/* window_request -> nothing */                                                            \
+	X(RPC_WINDOW_CHANGE, 151, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_MAY_FAIL, \
+	  .keyed = true)                                                                           \
+	/* -> listing */                                                                           \
+	X(RPC_WINDOWS, 152, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \
+	/* window_name -> listing of the jobs that may run into it */                              \
+	X(RPC_WINDOW_JOBS, 153, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                 \
 	/* -> listing */                                                                           \
 	X(RPC_GROUPS, 82, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
 	/* group_request -> listing of its workers */                                              \

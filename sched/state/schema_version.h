@@ -38,7 +38,7 @@
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results; the records and removals of schedulers;
- *              reboots in worker records;
+ *              reboots in worker records; maintenance windows;
  *              the job attributes `exec` and `layouts`; the drains of removed workers, a drain's
  *              user and time, and an admin's `exec` */
 #pragma once
@@ -92,6 +92,7 @@
 #define SCHEMA_DRAINS         8u
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
+#define SCHEMA_WINDOWS        8u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
