@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "core/base/limits.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -32,11 +34,15 @@ const char *self_test_result_name(enum self_test_result result)
 
 void self_test_encode(struct pack *p, const struct self_test *test)
 {
-	pack_array(p, FIELDS + test->finishes_jobs);
+	const bool has_slots = test->finishes_jobs && test->finishing_slots > 0;
+
+	pack_array(p, FIELDS + (uint32_t)(test->finishes_jobs + has_slots));
 	pack_u64(p, test->result);
 	pack_str(p, test->detail);
 	if (test->finishes_jobs)
 		pack_bool(p, true);
+	if (has_slots)
+		pack_u64(p, test->finishing_slots);
 }
 
 void self_test_decode(struct unpack *u, struct self_test *out)
@@ -48,6 +54,9 @@ void self_test_decode(struct unpack *u, struct self_test *out)
 	unpack_str(u, out->detail, sizeof(out->detail));
 	text_sanitize(out->detail, false);
 	out->finishes_jobs = count > FIELDS && unpack_bool(u);
-	if (unpack_err(u) == OK && count > FIELDS)
-		unpack_skip(u, count - FIELDS - 1);
+	const uint32_t slots = count > FIELDS + 1 ? unpack_u32(u) : 0;
+
+	out->finishing_slots = out->finishes_jobs ? (uint32_t)min_u64(slots, SLOTS_MAX) : 0;
+	if (unpack_err(u) == OK && count > FIELDS + 1)
+		unpack_skip(u, count - FIELDS - 2);
 }

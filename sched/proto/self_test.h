@@ -33,6 +33,7 @@ struct self_test {
 	/* The failure is a full disk or a health check. Jobs that have started run their further
 	 * steps. Omitted if false. */
 	bool finishes_jobs;
+	uint32_t finishing_slots; /* for those steps; 0 from release 0.4.0 */
 };
 
 struct self_test self_test_of(enum self_test_result result, const char *consequence,

@@ -38,11 +38,17 @@ void health_check_configure(struct health_check *check, const struct health_chec
 		check->problem[0] = '\0';
 		return;
 	}
+	health_check_request(check);
 	if (check->command && strcmp(check->command, config->command) == 0)
 		return;
 	free(check->command);
 	check->command = must_strdup(config->command);
 	check->is_stale = true;
+}
+
+void health_check_request(struct health_check *check)
+{
+	check->is_requested = true;
 }
 
 uint64_t health_check_deadline_us(const struct health_check *check)
@@ -51,7 +57,7 @@ uint64_t health_check_deadline_us(const struct health_check *check)
 
 	if (!check->command || check->token != 0)
 		return UINT64_MAX;
-	if (check->is_stale)
+	if (check->is_requested)
 		return 0;
 	return check->ended_us +
 	       (check->job_failed ? min_u64(AFTER_FAILURE_US, interval_us) : interval_us);
@@ -75,6 +81,7 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 	fetch_request_add_path(&request, "line");
 	check->token = ++check->last_token;
 	check->is_stale = false;
+	check->is_requested = false;
 	check->job_failed = false;
 	outbox_fetch(outbox, check->token, OUTBOX_ENCODE(outbox, fetch_request_encode, &request));
 }

@@ -21,6 +21,7 @@ struct health_check {
 	uint64_t last_token;
 	uint64_t ended_us;                  /* of the last run */
 	bool is_stale;                      /* the command has changed since the last run started */
+	bool is_requested;                  /* likewise, a run has been asked for */
 	bool job_failed;                    /* since the last run started */
 	char problem[SELF_TEST_DETAIL_MAX]; /* "" while the worker is healthy */
 };
@@ -28,8 +29,10 @@ struct health_check {
 /* The worker counts as unhealthy until the first run has passed. */
 void health_check_init(struct health_check *check, const struct health_check_config *config);
 void health_check_fini(struct health_check *check);
-/* A new command runs at once. The previous result stands until then. */
+/* The command runs at once, even if it is the same. The previous result stands until then. */
 void health_check_configure(struct health_check *check, const struct health_check_config *config);
+/* Run the check now, or as soon as the run in progress has ended. */
+void health_check_request(struct health_check *check);
 /* Start a run if one is due. */
 void health_check_turn(struct health_check *check, const char *node_name, const char *data_dir,
 		       uint64_t now_us, struct outbox *outbox);

@@ -132,7 +132,8 @@ static enum held_state held_state(const struct spool_entry *entry)
 /* Other problems travel as the self-test's result, which directors of earlier releases show too. */
 static struct self_test advertised_test(const struct worker *w)
 {
-	struct self_test test = {.result = SELF_TEST_FAILED, .finishes_jobs = true};
+	struct self_test test = {
+		.result = SELF_TEST_FAILED, .finishes_jobs = true, .finishing_slots = w->slots};
 
 	if (w->self_test.result == SELF_TEST_FAILED)
 		return w->self_test;
@@ -385,6 +386,8 @@ static void handle_announce(struct worker *w, const struct event *event, struct 
 	    !session_handle_announce(&w->session, &event->frame.peer, announce.fence,
 				     holds_attempts(w), &to))
 		return;
+	if (w->health_check.problem[0] != '\0') /* `node enable` causes an announcement */
+		health_check_request(&w->health_check);
 	if (may_send_attach(w))
 		send_attach(w, &to, outbox);
 	else

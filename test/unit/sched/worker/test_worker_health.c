@@ -31,6 +31,7 @@ static void disk_that_filled_while_idle_starts_no_job(void **state)
 	assert_int_equal(last_attach(w).slots, 0);
 	assert_string_equal(last_attach(w).self_test.detail, DISK_FULL_REASON);
 	assert_true(last_attach(w).self_test.finishes_jobs);
+	assert_int_equal(last_attach(w).self_test.finishing_slots, 2);
 
 	say_attached(w, anna, 4);
 	say_lease(w, anna, 4);
