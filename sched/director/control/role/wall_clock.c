@@ -95,6 +95,15 @@ static bool undoes_step_back(const struct director *d, const struct clock_step *
 	       clock_step_update(&before_back, d->now_us, d->wall_us) == 0;
 }
 
+/* A clock that was behind the recorded times from its first reading, and has now reached them. */
+static bool corrects_start(const struct director *d, const struct clock_step *previous)
+{
+	const uint64_t recorded_us = d->txn.highest_stamp_us;
+
+	return d->wall_clock.backward_steps == 0 &&
+	       previous->wall_us + CLOCK_STEP_MIN_US < recorded_us && recorded_us <= d->wall_us;
+}
+
 bool wall_clock_is_suspect(const struct director *d)
 {
 	return d->wall_clock.step.ahead_us >= d->wall_clock.returned_us + CLOCK_STEP_MIN_US;
@@ -132,7 +141,7 @@ void wall_clock_update(struct director *d)
 	if (step_us < 0) /* a clock that was seen to step ahead is not one to return to */
 		state->before_back = was_suspect ? no_reading : previous;
 	if (state->returned_us > state->step.ahead_us ||
-	    (step_us > 0 && undoes_step_back(d, &previous)))
+	    (step_us > 0 && (undoes_step_back(d, &previous) || corrects_start(d, &previous))))
 		state->returned_us = state->step.ahead_us;
 	if (wall_clock_is_rewinding(d))
 		rewind_stamps(d);

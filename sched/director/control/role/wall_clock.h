@@ -13,11 +13,11 @@ struct wall_clock_state {
 	struct clock_step step;
 	uint64_t backward_steps;       /* how many have been seen */
 	struct clock_step before_back; /* the last reading before the last step back */
-	uint64_t returned_us;          /* the part of step.ahead_us that only undid that step */
+	uint64_t returned_us;          /* the part of step.ahead_us that only corrected it */
 	uint64_t retry_us;             /* when to try again to rewind the timestamps */
 };
 
-/* Whether the clock recently stepped ahead, other than to undo a step back. */
+/* Whether the clock recently stepped ahead, other than from a time that is known to be wrong. */
 bool wall_clock_is_suspect(const struct director *d);
 
 /* What the clock would show without its last step back; 0 once it has passed the time of that step. */

@@ -129,6 +129,21 @@ static void entry_paused_while_ahead_runs_when_resumed(void **state)
 	assert_int_equal(pass_periods(w, 3), 3);
 }
 
+static void entry_resumes_once_a_clock_that_started_behind_is_corrected(void **state)
+{
+	struct world *w = *state;
+
+	add_entry(w);
+	assert_int_equal(pass_periods(w, 2), 2);
+	director_close(w->director[1]);
+	w->director[1] = world_director(w, 1, 1000);
+	w->wall_us -= 8 * HOUR_US;
+	world_fail_over(w);
+	(void)pass_periods(w, 1);
+	step_ahead(w, 8 * HOUR_US);
+	assert_int_equal(pass_periods(w, 3), 3);
+}
+
 #define WORLD_TEST(f) cmocka_unit_test_setup_teardown(f, open_world, close_world)
 
 int main(void)
@@ -136,6 +151,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		WORLD_TEST(entry_follows_second_step_back),
 		WORLD_TEST(entry_added_after_second_step_back_does_not_catch_up),
+		WORLD_TEST(entry_resumes_once_a_clock_that_started_behind_is_corrected),
 		WORLD_TEST(entry_paused_while_ahead_runs_when_resumed),
 	};
 
