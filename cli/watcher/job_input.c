@@ -138,7 +138,7 @@ void job_input_write(const struct job_event *event, FILE *out)
 		fputs("-gap\"", out);
 	else
 		fprintf(out, "-%" PRIx64 "\"", event->time_us);
-	write_time("time", event->time_us, out);
+	write_time("time", event->real_end_us ? event->real_end_us : event->time_us, out);
 	write_text("reason", event->reason, out);
 	if (is_gap)
 		write_text("job", NULL, out);

@@ -36,7 +36,8 @@ CODEC(job_event,
       FIELD_STR(kind),
       FIELD_STR(calendar),
       FIELD_STR(reason),
-      FIELD_STR(mail_user));
+      FIELD_STR(mail_user),
+      FIELDS_IF_SET(FIELD_U64(real_end_us)));
 
 CODEC(job_events_page,
       FIELD_RECORD(next, job_event_cursor),

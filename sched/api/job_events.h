@@ -40,6 +40,7 @@ struct job_event {
 	uint32_t attempt;
 	uint32_t uid;
 	uint64_t submitted_us, started_us;
+	uint64_t real_end_us; /* 0 unless the job ended well before `time_us` */
 	uint32_t array_total, array_succeeded, array_failed;
 	bool wants_mail;
 	bool is_redacted; /* the reader may not see mail_user */

@@ -55,12 +55,21 @@ uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTE
 	return unpack_attempts(&u, out);
 }
 
-/* The oldest, but the other tasks of a multi-node job must not push out those that were lost. */
+/* The oldest, but the other tasks of a multi-node job must not push out those that were lost, nor the
+ * one that ended last. */
 static uint32_t find_expendable(const struct past_attempt *attempts, uint32_t latest_number)
 {
+	uint32_t last = 0;
+
 	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++)
-		if (attempts[i].number != latest_number || !attempt_was_interrupted(&attempts[i]))
+		if (attempts[i].ended_us >= attempts[last].ended_us)
+			last = i;
+	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++) {
+		const bool is_needed = i == last || attempt_was_interrupted(&attempts[i]);
+
+		if (attempts[i].number != latest_number || !is_needed)
 			return i;
+	}
 	return 0;
 }
 

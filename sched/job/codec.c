@@ -159,7 +159,9 @@ CODEC_TABLE(job, job,
 			  FIELD_U64(results.bytes),
 			  FIELD_U64(results.confirmed_us),
 			  FIELD_U64(results.deleted_us)),
-	    FIELDS_IF_SET(FIELD_U32(results.released_count)));
+	    FIELDS_IF_SET(FIELD_U32(results.released_count)),
+	    FIELDS_IF_SET(FIELD_BOOL(fits_workers)),
+	    FIELDS_IF_SET(FIELD_U64(real_end_us)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

@@ -455,6 +455,11 @@ uint64_t job_started_us(const struct job *job)
 	return job->started_us;
 }
 
+uint64_t job_ended_us(const struct job *job)
+{
+	return job->real_end_us ? job->real_end_us : job->ended_us;
+}
+
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
 static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t stamp_us)
 {

@@ -64,11 +64,13 @@ struct job {
 	uint64_t submitted_us; /* wall-clock batch stamps; 0 until the event happens */
 	uint64_t assigned_us;
 	uint64_t ended_us;
+	uint64_t real_end_us; /* 0 unless the director heard of the end late; see job_ended_us() */
 	struct job_spec spec;
 	char owner[NAME_MAX_LEN + 1];   /* a user or token; empty for a local user */
 	char account[NAME_MAX_LEN + 1]; /* see sched/auth/owner.h */
 
 	struct device_masks devices; /* of the latest attempt */
+	bool fits_workers; /* its running attempts were not oversize when they were assigned */
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
 	struct job_losses losses;    /* since submission or the last `job retry` */
 
@@ -128,6 +130,8 @@ bool job_must_wait(const struct job *job);
 struct attempt job_attempt(const struct job *job);
 /* When the last attempt that has ended began, also if it was lost and so left no result. */
 uint64_t job_started_us(const struct job *job);
+/* The end that users see. `ended_us` is when it was recorded, which orders jobs and their results. */
+uint64_t job_ended_us(const struct job *job);
 
 /* The transition must be legal. */
 void job_transition(struct job *job, enum job_state to);

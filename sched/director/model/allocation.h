@@ -67,6 +67,7 @@ struct allocation {
 	LIST_ENTRY(allocation) link;
 	const struct job_size *size; /* owned by the job's class */
 	struct device_masks devices;
+	bool fitted; /* the record says that it was not oversize at the assignment */
 	/* For one attempt of a job that runs alone, the worker as it was at the assignment. The job's
 	 * other tasks there then count as nothing. */
 	bool runs_alone;

@@ -108,9 +108,11 @@ static void update_held_size(struct job_entry *entry, bool is_first)
 {
 	const struct resources *capacity = &entry->worker->capacity;
 	struct allocation *allocation = entry->allocation;
+	const bool is_oversize =
+		!allocation->fitted && job_size_exceeds(allocation->size, capacity);
 
 	allocation->runs_alone =
-		resources_any(capacity) && job_size_runs_alone(allocation->size, capacity);
+		resources_any(capacity) && (allocation->size->exclusive || is_oversize);
 	allocation->held = (struct job_size){0};
 	if (!allocation->runs_alone || !is_first)
 		return;
@@ -425,6 +427,7 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 		entry->allocation = must_calloc(1, sizeof(*entry->allocation));
 	entry->allocation->size = &entry->flow->job_class->size;
 	entry->allocation->devices = job->devices;
+	entry->allocation->fitted = job->fits_workers;
 }
 
 /* The entry must not be waiting. A pinned job has no worker to avoid. */
@@ -575,7 +578,7 @@ static void record_run(struct job_index *index, const struct job *job)
 		return;
 	run_estimates_record(&index->estimates,
 			     owner_key_hash(OWNER_OF(index->workers->map, job).key),
-			     run_start_us(job), job->ended_us);
+			     run_start_us(job), job_ended_us(job));
 }
 
 static void copy_from_record(struct job_index *index, struct job_entry *entry,

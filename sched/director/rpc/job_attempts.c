@@ -59,7 +59,7 @@ void job_attempts_listing(const struct director *d, const struct rpc_request *re
 
 	if (count == 0 && job_succeeded(job) && job->started_us != 0) {
 		past[count++] = latest_attempt(job, job->started_us);
-		past[0].ended_us = job->ended_us;
+		past[0].ended_us = job_ended_us(job);
 	}
 	listing_init_view(listing, &attempt_view, request, FRAME_MAX / 2);
 	for (uint32_t i = 0; i < count; i++)

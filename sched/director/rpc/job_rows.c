@@ -454,7 +454,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_STARTED:
 		return cell_time(start_time_us(row->entry, job));
 	case JOB_COLUMN_ENDED:
-		return cell_time(job->ended_us);
+		return cell_time(job_ended_us(job));
 	case JOB_COLUMN_ARRAY:
 		return array_text(scratch, row);
 	case JOB_COLUMN_ARRAY_ID:
@@ -693,7 +693,7 @@ void job_rows_add_step(const struct director *d, struct listing_builder *listing
 									   : STEP_FAILED,
 					      .exit_code = job->exit_code,
 					      .started_us = job_started_us(job),
-					      .ended_us = job->ended_us,
+					      .ended_us = job_ended_us(job),
 					      .out_size = job->out_size,
 					      .err_size = job->err_size};
 	if (is_current || job_spec_step_count(&job->spec) == 1) {

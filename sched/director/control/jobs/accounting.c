@@ -13,6 +13,9 @@
 
 /* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
 #define SPLIT_DAYS_MAX 366u
+/* An end that is recorded sooner than this keeps the time of its record, which saves space. Times are
+ * shown in whole seconds. */
+#define LATE_END_MIN_US SECOND_US
 
 void accounting_init(struct director *d)
 {
@@ -65,8 +68,10 @@ static void list_steps(const struct job *job, struct staged_steps *out)
 		out->count = parallel_steps_list(job, out->items);
 		return;
 	}
-	out->items[0] = (struct parallel_step){
-		.step = job->step, .state = job->state, .attempt = job->attempt};
+	out->items[0] = (struct parallel_step){.step = job->step,
+					       .state = job->state,
+					       .attempt = job->attempt,
+					       .worker = job->worker};
 	out->count = 1;
 }
 
@@ -89,16 +94,14 @@ bool accounting_was_forgotten(const struct job_entry *entry, const struct attemp
 	       entry->worker->boot != entry->worker_boot && report->code == 0;
 }
 
-/* An attempt that was sent to a worker and never reported is assumed to have started. */
-static bool has_started(const struct job_entry *entry, const struct attempt_report *report)
+/* Every attempt counts unless its worker never got it or gave it back, even one that was ended before
+ * its command started. */
+static bool was_taken(const struct job_entry *entry, const struct attempt_report *report)
 {
 	if (!report || accounting_was_forgotten(entry, report))
 		return !job_entry_is_preassigned(entry);
 	if (report->kind == REPORT_REFUSED)
 		return report->code == CODE_LOST || report->code == REFUSAL_DAMAGED_FILES;
-	if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) && report->code != 0 &&
-	    report->ended_wall_us == report->started_wall_us && report->usage.cpu_us == 0)
-		return false; /* the worker ended it before starting a process */
 	return report->end_reason != END_REASON_DRAINED_UNSTARTED;
 }
 
@@ -226,22 +229,20 @@ static void add_charge(struct director *d, const struct job_entry *entry, const 
 	state->charges[state->charge_count++] = charge;
 }
 
-static const struct job *end_attempt(struct director *d, const struct job_entry *entry,
-				     const struct job *job, const struct staged_steps *steps,
-				     struct job *copy)
+static void end_attempt(struct director *d, const struct job_entry *entry, struct job *job,
+			const struct staged_steps *steps)
 {
 	const struct attempt_report *report = find_report(d, entry);
 
-	if (!has_started(entry, report))
-		return job;
+	if (!was_taken(entry, report))
+		return;
 	const struct past_attempt attempt = describe_attempt(d, entry, job, report);
 
 	add_charge(d, entry, job, steps, &attempt, report);
+	d->accounting.last_end_us = MAX(d->accounting.last_end_us, attempt.ended_us);
 	if (job->state == JOB_DONE && job->history.len == 0 && !entry->parent)
-		return job;
-	*copy = *job;
-	copy->history = attempt_history_append(job->history, &attempt, &d->accounting.history);
-	return copy;
+		return;
+	job->history = attempt_history_append(job->history, &attempt, &d->accounting.history);
 }
 
 /* Time before a job's start time, dependencies or `resume` is not waiting time. */
@@ -252,6 +253,84 @@ static bool becomes_ready(const struct job_entry *entry, const struct job *job)
 		entry->state == JOB_STOPPED);
 }
 
+/* --- The end of a job --- */
+
+/* Other tasks or parallel steps may have ended later, and still have been reported first. */
+static uint64_t last_attempt_end_us(const struct director *d, const struct job *job)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+	uint64_t end_us = d->accounting.last_end_us;
+
+	for (uint32_t i = attempt_history_list(job->history, attempts); i-- > 0;)
+		end_us = MAX(end_us, attempts[i].ended_us);
+	return end_us;
+}
+
+/* The lists are in the order of the records, and no element ends after its record. */
+static uint64_t last_element_end_us(const struct director *d, const struct array_state *array)
+{
+	uint64_t end_us = 0;
+
+	for (enum element_outcome kind = 0; kind < ELEMENT_OUTCOME_COUNT; kind++) {
+		for (const struct job_entry *entry = job_list_last(&array->ended[kind]);
+		     entry && entry->ended_us > end_us; entry = job_list_prev(entry)) {
+			struct job element;
+			const bool is_readable = job_entry_is_committed(entry) &&
+						 txn_read_job(d, entry, &element) == OK;
+
+			end_us =
+				MAX(end_us, is_readable ? job_ended_us(&element) : entry->ended_us);
+		}
+	}
+	return end_us;
+}
+
+/* A job that its attempts or elements end has ended with the last of them. Returns 0 for `ended_us`. */
+static uint64_t find_real_end_us(const struct director *d, const struct job_entry *entry,
+				 const struct job *job)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	uint64_t end_us = 0;
+
+	if (job->ended_us == entry->ended_us)
+		return job->real_end_us;
+	if (!job_state_is_ended(job->state) || !schema_upgrade_reached(d, SCHEMA_REAL_ENDS))
+		return 0;
+	if (d->accounting.last_end_us != 0)
+		end_us = last_attempt_end_us(d, job);
+	else if (array && !entry->ended && !job->progress.cancelled)
+		end_us = last_element_end_us(d, array);
+	return end_us + LATE_END_MIN_US <= job->ended_us ? end_us : 0;
+}
+
+/* --- What an assignment holds --- */
+
+/* A later director cannot derive this, because a worker may have restarted with less. */
+static bool fits_workers(const struct director *d, const struct job_entry *entry,
+			 const struct job *job, const struct staged_steps *steps)
+{
+	struct resource_set named;
+	const struct job_size size = job_size_of(&job->spec, &named);
+	bool is_assigned = false;
+
+	if ((!size.cpu_percent && !size.memory) || !schema_upgrade_reached(d, SCHEMA_REAL_ENDS))
+		return false;
+	for (uint32_t i = 0; i < steps->count; i++) {
+		const struct parallel_step *step = &steps->items[i];
+
+		if (!job_state_is_assigned(step->state))
+			continue;
+		const struct worker_entry *worker = worker_table_find(&d->workers, step->worker);
+		const bool is_new = step->attempt > entry->attempt;
+
+		if (is_new ? !worker || job_size_exceeds(&size, &worker->capacity)
+			   : !job->fits_workers)
+			return false;
+		is_assigned = true;
+	}
+	return is_assigned;
+}
+
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
 				     const struct job *job, struct job *copy)
 {
@@ -259,15 +338,17 @@ const struct job *accounting_observe(struct director *d, const struct job_entry 
 
 	if (!schema_upgrade_reached(d, SCHEMA_USAGE))
 		return job;
+	*copy = *job;
 	list_steps(job, &steps);
+	d->accounting.last_end_us = 0;
 	for (const struct job_entry *step = entry->next_step ? entry->next_step : entry; step;
 	     step = step->next_step)
 		if (job_state_is_assigned(step->state) && !is_still_assigned(step, &steps))
-			job = end_attempt(d, step, job, &steps, copy);
-	if (!becomes_ready(entry, job))
-		return job;
-	*copy = *job;
-	copy->ready_us = now_us(d);
+			end_attempt(d, step, copy, &steps);
+	if (becomes_ready(entry, copy))
+		copy->ready_us = now_us(d);
+	copy->real_end_us = find_real_end_us(d, entry, copy);
+	copy->fits_workers = fits_workers(d, entry, copy, &steps);
 	return copy;
 }
 

@@ -26,6 +26,7 @@ struct accounting_state {
 	uint32_t report_count;
 	struct charge *charges; /* of the change being staged */
 	uint32_t charge_count, charge_capacity;
+	uint64_t last_end_us;  /* the latest of those attempts; 0 if there is none */
 	struct buffer history; /* borrowed by the job being staged */
 };
 
@@ -37,7 +38,7 @@ bool accounting_was_forgotten(const struct job_entry *entry, const struct attemp
 void accounting_set_reports(struct director *d, const struct attempt_report *reports,
 			    uint32_t count);
 /* Compare `job` with its entry, which still shows the previous state. Returns the record to stage:
- * `job`, or `copy` with the history updated. */
+ * `job`, or `copy` with its history, times and holdings updated. */
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
 				     const struct job *job, struct job *copy);
 /* Add the usage that accounting_observe() found to the batch that has the job's record. */

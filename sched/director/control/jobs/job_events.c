@@ -226,6 +226,7 @@ static void describe_result(const struct job *job, struct job_event *event)
 	const bool was_interrupted = job->state == JOB_CANCELLED || job->state == JOB_ABORTED;
 
 	event->started_us = job_started_us(job);
+	event->real_end_us = job->real_end_us;
 	if (!was_interrupted || job->started_us > 0)
 		event->exit_code = job->exit_code;
 }

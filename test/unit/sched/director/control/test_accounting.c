@@ -63,6 +63,19 @@ static void attempt_over_midnight_is_split(void **state)
 	assert_true(first.memory_used_mib_ms == 5000 && second.memory_used_mib_ms == 15000);
 }
 
+static void late_report_keeps_the_real_end(void **state)
+{
+	struct world *w = world_with_running_job(state, "w1", restartable);
+	const uint64_t end_us = w->wall_us;
+	struct job job;
+
+	advance(w, 60 * SECOND);
+	report_end(w, 1, end_us - SECOND / 2, end_us);
+	assert_true(job_record_read(w->kv, trace.job[0], &job));
+	assert_int_equal(job_ended_us(&job), end_us);
+	assert_true(job.ended_us >= w->wall_us);
+}
+
 static void wrong_worker_clock_keeps_duration_and_day(void **state)
 {
 	struct world *w = world_with_running_job(state, "w1", restartable);
@@ -138,12 +151,16 @@ static void shrinking_a_worker_does_not_charge_a_job_for_all_of_it(void **state)
 	advance(w, 60 * SECOND);
 	w->worker[0].capacity.memory = 1u << 28;
 	connect_worker(w, "w1");
+	director_close(w->director[1]);
+	w->director[1] = world_director(w, 1, 100); /* it never saw the earlier size */
+	world_fail_over(w);
+	connect_worker(w, "w1");
 	report_end(w, 1, w->wall_us - SECOND, w->wall_us);
 	assert_int_equal(totals(w).run_ms, 1000);
 	assert_int_equal(totals(w).cpu_reserved_percent_ms, 0);
 }
 
-static void attempts_that_never_start_do_not_count(void **state)
+static void refused_attempt_does_not_count_but_one_cancelled_at_its_start_does(void **state)
 {
 	struct world *w = world_with_running_job(state, "w1", restartable);
 	struct fake *worker = &w->worker[0];
@@ -165,7 +182,8 @@ static void attempts_that_never_start_do_not_count(void **state)
 	fake_say(w, worker, FRAME_REPORT, attempt_report_encode(&report, &body), &body);
 	world_pump(w);
 	assert_string_equal(trace.job_line[0], "cancelled");
-	assert_int_equal(totals(w).attempts, 0);
+	assert_int_equal(totals(w).attempts, 1);
+	assert_int_equal(totals(w).run_ms, 0);
 }
 
 static void attempt_that_a_restarted_worker_has_forgotten_counts(void **state)
@@ -329,12 +347,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(attempt_over_midnight_is_split),
+		trace_test(late_report_keeps_the_real_end),
 		trace_test(wrong_worker_clock_keeps_duration_and_day),
 		trace_test(result_counts_once_whatever_the_store_does),
 		trace_test(lost_attempt_counts_until_it_is_given_up),
 		trace_test(whole_worker_is_charged_at_its_latest_size),
 		trace_test(shrinking_a_worker_does_not_charge_a_job_for_all_of_it),
-		trace_test(attempts_that_never_start_do_not_count),
+		trace_test(refused_attempt_does_not_count_but_one_cancelled_at_its_start_does),
 		trace_test(attempt_that_a_restarted_worker_has_forgotten_counts),
 		trace_test(history_keeps_the_latest_attempts),
 		trace_test(pages_list_each_group_once),
