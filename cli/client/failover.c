@@ -2,10 +2,13 @@
 #include "cli/client/failover.h"
 
 #include <poll.h>
+#include <sodium.h>
 #include <string.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "core/os/clock.h"
+#include "sched/job/idempotency.h"
 
 #define PAUSE_MS            100
 #define RESPONSE_TIMEOUT_MS 10000 /* long enough for a newly elected director */
@@ -55,11 +58,30 @@ void failover_end(struct client *c)
 	c->outage = (struct client_outage){0};
 }
 
-static bool may_repeat(enum rpc_method method)
+void failover_use_key(struct client *c, enum rpc_method method)
+{
+	uint8_t random[16];
+
+	c->key[0] = '\0';
+	if (!rpc_method_info((uint8_t)method)->keyed)
+		return;
+	randombytes_buf(random, sizeof(random));
+	idempotency_key_generate(clock_wall_us(), random, c->key);
+}
+
+bool failover_drop_refused_key(struct client *c, int code, enum rpc_error_kind kind)
+{
+	if (!c->key[0] || !rpc_response_refuses_key(code, kind))
+		return false;
+	c->key[0] = '\0';
+	return true;
+}
+
+bool failover_may_repeat(enum rpc_method method, bool has_key)
 {
 	const struct rpc_method_info *info = rpc_method_info((uint8_t)method);
 
-	return info->repeatable || info->second_try != SECOND_TRY_UNSAFE;
+	return info->repeatable || (info->keyed && (has_key || !info->unsafe_without_key));
 }
 
 /* Stops at an unknown outcome, unless the request may be repeated. */
@@ -70,53 +92,40 @@ static int repeat_until_answered(struct client *c, struct call *call, struct byt
 		const int code = client_try(c, call->method, call->node, call->arguments,
 					    call->timeout_ms, body);
 
+		if (failover_drop_refused_key(c, code, c->error_kind)) {
+			call->may_be_applied = false;
+			continue;
+		}
 		if (!client_is_retryable(code))
 			return code;
 		call->may_be_applied = call->may_be_applied || c->outcome_unknown;
-		if (call->may_be_applied && !may_repeat(call->method))
+		if (call->may_be_applied && !failover_may_repeat(call->method, c->key[0]))
 			return code;
 		if (!failover_wait(c, started_ms))
 			return client_is_interrupted(c) ? EXIT_INTERRUPTED : code;
 	}
 }
 
-/* Say so if a change has, or may have, taken effect although the request has failed. */
-static int explain_failure(struct client *c, const struct call *call, int code)
+/* A director looks for the key before it refuses a request, but only once it knows the caller, whose
+ * token the first try may have revoked. */
+static bool key_proves_failure(const struct client *c, int code)
 {
-	const struct rpc_method_info *info = rpc_method_info((uint8_t)call->method);
-
-	if (!call->may_be_applied || info->repeatable)
-		return code;
-	if (info->second_try == SECOND_TRY_NOT_FOUND && c->error_kind == RPC_ERROR_NOT_FOUND)
-		return fail(EXIT_OK,
-			    "it no longer exists; the interrupted request may have removed "
-			    "it (%s)",
-			    c->error);
-	if (!strstr(c->error, CLIENT_OUTCOME_UNKNOWN))
-		client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
-	return code;
+	return c->key[0] && !client_is_retryable(code) && code != EXIT_INTERRUPTED &&
+	       c->error_kind != RPC_ERROR_UNAUTHENTICATED;
 }
 
 static int call_director(struct client *c, struct call *call, struct bytes *body)
 {
-	const struct rpc_method_info *info = rpc_method_info((uint8_t)call->method);
-
-	if (!info->repeatable && info->second_try != SECOND_TRY_MAY_FAIL) {
-		struct call probe = {.method = FAILOVER_PROBE,
-				     .arguments = RPC_NO_ARGUMENTS,
-				     .timeout_ms = RESPONSE_TIMEOUT_MS};
-		const int code = repeat_until_answered(c, &probe, body);
-
-		if (client_is_retryable(code) || code == EXIT_INTERRUPTED)
-			return code;
-		/* Release 0.1.0 lacks the probe, and does not report unknown outcomes. */
-		if (code == EXIT_USAGE && !may_repeat(call->method))
-			return client_try(c, call->method, call->node, call->arguments,
-					  call->timeout_ms, body);
-	}
+	failover_use_key(c, call->method);
 	const int code = repeat_until_answered(c, call, body);
+	const bool is_unknown = code != EXIT_OK && call->may_be_applied &&
+				!rpc_method_info((uint8_t)call->method)->repeatable &&
+				!key_proves_failure(c, code);
 
-	return code == EXIT_OK ? code : explain_failure(c, call, code);
+	if (is_unknown && !strstr(c->error, CLIENT_OUTCOME_UNKNOWN))
+		client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
+	c->key[0] = '\0';
+	return code;
 }
 
 int client_call(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,

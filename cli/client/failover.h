@@ -10,10 +10,14 @@
 /* Longer than a failover takes with any store. */
 #define FAILOVER_WAIT_MS 30000
 
-/* A cheap request that only a director answers, and that every role may send. A request that cannot
- * be repeated follows it, because a node reports an unknown outcome even for a request that it
- * forwards to a director that is already dead. */
-#define FAILOVER_PROBE RPC_JOB_STATS
+/* Give the client a new idempotency key if the method takes one, and otherwise none. All tries of one
+ * request have the same key. */
+void failover_use_key(struct client *c, enum rpc_method method);
+/* Call after a try. If the cluster may be too old for the client's key, drop it and return true: no
+ * try has taken effect, and the next follows at once. */
+bool failover_drop_refused_key(struct client *c, int code, enum rpc_error_kind kind);
+/* Whether a request whose outcome is unknown may be sent again. */
+bool failover_may_repeat(enum rpc_method method, bool has_key);
 
 /* Print `reason` as what the command waits for, unless this outage has been reported. */
 void failover_report(struct client *c, struct bytes reason);

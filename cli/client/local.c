@@ -126,10 +126,11 @@ void client_append_error(struct client *c, const char *text)
 int client_connect(struct client *c, const struct config *config)
 {
 	if (!c->remote) {
-		const enum client_wait wait = c->wait;
+		const struct client before = *c;
 		const int code = client_open(c, config);
 
-		c->wait = wait;
+		c->wait = before.wait;
+		memcpy(c->key, before.key, sizeof(c->key));
 		return code;
 	}
 	if (!c->remote->token[0]) {
@@ -213,6 +214,8 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		return 0;
 	if (c->fd < 0 || (c->out.len >= SEND_BATCH_MAX && !client_flush(c)))
 		return 0;
+	if (rpc_method_info(request.method)->keyed)
+		memcpy(request.key, c->key, sizeof(request.key));
 	bool ok = rpc_request_encode(&request, &body) == OK;
 	struct frame frame = {.type = FRAME_REQUEST,
 			      .request_id = c->next_request_id,
@@ -401,6 +404,8 @@ bool client_outcome_is_unknown(int code, enum rpc_error_kind kind)
 int client_try(struct client *c, enum rpc_method method, struct id node, struct bytes arguments,
 	       int timeout_ms, struct bytes *body)
 {
+	const struct rpc_method_info *info = rpc_method_info((uint8_t)method);
+
 	c->error_kind = RPC_ERROR_OTHER;
 	c->outcome_unknown = false;
 	for (uint32_t retries = 0;; retries++) {
@@ -412,7 +417,7 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 		c->outcome_unknown = client_outcome_is_unknown(code, c->error_kind);
 		if (!c->remote || c->fd >= 0)
 			return code;
-		if (!rpc_method_info((uint8_t)method)->repeatable) {
+		if (!info->repeatable && !(info->keyed && c->key[0])) {
 			client_append_error(c, CLIENT_OUTCOME_UNKNOWN);
 			return code;
 		}

@@ -49,6 +49,8 @@ struct client {
 	int error_code;                 /* exit code for a failure to connect or send */
 	enum rpc_error_kind error_kind; /* of the last client_try() */
 	bool outcome_unknown; /* the last client_try() failed, but may have taken effect */
+	/* Requests carry this idempotency key while it is not empty. See failover_use_key(). */
+	char key[JOB_KEY_MAX + 1];
 	bool was_connected;
 	enum client_wait wait;
 	struct client_outage outage;
@@ -90,7 +92,7 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response);
 /* Send a request and wait for its response, discarding all others. Returns the exit code, with
  * `error` set on failure. `body` may be NULL; it borrows from the client until the next receive.
- * If a remote scheduler fails, a repeatable request is sent to the others. */
+ * If a remote scheduler fails, a request that is repeatable or has a key is sent to the others. */
 MUST_USE int client_try(struct client *c, enum rpc_method method, struct id node,
 			struct bytes arguments, int timeout_ms, struct bytes *body);
 /* Like client_try(), but with WAIT_ALWAYS a request for the director waits for one

@@ -2,21 +2,22 @@
 #include "cli/client/pipeline.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 
 /* Enough to share commits, and no more than the HTTPS client sends at once. */
-#define WINDOW           32u
-#define TICK_MS          100
-#define PROBE_TIMEOUT_MS 10000
+#define WINDOW  32u
+#define TICK_MS 100
 
 struct slot {
 	bool used;
 	uint32_t item;
 	uint64_t request_id; /* 0 if the request is to be sent */
 	int64_t retry_ms;
+	char key[JOB_KEY_MAX + 1];
 };
 
 struct window {
@@ -25,9 +26,15 @@ struct window {
 	struct slot slots[WINDOW];
 	uint32_t started, finished;
 	int64_t answered_ms;
-	bool needs_probe; /* see FAILOVER_PROBE */
-	int code;         /* why it has given up; EXIT_OK until then */
+	int code; /* why it has given up; EXIT_OK until then */
 };
+
+static void start_item(struct window *w, struct slot *slot)
+{
+	*slot = (struct slot){.used = true, .item = w->started++};
+	failover_use_key(w->client, w->pipeline->method);
+	memcpy(slot->key, w->client->key, sizeof(slot->key));
+}
 
 static void send_requests(struct window *w)
 {
@@ -35,13 +42,16 @@ static void send_requests(struct window *w)
 
 	for (struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++) {
 		if (!slot->used && w->started < w->pipeline->item_count)
-			*slot = (struct slot){.used = true, .item = w->started++};
+			start_item(w, slot);
 		if (!slot->used || slot->request_id || now_ms < slot->retry_ms)
 			continue;
 		const struct bytes arguments =
 			ARGUMENTS(w->pipeline->encode, w->pipeline->context, slot->item);
+
+		memcpy(w->client->key, slot->key, sizeof(slot->key));
 		slot->request_id = client_send(w->client, w->pipeline->method, id_none, arguments);
 	}
+	w->client->key[0] = '\0';
 }
 
 static void give_up_item(struct window *w, struct slot *slot, struct rpc_response response)
@@ -53,14 +63,17 @@ static void give_up_item(struct window *w, struct slot *slot, struct rpc_respons
 	(void)w->pipeline->handle(w->pipeline->context, slot->item, &response);
 	*slot = (struct slot){0};
 	w->finished++;
-	w->needs_probe = true;
 }
 
 static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
 	slot->request_id = 0;
-	if (w->pipeline->is_unsafe_to_repeat &&
+	if (slot->key[0] && rpc_response_refuses_key(response->code, response->kind)) {
+		slot->key[0] = '\0';
+		return;
+	}
+	if (!failover_may_repeat(w->pipeline->method, slot->key[0]) &&
 	    client_outcome_is_unknown(response->code, response->kind)) {
 		give_up_item(w, slot, *response);
 		return;
@@ -84,7 +97,7 @@ static void handle_lost_connection(struct window *w, struct slot *slot)
 	const struct rpc_response lost = {.code = EXIT_UNAVAILABLE,
 					  .error = bytes_str(w->client->error)};
 
-	if (w->pipeline->is_unsafe_to_repeat && slot->request_id)
+	if (slot->request_id && !failover_may_repeat(w->pipeline->method, slot->key[0]))
 		give_up_item(w, slot, lost);
 	slot->request_id = 0;
 }
@@ -102,22 +115,6 @@ static bool receive(struct window *w)
 		else if (w->client->fd < 0)
 			handle_lost_connection(w, slot);
 	return w->client->fd >= 0 || client_reconnect(w->client, AGENT_RESTART_TIMEOUT_MS);
-}
-
-/* A call discards other responses, so it waits for those. */
-static int probe_when_idle(struct window *w)
-{
-	for (const struct slot *slot = w->slots; slot < w->slots + WINDOW; slot++)
-		if (slot->request_id)
-			return EXIT_OK;
-	const int code = client_call(w->client, FAILOVER_PROBE, id_none, RPC_NO_ARGUMENTS,
-				     PROBE_TIMEOUT_MS, NULL);
-
-	if (client_is_retryable(code))
-		return code;
-	w->needs_probe = false;
-	w->answered_ms = monotonic_ms();
-	return EXIT_OK;
 }
 
 static bool is_late(const struct window *w)
@@ -139,12 +136,7 @@ int pipeline_run(const struct pipeline *pipeline, struct client *c)
 				 pipeline->item_count - w.finished, pipeline->item_count);
 			return EXIT_TIMEOUT;
 		}
-		const int code = w.needs_probe ? probe_when_idle(&w) : EXIT_OK;
-
-		if (code != EXIT_OK)
-			return code;
-		if (!w.needs_probe)
-			send_requests(&w);
+		send_requests(&w);
 		if (!receive(&w))
 			return EXIT_UNAVAILABLE;
 		if (w.code != EXIT_OK)

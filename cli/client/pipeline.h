@@ -9,11 +9,10 @@ struct pipeline {
 	uint32_t item_count;
 	int64_t deadline_ms; /* monotonic; 0 for none */
 	int64_t outage_ms;   /* give up after this long without an answer; 0 for never */
-	/* A request whose outcome is unknown goes to `handle` with its error, and is not sent again. */
-	bool is_unsafe_to_repeat;
 	void *context;
 	enum err (*encode)(void *context, uint32_t item, struct buffer *arguments);
-	/* Gets no other retryable error. Returns false to have the request sent again. */
+	/* Gets a retryable error only if the request may have taken effect and cannot be repeated.
+	 * Returns false to have the request sent again. */
 	bool (*handle)(void *context, uint32_t item, const struct rpc_response *response);
 };
 

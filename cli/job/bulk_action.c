@@ -85,12 +85,9 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 			    struct selection *selection)
 {
 	int code = select_jobs(c, pages, selection);
-	/* The job may have failed again by the second try. The other actions change nothing then. */
-	const bool is_unsafe_to_repeat = selection->action == JOB_ACTION_RETRY;
 	const struct pipeline pipeline = {.method = method,
 					  .item_count = selection->count,
 					  .outage_ms = FAILOVER_WAIT_MS,
-					  .is_unsafe_to_repeat = is_unsafe_to_repeat,
 					  .context = selection,
 					  .encode = encode_request,
 					  .handle = handle_response};

@@ -133,43 +133,39 @@ static struct rpc_response try_once(enum rpc_method method, struct bytes argumen
 	return response;
 }
 
-/* Every submission has an idempotency key. The job actions are stop and resume, which are
- * idempotent, and abort, after which a job of one step cannot run again. */
+/* Every submission has an idempotency key among its arguments. */
 static bool may_repeat(enum rpc_method method)
 {
-	return rpc_method_info((uint8_t)method)->repeatable || method == RPC_SUBMIT ||
-	       method == RPC_JOB_ACTION;
+	return method == RPC_SUBMIT || failover_may_repeat(method, slurm_client()->key[0]);
 }
 
-static struct rpc_response repeat(enum rpc_method method, struct bytes arguments,
-				  const struct retry *retry, int timeout_ms)
+static struct rpc_response repeat(enum rpc_method method, struct bytes arguments, int timeout_ms)
 {
+	const struct retry retry = retry_begin(timeout_ms, PAUSE_MS);
+
 	for (;;) {
-		const int64_t left_ms = retry->deadline_ms - monotonic_ms();
+		const int64_t left_ms = retry.deadline_ms - monotonic_ms();
 		const struct rpc_response response =
 			try_once(method, arguments, (int)MAX(MIN(left_ms, timeout_ms / 2), 1000));
 		const bool is_refused = response.code == EXIT_NO_DIRECTOR &&
 					response.kind != RPC_ERROR_OUTCOME_UNKNOWN;
 
+		if (failover_drop_refused_key(slurm_client(), response.code, response.kind))
+			continue;
 		if (!client_is_retryable(response.code) || (!may_repeat(method) && !is_refused))
 			return response;
-		if (!retry_wait(retry))
+		if (!retry_wait(&retry))
 			return response;
 	}
 }
 
 struct rpc_response slurm_try(enum rpc_method method, struct bytes arguments, int timeout_ms)
 {
-	const struct retry retry = retry_begin(timeout_ms, PAUSE_MS);
+	failover_use_key(slurm_client(), method);
+	const struct rpc_response response = repeat(method, arguments, timeout_ms);
 
-	if (!may_repeat(method)) {
-		const struct rpc_response probe =
-			repeat(FAILOVER_PROBE, RPC_NO_ARGUMENTS, &retry, timeout_ms);
-
-		if (client_is_retryable(probe.code))
-			return probe;
-	}
-	return repeat(method, arguments, &retry, timeout_ms);
+	slurm_client()->key[0] = '\0';
+	return response;
 }
 
 void slurm_exit_after(const struct rpc_response *response)

@@ -7,7 +7,6 @@
 #include <strings.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/failover.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/jobs.h"
@@ -84,7 +83,7 @@ static struct words known_accounts(const struct words *users)
 		words_add(&accounts, "default");
 	/* In Slurm, this command works without the controller. */
 	const struct rpc_response probe =
-		slurm_try(FAILOVER_PROBE, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
+		slurm_try(RPC_JOB_STATS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS);
 
 	if (probe.code != EXIT_OK) {
 		fail(0, "warning: leaving out the accounts of earlier jobs: %s",

@@ -1,11 +1,14 @@
 /* Codecs for the RPC request and response envelopes. */
 #include "core/proto/rpc.h"
 
+#include <string.h>
+
 #include "core/base/must.h"
 #include "core/base/pack.h"
 
 #define REQUEST_FIELDS  5u
 #define TOKEN_FIELDS    2u
+#define KEY_FIELDS      2u
 #define RESPONSE_FIELDS 3u
 
 /* True if `encoded` is exactly one msgpack array. */
@@ -24,17 +27,23 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 	const bool has_account = request->account[0] && !request->has_token;
 	const bool has_cells_field = request->typed_cells || has_account;
 	const bool has_role_field = request->local_role != 0 || has_cells_field;
+	const bool has_key = request->key[0] != '\0';
+	const uint8_t method_or_marker = request->has_token ? RPC_TOKEN_MARKER : request->method;
 
 	must(rpc_method_route(request->method) != ROUTE_NODE || !id_is_none(request->node));
 	must(is_array(arguments));
 	struct pack p = pack_message(
 		out, REQUEST_FIELDS + (request->has_token ? TOKEN_FIELDS : has_role_field) +
-			     has_cells_field + has_account);
-	pack_u64(&p, request->has_token ? RPC_TOKEN_MARKER : request->method);
+			     has_cells_field + has_account + (has_key ? KEY_FIELDS : 0));
+	pack_u64(&p, has_key ? RPC_KEY_MARKER : method_or_marker);
 	pack_id(&p, request->node);
 	pack_u64(&p, request->uid);
 	pack_u64(&p, request->hops);
 	pack_bin(&p, arguments);
+	if (has_key) {
+		pack_u64(&p, method_or_marker);
+		pack_str(&p, request->key);
+	}
 	if (request->has_token) {
 		pack_u64(&p, request->method);
 		pack_bin(&p, request->token);
@@ -51,13 +60,14 @@ enum err rpc_request_encode(const struct rpc_request *request, struct buffer *ou
 enum err rpc_request_encode_with_token(const struct rpc_request *request, struct bytes token,
 				       struct buffer *out)
 {
-	const struct rpc_request wrapped = {.method = request->method,
-					    .node = request->node,
-					    .arguments = request->arguments,
-					    .has_token = true,
-					    .token = token,
-					    .typed_cells = request->typed_cells};
+	struct rpc_request wrapped = {.method = request->method,
+				      .node = request->node,
+				      .arguments = request->arguments,
+				      .has_token = true,
+				      .token = token,
+				      .typed_cells = request->typed_cells};
 
+	memcpy(wrapped.key, request->key, sizeof(wrapped.key));
 	return rpc_request_encode(&wrapped, out);
 }
 
@@ -82,6 +92,11 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 	request.uid = unpack_u32(&u);
 	request.hops = unpack_u8(&u);
 	request.arguments = unpack_bin(&u, FRAME_MAX);
+	if (request.method == RPC_KEY_MARKER && n >= REQUEST_FIELDS + KEY_FIELDS) {
+		request.method = unpack_u8(&u);
+		unpack_str(&u, request.key, sizeof(request.key));
+		n -= KEY_FIELDS;
+	}
 	if (request.method == RPC_TOKEN_MARKER && n >= REQUEST_FIELDS + TOKEN_FIELDS) {
 		request.has_token = true;
 		request.method = unpack_u8(&u);
@@ -112,6 +127,11 @@ enum err rpc_request_decode(struct bytes body, struct rpc_request *out)
 		return ERR_MALFORMED;
 	*out = request;
 	return OK;
+}
+
+bool rpc_response_refuses_key(int code, enum rpc_error_kind kind)
+{
+	return code == EXIT_USAGE && kind == RPC_ERROR_OTHER;
 }
 
 enum err rpc_response_encode(const struct rpc_response *response, struct buffer *out)

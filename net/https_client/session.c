@@ -27,6 +27,7 @@
 struct call {
 	struct https_call https;
 	uint64_t request_id;
+	bool has_key;
 	bool answered;
 };
 
@@ -121,6 +122,8 @@ static void update_call(struct session *s, struct call *call)
 
 		if (t->result != CURLE_OK || code == EXIT_UNAVAILABLE)
 			end_session(s, code, error);
+		else if (call->has_key && https_call_status(t) == 400)
+			respond(s, call->request_id, EXIT_USAGE, error); /* it predates keys */
 		else
 			respond(s, call->request_id, code, error);
 	}
@@ -152,8 +155,8 @@ static bool configure(struct session *s, struct bytes body)
 	return true;
 }
 
-static struct https_call *post(struct session *s, uint64_t request_id, const char *path,
-			       struct bytes body)
+static struct call *post(struct session *s, uint64_t request_id, const char *path,
+			 struct bytes body)
 {
 	struct call *call = s->calls;
 
@@ -169,7 +172,7 @@ static struct https_call *post(struct session *s, uint64_t request_id, const cha
 	curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, s->headers);
 	curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)body.len);
 	curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, body.data);
-	return t;
+	return call;
 }
 
 static bool start_call(struct session *s, const struct frame *frame)
@@ -178,7 +181,10 @@ static bool start_call(struct session *s, const struct frame *frame)
 
 	if (!s->selector.chosen || rpc_request_decode(frame->body, &request) != OK)
 		return false;
-	struct https_call *t = post(s, frame->request_id, "/v1/rpc", frame->body);
+	struct call *call = post(s, frame->request_id, "/v1/rpc", frame->body);
+	struct https_call *t = &call->https;
+
+	call->has_key = request.key[0] != '\0';
 	if (rpc_method_info(request.method)->repeatable) {
 		https_call_set_repeatable(t, true);
 		curl_easy_setopt(t->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);

@@ -66,4 +66,6 @@ uint64_t idempotency_digest(struct bytes body, uint32_t uid)
 CODEC(idempotency_record,
       FIELD_ID(job),
       FIELD_U64(digest),
-      FIELD_U64(expires_us));
+      FIELD_U64(expires_us),
+      FIELDS_IF_SET(FIELD_U64(epoch.generation), FIELD_U64(epoch.term)),
+      FIELDS_IF_SET(FIELD_ID(subject)));

@@ -27,9 +27,12 @@ uint64_t idempotency_digest(struct bytes body, uint32_t uid);
 
 /* Stored under `key/KEY`. */
 struct idempotency_record {
-	struct id job;
+	struct id job; /* id_none for another change than a submission */
 	uint64_t digest;
 	uint64_t expires_us; /* wall clock */
+	/* For another change: when it was made, and the node that it concerned, if any. */
+	struct epoch epoch;
+	struct id subject;
 };
 
 MUST_USE enum err idempotency_record_encode(const struct idempotency_record *key,

@@ -1,4 +1,6 @@
 /* Calls and answers from outside: refused whole, or packed again to the same. */
+#include <string.h>
+
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
@@ -16,6 +18,7 @@ static void call_again(const struct rpc_request *c, size_t size)
 	must(rpc_request_encode(c, &b) == OK);
 	must(rpc_request_decode(buffer_bytes(&b), &same) == OK);
 	must(same.method == c->method);
+	must(strcmp(same.key, c->key) == 0);
 	must(same.uid == c->uid);
 	must(same.hops == c->hops);
 	must(id_equal(same.node, c->node));

@@ -5,6 +5,7 @@
 #include "net/http/api/routes.h"
 #include "net/http/api/validate.h"
 #include "net/http/builtin/builtin.h"
+#include "sched/job/idempotency.h"
 
 static bool match_path(const char *pattern, const char *path, struct bytes *parameter)
 {
@@ -68,12 +69,28 @@ static bool read_input(struct api_call *call)
 	if (!valid)
 		return api_fail(call, 400, violation.field, "`%s` %s", violation.field,
 				violation.problem);
-	/* Ignoring the header would promise a protection that the request does not have. */
-	if (!call->repeatable && strcmp(call->x->method, "POST") == 0 &&
-	    exchange_header(call->x, "Idempotency-Key"))
-		return api_fail(
-			call, 400, "Idempotency-Key",
-			"this operation cannot be deduplicated; omit the Idempotency-Key header");
+	return true;
+}
+
+static bool read_key(struct api_call *call)
+{
+	const char *key = exchange_header(call->x, "Idempotency-Key");
+
+	if (!api_takes_key(call->operation)) {
+		if (key && api_rejects_unused_key(call))
+			return api_fail(call, 400, "Idempotency-Key",
+					"this operation cannot be deduplicated; omit the "
+					"Idempotency-Key header");
+		return true;
+	}
+	if (key && (!key[0] || strlen(key) > JOB_KEY_MAX))
+		return api_fail(call, 400, "Idempotency-Key",
+				"Idempotency-Key must be 1 to %u bytes long", JOB_KEY_MAX);
+	if (key)
+		memcpy(call->key, key, strlen(key) + 1);
+	else
+		idempotency_key_generate(call->x->wall_us, call->x->random, call->key);
+	call->is_key_generated = !key;
 	return true;
 }
 
@@ -84,7 +101,7 @@ static void start_call(struct exchange *x, const struct api_operation *operation
 
 	if (parameter.len > 0)
 		memcpy(call->name, parameter.data, parameter.len);
-	if (!read_input(call))
+	if (!read_input(call) || !read_key(call))
 		return;
 	if (operation->handler)
 		operation->handler(call);

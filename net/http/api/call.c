@@ -36,6 +36,16 @@ struct api_call *api_call_open(struct exchange *x, const struct api_operation *o
 	return call;
 }
 
+bool api_takes_key(const struct api_operation *operation)
+{
+	return operation->keyed || rpc_method_info((uint8_t)operation->rpc)->keyed;
+}
+
+bool api_rejects_unused_key(const struct api_call *call)
+{
+	return !call->repeatable && strcmp(call->x->method, "POST") == 0;
+}
+
 void *api_state_new(struct api_call *call, size_t size, void (*fini)(void *state))
 {
 	must(!call->state);
@@ -141,9 +151,18 @@ static void send_rpc(struct exchange *x);
 
 static bool may_retry(const struct api_call *call, const struct rpc_response *response)
 {
-	if (call->repeatable)
+	if (call->repeatable || call->sends_key)
 		return api_is_transient(response);
 	return response->code == EXIT_NO_DIRECTOR && response->kind != RPC_ERROR_OUTCOME_UNKNOWN;
+}
+
+/* In a cluster that is too old for keys, a client that relies on its key gets the refusal. */
+static bool may_drop_key(const struct api_call *call, const struct rpc_response *response)
+{
+	const bool needs_key = !call->is_key_generated && api_rejects_unused_key(call);
+
+	return call->sends_key && !needs_key &&
+	       rpc_response_refuses_key(response->code, response->kind);
 }
 
 static bool schedule_retry(struct api_call *call)
@@ -167,6 +186,11 @@ static void on_response(struct exchange *x, uint32_t tag, const struct rpc_respo
 		call->done(call, response->body);
 		return;
 	}
+	if (may_drop_key(call, response)) {
+		call->sends_key = false;
+		send_rpc(x);
+		return;
+	}
 	if (call->failed && call->failed(call, response))
 		return;
 	if (!may_retry(call, response) || !schedule_retry(call))
@@ -176,8 +200,14 @@ static void on_response(struct exchange *x, uint32_t tag, const struct rpc_respo
 static void send_rpc(struct exchange *x)
 {
 	const struct api_call *call = x->state;
+	struct rpc_request request = {.method = (uint8_t)call->method,
+				      .node = call->node,
+				      .arguments = buffer_bytes(&call->arguments),
+				      .typed_cells = true};
 
-	exchange_rpc(x, call->method, call->node, buffer_bytes(&call->arguments), 0, on_response);
+	if (call->sends_key)
+		memcpy(request.key, call->key, sizeof(request.key));
+	x->ops->rpc(x, &request, 0, on_response);
 }
 
 struct buffer *api_arguments(struct api_call *call)
@@ -195,6 +225,7 @@ void api_rpc(struct api_call *call, enum rpc_method method, enum err encoded, ap
 	}
 	call->method = method;
 	call->done = done;
+	call->sends_key = call->key[0] && rpc_method_info((uint8_t)method)->keyed;
 	call->retry_delay_ms = 0;
 	send_rpc(call->x);
 }

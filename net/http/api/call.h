@@ -34,7 +34,7 @@ struct api_operation {
 
 	bool is_public;  /* needs no token */
 	bool repeatable; /* doing it twice is the same as doing it once; implied by GET */
-	bool keyed;      /* is made repeatable by an Idempotency-Key */
+	bool keyed;      /* submits a job, with the Idempotency-Key among its arguments */
 	const struct api_schema *query, *body;
 	const char *body_type; /* if the body is not JSON */
 
@@ -54,6 +54,8 @@ struct api_call {
 	json_t *input;               /* the body's fields and the query parameters */
 	json_t *result;              /* for a handler that collects one; released with the call */
 	bool streaming;              /* the response has begun */
+	char key[JOB_KEY_MAX + 1];   /* the Idempotency-Key, or a generated one */
+	bool is_key_generated;
 
 	/* The current RPC. */
 	struct buffer arguments;
@@ -62,6 +64,7 @@ struct api_call {
 	api_result_fn *done;
 	api_failure_fn *failed;   /* may be NULL; runs before any retry */
 	bool repeatable;          /* retry even if it may have taken effect */
+	bool sends_key;           /* the same, because it has `key` */
 	uint32_t retry_window_ms; /* 0 for no retries */
 	uint32_t retry_delay_ms;
 	uint64_t first_failure_us;
@@ -72,6 +75,10 @@ struct api_call {
 
 /* The call becomes `x->state`, and ends with the exchange. */
 struct api_call *api_call_open(struct exchange *x, const struct api_operation *operation);
+/* Whether an Idempotency-Key makes a repetition take no effect. */
+bool api_takes_key(const struct api_operation *operation);
+/* Whether ignoring the header would promise a protection that the request does not have. */
+bool api_rejects_unused_key(const struct api_call *call);
 /* Allocate `call->state`, zeroed. `fini` may be NULL. */
 void *api_state_new(struct api_call *call, size_t size, void (*fini)(void *state));
 

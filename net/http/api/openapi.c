@@ -166,12 +166,12 @@ static json_t *parameters(struct generator g, const struct api_route *route)
 						"in", "query", "required", field->required,
 						"description", field->help, "explode", false,
 						"schema", field_schema(g, field)));
-	if (route->operation->keyed)
+	if (api_takes_key(route->operation))
 		json_array_append_new(list,
 				      string_parameter(json_string("Idempotency-Key"), "header",
 						       JOB_KEY_MAX,
 						       "Repeating the request with this key within "
-						       "a day returns the same job"));
+						       "a day has no further effect"));
 	if (route->operation->events)
 		json_array_append_new(list, string_parameter(json_string("Last-Event-ID"), "header",
 							     0, "Resume after this event"));

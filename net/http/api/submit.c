@@ -9,11 +9,8 @@
 #include "net/http/api/services.h"
 #include "net/http/api/value.h"
 #include "sched/api/services.h"
-#include "sched/job/idempotency.h"
 
 struct submission {
-	char key[JOB_KEY_MAX + 1];
-	bool is_generated;
 	struct job_extras extras;
 	struct buffer job; /* encoded, while its lines are being stored */
 };
@@ -54,12 +51,9 @@ static void on_submitted(struct api_call *call, struct bytes body)
  * no job exists, and a key without a timestamp can take its place. */
 static bool on_submit_failure(struct api_call *call, const struct rpc_response *response)
 {
-	const struct submission *submission = call->state;
-
-	if (response->code != EXIT_CONFIG || !submission->is_generated || call->retry_delay_ms > 0)
+	if (response->code != EXIT_CONFIG || !call->is_key_generated || call->retry_delay_ms > 0)
 		return false;
-	char *key = memmem(call->arguments.data, call->arguments.len, submission->key,
-			   strlen(submission->key));
+	char *key = memmem(call->arguments.data, call->arguments.len, call->key, strlen(call->key));
 
 	if (!key) /* the job file has its own */
 		return false;
@@ -71,19 +65,7 @@ static bool on_submit_failure(struct api_call *call, const struct rpc_response *
 
 static void start_submission(struct api_call *call, api_fn *send)
 {
-	struct submission *submission = api_state_new(call, sizeof(*submission), submission_fini);
-	const char *key = exchange_header(call->x, "Idempotency-Key");
-
-	if (key && (!key[0] || strlen(key) > JOB_KEY_MAX)) {
-		api_fail(call, 400, "Idempotency-Key", "Idempotency-Key must be 1 to %u bytes long",
-			 JOB_KEY_MAX);
-		return;
-	}
-	if (key)
-		memcpy(submission->key, key, strlen(key) + 1);
-	else
-		idempotency_key_generate(call->x->wall_us, call->x->random, submission->key);
-	submission->is_generated = !key;
+	(void)api_state_new(call, sizeof(struct submission), submission_fini);
 	call->failed = on_submit_failure;
 	send(call);
 }
@@ -114,8 +96,7 @@ static void send_job(struct api_call *call)
 {
 	struct submission *submission = call->state;
 
-	if (!job_request_build(call, submission->key, submission->is_generated,
-			       &submission->extras))
+	if (!job_request_build(call, call->key, call->is_key_generated, &submission->extras))
 		return;
 	submission->job = call->arguments;
 	buffer_init(&call->arguments, FRAME_MAX);
@@ -172,12 +153,11 @@ static API_SCHEMA(run_schema, "RunRequest", NULL, FIELD_PARAMETERS, FIELD_START_
 
 static void send_service_run(struct api_call *call)
 {
-	const struct submission *submission = call->state;
 	struct service_submit_request request = {.not_before_us =
 							 value_time_us(call->input, "start_at")};
 	AUTO_BUFFER settings = BUFFER_INIT(JOB_TEXT_MAX);
 
-	memcpy(request.key, submission->key, sizeof(request.key));
+	memcpy(request.key, call->key, sizeof(request.key));
 	memcpy(request.name, call->name, sizeof(request.name));
 	enum err err = value_encode_map(json_object_get(call->input, "parameters"), &settings);
 

@@ -25,11 +25,12 @@ static void on_response(struct exchange *x, uint32_t method, const struct rpc_re
 /* Only the client knows whether it reads typed cells. Its claims about the caller are dropped. */
 static void forward(struct exchange *x, const struct rpc_request *received)
 {
-	const struct rpc_request request = {.method = received->method,
-					    .node = received->node,
-					    .arguments = received->arguments,
-					    .typed_cells = received->typed_cells};
+	struct rpc_request request = {.method = received->method,
+				      .node = received->node,
+				      .arguments = received->arguments,
+				      .typed_cells = received->typed_cells};
 
+	memcpy(request.key, received->key, sizeof(request.key));
 	x->ops->rpc(x, &request, request.method, on_response);
 }
 

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "core/base/must.h"
+#include "sched/director/control/change_keys.h"
 #include "sched/director/control/context.h"
 #include "sched/director/model/audit.h"
 #include "sched/job/codec.h"
@@ -287,6 +288,7 @@ void txn_flush(struct director *d)
 			.kind = NOTIFY_COMMIT,
 			.batch = {.token = batch->token, .epoch = d->fence.epoch}};
 
+		change_keys_stage(d, batch);
 		usage_ledger_write_journal(&d->accounting.ledger, &d->batches, batch);
 		buffer_clear(&d->scratch.body);
 		must_ok(batch_encode(&batch->batch, d->txn.stamp_us, &d->scratch.body));

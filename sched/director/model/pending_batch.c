@@ -10,6 +10,8 @@
 
 /* For the small rows that commit with a job record, such as the cursors of all groups. */
 #define COMPANION_BYTES_MAX (96u << 10)
+/* For the row of a change's idempotency key. */
+#define KEY_BYTES_MAX 128u
 
 _Static_assert(JOB_RECORD_MAX + COMPANION_BYTES_MAX <= BATCH_MAX, "a job record must fit a batch");
 
@@ -32,12 +34,17 @@ struct pending_batch *pending_batches_current(struct pending_batches *batches)
 	return pending_batches_with_space(batches, 0);
 }
 
+static size_t size_of(const struct pending_batch *pending)
+{
+	return pending->batch.ops.len + pending->key_bytes;
+}
+
 struct pending_batch *pending_batches_with_space(struct pending_batches *batches, size_t bytes)
 {
 	struct pending_batch *pending = TAILQ_LAST_FAST(&batches->list, pending_batch, link);
 
-	if (pending && !pending->sent && pending->batch.ops.len < BATCH_FLUSH_BYTES &&
-	    pending->batch.ops.len + bytes + COMPANION_BYTES_MAX <= BATCH_MAX)
+	if (pending && !pending->sent && size_of(pending) < BATCH_FLUSH_BYTES &&
+	    size_of(pending) + bytes + COMPANION_BYTES_MAX <= BATCH_MAX)
 		return pending;
 	pending = must_calloc(1, sizeof(*pending));
 	pending->token = ++batches->last_token;
@@ -138,4 +145,6 @@ void pending_batch_on_commit(struct pending_batch *pending, const struct commit_
 	must(!pending->sent);
 	GROW(pending->actions, pending->action_capacity, pending->action_count + 1, 16);
 	pending->actions[pending->action_count++] = *action;
+	if (!id_is_none(action->reply.key.hash))
+		pending->key_bytes += KEY_BYTES_MAX;
 }

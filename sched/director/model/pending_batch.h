@@ -16,12 +16,19 @@
 #include "sched/proto/worker_protocol.h"
 #include "sched/state/batch.h"
 
+/* See sched/director/control/change_keys.h. */
+struct change_key {
+	struct id hash;    /* id_none if the request has no key */
+	bool is_generated; /* by the client, and not chosen by a user */
+};
+
 /* Where to send a response. */
 struct reply_target {
 	struct peer peer;
 	enum link_purpose purpose;
 	uint64_t request_id;
 	struct principal caller;
+	struct change_key key;
 };
 
 enum commit_action_kind {
@@ -58,6 +65,7 @@ struct pending_batch {
 	uint32_t action_count, action_capacity;
 	struct kv *usage;     /* not yet written into `batch`; see usage_ledger.h */
 	uint32_t failed_jobs; /* for the statistics */
+	size_t key_bytes;     /* reserved for the keys of `actions`, which are written last */
 	bool sent;
 	TAILQ_ENTRY(pending_batch) link;
 };

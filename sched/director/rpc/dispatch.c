@@ -8,6 +8,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/repetitions.h"
 
 static rpc_handler *const handlers[] = {
 	[RPC_SUBMIT] = rpc_handle_submit,
@@ -117,6 +118,8 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 		return;
 	}
 	if (!identify_caller(d, &request, &reply))
+		return;
+	if (request.key[0] && repetitions_answer(d, &request, &reply))
 		return;
 	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
 		accounts_register_caller(d, &reply.caller);

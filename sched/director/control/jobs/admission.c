@@ -286,8 +286,9 @@ void admission_accept(struct director *d, struct pending_submit *pending,
 		return;
 	}
 	if (pending->key[0]) {
-		struct idempotency_record record = {pending->job, pending->digest,
-						    pending->key_expires_us};
+		struct idempotency_record record = {.job = pending->job,
+						    .digest = pending->digest,
+						    .expires_us = pending->key_expires_us};
 
 		stage_put(d, batch, state_key_idempotency(pending->key),
 			  ENCODE_RECORD(d, idempotency_record_encode, &record));

@@ -151,13 +151,16 @@ void failover_set_split_brain(struct director *d, bool split_brain)
 static void stage_role(struct director *d)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
+	struct commit_action action = {.kind = ON_COMMIT_ROLE_RECORDED, .subject = d->config.self};
 
 	must(d->failover.role_dirty);
 	d->failover.role_dirty = false;
 	stage_put(d, batch, state_key_role(),
 		  ENCODE_RECORD(d, role_record_encode, &d->failover.next_role));
 	stage_delete(d, batch, state_key_held());
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_ROLE_RECORDED});
+	if (d->failover.override_pending)
+		action.reply = d->failover.override_reply;
+	pending_batch_on_commit(batch, &action);
 }
 
 static void set_holding(struct director *d, bool holding)
@@ -319,7 +322,9 @@ static void stage_marker(struct director *d)
 			 failover_node_name(d, d->config.self, own_name), handover->marker.name);
 		txn_audit(d, batch, &handover->reply, "switch-over", text);
 	}
-	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER});
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_HAND_OVER,
+							       .subject = handover->target,
+							       .reply = handover->reply});
 }
 
 static void list_schedulers(const struct director *d, struct held_record *marker)
@@ -404,6 +409,12 @@ void failover_switch_over(struct director *d, struct id target,
 		d->failover.handover.phase = HANDOVER_WAITING;
 	else
 		start_marking(d, target, HANDOVER_MARKER_TTL_US);
+}
+
+void failover_hand_over(struct director *d, struct id target)
+{
+	d->failover.handover = (struct handover){.target = target, .started_us = d->now_us};
+	start_marking(d, target, HANDOVER_MARKER_TTL_US);
 }
 
 /* Let the local worker's jobs finish, using its back-off flag to keep new ones away. */

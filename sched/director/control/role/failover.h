@@ -119,6 +119,9 @@ void failover_start(struct director *d);
 void failover_switch_over(struct director *d, struct id target,
 			  const struct switchover_request *args, const struct reply_target *reply);
 
+/* The same at once and without a client, as before a reboot. */
+void failover_hand_over(struct director *d, struct id target);
+
 /* Drop a switch-over that still waits for local jobs if its client used this link. */
 void failover_link_down(struct director *d, uint64_t link);
 

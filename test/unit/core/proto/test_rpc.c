@@ -181,6 +181,23 @@ static void a_body_packed_in_place_is_read_as_any(void **state)
 	buffer_fini(&b);
 }
 
+static void key_follows_the_marker_and_the_method(void **state)
+{
+	const struct bytes wire = BYTES("\x97\x7e" NONE "\0\0\xc4\x01\x90\x32\xa1k");
+	struct rpc_request request;
+	AUTO_BUFFER plain = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER with_token = BUFFER_INIT(FRAME_MAX);
+
+	(void)state;
+	assert_int_equal(rpc_request_decode(wire, &request), OK);
+	assert_int_equal(rpc_request_encode(&request, &plain), OK);
+	assert_true(bytes_equal(buffer_bytes(&plain), wire));
+	assert_int_equal(rpc_request_encode_with_token(&request, BYTES("t"), &with_token), OK);
+	assert_int_equal(rpc_request_decode(buffer_bytes(&with_token), &request), OK);
+	assert_true(request.has_token && request.method == RPC_JOB_ACTION);
+	assert_string_equal(request.key, "k");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -189,6 +206,7 @@ int main(void)
 		cmocka_unit_test(an_unknown_verb_is_of_another_version),
 		cmocka_unit_test(a_call_to_a_node_names_it),
 		cmocka_unit_test(fields_of_a_later_version_are_skipped),
+		cmocka_unit_test(key_follows_the_marker_and_the_method),
 		cmocka_unit_test(every_verb_travels),
 		cmocka_unit_test(no_arguments_are_an_array_without_elements),
 		cmocka_unit_test(a_malformed_answer_is_refused),

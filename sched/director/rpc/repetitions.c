@@ -1,0 +1,69 @@
+/* A repetition gets an empty success, unless its method's response has a body. */
+#include "sched/director/rpc/repetitions.h"
+
+#include "sched/api/role.h"
+#include "sched/director/control/change_keys.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/rpc/workers.h"
+
+/* The key commits before the role moves, so it proves only that the handover began. */
+static void answer_switchover(struct director *d, const struct idempotency_record *first,
+			      const struct reply_target *reply)
+{
+	struct role_change change = {.took_ms = d->failover.role.outage_ms};
+
+	if (failover_in_progress(d) || d->failover.holding || !d->failover.has_role ||
+	    !id_equal(d->failover.role.node, d->config.self)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the change of director is still in progress; try again");
+	} else if (!id_equal(first->subject, d->config.self)) {
+		reply_conflict(d, reply,
+			       "the switch-over began, but another scheduler than its target is "
+			       "the director: see `witan director`");
+	} else {
+		memcpy(change.from, d->failover.role.previous_name, sizeof(change.from));
+		failover_node_name(d, d->config.self, change.to);
+		reply_body(reply, ENCODE_BODY(d, switchover_response_encode, &change), d->outbox);
+	}
+}
+
+static void answer_success(struct director *d, enum rpc_method method,
+			   const struct idempotency_record *first, const struct reply_target *reply)
+{
+	if (method == RPC_SWITCH_OVER)
+		answer_switchover(d, first, reply);
+	else if (method == RPC_DRILL)
+		reply_body(reply, ENCODE_BODY(d, drill_start_response_encode, &first->epoch),
+			   d->outbox);
+	else if (method == RPC_WORKER_ADMIN)
+		rpc_workers_committed(
+			d, &(struct commit_action){.subject = first->subject, .reply = *reply});
+	else
+		reply_ok(reply, d->outbox);
+}
+
+bool repetitions_answer(struct director *d, const struct rpc_request *request,
+			struct reply_target *reply)
+{
+	const struct change_key key = change_keys_derive(request, &reply->caller);
+	struct idempotency_record first;
+
+	/* See rpc_response_refuses_key(). */
+	if (!rpc_method_info(request->method)->keyed ||
+	    !schema_upgrade_reached(d, SCHEMA_CHANGE_KEYS)) {
+		reply_error(reply, EXIT_USAGE,
+			    "this request cannot have an idempotency key until every node is "
+			    "upgraded",
+			    d->outbox);
+	} else if (change_keys_is_pending(d, &key)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "the same request is being committed; try again");
+	} else if (change_keys_find(d, &key, &first)) {
+		answer_success(d, request->method, &first, reply);
+	} else {
+		reply->key = key;
+		return false;
+	}
+	return true;
+}
