@@ -164,15 +164,18 @@ static uint64_t to_mib(uint64_t bytes)
 	return (bytes >> 20) + (bytes % (1u << 20) > 0);
 }
 
-/* For two tasks on one worker whose ends are in the same change. */
-static bool ended_later(const struct director *d, const struct job_entry *a,
+/* For two tasks on one worker whose ends are in the same change, of which `b` counts. */
+static bool ended_later(const struct director *d, const struct job *job, const struct job_entry *a,
 			const struct job_entry *b)
 {
-	const struct attempt_report *x = find_report(d, a), *y = find_report(d, b);
+	const struct attempt_report *report = find_report(d, a);
 
-	if (x && y && x->ended_wall_us != y->ended_wall_us)
-		return x->ended_wall_us > y->ended_wall_us;
-	return a->step > b->step;
+	if (!was_taken(a, report))
+		return false;
+	const uint64_t a_us = describe_attempt(d, a, job, report).ended_us;
+	const uint64_t b_us = describe_attempt(d, b, job, find_report(d, b)).ended_us;
+
+	return a_us != b_us ? a_us > b_us : a->step > b->step;
 }
 
 /* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
@@ -188,7 +191,7 @@ static struct job_size charged_size(const struct director *d, const struct job_e
 	     other = worker_jobs_next(other)) {
 		if (!entry->parent || other->parent != entry->parent || other == entry)
 			continue;
-		if (is_still_assigned(other, steps) || ended_later(d, other, entry))
+		if (is_still_assigned(other, steps) || ended_later(d, job, other, entry))
 			return (struct job_size){0};
 		if (other->allocation && other->allocation->held.is_per_node)
 			holder = other;
