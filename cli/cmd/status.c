@@ -1,13 +1,17 @@
-/* `witan status`: a summary of the local node. */
+/* `witan status`: a summary of the local node, and the cluster's problems. */
 #include <stdio.h>
 
+#include "cli/client/problem_reader.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
+#include "cli/format/problem_text.h"
 #include "core/base/limits.h"
+#include "core/base/must.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
+#include "sched/api/problem_listing.h"
 #include "sched/proto/self_test.h"
 
 #define ROLE_TIMEOUT_MS 2000 /* short, because the other fields are useful without it */
@@ -50,6 +54,41 @@ static void fill_cell(struct table *status, enum status_column id, const char *t
 			(struct listing_cell){.kind = CELL_TEXT, .text = bytes_str(text)};
 }
 
+/* The status's object, with the list as its member `problems`. */
+static void print_json(const struct table *status, const struct problem_list *problems,
+		       enum output_format format)
+{
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	AUTO_TABLE table = {0};
+
+	must_ok(problem_list_encode(problems, &encoded));
+	must_ok(table_decode(buffer_bytes(&encoded), &table));
+	fputs(format == FORMAT_JSON ? "[{" : "{", stdout);
+	render_json_members(status, 0);
+	fputs(",\"problems\":[", stdout);
+	for (uint32_t row = 0; row < table.row_count; row++) {
+		if (row > 0)
+			putchar(',');
+		render_json_row(&table, row);
+	}
+	puts(format == FORMAT_JSON ? "]}]" : "]}");
+}
+
+static void print_with_problems(struct command_context *ctx, const struct table *status)
+{
+	const bool is_scheduler =
+		bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_SCHEDULER));
+	AUTO_PROBLEMS problems = {0};
+
+	(void)problem_reader_read(ctx->client, is_scheduler, ROLE_TIMEOUT_MS, &problems);
+	if (output_format_is_table(ctx->format)) {
+		render_table(status, ctx->format, true);
+		problem_text_print(&problems);
+	} else {
+		print_json(status, &problems, ctx->format);
+	}
+}
+
 /* Only schedulers know the cluster's state and health. If the local node leaves them empty, fill
  * them in from a scheduler, or else with the error. An unavailable cluster outranks a problem that
  * only degrades this node. */
@@ -69,7 +108,10 @@ static void print_status(struct command_context *ctx, struct table *status)
 			  is_worse);
 		fill_cell(status, STATUS_PROBLEM, cluster.health->problem, is_worse);
 	}
-	render_table(status, ctx->format, true);
+	if (status->row_count == 0 || ctx->format == FORMAT_CSV || ctx->format == FORMAT_NAME)
+		render_table(status, ctx->format, true);
+	else
+		print_with_problems(ctx, status);
 }
 
 /* For readiness probes. Depends on the local node only. */
@@ -126,7 +168,7 @@ static const struct command_option options[] = {
 
 const struct command status_command = {
 	.name = "status",
-	.summary = "Show the status of the local node",
+	.summary = "Show the status of the local node, and the cluster's problems",
 	.options = {options, output_options},
 	.examples = {"witan status", "witan status --ready"},
 	.run = run_status,

@@ -1,4 +1,4 @@
-/* Runs doctor's checks in order, from this machine outwards, and checks the cluster's health. */
+/* Runs doctor's checks in order, from this machine outwards. */
 #include "cli/doctor/doctor.h"
 
 #include <stdio.h>
@@ -7,70 +7,10 @@
 #include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
-#include "cli/format/director_row.h"
-#include "cli/format/listing_reader.h"
-#include "core/config/database_config.h"
-#include "core/proto/node_columns.h"
 #include "core/proto/node_info.h"
 
-/* `witan agent` has no command that starts a scheduler: a new machine becomes one if one is missing. */
-static const char *remedy_for(const struct doctor *d, enum health_condition condition)
+static void check_machine(struct doctor *d)
 {
-	if (d->is_agent && condition == CONDITION_NO_DIRECTOR)
-		return "start `witan agent` on the cluster's other machines";
-	if (d->is_agent &&
-	    (condition == CONDITION_VOTER_DOWN || condition == CONDITION_NO_STANDBY ||
-	     condition == CONDITION_NO_REDUNDANCY))
-		return "start the missing scheduler again, or add one: run `witan agent --key-file "
-		       "FILE` on a new machine; if the old one is gone: witan node remove NAME";
-	return health_describe(condition)->fix;
-}
-
-static void check_cluster(struct doctor *d)
-{
-	char state[32], name[NAME_MAX_LEN + 1], epoch[48], survives[128];
-	struct findings *f = &d->findings;
-	struct bytes listing = buffer_bytes(&d->director_status);
-
-	if (d->node_responds && doctor_request(d, RPC_DIRECTOR_STATUS, &listing) != EXIT_OK) {
-		finding_failed(f, "director", remedy_for(d, CONDITION_NO_DIRECTOR), "%s",
-			       d->client.error);
-		return;
-	}
-	if (listing.len == 0) {
-		finding_skipped(f, "director", "no node is reachable");
-		return;
-	}
-	(void)row_text(listing, 0, director_columns[DIRECTOR_STATE].name, state, sizeof(state));
-	(void)row_text(listing, 0, director_columns[DIRECTOR_NAME].name, name, sizeof(name));
-	(void)row_text(listing, 0, director_columns[DIRECTOR_EPOCH].name, epoch, sizeof(epoch));
-	(void)row_text(listing, 0, director_columns[DIRECTOR_FAULT_TOLERANCE].name, survives,
-		       sizeof(survives));
-	const enum health_condition condition = director_row_condition(listing, d->member_count);
-	const struct problem_description *health = health_describe(condition);
-	if (condition == CONDITION_DATABASE_FAULT && !config_uses_database(d->config))
-		finding_skipped(f, "database",
-				"give doctor the same store settings as the scheduler");
-	if (health->level == HEALTH_UNAVAILABLE) {
-		finding_failed(f, "director", remedy_for(d, condition), "%s: %s", health->name,
-			       health->problem);
-		finding_skipped(f, "fail-over", "needs an active director");
-		return;
-	}
-	finding_ok(f, "director", "%s, epoch %s, %s", name, epoch, state);
-	if (health->level == HEALTH_DEGRADED)
-		finding_failed(f, "fail-over", remedy_for(d, condition), "%s; %s", health->problem,
-			       survives);
-	else
-		finding_ok(f, "fail-over", "%s", survives);
-}
-
-static void run_checks(struct doctor *d)
-{
-	struct bytes workers;
-
-	buffer_init(&d->director_status, FRAME_MAX);
-	buffer_init(&d->failed_targets, FRAME_MAX);
 	doctor_check_security(d);
 	doctor_check_local(d);
 	doctor_check_store_files(d);
@@ -83,12 +23,17 @@ static void run_checks(struct doctor *d)
 		finding_skipped(&d->findings, "other nodes",
 				"needs a cluster key and a private address");
 	}
-	if (d->node_responds && d->has_director &&
-	    doctor_request(d, RPC_WORKERS, &workers) == EXIT_OK) {
-		doctor_check_workers(d, workers);
+}
+
+static void run_checks(struct doctor *d)
+{
+	buffer_init(&d->director_status, FRAME_MAX);
+	buffer_init(&d->failed_targets, FRAME_MAX);
+	if (!doctor_check_named_node(d))
+		check_machine(d);
+	if (d->node_responds && d->has_director)
 		doctor_check_accounts(d);
-	}
-	check_cluster(d);
+	doctor_check_cluster(d);
 	if (d->node_responds)
 		client_close(&d->client);
 	buffer_fini(&d->director_status);

@@ -18,7 +18,8 @@
 
 void findings_init(struct findings *f, enum output_format output_format)
 {
-	static const char *const names[] = {"check", "ok", "state", "fix", NULL};
+	static const char *const names[] = {"check", "ok",      "state", "fix",
+					    "kind",  "subject", "since", NULL};
 	const char *no_color = getenv("NO_COLOR");
 
 	*f = (struct findings){.output_format = output_format};
@@ -40,19 +41,12 @@ static void print_line(const struct findings *f, const char *check, enum verdict
 	fflush(stdout);
 }
 
-/* The state is `ok`, `ok: …`, `not checked: …`, or with an empty prefix the text alone. */
-void finding_add(struct findings *f, const char *check, enum verdict verdict, const char *fix,
-		 const char *prefix, const char *format, ...)
+/* Writes a row up to its `fix`. */
+static void begin_row(struct findings *f, const char *check, enum verdict verdict, const char *fix,
+		      char *state)
 {
-	char state[FINDING_MAX], clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
-	const size_t len = (size_t)snprintf(state, sizeof(state), "%s%s", prefix,
-					    prefix[0] && format[0] ? ": " : "");
-	va_list args;
+	char clean_check[FINDING_MAX], clean_fix[FINDING_MAX];
 
-	must(prefix[0] || format[0]);
-	va_start(args, format);
-	vsnprintf(state + len, sizeof(state) - len, format, args);
-	va_end(args);
 	text_sanitize(state, false);
 	snprintf(clean_check, sizeof(clean_check), "%s", check);
 	snprintf(clean_fix, sizeof(clean_fix), "%s", fix);
@@ -68,6 +62,46 @@ void finding_add(struct findings *f, const char *check, enum verdict verdict, co
 		listing_bool(&f->listing, verdict == VERDICT_OK);
 	listing_text(&f->listing, state);
 	listing_text(&f->listing, clean_fix);
+}
+
+/* The state is `ok`, `ok: …`, `not checked: …`, or with an empty prefix the text alone. */
+void finding_add(struct findings *f, const char *check, enum verdict verdict, const char *fix,
+		 const char *prefix, const char *format, ...)
+{
+	char state[FINDING_MAX];
+	const size_t len = (size_t)snprintf(state, sizeof(state), "%s%s", prefix,
+					    prefix[0] && format[0] ? ": " : "");
+	va_list args;
+
+	must(prefix[0] || format[0]);
+	va_start(args, format);
+	vsnprintf(state + len, sizeof(state) - len, format, args);
+	va_end(args);
+	begin_row(f, check, verdict, fix, state);
+	listing_nil(&f->listing);
+	listing_nil(&f->listing);
+	listing_nil(&f->listing);
+}
+
+void findings_add_problem(struct findings *f, const char *check, const struct problem *problem,
+			  const char *state, const char *fix)
+{
+	static const char *const prefixes[] = {[PROBLEM_SEVERITY_CRITICAL] = "",
+					       [PROBLEM_SEVERITY_ERROR] = "",
+					       [PROBLEM_SEVERITY_WARNING] = "warning: ",
+					       [PROBLEM_SEVERITY_UNKNOWN] = "not checked: "};
+	const struct problem_description *kind = problem_describe(problem->kind);
+	const bool is_failure = kind->severity <= PROBLEM_SEVERITY_ERROR;
+	char text[FINDING_MAX];
+
+	snprintf(text, sizeof(text), "%s%s", prefixes[kind->severity], state);
+	begin_row(f, check, is_failure ? VERDICT_FAILED : VERDICT_SKIPPED, fix, text);
+	listing_text(&f->listing, kind->name);
+	listing_text(&f->listing, problem->subject);
+	if (problem->since_us != 0)
+		listing_text(&f->listing, text_time(problem->since_us).s);
+	else
+		listing_nil(&f->listing);
 }
 
 int findings_finish(struct findings *f)

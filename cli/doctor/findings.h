@@ -1,7 +1,8 @@
 /* Doctor's report. Each finding is one line: the check, its result and, for a failure, the fix.
  *
  * Table output is printed line by line, because some checks take seconds. Other formats are
- * rendered at the end, from a listing with an extra `ok` column: true, false, or nil if skipped. */
+ * rendered at the end, from a listing with an extra `ok` column: true, false, or nil if skipped.
+ * An entry of the problem list also has its `kind`, `subject` and `since` there. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,6 +10,7 @@
 
 #include "cli/format/render.h"
 #include "core/proto/listing.h"
+#include "sched/api/problem.h"
 
 #define FINDING_MAX 640u /* size of one cell, in bytes */
 
@@ -33,6 +35,9 @@ void finding_add(struct findings *f, const char *check, enum verdict verdict, co
 	finding_add(f, check, VERDICT_SKIPPED, "", "not checked", __VA_ARGS__)
 #define finding_warning(f, check, ...)                                                             \
 	finding_add(f, check, VERDICT_SKIPPED, "", "warning", __VA_ARGS__)
+/* A failure, a warning or a skipped check, according to the problem's severity. */
+void findings_add_problem(struct findings *f, const char *check, const struct problem *problem,
+			  const char *state, const char *fix);
 /* Print any remaining output and free `f`. Returns EXIT_ERROR if a check failed, else EXIT_OK. */
 int findings_finish(struct findings *f);
 

@@ -34,7 +34,8 @@ struct doctor {
 	struct client client; /* open if `node_responds` */
 	struct id id;
 	bool has_director;
-	bool node_isolated; /* peers cannot reach it, and the cause was already reported */
+	bool has_other_settings; /* see doctor_check_named_node() */
+	bool node_isolated;      /* peers cannot reach it, and the cause was already reported */
 
 	/* The RPC_DIRECTOR_STATUS listing from a peer, if the local node does not respond. */
 	struct buffer director_status;
@@ -49,6 +50,9 @@ struct doctor {
 	bool has_stuck_thread; /* a lookup is still blocked, so the process must use _exit() */
 };
 
+/* If the settings name only a socket, they say nothing of the node that responds on it. Returns true
+ * in that case, having described the node; the checks of this machine do not apply then. */
+bool doctor_check_named_node(struct doctor *d);
 /* Load the keys, and check the security mode and the file modes. Call first. */
 void doctor_check_security(struct doctor *d);
 /* Check this machine and its node, and fill in what `d` knows about them. */
@@ -79,8 +83,8 @@ void doctor_check_accounts(struct doctor *d);
 /* Report whether the launcher will give containers the subordinate ids of their accounts. */
 void doctor_check_image_users(struct doctor *d);
 void doctor_check_gpus(struct doctor *d);
-/* Report other workers whose self-test failed, from the RPC_WORKERS listing. */
-void doctor_check_workers(struct doctor *d, struct bytes listing);
+/* Report the list of problems, and the director. */
+void doctor_check_cluster(struct doctor *d);
 
 /* Send a request without arguments to the local node. Returns an exit code. `body` is valid until
  * the next request. */

@@ -1,20 +1,16 @@
-/* Doctor's checks of whether jobs can start, here and on the other workers. */
+/* Doctor's checks of whether jobs can start on this node. */
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
-#include "cli/format/worker_row.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
-#include "sched/api/worker_columns.h"
 #include "sched/proto/exec_options.h"
 #include "sched/proto/self_test.h"
 
 /* A keeper answers within this time of the node's start, even on a slow machine. */
-#define KEEPER_START_S   10u
-
-#define FIX_DOCTOR_THERE "run `witan doctor` on that machine"
+#define KEEPER_START_S 10u
 
 static void check_isolation(struct doctor *d, const char *isolation)
 {
@@ -47,18 +43,6 @@ static void check_images(struct doctor *d, struct bytes status)
 				"; after installing them, " DOCTOR_REPLACE_KEEPER);
 	if (capabilities == EXEC_CAPS_IMAGE)
 		doctor_check_image_users(d);
-}
-
-static void check_health(struct doctor *d, struct bytes status)
-{
-	char problem[SELF_TEST_DETAIL_MAX];
-
-	(void)row_text(status, 0, status_columns[STATUS_HEALTH_PROBLEM].name, problem,
-		       sizeof(problem));
-	if (problem[0] != '\0')
-		finding_failed(&d->findings, "worker's health",
-			       "fix the cause; the worker then takes jobs again by itself", "%s",
-			       problem);
 }
 
 /* Returns whether the keeper is old. That is not a failure, because it follows every upgrade. */
@@ -115,7 +99,6 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	}
 	(void)row_text(status, 0, status_columns[STATUS_ISOLATION].name, isolation,
 		       sizeof(isolation));
-	check_health(d, status);
 	if (isolation[0] == '\0')
 		return; /* a node knows this and the rest only from its keeper */
 	if (!doctor_check_launcher(d, status))
@@ -127,45 +110,4 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, status_columns[STATUS_JOB_RLIMITS].name, job_rlimits,
 		       sizeof(job_rlimits));
 	doctor_check_host(d, job_rlimits, has_old_keeper, strcmp(isolation, ISOLATION_ON) == 0);
-}
-
-/* A worker that was shut down or disabled may be absent. */
-static void check_worker(struct doctor *d, const struct table *workers, uint32_t row)
-{
-	char text[FINDING_MAX], name[NAME_MAX_LEN + 1], id[NAME_MAX_LEN + 1], gossip[16];
-	struct findings *f = &d->findings;
-	const bool is_unhealthy = worker_row_has_status(workers, row, WORKER_STATUS_UNHEALTHY);
-	const bool is_enabled =
-		column_read(workers, row, &worker_columns[WORKER_ENABLED]).number != 0;
-
-	table_text(workers, row, worker_columns[WORKER_ID].name, id, sizeof(id));
-	if (is_unhealthy && strcmp(id, id_text(d->id).s) == 0)
-		return; /* doctor_check_self_test() reports it */
-	table_text(workers, row, worker_columns[WORKER_NAME].name, name, sizeof(name));
-	table_text(workers, row, worker_columns[WORKER_GOSSIP_STATE].name, gossip, sizeof(gossip));
-	table_text(workers, row, worker_columns[WORKER_REASON].name, text, sizeof(text));
-	if (is_unhealthy) {
-		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: %s", name, text);
-	} else if (!is_enabled || strcmp(gossip, MEMBER_TEXT_LEFT) == 0) {
-		return;
-	} else if (strcmp(gossip, MEMBER_TEXT_DEAD) == 0) {
-		/* By id, because its replacement may have the same name. */
-		snprintf(text, sizeof(text), "start it, or if it is gone: witan node remove %.8s",
-			 id);
-		finding_failed(f, "workers", text, "%s: down or unreachable", name);
-	} else if (worker_row_has_status(workers, row, WORKER_STATUS_DISCONNECTED)) {
-		finding_failed(f, "workers", FIX_DOCTOR_THERE, "%s: not connected to the director",
-			       name);
-	} else if (worker_row_has_status(workers, row, WORKER_STATUS_INCOMPATIBLE)) {
-		finding_failed(f, "workers", "match the director's settings and version there",
-			       "%s: %s", name, text);
-	}
-}
-
-void doctor_check_workers(struct doctor *d, struct bytes listing)
-{
-	AUTO_TABLE workers = table_decode_or_empty(listing);
-
-	for (uint32_t row = 0; row < workers.row_count; row++)
-		check_worker(d, &workers, row);
 }

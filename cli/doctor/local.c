@@ -16,9 +16,9 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/status_values.h"
 #include "net/os/interfaces.h"
-#include "sched/api/health.h"
 
-#define DISK_FREE_MIN (128u << 20) /* enough for the Raft log, snapshots and some job output */
+#define DISK_FREE_MIN        (128u << 20) /* enough for the Raft log, snapshots and some job output */
+#define DISK_FREE_INODES_MIN 64u
 
 static void check_address(struct doctor *d)
 {
@@ -116,6 +116,10 @@ static void check_disk(struct doctor *d)
 	if (free_bytes < DISK_FREE_MIN)
 		finding_failed(&d->findings, "data directory", fix, "%s: %llu MiB are left",
 			       data_dir, (unsigned long long)free_bytes >> 20);
+	else if (fs.f_files > 0 && fs.f_favail < DISK_FREE_INODES_MIN)
+		finding_failed(
+			&d->findings, "data directory", problem_describe(PROBLEM_INODES_FULL)->fix,
+			"%s: %llu inodes are left", data_dir, (unsigned long long)fs.f_favail);
 	else
 		finding_ok(&d->findings, "data directory", "%s", data_dir);
 }
@@ -168,17 +172,7 @@ static void check_node_address(struct doctor *d, struct bytes status)
 		       addr_ip_text(d->local_addr).s);
 }
 
-static void check_old_scheduler(struct doctor *d, struct bytes status)
-{
-	const struct problem_description *old = health_describe(CONDITION_OLD_SCHEDULER);
-	char problem[128];
-
-	if (row_text(status, 0, status_columns[STATUS_PROBLEM].name, problem, sizeof(problem)) &&
-	    !strcmp(problem, old->problem))
-		finding_failed(&d->findings, "schedulers", old->fix, "%s", problem);
-}
-
-static void check_node_status(struct doctor *d, struct bytes status)
+static void describe_node(struct doctor *d, struct bytes status)
 {
 	char name[NAME_MAX_LEN + 1], role[32], version[VERSION_MAX_LEN + 1], text[128];
 
@@ -196,8 +190,15 @@ static void check_node_status(struct doctor *d, struct bytes status)
 		text[0];
 	finding_ok(&d->findings, "node", "%s, %s, version %s, members=%llu", name, role, version,
 		   (unsigned long long)d->member_count);
+}
+
+static void check_node_status(struct doctor *d, struct bytes status)
+{
+	char version[VERSION_MAX_LEN + 1];
+
+	describe_node(d, status);
+	(void)row_text(status, 0, status_columns[STATUS_VERSION].name, version, sizeof(version));
 	check_duplicate_identity(d, status);
-	check_old_scheduler(d, status);
 	doctor_check_self_test(d, status);
 	doctor_check_gpus(d);
 	doctor_check_running_replica(d, status);
@@ -244,6 +245,29 @@ static void check_node(struct doctor *d)
 	}
 	if (!d->node_responds)
 		client_close(&d->client);
+}
+
+bool doctor_check_named_node(struct doctor *d)
+{
+	const struct config *config = d->config;
+	struct bytes status;
+
+	if (d->is_agent || config->origin[SETTING_socket] <= ORIGIN_FILE ||
+	    config->path[0] != '\0' || config->origin[SETTING_data_dir] != ORIGIN_DEFAULT)
+		return false;
+	if (client_open(&d->client, config) != EXIT_OK ||
+	    doctor_request(d, RPC_STATUS, &status) != EXIT_OK) {
+		client_close(&d->client);
+		return false;
+	}
+	d->node_running = true;
+	d->node_responds = true;
+	d->has_other_settings = true;
+	describe_node(d, status);
+	finding_skipped(
+		&d->findings, "this machine",
+		"only the node's socket is known; set WITAN_CONFIG to its configuration file");
+	return true;
 }
 
 /* --- Ports --- */

@@ -107,9 +107,8 @@ static void print_json_list(struct listing_cell list)
 	putchar(']');
 }
 
-void render_json_row(const struct table *table, uint32_t row)
+void render_json_members(const struct table *table, uint32_t row)
 {
-	putchar('{');
 	for (uint32_t i = 0; i < table->column_count; i++) {
 		const struct listing_cell *c = table_cell(table, row, i);
 		if (table->client_only[i])
@@ -126,6 +125,12 @@ void render_json_row(const struct table *table, uint32_t row)
 				bytes_str(member_columns[MEMBER_LABELS_TEXT].name)))
 			render_json_labels(",\"label_map\":", c->text, stdout);
 	}
+}
+
+void render_json_row(const struct table *table, uint32_t row)
+{
+	putchar('{');
+	render_json_members(table, row);
 	putchar('}');
 }
 

@@ -32,6 +32,8 @@ int render_builder(struct listing_builder *listing, enum output_format format, b
 /* Print a decoded listing, or one row of it as a JSON object without a newline. */
 void render_table(const struct table *table, enum output_format format, bool vertical);
 void render_json_row(const struct table *table, uint32_t row);
+/* The same without the braces. */
+void render_json_members(const struct table *table, uint32_t row);
 /* Write `prefix`, then `text` as a JSON string. */
 void render_json_string(const char *prefix, struct bytes text, FILE *out);
 /* The same for `a=1,b=2`, as an object. */

@@ -47,6 +47,11 @@ struct https_status {
 	bool failure_is_warning;
 };
 
+static inline bool https_status_expires_soon(const struct https_status *status, uint64_t wall_us)
+{
+	return status->expires_us < wall_us + UINT64_C(1000000) * 86400 * 7;
+}
+
 MUST_USE enum err https_settings_encode(const struct https_settings *settings, struct buffer *out);
 MUST_USE enum err https_settings_decode(struct bytes body, struct https_settings *out);
 MUST_USE enum err https_status_encode(const struct https_status *status, struct buffer *out);

@@ -137,14 +137,15 @@ static void add_condition(const struct node *n, enum health_condition condition,
 		return;
 	const enum problem_kind kind = health_problem_kind(condition);
 	const bool is_own = !n->director || problem_describe(kind)->scope == PROBLEM_SCOPE_NODE;
-	const char *detail = problem_describe(kind)->problem;
+	const char *cause = NULL;
 	char held[ROLE_HELD_TEXT_MAX];
 
 	if (condition == CONDITION_HELD)
-		detail = role_held_text(&n->lifecycle.role.held, held);
-	if (condition == CONDITION_DATABASE_FAULT && external_problem(n->external))
-		detail = external_problem(n->external);
-	problem_add(list, kind, is_own ? "" : PROBLEM_SUBJECT_CLUSTER, "%s", detail);
+		cause = role_held_text(&n->lifecycle.role.held, held);
+	else if (condition == CONDITION_DATABASE_FAULT)
+		cause = external_problem(n->external);
+	problem_add(list, kind, is_own ? "" : PROBLEM_SUBJECT_CLUSTER, "%s%s%s",
+		    problem_describe(kind)->problem, cause ? ": " : "", cause ? cause : "");
 }
 
 static void list_down_voters(const struct store_description *store, struct problem_list *list)

@@ -13,12 +13,10 @@
 #include "sched/store/store.h"
 
 /* A twentieth of a large disk would still be plenty. */
-#define LOW_DIVISOR            20u
-#define LOW_BYTES_MAX          (UINT64_C(1) << 30)
-#define LOW_INODES_MAX         10000u
-#define FULL_INODES            16u /* a job's directory and files */
-
-#define CERTIFICATE_WARNING_US (SECOND_US * 86400 * 7)
+#define LOW_DIVISOR    20u
+#define LOW_BYTES_MAX  (UINT64_C(1) << 30)
+#define LOW_INODES_MAX 10000u
+#define FULL_INODES    16u /* a job's directory and files */
 
 static bool lacks_bytes(const struct host_disk *disk)
 {
@@ -101,7 +99,7 @@ static void list_https(const struct node *n, struct problem_list *list)
 		snprintf(problem->remedy, sizeof(problem->remedy),
 			 "correct this, then reload the scheduler");
 	}
-	if (https->expires_us < n->wall_us + CERTIFICATE_WARNING_US) {
+	if (https_status_expires_soon(https, n->wall_us)) {
 		problem = problem_add(list, PROBLEM_CERTIFICATE_EXPIRING, "",
 				      "the certificate is valid only until %s",
 				      text_time(https->expires_us).s);
