@@ -455,9 +455,19 @@ uint64_t job_started_us(const struct job *job)
 	return job->started_us;
 }
 
+<<<<<<< ours
 uint64_t job_ended_us(const struct job *job)
 {
 	return job->real_end_us ? job->real_end_us : job->ended_us;
+=======
+void job_spare_last_retry(struct job *job)
+{
+	const uint32_t retries = job_spec_step(&job->spec, job->step).retries;
+
+	if (retries > 0 && job->failed_tries == retries && job->spec.on_lost == ON_LOST_RESTART &&
+	    job->attempt - job->failed_tries <= JOB_FREE_TRIALS_MAX)
+		job->failed_tries--;
+>>>>>>> theirs
 }
 
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
@@ -466,6 +476,8 @@ static bool retry_or_fail_step(struct job *job, const char *reason, uint64_t sta
 	struct job_step step = job_spec_step(&job->spec, job->step);
 	char label[STEP_LABEL_MAX];
 
+	if (job->failed_trial && !job_spec_is_gang(&job->spec))
+		job_spare_last_retry(job);
 	if (job->state == JOB_ABORTING || job->failed_tries >= step.retries ||
 	    job_spec_is_gang(&job->spec)) {
 		end_job(job, job->state == JOB_ABORTING ? JOB_ABORTED : JOB_FAILED, reason,

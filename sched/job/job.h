@@ -28,6 +28,7 @@
 #include "sched/job/step_results.h"
 #include "sched/proto/worker_protocol.h"
 
+#define JOB_FREE_TRIALS_MAX  10u
 #define JOB_REASON_MAX       128u
 #define JOB_REASON_PREEMPTED "preempted"
 
@@ -111,6 +112,7 @@ struct job {
 	bool restart_pending;
 	bool is_step_view; /* set by parallel_view_step; never stored */
 	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
+	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
 	bool orders_steps; /* not stored: the next step result is to have `last_attempt` */
 	bool ended_first;  /* not stored: this task's command ended before the job was stopped */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
@@ -225,6 +227,9 @@ bool job_step_has_own_placement(const struct job *job, uint32_t step);
 /* The worker group and the encoded constraints that apply to a step. */
 const char *job_step_group(const struct job *job, uint32_t step);
 struct bytes job_step_constraints(const struct job *job, uint32_t step);
+/* Call before a failed trial is counted. Gives the job its last retry back, if its owner lets it be
+ * repeated and it has had fewer than JOB_FREE_TRIALS_MAX attempts that used no retry. */
+void job_spare_last_retry(struct job *job);
 /* Delay before the next try of the current step. Requires failed_tries > 0. */
 uint64_t job_retry_backoff_us(const struct job *job);
 /* True unless a shared workdir or affinity ties a retry of the current step to its worker. */

@@ -453,10 +453,24 @@ static struct id worker_to_avoid(const struct job_entry *entry, const struct job
 	const bool has_group_affinity =
 		entry->flow->job_class->group->record.policy == POLICY_AFFINITY &&
 		job->spec.name[0];
+	const struct bytes refusers = entry->flow->job_class->refusers;
+	struct id worker = id_none;
 
-	if (entry->retry_wait_ended || has_group_affinity || !job_retry_may_move(job))
+	if (entry->retry_wait_ended)
 		return id_none;
-	return job_failed_worker(job);
+	if (!has_group_affinity && job_retry_may_move(job))
+		worker = job_failed_worker(job);
+	if (id_is_none(worker) && refusers.len > 0)
+		memcpy(worker.b, refusers.data, sizeof(worker.b));
+	return worker;
+}
+
+bool job_class_was_refused_by(const struct job_class *job_class, struct id worker)
+{
+	for (size_t at = 0; at < job_class->refusers.len; at += sizeof(worker.b))
+		if (memcmp(job_class->refusers.data + at, worker.b, sizeof(worker.b)) == 0)
+			return true;
+	return false;
 }
 
 void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry)
@@ -482,6 +496,20 @@ static void change_flow(struct job_index *index, struct job_entry *entry, struct
 		fair_queue_add_running(&index->fair_queue, flow, job_entry_held_size(entry));
 	}
 	fair_queue_unref_flow(&index->fair_queue, old);
+}
+
+void job_index_add_refuser(struct job_index *index, struct job_entry *entry, struct id worker)
+{
+	struct flow_key key = job_flow_key(entry->flow);
+	AUTO_BUFFER refusers = BUFFER_INIT(key.refusers.len + sizeof(worker.b));
+
+	must(!entry->queue_node.linked);
+	must_ok(buffer_append(&refusers, key.refusers));
+	if (!job_class_was_refused_by(entry->flow->job_class, worker))
+		must_ok(buffer_append(&refusers, bytes_of(worker.b, sizeof(worker.b))));
+	key.refusers = buffer_bytes(&refusers);
+	key.failed_worker = worker;
+	change_flow(index, entry, fair_queue_ref_flow(&index->fair_queue, &key));
 }
 
 static enum results_fate results_fate_of(const struct job *job)
