@@ -36,13 +36,6 @@ enum rpc_cost {
 	COST_LONG_POLL, /* waits for a change */
 };
 
-/* What becomes of a request that is not repeatable, if it is sent again after it has taken effect. */
-enum rpc_second_try {
-	SECOND_TRY_UNSAFE,    /* it may take effect twice */
-	SECOND_TRY_NOT_FOUND, /* it removes an object, which is then missing */
-	SECOND_TRY_MAY_FAIL,  /* it does no harm, but may be refused */
-};
-
 struct rpc_method_info {
 	bool known;
 	enum rpc_route route;
@@ -55,7 +48,6 @@ struct rpc_method_info {
 	bool for_jobs;   /* a job's token may call it, besides what viewers may */
 	bool node_only;  /* nodes call it for themselves, and no user may */
 	bool repeatable; /* a client may send it again, to any scheduler, if the response is lost */
-	enum rpc_second_try second_try;
 	/* A change that clients send with an idempotency key, and so may send again. See
 	 * sched/director/control/change_keys.h. */
 	bool keyed;
@@ -190,15 +182,13 @@ struct rpc_method_info {
 	/* -> listing (sched/api/drain_columns.h) */                                               \
 	X(RPC_DRAINS, 149, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* worker_admin_request -> worker_admin_response; a worker may act only on itself */       \
-	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER,                 \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	X(RPC_WORKER_ADMIN, 75, ROUTE_DIRECTOR, ACCESS_ADMIN, .peer = PEER_WORKER, .keyed = true)  \
 	/* reboot_request -> nothing */                                                            \
 	X(RPC_REBOOT, 76, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)         \
 	/* -> listing */                                                                           \
 	X(RPC_REBOOTS, 77, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* window_request -> nothing */                                                            \
-	X(RPC_WINDOW_CHANGE, 151, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_MAY_FAIL, \
-	  .keyed = true)                                                                           \
+	X(RPC_WINDOW_CHANGE, 151, ROUTE_DIRECTOR, ACCESS_ADMIN, .keyed = true)                     \
 	/* -> listing */                                                                           \
 	X(RPC_WINDOWS, 152, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                     \
 	/* window_name -> listing of the jobs that may run into it */                              \
@@ -210,15 +200,13 @@ struct rpc_method_info {
 	/* group_set_request -> nothing */                                                         \
 	X(RPC_GROUP_SET, 84, ROUTE_DIRECTOR, ACCESS_ADMIN, .repeatable = true)                     \
 	/* group_request -> nothing */                                                             \
-	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .second_try = SECOND_TRY_NOT_FOUND,  \
-	  .keyed = true)                                                                           \
+	X(RPC_GROUP_REMOVE, 85, ROUTE_DIRECTOR, ACCESS_ADMIN, .keyed = true)                       \
                                                                                                    \
 	/* --- owners' limits --- */                                                               \
 	/* limits_request -> listing */                                                            \
 	X(RPC_LIMITS, 170, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                      \
 	/* limit_set_request -> nothing */                                                         \
-	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	X(RPC_LIMIT_SET, 171, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)     \
                                                                                                    \
 	/* --- services and the calendar --- */                                                    \
 	/* -> listing */                                                                           \
@@ -228,8 +216,7 @@ struct rpc_method_info {
 	/* service_request -> nothing */                                                           \
 	X(RPC_SERVICE_PUT, 60, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)                \
 	/* service_request -> nothing */                                                           \
-	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                 \
-	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
+	X(RPC_SERVICE_REMOVE, 63, ROUTE_DIRECTOR, ACCESS_OPERATOR, .keyed = true)                  \
 	/* service_submit_request -> submit_response */                                            \
 	X(RPC_SERVICE_SUBMIT, 64, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL)             \
 	/* -> listing */                                                                           \
@@ -239,8 +226,7 @@ struct rpc_method_info {
 	/* calendar_put_request -> nothing */                                                      \
 	X(RPC_CALENDAR_PUT, 65, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)               \
 	/* calendar_request -> nothing */                                                          \
-	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR,                                \
-	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
+	X(RPC_CALENDAR_REMOVE, 68, ROUTE_DIRECTOR, ACCESS_OPERATOR, .keyed = true)                 \
 	/* calendar_request -> nothing */                                                          \
 	X(RPC_CALENDAR_PAUSE, 69, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true)             \
                                                                                                    \
@@ -286,38 +272,33 @@ struct rpc_method_info {
 	/* access_request -> nothing */                                                            \
 	X(RPC_LOGIN_FINISH, 103, ROUTE_DIRECTOR, ACCESS_NONE, .privileged = true)                  \
 	/* -> nothing; ends the caller's session, but leaves a named token valid */                \
-	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .second_try = SECOND_TRY_MAY_FAIL,       \
-	  .keyed = true)                                                                           \
+	X(RPC_LOGOUT, 104, ROUTE_DIRECTOR, ACCESS_VIEWER, .keyed = true)                           \
 	/* -> listing */                                                                           \
 	X(RPC_USERS, 105, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)    \
 	/* access_request -> nothing */                                                            \
 	X(RPC_USER_ADD, 106, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true) \
 	/* access_request -> nothing; below admin, only the caller's own */                        \
 	X(RPC_USER_PASSWORD, 107, ROUTE_DIRECTOR, ACCESS_VIEWER, .privileged = true,               \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	  .keyed = true)                                                                           \
 	/* access_request -> nothing */                                                            \
-	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	X(RPC_USER_ROLE, 108, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)     \
 	/* access_request -> nothing */                                                            \
-	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
-	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
+	X(RPC_USER_REMOVE, 109, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)   \
 	/* -> listing */                                                                           \
 	X(RPC_TOKENS, 110, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .repeatable = true)   \
 	/* access_request -> nothing */                                                            \
 	X(RPC_TOKEN_CREATE, 111, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                 \
 	  .repeatable = true)                                                                      \
 	/* access_request -> nothing */                                                            \
-	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                 \
-	  .second_try = SECOND_TRY_NOT_FOUND, .keyed = true)                                       \
+	X(RPC_TOKEN_REVOKE, 112, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)  \
 	/* link_request -> nothing */                                                              \
-	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                    \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	X(RPC_USER_LINK, 165, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)     \
 	/* -> listing */                                                                           \
 	X(RPC_LOGIN_NODES, 167, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
 	  .repeatable = true)                                                                      \
 	/* login_node_request -> nothing */                                                        \
 	X(RPC_LOGIN_NODE_CHANGE, 168, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,            \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	  .keyed = true)                                                                           \
                                                                                                    \
 	/* --- keys and enrolment --- */                                                           \
 	/* credentials_request -> a grant, or nothing; checked by net/node/credential_server.c */  \
@@ -327,8 +308,7 @@ struct rpc_method_info {
 	/* -> listing: the cluster's keys, and each node's state */                                \
 	X(RPC_KEYS, 122, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                        \
 	/* keys_request -> nothing */                                                              \
-	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true,                  \
-	  .second_try = SECOND_TRY_MAY_FAIL, .keyed = true)                                        \
+	X(RPC_KEYS_CHANGE, 123, ROUTE_DIRECTOR, ACCESS_ADMIN, .privileged = true, .keyed = true)   \
 	/* -> enrol_info */                                                                        \
 	X(RPC_ENROL_INFO, 130, ROUTE_LOCAL, ACCESS_NONE, .peer = PEER_ENROLLING)                   \
 	/* -> listing */                                                                           \
