@@ -653,26 +653,6 @@ uint32_t worker_entry_pinned_slots(const struct worker_table *table,
 	return status == WORKER_STATUS_CONNECTED ? worker->slots : 0;
 }
 
-bool worker_entry_can_run_pinned(const struct worker_table *table,
-				 const struct worker_entry *worker)
-{
-	enum worker_status status = worker_entry_status(table, worker);
-
-	if (worker_entry_has_free_slot(table, worker))
-		return true;
-	if (!is_ready(worker))
-		return false;
-	/* A settings mismatch is tolerated here; an old version is not. */
-	if (status == WORKER_STATUS_INCOMPATIBLE)
-		return worker->config_mismatch && worker->schema_version >= table->schema_version &&
-		       worker->used_slots < worker->slots;
-	if (status == WORKER_STATUS_UNHEALTHY)
-		return worker->finishes_jobs && worker->used_slots == 0;
-	return (status == WORKER_STATUS_DRAINING && worker->used_slots == 0) ||
-	       (status == WORKER_STATUS_CONNECTED && worker_entry_is_disabled(worker) &&
-		worker->used_slots < worker->slots);
-}
-
 const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker)
 {

@@ -80,7 +80,7 @@ struct worker_extension {
 enum {
 	WORKER_IN_SERVICE = 1 << 0,  /* it takes jobs, apart from a brief pause */
 	WORKER_READY = 1 << 1,       /* it does so now */
-	WORKER_RUNS_PINNED = 1 << 2, /* it does not, but can start a job whose workdir it has */
+	WORKER_RUNS_PINNED = 1 << 2, /* it does not, but finishes the jobs whose workdir it has */
 	WORKER_PREASSIGNS = 1 << 3,  /* see worker_entry_can_preassign() */
 	WORKER_AWAITED = 1 << 4,     /* it has yet to find this director */
 };
@@ -351,10 +351,6 @@ bool worker_entry_can_preassign(const struct worker_table *table,
  * unhealthy workers still finish such jobs; the last two run them one at a time. */
 uint32_t worker_entry_pinned_slots(const struct worker_table *table,
 				   const struct worker_entry *worker);
-/* True if the worker can run the next step of a job whose workdir it has. Disabled, draining and
- * unhealthy workers still finish such jobs; the last two run them one at a time. */
-bool worker_entry_can_run_pinned(const struct worker_table *table,
-				 const struct worker_entry *worker);
 /* A short phrase for why the worker cannot take a job now, or NULL if it can. */
 const char *worker_entry_reject_reason(const struct worker_table *table,
 				       const struct worker_entry *worker);

@@ -58,8 +58,8 @@ static void prepare(struct run *run)
 		struct plan_worker *worker = &s->workers[i];
 
 		run->is_estimate |= (worker->state & WORKER_AWAITED) != 0;
-		worker->state &= WORKER_IN_SERVICE;
-		worker->state |= worker->state ? WORKER_READY : 0;
+		worker->state &= WORKER_IN_SERVICE | WORKER_RUNS_PINNED;
+		worker->state |= worker->state & WORKER_IN_SERVICE ? WORKER_READY : 0;
 		worker->extra_slots = 0;
 	}
 	free(s->awaited);

@@ -82,8 +82,7 @@ static bool serve_first_jobs(struct pass *pass)
 		const int64_t before_ms = pass_first_before_ms(pass, waiting->flow, scopes);
 
 		pass->timeline->work += 8;
-		/* A worker that is out of service has no first job, but finishes its pinned ones. */
-		if ((before_ms > 0 || waiting->flow->is_pinned) && pass_try_start(pass, waiting)) {
+		if (before_ms > 0 && pass_try_start(pass, waiting)) {
 			order_update_first(&order);
 			continue;
 		}
@@ -157,7 +156,8 @@ static void begin_level(struct pass *pass, uint32_t first, uint32_t end)
 	for (uint32_t i = 0; i < s->worker_count + s->limit_count; i++)
 		pass->first_before_ms[i] = NEVER_MS;
 	for (uint32_t i = 0; i < s->worker_count; i++)
-		worker_set_put(pass->uncontested, i, s->workers[i].state & WORKER_IN_SERVICE);
+		worker_set_put(pass->uncontested, i,
+			       s->workers[i].state & (WORKER_IN_SERVICE | WORKER_RUNS_PINNED));
 	miss_cache_reset(&pass->not_first, MISS_BY_SIZE);
 	miss_cache_reset(&pass->no_reservation, MISS_BY_LIMITS);
 	pass->timeline->work += s->worker_count / 4;

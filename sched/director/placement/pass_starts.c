@@ -248,9 +248,6 @@ static void add_start(struct pass *pass, const struct plan_flow *flow, struct pl
 	pass->extra_slots[workers[0]] -= start.is_preassigned;
 	for (uint32_t i = 0; i < flow->nodes; i++)
 		pass_update_open(pass, workers[i]);
-	/* A worker that only finishes its pinned jobs may allow no second one. */
-	if (!(pass->snapshot->workers[workers[0]].state & WORKER_READY))
-		worker_set_put(pass->open, workers[0], false);
 }
 
 bool pass_try_start(struct pass *pass, struct waiting *waiting)

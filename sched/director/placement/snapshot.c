@@ -85,13 +85,15 @@ static void read_workers(struct snapshot *s, const struct worker_table *table)
 	for (uint32_t i = 0; i < table->count; i++) {
 		struct worker_entry *worker = table->entries[i];
 		const uint32_t assigned_max = worker->slots + MIN(worker->slots, PREASSIGNED_MAX);
+		const uint32_t slots = worker->plan_state & WORKER_RUNS_PINNED
+					       ? worker_entry_pinned_slots(table, worker)
+					       : worker->slots;
 
 		worker->table_index = i;
 		s->workers[i] = (struct plan_worker){
 			.entry = worker,
 			.state = worker->plan_state,
-			/* A draining worker offers none, but still finishes its pinned jobs. */
-			.slots = MAX(worker->slots, 1),
+			.slots = MAX(slots, 1),
 			.whole = job_size_of_worker(&(struct job_size){0}, &worker->capacity)};
 		worker_set_put(s->awaited, i, worker->plan_state & WORKER_AWAITED);
 		if (worker->plan_state & WORKER_PREASSIGNS)

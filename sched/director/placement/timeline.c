@@ -385,12 +385,18 @@ bool timeline_worker_can_preassign(struct timeline *t, const struct plan_flow *f
 
 /* --- Room later --- */
 
+static bool takes_jobs_of(const struct plan_worker *worker, const struct plan_flow *flow)
+{
+	return worker->state & WORKER_IN_SERVICE ||
+	       (flow->is_pinned && worker->state & WORKER_RUNS_PINNED);
+}
+
 bool timeline_worker_could_fit(const struct timeline *t, const struct plan_flow *flow,
 			       uint32_t worker)
 {
 	const struct plan_worker *on = &t->snapshot->workers[worker];
 
-	return on->state & WORKER_IN_SERVICE && on->slots >= flow->slots &&
+	return takes_jobs_of(on, flow) && on->slots >= flow->slots &&
 	       fit_is_possible(on->entry, flow->size);
 }
 
@@ -431,7 +437,7 @@ static uint32_t list_candidates(struct timeline *t, const struct plan_flow *flow
 			grow_resize(NULL, t->snapshot->worker_count + 1, sizeof(*t->candidates));
 	WORKER_SET_FOREACH(i, eligible, eligible, t->snapshot->worker_count)
 	{
-		if (!(t->snapshot->workers[i].state & WORKER_IN_SERVICE))
+		if (!takes_jobs_of(&t->snapshot->workers[i], flow))
 			continue;
 		const int64_t first_ms = worker_earliest(t, flow, i, from_ms);
 

@@ -33,7 +33,7 @@ static uint32_t plan_state_of(const struct director *d, const struct worker_entr
 	if (worker_entry_is_schedulable(table, worker))
 		return state | WORKER_READY |
 		       (worker_entry_can_preassign(table, worker) ? WORKER_PREASSIGNS : 0);
-	if (worker_entry_has_pinned_jobs(worker) && worker_entry_can_run_pinned(table, worker) &&
+	if (worker_entry_has_pinned_jobs(worker) && worker_entry_pinned_slots(table, worker) > 0 &&
 	    !worker_admin_drain_expired(d, worker))
 		state |= WORKER_RUNS_PINNED;
 	return state;

@@ -83,6 +83,36 @@ static void step_on_a_draining_worker_keeps_its_turn_within_a_limit(void **state
 	assert_int_equal(pinned->state, JOB_EXECUTING);
 }
 
+/* The step waits for the job on its worker, and then needs the only place within its owner's limit. */
+static void step_on_a_draining_worker_gets_a_reservation(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 4);
+	const struct job_entry *pinned = job_paused_after_one_step(w);
+	const struct job_entry *running =
+		SUBMIT(BOB, .constraints = ON_W0, .timeout_ms = MINUTE_MS);
+
+	set_limit(w, "1000", LIMIT_RUNNING, 1);
+	assert_int_equal(decide(w, "drain", "w0")->code, EXIT_OK);
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	assert_true(says(why(w, pinned), "it holds a reservation; expected to start by"));
+	assert_int_equal(SUBMIT(ALICE, .timeout_ms = HOUR_MS)->state, JOB_QUEUED);
+	report_exit(w, running, 0);
+	assert_int_equal(pinned->state, JOB_EXECUTING);
+}
+
+static void step_on_a_draining_worker_preempts(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 4);
+	const struct job_entry *pinned = job_paused_after_one_step(w);
+
+	for (int i = 0; i < 2; i++)
+		SUBMIT(BOB, .preemptible = true);
+	assert_int_equal(decide(w, "drain", "w0")->code, EXIT_OK);
+	act_good(w, pinned->id, JOB_ACTION_RESUME, "");
+	advance(w, SECOND);
+	assert_int_equal(pinned->state, JOB_EXECUTING);
+}
+
 static void waiting_exec_keeps_no_job_from_preempting(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 1);
@@ -199,6 +229,8 @@ int main(void)
 		trace_test(preassigned_job_takes_no_slot_of_a_job_that_awaits_a_preemption),
 		trace_test(array_continues_when_an_element_is_cancelled_in_backoff),
 		trace_test(step_on_a_draining_worker_keeps_its_turn_within_a_limit),
+		trace_test(step_on_a_draining_worker_gets_a_reservation),
+		trace_test(step_on_a_draining_worker_preempts),
 		trace_test(waiting_exec_keeps_no_job_from_preempting),
 		trace_test(estimates_pass_no_reservation_of_a_higher_priority),
 		trace_test(why_names_the_limit_within_which_room_is_kept),
