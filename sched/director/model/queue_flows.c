@@ -82,6 +82,8 @@ static int compare_classes(const void *a, const void *b)
 		order = id_cmp(x->failed_worker, y->failed_worker);
 	if (order == 0)
 		order = bytes_cmp(x->refusers, y->refusers);
+	if (order == 0)
+		order = compare_numbers(x->later_than_us, y->later_than_us);
 	return order ? order : id_cmp(x->pinned_worker, y->pinned_worker);
 }
 
@@ -95,6 +97,7 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const struc
 					 .size = key->size,
 					 .failed_worker = key->failed_worker,
 					 .refusers = key->refusers,
+					 .later_than_us = key->later_than_us,
 					 .pinned_worker = key->pinned_worker};
 	struct job_class **found = tfind(&wanted, &queue->classes, compare_classes);
 
@@ -229,6 +232,7 @@ struct flow_key job_flow_key(const struct job_flow *flow)
 				 .size = job_class->size,
 				 .failed_worker = job_class->failed_worker,
 				 .refusers = job_class->refusers,
+				 .later_than_us = job_class->later_than_us,
 				 .pinned_worker = job_class->pinned_worker,
 				 .array = flow->array,
 				 .owner = flow->submitter->owner->key,

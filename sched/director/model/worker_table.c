@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/backoff.h"
 #include "core/base/grow.h"
@@ -438,7 +439,8 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->reports_config = attach->shared_settings[0] != '\0';
 	worker->capabilities = attach->capabilities;
 	worker->unhealthy = attach->self_test.result == SELF_TEST_FAILED;
-	worker->finishes_jobs = attach->self_test.finishes_jobs;
+	worker->finishing_slots =
+		attach->self_test.finishes_jobs ? MAX(attach->self_test.finishing_slots, 1) : 0;
 	worker->runs_jobs = attach->runs_jobs;
 	free(worker->self_test_detail);
 	worker->self_test_detail =
@@ -647,7 +649,7 @@ uint32_t worker_entry_pinned_slots(const struct worker_table *table,
 			       ? worker->slots
 			       : 0;
 	if (status == WORKER_STATUS_UNHEALTHY)
-		return worker->finishes_jobs ? 1 : 0;
+		return worker->finishing_slots;
 	if (status == WORKER_STATUS_DRAINING)
 		return 1;
 	return status == WORKER_STATUS_CONNECTED ? worker->slots : 0;

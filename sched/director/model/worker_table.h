@@ -150,9 +150,9 @@ struct worker_entry {
 	bool attached_with_attempts;
 	uint32_t capabilities; /* EXEC_CAP_* bits */
 	bool unhealthy;
-	bool finishes_jobs;     /* although it is unhealthy */
-	bool runs_jobs;         /* as in its attach request */
-	char *self_test_detail; /* NULL unless the self-test found a problem */
+	uint32_t finishing_slots; /* while it is unhealthy, for jobs whose workdir it has */
+	bool runs_jobs;           /* as in its attach request */
+	char *self_test_detail;   /* NULL unless the self-test found a problem */
 	uint64_t last_contact_us;
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
 	/* Latest expiry of a restart grace lease, or 0. */
@@ -348,7 +348,7 @@ bool worker_entry_is_full(const struct worker_table *table, const struct worker_
 bool worker_entry_can_preassign(const struct worker_table *table,
 				const struct worker_entry *worker);
 /* How many next steps of jobs whose workdir it has the worker can run at once. Disabled, draining and
- * unhealthy workers still finish such jobs; the last two run them one at a time. */
+ * unhealthy workers still finish such jobs; a draining one runs them one at a time. */
 uint32_t worker_entry_pinned_slots(const struct worker_table *table,
 				   const struct worker_entry *worker);
 /* A short phrase for why the worker cannot take a job now, or NULL if it can. */
