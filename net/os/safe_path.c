@@ -132,6 +132,8 @@ static void remove_entry(struct removal *removal, int dir_fd, const char *name, 
 	if (unlinkat(dir_fd, name, AT_REMOVEDIR) == 0)
 		return;
 	if (depth == REMOVE_DEPTH_MAX) {
+		/* Moving a directory takes write permission on it. */
+		(void)fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW);
 		if (removal->moved_count < REMOVE_MOVES_MAX &&
 		    renameat(dir_fd, name, removal->top_fd,
 			     moved_name(removal->moved_count, trash_name)) == 0)
