@@ -455,11 +455,11 @@ uint64_t job_started_us(const struct job *job)
 	return job->started_us;
 }
 
-<<<<<<< ours
 uint64_t job_ended_us(const struct job *job)
 {
 	return job->real_end_us ? job->real_end_us : job->ended_us;
-=======
+}
+
 void job_spare_last_retry(struct job *job)
 {
 	const uint32_t retries = job_spec_step(&job->spec, job->step).retries;
@@ -467,7 +467,6 @@ void job_spare_last_retry(struct job *job)
 	if (retries > 0 && job->failed_tries == retries && job->spec.on_lost == ON_LOST_RESTART &&
 	    job->attempt - job->failed_tries <= JOB_FREE_TRIALS_MAX)
 		job->failed_tries--;
->>>>>>> theirs
 }
 
 /* Handle a failed step. Returns true if the retry starts at once on the same worker. */
