@@ -13,6 +13,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/keys_common.h"
+#include "cli/cmd/listing.h"
 #include "cli/cmd/node_results.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
@@ -196,6 +197,12 @@ static int run_worker_action(struct command_context *ctx)
 		request.has_deadline ? clock_now_us() + request.deadline_ms * 1000 : UINT64_MAX;
 
 	code = call_worker_admin(ctx->client, &request, &worker);
+	if (code == EXIT_OK && worker.name[0] == '\0' && worker_action_sets_admin_state(action)) {
+		request.action = WORKER_ACTION_QUERY;
+		code = call_worker_admin(ctx->client, &request, &worker);
+		if (code != EXIT_OK && ctx->client->error_kind == RPC_ERROR_NOT_FOUND)
+			return EXIT_OK; /* the name of a removed worker: there is nothing to wait for */
+	}
 	if (code != EXIT_OK)
 		return fail(code, "%s", ctx->client->error);
 	if (request.reason[0] != '\0' && !worker.has_reason)
@@ -214,6 +221,11 @@ static int run_worker_action(struct command_context *ctx)
 		node_results_warn(ctx->client, request.node);
 	}
 	return code;
+}
+
+static int run_drains(struct command_context *ctx)
+{
+	return command_show_pages(ctx, &(struct pages){.method = RPC_DRAINS}, 0);
 }
 
 /* --- the local node --- */
@@ -385,11 +397,12 @@ static const struct command subcommands[] = {
 	{
 		.name = "drain",
 		.summary = "Empty a worker for maintenance",
-		.description =
-			"The worker gets no new jobs. Running jobs continue until they end "
-			"or the deadline passes. "
-			"`witan node enable` ends the drain. Unfetched result files move to the "
-			"schedulers; --wait fails and names those that have not.",
+		.description = "The worker gets no new jobs. Running jobs continue until they end "
+			       "or the deadline passes. "
+			       "The drain stays with the machine's name until `witan node enable`, "
+			       "also if "
+			       "it is removed or reinstalled. Unfetched result files move to the "
+			       "schedulers; --wait fails and names those that have not.",
 		.arguments = {WORKER_ARGUMENT},
 		.options = {deadline_options, reason_options, drain_options},
 		.examples = {"witan node drain w1 --deadline 10m --wait"},
@@ -410,11 +423,22 @@ static const struct command subcommands[] = {
 	{
 		.name = "enable",
 		.summary = "Assign jobs to a disabled or drained worker again",
-		.description = "Also ends the pauses that follow when an owner's jobs fail there.",
+		.description = "Also ends the pauses that follow when an owner's jobs fail there. "
+			       "The machine may be absent or removed.",
 		.arguments = {WORKER_ARGUMENT},
 		.examples = {"witan node enable w1"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_ENABLE,
+	},
+	{
+		.name = "drains",
+		.summary = "List the drained and disabled machines, with user, time and reason",
+		.description =
+			"Includes those that were removed. A node that joins under such a name "
+			"gets no jobs until `witan node enable`.",
+		.options = {output_options},
+		.examples = {"witan node drains"},
+		.run = run_drains,
 	},
 	{
 		.name = "remove",

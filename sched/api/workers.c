@@ -43,6 +43,12 @@ bool worker_action_parse(const char *name, enum worker_action *out)
 	return false;
 }
 
+bool worker_action_sets_admin_state(enum worker_action action)
+{
+	return action == WORKER_ACTION_DRAIN || action == WORKER_ACTION_DISABLE ||
+	       action == WORKER_ACTION_ENABLE;
+}
+
 static void pack_action(struct pack *p, const enum worker_action *action)
 {
 	pack_str(p, worker_action_name(*action));

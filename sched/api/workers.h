@@ -43,6 +43,8 @@ enum worker_action {
 /* The name used on the wire and in the audit log. */
 const char *worker_action_name(enum worker_action action);
 bool worker_action_parse(const char *name, enum worker_action *out);
+/* Drain, disable and enable, which also work on the name of a removed worker. */
+bool worker_action_sets_admin_state(enum worker_action action);
 
 /* Before the id of a member-only node that the director may not know. */
 #define UNLISTED_MEMBER_PREFIX "member:"
@@ -59,7 +61,7 @@ struct worker_admin_request {
 	uint64_t leave_round;
 };
 
-/* The response body is empty if the worker is no longer known. */
+/* The response body is empty if the worker is no longer known, or only its name is. */
 struct worker_admin_response {
 	char name[NAME_MAX_LEN + 1];
 	uint64_t job_count;

@@ -11,27 +11,53 @@
 
 #define WORKER_ADMIN_REASON_MAX 120u
 
+/* The allowed transitions are in worker_record.c. */
+enum worker_admin_mode {
+	WORKER_ADMIN_ENABLED,
+	WORKER_ADMIN_DISABLED, /* it gets no new jobs */
+	WORKER_ADMIN_DRAINING, /* likewise, and it moves its results and may have a deadline */
+	WORKER_ADMIN_DISABLED_DRAINING,
+	WORKER_ADMIN_MODE_COUNT,
+};
+
+/* Who took a worker out of service, or last changed the reason. All zero before SCHEMA_DRAINS. */
+struct worker_admin_author {
+	uint64_t time_us; /* wall clock */
+	uint32_t uid;
+	char name[NAME_MAX_LEN +
+		  1];   /* a login, token or account; empty if the uid is all there is */
+	bool is_worker; /* not an admin: the worker has asked for it itself */
+};
+
 /* Decisions about a worker that must survive a change of director. All zero before schema version
  * 2. */
 struct worker_admin_state {
-	bool disabled;
-	bool draining;
-	uint64_t drain_deadline_us; /* wall clock; 0 for none */
+	enum worker_admin_mode mode; /* change it with the functions below */
+	uint64_t drain_deadline_us;  /* wall clock; 0 for none */
 	/* Length of the extended lease granted for an agent restart; 0 if none is outstanding. */
 	uint32_t restart_grace_ms;
 	/* Why it was disabled or drained; from SCHEMA_WORKER_REASONS. */
 	char reason[WORKER_ADMIN_REASON_MAX + 1];
+	struct worker_admin_author author;
 };
 
 static inline bool worker_admin_is_draining(const struct worker_admin_state *admin)
 {
-	return admin->draining;
+	return admin->mode == WORKER_ADMIN_DRAINING ||
+	       admin->mode == WORKER_ADMIN_DISABLED_DRAINING;
 }
 
 static inline bool worker_admin_is_disabled(const struct worker_admin_state *admin)
 {
-	return admin->disabled;
+	return admin->mode == WORKER_ADMIN_DISABLED ||
+	       admin->mode == WORKER_ADMIN_DISABLED_DRAINING;
 }
+
+/* Neither of these two undoes the other. */
+void worker_admin_drain(struct worker_admin_state *admin);
+void worker_admin_disable(struct worker_admin_state *admin);
+/* Also clears the deadline, the reason and the author. */
+void worker_admin_enable(struct worker_admin_state *admin);
 
 /* All zero unless the worker is absent (sched/director/control/workers/worker_expiry.h). Older directors
  * ignore it, and drop it when they rewrite the record. */
@@ -56,3 +82,11 @@ struct worker_record {
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);
 MUST_USE enum err worker_record_decode(struct bytes record, struct worker_record *out);
+
+/* What a removed worker leaves under its name (sched/director/control/workers/drains.h). */
+struct drain_record {
+	struct worker_admin_state admin; /* not enabled; it has no deadline and no restart grace */
+};
+
+MUST_USE enum err drain_record_encode(const struct drain_record *drain, struct buffer *out);
+MUST_USE enum err drain_record_decode(struct bytes record, struct drain_record *out);

@@ -26,7 +26,8 @@ CODEC_TABLE(attach_request, attach_request,
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(capacity, resources)),
 	    FIELDS_IF_SET(FIELD_BOOL(runs_jobs)),
 	    FIELDS_IF_SET(FIELD_BOOL(lacks_keeper)),
-	    FIELDS_IF_SET(FIELDS_RESULT_ROOM(result_room)));
+	    FIELDS_IF_SET(FIELDS_RESULT_ROOM(result_room)),
+	    FIELDS_IF_SET(FIELD_BOOL(joins_drained), FIELD_U32_IN(slots_when_healthy, 0, SLOTS_MAX)));
 
 enum err attach_request_encode(const struct attach_request *request, struct buffer *out)
 {
@@ -50,7 +51,8 @@ CODEC(attach_response,
       FIELDS_OPTIONAL(FIELD_STR(config_diff)),
       FIELDS_IF_SET(FIELD_BOOL(moves_results)),
       FIELDS_IF_SET(FIELD_BOOL(has_no_attempts)),
-      FIELDS_IF_SET(FIELD_BOOL(checks_results)));
+      FIELDS_IF_SET(FIELD_BOOL(checks_results)),
+      FIELDS_IF_SET(FIELD_BOOL(knows_joins_drained)));
 
 /* With options, the command travels among them. A worker that predates options then finds an empty
  * command, and refuses the assignment. */

@@ -85,6 +85,8 @@ struct attach_request {
 	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
 	bool lacks_keeper;
 	struct result_room result_room;
+	bool joins_drained;          /* if this request registers it, it is to be drained */
+	uint32_t slots_when_healthy; /* 0 unless `slots` is 0 only because it is unhealthy */
 };
 
 struct attach_response {
@@ -99,6 +101,7 @@ struct attach_response {
 	bool moves_results;   /* the director takes FRAME_MOVE_REQUEST */
 	bool has_no_attempts; /* answers `lacks_keeper`: none is assigned to the worker */
 	bool checks_results;  /* the director takes FRAME_RESULT_CHECKS */
+	bool knows_joins_drained;
 };
 
 struct assignment {

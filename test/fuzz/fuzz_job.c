@@ -76,6 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	AGAIN(job_status, job_status, body);
 	AGAIN(idempotency_record, idempotency_record, body);
 	AGAIN(worker_record, worker_record, body);
+	AGAIN(drain_record, drain_record, body);
 	if (submit_request_decode(body, &submit) == OK) {
 		uint64_t made_us;
 

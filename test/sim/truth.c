@@ -390,7 +390,7 @@ static void check_duty(struct sim *s, const struct job *is)
 		sim_break(s, "nothing is assigned to a worker that is not registered",
 			  "job %s is %s, attempt %u, on %s", id_text(is->id).s,
 			  job_state_name(is->state), is->attempt, id_text(is->worker).s);
-	else if (w.admin.disabled || w.admin.draining)
+	else if (w.admin.mode != WORKER_ADMIN_ENABLED)
 		sim_break(s, "nothing is assigned to a worker that is disabled or drains",
 			  "job %s, attempt %u, on %s", id_text(is->id).s, is->attempt, w.name);
 }

@@ -51,7 +51,7 @@ extern const struct api_operation api_calendar_run;
 /* usage.c */
 extern const struct api_operation api_usage_list, api_load_list;
 /* workers.c */
-extern const struct api_operation api_worker_list, api_worker_get, api_worker_drain,
+extern const struct api_operation api_drain_list, api_worker_list, api_worker_get, api_worker_drain,
 	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,
 	api_worker_remove;
 extern const struct api_operation api_upload, api_job_files, api_job_files_confirm,

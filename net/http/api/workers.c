@@ -6,6 +6,7 @@
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/drain_columns.h"
 #include "sched/api/worker_columns.h"
 #include "sched/proto/held_results.h"
 
@@ -37,6 +38,20 @@ const struct api_operation api_worker_get = {
 	.handler = get_worker,
 	.rpc = RPC_WORKERS,
 	.response = &worker_schema,
+};
+
+static const struct api_field drain_fields[] = {DRAIN_COLUMNS(COLUMN_FIELD)};
+static const struct api_schema drain_row_schema = {"Drain", API_COLUMNS(drain_fields, &drain_view),
+						   NULL};
+
+const struct api_operation api_drain_list = {
+	.id = "listDrains",
+	.summary = "List the drained and disabled machines, including removed ones",
+	.handler = page_list,
+	.rpc = RPC_DRAINS,
+	.query = &page_schema,
+	.response = &drain_row_schema,
+	.is_list = true,
 };
 
 /* --- placement --- */
@@ -144,12 +159,44 @@ static void respond_with_worker(struct api_call *call, const struct worker_admin
 		api_respond(call, json_incref(call->result));
 }
 
+/* A removed worker has no jobs or results, but its name can stay drained. */
+static bool on_query_failure(struct api_call *call, const struct rpc_response *response)
+{
+	const bool is_drain = call->operation->action == WORKER_ACTION_DRAIN;
+
+	if (response->kind != RPC_ERROR_NOT_FOUND)
+		return false;
+	json_t *result = json_pack("{s:o,s:i,s:b}", "name", value_from_string(call->name), "jobs",
+				   0, "draining", is_drain);
+
+	if (value_bytes(call->input, "reason").len > 0)
+		json_object_set_new(result, "reason_stored", json_true());
+	if (is_drain)
+		json_object_set_new(result, "unfetched_results", json_integer(0));
+	api_respond(call, result);
+	return true;
+}
+
+static void query_worker(struct api_call *call,
+			 void (*on_response)(struct api_call *, struct bytes))
+{
+	struct worker_admin_request request = {.action = WORKER_ACTION_QUERY};
+
+	memcpy(request.node, call->name, sizeof(request.node));
+	call->failed = on_query_failure;
+	api_rpc(call, RPC_WORKER_ADMIN, worker_admin_request_encode(&request, api_arguments(call)),
+		on_response);
+}
+
 static void on_action(struct api_call *call, struct bytes body)
 {
 	struct worker_admin_response worker;
 
 	if (!call->operation->response)
 		api_respond_result(call, body);
+	else if (body.len == 0 &&
+		 worker_action_sets_admin_state((enum worker_action)call->operation->action))
+		query_worker(call, on_action);
 	else if (body.len == 0)
 		api_fail(call, 404, NULL, "worker %s has been removed", call->name);
 	else if (worker_admin_response_decode(body, &worker) != OK)

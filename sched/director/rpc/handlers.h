@@ -53,6 +53,8 @@ rpc_handler rpc_handle_job_explain;
 /* RPC_WORKERS, ordered by id. */
 rpc_handler rpc_list_workers;
 rpc_handler rpc_list_worker_load;
+/* RPC_DRAINS, ordered by name. */
+rpc_handler rpc_list_drains;
 /* RPC_WORKER_ADMIN: see enum worker_action. */
 rpc_handler rpc_handle_worker_admin;
 /* List the ended jobs that saved result files on a worker. */

@@ -11,6 +11,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/removals.h"
 #include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/scheduler_records.h"
@@ -32,6 +33,24 @@ static void add_scheduler_entries(struct director *d, const char *node)
 {
 	standbys_add_entries(d);
 	scheduler_records_add_entries(d, node);
+}
+
+/* Of the workers with this name, the one that registered last, unless any of them is running. */
+static struct worker_entry *find_last_absent(const struct director *d, const char *name)
+{
+	struct worker_entry *last = NULL;
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		struct worker_entry *worker = d->workers.entries[i];
+
+		if (!worker_entry_is_listed(worker) || strcmp(worker->name, name) != 0)
+			continue;
+		if (worker_entry_is_attached(worker) || worker_entry_is_live(worker))
+			return NULL;
+		if (!last || worker->registered_us > last->registered_us)
+			last = worker;
+	}
+	return last;
 }
 
 /* Resolve a name or id prefix. Refuses the request and returns NULL unless exactly one worker
@@ -62,6 +81,10 @@ static struct worker_entry *find_worker(struct director *d, const struct worker_
 	} else if (count == 0 && with_unlisted) {
 		add_scheduler_entries(d, node);
 		count = worker_table_find_by_name(&d->workers, node, is_removable, &worker);
+	}
+	if (count > 1 && args->action != WORKER_ACTION_REMOVE) {
+		worker = find_last_absent(d, node);
+		count = worker ? 1 : count;
 	}
 	if (count == 1)
 		return worker;
@@ -132,37 +155,60 @@ static const char *decide_stale_jobs(struct director *d, struct worker_entry *wo
 	return NULL;
 }
 
-/* Without a new reason, the previous one stays. A drain must work during an upgrade too, so the
- * response tells the client if its reason could not be stored. */
-static void set_reason(const struct director *d, struct worker_entry *worker, const char *reason)
+/* Compares only what operators set. */
+static bool admin_state_equal(const struct worker_admin_state *a,
+			      const struct worker_admin_state *b)
 {
-	if (reason[0] != '\0' && schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
-		snprintf(worker->admin.reason, sizeof(worker->admin.reason), "%s", reason);
+	return a->mode == b->mode && a->drain_deadline_us == b->drain_deadline_us &&
+	       strcmp(a->reason, b->reason) == 0 && a->author.is_worker == b->author.is_worker;
+}
+
+/* Without a new reason or deadline, the previous one stays. A drain must work during an upgrade too,
+ * so the response tells the client if its reason could not be stored. */
+static void take_out_of_service(const struct director *d, struct worker_admin_state *admin,
+				const struct worker_admin_request *args,
+				const struct principal *caller)
+{
+	const struct worker_admin_state before = *admin;
+	const bool is_worker = caller->role == ACCESS_VIEWER; /* see authorize_worker_action() */
+
+	if (args->action == WORKER_ACTION_DRAIN)
+		worker_admin_drain(admin);
+	else
+		worker_admin_disable(admin);
+	if (args->action == WORKER_ACTION_DRAIN && args->has_deadline)
+		admin->drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
+	if (is_worker && admin->author.time_us != 0 && !admin->author.is_worker)
+		return; /* the admin's reason stays */
+	if (args->reason[0] != '\0' && schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
+		snprintf(admin->reason, sizeof(admin->reason), "%s", args->reason);
+	if (!schema_upgrade_reached(d, SCHEMA_DRAINS))
+		return;
+	admin->author.is_worker = is_worker;
+	if (admin_state_equal(&before, admin))
+		return;
+	admin->author.time_us = d->wall_us;
+	admin->author.uid = caller->uid;
+	memcpy(admin->author.name, principal_is_local(caller) ? caller->account : caller->name,
+	       sizeof(admin->author.name));
 }
 
 /* Check the action and apply it to the worker's entry. Returns NULL or an error message, which
  * may be in `text`. */
 static const char *apply_action(struct director *d, struct worker_entry *worker,
-				const struct worker_admin_request *args, struct id sender,
-				char text[REASON_TEXT_MAX])
+				const struct worker_admin_request *args,
+				const struct reply_target *reply, char text[REASON_TEXT_MAX])
 {
 	switch (args->action) {
 	case WORKER_ACTION_QUERY:
 		break;
 	case WORKER_ACTION_DRAIN:
-		worker->admin.draining = true;
-		set_reason(d, worker, args->reason);
-		if (args->has_deadline) /* otherwise an existing deadline stays */
-			worker->admin.drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
-		break;
 	case WORKER_ACTION_DISABLE:
-		worker->admin.disabled = true;
-		set_reason(d, worker, args->reason);
+		take_out_of_service(d, &worker->admin, args, &reply->caller);
 		break;
 	case WORKER_ACTION_ENABLE:
 		failing_workers_forget(d, worker);
-		worker->admin = (struct worker_admin_state){.restart_grace_ms =
-								    worker->admin.restart_grace_ms};
+		worker_admin_enable(&worker->admin);
 		break;
 	case WORKER_ACTION_REMOVE:
 		return check_removal(d, worker, args->powered_off, text);
@@ -171,7 +217,7 @@ static const char *apply_action(struct director *d, struct worker_entry *worker,
 	case WORKER_ACTION_DISCARD:
 		return decide_stale_jobs(d, worker, STALE_JOBS_DISCARD);
 	case WORKER_ACTION_LEAVE:
-		return authorize_worker_leave(sender, worker->id);
+		return authorize_worker_leave(reply->peer.id, worker->id);
 	case WORKER_ACTION_COUNT:
 		never("invalid worker action");
 	}
@@ -183,19 +229,14 @@ static bool removes_record(enum worker_action action)
 	return action == WORKER_ACTION_REMOVE || action == WORKER_ACTION_LEAVE;
 }
 
-/* Whether the action needs a commit even though it leaves the admin state unchanged. */
-static bool always_commits(enum worker_action action)
+/* Whether the action needs a commit even though it leaves the worker's admin state unchanged. */
+static bool always_commits(const struct director *d, const struct worker_entry *worker,
+			   enum worker_action action)
 {
+	if (action == WORKER_ACTION_ENABLE)
+		return drains_have_predecessor(d, worker);
 	return removes_record(action) || action == WORKER_ACTION_RESTORE ||
 	       action == WORKER_ACTION_DISCARD;
-}
-
-/* Compares only what operators set. */
-static bool admin_state_equal(const struct worker_admin_state *a,
-			      const struct worker_admin_state *b)
-{
-	return a->disabled == b->disabled && a->draining == b->draining &&
-	       a->drain_deadline_us == b->drain_deadline_us && strcmp(a->reason, b->reason) == 0;
 }
 
 static void send_status(struct director *d, const struct worker_entry *worker,
@@ -238,6 +279,8 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 	} else {
 		worker_registry_stage(d, worker, batch);
 	}
+	if (args->action == WORKER_ACTION_ENABLE)
+		drains_enable_predecessors(d, worker, batch);
 	audit_action(d, worker, args, reply, batch);
 	if (args->powered_off) {
 		worker->powered_off = true;
@@ -294,6 +337,39 @@ static bool remove_member(struct director *d, const struct worker_admin_request 
 		reply_refuse(d, reply, code, denial);
 	}
 	return code != EXIT_USAGE;
+}
+
+/* Change or end the drain that a removed worker has left. Returns false, without a response, if
+ * there is none, or a worker has the name now. */
+static bool change_removed_drain(struct director *d, const struct worker_admin_request *args,
+				 const struct reply_target *reply)
+{
+	struct worker_admin_state admin;
+	struct worker_entry *worker;
+	char text[AUDIT_TEXT_MAX];
+
+	if (!drains_read(d, args->node, &admin) ||
+	    worker_table_match_name(&d->workers, args->node, worker_entry_is_listed, &worker) > 0)
+		return false;
+	const char *denial = authorize_worker_action(reply, args->action, id_none);
+
+	if (denial) {
+		reply_refuse(d, reply, EXIT_DENIED, denial);
+		return true;
+	}
+	if (args->action == WORKER_ACTION_ENABLE)
+		worker_admin_enable(&admin);
+	else
+		take_out_of_service(d, &admin, args, &reply->caller);
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	drains_stage(d, args->node, &admin, batch);
+	snprintf(text, sizeof(text), "%s%s%s", args->node, args->reason[0] ? " reason=" : "",
+		 args->reason);
+	text_sanitize(text, false); /* it may have been cut within a character */
+	txn_audit(d, batch, reply, worker_action_name(args->action), text);
+	reply_ok_on_commit(batch, reply);
+	return true;
 }
 
 /* The result borrows from `found`. */
@@ -359,6 +435,8 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	text_sanitize(args.reason, false);
 	if (args.action == WORKER_ACTION_REMOVE && remove_member(d, &args, reply))
 		return;
+	if (worker_action_sets_admin_state(args.action) && change_removed_drain(d, &args, reply))
+		return;
 	worker = find_worker(d, &args, removes_record(args.action), reply);
 	if (!worker)
 		return;
@@ -378,7 +456,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 		return;
 	}
 	struct worker_admin_state before = worker->admin;
-	reason = apply_action(d, worker, &args, reply->peer.id, text);
+	reason = apply_action(d, worker, &args, reply, text);
 	if (!reason && args.action == WORKER_ACTION_REMOVE) {
 		if (!args.force && refuse_loss(d, worker, reply))
 			return;
@@ -386,7 +464,8 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	}
 	if (reason)
 		reply_conflict(d, reply, reason);
-	else if (!always_commits(args.action) && admin_state_equal(&before, &worker->admin))
+	else if (!always_commits(d, worker, args.action) &&
+		 admin_state_equal(&before, &worker->admin))
 		send_status(d, worker, reply);
 	else
 		stage_action(d, worker, &args, reply);

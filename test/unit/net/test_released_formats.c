@@ -259,7 +259,9 @@ static void cluster_records(void **state)
 	EXPECT(worker_record, "97a16ec4100000000000000000000000000000000000c2c20000", .name = "n");
 	EXPECT(worker_record, "9aa16ec4100100000000000000000000000000000002c3c2030405c393000690",
 	       .name = "n", .machine_boot = {1}, .registered_us = 2,
-	       .admin = {.disabled = true, .drain_deadline_us = 3, .restart_grace_ms = 4},
+	       .admin = {.mode = WORKER_ADMIN_DISABLED,
+			 .drain_deadline_us = 3,
+			 .restart_grace_ms = 4},
 	       .absence = {.since_us = 5, .left = true}, .capacity.memory = 6);
 	EXPECT(role_record,
 	       "9ac410aa00000000000000000000000000000065660201c410bb0000000000000000000000000000"

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/state/schema_version.h"
@@ -39,6 +40,7 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 
 	response.moves_results = worker && worker->schema_version >= SCHEMA_CHECKPOINTS;
 	response.checks_results = worker && worker->schema_version >= SCHEMA_RETENTION;
+	response.knows_joins_drained = true;
 	response.has_no_attempts = worker && worker->keeper_problem && !worker_jobs_first(worker);
 	snprintf(response.reason, sizeof(response.reason), "%s", reason);
 	if (response.accepted && worker && worker->config_mismatch)
@@ -235,7 +237,9 @@ static const char *check_attach(const struct director *d, const struct worker_en
 	if (attach->boot < worker->gossip_boot)
 		return "the cluster knows a newer boot of this node; its data directory was copied "
 		       "or restored";
-	return attach->lacks_keeper ? "the worker cannot ask its keeper" : NULL;
+	if (attach->lacks_keeper)
+		return "the worker cannot ask its keeper";
+	return worker->registered ? NULL : drains_check_registration(d, worker);
 }
 
 /* Its attempts stay assigned until their leases expire, as if the worker were unreachable. */
@@ -300,6 +304,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
 		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
+	if (!registered)
+		drains_inherit(d, worker, attach.joins_drained);
 	result_quota_set_room(d, worker, &attach.result_room);
 	if (worker->absence.since_us || worker_entry_is_draining(worker))
 		worker_admin_check_now(d);

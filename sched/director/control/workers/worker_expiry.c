@@ -97,7 +97,9 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 		return RECHECK_US;
 	if (since_us == 0)
 		return mark_absent(d, worker);
-	if (d->config.worker_expiry_s == 0 || worker_entry_is_disabled(worker))
+	if (d->config.worker_expiry_s == 0)
+		return UINT64_MAX;
+	if (worker_entry_is_disabled(worker) && !worker_table_is_replaced(&d->workers, worker))
 		return UINT64_MAX;
 
 	const uint64_t due_us = since_us + d->config.worker_expiry_s * UINT64_C(1000000);

@@ -314,7 +314,9 @@ static void the_small_records_come_back(void **state)
 	struct worker_record worker = {.name = "w",
 				       .machine_boot = {5},
 				       .registered_us = 6,
-				       .admin = {true, true, 7, 8, ""}},
+				       .admin = {.mode = WORKER_ADMIN_DISABLED_DRAINING,
+						 .drain_deadline_us = 7,
+						 .restart_grace_ms = 8}},
 			     worker2;
 	struct idempotency_record key = {{{1}}, 2, 3}, key2;
 	struct buffer b;
@@ -325,12 +327,12 @@ static void the_small_records_come_back(void **state)
 	assert_int_equal(worker_record_decode(buffer_bytes(&b), &worker2), OK);
 	assert_string_equal(worker2.name, "w");
 	assert_memory_equal(worker2.machine_boot, worker.machine_boot, 16);
-	assert_true(worker2.admin.disabled && worker2.admin.draining);
+	assert_int_equal(worker2.admin.mode, WORKER_ADMIN_DISABLED_DRAINING);
 	assert_int_equal(worker2.admin.drain_deadline_us, 7);
 	assert_int_equal(worker2.admin.restart_grace_ms, 8);
 	b.data[0] = 0x93; /* as the first version wrote it */
 	assert_int_equal(worker_record_decode(bytes_of(b.data, b.len - 4), &worker2), OK);
-	assert_false(worker2.admin.disabled || worker2.admin.draining);
+	assert_int_equal(worker2.admin.mode, WORKER_ADMIN_ENABLED);
 	assert_int_not_equal(idempotency_record_decode(buffer_bytes(&b), &key2), OK);
 	buffer_clear(&b);
 	assert_int_equal(idempotency_record_encode(&key, &b), OK);

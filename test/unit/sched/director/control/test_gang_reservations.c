@@ -39,7 +39,7 @@ static void retry_releases_a_worker_as_soon_as_it_avoids_it(void **state)
 	struct worker_entry *busy = worker_table_find(&d->workers, w->worker[1].id);
 
 	/* Set directly, because a commit would bring a second turn. */
-	busy->admin.disabled = true;
+	worker_admin_disable(&busy->admin);
 	add_worker(w, "w1");
 	const struct id gang = submit_steps(
 		w, 1, &(struct job_spec){.priority = 1, .nodes = 1, .tasks_per_node = 2});
@@ -54,7 +54,7 @@ static void retry_releases_a_worker_as_soon_as_it_avoids_it(void **state)
 	submit_job(w, (struct wanted){0});
 	expect_trace(w, "job 3 queued");
 
-	busy->admin.disabled = false;
+	worker_admin_enable(&busy->admin);
 	world_pump(w);
 	expect_trace(w, "job 3 executing on w1, attempt 1");
 }
