@@ -176,7 +176,8 @@ CODEC(lease_grant,
       FIELD_U32(lease_ms),
       FIELDS_OPTIONAL(FIELD_BOOL(wants_load)),
       FIELDS_IF_SET(FIELDS_LEASE_TERMS(terms)),
-      FIELDS_IF_SET(FIELD_BOOL(may_leave)));
+      FIELDS_IF_SET(FIELD_BOOL(may_leave)),
+      FIELDS_IF_SET(FIELD_U64(wall_us)));
 
 CODEC(kill_request,
       FIELDS_FENCE(fence),

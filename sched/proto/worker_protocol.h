@@ -195,7 +195,8 @@ struct lease_grant {
 	uint32_t lease_ms;
 	bool wants_load; /* include the load in the next request */
 	struct lease_terms terms;
-	bool may_leave; /* if it has been idle for long enough */
+	bool may_leave;   /* if it has been idle for long enough */
+	uint64_t wall_us; /* the director's clock; 0 from an older one */
 };
 
 struct kill_request {
