@@ -358,6 +358,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 						settings->keeper_socket[0] != '\0',
 			      .as_submitter = settings->job_account == JOB_ACCOUNT_SUBMITTER,
 			      .trust = n->trust},
+		.joins_drained = settings->join_drained,
 		.health_check = node_health_check(settings),
 		.disk_size = options->disk_size,
 	};

@@ -85,8 +85,9 @@ struct attach_request {
 	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
 	bool lacks_keeper;
 	struct result_room result_room;
-	bool joins_drained;          /* if this request registers it, it is to be drained */
-	uint32_t slots_when_healthy; /* 0 unless `slots` is 0 only because it is unhealthy */
+	bool joins_drained; /* if this request registers it, it is to be drained */
+	char name[NAME_MAX_LEN +
+		  1]; /* in case gossip has not told it yet; "" from older versions */
 };
 
 struct attach_response {

@@ -72,6 +72,7 @@ struct worker {
 	char shared_settings[SHARED_SETTINGS_MAX];
 	bool accepting;
 	bool slots_withdrawn;
+	bool joins_drained;
 	uint32_t kill_after_ms;
 	uint64_t max_output;
 	uint64_t image_cache_max;

@@ -66,6 +66,7 @@ struct worker_config {
 	bool any_user;              /* the agent is root, so a job may name any user */
 	bool is_cpu_limit_optional; /* take jobs with a CPU limit that cannot be enforced */
 	struct isolation_config isolation;
+	bool joins_drained;
 	struct health_check_config health_check; /* copied */
 	uint64_t disk_size; /* in bytes; 0: unknown, so jobs start whatever the free space */
 };

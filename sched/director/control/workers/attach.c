@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -263,6 +264,10 @@ void attach_handle_request(struct director *d, const struct event *event)
 	struct worker_entry *worker = worker_table_add(&d->workers, attach.node);
 	if (worker && worker->boot == attach.boot && attach.serial < worker->attach_serial)
 		return; /* a later request overtook this one on another link */
+	if (worker && !worker->has_node_info && !worker->registered) {
+		memcpy(worker->name, attach.name, sizeof(worker->name));
+		text_sanitize(worker->name, false);
+	}
 	reason = worker ? check_attach(d, worker, &attach) : "there are too many workers";
 	if (worker && attach.lacks_keeper)
 		record_keeper_problem(worker, &attach);

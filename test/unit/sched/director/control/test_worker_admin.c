@@ -211,6 +211,7 @@ static void at_its_deadline_what_runs_there_ends_and_on_lost_decides(void **stat
 	assert_string_equal(why_of(w, restarts), "worker w0 was drained and the deadline passed");
 	assert_int_equal(look(w, fails).state, JOB_FAILED);
 	assert_int_equal(w->worker[0].count, 0); /* acknowledged */
+	world_member(w, 1, MEMBER_ALIVE);
 	world_connect(w, 1);
 	assert_int_equal(look(w, restarts).attempt, 2);
 	world_close(w);
@@ -230,6 +231,7 @@ static void what_had_not_begun_by_then_waits_again_whatever_its_on_lost(void **s
 	end_drained(w, 0, job, "its worker is drained before it began");
 	assert_int_equal(look(w, job).state, JOB_QUEUED);
 	assert_int_equal(w->worker[0].count, 0); /* acknowledged */
+	world_member(w, 1, MEMBER_ALIVE);
 	world_connect(w, 1);
 	assert_int_equal(look(w, job).state, JOB_EXECUTING);
 	world_close(w);
