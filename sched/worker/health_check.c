@@ -86,25 +86,25 @@ void health_check_turn(struct health_check *check, const char *node_name, const 
 	outbox_fetch(outbox, check->token, OUTBOX_ENCODE(outbox, fetch_request_encode, &request));
 }
 
-static void describe_result(struct bytes body, char out[SELF_TEST_DETAIL_MAX])
+uint32_t health_check_describe(const char *name, struct bytes body, char out[SELF_TEST_DETAIL_MAX])
 {
-	struct fetch_response response;
+	struct fetch_response response = {0};
 	struct fetch_value line;
 
 	if (fetch_response_decode(body, &response) != OK)
-		snprintf(out, SELF_TEST_DETAIL_MAX,
-			 "health check: cannot decode the response of witan-fetch");
+		snprintf(out, SELF_TEST_DETAIL_MAX, "%s: cannot decode the response of witan-fetch",
+			 name);
 	else if (response.err != OK)
-		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s",
-			 BYTES_ARG(response.error));
+		snprintf(out, SELF_TEST_DETAIL_MAX, "%s: %.*s", name, BYTES_ARG(response.error));
 	else if (response.status == 0)
 		out[0] = '\0';
 	else if (fetch_response_next(&response, &line) && line.text.len > 0)
-		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: %.*s", BYTES_ARG(line.text));
+		snprintf(out, SELF_TEST_DETAIL_MAX, "%s: %.*s", name, BYTES_ARG(line.text));
 	else
-		snprintf(out, SELF_TEST_DETAIL_MAX, "health check: ended with code %u",
+		snprintf(out, SELF_TEST_DETAIL_MAX, "%s: ended with code %u", name,
 			 response.status);
 	text_sanitize(out, false);
+	return response.status;
 }
 
 void health_check_handle_result(struct health_check *check, const struct event *event,
@@ -118,7 +118,7 @@ void health_check_handle_result(struct health_check *check, const struct event *
 	check->ended_us = event->now_us;
 	if (!check->command || check->is_stale)
 		return;
-	describe_result(event->fetched.body, problem);
+	(void)health_check_describe("health check", event->fetched.body, problem);
 	if (strcmp(problem, check->problem) == 0)
 		return;
 	snprintf(check->problem, sizeof(check->problem), "%s", problem);

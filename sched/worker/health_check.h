@@ -37,6 +37,9 @@ void health_check_request(struct health_check *check);
 void health_check_turn(struct health_check *check, const char *node_name, const char *data_dir,
 		       uint64_t now_us, struct outbox *outbox);
 uint64_t health_check_deadline_us(const struct health_check *check);
+/* Word the response to a CHECK or a HOOK as "NAME: cause", or "" if the command has succeeded.
+ * Returns its exit code, if it has one. */
+uint32_t health_check_describe(const char *name, struct bytes body, char out[SELF_TEST_DETAIL_MAX]);
 /* Handle EVENT_FETCHED. */
 void health_check_handle_result(struct health_check *check, const struct event *event,
 				struct outbox *outbox);
