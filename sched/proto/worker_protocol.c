@@ -2,6 +2,7 @@
 #include "sched/proto/worker_protocol.h"
 
 #include "core/base/must.h"
+#include "sched/proto/hook_order.h"
 #include "sched/proto/launch_ticket.h"
 #include "sched/proto/protocol_fields.h"
 
@@ -111,7 +112,9 @@ CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_OPTIONAL(FIELD_OF_MESSAGE(options)),
 	      FIELDS_OPTIONAL(FIELD_BOOL(noop)),
 	      FIELDS_OPTIONAL(FIELD_STR(owner), FIELD_CUSTOM(resources, resource_set)),
-	      FIELDS_IF_SET(FIELD_BIN(ticket, LAUNCH_TICKET_MAX)));
+	      FIELDS_IF_SET(FIELD_BIN(ticket, LAUNCH_TICKET_MAX)),
+	      FIELDS_IF_SET(FIELD_BIN(hook_job, HOOK_JOB_MAX),
+			    FIELD_BIN(hook_ticket, LAUNCH_TICKET_MAX)));
 
 CODEC_TABLE(launch_description, assignment,
 	    FIELDS_ATTEMPT(attempt),

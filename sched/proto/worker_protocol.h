@@ -123,9 +123,10 @@ struct assignment {
 	bool creates_workdir; /* otherwise the shared workdir must already exist */
 	bool noop;            /* succeed immediately without starting a process */
 	struct exec_options options;
-	char owner[NAME_MAX_LEN + 1];  /* the submitter; "" from older versions */
-	struct resource_set resources; /* the named resources and devices reserved for it */
-	struct bytes ticket;           /* if the launcher starts it: see launch_ticket.h */
+	char owner[NAME_MAX_LEN + 1];       /* the submitter; "" from older versions */
+	struct resource_set resources;      /* the named resources and devices reserved for it */
+	struct bytes ticket;                /* if the launcher starts it: see launch_ticket.h */
+	struct bytes hook_job, hook_ticket; /* for EXEC_CAP_HOOKS: see hook_order.h */
 };
 
 enum report_kind {
