@@ -170,3 +170,16 @@ void discovery_list_status(const struct discovery *d, uint64_t now_us,
 	if (d->config.extension)
 		d->config.extension->list_status(d->config.extension, now_us, listing);
 }
+
+const char *discovery_failure(const struct discovery *d, const char **mechanism)
+{
+	*mechanism = "file";
+	if (d->file.path[0] != '\0' && d->file.failures > 0)
+		return d->file.error;
+	for (uint32_t i = 0; i < d->config.provider_count; i++) {
+		*mechanism = d->pollers[i].provider.ops->name;
+		if (d->pollers[i].error[0] != '\0')
+			return d->pollers[i].error;
+	}
+	return NULL;
+}

@@ -7,6 +7,7 @@
 #include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/proto/https_status.h"
+#include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
 #include "sched/proto/disk_reserve.h"
@@ -110,7 +111,11 @@ static void list_https(const struct node *n, struct problem_list *list)
 void host_list_problems(struct node *n, struct problem_list *list)
 {
 	const struct addr clone = swim_conflict_addr(n->views[VIEW_ALL]);
+	const char *mechanism;
+	const char *failure = discovery_failure(n->discovery, &mechanism);
 
+	if (failure)
+		problem_add(list, PROBLEM_DISCOVERY_FAILED, "", "%s: %s", mechanism, failure);
 	if (n->host)
 		list_host(n, list);
 	if (n->https)

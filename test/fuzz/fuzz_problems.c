@@ -1,0 +1,21 @@
+/* A node's report of its problems, and the listing in it. */
+#include "core/base/must.h"
+#include "net/node/problem_reports.h"
+#include "sched/api/problem_listing.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct problem_report report = {.listing = bytes_of(data, size)};
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
+	AUTO_PROBLEMS list = {0};
+
+	(void)!problem_report_decode(bytes_of(data, size), &report);
+	if (problem_list_decode(report.listing, &list) != OK)
+		return 0;
+	problem_list_finish(&list);
+	must(list.count <= PROBLEMS_MAX + PROBLEM_KIND_COUNT);
+	must_ok(problem_list_encode(&list, &out));
+	return 0;
+}

@@ -1,0 +1,96 @@
+/* The director's entries of the problem list follow the state of its workers and its queue. */
+#include "sched/api/problem.h"
+#include "test/unit/sched/director_trace.h"
+
+/* `expected` has the kinds in the list's order, each followed by a space. */
+static void expect_problems(struct world *w, const char *expected)
+{
+	AUTO_PROBLEMS list = {0};
+	char kinds[256] = "";
+
+	director_list_problems(w->director[w->leader], &list);
+	problem_list_finish(&list);
+	for (uint32_t i = 0; i < list.count; i++)
+		text_append(kinds, sizeof(kinds), "%s ",
+			    problem_describe(list.items[i].kind)->name);
+	assert_string_equal(kinds, expected);
+}
+
+static struct worker_entry *entry_of(struct world *w, const char *name)
+{
+	return worker_table_find(&w->director[w->leader]->workers,
+				 w->worker[worker_index(name)].id);
+}
+
+static void set_gossip(struct world *w, const char *name, enum member_state state,
+		       const char *version)
+{
+	struct worker_entry *worker = entry_of(w, name);
+	struct node_info info = {.id = worker->id, .roles = ROLE_WORKER};
+
+	snprintf(info.name, sizeof(info.name), "%s", name);
+	snprintf(info.version, sizeof(info.version), "%s", version);
+	(void)worker_entry_update_member(worker, state, &info);
+}
+
+static void only_unplanned_absence_is_a_problem(void **state)
+{
+	struct world *w = empty_world(state);
+
+	connect_worker(w, "w1");
+	set_gossip(w, "w1", MEMBER_ALIVE, WITAN_VERSION);
+	expect_problems(w, "");
+	disconnect(w, "w1");
+	expect_problems(w, "worker-disconnected ");
+	set_gossip(w, "w1", MEMBER_DEAD, WITAN_VERSION);
+	expect_problems(w, "worker-down ");
+	set_gossip(w, "w1", MEMBER_LEFT, WITAN_VERSION);
+	expect_problems(w, "");
+}
+
+static void older_worker_is_a_gap_and_the_director_speaks_for_it(void **state)
+{
+	struct world *w = empty_world(state);
+
+	connect_worker(w, "w1");
+	set_gossip(w, "w1", MEMBER_ALIVE, "0.4.0");
+	entry_of(w, "w1")->unhealthy = true;
+	expect_problems(w, "worker-unhealthy upgrade-unfinished unknown ");
+}
+
+static void incompatible_worker_is_a_problem(void **state)
+{
+	struct world *w = empty_world(state);
+
+	connect_worker(w, "w1");
+	set_gossip(w, "w1", MEMBER_ALIVE, WITAN_VERSION);
+	worker_table_set_config_mismatch(&w->director[w->leader]->workers, entry_of(w, "w1"),
+					 "lease_s");
+	expect_problems(w, "worker-incompatible ");
+}
+
+static void queue_is_a_problem_only_without_a_usable_worker(void **state)
+{
+	struct world *w = empty_world(state);
+
+	for (int i = 0; i < TRACE_JOBS; i++)
+		submit_job(w, (struct wanted){0});
+	expect_problems(w, "no-worker ");
+	connect_worker(w, "w1");
+	set_gossip(w, "w1", MEMBER_ALIVE, WITAN_VERSION);
+	advance(w, SECOND);
+	assert_true(director_stats(w->director[w->leader]).queued > 0);
+	expect_problems(w, "");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(only_unplanned_absence_is_a_problem),
+		trace_test(older_worker_is_a_gap_and_the_director_speaks_for_it),
+		trace_test(incompatible_worker_is_a_problem),
+		trace_test(queue_is_a_problem_only_without_a_usable_worker),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
