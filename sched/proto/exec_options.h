@@ -65,6 +65,9 @@ enum {
 	/* Not options: the launcher starts jobs as their submitters, or as root. */
 	EXEC_CAP_ACCOUNTS = 1 << 11,
 	EXEC_CAP_ROOT = 1 << 12,
+	/* Not an option: the agent has a prolog or an epilog (sched/proto/hook_order.h). */
+	EXEC_CAP_HOOKS = 1 << 23,
+	EXEC_CAP_TMPDIR = 1 << 24, /* the keeper creates temporary directories */
 	/* Not an option: the keeper honours sched/proto/lease_terms.h. */
 	EXEC_CAP_LEASE_TERMS = 1 << 26,
 	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
