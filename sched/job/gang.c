@@ -143,6 +143,8 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 	if (job->state == JOB_EXECUTING && view->state != JOB_EXECUTED) {
 		job_transition(job, JOB_FAILING);
 		job->restart_pending = view->state == JOB_QUEUED;
+		if (view->failed_trial)
+			job_spare_last_retry(job);
 		describe_failure(job, view);
 	} else if (job->state == JOB_FAILING && was_lost) {
 		/* The other tasks notice a lost worker long before the director is certain of it. */

@@ -1,53 +1,74 @@
 /* One owner's quick failures in a row on each worker, which placement consults.
- * sched/director/control/workers/failing_workers.h has the rules. Only the active director keeps
- * them. */
+ * sched/director/control/workers/failing_workers.h has the rule. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"
-
-#define STREAK_MIN 3u /* failures, after which a worker counts as failing */
+#include "core/base/pack.h"
+#include "sched/auth/owner.h"
 
 enum streak_state {
-	STREAK_COUNTING, /* the worker is not suspected */
+	STREAK_COUNTING, /* the worker is not paused; in all other states it is */
 	STREAK_PAUSED,
-	STREAK_AWAITING_TRIAL, /* it may take one job */
-	STREAK_ON_TRIAL,       /* it has that job */
+	STREAK_AWAITING_LATER_JOB, /* it may take one job that is later than `latest` */
+	STREAK_AWAITING_TRIAL,     /* it may take any one job */
+	STREAK_ON_TRIAL,           /* it has that job */
 };
 
-/* Times are on the director's monotonic clock, unless noted. They are signed, because a new director
- * also counts failures from before its machine started. */
+/* When a job was submitted. For an element, that is when its array was. */
+struct job_origin {
+	uint64_t submitted_us;
+	bool is_array;
+};
+
+struct trial_timer {
+	uint64_t length_us, due_us;
+};
+
+/* Times are on the director's wall clock. Stamps are those of txn_stamp(). */
 struct failure_streak {
 	struct id worker;
 	enum streak_state state;
 	uint32_t count;
 	struct id last_job;
-	int64_t last_failure_us;
-	struct id array;      /* of all the jobs that failed, or id_none */
-	bool is_unjudged;     /* it has grown since it was last compared with other workers */
-	bool ends_with_retry; /* the latest job was refused, or failed there again with tries left */
-	int64_t longest_us;   /* run time of the slowest failure */
-	int64_t first_start_us;   /* by the worker's clock */
-	int64_t clock_offset_us;  /* the director's clock minus the worker's */
-	uint64_t submitted_us;    /* the stamp of the first job that failed */
-	int64_t pause_us;         /* length of the latest pause */
-	int64_t paused_us;        /* start of the latest pause */
-	int64_t evidence_from_us; /* earlier successes elsewhere do not count against the worker */
-	int64_t due_us;           /* end of the current state */
+	struct job_origin first, latest; /* of the jobs that failed */
+	uint64_t first_stamp;            /* of the first failed attempt's assignment */
+	uint64_t used_us;                /* when the owner last had a job that waited or started */
+
+	/* Unless it is STREAK_COUNTING. */
+	uint64_t paused_us;
+	uint64_t trial_stamp;     /* an attempt that is assigned after it is a trial */
+	uint32_t blaming_workers; /* how many workers must fail the jobs for those to be at fault */
+	struct trial_timer any_job, later_job;
+	bool may_be_repaired; /* the next trial is due, whatever the timers say */
+	bool is_logged;       /* the current timers are */
 };
 
 /* Zeroed, it is empty. */
 struct failure_streaks {
 	struct failure_streak *items; /* sorted by worker */
 	uint32_t count, capacity;
-	uint32_t suspected_count; /* those that are not STREAK_COUNTING */
+	uint32_t paused_count;
 	bool needs_review;
+	bool was_used; /* a job has started since the last review */
 	/* The owner's latest success. */
-	struct id success_worker, success_array;
-	int64_t success_us;
+	struct id success_worker;
+	struct job_origin success_origin;
+	uint64_t success_us;
 };
+
+/* The record of a pause, under pause/ + the worker's id as text + the owner's key. */
+struct pause_record {
+	char owner[OWNER_KEY_MAX + 1];
+	struct failure_streak streak; /* only some of its members are stored */
+};
+
+/* Whether `job` was submitted after `other`, and not with it. */
+bool job_origin_is_later(struct job_origin job, struct job_origin other);
+/* Whether `job` is of the same array as `other`. If that has none, whether it is not earlier. */
+bool job_origin_is_related(struct job_origin job, struct job_origin other);
 
 void failure_streaks_fini(struct failure_streaks *streaks);
 /* NULL if there is none. */
@@ -56,8 +77,16 @@ struct failure_streak *failure_streaks_find(const struct failure_streaks *streak
 /* The worker must have none. This and the next invalidate pointers to the others. */
 struct failure_streak *failure_streaks_add(struct failure_streaks *streaks, struct id worker);
 void failure_streaks_remove(struct failure_streaks *streaks, struct failure_streak *streak);
+/* A pause ends only by removal. */
 void failure_streaks_set_state(struct failure_streaks *streaks, struct failure_streak *streak,
 			       enum streak_state state);
-/* STREAK_COUNTING if the worker has no streak. */
-enum streak_state failure_streaks_state(const struct failure_streaks *streaks, struct id worker);
-bool failure_streaks_is_failing(const struct failure_streaks *streaks, struct id worker);
+/* NULL unless the worker is paused. */
+struct failure_streak *failure_streaks_find_pause(const struct failure_streaks *streaks,
+						  struct id worker);
+/* The latest submission that has failed on a paused worker, if a single job that is submitted at that
+ * time is later. Otherwise 0. Only a flow's first job can be a trial, so such a job needs another
+ * flow than those that fail. */
+uint64_t failure_streaks_later_than(const struct failure_streaks *streaks, uint64_t submitted_us);
+
+MUST_USE enum err pause_record_encode(const struct pause_record *record, struct buffer *out);
+MUST_USE enum err pause_record_decode(struct bytes value, struct pause_record *out);

@@ -415,6 +415,10 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 			       .priority = job->spec.priority};
 
 	key.size.duration_us = job_size_duration_us(&job->spec, job->step);
+	if (!job_is_array(job) && !job_is_element(job))
+		key.later_than_us = failure_streaks_later_than(
+			&owner_table_get(&index->fair_queue.owners, owner.key)->streaks,
+			job->submitted_us);
 	return fair_queue_ref_flow(&index->fair_queue, &key);
 }
 

@@ -1,11 +1,31 @@
 /* Decides whether failures keep a flow's jobs away from a worker. */
 #include "sched/director/placement/avoidance.h"
 
+#include "sched/director/model/job_index.h"
+
 enum avoidance avoidance_wanted(const struct job_flow *flow)
 {
 	if (!id_is_none(flow->job_class->failed_worker))
 		return AVOID_FOR_RETRY;
-	return flow->submitter->owner->streaks.suspected_count > 0 ? AVOID_PAUSED : AVOID_NONE;
+	return flow->submitter->owner->streaks.paused_count > 0 ? AVOID_PAUSED : AVOID_NONE;
+}
+
+static bool starts_with_later_job(const struct job_flow *flow, const struct failure_streak *pause)
+{
+	const struct job_entry *first = (const struct job_entry *)TAILQ_FIRST(&flow->jobs);
+	const bool is_array = !id_is_none(flow->array);
+
+	/* The time of an element is that of its first start. */
+	if (!first || (!is_array && (first->parent ? first->parent : first)->array_slot))
+		return false;
+	return job_origin_is_later((struct job_origin){first->submitted_us, is_array},
+				   pause->latest);
+}
+
+static bool admits_trial(const struct job_flow *flow, const struct failure_streak *pause)
+{
+	return pause->state == STREAK_AWAITING_TRIAL ||
+	       (pause->state == STREAK_AWAITING_LATER_JOB && starts_with_later_job(flow, pause));
 }
 
 const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidance,
@@ -13,14 +33,14 @@ const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidan
 {
 	if (avoidance == AVOID_NONE)
 		return NULL;
-	const struct id failed_worker = flow->job_class->failed_worker;
-	const enum streak_state state =
-		failure_streaks_state(&flow->submitter->owner->streaks, worker->id);
+	const struct failure_streak *pause =
+		failure_streaks_find_pause(&flow->submitter->owner->streaks, worker->id);
 
-	/* A trial could cost a retry its last attempt. */
-	if (state == STREAK_AWAITING_TRIAL ? !id_is_none(failed_worker) : state != STREAK_COUNTING)
+	if (avoidance == AVOID_FOR_RETRY && job_class_was_refused_by(flow->job_class, worker->id))
+		return "the job's input does not fit there";
+	if (pause && !admits_trial(flow, pause))
 		return "the owner's jobs fail quickly there";
-	if (avoidance == AVOID_FOR_RETRY && id_equal(worker->id, failed_worker))
+	if (avoidance == AVOID_FOR_RETRY && id_equal(worker->id, flow->job_class->failed_worker))
 		return "the job's last attempt failed there";
 	return NULL;
 }
@@ -28,7 +48,8 @@ const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidan
 /* After a failover the workers attach one by one, and the first must not seem to be the only one. */
 bool avoidance_is_alternative(const struct worker_table *table, const struct worker_entry *worker)
 {
-	if (worker_entry_is_disabled(worker) || worker_entry_is_draining(worker))
+	if (worker_entry_is_disabled(worker) || worker_entry_is_draining(worker) ||
+	    reboot_state_takes_no_jobs(worker->reboot.state))
 		return false;
 	if (worker_entry_is_attached(worker))
 		return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED;

@@ -1,5 +1,6 @@
 /* The workers that a job stays away from because of failures: the one on which its last attempt
- * failed, and those that are paused for its owner (sched/director/model/failure_streak.h). */
+ * failed, those without room for its input, and those that are paused for its owner
+ * (sched/director/model/failure_streak.h). */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"
@@ -7,7 +8,7 @@
 enum avoidance {
 	AVOID_NONE,
 	AVOID_PAUSED,
-	AVOID_FOR_RETRY, /* those, and the class's failed_worker */
+	AVOID_FOR_RETRY, /* those, and the class's failed_worker and refusers */
 };
 
 /* The most that the flow's jobs would avoid if there were enough other workers. */

@@ -129,34 +129,32 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 	return allowed < MAX(req.need.size.nodes, 1) && over_limit ? over_limit : best;
 }
 
-static bool has_enough_alternatives(const struct worker_table *table,
-				    const struct placement_requirements *req, bool without_failing)
+static uint32_t count_in_service(const struct worker_table *table,
+				 const struct placement_requirements *req, uint32_t max)
 {
-	const struct failure_streaks *streaks = &req->flow->submitter->owner->streaks;
 	const struct job_size *size = &req->flow->job_class->size;
-	uint32_t missing = size->nodes > 0 ? size->nodes : 1;
+	uint32_t count = 0;
 
 	worker_group_refresh(table, req->group);
-	for (uint32_t i = 0; missing > 0 && i < req->group->member_count; i++) {
+	for (uint32_t i = 0; count < max && i < req->group->member_count; i++) {
 		const struct worker_entry *worker = req->group->members[i].worker;
 
 		if (worker_entry_is_attached(worker) && worker->slots < size->tasks_per_node)
 			continue;
-		if (without_failing &&
-		    (worker->backing_off || failure_streaks_is_failing(streaks, worker->id)))
-			continue;
-		missing -= avoidance_is_alternative(table, worker) &&
-			   placement_check_attributes(table, worker, req) == PLACEMENT_OK;
+		count += avoidance_is_alternative(table, worker) &&
+			 placement_check_attributes(table, worker, req) == PLACEMENT_OK;
 	}
-	return missing == 0;
+	return count;
 }
 
 /* As much avoidance as leaves enough eligible workers. */
 static enum avoidance find_avoidance(const struct worker_table *table,
 				     struct placement_requirements req)
 {
+	const uint32_t nodes = MAX(req.flow->job_class->size.nodes, 1);
+
 	req.avoidance = avoidance_wanted(req.flow);
-	while (req.avoidance != AVOID_NONE && !has_enough_alternatives(table, &req, false))
+	while (req.avoidance != AVOID_NONE && count_in_service(table, &req, nodes) < nodes)
 		req.avoidance--;
 	return req.avoidance;
 }
@@ -178,12 +176,13 @@ struct placement_requirements placement_flow_requirements(const struct worker_ta
 	return req;
 }
 
-bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow)
+uint32_t placement_count_eligible(const struct worker_table *table, const struct job_flow *flow,
+				  uint32_t max)
 {
 	struct placement_requirements req = placement_flow_requirements(table, flow);
 
 	req.avoidance = AVOID_NONE;
-	return has_enough_alternatives(table, &req, true);
+	return count_in_service(table, &req, max);
 }
 
 /* --- selection --- */

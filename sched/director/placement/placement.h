@@ -57,9 +57,9 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 /* The requirements common to a flow, without an affinity key. */
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow);
-/* Whether enough eligible workers remain without those on which the owner's jobs are failing, and
- * those that have just refused a job. */
-bool placement_can_avoid_failing(const struct worker_table *table, const struct job_flow *flow);
+/* How many workers in service could run the flow's jobs, up to `max`. Those to avoid count too. */
+uint32_t placement_count_eligible(const struct worker_table *table, const struct job_flow *flow,
+				  uint32_t max);
 
 /* The filters that depend neither on the group nor on the worker's current jobs. */
 enum placement_reject placement_check_attributes(const struct worker_table *table,

@@ -99,12 +99,10 @@ struct pending_batch *gangs_record_results(struct director *d, struct job_entry 
 					   struct job *job, const struct attempt_report *reports,
 					   uint32_t count)
 {
-	const struct attempt_report *last = &reports[count - 1];
 	const bool ends_attempt = count == count_assigned_tasks(entry);
 
 	if (ends_attempt && entry->state == JOB_EXECUTING)
-		failing_workers_observe_gang_success(
-			d, job_index_find_step(&d->jobs, last->attempt), job, last);
+		failing_workers_observe_gang_success(d, entry);
 	if (ends_attempt)
 		end_waits(d, entry);
 	else

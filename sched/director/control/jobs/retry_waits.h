@@ -1,8 +1,8 @@
-/* Limits how long a retry waits for another worker than the one on which it failed.
+/* Limits how long a retry waits for another worker than the one on which it failed, and a
+ * job whose input did not fit for one that has not refused it.
  *
  * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
- * to its ordinary class, unless it is the job's last try and the worker is suspected
- * (control/workers/failing_workers.h). A new director starts the minute again. */
+ * to its ordinary class. A new director starts the minute again. */
 #pragma once
 
 #include <stdint.h>

@@ -69,7 +69,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	if (image_pin_intercept_report(d, entry, &job, report, peer))
 		return;
-	failing_workers_observe(d, entry, &job, report);
+	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(d, &job, report);
 	if (entry->parent && job_spec_is_gang(&job.spec))
 		gangs_task_ended(d, entry);
