@@ -9,7 +9,6 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/pause_records.h"
-#include "sched/director/control/workers/worker_problems.h"
 #include "sched/director/placement/placement.h"
 #include "sched/job/parallel_steps.h"
 

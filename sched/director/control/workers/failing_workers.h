@@ -18,7 +18,6 @@
 #include "sched/director/model/job_index.h"
 
 struct director;
-struct problem_list;
 
 struct failing_workers_state {
 	uint64_t check_us; /* when some owner's streaks next need a review */
@@ -48,7 +47,6 @@ void failing_workers_forget(struct director *d, struct worker_entry *worker);
 /* Describe the worker's pauses for operators. Returns false if it has none. */
 bool failing_workers_describe(const struct director *d, const struct worker_entry *worker,
 			      char out[WORKER_ENTRY_REASON_MAX]);
-void failing_workers_list_problems(const struct director *d, struct problem_list *list);
 
 /* Call before jobs are assigned. */
 void failing_workers_turn(struct director *d);
