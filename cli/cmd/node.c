@@ -14,10 +14,12 @@
 #include "cli/cmd/common.h"
 #include "cli/cmd/keys_common.h"
 #include "cli/cmd/listing.h"
+#include "cli/cmd/node_reboot.h"
 #include "cli/cmd/node_results.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_rpc.h"
+#include "sched/api/reboots.h"
 #include "sched/api/workers.h"
 
 #define REQUEST_TIMEOUT_MS 10000
@@ -439,6 +441,32 @@ static const struct command subcommands[] = {
 		.options = {output_options},
 		.examples = {"witan node drains"},
 		.run = run_drains,
+	},
+	{
+		.name = "reboot",
+		.summary = "Reboot workers as they become idle, a few at a time",
+		.description = "Each is drained, runs its reboot_command, and returns to service "
+			       "once it has "
+			       "booted and is healthy. The first that does not stops the others. "
+			       "The director "
+			       "goes on without this command. Needs secure mode.",
+		.arguments = {{.name = "NODE",
+			       .help = "Worker name or id prefix; see `witan workers`",
+			       .kind = VALUE_WORKER,
+			       .max_len = NAME_MAX_LEN,
+			       .max_count = REBOOT_NODES_MAX,
+			       .optional = true}},
+		.options = {node_reboot_options, json_output_options},
+		.examples = {"witan node reboot --all --parallel 2 --wait",
+			     "witan node reboot w1 w2 --cancel"},
+		.run = node_reboot_run,
+	},
+	{
+		.name = "reboots",
+		.summary = "Show the latest reboot of each worker",
+		.options = {node_reboots_options, output_options},
+		.examples = {"witan node reboots"},
+		.run = node_reboots_run,
 	},
 	{
 		.name = "remove",

@@ -35,6 +35,9 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status)
 		      "jobs run as their submitters");
 	check_setting(d, "root jobs", d->config->job_root, strstr(runs_as, "root") != NULL, problem,
 		      "admins may run jobs as root here");
+	check_setting(d, "reboots", d->config->reboot_command[0] != '\0',
+		      row_number(status, 0, status_columns[STATUS_CAN_REBOOT].name) != 0, problem,
+		      "admins may reboot this machine");
 	return wants_accounts || has_accounts;
 }
 

@@ -26,7 +26,8 @@ static const struct slurm_command {
 	{"sinfo", "", sinfo_options, sinfo_run},
 	{"scontrol",
 	 "show job [ID] | show node [LIST] | show partition [NAME] | show hostnames [LIST] | show "
-	 "config | hold ID | release ID | requeue ID | update JobId=ID TimeLimit=TIME",
+	 "config | hold ID | release ID | requeue ID | reboot [ASAP] [nextstate=RESUME|DOWN] "
+	 "[reason=TEXT] LIST|ALL | cancel_reboot LIST | update JobId=ID TimeLimit=TIME",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };

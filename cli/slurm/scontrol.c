@@ -12,6 +12,7 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/query_options.h"
+#include "cli/slurm/scontrol_reboot.h"
 #include "cli/slurm/submit.h"
 #include "sched/api/jobs.h"
 
@@ -155,6 +156,10 @@ int scontrol_run(struct slurm_options *options)
 		return change_jobs("release", words_join(&rest, ","), NULL);
 	if (!strcasecmp(verb, "requeue"))
 		return change_jobs("requeue", words_join(&rest, ","), NULL);
+	if (!strcasecmp(verb, "reboot"))
+		return scontrol_reboot(&rest);
+	if (!strcasecmp(verb, "cancel_reboot"))
+		return scontrol_cancel_reboot(&rest);
 	if (!strcasecmp(verb, "update"))
 		return update(&rest);
 	return slurm_fail("`%s` is not supported; see --help", words_join(words, " "));

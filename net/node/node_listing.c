@@ -118,6 +118,8 @@ static struct listing_cell status_cell(struct buffer *scratch, const void *data,
 	case STATUS_IMAGES:
 		return cell_if(worker->has_keeper,
 			       cell_number(worker->capabilities & EXEC_CAPS_IMAGE));
+	case STATUS_CAN_REBOOT:
+		return cell_number((worker->capabilities & EXEC_CAP_REBOOT) != 0);
 	case STATUS_RUNS_AS:
 		return cell_if(
 			worker->has_keeper,

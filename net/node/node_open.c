@@ -15,6 +15,7 @@
 #include "net/node/member_removal.h"
 #include "net/node/reload.h"
 #include "net/node/store_discovery.h"
+#include "net/node/store_duty.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
 #include "sched/state/schema_version.h"
@@ -318,6 +319,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.store_key = n->keyring->store_key,
 		.admit_files = node_files_admit,
 		.has_blob = node_files_has_blob,
+		.store_duty = store_duty_of,
 		.remove_member = member_removal_send,
 		.context = n,
 	};

@@ -124,6 +124,12 @@
 	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again") \
 	X(PROBLEM_STALE_JOBS, "stale-jobs", DIRECTOR, ERROR, "it came back after removal with jobs", \
 	  "witan node restore NODE_ID, or witan node discard NODE_ID") \
+	X(PROBLEM_REBOOT_FAILED, "reboot-failed", DIRECTOR, ERROR, \
+	  "it has not come back from `witan node reboot`", \
+	  "boot or repair the machine; to give up its reboot: witan node reboot --cancel NODE_ID") \
+	X(PROBLEM_REBOOTS_STOPPED, "reboots-stopped", DIRECTOR, WARNING, \
+	  "a failure has stopped a rolling reboot", \
+	  "witan node reboot --resume --all, or witan node reboot --cancel --all") \
 	X(PROBLEM_UPGRADE_UNFINISHED, "upgrade-unfinished", VIEW, WARNING, \
 	  "newer features are off until every node is upgraded", \
 	  "upgrade and restart the other nodes; `witan members -o wide` has their versions", \

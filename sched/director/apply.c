@@ -19,6 +19,7 @@ void apply_load_state(struct director *d)
 	uint32_t unreadable = 0;
 
 	worker_registry_load(d);
+	reboots_wake(d);
 	group_records_load(d);
 	failover_load(d);
 	job_index_load(&d->jobs, d->map, &unreadable);
@@ -154,6 +155,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 			break;
 		case STATE_WORKER:
 			worker_registry_apply(d, name, deleted ? none : value);
+			reboots_wake(d);
 			break;
 		case STATE_CERTIFIED:
 			apply_certified_labels(d, name);

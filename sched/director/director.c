@@ -177,6 +177,8 @@ static void handle_frame(struct director *d, const struct event *event)
 		result_retention_handle_checks(d, event);
 	else if (event->frame.type == FRAME_TIMEOUT_ANSWER)
 		timeout_changes_handle_answer(d, event);
+	else if (event->frame.type == FRAME_REBOOT_FAILED)
+		reboots_handle_failure(d, event);
 	else if (event->frame.type == FRAME_LEASE_REQUEST)
 		leases_handle_request(d, event);
 }
@@ -283,6 +285,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	liveness_turn(d);
 	lease_extension_turn(d);
 	worker_admin_turn(d);
+	reboots_turn(d);
 	job_watch_turn(d);
 	job_attempts_expire_backoff(d);
 	failing_workers_turn(d);
@@ -329,6 +332,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, leases_deadline_us(d));
 	deadline_us = min_u64(deadline_us, lease_extension_deadline_us(d));
 	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));
+	deadline_us = min_u64(deadline_us, reboots_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_watch_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
 	deadline_us = min_u64(deadline_us, failing_workers_deadline_us(d));

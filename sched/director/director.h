@@ -36,6 +36,7 @@
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 #include "sched/api/workers.h"
+#include "sched/director/model/reboot_plan.h"
 #include "sched/job/result_copy.h"
 #include "sched/state/kv.h"
 
@@ -82,6 +83,8 @@ struct director_config {
 	uint8_t (*remove_member)(void *context, const char *name, const char **error);
 	/* Optional: whether this node stores the blob. */
 	bool (*has_blob)(void *context, const struct blob_id *id);
+	/* Optional: whether the store can do without this node, as for a reboot. */
+	enum store_duty (*store_duty)(void *context, struct id node);
 	void *context;
 
 	/* Retention of ended jobs. */

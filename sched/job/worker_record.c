@@ -84,6 +84,13 @@ static bool has_capacity(const void *record)
 	return resources_any(&((const struct worker_record *)record)->capacity);
 }
 
+static bool has_reboot(const void *record)
+{
+	return ((const struct worker_record *)record)->reboot.state != REBOOT_NONE;
+}
+
+CODEC_TYPE(reboot, struct worker_reboot, worker_reboot_pack, worker_reboot_unpack);
+
 static enum err normalize_absence(struct worker_record *worker)
 {
 	worker->absence.left = worker->absence.left && is_absent(worker);
@@ -102,7 +109,8 @@ CODEC_CHECKED(worker_record, normalize_absence,
 	      FIELDS_IF(has_capacity, FIELD_CUSTOM(capacity, resources)),
 	      FIELDS_IF_SET(FIELD_U32(extension_ms)),
 	      FIELDS_IF_SET(FIELD_STR(admin.reason), FIELD_BOOL(is_working_scheduler)),
-	      FIELDS_IF_SET(FIELDS_AUTHOR(admin.author)));
+	      FIELDS_IF_SET(FIELDS_AUTHOR(admin.author)),
+	      FIELDS_IF(has_reboot, FIELD_CUSTOM(reboot, reboot)));
 
 static enum err check_drain(const struct drain_record *drain)
 {

@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
+#include "sched/job/worker_reboot.h"
 #include "sched/proto/resources.h"
 
 #define WORKER_ADMIN_REASON_MAX 120u
@@ -78,6 +79,7 @@ struct worker_record {
 	uint32_t extension_ms;
 	/* A scheduler that runs jobs, and so is listed while it is away; from SCHEMA_WORKER_REASONS. */
 	bool is_working_scheduler;
+	struct worker_reboot reboot;
 };
 
 MUST_USE enum err worker_record_encode(const struct worker_record *worker, struct buffer *out);

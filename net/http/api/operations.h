@@ -50,6 +50,9 @@ extern const struct api_operation api_job_submit, api_job_plan, api_service_run;
 extern const struct api_operation api_calendar_run;
 /* usage.c */
 extern const struct api_operation api_usage_list, api_load_list;
+/* reboots.c */
+extern const struct api_operation api_reboot_list, api_reboot_start, api_reboot_cancel,
+	api_reboot_resume;
 /* workers.c */
 extern const struct api_operation api_drain_list, api_worker_list, api_worker_get, api_worker_drain,
 	api_worker_disable, api_worker_enable, api_worker_restore, api_worker_discard,

@@ -84,6 +84,10 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/workers/{name}/enable", "workers", &api_worker_enable},
 	{"POST", "/v1/workers/{name}/restore", "workers", &api_worker_restore},
 	{"POST", "/v1/workers/{name}/discard", "workers", &api_worker_discard},
+	{"GET", "/v1/reboots", "workers", &api_reboot_list},
+	{"POST", "/v1/reboots", "workers", &api_reboot_start},
+	{"POST", "/v1/reboots/cancel", "workers", &api_reboot_cancel},
+	{"POST", "/v1/reboots/resume", "workers", &api_reboot_resume},
 
 	{"GET", "/v1/director", "director", &api_director},
 	{"POST", "/v1/director/switch-over", "director", &api_switch_over},

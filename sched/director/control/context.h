@@ -47,6 +47,7 @@
 #include "sched/director/control/workers/lease_extension.h"
 #include "sched/director/control/workers/leases.h"
 #include "sched/director/control/workers/outage_grace.h"
+#include "sched/director/control/workers/reboots.h"
 #include "sched/director/control/workers/reports.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/director.h"
@@ -109,6 +110,7 @@ struct director {
 	struct line_records_state line_records;
 	struct outage_grace_state outage_grace;
 	struct read_fence_state read_fence;
+	struct reboots_state reboots;
 	struct reports_state reports;
 	struct result_copies_state result_copies;
 	struct result_quota_state result_quota;

@@ -12,6 +12,7 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 	if (!d->serving)
 		return;
 	worker_problems_list_sessions(d, list);
+	reboots_list_problems(d, list);
 	queue_problems_list(d, list);
 	calendar_problems_list(d, list);
 }

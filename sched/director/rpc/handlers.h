@@ -59,6 +59,8 @@ rpc_handler rpc_list_drains;
 rpc_handler rpc_handle_worker_admin;
 /* List the ended jobs that saved result files on a worker. */
 rpc_handler rpc_handle_worker_results;
+/* RPC_REBOOT, and RPC_REBOOTS, ordered by id. */
+rpc_handler rpc_handle_reboot, rpc_list_reboots;
 /* RPC_GROUPS: `all`, then the others by name. */
 rpc_handler rpc_list_groups;
 /* RPC_GROUP_SET: create a group, or update some of its fields. */

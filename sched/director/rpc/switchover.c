@@ -39,6 +39,11 @@ static const char *check_target(const struct director *d, const struct worker_en
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
+	if (worker->reboot.state == REBOOT_RESTARTING) {
+		snprintf(reason, REASON_TEXT_MAX, "%s is rebooting: see `witan node reboots`",
+			 name);
+		return reason;
+	}
 	if (standbys_is_ready(standby))
 		return NULL;
 	if (id_equal(worker->id, d->config.self))

@@ -234,7 +234,7 @@ static bool always_commits(const struct director *d, const struct worker_entry *
 			   enum worker_action action)
 {
 	if (action == WORKER_ACTION_ENABLE)
-		return drains_have_predecessor(d, worker);
+		return drains_have_predecessor(d, worker) || worker->reboot.state == REBOOT_FAILED;
 	return removes_record(action) || action == WORKER_ACTION_RESTORE ||
 	       action == WORKER_ACTION_DISCARD;
 }
@@ -273,6 +273,8 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
+	if (args->action == WORKER_ACTION_ENABLE && worker->reboot.state == REBOOT_FAILED)
+		worker_reboot_move(&worker->reboot, REBOOT_CANCELLED, txn_time(d));
 	if (removes_record(args->action)) {
 		worker_registry_stage_removal(d, worker, batch);
 		removals_stage(d, worker, batch);

@@ -10,6 +10,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/service_records.h"
+#include "sched/proto/reboot_protocol.h"
 
 #define AUDIT_REPEAT_US UINT64_C(10000000)
 
@@ -71,26 +72,45 @@ static bool choose_account(const struct director *d, uint32_t capabilities, cons
 	return !stays_isolated(job) && strcmp(ticket->account, ROOT_ACCOUNT) != 0;
 }
 
-void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
-			   const struct job *job, struct assignment *assignment,
-			   uint8_t storage[LAUNCH_TICKET_MAX])
+/* Sign the ticket for the worker's current boot. The result borrows from `storage`. */
+static struct bytes issue(struct director *d, const struct worker_entry *worker,
+			  struct launch_ticket ticket, uint8_t storage[LAUNCH_TICKET_MAX])
 {
 	const struct credentials *credentials = d->config.credentials;
-	struct launch_ticket ticket = {.node = worker->id, .issued_s = d->wall_us / 1000000};
 	struct buffer *scratch = &d->scratch.body;
 
-	if (!launch_tickets_are_possible(d) ||
-	    !choose_account(d, worker->capabilities, job, &ticket))
-		return;
 	must(credentials_has_ca_secret(credentials));
+	ticket.node = worker->id;
+	ticket.issued_s = d->wall_us / 1000000;
 	ticket.expires_s = ticket.issued_s + LAUNCH_TICKET_LIFETIME_S;
 	memcpy(ticket.machine_boot, worker->machine_boot, sizeof(ticket.machine_boot));
-	launch_digest(ENCODE_BODY(d, launch_description_encode, assignment), ticket.digest);
 	buffer_clear(scratch);
 	must_ok(launch_ticket_sign(&ticket, credentials->ca_secret, credentials->trust.ca_key,
 				   scratch));
 	must(scratch->len <= LAUNCH_TICKET_MAX);
-	assignment->ticket = bytes_of(memcpy(storage, scratch->data, scratch->len), scratch->len);
+	return bytes_of(memcpy(storage, scratch->data, scratch->len), scratch->len);
+}
+
+void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
+			   const struct job *job, struct assignment *assignment,
+			   uint8_t storage[LAUNCH_TICKET_MAX])
+{
+	struct launch_ticket ticket = {0};
+
+	if (!launch_tickets_are_possible(d) ||
+	    !choose_account(d, worker->capabilities, job, &ticket))
+		return;
+	launch_digest(ENCODE_BODY(d, launch_description_encode, assignment), ticket.digest);
+	assignment->ticket = issue(d, worker, ticket, storage);
+}
+
+struct bytes launch_tickets_sign_reboot(struct director *d, const struct worker_entry *worker,
+					uint64_t serial, uint8_t storage[LAUNCH_TICKET_MAX])
+{
+	struct launch_ticket ticket = {0};
+
+	reboot_digest(serial, ticket.digest);
+	return issue(d, worker, ticket, storage);
 }
 
 /* A failed batch or a new term may have lost the last record, so they count as a difference. */

@@ -33,3 +33,6 @@ const char *launch_tickets_refusal(const struct director *d, const struct worker
 void launch_tickets_attach(struct director *d, const struct worker_entry *worker,
 			   const struct job *job, struct assignment *assignment,
 			   uint8_t storage[LAUNCH_TICKET_MAX]);
+/* A ticket for reboot_command, which borrows from `storage`. Uses d->scratch.body. */
+struct bytes launch_tickets_sign_reboot(struct director *d, const struct worker_entry *worker,
+					uint64_t serial, uint8_t storage[LAUNCH_TICKET_MAX]);

@@ -122,8 +122,9 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 		lease->may_leave =
 			worker_entry_job_count(worker) == 0 && id_is_none(worker->holds[0].job) &&
 			id_is_none(worker->holds[1].job) && !worker_entry_is_disabled(worker) &&
-			!worker_entry_is_draining(worker) && !result_copies_may_need(d, worker) &&
-			failover_may_assign(d);
+			!worker_entry_is_draining(worker) &&
+			!reboot_state_takes_no_jobs(worker->reboot.state) &&
+			!result_copies_may_need(d, worker) && failover_may_assign(d);
 	}
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_LEASE_GRANT, 0,
 		     ENCODE_BODY(d, lease_grant_encode, lease));

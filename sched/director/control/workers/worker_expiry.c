@@ -97,7 +97,8 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 		return RECHECK_US;
 	if (since_us == 0)
 		return mark_absent(d, worker);
-	if (d->config.worker_expiry_s == 0)
+	/* Its removal would let the other reboots go on, as if it had come back. */
+	if (d->config.worker_expiry_s == 0 || worker->reboot.state == REBOOT_RESTARTING)
 		return UINT64_MAX;
 	if (worker_entry_is_disabled(worker) && !worker_table_is_replaced(&d->workers, worker))
 		return UINT64_MAX;

@@ -18,10 +18,12 @@ struct problem *worker_problems_add(struct problem_list *list, enum problem_kind
 	return problem;
 }
 
-/* A node that was shut down or disabled may be absent. */
+/* A node that was shut down or disabled may be absent. A reboot has its own entry. */
 static bool is_expected(const struct worker_entry *node)
 {
-	return node->registered && !worker_entry_is_disabled(node) && !worker_entry_has_left(node);
+	return node->registered && !worker_entry_is_disabled(node) &&
+	       !worker_entry_has_left(node) && node->reboot.state != REBOOT_RESTARTING &&
+	       node->reboot.state != REBOOT_FAILED;
 }
 
 /* After a restart of this node, gossip no longer knows of one that was already dead. */

@@ -15,6 +15,7 @@ void worker_registry_stage(struct director *d, struct worker_entry *worker,
 	struct worker_record record = {.registered_us = worker->registered_us,
 				       .admin = worker->admin,
 				       .absence = worker->absence,
+				       .reboot = worker->reboot,
 				       .extension_ms = worker->extension_ms,
 				       .capacity = worker->capacity,
 				       .is_working_scheduler = worker->is_working_scheduler};
@@ -64,6 +65,7 @@ static void unregister(struct director *d, struct worker_entry *worker)
 	worker->is_working_scheduler = false;
 	worker->admin = (struct worker_admin_state){0};
 	worker->absence = (struct worker_absence){0};
+	worker->reboot = (struct worker_reboot){0};
 	worker->extension_ms = 0;
 	worker->extension = (struct worker_extension){0};
 	/* A worker that attached while its removal was pending has to register again. */
@@ -101,6 +103,7 @@ void worker_registry_apply(struct director *d, struct bytes name, struct bytes v
 	worker->registered_us = record.registered_us;
 	worker->admin = record.admin;
 	worker->absence = record.absence;
+	worker->reboot = record.reboot;
 	worker->extension_ms = record.extension_ms;
 	worker->is_working_scheduler = record.is_working_scheduler;
 	if (!d->serving || !worker_entry_is_attached(worker))
@@ -116,6 +119,7 @@ void worker_registry_load(struct director *d)
 		d->workers.entries[i]->registered = false;
 		d->workers.entries[i]->admin = (struct worker_admin_state){0};
 		d->workers.entries[i]->absence = (struct worker_absence){0};
+		d->workers.entries[i]->reboot = (struct worker_reboot){0};
 		d->workers.entries[i]->extension_ms = 0;
 		worker_table_load_certified(&d->workers, d->workers.entries[i]);
 	}

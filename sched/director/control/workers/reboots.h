@@ -1,0 +1,33 @@
+/* Carries out rolling reboots: applies sched/director/model/reboot_plan.h to the worker records, and
+ * sends the tickets.
+ *
+ * A ticket is sent only after REBOOT_RESTARTING has committed, and names the boot id of the request.
+ * So no director, and no restored backup, reboots a machine twice for one request. */
+#pragma once
+
+#include "sched/director/model/reboot_plan.h"
+#include "sched/director/model/worker_table.h"
+
+struct director;
+struct problem_list;
+
+struct reboots_state {
+	uint64_t check_us; /* UINT64_MAX while no reboot is unfinished */
+};
+
+/* Call when workers' records have been applied or loaded. */
+void reboots_wake(struct director *d);
+void reboots_turn(struct director *d);
+uint64_t reboots_deadline_us(const struct director *d);
+/* Handle FRAME_REBOOT_FAILED. */
+void reboots_handle_failure(struct director *d, const struct event *event);
+void reboots_list_problems(const struct director *d, struct problem_list *list);
+
+/* Change the state, and stage the worker's record. */
+void reboots_stage(struct director *d, struct worker_entry *worker, enum reboot_state next);
+enum store_duty reboots_store_duty(const struct director *d, const struct worker_entry *worker);
+
+#define REBOOT_DETAIL_MAX 256u
+/* What the worker's reboot waits for, or why it has failed; else "". Returns `out`. */
+const char *reboots_describe(const struct director *d, const struct worker_entry *worker,
+			     char out[REBOOT_DETAIL_MAX]);
