@@ -33,6 +33,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_SESSION_OPEN] = rpc_handle_session_open,
 
 	[RPC_WORKERS] = rpc_list_workers,
+	[RPC_DRAINS] = rpc_list_drains,
 	[RPC_WORKER_LOAD] = rpc_list_worker_load,
 	[RPC_WORKER_ADMIN] = rpc_handle_worker_admin,
 	[RPC_WORKER_RESULTS] = rpc_handle_worker_results,
