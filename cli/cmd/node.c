@@ -118,6 +118,7 @@ static int request_removal(struct client *c, struct worker_admin_request request
 	int code = EXIT_OK;
 
 	c->wait = WAIT_IN_CALLER;
+	failover_use_key(c, RPC_WORKER_ADMIN);
 	for (int tries = 1; repeats; tries++) {
 		const int64_t started_ms = monotonic_ms();
 
@@ -126,6 +127,8 @@ static int request_removal(struct client *c, struct worker_admin_request request
 		if (!id_is_none(node))
 			snprintf(request.node, sizeof(request.node), "%s", id_text(node).s);
 		code = call_worker_admin(c, &request, response);
+		if (failover_drop_refused_key(c, code, c->error_kind))
+			code = call_worker_admin(c, &request, response);
 		if (!client_is_retryable(code) || !c->was_connected)
 			break;
 		may_be_applied = may_be_applied || c->outcome_unknown;
@@ -160,6 +163,9 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 		     "warning: if %s had jobs, they count as lost now, and may restart elsewhere. "
 		     "If it is not powered off, two attempts of them run at once.",
 		     request->node);
+	if (request->force && text_has_prefix(request->node, UNLISTED_MEMBER_PREFIX))
+		fail(EXIT_OK, "warning: the removal was sent without checking the id; see whether "
+			      "`witan members` on the other nodes still lists it");
 	/* The released migration procedure relies on the exit code 0. */
 	if (response.removal_is_pending)
 		fail(EXIT_OK,

@@ -318,7 +318,7 @@ static void the_small_records_come_back(void **state)
 						 .drain_deadline_us = 7,
 						 .restart_grace_ms = 8}},
 			     worker2;
-	struct idempotency_record key = {{{1}}, 2, 3}, key2;
+	struct idempotency_record key = {.job = {{1}}, .digest = 2, .expires_us = 3}, key2;
 	struct buffer b;
 
 	(void)state;
