@@ -122,6 +122,10 @@
 	  "a worker of an earlier release is unhealthy", "run `witan doctor` on that machine") \
 	X(PROBLEM_WORKER_REFUSING, "worker-refusing", DIRECTOR, WARNING, \
 	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again") \
+	X(PROBLEM_WORKER_PAUSED, "worker-paused", DIRECTOR, WARNING, \
+	  "an owner's jobs fail quickly there, so it is paused for that owner", \
+	  "find the cause in the logs of those jobs; after a repair: witan node enable NAME", \
+	  .after_s = 10) \
 	X(PROBLEM_STALE_JOBS, "stale-jobs", DIRECTOR, ERROR, "it came back after removal with jobs", \
 	  "witan node restore NODE_ID, or witan node discard NODE_ID") \
 	X(PROBLEM_REBOOT_FAILED, "reboot-failed", DIRECTOR, ERROR, \

@@ -236,6 +236,7 @@ static void schedule(struct director *d)
 	schema_upgrade_turn(d);
 	limit_records_turn(d);
 	share_records_turn(d);
+	failing_workers_store(d);
 	job_timers_turn(d);
 	pinned_jobs_turn(d);
 	dependencies_turn(d);

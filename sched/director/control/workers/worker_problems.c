@@ -126,6 +126,13 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 
 void worker_problems_list_sessions(const struct director *d, struct problem_list *list)
 {
-	for (uint32_t i = 0; i < d->workers.count; i++)
-		list_session(d, d->workers.entries[i], list);
+	char pauses[WORKER_ENTRY_REASON_MAX];
+
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		list_session(d, worker, list);
+		if (failing_workers_describe(d, worker, pauses))
+			worker_problems_add(list, PROBLEM_WORKER_PAUSED, worker, pauses);
+	}
 }
