@@ -37,6 +37,7 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	memcpy(w->name, config->name, sizeof(w->name));
 	memcpy(w->shared_settings, config->shared_settings, sizeof(w->shared_settings));
 	w->accepting = config->accepting;
+	w->joins_drained = config->joins_drained;
 	w->kill_after_ms = config->kill_after_ms;
 	w->max_output = config->max_output;
 	w->gpus = config->gpus;
@@ -172,6 +173,8 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 		request->slots = request->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
 	}
 	request->runs_jobs = !w->slots_withdrawn;
+	request->joins_drained = w->joins_drained;
+	memcpy(request->name, w->name, sizeof(request->name));
 	request->capacity = w->capacity;
 	request->complete = !request->lacks_keeper;
 	request->schema_version = w->schema_version;
@@ -364,6 +367,10 @@ static void handle_attach_response(struct worker *w, const struct event *event,
 		if (response.registered && !w->registered) {
 			w->registered = true;
 			outbox_log(outbox, LOG_LEVEL_INFO, "registered runner with database");
+			if (w->joins_drained && !response.knows_joins_drained)
+				outbox_log(outbox, LOG_LEVEL_WARN,
+					   "the director is too old for join_drained; run `witan "
+					   "node drain` for this worker");
 		}
 		log_director(w, outbox);
 		if (response.config_diff[0] != '\0')
