@@ -220,6 +220,8 @@ const struct job_attribute job_attributes[] = {
 	 .flag = "", .key = "", .api = "", .audience = SHOWN_TO_NOBODY},
 	{.name = "exec", JOB(is_exec), BOOL, EXTENSION(58, SCHEMA_EXEC),
 	 .flag = "", .key = "", .api = ""},
+	{.name = "admin_exec", JOB(is_admin_exec), BOOL, EXTENSION(61, SCHEMA_DRAINS),
+	 .flag = "", .key = "", .api = ""},
 	{.name = "service", TEXT(service), EXTENSION(13, SCHEMA_STEPS),
 	 .flag = "", .key = "", .api = ""},
 	{.name = "calendar", TEXT(calendar), EXTENSION(48, SCHEMA_NOTIFICATIONS),

@@ -70,9 +70,10 @@ struct job_spec {
 	uint32_t warn_before_ms; /* when to send it, before the timeout; 0 for never */
 	bool exclusive;          /* no other job runs on its worker */
 	bool preemptible;
-	bool is_exec;                            /* read it with job_spec_is_exec() */
-	bool overlay;                            /* see sched/image/upload_overlay.h */
-	bool hold;                               /* submit it in the state `stopped` */
+	bool is_exec;       /* read it with job_spec_is_exec() */
+	bool is_admin_exec; /* set by the director; see sched/director/placement/admin_exec.h */
+	bool overlay;       /* see sched/image/upload_overlay.h */
+	bool hold;          /* submit it in the state `stopped` */
 	uint32_t reserved_cpu_percent;           /* reserved, but not enforced */
 	char stdout_path[256], stderr_path[256]; /* see sched/job/launch.h; empty to keep logs */
 	char kind[JOB_KIND_MAX + 1];             /* such as `deployment`; may be empty */

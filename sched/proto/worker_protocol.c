@@ -114,7 +114,8 @@ CODEC_CHECKED(assignment, check_assignment,
 	      FIELDS_OPTIONAL(FIELD_STR(owner), FIELD_CUSTOM(resources, resource_set)),
 	      FIELDS_IF_SET(FIELD_BIN(ticket, LAUNCH_TICKET_MAX)),
 	      FIELDS_IF_SET(FIELD_BIN(hook_job, HOOK_JOB_MAX),
-			    FIELD_BIN(hook_ticket, LAUNCH_TICKET_MAX)));
+			    FIELD_BIN(hook_ticket, LAUNCH_TICKET_MAX)),
+	      FIELDS_IF_SET(FIELD_BOOL(is_admin_exec)));
 
 CODEC_TABLE(launch_description, assignment,
 	    FIELDS_ATTEMPT(attempt),

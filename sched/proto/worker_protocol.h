@@ -127,6 +127,7 @@ struct assignment {
 	struct resource_set resources;      /* the named resources and devices reserved for it */
 	struct bytes ticket;                /* if the launcher starts it: see launch_ticket.h */
 	struct bytes hook_job, hook_ticket; /* for EXEC_CAP_HOOKS: see hook_order.h */
+	bool is_admin_exec; /* it may repair the worker, so a full disk does not keep it from starting */
 };
 
 enum report_kind {

@@ -173,7 +173,8 @@ static void accept_assignment(struct worker *w, struct spool_entry *entry,
 	entry->may_be_resent = true;
 	entry->noop = assignment->noop;
 	entry->restart_on_lost = assignment->on_lost == ON_LOST_RESTART;
-	entry->continues_job = assignment->run != 0 && !assignment->creates_workdir;
+	entry->ignores_full_disk =
+		assignment->is_admin_exec || (assignment->run != 0 && !assignment->creates_workdir);
 	entry->accepted_us = w->now_us;
 	session_inventory_changed(&w->session);
 	store_assignment(entry, assignment, packed);
@@ -630,7 +631,7 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 {
 	if (job_files_any(&entry->input) && !entry->has_input)
 		return;
-	if (!entry->noop && w->space.is_full && !entry->continues_job) {
+	if (!entry->noop && w->space.is_full && !entry->ignores_full_disk) {
 		attempt_give_back(w, entry, DISK_FULL_REASON, outbox);
 		return;
 	}
@@ -643,10 +644,10 @@ static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t 
 	attempt_ended(w, entry, outbox);
 }
 
-/* A job that is under way goes on: its next step may be the one that frees the space. */
+/* The next step of a job, or an admin's exec, may be the one that frees the space. */
 static bool needs_disk_space(const struct worker *w, const struct spool_entry *entry)
 {
-	if (entry->noop || entry->continues_job || entry->kill != KILL_NONE || w->stopping)
+	if (entry->noop || entry->ignores_full_disk || entry->kill != KILL_NONE || w->stopping)
 		return false;
 	return spool_entry_is_unstarted(entry) && session_has_lease(&w->session, w->now_us) &&
 	       keeper_client_is_ready(w) && !w->restarting;

@@ -99,7 +99,7 @@ struct spool_entry {
 	struct buffer secrets;    /* in memory only; freed at the start */
 	bool restart_on_lost;     /* LOST: refuse a resent assignment, to get a new attempt */
 	bool noop;                /* needs no process */
-	bool continues_job;       /* an earlier step has created its workdir */
+	bool ignores_full_disk;   /* it is a later step of a job, or an admin's exec */
 	/* Result */
 	int32_t code;
 	int32_t signal;

@@ -20,6 +20,7 @@ struct job_size job_size_of(const struct job_spec *spec, struct resource_set *na
 				.exclusive = spec->exclusive,
 				.preemptible = spec->preemptible,
 				.never_preempts = job_spec_is_exec(spec),
+				.is_admin_exec = spec->is_admin_exec,
 				.duration_us = job_size_duration_us(spec, 0),
 				.memory = amount_of(spec->exec_options.limits.memory)};
 
@@ -99,6 +100,8 @@ int job_size_compare(const struct job_size *a, const struct job_size *b)
 		return a->preemptible - b->preemptible;
 	if (a->never_preempts != b->never_preempts)
 		return a->never_preempts - b->never_preempts;
+	if (a->is_admin_exec != b->is_admin_exec)
+		return a->is_admin_exec - b->is_admin_exec;
 	if (a->cpu_percent != b->cpu_percent)
 		return a->cpu_percent < b->cpu_percent ? -1 : 1;
 	if (a->memory != b->memory)

@@ -16,6 +16,7 @@ struct job_size {
 	bool exclusive;                   /* it takes the whole worker */
 	bool preemptible;
 	bool never_preempts; /* it is a part of `witan exec` */
+	bool is_admin_exec;  /* see sched/director/placement/admin_exec.h */
 	bool is_per_node;    /* the amounts are for all tasks on one worker */
 	/* Only in the class of a queued gang, which needs the above for each of its tasks. */
 	uint32_t nodes, tasks_per_node;

@@ -33,6 +33,8 @@ static bool needs_as_much(enum miss_kind kind, struct miss a, struct miss b)
 	    large->size->cpu_percent < small->size->cpu_percent ||
 	    large->size->memory < small->size->memory)
 		return false;
+	if (large->size->is_admin_exec && !small->size->is_admin_exec)
+		return false; /* more workers take it */
 	if ((layout_is_open(large) || layout_is_open(small)) &&
 	    job_layouts_compare(&large->size->layouts, &small->size->layouts) != 0)
 		return false;

@@ -8,6 +8,7 @@
 #include "core/proto/listing_query.h"
 #include "sched/api/jobs.h"
 #include "sched/api/worker_columns.h"
+#include "sched/director/control/access/authorize.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
@@ -127,6 +128,7 @@ void rpc_handle_plan(struct director *d, const struct rpc_request *request,
 	/* With the code of an older director, so that the client asks again without it. */
 	if (!refusal && submit.spec.is_exec && !schema_upgrade_reached(d, SCHEMA_EXEC))
 		refusal = ERROR_JOB_NEEDS_UPGRADE;
+	submit.spec.is_admin_exec = authorize_is_admin_exec(d, &submit.spec, &reply->caller);
 	submit.spec.is_exec |= job_spec_has_exec_options(&submit.spec);
 	refusal = refusal ? refusal : admission_check_group(d, &submit.spec, reason);
 	if (!refusal && job_spec_has_certified_constraint(&submit.spec))

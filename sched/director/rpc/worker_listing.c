@@ -10,6 +10,7 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/placement/admin_exec.h"
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
@@ -109,7 +110,7 @@ struct worker_row {
 	const char *answer;
 	const struct group_member *member;
 	char rejection[PLACEMENT_REASON_MAX];
-	bool is_next, fits;
+	bool is_next, fits, is_admin_exec;
 };
 
 static uint64_t lease_left_us(const struct director *d, const struct worker_entry *worker)
@@ -219,6 +220,8 @@ static struct listing_cell worker_cell(struct buffer *scratch, const void *data,
 		return cell_text(scratch, row->rejection);
 	case CANDIDATE_FITS:
 		return cell_bool(row->fits);
+	case CANDIDATE_TAKES_ADMIN_EXEC:
+		return cell_bool(row->is_admin_exec && admin_exec_slots(&d->workers, worker) > 0);
 	case CANDIDATE_HAS_LEFT:
 		return cell_bool(has_left_for_good(d, worker));
 	case CANDIDATE_LOAD_TEXT:
@@ -297,7 +300,8 @@ void rpc_list_candidates(struct director *d, const struct rpc_request *request,
 					 .member = worker_group_find_member(
 						 &d->workers, requirements->group, worker),
 					 .is_next = worker == next,
-					 .fits = fits};
+					 .fits = fits,
+					 .is_admin_exec = requirements->need.size.is_admin_exec};
 
 		placement_reject_reason(&d->workers, worker, requirements, row.rejection);
 		listing_add_row(&page.listing, worker_cell, &row);

@@ -30,9 +30,21 @@ const char *authorize_job_extension(const struct principal *caller)
 	return is_root_or_admin(caller) ? NULL : "only root and admins may extend a running job";
 }
 
+static bool runs_the_cluster(const struct principal *caller, uint32_t own_uid)
+{
+	return is_root_or_admin(caller) || (principal_is_local(caller) && caller->uid == own_uid);
+}
+
+bool authorize_is_admin_exec(const struct director *d, const struct job_spec *spec,
+			     const struct principal *caller)
+{
+	return spec->is_exec && !job_spec_is_gang(spec) && !caller->is_job &&
+	       runs_the_cluster(caller, d->config.uid) && schema_upgrade_reached(d, SCHEMA_DRAINS);
+}
+
 const char *authorize_backup(const struct principal *caller, uint32_t own_uid)
 {
-	if (!is_root_or_admin(caller) && !(principal_is_local(caller) && caller->uid == own_uid))
+	if (!runs_the_cluster(caller, own_uid))
 		return "only root and the director's own user may take one; use sudo";
 	return NULL;
 }

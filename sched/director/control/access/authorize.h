@@ -47,6 +47,11 @@ const char *authorize_job_extension(const struct principal *caller);
  * take one; the last two can read the store's files anyway. */
 const char *authorize_backup(const struct principal *caller, uint32_t own_uid);
 
+/* Whether the job may run on a worker that is out of service: it is a part of `witan exec`, from a
+ * caller who could take a backup. */
+bool authorize_is_admin_exec(const struct director *d, const struct job_spec *spec,
+			     const struct principal *caller);
+
 /* Only a worker's own node may announce that it is leaving the cluster. */
 const char *authorize_worker_leave(struct id sender, struct id worker);
 

@@ -81,6 +81,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 			       : job->workdir_attempt,
 		.creates_workdir = !job_workdir_exists(job),
 		.noop = job->spec.noop,
+		.is_admin_exec = job->spec.is_admin_exec,
 		.options = job->spec.exec_options};
 	assignment->options.files.checkpoint =
 		(struct attempt_checkpoint){bytes_str(job->spec.checkpoint), job->checkpoint.blob};
@@ -317,9 +318,13 @@ void worker_command_cancel(struct director *d, const struct job_entry *entry)
 
 void worker_command_drain(struct director *d, const struct job_entry *entry)
 {
-	if (entry->worker && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
-		worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
-				    end_reason_wire_text(END_REASON_DRAINED));
+	if (!entry->worker || (entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING))
+		return;
+	if (entry->flow->job_class->size.is_admin_exec &&
+	    entry->assigned_us >= entry->worker->admin.drain_deadline_us)
+		return; /* the deadline was for the jobs before it */
+	worker_command_kill(d, entry->worker, job_entry_attempt(entry), false,
+			    end_reason_wire_text(END_REASON_DRAINED));
 }
 
 /* A login that is or was linked goes by its uid. */
