@@ -31,6 +31,7 @@
 #include "sched/proto/held_results.h"
 #include "sched/proto/spool_path.h"
 #include "sched/proto/worker_protocol.h"
+#include "sched/worker/outage_deadline.h"
 #include "sched/worker/retained_output.h"
 
 #define SPOOL_EPOCH_FILE    "spool/epoch"
@@ -116,6 +117,7 @@ struct spool_entry {
 	struct buffer err_tail;
 	char reason[128];
 	/* Runtime state */
+	struct outage_deadline outage;
 	bool may_be_resent;      /* a director may still repeat its assignment to this agent */
 	bool assignment_written; /* or the write is in flight */
 	bool owns_workdir;       /* has a private `work` directory */
