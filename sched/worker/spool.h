@@ -9,6 +9,7 @@
  *       released                 the result files may be evicted (unfetched.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
+ *   spool/tmp-KEY/               temporary directory (sched/proto/job_tmpdir.h)
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
  *
  * This module defines the table, paths and formats, and loads the files at startup. The worker
@@ -121,6 +122,7 @@ struct spool_entry {
 	bool may_be_resent;      /* a director may still repeat its assignment to this agent */
 	bool assignment_written; /* or the write is in flight */
 	bool owns_workdir;       /* has a private `work` directory */
+	bool has_tmpdir;         /* the keeper or the launcher was asked for one */
 	bool clean;              /* ended and left no files */
 	enum kill_urgency kill_urgency;
 	char kill_reason[64];
