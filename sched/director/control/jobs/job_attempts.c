@@ -2,6 +2,7 @@
 #include "sched/director/control/jobs/job_attempts.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
@@ -55,7 +56,8 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_START_ATTEMPT,
 							       .attempt = job_attempt(job)});
 	leases_extend(d, worker);
-	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX || worker->used_slots == 1);
+	must(worker->used_slots <= worker->slots + PREASSIGNED_MAX ||
+	     worker->used_slots <= MAX(worker->finishing_slots, 1));
 	return batch;
 }
 
@@ -122,7 +124,8 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
-	if (entry->worker) {
+	/* One owner's input must not keep the other owners from the worker. */
+	if (entry->worker && report->code != REFUSAL_NO_ROOM) {
 		worker_entry_start_backoff(
 			entry->worker, report->code == REFUSAL_WORKER_FAULT ? report->reason : "",
 			d->now_us);
