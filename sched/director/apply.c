@@ -214,6 +214,7 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_EVENT:
 		case STATE_EVENT_HEAD:
 		case STATE_CALENDAR_FAILED:
+		case STATE_SERVICE_STREAK:
 		case STATE_REMOVAL:
 		case STATE_SCHEDULER:
 		case STATE_DRAIN:

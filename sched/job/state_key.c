@@ -37,6 +37,7 @@ static const char *const prefixes[] = {
 	[STATE_EVENT] = "event/",
 	[STATE_EVENT_HEAD] = "events",
 	[STATE_CALENDAR_FAILED] = "failed/",
+	[STATE_SERVICE_STREAK] = "streak/",
 	[STATE_REMOVAL] = "removed/",
 	[STATE_SCHEDULER] = "scheduler/",
 	[STATE_DRAIN] = "drain/",

@@ -3,6 +3,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/queue_problems.h"
 #include "sched/director/control/services/calendar_problems.h"
+#include "sched/director/control/services/service_failures.h"
 #include "sched/director/control/workers/worker_problems.h"
 
 void director_list_problems(const struct director *d, struct problem_list *list)
@@ -15,4 +16,5 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 	reboots_list_problems(d, list);
 	queue_problems_list(d, list);
 	calendar_problems_list(d, list);
+	service_failures_list_problems(d, list);
 }

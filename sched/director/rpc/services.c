@@ -11,6 +11,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/services/calendar_records.h"
+#include "sched/director/control/services/service_failures.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit.h"
@@ -144,6 +145,7 @@ static void remove_service(struct director *d, const char *name, const struct re
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	reply_ok_on_commit(batch, reply);
 	stage_delete(d, batch, state_key_named(STATE_SERVICE, name));
+	service_failures_clear(d, batch, name);
 	txn_audit(d, batch, reply, "service remove", name);
 }
 

@@ -7,6 +7,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/calendar_failures.h"
+#include "sched/director/control/services/service_failures.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
 
@@ -289,8 +290,10 @@ void job_events_stage(struct director *d, struct pending_batch *batch, const str
 		return;
 	if (type == JOB_EVENT_FAIL)
 		batch->failed_jobs++;
-	if (type == JOB_EVENT_FAIL || type == JOB_EVENT_SUCCEED)
+	if (type == JOB_EVENT_FAIL || type == JOB_EVENT_SUCCEED) {
 		calendar_failures_record_job(d, batch, job);
+		service_failures_record_job(d, batch, job);
+	}
 	if (!event_log_is_recording(d))
 		return;
 	if (job_is_element(job))

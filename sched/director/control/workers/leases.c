@@ -118,6 +118,7 @@ static void send_grant(struct director *d, struct worker_entry *worker, struct l
 	AUTO_BUFFER graces = BUFFER_INIT(ATTEMPT_GRACES_BYTES);
 
 	if (worker->capabilities & EXEC_CAP_LEASE_TERMS) {
+		lease->wall_us = d->wall_us;
 		lease->terms = build_terms(d, worker, &graces);
 		lease->may_leave =
 			worker_entry_job_count(worker) == 0 && id_is_none(worker->holds[0].job) &&
