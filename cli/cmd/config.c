@@ -88,6 +88,7 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 	bool changed;
 
 	if (config->origin[SETTING_job_account] == ORIGIN_FLAG ||
+	    config->origin[SETTING_hook_root] == ORIGIN_FLAG ||
 	    config->origin[SETTING_job_root] == ORIGIN_FLAG ||
 	    config->origin[SETTING_reboot_command] == ORIGIN_FLAG)
 		code = launcher_trust_install(change->install, config, NULL, &needs_restart);

@@ -16,6 +16,8 @@ static const char *launcher_setting(const struct config *c)
 {
 	if (c->job_account == JOB_ACCOUNT_SUBMITTER)
 		return "job_account = submitter";
+	if (c->hook_root)
+		return "hook_root = yes";
 	if (c->reboot_command[0] != '\0')
 		return "reboot_command";
 	return c->job_root ? "job_root = yes" : NULL;

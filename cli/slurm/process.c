@@ -15,6 +15,7 @@
 #include "cli/slurm/rlimits.h"
 #include "cli/slurm/values.h"
 #include "core/base/must.h"
+#include "sched/proto/job_tmpdir.h"
 
 static struct rlimit original_file_limit;
 
@@ -72,6 +73,29 @@ static struct words local_names(void)
 		" ");
 }
 
+/* The last entry counts, as in slurm_replace_environment(). */
+static const char *value_in(const struct words *environment, const char *name)
+{
+	for (uint32_t i = environment->count; i-- > 0;)
+		if (strchr(environment->items[i], '=') &&
+		    strcmp(name_of(environment->items[i]), name) == 0)
+			return environment->items[i] + strlen(name) + 1;
+	return NULL;
+}
+
+/* The attempt's own directory replaces the submitter's, and that of another attempt or node. Only a
+ * TMPDIR that a job has chosen instead of its own is passed on. */
+static void use_own_tmpdir(const struct words *exported, const char *own)
+{
+	const char *tmpdir = value_in(exported, "TMPDIR");
+	const char *senders = value_in(exported, TMPDIR_VARIABLE);
+	const bool is_chosen = tmpdir && senders && strcmp(tmpdir, senders) != 0;
+
+	slurm_set_variable(TMPDIR_VARIABLE, own);
+	if (!is_chosen && (own || senders))
+		slurm_set_variable("TMPDIR", own);
+}
+
 void slurm_replace_environment(const struct words *environment)
 {
 	const struct words local = local_names();
@@ -86,6 +110,7 @@ void slurm_replace_environment(const struct words *environment)
 	for (uint32_t i = 0; i < environment->count; i++)
 		if (!words_contain(&local, name_of(environment->items[i])))
 			put_entry(environment->items[i]);
+	use_own_tmpdir(environment, value_in(&before, TMPDIR_VARIABLE));
 }
 
 bool slurm_exports_all(const char *export)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
@@ -128,6 +129,14 @@ bool fetch_request_is_database(struct bytes body)
 	(void)unpack_begin(&u, body, REQUEST_FIELDS);
 	unpack_skip(&u, REQUEST_FIELDS_MIN);
 	return unpack_bool(&u);
+}
+
+bool fetch_request_is_hook(struct bytes body)
+{
+	struct unpack u;
+
+	(void)unpack_begin(&u, body, REQUEST_FIELDS_MIN);
+	return bytes_equal(unpack_text(&u, FETCH_REQUEST_MAX), BYTES("HOOK"));
 }
 
 void fetch_value_encode(struct pack *p, uint32_t path_index, struct bytes text)

@@ -38,6 +38,9 @@ enum fetch_file_use {
 	FETCH_FILE_IN_BODY,   /* appended to the body, percent-encoded */
 };
 
+/* The `status` of a HOOK that the launcher will never run. */
+#define FETCH_HOOK_REFUSED 2
+
 /* Unused strings are "", never NULL. */
 struct fetch_request {
 	/* GET, PUT or POST, or one of these local operations:
@@ -50,7 +53,9 @@ struct fetch_request {
 	 *   CHECK   Like HANDLE, but /bin/sh runs `url`. The only value is the first line of its
 	 *           output, or else of its stderr, cut to 256 bytes. Its processes
 	 *           hold a lock on `file`, so it fails while those of a run that timed out remain.
-	 *   READ    The values are the lines of `file`; `url` is its name. */
+	 *   HOOK    Like CHECK, in a helper of their own. With a `body`, that is a request to the launcher
+ *           at the socket `url`, and the reason in its reply is the output.
+ *   READ    The values are the lines of `file`; `url` is its name. */
 	const char *method;
 	const char *url;
 	const char *headers; /* "Name: value" lines, separated by newlines */
@@ -91,6 +96,7 @@ MUST_USE enum err fetch_request_decode(struct bytes body, struct buffer *strings
 				       struct fetch_request *out);
 /* Read only the `database` field of an encoded request. */
 bool fetch_request_is_database(struct bytes body);
+bool fetch_request_is_hook(struct bytes body);
 
 /* An extracted value and the index of the path that selected it. */
 struct fetch_value {

@@ -19,6 +19,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
+#include "net/fetch/launcher_call.h"
 #include "sched/keeper/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 128u /* as many as discovery_exec can hold */
@@ -43,7 +44,7 @@ struct fetch_command {
 	pid_t pid;            /* not positive if there is no child to reap */
 	int fds[COMMAND_FDS]; /* -1 once closed */
 	struct buffer stderr_tail;
-	bool is_check;
+	bool is_check, is_hook;                     /* a hook is also a check */
 	int lock;                                   /* of a check, or -1 */
 	struct first_line first_lines[COMMAND_FDS]; /* of a check */
 };
@@ -101,8 +102,9 @@ static int open_stdin(const struct fetch_task *task)
 /* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
  * and arranges to be killed if witan-fetch exits. */
 static _Noreturn void exec_child(char *const argv[], char *const envp[], int input,
-				 const int pipes[COMMAND_FDS], const struct fetch_command *command)
+				 const int pipes[COMMAND_FDS], const struct fetch_task *task)
 {
+	const struct fetch_command *command = task->command;
 	struct rlimit memory;
 
 	if (command->is_check)
@@ -120,6 +122,8 @@ static _Noreturn void exec_child(char *const argv[], char *const envp[], int inp
 	dup2(pipes[PIPE_STDERR], STDERR_FILENO);
 	if (command->lock >= 0) /* inherited, and beyond what a shell can redirect */
 		(void)fcntl(command->lock, F_DUPFD, 10);
+	if (command->is_hook && task->request.body.len > 0)
+		_exit(launcher_call(&task->request));
 	execvpe(argv[0], argv, envp);
 	dprintf(STDERR_FILENO, "%s\n", strerror(errno));
 	_exit(127);
@@ -212,7 +216,8 @@ void fetch_command_start(struct fetch_task *task)
 	task->command = command;
 	command->fds[PIPE_STDOUT] = command->fds[PIPE_STDERR] = -1;
 	buffer_init(&command->stderr_tail, CHUNK);
-	command->is_check = strcmp(task->request.method, "CHECK") == 0;
+	command->is_hook = strcmp(task->request.method, "HOOK") == 0;
+	command->is_check = command->is_hook || strcmp(task->request.method, "CHECK") == 0;
 	command->lock = -1;
 	if (!command->is_check && split_args(text, argv) == 0)
 		fetch_task_fail(task, ERR_USAGE, "the command is empty");
@@ -222,7 +227,7 @@ void fetch_command_start(struct fetch_task *task)
 	else if (input < 0 || !open_pipes(command, child_fds) || (command->pid = fork()) < 0)
 		fetch_task_fail(task, ERR_FULL, "cannot start the command: %s", strerror(errno));
 	else if (command->pid == 0)
-		exec_child(argv, envp, input, child_fds, command);
+		exec_child(argv, envp, input, child_fds, task);
 	else if (!command->is_check)
 		(void)setpgid(command->pid, command->pid); /* the child does too, to avoid a race */
 	else if (command->lock >= 0)

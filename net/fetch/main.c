@@ -110,7 +110,7 @@ static bool start_task(struct program *p, const struct frame *frame)
 	p->tasks[p->task_count++] = task;
 	if (strcmp(task->request.method, "RUN") == 0 ||
 	    strcmp(task->request.method, "HANDLE") == 0 ||
-	    strcmp(task->request.method, "CHECK") == 0)
+	    strcmp(task->request.method, "CHECK") == 0 || strcmp(task->request.method, "HOOK") == 0)
 		fetch_command_start(task);
 	else if (strcmp(task->request.method, "READ") != 0)
 		fetch_http_start(task, p->multi);

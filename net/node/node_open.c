@@ -362,9 +362,13 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 			      .trust = n->trust},
 		.joins_drained = settings->join_drained,
 		.health_check = node_health_check(settings),
+		.hooks = {.timeout_s = settings->hook_timeout_s, .as_root = settings->hook_root},
+		.has_private_tmpdirs = settings->private_tmpdir,
 		.disk_size = options->disk_size,
 	};
 
+	memcpy(config.hooks.prolog, settings->prolog, sizeof(config.hooks.prolog));
+	memcpy(config.hooks.epilog, settings->epilog, sizeof(config.hooks.epilog));
 	/* Commands find `witan agent` through HOME, which is another directory in a job. */
 	config_socket(settings, socket);
 	config.socket = options->automatic_role ? socket : NULL;

@@ -46,7 +46,7 @@ struct lane {
 };
 
 struct fetcher {
-	struct lane *general, *database;
+	struct lane *general, *database, *hooks;
 };
 
 struct write_request {
@@ -314,19 +314,25 @@ struct fetcher *fetcher_open(uv_loop_t *loop, const char *program, uint32_t idle
 
 	f->general = lane_open(loop, program, idle_ms, sink);
 	f->database = lane_open(loop, program, DATABASE_IDLE_MS, sink);
+	f->hooks = lane_open(loop, program, idle_ms, sink);
 	f->database->has_watchdog = true;
 	return f;
 }
 
 void fetcher_submit(struct fetcher *f, const struct effect *effect)
 {
-	lane_submit(fetch_request_is_database(effect->fetch.body) ? f->database : f->general,
-		    effect);
+	if (fetch_request_is_database(effect->fetch.body))
+		lane_submit(f->database, effect);
+	else if (fetch_request_is_hook(effect->fetch.body))
+		lane_submit(f->hooks, effect);
+	else
+		lane_submit(f->general, effect);
 }
 
 void fetcher_close(struct fetcher *f)
 {
 	lane_close(f->general);
 	lane_close(f->database);
+	lane_close(f->hooks);
 	free(f);
 }

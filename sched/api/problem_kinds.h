@@ -104,6 +104,12 @@
 	  "a certificate expires within a week", "renew public_cert_file, then reload the scheduler") \
 	X(PROBLEM_CLOCK_SKEW, "clock-skew", NODE, WARNING, "its clock differs from the director's", \
 	  "on both machines: sudo timedatectl set-ntp true") \
+	X(PROBLEM_PROLOG_FAILED, "prolog-failed", NODE, ERROR, \
+	  "its prolog fails, so it takes no new jobs", \
+	  "fix the cause; the worker repeats the prolog, and then takes jobs again") \
+	X(PROBLEM_EPILOG_FAILED, "epilog-failed", NODE, ERROR, \
+	  "its epilog fails, so it takes no new jobs", \
+	  "fix the cause; the worker repeats the epilog, and then takes jobs again") \
 	X(PROBLEM_JOBS_AT_RISK, "jobs-at-risk", NODE, ERROR, \
 	  "it has no director, so its jobs will be killed", \
 	  "start a scheduler, or repair the network path to it, before then", .after_s = 3) \

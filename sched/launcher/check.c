@@ -106,3 +106,23 @@ const char *launch_check_uid(const struct launch_policy *policy, const struct la
 		return "is a system account on this worker (see job_min_uid)";
 	return NULL;
 }
+
+const char *launch_check_hook(const struct launch_policy *policy, const struct hook_order *order,
+			      uint64_t now_s, struct launch_ticket *out)
+{
+	uint8_t digest[LAUNCH_DIGEST_SIZE];
+	struct hook_job job;
+
+	if (order->ticket.len == 0)
+		return "the director signed no ticket: hook_root needs schedulers of 0.5.0 or "
+		       "later";
+	const char *reason = check_ticket(policy, order->ticket, now_s, out);
+
+	if (reason != NULL)
+		return reason;
+	launch_digest(order->job, digest);
+	if (memcmp(digest, out->digest, sizeof(digest)) != 0)
+		return "the job differs from the one in its launch ticket";
+	return hook_job_decode(order->job, &job) == OK ? NULL
+						       : "the launch ticket is not for a hook";
+}

@@ -1,6 +1,7 @@
 /* The launcher's decisions: whether an order is authentic, and which accounts it may use. */
 #pragma once
 
+#include "sched/proto/hook_order.h"
 #include "sched/proto/launcher_protocol.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -38,3 +39,6 @@ const char *launch_check_account(const struct launch_policy *policy,
 /* Whether they allow the uid that its name has here. */
 const char *launch_check_uid(const struct launch_policy *policy, const struct launch_ticket *ticket,
 			     uint32_t uid);
+/* Whether a scheduler described this attempt for the hooks of this node, and now. Replays pass. */
+const char *launch_check_hook(const struct launch_policy *policy, const struct hook_order *order,
+			      uint64_t now_s, struct launch_ticket *out);

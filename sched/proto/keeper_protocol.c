@@ -91,7 +91,8 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_IF_SET(FIELD_BIN(spawn.launch_order, KEEPER_FRAME_MAX)),
 	    FIELDS_IF_SET(FIELD_U64(spawn.denied_gpus)),
 	    FIELDS_IF_SET(FIELD_U32(spawn.min_grace_ms)),
-	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_timeout_changed), FIELD_U64(spawn.first_timeout_ms)));
+	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_timeout_changed), FIELD_U64(spawn.first_timeout_ms)),
+	    FIELDS_IF_SET(FIELD_U64(spawn.tmpdir_key)));
 
 CODEC_TABLE(kill, keeper_message,
 	    FIELD_TYPE,

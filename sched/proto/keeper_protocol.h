@@ -110,6 +110,7 @@ struct keeper_message {
 			/* The job's supervisors still assume the timeout of its assignment. */
 			bool is_timeout_changed;
 			uint64_t first_timeout_ms;
+			uint64_t tmpdir_key; /* see job_tmpdir.h; 0: none. Needs EXEC_CAP_TMPDIR. */
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */

@@ -16,10 +16,11 @@ CODEC(launch_order,
       FIELD_STR(node_name),
       FIELD_BOOL(has_gpus),
       FIELD_U64(image_cache_max),
-      FIELDS_IF_SET(FIELD_BOOL(has_kill_after), FIELD_U32(kill_after_ms)));
+      FIELDS_IF_SET(FIELD_BOOL(has_kill_after), FIELD_U32(kill_after_ms)),
+      FIELDS_IF_SET(FIELD_BOOL(wants_tmpdir)));
 
 CODEC(launcher_request,
-      FIELD_ENUM(type, LAUNCHER_REBOOT + 1),
+      FIELD_ENUM(type, LAUNCHER_EPILOG + 1),
       FIELD_U32(fd_mask),
       FIELD_ID(node),
       FIELD_BIN(order, KEEPER_FRAME_MAX),

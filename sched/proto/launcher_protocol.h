@@ -12,6 +12,9 @@
  *   REBOOT {order}                 ->
  *                                  <-   READY, REFUSED or FAILED, once reboot_command has ended
  *
+ * The agent connects itself to have a hook run as root, with PROLOG or EPILOG and a hook_order.
+ * READY, FAILED or REFUSED ends that connection.
+ *
  * Closing the connection kills the job. Frames are those of keeper_protocol.h. The launcher trusts
  * nothing in a request except what the ticket covers. */
 #pragma once
@@ -34,6 +37,7 @@ struct launch_order {
 	uint64_t image_cache_max;
 	bool has_kill_after; /* not from an agent before 0.5.0 */
 	uint32_t kill_after_ms;
+	bool wants_tmpdir; /* the launcher chooses its path */
 };
 
 /* The values of both enums are wire format. */
@@ -42,6 +46,8 @@ enum launcher_request_type {
 	LAUNCHER_START,
 	LAUNCHER_SIGNAL,
 	LAUNCHER_REBOOT,
+	LAUNCHER_PROLOG,
+	LAUNCHER_EPILOG,
 };
 
 enum launcher_reply_type {

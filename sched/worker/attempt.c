@@ -119,6 +119,7 @@ void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *rea
 		    struct outbox *outbox)
 {
 	spool_entry_move(entry, SPOOL_REFUSED);
+	tmpdir_remove(entry, outbox);
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = w->now_us + REPORT_RETRY_US;
 	buffer_clear(&entry->assignment);
@@ -368,6 +369,7 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	if (entry->owns_workdir && !entry->clean)
 		outbox_clear_dir(outbox, spool_path(entry->attempt, "work").s);
 	entry->owns_workdir = false;
+	tmpdir_remove(entry, outbox);
 }
 
 static bool has_found_damage(const struct spool_entry *entry)

@@ -49,5 +49,5 @@ bool idle_handle_grant(struct worker *w, const struct lease_grant *grant, struct
 
 bool worker_has_idled(const struct worker *w)
 {
-	return w->idle.withdrawn_us > 0 && !w->accepting;
+	return w->idle.withdrawn_us > 0 && !w->accepting && !hooks_are_running(w);
 }

@@ -2,8 +2,10 @@
  *
  *   worker.c         event dispatch, attaching, leases, deadlines
  *   attempt.c        attempt lifecycle and reports
+ *   hooks.c          prolog and epilog
  *   inputs.c         waiting for uploaded input
  *   workdirs.c       workdirs shared by a job's steps
+ *   tmpdirs.c        temporary directories
  *   keeper_client.c  keeper connection and inventory reconciliation
  *   shutdown.c       agent restart and shutdown
  *   disk_space.c     measuring free space
@@ -14,6 +16,7 @@
 #include "sched/worker/director_session.h"
 #include "sched/worker/health_check.h"
 #include "sched/worker/held_terms.h"
+#include "sched/worker/hooks.h"
 #include "sched/worker/host_load.h"
 #include "sched/worker/moves.h"
 #include "sched/worker/output_server.h"
@@ -99,8 +102,15 @@ struct worker {
 	struct session_refusals session_refusals;
 	struct passed_reboot reboot;
 	struct workdir_table workdirs;
+	struct {
+		bool are_wanted; /* private_tmpdir */
+		uint64_t *
+			keys; /* of those that an earlier agent left, until the keeper's inventory */
+		uint32_t count, capacity;
+	} tmpdirs;
 	struct disk_space space;
 	struct health_check health_check;
+	struct hooks hooks;
 	char advertised_problem[SELF_TEST_DETAIL_MAX];
 	struct host_load load;
 	uint64_t cpu_token, memory_token; /* of the latest load sample; 0: none */
@@ -210,7 +220,7 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 /* Look for the results of a LOST attempt that has no status. The status is not synced, so a power
  * failure can lose it after the director has recorded a success. */
 void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
-/* Empty the private workdir of an attempt that is no longer running. */
+/* Empty the private workdir of an attempt that is no longer running, and remove its TMPDIR. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
 
 /* --- idle.c --- */
@@ -232,6 +242,20 @@ void workdirs_handle_report_ack(struct worker *w, const struct report_ack *ack,
 /* Report idle workdirs when due, and remove those beyond the limit. */
 void workdirs_turn(struct worker *w, struct outbox *outbox);
 uint64_t workdirs_deadline_us(const struct worker *w);
+
+/* --- tmpdirs.c --- */
+#define TMPDIR_OLD_KEEPER_REASON                                                                   \
+	"private_tmpdir: the previous version's keeper runs until its jobs end"
+
+uint64_t tmpdir_key(struct attempt attempt);
+struct spool_path tmpdir_path(struct attempt attempt);
+/* The attempt has no processes, and will get none. */
+void tmpdir_remove(struct spool_entry *entry, struct outbox *outbox);
+/* At startup, for each name in the spool. */
+void tmpdirs_load_name(struct worker *w, const char *name);
+/* After the keeper's inventory: remove those of the loaded ones whose attempts have ended. */
+void tmpdirs_reconcile(struct worker *w, struct outbox *outbox);
+bool tmpdirs_need_new_keeper(const struct worker *w);
 
 /* --- keeper_client.c --- */
 void keeper_client_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);

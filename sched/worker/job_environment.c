@@ -6,10 +6,11 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/proto/job_inputs.h"
+#include "sched/proto/job_tmpdir.h"
 #include "sched/proto/reserved_variables.h"
 #include "sched/worker/device_env.h"
 
-#define WORKER_ENV_MAX (12u + SECRETS_MAX) /* variables that the worker adds */
+#define WORKER_ENV_MAX (16u + SECRETS_MAX) /* variables that the worker adds */
 
 /* Reserved, but passed on for the supervisor that acts on it and removes it. */
 static bool is_for_supervisor(const struct exec_options *options, struct bytes entry)
@@ -144,6 +145,13 @@ void job_environment_build(const struct job_host *host, const struct assignment 
 		env_add_default(&added, assignment, "LANG=", host->lang);
 		if (host->socket && host->socket[0])
 			env_add(&added, "WITAN_SOCKET=%s", host->socket);
+	}
+	if (host->tmpdir != NULL) {
+		/* A container's /tmp is its own, and is removed with it. */
+		const char *tmpdir = assignment->options.image.reference[0] ? "/tmp" : host->tmpdir;
+
+		env_add(&added, TMPDIR_VARIABLE "=%s", tmpdir);
+		env_add_default(&added, assignment, "TMPDIR=", tmpdir);
 	}
 	if (host->has_gpus && !resource_set_find(&assignment->resources, RESOURCE_GPU))
 		env_add_default(&added, assignment, GPU_VARIABLE, ""); /* hide other jobs' GPUs */

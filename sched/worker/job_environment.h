@@ -14,6 +14,7 @@ struct job_host {
 	uint64_t image_cache_max;
 	uint32_t kill_after_ms; /* that applies to the job here; a launcher's assignment lacks it */
 	bool has_gpus;
+	const char *tmpdir;          /* the attempt's own, or NULL */
 	const struct gpu_list *gpus; /* NULL unless they were detected */
 };
 

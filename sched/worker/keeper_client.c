@@ -284,7 +284,8 @@ static void apply_launch_order(const struct job_host *host, const struct assignm
 				     .has_gpus = host->has_gpus,
 				     .image_cache_max = host->image_cache_max,
 				     .has_kill_after = true,
-				     .kill_after_ms = host->kill_after_ms};
+				     .kill_after_ms = host->kill_after_ms,
+				     .wants_tmpdir = host->tmpdir != NULL};
 	AUTO_BUFFER description = BUFFER_INIT(KEEPER_FRAME_MAX);
 
 	if (assignment->ticket.len == 0)
@@ -314,9 +315,15 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 	const char *directory =
 		assignment->directory[0] == '\0' ? workdir.s : assignment->directory;
 	bool create_workdir = assignment->directory[0] == '\0';
-	const struct job_host host = host_of(w, assignment);
+	const bool has_image = assignment->options.image.reference[0];
+	struct job_host host = host_of(w, assignment);
+	struct path tmpdir;
 	AUTO_BUFFER env = BUFFER_INIT(KEEPER_FRAME_MAX);
 
+	if (has_image ? w->tmpdirs.are_wanted : entry->has_tmpdir) {
+		tmpdir = absolute_path(w, tmpdir_path(entry->attempt));
+		host.tmpdir = tmpdir.s;
+	}
 	job_environment_build(&host, assignment, entry->epoch, directory, &env);
 	struct keeper_message message = {
 		.type = KEEPER_SPAWN,
@@ -350,6 +357,8 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			   "delegated cgroup: job=%s",
 			   id_text(assignment->attempt.job).s);
 	}
+	if (entry->has_tmpdir && assignment->ticket.len == 0)
+		message.spawn.tmpdir_key = tmpdir_key(entry->attempt);
 	isolation_owner(&w->isolation, assignment, message.spawn.isolated_owner);
 	apply_launch_order(&host, assignment, entry->epoch, &message, &env);
 	send_to_keeper(&message, outbox);
@@ -367,6 +376,10 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		attempt_give_back(w, entry, isolation_self_test(&w->isolation)->detail, outbox);
 		return;
 	}
+	if (tmpdirs_need_new_keeper(w)) {
+		attempt_give_back(w, entry, TMPDIR_OLD_KEEPER_REASON, outbox);
+		return;
+	}
 	const char *reason = prepare_options(w, entry, &assignment);
 	if (reason != NULL) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
@@ -382,6 +395,9 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 		w->input_check_due = true;
 		return;
 	}
+	if (!hooks_allow_start(w, entry, outbox))
+		return;
+	entry->has_tmpdir = w->tmpdirs.are_wanted && !assignment.options.image.reference[0];
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	if (assignment.run)
 		workdirs_mark_used(w, assignment.attempt.job, assignment.run);
@@ -626,6 +642,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 		if (entry->state == SPOOL_LOST)
 			attempt_clear_workdir(entry, outbox);
 	}
+	tmpdirs_reconcile(w, outbox);
 	if (w->session.lease_expires_us > message->list_end.lease_expires_us ||
 	    w->held_terms.terms.extension_serial != 0)
 		keeper_client_send_lease(w, outbox);

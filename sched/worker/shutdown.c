@@ -56,5 +56,5 @@ bool worker_is_drained(const struct worker *w)
 		if (spool_entry_is_held(w->spool.entries[i]) ||
 		    w->spool.entries[i]->state == SPOOL_REFUSED)
 			return false;
-	return w->session.attached;
+	return w->session.attached && !hooks_are_running(w);
 }

@@ -111,6 +111,7 @@ static void load_workdir(void *context, const char *name)
 	struct id job;
 	uint32_t run;
 
+	tmpdirs_load_name(w, name);
 	if (workdir_parse_name(name, &job, &run) != OK)
 		return;
 	/* Load it as idle, so that it is reported as soon as the worker attaches. */

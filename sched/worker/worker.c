@@ -54,6 +54,8 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	w->isolation.config = config->isolation;
 	w->space.disk_size = config->disk_size;
 	health_check_init(&w->health_check, &config->health_check);
+	w->tmpdirs.are_wanted = config->has_private_tmpdirs;
+	hooks_init(&w->hooks, &config->hooks);
 	held_terms_init(&w->held_terms);
 	spool_init(&w->spool);
 	output_server_init(&w->output_server, &w->last_token);
@@ -63,6 +65,11 @@ struct worker *worker_open(const struct worker_config *config, const struct disk
 	}
 	if (workdirs_load(w, disk) != OK) {
 		snprintf(error, 200, "cannot list the spool directory");
+		worker_close(w);
+		return NULL;
+	}
+	if (hooks_load(w, disk) != OK) {
+		snprintf(error, 200, "cannot read the directory hooks in the data directory");
 		worker_close(w);
 		return NULL;
 	}
@@ -77,6 +84,8 @@ void worker_close(struct worker *w)
 		return;
 	output_server_fini(&w->output_server);
 	health_check_fini(&w->health_check);
+	free(w->tmpdirs.keys);
+	hooks_fini(&w->hooks);
 	workdir_table_fini(&w->workdirs);
 	result_checks_fini(w);
 	spool_fini(&w->spool);
@@ -99,7 +108,11 @@ static const char *health_problem(const struct worker *w)
 {
 	if (w->slots_withdrawn)
 		return "";
-	return w->space.is_full ? DISK_FULL_REASON : w->health_check.problem;
+	if (w->space.is_full)
+		return DISK_FULL_REASON;
+	if (tmpdirs_need_new_keeper(w))
+		return TMPDIR_OLD_KEEPER_REASON;
+	return w->hooks.problem[0] != '\0' ? w->hooks.problem : w->health_check.problem;
 }
 
 struct worker_health worker_health(const struct worker *w)
@@ -191,6 +204,8 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 			.attempt = entry->attempt, .state = held_state(entry)};
 	}
 	request->capabilities = worker_offered_capabilities(w);
+	if (hooks_are_configured(&w->hooks))
+		request->capabilities |= EXEC_CAP_HOOKS;
 	request->serial = session_begin_attach(&w->session, to, w->now_us);
 	outbox_frame(outbox, to, PURPOSE_RPC, FRAME_ATTACH, 0,
 		     OUTBOX_ENCODE(outbox, attach_request_encode, request));
@@ -623,14 +638,14 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	else if (event->kind == EVENT_CONGESTED)
 		output_server_set_congested(&w->output_server, event->stream.conn,
 					    event->stream.congested);
-	else if (event->kind == EVENT_FETCHED)
+	else if (event->kind == EVENT_FETCHED && !hooks_handle_event(w, event, outbox))
 		health_check_handle_result(&w->health_check, event, outbox);
 	else if (event->kind == EVENT_KEEPER)
 		keeper_client_handle_event(w, event, outbox);
 	else if (event->kind == EVENT_DISK && event->disk.token != 0 &&
 		 event->disk.token == w->epoch_token)
 		epoch_written(w, event->disk.err, outbox);
-	else if (event->kind == EVENT_DISK)
+	else if (event->kind == EVENT_DISK && !hooks_handle_event(w, event, outbox))
 		attempt_handle_write(w, event, outbox);
 	else if (event->kind == EVENT_READ && !handle_load_sample(w, event) &&
 		 !disk_space_handle_read(w, event, outbox) &&
@@ -641,6 +656,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	keeper_client_turn(w, outbox);
 	worker_turn(w, outbox);
 	attempts_turn(w, outbox);
+	hooks_turn(w, outbox);
 	disk_space_turn(w, outbox);
 	health_turn(w, outbox);
 	workdirs_turn(w, outbox);
@@ -661,6 +677,7 @@ uint64_t worker_deadline_us(const struct worker *w)
 	due_us = min_u64(due_us, disk_space_deadline_us(w));
 	due_us = min_u64(due_us, keeper_client_deadline_us(w));
 	due_us = min_u64(due_us, attempts_deadline_us(w));
+	due_us = min_u64(due_us, hooks_deadline_us(w));
 	due_us = min_u64(due_us, moves_deadline_us(w));
 	due_us = min_u64(due_us, result_checks_deadline_us(w));
 	due_us = min_u64(due_us, workdirs_deadline_us(w));

@@ -37,6 +37,7 @@
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 #include "sched/worker/health_check.h"
+#include "sched/worker/hooks.h"
 #include "sched/worker/isolation.h"
 
 struct worker_config {
@@ -68,6 +69,8 @@ struct worker_config {
 	struct isolation_config isolation;
 	bool joins_drained;
 	struct health_check_config health_check; /* copied */
+	struct hooks_config hooks;
+	bool has_private_tmpdirs;
 	uint64_t disk_size; /* in bytes; 0: unknown, so jobs start whatever the free space */
 };
 
@@ -161,7 +164,7 @@ uint32_t worker_slots(const struct worker *w);
 
 struct worker_health {
 	bool registered;            /* with a director, at any time since the agent started */
-	const char *problem;        /* a full disk or a failed health check; else "" */
+	const char *problem;        /* a full disk, a failed hook or health check; else "" */
 	const char *keeper_problem; /* why it cannot ask its keeper; else "" */
 	bool has_keeper;            /* the following are known */
 	bool has_old_keeper;

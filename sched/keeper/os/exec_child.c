@@ -93,6 +93,14 @@ static void child_enter_namespaces(const struct launch_plan *plan)
 			    syscall(SYS_setns, plan->mount_namespace_fd, CLONE_NEWNS));
 }
 
+/* The guard is opened last, so no job can have changed these paths. */
+static void child_take_tmpdir(const struct launch_plan *plan)
+{
+	child_check(plan, "chown", lchown(plan->tmpdir, plan->user.uid, plan->user.gid));
+	child_check(plan, "chown", lchown(plan->tmpdir_guard, (uid_t)-1, plan->user.gid));
+	child_check(plan, "chmod", chmod(plan->tmpdir_guard, GUARD_MODE));
+}
+
 /* Give the job's user its descriptors, so that it can reopen them through /dev/fd, and the current
  * directory. The keeper cannot, because it is outside the user namespace. */
 static void child_take_ownership(const struct launch_plan *plan)
@@ -104,6 +112,8 @@ static void child_take_ownership(const struct launch_plan *plan)
 	if (plan->spawn->uses_image_cache)
 		child_check(plan, "chown",
 			    lchown(image_helper_cache(plan), plan->user.uid, plan->user.gid));
+	if (plan->tmpdir[0] != '\0')
+		child_take_tmpdir(plan);
 	if (!plan->takes_workdir)
 		return;
 	child_check(plan, "chown", chown("..", (uid_t)-1, plan->user.gid));

@@ -11,6 +11,7 @@
 #include "core/base/must.h"
 #include "sched/keeper/os/dir_pool.h"
 #include "sched/keeper/os/file_owner.h"
+#include "sched/proto/job_tmpdir.h"
 
 size_t job_dirs_data_length(const char *out)
 {
@@ -226,9 +227,39 @@ static bool find_workdir(struct launch_plan *plan)
 	return true;
 }
 
+/* It exists already if an earlier try to start the attempt was refused. */
+static bool prepare_tmpdir(struct launch_plan *plan)
+{
+	const struct spawn_request *spawn = plan->spawn;
+	const size_t data_len = job_dirs_data_length(spawn->stdout_path);
+	char guard[sizeof(plan->tmpdir_guard)], inner[sizeof(plan->tmpdir)];
+
+	snprintf(guard, sizeof(guard), "%.*s/" TMPDIR_GUARD, (int)data_len, spawn->stdout_path,
+		 spawn->tmpdir_key);
+	snprintf(inner, sizeof(inner), "%s" TMPDIR_INNER, guard);
+	if (!ensure_real_directory(guard, 0700, &plan->error) ||
+	    !ensure_real_directory(inner, 0700, &plan->error))
+		return false;
+	if (!plan->switches_user)
+		return true;
+	job_dirs_allow_traversal(guard, data_len);
+	if (plan->isolated) {
+		memcpy(plan->tmpdir_guard, guard, sizeof(guard));
+		memcpy(plan->tmpdir, inner, sizeof(inner));
+		return true;
+	}
+	if (lchown(inner, plan->user.uid, plan->user.gid) != 0 ||
+	    lchown(guard, (uid_t)-1, plan->user.gid) != 0)
+		return os_error_set(&plan->error, "chown", inner);
+	return chmod(guard, GUARD_MODE) == 0 || os_error_set(&plan->error, "chmod", guard);
+}
+
 bool job_dirs_prepare(struct launch_plan *plan)
 {
+	plan->tmpdir[0] = '\0';
 	if (plan->spawn->joins_attempt)
 		return find_workdir(plan);
-	return ensure_parent(plan->spawn->stdout_path, true, plan) && prepare_workdir(plan);
+	if (!ensure_parent(plan->spawn->stdout_path, true, plan) || !prepare_workdir(plan))
+		return false;
+	return plan->spawn->tmpdir_key == 0 || prepare_tmpdir(plan);
 }

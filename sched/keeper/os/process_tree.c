@@ -186,3 +186,18 @@ void process_signal_outside_group(int32_t pid, int32_t leader, int signal)
 	if (signal == SIGTERM)
 		process_continue_if_stopped(pid);
 }
+
+/* A child's pid is not reused before it is reaped. */
+void process_kill_children(void)
+{
+	struct procfs_snapshot processes;
+
+	procfs_snapshot_init_adopted(&processes);
+	for (uint32_t i = 0; i < processes.count; i++) {
+		if (processes.items[i].parent != getpid())
+			continue;
+		kill(-processes.items[i].pid, SIGKILL);
+		kill(processes.items[i].pid, SIGKILL);
+	}
+	procfs_snapshot_fini(&processes);
+}

@@ -44,3 +44,5 @@ void process_trees_sample(struct process_tree *const *trees, uint32_t count,
 void process_signal_outside_group(int32_t pid, int32_t leader, int signal);
 /* Call after sending the signal that it is to handle, or it could stop again first. */
 void process_continue_if_stopped(int32_t pid);
+/* For a subreaper: kill its children and their groups. Their children are adopted in turn. */
+void process_kill_children(void);

@@ -155,6 +155,15 @@ static bool prepare_directory(struct job_starter *s, const struct assignment *as
 	return set_reply(out, LAUNCHER_REFUSED, "%s", plan->error.text);
 }
 
+static bool prepare_tmpdir(struct job_starter *s, const struct checked_launch *launch,
+			   struct launcher_reply *out)
+{
+	if (!launch->order.wants_tmpdir || launch->assignment.options.image.reference[0])
+		return true;
+	return workdirs_create_tmpdir(&s->workdirs, &s->plan->user, &s->plan->error) ||
+	       set_reply(out, LAUNCHER_REFUSED, "%s", s->plan->error.text);
+}
+
 static void add_default(const char **env, const char *entry)
 {
 	const size_t name_len = strcspn(entry, "=") + 1;
@@ -180,7 +189,15 @@ static const char **build_environment(const struct job_starter *s,
 	struct gpu_list *gpus = resource_set_find(&launch->assignment.resources, RESOURCE_GPU)
 					? gpu_detect()
 					: NULL;
+	const bool has_tmpdir = launch->assignment.options.image.reference[0]
+					? launch->order.wants_tmpdir
+					: s->workdirs.tmpdir_name[0] != '\0';
+	char tmpdir[sizeof(s->workdirs.account_path) + sizeof(s->workdirs.tmpdir_name)];
+
+	snprintf(tmpdir, sizeof(tmpdir), "%s/%s", s->workdirs.account_path,
+		 s->workdirs.tmpdir_name);
 	const struct job_host host = {.node = launch->ticket.node,
+				      .tmpdir = has_tmpdir ? tmpdir : NULL,
 				      .gpus = gpus,
 				      .name = launch->order.node_name,
 				      .path = user->uid == 0 ? ROOT_PATH : USER_PATH,
@@ -336,7 +353,8 @@ struct launcher_reply job_start(struct job_starter *s, const struct launcher_req
 	bool has_range = false;
 
 	if (admit(s, request->order, fds, &launch, &reply) &&
-	    prepare_directory(s, &launch.assignment, &reply)) {
+	    prepare_directory(s, &launch.assignment, &reply) &&
+	    prepare_tmpdir(s, &launch, &reply)) {
 		has_range = prepare_image_range(s, &launch.assignment);
 		execute(s, &launch, request->deadline_us, &reply);
 	}

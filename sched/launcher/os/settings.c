@@ -20,11 +20,20 @@ enum { CONFIG_FILE, TRUST_FILE, FILE_COUNT };
 
 /* Every setting that parse_config() reads. A mistake in another does not stop jobs. */
 static const enum setting_id needed_settings[] = {
-	SETTING_job_account,         SETTING_job_root,
-	SETTING_job_min_uid,         SETTING_job_setuid,
-	SETTING_job_open_files,      SETTING_job_locked_memory,
-	SETTING_job_subordinate_ids, SETTING_job_stack_size,
-	SETTING_launcher_dir,        SETTING_COUNT,
+	SETTING_job_account,
+	SETTING_job_root,
+	SETTING_job_min_uid,
+	SETTING_job_setuid,
+	SETTING_job_open_files,
+	SETTING_job_locked_memory,
+	SETTING_job_subordinate_ids,
+	SETTING_job_stack_size,
+	SETTING_launcher_dir,
+	SETTING_prolog,
+	SETTING_epilog,
+	SETTING_hook_root,
+	SETTING_hook_timeout_s,
+	SETTING_COUNT,
 };
 
 bool program_was_replaced(pid_t pid)
@@ -73,6 +82,10 @@ static bool parse_config(struct launcher_settings *s, struct bytes text)
 	s->policy.min_uid = config->job_min_uid;
 	s->allows_setuid = config->job_setuid;
 	(void)reserved_ids_parse(config->job_subordinate_ids, &s->subordinate_ids);
+	s->allows_hooks = config->hook_root;
+	s->hook_timeout_s = config->hook_timeout_s;
+	memcpy(s->prolog, config->prolog, sizeof(s->prolog));
+	memcpy(s->epilog, config->epilog, sizeof(s->epilog));
 	s->rlimits = job_rlimits_of(config);
 	memcpy(s->directory, config->launcher_dir, sizeof(s->directory));
 	sodium_memzero(config, sizeof(*config));

@@ -12,6 +12,9 @@
 struct launcher_settings {
 	struct launch_policy policy;
 	bool allows_setuid;
+	bool allows_hooks; /* hook_root */
+	char prolog[CONFIG_PATH_MAX + 1], epilog[CONFIG_PATH_MAX + 1];
+	uint32_t hook_timeout_s;
 	struct reserved_ids subordinate_ids;
 	struct job_rlimits rlimits;
 	char directory[CONFIG_PATH_MAX + 1];

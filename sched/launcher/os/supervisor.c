@@ -21,6 +21,7 @@
 #include "sched/keeper/os/procfs.h"
 #include "sched/launcher/os/job_start.h"
 #include "sched/launcher/os/reboot.h"
+#include "sched/launcher/os/root_hooks.h"
 #include "sched/proto/slurm_job.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
@@ -135,21 +136,6 @@ static void warn_of_oom(const struct job *job)
 		kill(job->leader, SLURM_OUT_OF_MEMORY_SIGNAL);
 }
 
-/* Their children are adopted in turn. A child's pid is not reused before it is reaped. */
-static void kill_children(void)
-{
-	struct procfs_snapshot processes;
-
-	procfs_snapshot_init_adopted(&processes);
-	for (uint32_t i = 0; i < processes.count; i++) {
-		if (processes.items[i].parent != getpid())
-			continue;
-		kill(-processes.items[i].pid, SIGKILL);
-		kill(processes.items[i].pid, SIGKILL);
-	}
-	procfs_snapshot_fini(&processes);
-}
-
 static bool is_join(const struct launcher_request *request, const int fds[LAUNCHER_FD_COUNT])
 {
 	return request->type == LAUNCHER_START && fds[LAUNCHER_FD_REPLY] >= 0;
@@ -199,7 +185,7 @@ static void supervise(struct supervisor *s, pid_t leader)
 	if (has_processes)
 		signal_other_groups(&job, SIGKILL);
 	while (has_processes && (!job.leader_reaped || clock_now_us() < until_us)) {
-		kill_children();
+		process_kill_children();
 		(void)wait_for_event(s, false, KILL_RETRY_MS);
 		has_processes = reap(&job);
 	}
@@ -246,6 +232,12 @@ static void handle_request(struct supervisor *s)
 	if (request.type == LAUNCHER_SIGNAL ||
 	    is_join(&request, fds)) { /* it crossed the job's exit */
 		release_request(s, fds);
+		return;
+	}
+	if (request.type == LAUNCHER_PROLOG || request.type == LAUNCHER_EPILOG) {
+		reply = root_hooks_run(&s->starter, &request, s->fd, s->signal_fd);
+		send_reply(s, &reply);
+		s->closing = true; /* a daemon that the hook has started must not join a job */
 		return;
 	}
 	if (request.type == LAUNCHER_START)

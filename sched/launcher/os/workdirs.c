@@ -21,7 +21,8 @@
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
 #define PRIVATE_PATTERN WORKDIR_PATTERN ".*"
 /* Supervisors of earlier releases outlive an upgrade. They neither add their pid nor lock. */
-#define OWNED_PATTERN PRIVATE_PATTERN ".*"
+#define OWNED_PATTERN  PRIVATE_PATTERN ".*"
+#define TMPDIR_PATTERN "tmp.[0-9]*"
 
 static int open_or_create(int parent_fd, const char *name, mode_t mode)
 {
@@ -158,6 +159,15 @@ bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user
 	       os_error_set(error, "mkdir " IMAGE_CACHE_NAME " in", w->account_path);
 }
 
+/* An earlier supervisor with this pid may have left one. */
+bool workdirs_create_tmpdir(struct workdirs *w, const struct job_user *user, struct os_error *error)
+{
+	snprintf(w->tmpdir_name, sizeof(w->tmpdir_name), "tmp.%d", (int)getpid());
+	discard(w, w->account_fd, w->tmpdir_name);
+	return create_workdir(w, w->tmpdir_name, user) ||
+	       os_error_set(error, "mkdir TMPDIR in", w->account_path);
+}
+
 /* A rename costs a twentieth of creating and removing a directory. */
 static bool prepare_private(struct workdirs *w, const char *name, const struct job_user *user)
 {
@@ -224,6 +234,9 @@ void workdirs_end_job(struct workdirs *w)
 	if (w->uses_image_cache)
 		image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
 	w->uses_image_cache = false;
+	if (w->tmpdir_name[0] != '\0')
+		discard(w, w->account_fd, w->tmpdir_name);
+	w->tmpdir_name[0] = '\0';
 	if (w->private_name[0] != '\0' && !is_reusable(w))
 		discard_private_name(w);
 }
@@ -231,7 +244,8 @@ void workdirs_end_job(struct workdirs *w)
 /* A lock does not conflict with its own holder, so our own workdir seems to have lost its owner. */
 static bool has_lost_owner(const struct workdirs *w, const char *name)
 {
-	if (fnmatch(OWNED_PATTERN, name, 0) != 0 || strcmp(name, w->private_name) == 0)
+	if ((fnmatch(OWNED_PATTERN, name, 0) != 0 && fnmatch(TMPDIR_PATTERN, name, 0) != 0) ||
+	    strcmp(name, w->private_name) == 0)
 		return false;
 	struct flock lock = owner_lock((pid_t)strtol(strrchr(name, '.') + 1, NULL, 10), F_WRLCK);
 
@@ -243,7 +257,7 @@ static bool is_unused(const struct workdirs *w, const char *name, int spool_fd)
 {
 	struct stat st;
 
-	if (fnmatch(PRIVATE_PATTERN, name, 0) == 0)
+	if (fnmatch(PRIVATE_PATTERN, name, 0) == 0 || fnmatch(TMPDIR_PATTERN, name, 0) == 0)
 		return spool_fd < 0 || has_lost_owner(w, name);
 	return spool_fd >= 0 && fnmatch(WORKDIR_PATTERN, name, 0) == 0 &&
 	       fstatat(spool_fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;

@@ -2,6 +2,7 @@
  *
  *     LAUNCHER_DIR/work/UID/JOB.STEP.ATTEMPT.PID    private to one attempt; PID is its supervisor
  *     LAUNCHER_DIR/work/UID/JOB.RUN                 shared by a job's steps
+ *     LAUNCHER_DIR/work/UID/tmp.PID                 the TMPDIR of that supervisor's attempt
  *     LAUNCHER_DIR/work/UID/images                  the account's cache of container images
  *     LAUNCHER_DIR/trash/                           waiting to be deleted
  *
@@ -26,6 +27,7 @@ struct workdirs {
 	char account_path[CONFIG_PATH_MAX + 24];
 	/* In account_fd: the running job's, or an empty one to reuse; or "". */
 	char private_name[80];
+	char tmpdir_name[24];  /* in account_fd: the running job's, or "" */
 	bool uses_image_cache; /* the running job may leave its container's root behind */
 };
 
@@ -41,6 +43,9 @@ bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user
 bool workdirs_prepare(struct workdirs *w, const struct assignment *assignment,
 		      const struct job_user *user, char path[KEEPER_TEXT_MAX],
 		      struct os_error *error);
+/* Sets w->tmpdir_name. */
+bool workdirs_create_tmpdir(struct workdirs *w, const struct job_user *user,
+			    struct os_error *error);
 /* Call when the job has ended. */
 void workdirs_end_job(struct workdirs *w);
 

@@ -80,6 +80,8 @@ struct world {
 	uint32_t lates;
 	int signal; /* the last sent to it */
 	char log[65536];
+	struct hooks_config hooks;
+	void (*on_fetch)(struct world *w, const struct effect *effect);
 };
 
 static const struct id self = {{9}}, anna = {{1}}, bert = {{2}};
@@ -149,8 +151,10 @@ static enum err disk_list(void *with, const char *directory,
 	struct world *w = with;
 	char seen[FILE_NAME_MAX + 1] = "", name[FILE_NAME_MAX + 1];
 
-	must(strcmp(directory, "spool") == 0);
+	must(strcmp(directory, "spool") == 0 || strcmp(directory, "hooks") == 0);
 	for (uint32_t i = 0; i < w->files; i++) {
+		if (strncmp(w->file[i].name, directory, strlen(directory)) != 0)
+			continue;
 		snprintf(name, sizeof(name), "%s", w->file[i].name + strlen("spool/"));
 		name[strcspn(name, "/")] = '\0';
 		if (strcmp(seen, name) == 0)
@@ -351,6 +355,8 @@ static void worker_does(struct world *w)
 			read_for(w, f);
 		} else if (f->kind == EFFECT_KEEPER) {
 			to_keeper(w, f->send.body);
+		} else if (f->kind == EFFECT_FETCH && w->on_fetch != NULL) {
+			w->on_fetch(w, f);
 		} else if (f->kind == EFFECT_LOG) {
 			size_t used = strlen(w->log);
 			snprintf(w->log + used, sizeof(w->log) - used, "%s\n", f->log.text);
@@ -445,6 +451,7 @@ static void begin(struct world *w)
 				  .slots = 2,
 				  .lease_ms = LEASE_MS,
 				  .kill_after_ms = 1000,
+				  .hooks = w->hooks,
 				  .data_dir = "/data"};
 	struct disk_reader disk = {.self = w, .read = disk_read, .list = disk_list};
 	char why[200];

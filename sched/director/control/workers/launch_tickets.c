@@ -113,6 +113,33 @@ struct bytes launch_tickets_sign_reboot(struct director *d, const struct worker_
 	return issue(d, worker, ticket, storage);
 }
 
+void launch_tickets_attach_hooks(struct director *d, const struct worker_entry *worker,
+				 const struct job *job, struct assignment *assignment,
+				 struct hook_storage *storage)
+{
+	if (!(worker->capabilities & EXEC_CAP_HOOKS) || assignment->noop)
+		return;
+	struct hook_job described = {.attempt = assignment->attempt,
+				     .number = job_numbers_of(d, job),
+				     .resources = assignment->resources,
+				     .is_admin_exec = job_spec_is_exec(&job->spec) &&
+						      is_admin(d, job->uid, job->owner)};
+	struct launch_ticket launch = {0}, ticket = {0};
+
+	memcpy(described.owner, assignment->owner, sizeof(described.owner));
+	if (launch_tickets_are_possible(d) && choose_account(d, worker->capabilities, job, &launch))
+		memcpy(described.account, launch.account, sizeof(described.account));
+	const struct bytes encoded = ENCODE_BODY(d, hook_job_encode, &described);
+
+	must(encoded.len <= sizeof(storage->job));
+	assignment->hook_job =
+		bytes_of(memcpy(storage->job, encoded.data, encoded.len), encoded.len);
+	if (!launch_tickets_are_possible(d))
+		return;
+	launch_digest(assignment->hook_job, ticket.digest);
+	assignment->hook_ticket = issue(d, worker, ticket, storage->ticket);
+}
+
 /* A failed batch or a new term may have lost the last record, so they count as a difference. */
 static struct id request_digest(const struct director *d, const struct job_spec *spec,
 				const struct principal *caller)

@@ -1,6 +1,7 @@
 /* Decides which Unix account a job runs as, and signs that for the worker's launcher. */
 #pragma once
 
+#include "sched/proto/hook_order.h"
 #include "sched/proto/launch_ticket.h"
 #include "sched/proto/worker_protocol.h"
 
@@ -36,3 +37,14 @@ void launch_tickets_attach(struct director *d, const struct worker_entry *worker
 /* A ticket for reboot_command, which borrows from `storage`. Uses d->scratch.body. */
 struct bytes launch_tickets_sign_reboot(struct director *d, const struct worker_entry *worker,
 					uint64_t serial, uint8_t storage[LAUNCH_TICKET_MAX]);
+
+struct hook_storage {
+	uint8_t job[HOOK_JOB_MAX];
+	uint8_t ticket[LAUNCH_TICKET_MAX];
+};
+
+/* Describe the attempt to a worker that has hooks, and sign that in secure mode. The assignment
+ * borrows from `storage`. Uses d->scratch.body. */
+void launch_tickets_attach_hooks(struct director *d, const struct worker_entry *worker,
+				 const struct job *job, struct assignment *assignment,
+				 struct hook_storage *storage);

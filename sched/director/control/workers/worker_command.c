@@ -155,6 +155,7 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 	struct worker_entry *worker = entry->worker;
 	struct assignment assignment;
 	uint8_t ticket[LAUNCH_TICKET_MAX];
+	struct hook_storage hook_storage;
 	struct output_path paths[2];
 
 	must(job->state == entry->state);
@@ -187,6 +188,7 @@ static void send_assignment(struct director *d, struct job_entry *entry, const s
 		return;
 	}
 	launch_tickets_attach(d, worker, job, &assignment, ticket);
+	launch_tickets_attach_hooks(d, worker, job, &assignment, &hook_storage);
 	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_ASSIGNMENT, 0,
 		     ENCODE_BODY(d, assignment_encode, &assignment));
 	leases_extend(d, worker);

@@ -1,0 +1,65 @@
+/* Runs the worker's prolog before each attempt, and its epilog afterwards.
+ *
+ * witan-fetch runs them, or asks the launcher to if they run as root (HOOK in core/proto/fetch.h).
+ * The keeper takes no part, so its version does not matter.
+ *
+ *   hooks/JOB-STEP-NUMBER/record    synced before the prolog, and removed after the epilog
+ *                         passed    written after the prolog, and before the attempt starts
+ *                         lock      held by the processes of a hook
+ *
+ * Rules:
+ *  1. An attempt starts only once its prolog has succeeded.
+ *  2. Every prolog is followed by an epilog that succeeds, whichever process crashes. It runs when
+ *     the attempt has no processes. The result does not wait for it, and so cannot be lost to it.
+ *  3. A prolog waits for the epilogs of the attempts that had ended when its own attempt arrived.
+ *     The director has given it their slots and devices.
+ *  4. A hook that fails is repeated until it succeeds. Meanwhile the worker is unhealthy, and gives
+ *     back the new jobs that have not started. */
+#pragma once
+
+#include <sys/queue.h>
+
+#include "core/machine/disk.h"
+#include "core/machine/event.h"
+#include "core/machine/outbox.h"
+#include "sched/proto/self_test.h"
+
+struct problem_list;
+struct worker;
+struct spool_entry;
+
+struct hooks_config {
+	char prolog[CONFIG_PATH_MAX + 1], epilog[CONFIG_PATH_MAX + 1]; /* "": none */
+	uint32_t timeout_s;
+	bool as_root;
+};
+
+struct hooks {
+	struct hooks_config config;
+	TAILQ_HEAD(, hook) list; /* one for each attempt, oldest first */
+	uint32_t count;
+	uint32_t running_count;
+	char problem[SELF_TEST_DETAIL_MAX]; /* of the oldest hook that has failed; else "" */
+};
+
+static inline bool hooks_are_configured(const struct hooks *hooks)
+{
+	return hooks->config.prolog[0] != '\0' || hooks->config.epilog[0] != '\0';
+}
+
+void hooks_init(struct hooks *hooks, const struct hooks_config *config);
+void hooks_fini(struct hooks *hooks);
+/* Load the records of an earlier agent. The spool must be loaded. */
+MUST_USE enum err hooks_load(struct worker *w, const struct disk_reader *disk);
+
+/* Call when nothing else keeps the attempt from starting. If it returns false, the attempt waits for
+ * its prolog, or has been given back. */
+bool hooks_allow_start(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
+/* Handle EVENT_DISK or EVENT_FETCHED. Returns false if the event is not about a hook. */
+bool hooks_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);
+/* Call after attempts_turn(). */
+void hooks_turn(struct worker *w, struct outbox *outbox);
+uint64_t hooks_deadline_us(const struct worker *w);
+void hooks_list_problems(const struct hooks *hooks, struct problem_list *list);
+/* Whether a hook is running, or an epilog is about to. Those that have failed do not count. */
+bool hooks_are_running(const struct worker *w);
