@@ -9,6 +9,8 @@
 #include "sched/launcher/name_services.h"
 #include "sched/launcher/subordinate_ids.h"
 #include "sched/proto/exec_strings.h"
+#include "sched/worker/hook_environment.h"
+#include "sched/worker/hook_record.h"
 #include "sched/worker/job_environment.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -54,6 +56,27 @@ static void check_subordinate_ids(struct bytes text)
 	must(services.directory.len + services.subid.len <= text.len);
 }
 
+static void check_hooks(struct bytes input)
+{
+	AUTO_BUFFER environment = BUFFER_INIT(HOOK_ENVIRONMENT_MAX);
+	struct launch_ticket ticket;
+	struct hook_record record;
+	struct hook_order order;
+	struct hook_job job;
+
+	if (hook_order_decode(input, &order) == OK)
+		must(launch_check_hook(&policy, &order, 1, &ticket) != NULL);
+	if (hook_record_decode(input, &record) == OK)
+		must_ok(hook_job_decode(record.job, &job));
+	if (hook_job_decode(input, &job) != OK)
+		return;
+	must(launch_description_decode(input, &(struct assignment){0}) != OK);
+	hook_environment_build(&job, "prolog", "w", &environment);
+	for (const char *line = (const char *)environment.data; *line;
+	     line = strchr(line, '\n') + 1)
+		must(strncmp(line, "WITAN_", 6) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes input = bytes_of(data, size);
@@ -78,5 +101,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (launch_description_decode(input, &launch.assignment) == OK)
 		check_signed(input);
 	check_subordinate_ids(input);
+	check_hooks(input);
 	return 0;
 }
