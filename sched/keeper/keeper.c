@@ -119,7 +119,7 @@ void keeper_close(struct keeper *k)
 void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,
 				const struct self_test *test)
 {
-	const uint32_t mask = EXEC_CAP_ACCOUNTS | EXEC_CAP_ROOT;
+	const uint32_t mask = EXEC_CAP_ACCOUNTS | EXEC_CAP_ROOT | EXEC_CAP_REBOOT;
 
 	k->capabilities = (k->capabilities & ~mask) | (capabilities & mask);
 	k->launcher_test = *test;
