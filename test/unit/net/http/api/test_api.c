@@ -177,10 +177,19 @@ static void clock_skew_replaces_the_key_only_on_the_first_try(void **state)
 	assert_true(f.finished);
 }
 
-static void action_is_not_repeated_if_it_may_have_happened(void **state)
+static void action_is_repeated_only_with_its_key(void **state)
 {
+	const struct rpc_response too_old = {.code = EXIT_USAGE};
+
 	(void)state;
 	request("POST /v1/jobs/1/skip");
+	const struct rpc_request first = f.rpc;
+
+	fake_answer(&f, outcome_unknown);
+	assert_true(!f.finished && first.key[0]);
+	assert_string_equal(f.rpc.key, first.key);
+	fake_answer(&f, too_old);
+	assert_true(!f.finished && !f.rpc.key[0]);
 	fake_answer(&f, no_director);
 	fake_answer(&f, outcome_unknown);
 	assert_int_equal(f.status, 503);
@@ -267,7 +276,7 @@ int main(void)
 		cmocka_unit_test(choices_match_the_enums),
 		cmocka_unit_test(submit_is_retried_with_one_key_until_the_window_ends),
 		cmocka_unit_test(clock_skew_replaces_the_key_only_on_the_first_try),
-		cmocka_unit_test(action_is_not_repeated_if_it_may_have_happened),
+		cmocka_unit_test(action_is_repeated_only_with_its_key),
 		cmocka_unit_test(split_character_stays_text),
 		cmocka_unit_test(stream_reports_a_lost_attempt_and_follows_the_next),
 		cmocka_unit_test(resuming_a_requeued_job_searches_the_workers),
