@@ -244,7 +244,7 @@ static bool admit(struct worker *w, struct spool_entry *entry, struct outbox *ou
 		return true;
 	if (is_unhealthy && job.is_admin_exec)
 		return true;
-	if (is_unhealthy && !entry->continues_job)
+	if (is_unhealthy && !entry->ignores_full_disk)
 		attempt_give_back(w, entry, w->hooks.problem, outbox);
 	else if (w->hooks.count >= HOOKS_MAX)
 		attempt_give_back(w, entry, "too many epilogs have yet to succeed", outbox);
@@ -541,7 +541,7 @@ static void advance(struct worker *w, struct hook *hook, struct outbox *outbox)
 	if (awaits_prolog && w->hooks.problem[0] != '\0') {
 		const struct spool_entry *entry = waiting_entry(w, hook);
 
-		if (entry != NULL && !entry->continues_job)
+		if (entry != NULL && !entry->ignores_full_disk)
 			give_back(w, hook, w->hooks.problem, outbox);
 	}
 	notice_end(w, hook);
