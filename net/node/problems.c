@@ -1,8 +1,10 @@
 /* Asks the sources of problems, and assembles the list. */
 #include "net/node/problems.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "net/node/health.h"
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
@@ -21,12 +23,20 @@ void node_problems_fini(struct node_problems *problems)
 	problem_reports_fini(&problems->reports);
 }
 
+static bool lacks_director(const struct node *n)
+{
+	const enum health_condition cluster = node_health(n).cluster;
+
+	return cluster == CONDITION_NO_DIRECTOR || cluster == CONDITION_NO_QUORUM ||
+	       cluster == CONDITION_LOSS_UNCONFIRMED;
+}
+
 static void ask_sources(struct node *n, struct problem_list *list)
 {
 	node_health_list_problems(n, list);
 	host_list_problems(n, list);
 	if (n->worker)
-		worker_list_problems(n->worker, n->now_us, n->wall_us, list);
+		worker_list_problems(n->worker, n->now_us, n->wall_us, lacks_director(n), list);
 	if (n->director)
 		director_list_problems(n->director, list);
 }
@@ -67,7 +77,11 @@ static void log_jobs_at_risk(struct node *n)
 			continue;
 		if (problems->risk_logged_us == 0 ||
 		    n->now_us >= problems->risk_logged_us + RISK_LOG_INTERVAL_US) {
-			outbox_log(n->effects, LOG_LEVEL_WARN, "%s", problem->detail);
+			const uint64_t left_us =
+				problem->deadline_us - min_u64(problem->deadline_us, n->wall_us);
+
+			outbox_log(n->effects, LOG_LEVEL_WARN, "%s: left_s=%" PRIu64,
+				   problem->detail, left_us / SECOND_US);
 			problems->risk_logged_us = n->now_us;
 		}
 		return;

@@ -54,7 +54,7 @@
 	X(PROBLEM_UNHEALTHY, "unhealthy", NODE, ERROR, \
 	  "this node's disk is full, or its health check fails", \
 	  "fix the cause; the worker then takes jobs again by itself", .level = HEALTH_DEGRADED) \
-	X(PROBLEM_UDP_BLOCKED, "udp-blocked", NODE, ERROR, \
+	X(PROBLEM_UDP_BLOCKED, "udp-blocked", NODE, WARNING, \
 	  "UDP to or from this node is blocked, so gossip uses TCP", \
 	  "allow UDP on the gossip ports; `witan doctor` tests them", .level = HEALTH_DEGRADED) \
 	X(PROBLEM_RELAYED, "relayed", NODE, ERROR, \

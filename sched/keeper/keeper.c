@@ -198,17 +198,41 @@ static void send_exited(struct keeper *k, const struct slot *slot, struct outbox
 	send_to_agent(k, &message, outbox);
 }
 
+static bool needs_lease(const struct slot *slot)
+{
+	return slot->on_lost != ON_LOST_HOLD;
+}
+
+static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
+{
+	return max_u64(k->lease_expires_us, max_u64(slot->grace_until_us, slot->extended_until_us));
+}
+
+/* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
+ * than half a lease early. */
+static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
+{
+	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
+	uint64_t lead_us = min_u64((uint64_t)slot->kill_after_ms * 1000, half_lease_us);
+
+	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
+}
+
 static void send_pid(struct keeper *k, enum keeper_message_type type, const struct slot *slot,
 		     struct outbox *outbox)
 {
-	send_to_agent(k,
-		      &(struct keeper_message){
-			      .type = type,
-			      .attempt = slot->attempt,
-			      .running = {.pid = slot->pid,
-					  .started_wall_us = slot->result.started_wall_us,
-					  .command_ended = slot->command_ended}},
-		      outbox);
+	const uint64_t lease_stop_us = needs_lease(slot) ? lease_sigterm_us(k, slot) : UINT64_MAX;
+
+	send_to_agent(
+		k,
+		&(struct keeper_message){
+			.type = type,
+			.attempt = slot->attempt,
+			.running = {.pid = slot->pid,
+				    .started_wall_us = slot->result.started_wall_us,
+				    .command_ended = slot->command_ended,
+				    .lease_stop_us = type == KEEPER_RUNNING ? lease_stop_us : 0}},
+		outbox);
 }
 
 static void send_refused(struct keeper *k, struct attempt attempt, const char *reason,
@@ -326,26 +350,6 @@ bool keeper_let_save(struct keeper *k, int32_t pid)
 	slot->kill_deadline_us = max_u64(slot->kill_deadline_us, deadline_us);
 	slot->is_saving = true;
 	return true;
-}
-
-static bool needs_lease(const struct slot *slot)
-{
-	return slot->on_lost != ON_LOST_HOLD;
-}
-
-static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
-{
-	return max_u64(k->lease_expires_us, max_u64(slot->grace_until_us, slot->extended_until_us));
-}
-
-/* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
- * than half a lease early. */
-static uint64_t lease_sigterm_us(const struct keeper *k, const struct slot *slot)
-{
-	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
-	uint64_t lead_us = min_u64((uint64_t)slot->kill_after_ms * 1000, half_lease_us);
-
-	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
 }
 
 /* When the slot's next signal is due, or UINT64_MAX. */

@@ -111,7 +111,8 @@ CODEC_TABLE(running, keeper_message,
 	    FIELDS_ATTEMPT(attempt),
 	    FIELD_I32(running.pid),
 	    FIELDS_IF_SET(FIELD_U64(running.started_wall_us)),
-	    FIELDS_IF_SET(FIELD_BOOL(running.command_ended)));
+	    FIELDS_IF_SET(FIELD_BOOL(running.command_ended)),
+	    FIELDS_IF_SET(FIELD_U64(running.lease_stop_us)));
 
 static bool has_launcher_test(const void *message)
 {

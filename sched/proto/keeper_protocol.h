@@ -125,7 +125,9 @@ struct keeper_message {
 			int32_t pid;
 			uint64_t started_wall_us; /* 0 from an older keeper */
 			bool command_ended;       /* SPAWNED is repeated when this becomes true */
-		} running;                        /* also for SPAWNED */
+			/* RUNNING: when the lease's end brings SIGTERM; UINT64_MAX: never; 0: not said */
+			uint64_t lease_stop_us;
+		} running; /* also for SPAWNED */
 		struct {
 			uint32_t version;
 			uint64_t started_us; /* CLOCK_BOOTTIME at the keeper's start */

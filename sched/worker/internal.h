@@ -118,6 +118,7 @@ struct worker {
 	uint64_t now_us;
 	uint64_t wall_us;
 	struct clock_step clock_step;
+	int64_t clock_skew_us; /* at least this far ahead of the director's, at the last grant */
 	struct job_files suspect_input;
 	bool input_check_due; /* an attempt has begun to wait for its input */
 	uint64_t last_token;  /* tokens match disk completions to their requests */
@@ -222,6 +223,9 @@ void attempt_ended(struct worker *w, struct spool_entry *entry, struct outbox *o
 void attempt_recover_results(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Empty the private workdir of an attempt that is no longer running, and remove its TMPDIR. */
 void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox);
+
+/* --- problems.c --- */
+void problems_compare_clocks(struct worker *w, const struct lease_grant *grant);
 
 /* --- idle.c --- */
 /* Returns true if the number of slots to advertise has changed. */

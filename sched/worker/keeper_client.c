@@ -476,6 +476,7 @@ static void handle_running(struct worker *w, const struct keeper_message *messag
 		entry = adopt_attempt(w, message->attempt, outbox);
 	if (entry != NULL && may_be_running(entry)) {
 		spool_entry_move_custody(entry, CUSTODY_KEEPER);
+		entry->outage.listed_us = message->running.lease_stop_us;
 		send_timeout(w, entry, outbox); /* it may have been lost with the connection */
 		if (!spool_entry_is_running(entry))
 			attempt_started(w, entry, message->running.pid,

@@ -2,6 +2,33 @@
 #include "sched/api/problem.h"
 #include "sched/worker/internal.h"
 
+#define CLOCK_SKEW_MAX_US INT64_C(5000000)
+
+/* The director read its clock between the request and the grant, so no delay looks like a skew. */
+void problems_compare_clocks(struct worker *w, const struct lease_grant *grant)
+{
+	if (grant->wall_us == 0 || grant->wall_us > INT64_MAX ||
+	    !session_made_request(&w->session, grant, w->now_us))
+		return;
+	const int64_t at_most_us = (int64_t)w->wall_us - (int64_t)grant->wall_us;
+	const int64_t at_least_us = at_most_us - (int64_t)(w->now_us - grant->sent_us);
+
+	if (at_least_us > 0)
+		w->clock_skew_us = at_least_us;
+	else
+		w->clock_skew_us = at_most_us < 0 ? at_most_us : 0;
+}
+
+static void list_clock(const struct worker *w, struct problem_list *list)
+{
+	const int64_t size_us = w->clock_skew_us < 0 ? -w->clock_skew_us : w->clock_skew_us;
+
+	if (w->session.attached && size_us > CLOCK_SKEW_MAX_US)
+		problem_add(list, PROBLEM_CLOCK_SKEW, "", "its clock is %lld s %s the director's",
+			    (long long)((size_us + 500000) / 1000000),
+			    w->clock_skew_us > 0 ? "ahead of" : "behind");
+}
+
 static void list_keeper(const struct worker *w, struct problem_list *list)
 {
 	if (keeper_client_has_problem(w))
@@ -27,10 +54,11 @@ static void list_health(const struct worker *w, struct problem_list *list)
 }
 
 void worker_list_problems(const struct worker *w, uint64_t now_us, uint64_t wall_us,
-			  struct problem_list *list)
+			  bool lacks_director, struct problem_list *list)
 {
-	(void)now_us;
-	(void)wall_us;
+	if (lacks_director || !w->session.attached)
+		outage_deadline_list_problem(w, now_us, wall_us, list);
 	list_keeper(w, list);
 	list_health(w, list);
+	list_clock(w, list);
 }

@@ -460,6 +460,9 @@ static void handle_lease_grant(struct worker *w, const struct event *event, stru
 	const bool has_new_terms = session_made_request(&w->session, &grant, w->now_us) &&
 				   held_terms_update(&w->held_terms, &grant);
 
+	problems_compare_clocks(w, &grant);
+	if (has_new_terms)
+		outage_deadline_apply_terms(w, &w->held_terms.terms, w->held_terms.sent_us);
 	if (session_handle_lease_grant(&w->session, &grant, w->now_us) || has_new_terms)
 		keeper_client_send_lease(w, outbox);
 	if (idle_handle_grant(w, &grant, outbox))

@@ -176,7 +176,8 @@ struct worker_health {
 
 struct worker_health worker_health(const struct worker *w);
 
-/* Add what is wrong now (sched/api/problem.h). */
+/* Add what is wrong now (sched/api/problem.h). The node may know before the worker's session does
+ * that it `lacks_director`. */
 struct problem_list;
 void worker_list_problems(const struct worker *w, uint64_t now_us, uint64_t wall_us,
-			  struct problem_list *list);
+			  bool lacks_director, struct problem_list *list);

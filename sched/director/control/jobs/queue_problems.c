@@ -60,6 +60,14 @@ static bool has_usable_workers(const struct director *d, const struct job_flow *
 	return has_enough_workers(d, &req, visits_left);
 }
 
+/* Even a drained or unhealthy worker continues the jobs whose directory it has. */
+static bool is_attached(const struct director *d, struct id id)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, id);
+
+	return worker && worker_entry_is_attached(worker);
+}
+
 /* What an owner's waiting jobs lack. */
 struct owner_waits {
 	uint32_t without_worker;
@@ -70,10 +78,10 @@ struct owner_waits {
 static void check_flow(const struct director *d, const struct job_flow *flow,
 		       struct owner_waits *waits, int64_t *visits_left)
 {
-	/* The worker that has their directory is listed if it is down. */
-	if (!id_is_none(flow->job_class->pinned_worker))
-		return;
-	if (!has_usable_workers(d, flow, visits_left)) {
+	const struct id pinned = flow->job_class->pinned_worker;
+
+	if (id_is_none(pinned) ? !has_usable_workers(d, flow, visits_left)
+			       : !is_attached(d, pinned)) {
 		waits->without_worker += flow->job_count;
 		if (!waits->example)
 			waits->example = (const struct job_entry *)TAILQ_FIRST(&flow->jobs);
