@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/model/usage_record.h"
+#include "sched/job/attempt_history.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/job/state_key.h"
@@ -23,7 +24,11 @@ struct range {
 
 struct expected {
 	struct range attempts, cpu_us, array_cpu_us, jobs;
-	struct range cpu_percent; /* of any of the attempts */
+	uint64_t run_ms, reserved_percent_ms; /* of the attempts in their jobs' histories */
+	/* A job that succeeds at its only attempt has none, so such jobs share the rest of the run
+	 * time. */
+	bool has_unlisted;
+	struct range unlisted_cpu_percent;
 };
 
 uint64_t usage_cpu_us(const struct attempt *attempt)
@@ -55,33 +60,71 @@ static uint32_t list_assigned(const struct job *job, struct attempt out[STEPS_MA
 	return count;
 }
 
-/* A whole worker counts once, for the last of the job's tasks there. */
-static uint64_t held_cpu_percent(struct sim *s, const struct job *before, const struct job *after,
-				 uint32_t step)
+/* The attempt as the record's history shows it. Returns false if it is not there. */
+static bool find_past(const struct job *job, const struct attempt *attempt,
+		      struct past_attempt *out)
 {
-	struct parallel_step ended = {.worker = before->worker}, others[STEPS_MAX];
+	struct past_attempt history[ATTEMPT_HISTORY_MAX];
+
+	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;) {
+		*out = history[i];
+		if (out->step == attempt->step && out->number == attempt->number)
+			return true;
+	}
+	return false;
+}
+
+/* Whether another of the job's tasks on that worker runs on, or ends later in the same change. At
+ * equal times, the higher rank is the later one. */
+static bool is_outlasted(const struct job *before, const struct job *after,
+			 const struct past_attempt *ended)
+{
+	struct parallel_step tasks[STEPS_MAX], now;
 	const uint32_t count =
-		after->parallel_steps.len > 0 ? parallel_steps_list(after, others) : 0;
-	struct parallel_step earlier[STEPS_MAX];
-	const uint32_t earlier_count =
-		before->parallel_steps.len > 0 ? parallel_steps_list(before, earlier) : 0;
+		before->parallel_steps.len > 0 ? parallel_steps_list(before, tasks) : 0;
 
-	if (before->parallel_steps.len > 0)
-		(void)parallel_steps_find(before->parallel_steps, step, &ended);
-	const struct config *whole = reservations_whole_worker(s, before, ended.worker);
+	for (const struct parallel_step *task = tasks; task < tasks + count; task++) {
+		const struct attempt attempt = {before->id, task->step, task->attempt};
+		struct past_attempt other;
 
-	if (!whole)
-		return job_spec_cpu_percent(&before->spec);
-	for (uint32_t i = 0; i < count; i++)
-		if (others[i].step != step && job_state_is_assigned(others[i].state) &&
-		    id_equal(others[i].worker, ended.worker))
-			return 0;
-	/* Of the tasks that end in one change, the highest rank stands for the last. */
-	for (uint32_t i = 0; i < earlier_count; i++)
-		if (earlier[i].step > step && job_state_is_assigned(earlier[i].state) &&
-		    id_equal(earlier[i].worker, ended.worker))
-			return 0;
-	return UINT64_C(100) * whole->cpus;
+		if (task->step == ended->step || !job_state_is_assigned(task->state) ||
+		    !id_equal(task->worker, ended->worker))
+			continue;
+		if (after->parallel_steps.len > 0 &&
+		    parallel_steps_find(after->parallel_steps, task->step, &now) &&
+		    job_state_is_assigned(now.state) && now.attempt == task->attempt)
+			return true;
+		if (find_past(after, &attempt, &other) &&
+		    (other.ended_us != ended->ended_us ? other.ended_us > ended->ended_us
+						       : other.step > ended->step))
+			return true;
+	}
+	return false;
+}
+
+/* A whole worker counts once, for the last of the job's tasks there. */
+static void expect_times(struct sim *s, struct expected *expected, const struct job *before,
+			 const struct job *after, const struct attempt *attempt)
+{
+	struct past_attempt past = {.worker = before->worker};
+	const bool is_listed = find_past(after, attempt, &past);
+	const struct config *whole = reservations_whole_worker(s, before, past.worker);
+	const uint64_t cpu_percent =
+		whole ? UINT64_C(100) * whole->cpus : job_spec_cpu_percent(&before->spec);
+
+	if (is_listed) {
+		const uint64_t run_ms = past.ended_us / 1000 - past.started_us / 1000;
+
+		expected->run_ms += run_ms;
+		if (!whole || !is_outlasted(before, after, &past))
+			expected->reserved_percent_ms += run_ms * cpu_percent;
+	} else if (before->parallel_steps.len == 0 && after->state == JOB_DONE) {
+		struct range *range = &expected->unlisted_cpu_percent;
+
+		range->min = expected->has_unlisted ? MIN(range->min, cpu_percent) : cpu_percent;
+		range->max = MAX(range->max, cpu_percent);
+		expected->has_unlisted = true;
+	}
 }
 
 static void expect_job(struct sim *s, struct expected *expected, const struct job *before,
@@ -101,7 +144,6 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 			j++;
 		if (j < count || after->attempt < before->attempt)
 			continue; /* it goes on, or was withdrawn */
-		const uint64_t cpu_percent = held_cpu_percent(s, before, after, old[i].step);
 		const bool started = has_started(s, &old[i]);
 		const uint64_t cpu_us = started ? usage_cpu_us(&old[i]) : 0;
 
@@ -115,8 +157,7 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 			expect(&expected->jobs, 1,
 			       has_result && before->attempt == 1 && before->step == 0 &&
 				       old_count >= job_spec_task_count(&before->spec));
-		expected->cpu_percent.min = MIN(expected->cpu_percent.min, cpu_percent);
-		expected->cpu_percent.max = MAX(expected->cpu_percent.max, cpu_percent);
+		expect_times(s, expected, before, after, &old[i]);
 	}
 }
 
@@ -150,6 +191,7 @@ static void compare(struct sim *s, const struct expected *expected, const struct
 	const struct usage_totals *old = &removed->totals, *new = &added->totals;
 	const uint64_t run_ms = new->run_ms - old->run_ms;
 	const uint64_t time_max = expected->attempts.max > 0 ? INT64_MAX : 0;
+	const uint64_t unlisted_ms = run_ms - expected->run_ms;
 
 	check(s, "attempts", new->attempts - old->attempts, expected->attempts.min,
 	      expected->attempts.max);
@@ -158,10 +200,12 @@ static void compare(struct sim *s, const struct expected *expected, const struct
 	      expected->cpu_us.max);
 	check(s, "the CPU of arrays", added->journal_array_cpu_us, expected->array_cpu_us.min,
 	      expected->array_cpu_us.max);
-	check(s, "run time", run_ms, 0, time_max);
+	check(s, "run time", run_ms, expected->run_ms,
+	      expected->has_unlisted ? time_max : expected->run_ms);
 	check(s, "waiting time", new->wait_ms - old->wait_ms, 0, time_max);
 	check(s, "reserved CPU", new->cpu_reserved_percent_ms - old->cpu_reserved_percent_ms,
-	      run_ms * expected->cpu_percent.min, run_ms * expected->cpu_percent.max);
+	      expected->reserved_percent_ms + unlisted_ms * expected->unlisted_cpu_percent.min,
+	      expected->reserved_percent_ms + unlisted_ms * expected->unlisted_cpu_percent.max);
 	check(s, "used memory", new->memory_used_mib_ms - old->memory_used_mib_ms,
 	      expected->attempts.min == expected->attempts.max ? run_ms * USAGE_PEAK_MIB : 0,
 	      run_ms * USAGE_PEAK_MIB);
@@ -170,7 +214,7 @@ static void compare(struct sim *s, const struct expected *expected, const struct
 void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
 		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
 {
-	struct expected expected = {.cpu_percent.min = UINT32_MAX};
+	struct expected expected = {0};
 	struct stored removed = {0}, added = {0};
 	struct bytes key, value, name, old;
 	struct batch_reader reader;
