@@ -2,7 +2,8 @@
  *
  * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/exec_task.h). A
  * worker that is unavailable, at the start or while its job is queued, counts as failed. Workers
- * that were shut down or replaced before the start are skipped. */
+ * that were shut down or replaced before the start are skipped. For an admin, drained and unhealthy
+ * workers are available. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -95,6 +96,12 @@ static bool matches_constraints(const struct table *plan, uint32_t row)
 	return table_get(plan, row, worker_columns[CANDIDATE_FITS].name).number != 0;
 }
 
+static bool takes_the_job(const struct table *plan, uint32_t row)
+{
+	return worker_row_accepts_jobs(plan, row) ||
+	       column_read(plan, row, &worker_columns[CANDIDATE_TAKES_ADMIN_EXEC]).number != 0;
+}
+
 static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 {
 	struct exec_result *result = &exec->results[exec->task_count];
@@ -107,7 +114,7 @@ static void add_task(struct exec *exec, const struct table *plan, uint32_t row)
 	exec_task_init(task, result, node, &exec->submission, exec->format != FORMAT_TABLE);
 	if (id_is_none(node))
 		exec_task_fail(task, "the worker has no id");
-	else if (!worker_row_accepts_jobs(plan, row))
+	else if (!takes_the_job(plan, row))
 		exec_task_fail(task, table_text(plan, row, worker_columns[WORKER_STATE_TEXT].name,
 						state, sizeof(state)));
 }
@@ -235,7 +242,7 @@ static void check_queued_task(const struct exec *exec, struct exec_task *task,
 
 	if (row == table->row_count) {
 		exec_task_cancel(task, "gone");
-	} else if (!worker_row_accepts_jobs(table, row)) {
+	} else if (!takes_the_job(table, row)) {
 		exec_task_cancel(task,
 				 table_text(table, row, worker_columns[WORKER_STATE_TEXT].name,
 					    reason, sizeof(reason)));

@@ -83,6 +83,7 @@ enum {
 	WORKER_RUNS_PINNED = 1 << 2, /* it does not, but finishes the jobs whose workdir it has */
 	WORKER_PREASSIGNS = 1 << 3,  /* see worker_entry_can_preassign() */
 	WORKER_AWAITED = 1 << 4,     /* it has yet to find this director */
+	WORKER_RUNS_ADMIN_EXEC = 1 << 5, /* not ready, but see placement/admin_exec.h */
 };
 
 /* The first job for which the last plan kept room on a worker. */

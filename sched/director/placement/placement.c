@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "sched/director/model/constraint.h"
+#include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/result_room.h"
 
@@ -50,7 +51,8 @@ enum placement_reject placement_check(const struct worker_table *table,
 	const enum placement_reject reject = placement_check_attributes(table, worker, req);
 	if (reject != PLACEMENT_OK)
 		return reject;
-	if (!worker_entry_has_free_slot(table, worker))
+	if (!worker_entry_has_free_slot(table, worker) &&
+	    !(req->need.size.is_admin_exec && admin_exec_can_start(table, worker)))
 		return PLACEMENT_WORKER_UNAVAILABLE;
 	const enum fit fit = fit_check(worker, &req->need, req->flow);
 	const bool is_held = fit == FIT_HELD || fit == FIT_CLAIMED;

@@ -38,6 +38,8 @@ bool plan_worker_is_ready(const struct plan_worker *worker, const struct plan_fl
 {
 	if (flow->is_pinned && worker->state & WORKER_RUNS_PINNED)
 		return true;
+	if (flow->size->is_admin_exec && worker->state & WORKER_RUNS_ADMIN_EXEC)
+		return true;
 	/* The tasks of a gang need the names and addresses of their workers. */
 	return worker->state & WORKER_READY &&
 	       (flow->size->nodes == 0 || worker->entry->has_node_info);

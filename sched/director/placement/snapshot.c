@@ -7,6 +7,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/worker_set.h"
 
@@ -77,6 +78,15 @@ static void find_limits(const struct snapshot *s, const struct job_flow *flow,
 
 /* --- Workers, groups and owners --- */
 
+static uint32_t slots_of(const struct worker_table *table, const struct worker_entry *worker)
+{
+	if (worker->plan_state & WORKER_RUNS_PINNED)
+		return worker_entry_pinned_slots(table, worker);
+	if (worker->plan_state & WORKER_RUNS_ADMIN_EXEC)
+		return admin_exec_slots(table, worker);
+	return worker->slots;
+}
+
 static void read_workers(struct snapshot *s, const struct worker_table *table)
 {
 	s->worker_count = table->count;
@@ -85,15 +95,12 @@ static void read_workers(struct snapshot *s, const struct worker_table *table)
 	for (uint32_t i = 0; i < table->count; i++) {
 		struct worker_entry *worker = table->entries[i];
 		const uint32_t assigned_max = worker->slots + MIN(worker->slots, PREASSIGNED_MAX);
-		const uint32_t slots = worker->plan_state & WORKER_RUNS_PINNED
-					       ? worker_entry_pinned_slots(table, worker)
-					       : worker->slots;
 
 		worker->table_index = i;
 		s->workers[i] = (struct plan_worker){
 			.entry = worker,
 			.state = worker->plan_state,
-			.slots = MAX(slots, 1),
+			.slots = MAX(slots_of(table, worker), 1),
 			.whole = job_size_of_worker(&(struct job_size){0}, &worker->capacity)};
 		worker_set_put(s->awaited, i, worker->plan_state & WORKER_AWAITED);
 		if (worker->plan_state & WORKER_PREASSIGNS)

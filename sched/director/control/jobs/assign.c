@@ -10,6 +10,7 @@
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/workers/group_records.h"
+#include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
 #include "sched/job/gang.h"
 
@@ -36,6 +37,8 @@ static uint32_t plan_state_of(const struct director *d, const struct worker_entr
 	if (worker_entry_has_pinned_jobs(worker) && worker_entry_pinned_slots(table, worker) > 0 &&
 	    !worker_admin_drain_expired(d, worker))
 		state |= WORKER_RUNS_PINNED;
+	if (admin_exec_can_start(table, worker))
+		state |= WORKER_RUNS_ADMIN_EXEC;
 	return state;
 }
 
@@ -70,7 +73,8 @@ static bool observe_workers(struct director *d)
 
 		observe_worker(d, worker);
 		has_room |=
-			worker->plan_state & (WORKER_RUNS_PINNED | WORKER_PREASSIGNS) ||
+			worker->plan_state &
+				(WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS) ||
 			(worker->plan_state & WORKER_READY && worker->used_slots < worker->slots);
 	}
 	return has_room;
