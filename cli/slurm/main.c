@@ -27,7 +27,8 @@ static const struct slurm_command {
 	{"scontrol",
 	 "show job [ID] | show node [LIST] | show partition [NAME] | show hostnames [LIST] | show "
 	 "config | hold ID | release ID | requeue ID | reboot [ASAP] [nextstate=RESUME|DOWN] "
-	 "[reason=TEXT] LIST|ALL | cancel_reboot LIST | update JobId=ID TimeLimit=TIME",
+	 "[reason=TEXT] LIST|ALL | cancel_reboot LIST | update JobId=ID TimeLimit=TIME | "
+	 "update NodeName=LIST State=DRAIN|RESUME Reason=TEXT",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };

@@ -9,6 +9,8 @@
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/request.h"
+#include "cli/slurm/time_format.h"
+#include "sched/api/drain_columns.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
 
@@ -83,19 +85,119 @@ static int compare_names(const void *left, const void *right)
 	return strverscmp(a->name, b->name);
 }
 
+static int compare_responding_first(const void *left, const void *right)
+{
+	const struct slurm_node_info *a = left, *b = right;
+	const int order = compare_names(a, b);
+
+	return order ? order : b->is_responding - a->is_responding;
+}
+
+static void drop_replaced(struct slurm_nodes *nodes)
+{
+	uint32_t kept = 0;
+
+	qsort(nodes->items, nodes->count, sizeof(*nodes->items), compare_responding_first);
+	for (uint32_t i = 0; i < nodes->count; i++)
+		if (kept == 0 || nodes->items[i].is_responding ||
+		    compare_names(&nodes->items[i], &nodes->items[kept - 1]) != 0)
+			nodes->items[kept++] = nodes->items[i];
+	nodes->count = kept;
+}
+
 struct slurm_nodes slurm_nodes_read(void)
 {
 	AUTO_TABLE workers = {0};
 
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
-	const struct slurm_nodes nodes = {
+	struct slurm_nodes nodes = {
 		.items = slurm_allocate(workers.row_count, sizeof(struct slurm_node_info)),
 		.count = workers.row_count};
 
 	for (uint32_t row = 0; row < workers.row_count; row++)
 		nodes.items[row] = read_node(&workers, row);
-	qsort(nodes.items, nodes.count, sizeof(*nodes.items), compare_names);
+	drop_replaced(&nodes);
 	return nodes;
+}
+
+static const char *drain_text(const struct table *drains, uint32_t row, enum drain_column column)
+{
+	return slurm_cell_text(drains, row, &drain_columns[column]);
+}
+
+static void set_drain(struct slurm_node_info *node, const struct table *drains, uint32_t row)
+{
+	const struct listing_cell uid = column_read(drains, row, &drain_columns[DRAIN_UID]);
+	const uint64_t since_us = slurm_cell_number(drains, row, &drain_columns[DRAIN_SINCE]);
+	const char *user = drain_text(drains, row, DRAIN_USER);
+	struct slurm_drain *drain = &node->drain;
+
+	drain->exists = true;
+	drain->is_disable = strcmp(drain_text(drains, row, DRAIN_STATE), "disabled") == 0;
+	if (!node->is_responding)
+		node->state = SLURM_NODE_DRAINED_DOWN;
+	if (since_us == 0)
+		return;
+	drain->time = slurm_time_format(since_us);
+	drain->user = drain->user_with_uid = user;
+	if (uid.kind == CELL_NIL)
+		return;
+	if (strcmp(user, principal_text((uint32_t)uid.number, "").s) == 0)
+		drain->user = slurm_user_name((uint32_t)uid.number);
+	drain->user_with_uid = slurm_printf("%s(%s)", drain->user, slurm_decimal(uid.number));
+}
+
+static struct slurm_node_info removed_node(const struct table *drains, uint32_t row)
+{
+	const char *reason = drain_text(drains, row, DRAIN_REASON);
+	struct slurm_node_info node = {.id = "",
+				       .name = drain_text(drains, row, DRAIN_NAME),
+				       .address = "(null)",
+				       .reason = reason[0] ? reason : "removed"};
+
+	set_drain(&node, drains, row);
+	return node;
+}
+
+/* Several running nodes can share a name. */
+static void set_drain_by_name(const struct slurm_nodes *nodes, const struct slurm_node_info *named,
+			      const struct table *drains, uint32_t row)
+{
+	struct slurm_node_info *node = &nodes->items[named - nodes->items];
+
+	while (node > nodes->items && compare_names(&node[-1], named) == 0)
+		node--;
+	for (; node < nodes->items + nodes->count && compare_names(node, named) == 0; node++)
+		if (!node->is_responding ||
+		    strcmp(node->id, drain_text(drains, row, DRAIN_ID)) == 0)
+			set_drain(node, drains, row);
+}
+
+struct slurm_nodes slurm_nodes_read_drains(bool with_removed)
+{
+	const struct slurm_nodes nodes = slurm_nodes_read();
+	AUTO_TABLE drains = {0};
+	const uint8_t code = slurm_try(RPC_DRAINS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS).code;
+
+	if (code == EXIT_USAGE || code == EXIT_CONFIG)
+		return nodes; /* a node is too old for the request */
+	slurm_read_pages(&(struct pages){.method = RPC_DRAINS}, &drains);
+	struct slurm_nodes all = {
+		.items = slurm_allocate(nodes.count + drains.row_count, sizeof(*all.items))};
+
+	for (uint32_t row = 0; row < drains.row_count; row++) {
+		const struct slurm_node_info *node =
+			slurm_nodes_find(&nodes, drain_text(&drains, row, DRAIN_NAME));
+
+		if (node)
+			set_drain_by_name(&nodes, node, &drains, row);
+		else if (with_removed)
+			all.items[all.count++] = removed_node(&drains, row);
+	}
+	for (uint32_t i = 0; i < nodes.count; i++)
+		all.items[all.count++] = nodes.items[i];
+	qsort(all.items, all.count, sizeof(*all.items), compare_names);
+	return all;
 }
 
 const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name)

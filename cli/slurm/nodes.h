@@ -6,6 +6,7 @@
 /* In the order in which sinfo lists them. */
 enum slurm_node_state {
 	SLURM_NODE_DOWN,
+	SLURM_NODE_DRAINED_DOWN, /* drained or disabled, and it does not respond */
 	SLURM_NODE_DRAINING,
 	SLURM_NODE_DRAINED,
 	SLURM_NODE_MIXED, /* this and the following take jobs */
@@ -13,10 +14,18 @@ enum slurm_node_state {
 	SLURM_NODE_IDLE,
 };
 
+/* Who drained or disabled a node, and when. */
+struct slurm_drain {
+	const char *user, *user_with_uid, *time; /* NULL if they are not known */
+	bool exists;
+	bool is_disable; /* and no drain */
+};
+
 struct slurm_node_info {
 	const char *id, *name, *address;
 	const char *reason; /* why it takes no jobs; NULL if there is none */
 	enum slurm_node_state state;
+	struct slurm_drain drain; /* from slurm_nodes_read_drains() */
 	bool is_responding, is_full;
 	uint64_t cpus, cpus_used, memory_mib, memory_used_mib;
 	uint32_t gpus, gpus_used;
@@ -27,7 +36,10 @@ struct slurm_nodes {
 	uint32_t count;
 };
 
+/* A reinstalled machine is listed once. */
 struct slurm_nodes slurm_nodes_read(void);
+/* The same with their drains, and optionally with the removed machines that are still drained. */
+struct slurm_nodes slurm_nodes_read_drains(bool with_removed);
 /* NULL if there is none of that name. */
 const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name);
 struct words slurm_nodes_names(const struct slurm_nodes *nodes);

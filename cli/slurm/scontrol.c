@@ -161,6 +161,6 @@ int scontrol_run(struct slurm_options *options)
 	if (!strcasecmp(verb, "cancel_reboot"))
 		return scontrol_cancel_reboot(&rest);
 	if (!strcasecmp(verb, "update"))
-		return update(&rest);
+		return scontrol_updates_nodes(&rest) ? scontrol_update_nodes(&rest) : update(&rest);
 	return slurm_fail("`%s` is not supported; see --help", words_join(words, " "));
 }

@@ -76,6 +76,8 @@ static const char *node_state_text(const struct slurm_node_info *node)
 	switch (node->state) {
 	case SLURM_NODE_DOWN:
 		return node->is_responding ? "DOWN" : "DOWN+NOT_RESPONDING";
+	case SLURM_NODE_DRAINED_DOWN:
+		return "DOWN+DRAIN+NOT_RESPONDING";
 	case SLURM_NODE_DRAINING:
 		return node->is_full ? "ALLOCATED+DRAIN" : "MIXED+DRAIN";
 	case SLURM_NODE_DRAINED:
@@ -125,14 +127,17 @@ static void print_node(const struct slurm_node_info *node, const struct words *p
 	words_add(&lines, slurm_printf("AllocTRES=%s",
 				       resources_text(node->cpus_used, node->memory_used_mib, 0,
 						      node->gpus_used)));
-	if (node->reason)
+	if (node->reason && node->drain.time)
+		words_add(&lines, slurm_printf("Reason=%s [%s@%s]", node->reason, node->drain.user,
+					       node->drain.time));
+	else if (node->reason)
 		words_add(&lines, slurm_printf("Reason=%s", node->reason));
 	print_record(&lines, one_line);
 }
 
 static int show_nodes(const char *list, bool one_line)
 {
-	const struct slurm_nodes nodes = slurm_nodes_read();
+	const struct slurm_nodes nodes = slurm_nodes_read_drains(list != NULL);
 	const struct words partitions = slurm_partitions_read();
 	struct slurm_nodes *members = slurm_allocate(partitions.count, sizeof(*members));
 	struct words names = list ? (struct words){0} : slurm_nodes_names(&nodes);

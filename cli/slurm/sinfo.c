@@ -47,6 +47,9 @@ enum {
 	CPU_LAYOUT,
 	MEMORY,
 	REASON,
+	REASON_TIME,
+	REASON_USER,
+	REASON_USER_LONG,
 	GPUS,
 	GPUS_USED,
 	WEIGHT,
@@ -76,8 +79,8 @@ static const struct slurm_field fields[] = {
 	{STATE, 't', "StateCompact", .title = "STATE"},
 	{STATE_LONG, 'T', "StateLong", .title = "STATE"},
 	{FIXED, 'l', "Time", "TIMELIMIT", .text = "infinite"},
-	{FIXED, 'H', "TimeStamp", "TIMESTAMP", .text = "Unknown"},
-	{FIXED, 'u', "User", "USER", .text = "Unknown"},
+	{REASON_TIME, 'H', "TimeStamp", .title = "TIMESTAMP"},
+	{REASON_USER, 'u', "User", .title = "USER"},
 	/* An abbreviation selects the first match, so the rarer fields come last. */
 	{FIXED, 'd', "Disk", "TMP_DISK", .text = "0"},
 	{FIXED, 'g', "Groups", "GROUPS", .text = "all"},
@@ -86,7 +89,7 @@ static const struct slurm_field fields[] = {
 	{FIXED, 'r', "Root", "ROOT", .text = "no"},
 	{FIXED, 's', "Size", "JOB_SIZE", .text = "1-infinite"},
 	{CPU_LAYOUT, 'z', "SocketCoreThread", .title = "S:C:T"},
-	{FIXED, 'U', "UserLong", "USER", .text = "Unknown"},
+	{REASON_USER_LONG, 'U', "UserLong", .title = "USER"},
 	{WEIGHT, 'w', "Weight", .title = "WEIGHT"},
 	{0},
 };
@@ -102,9 +105,9 @@ static const struct {
 } state_filters[] = {
 	{"allocated", IN(ALLOCATED) | IN(MIXED) | IN(DRAINING)},
 	{"all", UINT32_MAX},
-	{"down", IN(DOWN)},
-	{"drain", IN(DRAINING) | IN(DRAINED)},
-	{"drained", IN(DRAINED)},
+	{"down", IN(DOWN) | IN(DRAINED_DOWN)},
+	{"drain", IN(DRAINING) | IN(DRAINED) | IN(DRAINED_DOWN)},
+	{"drained", IN(DRAINED) | IN(DRAINED_DOWN)},
 	{"draining", IN(DRAINING)},
 	{"drng", IN(DRAINING)},
 	{"idle", IN(IDLE) | IN(DRAINED)},
@@ -204,6 +207,9 @@ static struct node_row empty_row(const char *partition, uint32_t position)
 			  [CPU_LAYOUT] = "0:0:0",
 			  [MEMORY] = "0",
 			  [REASON] = "none",
+			  [REASON_TIME] = "Unknown",
+			  [REASON_USER] = "Unknown",
+			  [REASON_USER_LONG] = "Unknown",
 			  [GPUS] = "(null)",
 			  [GPUS_USED] = "gpu:0",
 			  [WEIGHT] = "0"}};
@@ -215,6 +221,7 @@ static void describe_node(const struct slurm_node_info *node, struct node_row *o
 		const char *name, *long_name;
 		enum usage usage;
 	} states[] = {[SLURM_NODE_DOWN] = {"down", "down", OTHER},
+		      [SLURM_NODE_DRAINED_DOWN] = {"drain*", "drained*", OTHER},
 		      [SLURM_NODE_DRAINING] = {"drng", "draining", ALLOCATED},
 		      [SLURM_NODE_DRAINED] = {"drain", "drained", OTHER},
 		      [SLURM_NODE_MIXED] = {"mix", "mixed", ALLOCATED},
@@ -233,6 +240,11 @@ static void describe_node(const struct slurm_node_info *node, struct node_row *o
 	out->cells[WEIGHT] = "1";
 	if (node->reason)
 		out->cells[REASON] = node->reason;
+	if (node->drain.time) {
+		out->cells[REASON_TIME] = node->drain.time;
+		out->cells[REASON_USER] = node->drain.user;
+		out->cells[REASON_USER_LONG] = node->drain.user_with_uid;
+	}
 	words_add(&out->nodes, node->name);
 	out->node_usage[states[node->state].usage] = 1;
 	out->cpu_usage[ALLOCATED] = node->cpus_used;
@@ -410,7 +422,9 @@ int sinfo_run(struct slurm_options *options)
 	else if (has_option(&r, "list-reasons"))
 		r.wanted_states = parse_states("down,drain");
 	const struct words wanted = words_split(slurm_option(options, "partition"), ",");
-	const struct slurm_nodes nodes = slurm_nodes_read();
+	/* A removed machine is no longer a part of the cluster, so only a search finds it. */
+	const struct slurm_nodes nodes =
+		slurm_nodes_read_drains(r.wanted_states != UINT32_MAX || has_option(&r, "nodes"));
 	const struct words partitions = slurm_partitions_read();
 	const char *error = slurm_format_parse(fields, slurm_option(options, "format"),
 					       slurm_option(options, "Format"),
