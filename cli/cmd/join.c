@@ -145,10 +145,10 @@ static uint8_t chosen_role(const struct join *join)
 	return join->invite.roles == INVITE_ANY_ROLE ? 0 : join->invite.roles;
 }
 
-/* Only a member-only node needs the list, for the schedulers' versions. */
+/* Only a node that must get no jobs needs the list, for the schedulers' versions. */
 static bool fetch_members(struct join *join, struct remote *remote)
 {
-	if (chosen_role(join) != ROLE_MEMBER ||
+	if ((chosen_role(join) != ROLE_MEMBER && !join->config->join_drained) ||
 	    member_check_fetch(remote, &join->members) == EXIT_OK)
 		return true;
 	contact_set_error(&join->search, "cannot list the members of %s: %s",
@@ -396,8 +396,8 @@ static int check_schedulers(const struct join *join)
 {
 	/* The search could not ask for the list, which takes the key that enrolment brings. */
 	if (join->invite.is_secure)
-		return member_check_schedulers(&join->invite.ring, join->contact);
-	return member_check_list(buffer_bytes(&join->members));
+		return member_check_schedulers(join->config, &join->invite.ring, join->contact);
+	return member_check_list(join->config, buffer_bytes(&join->members));
 }
 
 static int install_keys(struct join *join, bool start, bool *enrolled)
@@ -412,7 +412,7 @@ static int install_keys(struct join *join, bool start, bool *enrolled)
 		code = request_credentials(join, &credentials);
 	if (join->invite.is_secure)
 		join->invite.ring = credentials.keyring;
-	if (code == EXIT_OK && join->config->role == ROLE_MEMBER)
+	if (code == EXIT_OK && (join->config->role == ROLE_MEMBER || join->config->join_drained))
 		code = check_schedulers(join);
 	if (code == EXIT_OK && start && !strcmp(join->role, "scheduler"))
 		code = database_setup_prepare(join->config, &join->invite.ring,
@@ -549,7 +549,7 @@ const struct command join_command = {
 			  "@ADDRESS part can be left out",
 		  .kind = VALUE_FILE}},
 	.options = {options},
-	.examples = {"sudo witan join -",
+	.examples = {"sudo witan join -", "sudo witan join - --join_drained=yes",
 		     "sudo witan join wi2-...@10.0.0.1 --role worker --labels=disk=ssd"},
 	.settings = SETTINGS_SETUP,
 	.run = run_join,

@@ -13,7 +13,7 @@
 
 #define TIMEOUT_MS 5000
 
-static int check_row(const struct table *members, uint32_t row)
+static int check_row(const struct config *config, const struct table *members, uint32_t row)
 {
 	char roles[32], state[16], version[VERSION_MAX_LEN + 1], name[NAME_MAX_LEN + 1];
 
@@ -21,13 +21,18 @@ static int check_row(const struct table *members, uint32_t row)
 	table_text(members, row, member_columns[MEMBER_STATE].name, state, sizeof(state));
 	table_text(members, row, member_columns[MEMBER_VERSION].name, version, sizeof(version));
 	table_text(members, row, member_columns[MEMBER_NAME].name, name, sizeof(name));
-	if (!strstr(roles, ROLE_TEXT_SCHEDULER) || node_version_knows_members(version) ||
-	    !strcmp(state, MEMBER_TEXT_DEAD) || !strcmp(state, MEMBER_TEXT_LEFT))
+	if (!strstr(roles, ROLE_TEXT_SCHEDULER) || !strcmp(state, MEMBER_TEXT_DEAD) ||
+	    !strcmp(state, MEMBER_TEXT_LEFT))
+		return EXIT_OK;
+	const bool is_member = config->role == ROLE_MEMBER;
+
+	if (is_member ? node_version_knows_members(version)
+		      : node_version_knows_join_drained(version))
 		return EXIT_OK;
 	return fail(EXIT_CONFIG,
-		    "scheduler %s runs version %s, which would take a member-only node for a "
-		    "worker; upgrade the schedulers first",
-		    name, version);
+		    "scheduler %s runs version %s, which would %s; upgrade the schedulers first",
+		    name, version,
+		    is_member ? "take a member-only node for a worker" : "ignore join_drained");
 }
 
 int member_check_fetch(struct remote *remote, struct buffer *members)
@@ -39,7 +44,7 @@ int member_check_fetch(struct remote *remote, struct buffer *members)
 			   ARGUMENTS(members_request_encode, &request), TIMEOUT_MS, members);
 }
 
-int member_check_list(struct bytes members)
+int member_check_list(const struct config *config, struct bytes members)
 {
 	AUTO_TABLE table = {0};
 	int code = EXIT_OK;
@@ -47,11 +52,12 @@ int member_check_list(struct bytes members)
 	if (table_decode(members, &table) != OK)
 		return fail_bad_response();
 	for (uint32_t row = 0; row < table.row_count && code == EXIT_OK; row++)
-		code = check_row(&table, row);
+		code = check_row(config, &table, row);
 	return code;
 }
 
-int member_check_schedulers(const struct keyring *keyring, struct addr contact)
+int member_check_schedulers(const struct config *config, const struct keyring *keyring,
+			    struct addr contact)
 {
 	struct remote remote;
 	AUTO_BUFFER members = BUFFER_INIT(FRAME_MAX);
@@ -62,7 +68,7 @@ int member_check_schedulers(const struct keyring *keyring, struct addr contact)
 	int code = member_check_fetch(&remote, &members);
 
 	if (code == EXIT_OK)
-		code = member_check_list(buffer_bytes(&members));
+		code = member_check_list(config, buffer_bytes(&members));
 	else
 		fail(code, "cannot list the members of %s: %s", addr_text(contact).s, remote.error);
 	remote_close(&remote);

@@ -1,11 +1,13 @@
-/* The check that a cluster is new enough for a member-only node. */
+/* The check that a cluster is new enough for a node that is member-only, or joins drained. */
 #pragma once
 
 #include "cli/client/remote.h"
+#include "core/config/config.h"
 
 /* Replaces `members` with the peer's member list. Returns as remote_call() does. */
 MUST_USE int member_check_fetch(struct remote *remote, struct buffer *members);
-/* Fails with a message if `members` lists a scheduler that would take the node for a worker. */
-int member_check_list(struct bytes members);
+/* Fails with a message if `members` lists a scheduler that would give the node jobs. */
+int member_check_list(const struct config *config, struct bytes members);
 /* Connects to `contact`, and checks its member list. */
-int member_check_schedulers(const struct keyring *keyring, struct addr contact);
+int member_check_schedulers(const struct config *config, const struct keyring *keyring,
+			    struct addr contact);

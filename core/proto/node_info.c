@@ -30,6 +30,11 @@ bool node_version_extends_leases(const char *version)
 	return node_version_knows_members(version) && strncmp(version, "0.3.", 4) != 0;
 }
 
+bool node_version_knows_join_drained(const char *version)
+{
+	return node_version_extends_leases(version) && strncmp(version, "0.4.", 4) != 0;
+}
+
 bool node_version_reports_problems(const char *version)
 {
 	return node_version_extends_leases(version) && strncmp(version, "0.4.", 4) != 0;

@@ -36,6 +36,7 @@ const char *node_role_name(uint32_t roles);
 bool node_version_knows_members(const char *version);
 /* Whether a node of this version answers FRAME_STOP_REQUEST, and marks restarts in its leave. */
 bool node_version_extends_leases(const char *version);
+bool node_version_knows_join_drained(const char *version);
 /* Whether a node of this version sends and takes FRAME_PROBLEMS. */
 bool node_version_reports_problems(const char *version);
 
