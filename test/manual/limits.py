@@ -16,6 +16,7 @@ UNITS = {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "minute": 60, "hour": 3600, "day
 LIMITS = {
     ("limits.md", "Sizes"): {
         "Workers": "WORKERS_MAX",
+        "Drains of removed workers": "DRAIN_RECORDS_MAX",
         "Members of a view, including dead and departed ones": "MEMBERS_MAX",
         "Replicas (schedulers and witnesses)": "STORE_REPLICAS_MAX",
         "Machines in `witan agent --expect`": "EXPECTED_MACHINES_MAX",
