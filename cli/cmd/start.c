@@ -83,8 +83,10 @@ static bool reload(void *context, uint64_t wall_us)
 
 	/* For log rotation. On failure, logging continues to the old file. */
 	log_queue_reopen(agent->log);
-	if (settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc, agent->ctx->argv,
-			    error)) {
+	const bool is_valid = settings_reload(loaded, agent->ctx->line->root, agent->ctx->argc,
+					      agent->ctx->argv, error);
+
+	if (is_valid) {
 		configure(agent, loaded);
 		set_default_name(loaded);
 		unattended_default_seeds(loaded);
@@ -100,7 +102,7 @@ static bool reload(void *context, uint64_t wall_us)
 	}
 	write_log(agent, level, wall_us, "", text);
 	free(loaded);
-	return changes.applied[0] != '\0';
+	return is_valid; /* even without a change, the health check runs again */
 }
 
 static bool check_config(void *context, char error[CONFIG_ERROR_MAX])

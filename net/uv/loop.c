@@ -278,12 +278,12 @@ static void on_signal(uv_signal_t *handle, int signum)
 		return;
 	}
 	if (signum == SIGHUP) {
-		bool changed = loop->options->reload &&
-			       loop->options->reload(loop->options->log_context, clock_wall_us());
+		bool accepted = loop->options->reload &&
+				loop->options->reload(loop->options->log_context, clock_wall_us());
 
 		/* The certificate files may have changed even if no setting has. */
 		https_supervisor_reload(&loop->https);
-		if (!changed)
+		if (!accepted)
 			return;
 	}
 	event.signal = signum == SIGHUP ? SIGNAL_RELOAD : SIGNAL_LOG_MEMBERS;

@@ -390,7 +390,7 @@ static void hear_of_the_second(struct fake *f, const struct event *e, struct out
 		outbox_exit(o, 0);
 }
 
-static void settings_that_did_not_change_are_not_told(void **state)
+static void refused_reload_is_not_told(void **state)
 {
 	struct fake *f = *state;
 
@@ -481,7 +481,7 @@ int main(void)
 		alone(a_deadline_that_is_always_past_starves_no_socket),
 		alone(the_deadline_wakes_the_node_once),
 		alone(a_signal_is_the_operators_wish),
-		alone(settings_that_did_not_change_are_not_told),
+		alone(refused_reload_is_not_told),
 		alone(a_second_wish_to_stop_needs_no_consent),
 		alone(exit_notifies_systemd_of_stopping),
 		alone(self_restart_does_not_notify_systemd_of_stopping),
