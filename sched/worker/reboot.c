@@ -17,7 +17,7 @@ static void report_failure(struct worker *w, struct outbox *outbox)
 			     OUTBOX_ENCODE(outbox, reboot_frame_encode, &frame));
 }
 
-/* An inherited keeper may not know the message, and is about to be replaced. */
+/* An inherited keeper is about to be replaced, and could not report a failure. */
 static bool may_reboot(const struct worker *w)
 {
 	return w->accepting && worker_is_drained(w) && keeper_client_is_ready(w) &&
