@@ -23,8 +23,7 @@ CODEC(hook_job,
       FIELD_U64(number),
       FIELD_STR(owner),
       FIELD_STR(account),
-      FIELD_CUSTOM(resources, resource_set),
-      FIELD_BOOL(is_admin_exec));
+      FIELD_CUSTOM(resources, resource_set));
 
 CODEC(hook_order,
       FIELD_BIN(job, HOOK_JOB_MAX),

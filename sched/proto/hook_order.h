@@ -17,7 +17,6 @@ struct hook_job {
 	char owner[NAME_MAX_LEN + 1];   /* as in the assignment */
 	char account[NAME_MAX_LEN + 1]; /* "" unless the launcher starts the job */
 	struct resource_set resources;
-	bool is_admin_exec; /* it may be the repair of a failed hook */
 };
 
 /* What the worker gives the launcher with LAUNCHER_PROLOG and LAUNCHER_EPILOG. */

@@ -231,7 +231,8 @@ static void write_record(struct worker *w, const struct assignment *assignment,
 		   buffer_bytes(&hook->record), hook->token);
 }
 
-/* Returns true for an attempt that needs no hooks. */
+/* Returns true for an attempt that needs no hooks. A failed hook stops the same attempts as a full
+ * disk does. */
 static bool admit(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	struct assignment assignment;
@@ -242,7 +243,8 @@ static bool admit(struct worker *w, struct spool_entry *entry, struct outbox *ou
 
 	if (job.attempt.step & ATTEMPT_RESOLVES_IMAGE) /* the real attempt follows */
 		return true;
-	if (is_unhealthy && job.is_admin_exec)
+	if (assignment.is_admin_exec &&
+	    (is_unhealthy || w->space.is_full)) /* it may be the repair */
 		return true;
 	if (is_unhealthy && !entry->ignores_full_disk)
 		attempt_give_back(w, entry, w->hooks.problem, outbox);

@@ -121,9 +121,7 @@ void launch_tickets_attach_hooks(struct director *d, const struct worker_entry *
 		return;
 	struct hook_job described = {.attempt = assignment->attempt,
 				     .number = job_numbers_of(d, job),
-				     .resources = assignment->resources,
-				     .is_admin_exec = job_spec_is_exec(&job->spec) &&
-						      is_admin(d, job->uid, job->owner)};
+				     .resources = assignment->resources};
 	struct launch_ticket launch = {0}, ticket = {0};
 
 	memcpy(described.owner, assignment->owner, sizeof(described.owner));
