@@ -69,6 +69,10 @@ const char *launch_check_reboot(const struct launch_policy *policy, struct bytes
 
 	if (reason != NULL)
 		return reason;
+	/* The director would never see the new boot, and would order one reboot after another. */
+	if (memcmp(out->machine_boot, policy->machine_boot, sizeof(out->machine_boot)) != 0)
+		return "the agent cannot see this container's boot id, so no reboot could be "
+		       "confirmed";
 	reboot_digest(message.serial, digest);
 	if (memcmp(digest, out->digest, sizeof(digest)) != 0)
 		return "the launch ticket is not for this reboot";

@@ -75,6 +75,14 @@ static void ticket_is_for_one_cluster_node_boot_and_time(void **state)
 	expect_refusal(check(ca_secret, NOW_S), "another node");
 }
 
+static void container_with_hidden_boot_id_is_not_rebooted(void **state)
+{
+	(void)state;
+	policy.machine_boot[0]++;
+	policy.container_started_s = NOW_S - 1;
+	expect_refusal(check(ca_secret, NOW_S), "container's boot id");
+}
+
 static void other_tickets_reboot_nothing(void **state)
 {
 	(void)state;
@@ -103,6 +111,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(ticket_needs_roots_setting, reset),
 		cmocka_unit_test_setup(ticket_is_for_one_cluster_node_boot_and_time, reset),
+		cmocka_unit_test_setup(container_with_hidden_boot_id_is_not_rebooted, reset),
 		cmocka_unit_test_setup(other_tickets_reboot_nothing, reset),
 		cmocka_unit_test_setup(repeated_order_is_used_once, reset),
 	};
