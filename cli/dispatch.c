@@ -135,8 +135,9 @@ static const struct command *const status_commands[] = {
 	&get_command,    &events_command,  &audit_command,   &discovery_command,
 	&rtt_command,    &metrics_command, &doctor_command,  NULL};
 static const struct command *const admin_commands[] = {
-	&node_command,     &label_command, &group_command, &limit_command,
-	&director_command, &store_command, &drill_command, NULL};
+	&node_command,  &label_command, &window_command,
+	&group_command, &limit_command, &director_command,
+	&store_command, &drill_command, NULL};
 static const struct command *const access_commands[] = {
 	&login_command,      &logout_command,      &whoami_command, &user_command, &token_command,
 	&login_node_command, &certificate_command, &secure_command, &keys_command, NULL};

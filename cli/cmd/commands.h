@@ -20,6 +20,7 @@ extern const struct command watch_command;
 extern const struct command exec_command;
 extern const struct command get_command;
 extern const struct command group_command;
+extern const struct command window_command;
 extern const struct command limit_command;
 extern const struct command init_command;
 extern const struct command invite_command;

@@ -140,6 +140,9 @@
 	X(PROBLEM_REBOOTS_STOPPED, "reboots-stopped", DIRECTOR, WARNING, \
 	  "a failure has stopped a rolling reboot", \
 	  "witan node reboot --resume --all, or witan node reboot --cancel --all") \
+	X(PROBLEM_WINDOW_BUSY, "window-busy", DIRECTOR, WARNING, \
+	  "jobs run during a maintenance window, or are expected to", \
+	  "see `witan window jobs NAME`; cancel or requeue them, or move the window") \
 	X(PROBLEM_UPGRADE_UNFINISHED, "upgrade-unfinished", VIEW, WARNING, \
 	  "newer features are off until every node is upgraded", \
 	  "upgrade and restart the other nodes; `witan members -o wide` has their versions", \

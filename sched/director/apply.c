@@ -21,6 +21,7 @@ void apply_load_state(struct director *d)
 	worker_registry_load(d);
 	reboots_wake(d);
 	group_records_load(d);
+	windows_load(d);
 	failover_load(d);
 	job_index_load(&d->jobs, d->map, &unreadable);
 	limit_records_load(d);
@@ -164,6 +165,9 @@ void apply_batch(struct director *d, const struct notification *notification)
 		case STATE_GROUP_ROUND_ROBIN:
 		case STATE_GROUP:
 			group_records_apply(d, kind, name, deleted ? none : value);
+			break;
+		case STATE_WINDOW:
+			windows_apply(d, name, deleted ? none : value);
 			break;
 		case STATE_LIMIT:
 			limit_records_apply(d, name);

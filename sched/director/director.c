@@ -89,6 +89,7 @@ void director_close(struct director *d)
 	result_copies_fini(d);
 	result_retention_fini(d);
 	wait_reason_fini(d);
+	window_table_clear(&d->windows.table);
 	pending_batches_fini(&d->batches);
 	next_runs_fini(&d->next_runs);
 	job_index_fini(&d->jobs);
@@ -198,6 +199,7 @@ static void begin_call(struct director *d, uint64_t now_us, uint64_t wall_us, st
 	d->outbox = outbox;
 	d->now_us = MAX(d->now_us, now_us);
 	d->wall_us = wall_us;
+	d->windows.table.now_ms = (int64_t)(wall_us / 1000);
 	job_stats_advance(&d->job_stats, &d->jobs, d->now_us, wall_us);
 	fair_share_advance(&d->jobs.fair_queue.owners.share, d->now_us);
 	wall_clock_update(d);
@@ -243,6 +245,7 @@ static void schedule(struct director *d)
 	inputs_turn(d);
 	arrays_turn(d);
 	calendar_runner_turn(d);
+	windows_turn(d);
 	assign_turn(d);
 	admission_accept_remaining(d);
 	txn_flush(d);
@@ -327,6 +330,7 @@ uint64_t director_deadline_us(const struct director *d)
 		deadline_us = min_u64(deadline_us, inputs_deadline_us(d));
 		deadline_us = min_u64(deadline_us, result_quota_deadline_us(d));
 		deadline_us = min_u64(deadline_us, retention_deadline_us(d));
+		deadline_us = min_u64(deadline_us, windows_deadline_us(d));
 		deadline_us = min_u64(deadline_us, assign_deadline_us(d));
 	}
 	deadline_us = min_u64(deadline_us, key_rotation_deadline_us(d));

@@ -41,6 +41,7 @@ static const char *const prefixes[] = {
 	[STATE_REMOVAL] = "removed/",
 	[STATE_SCHEDULER] = "scheduler/",
 	[STATE_DRAIN] = "drain/",
+	[STATE_WINDOW] = "window/",
 };
 
 static struct state_key make_key(enum state_kind kind, struct bytes name)

@@ -14,6 +14,7 @@
  *     failed/NAME     sched/director/control/services/calendar_failures.h
  *     event/N, events sched/director/control/jobs/event_log.h
  *     group/NAME      sched/api/groups.h
+ *     window/NAME     sched/api/windows.h
  *     limit/OWNER     sched/auth/owner_limits.h
  *     share/OWNER     sched/api/limits.h
  *     pause/...       sched/director/model/failure_streak.h
@@ -80,6 +81,7 @@ enum state_kind {
 	STATE_SCHEDULER,
 	STATE_DRAIN,
 	STATE_SERVICE_STREAK,
+	STATE_WINDOW,
 	STATE_KIND_COUNT,
 };
 

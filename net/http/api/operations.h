@@ -20,6 +20,10 @@ extern const struct api_operation api_event_list, api_event_stream, api_event_se
 /* owner_limits.c */
 extern const struct api_operation api_limit_list, api_limit_get, api_limit_put, api_limit_patch,
 	api_limit_remove;
+/* windows.c */
+extern const struct api_operation api_window_list, api_window_add, api_window_set,
+	api_window_cancel, api_window_jobs;
+
 /* groups.c */
 extern const struct api_operation api_group_list, api_group_get, api_group_workers,
 	api_group_remove, api_group_put, api_group_patch;

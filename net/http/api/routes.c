@@ -124,6 +124,11 @@ const struct api_route api_routes[] = {
 	{"POST", "/v1/jobs/{id}/skip", "jobs", &api_job_skip},
 	{"POST", "/v1/jobs/{id}/archive", "jobs", &api_job_archive},
 
+	{"GET", "/v1/windows", "workers", &api_window_list},
+	{"POST", "/v1/windows", "workers", &api_window_add},
+	{"PATCH", "/v1/windows/{name}", "workers", &api_window_set},
+	{"DELETE", "/v1/windows/{name}", "workers", &api_window_cancel},
+	{"GET", "/v1/windows/{name}/jobs", "workers", &api_window_jobs},
 	{"GET", "/v1/groups", "groups", &api_group_list},
 	{"GET", "/v1/groups/{name}", "groups", &api_group_get},
 	{"PUT", "/v1/groups/{name}", "groups", &api_group_put},

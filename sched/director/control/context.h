@@ -49,6 +49,7 @@
 #include "sched/director/control/workers/outage_grace.h"
 #include "sched/director/control/workers/reboots.h"
 #include "sched/director/control/workers/reports.h"
+#include "sched/director/control/workers/windows.h"
 #include "sched/director/control/workers/worker_admin.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
@@ -123,6 +124,7 @@ struct director {
 	struct txn_state txn;
 	struct wait_reason_cache *wait_reason_cache; /* a pointer, so const queries can fill it */
 	struct wall_clock_state wall_clock;
+	struct windows_state windows;
 	struct worker_admin_timer worker_admin;
 
 	/* Reusable encoding buffers. The contents last until the buffer's next use. */

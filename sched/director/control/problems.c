@@ -4,6 +4,7 @@
 #include "sched/director/control/jobs/queue_problems.h"
 #include "sched/director/control/services/calendar_problems.h"
 #include "sched/director/control/services/service_failures.h"
+#include "sched/director/control/workers/window_problems.h"
 #include "sched/director/control/workers/worker_problems.h"
 
 void director_list_problems(const struct director *d, struct problem_list *list)
@@ -14,6 +15,7 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 		return;
 	worker_problems_list_sessions(d, list);
 	reboots_list_problems(d, list);
+	window_problems_list(d, list);
 	queue_problems_list(d, list);
 	calendar_problems_list(d, list);
 	service_failures_list_problems(d, list);

@@ -34,6 +34,7 @@
 #define SCHEDULERS_ONLY_REASON "distributed_execution = no keeps jobs on schedulers"
 
 struct job_entry;    /* sched/director/model/job_index.h */
+struct window_table; /* sched/director/model/window_table.h */
 struct worker_group; /* sched/director/model/worker_group.h */
 
 /* A worker's session with this director. The allowed transitions are in worker_table.c. */
@@ -223,6 +224,7 @@ struct worker_table {
 	uint64_t version;
 	struct worker_group **groups; /* `all`, then the others by name */
 	uint32_t group_count;
+	struct window_table *windows; /* borrowed; NULL unless there is a maintenance window */
 	/* Owners whose jobs get no worker if they save results. Sorted by hash. */
 	struct owner_records *full_records;
 	uint32_t full_record_count;

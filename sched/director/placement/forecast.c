@@ -6,6 +6,7 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
+#include "sched/director/model/window_table.h"
 #include "sched/director/placement/layout.h"
 #include "sched/director/placement/pass.h"
 #include "sched/director/placement/planner.h"
@@ -24,6 +25,7 @@ struct run {
 	struct plan_layout **layouts; /* owned; the started tasks borrow their sizes */
 	uint32_t layout_count;
 	uint64_t work;
+	int64_t first_ms; /* the present */
 	bool is_estimate; /* from here on */
 };
 
@@ -40,6 +42,7 @@ static void prepare(struct run *run)
 	struct snapshot *s = &run->snapshot;
 	uint32_t count = 0;
 
+	run->first_ms = s->now_ms;
 	run->is_estimate = s->has_preemptible_tasks ||
 			   s->submitter_count > s->ordinary_submitters || s->lacks_flows;
 	for (uint32_t i = 0; i < s->task_count; i++) {
@@ -68,11 +71,16 @@ static void prepare(struct run *run)
 
 static void record_start(struct run *run, const struct plan_start *start)
 {
+	const struct snapshot *s = &run->snapshot;
 	struct forecast *forecast = run->forecast;
+	enum forecast_result result = run->is_estimate ? FORECAST_ESTIMATE : FORECAST_EXACT;
 
+	/* A job that could start at once would have, unless preemptible jobs still have its room. */
+	if (s->has_preemptible_tasks && s->now_ms == run->first_ms)
+		result = FORECAST_PREEMPTING;
 	GROW(forecast->starts, forecast->capacity, forecast->count + 1, 64);
 	forecast->starts[forecast->count++] =
-		(struct forecast_start){start->job->id, run->snapshot.now_ms, run->is_estimate};
+		(struct forecast_start){start->job->id, s->now_ms, result};
 }
 
 static const struct plan_flow *keep_layout(struct run *run, const struct plan_flow *flow,
@@ -163,9 +171,11 @@ static void charge_owners(struct snapshot *s)
 	free(totals);
 }
 
-static int64_t next_end_ms(const struct snapshot *s)
+/* The end of a task, or the start or end of a window. */
+static int64_t next_event_ms(const struct snapshot *s)
 {
-	int64_t next_ms = NEVER_MS;
+	int64_t next_ms =
+		s->windows ? window_table_next_change_ms(s->windows, s->now_ms) : NEVER_MS;
 
 	for (uint32_t i = 0; i < s->task_count; i++)
 		next_ms = MIN(next_ms, plan_task_end_ms(&s->tasks[i], s->now_ms));
@@ -201,7 +211,7 @@ static enum forecast_result run_forward(struct run *run)
 			return FORECAST_TOO_FAR;
 		if (plan_once(run))
 			continue;
-		const int64_t next_ms = next_end_ms(s);
+		const int64_t next_ms = next_event_ms(s);
 
 		if (next_ms > horizon_ms && s->flow_count > 0)
 			return s->task_count > 0 ? FORECAST_ENDLESS : FORECAST_NONE;
@@ -252,6 +262,7 @@ enum forecast_result forecast_find(const struct forecast *forecast, const struct
 	LOWER_BOUND(i, 0, forecast->count, id_cmp(forecast->starts[i].job, job->id) < 0);
 	if (i == forecast->count || !id_equal(forecast->starts[i].job, job->id))
 		return forecast->rest;
-	*start_us = 1000 * (uint64_t)forecast->starts[i].start_ms;
-	return forecast->starts[i].is_estimate ? FORECAST_ESTIMATE : FORECAST_EXACT;
+	if (forecast->starts[i].result != FORECAST_PREEMPTING)
+		*start_us = 1000 * (uint64_t)forecast->starts[i].start_ms;
+	return forecast->starts[i].result;
 }

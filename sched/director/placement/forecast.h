@@ -9,15 +9,16 @@ enum forecast_result {
 	FORECAST_ESTIMATE, /* it also rests on jobs without a timeout, or on preemptions */
 	/* These have no time. */
 	FORECAST_PREEMPTIBLE,
-	FORECAST_TOO_FAR, /* the work ran out first */
-	FORECAST_ENDLESS, /* it did not start, and jobs without an expected end remained */
-	FORECAST_NONE,    /* it did not start, for the reason that it waits now */
+	FORECAST_PREEMPTING, /* it starts once preemptible jobs have exited */
+	FORECAST_TOO_FAR,    /* the work ran out first */
+	FORECAST_ENDLESS,    /* it did not start, and jobs without an expected end remained */
+	FORECAST_NONE,       /* it did not start, for the reason that it waits now */
 };
 
 struct forecast_start {
 	struct id job;
 	int64_t start_ms;
-	bool is_estimate;
+	enum forecast_result result;
 };
 
 /* Zeroed, it is empty. */

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "sched/director/placement/window_fit.h"
+
 /* The tasks need the names and addresses of their workers. */
 static bool could_run_tasks(const struct worker_table *table, const struct worker_entry *worker,
 			    const struct placement_requirements *req)
@@ -27,7 +29,7 @@ const char *gang_pending_reason(const struct worker_table *table,
 {
 	const struct job_size *size = &req->need.size;
 	uint32_t matching = 0, avoided = 0, gpu_only = 0, suitable = 0, with_room = 0;
-	uint32_t out_of_service = 0;
+	uint32_t out_of_service = 0, in_window = 0;
 	char note[40] = "", each[32] = "";
 
 	worker_group_refresh(table, req->group);
@@ -43,11 +45,17 @@ const char *gang_pending_reason(const struct worker_table *table,
 				  !worker_entry_is_schedulable(table, worker);
 		if (!could_run_tasks(table, worker, req))
 			continue;
+		if (window_find_obstacle(table, worker, req->flow)) {
+			in_window++;
+			continue;
+		}
 		suitable++;
 		with_room += fit == FIT_OK;
 		if (fit == FIT_HELD)
 			snprintf(note, sizeof(note), "; %.36s", fit_reason(worker, size, fit).s);
 	}
+	if (in_window > 0 && !note[0])
+		snprintf(note, sizeof(note), "; kept for maintenance: %u", in_window);
 	if (out_of_service > 0 && suitable < size->nodes)
 		snprintf(note, sizeof(note), "; out of service: %u", out_of_service);
 	if (gpu_only > 0 && !note[0])

@@ -39,7 +39,8 @@ static bool needs_as_much(enum miss_kind kind, struct miss a, struct miss b)
 	    job_layouts_compare(&large->size->layouts, &small->size->layouts) != 0)
 		return false;
 	if (kind >= MISS_BY_DURATION &&
-	    (large->duration_ms < small->duration_ms || large->is_estimated < small->is_estimated))
+	    (large->duration_ms < small->duration_ms || large->is_estimated < small->is_estimated ||
+	     large->clearance_ms < small->clearance_ms))
 		return false;
 	if (kind >= MISS_BY_LIMITS &&
 	    memcmp(large->limits, small->limits, sizeof(large->limits)) != 0)

@@ -11,8 +11,9 @@
  *
  * A job with several layouts (layout.h) takes the fewest nodes with which it starts earliest.
  *
- * A job that waits for an overdue one may wait for ever, so a later job that can start before it
- * counts as first too. A job behind one without any expected end has no start, and keeps no room. */
+ * A job that waits for an overdue one may wait for ever, and one behind a maintenance window for weeks,
+ * so a later job that can start before it counts as first too. A job behind one without any expected
+ * end has no start, and keeps no room. */
 #pragma once
 
 #include "sched/director/placement/plan.h"

@@ -4,6 +4,7 @@
 #include "core/base/grow.h"
 #include "sched/director/placement/layout.h"
 #include "sched/director/placement/pass_state.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
 
 /* See struct reservation. A wide job keeps many workers idle while they empty. If each in a long queue
@@ -161,6 +162,18 @@ static bool awaits_worker(const struct pass *pass, const struct plan_flow *flow)
 	       plan_awaits_worker(pass->snapshot, flow);
 }
 
+/* Whether a window begins on one of the reserved workers before the job does. */
+static bool is_behind_window(const struct snapshot *s, const struct reservation *reservation)
+{
+	const int64_t wait_ms = reservation->start_ms - s->now_ms;
+
+	for (uint32_t i = 0; s->windows && i < reservation->nodes; i++)
+		if (window_earliest_ms(s->windows, s->window_masks[reservation->workers[i]],
+				       s->now_ms, wait_ms) > s->now_ms)
+			return true;
+	return false;
+}
+
 void pass_reserve_if_first(struct pass *pass, struct waiting *waiting, unsigned scopes,
 			   int64_t before_ms)
 {
@@ -180,8 +193,9 @@ void pass_reserve_if_first(struct pass *pass, struct waiting *waiting, unsigned 
 		return;
 	}
 	const bool needs_overdue = reserve(pass, waiting, &reservation);
+	const bool may_wait_long = needs_overdue || is_behind_window(pass->snapshot, &reservation);
 
-	mark_first(pass, flow, scopes, needs_overdue ? reservation.start_ms : 0);
+	mark_first(pass, flow, scopes, may_wait_long ? reservation.start_ms : 0);
 	job_cursor_advance(&waiting->next, flow, ++pass->clock_us);
 }
 

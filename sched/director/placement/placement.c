@@ -7,6 +7,7 @@
 #include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/result_room.h"
+#include "sched/director/placement/window_fit.h"
 
 /* --- filtering --- */
 
@@ -51,6 +52,8 @@ enum placement_reject placement_check(const struct worker_table *table,
 	const enum placement_reject reject = placement_check_attributes(table, worker, req);
 	if (reject != PLACEMENT_OK)
 		return reject;
+	if (window_find_obstacle(table, worker, req->flow))
+		return PLACEMENT_IN_WINDOW;
 	if (!worker_entry_has_free_slot(table, worker) &&
 	    !(req->need.size.is_admin_exec && admin_exec_can_start(table, worker)))
 		return PLACEMENT_WORKER_UNAVAILABLE;

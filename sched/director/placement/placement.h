@@ -41,6 +41,7 @@ enum placement_reject {
 	PLACEMENT_OVER_LIMIT,         /* see fit_exceeds_limit */
 	PLACEMENT_AVOIDED,            /* see avoidance.h */
 	PLACEMENT_NO_RESULT_ROOM,     /* see result_room.h */
+	PLACEMENT_IN_WINDOW,          /* see window_fit.h */
 	PLACEMENT_NO_ROOM,            /* at the moment; see fit_check */
 	PLACEMENT_WORKER_UNAVAILABLE, /* for any job; see worker_entry_reject_reason */
 };

@@ -10,6 +10,7 @@
 #include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
+#include "sched/director/placement/window_fit.h"
 
 struct reason_buffer {
 	char *out; /* PLACEMENT_REASON_MAX bytes; longer text is truncated */
@@ -152,6 +153,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 		append(&text, "%s",
 		       result_shortage_text(result_room_check(table, worker, req->flow)));
 		break;
+	case PLACEMENT_IN_WINDOW:
+		return window_wait_reason(table, window_find_obstacle(table, worker, req->flow),
+					  out);
 	case PLACEMENT_NO_ROOM:
 		append(&text, "%s",
 		       fit_reason(worker, requested_size(req),
@@ -178,6 +182,7 @@ struct worker_counts {
 	/* The last worker that was rejected for each reason, or NULL. */
 	const struct worker_entry *example[PLACEMENT_WORKER_UNAVAILABLE];
 	const struct worker_entry *explained; /* one that is out of service for a known reason */
+	const struct window *window;          /* one that keeps the job from a capable worker */
 	uint32_t free, full;
 	uint32_t used, slots;
 	const char *reasons[8];
@@ -190,9 +195,13 @@ static void count_capable_worker(const struct worker_table *table,
 				 const struct placement_requirements *req,
 				 struct worker_counts *counts)
 {
-	const char *reason = worker_entry_reject_reason(table, worker);
+	const struct window *window = window_find_obstacle(table, worker, req->flow);
+	const char *reason =
+		window ? "kept for maintenance" : worker_entry_reject_reason(table, worker);
 	uint32_t i = 0;
 
+	if (window)
+		counts->window = window;
 	if (!reason && fit_check(worker, &req->need, req->flow) != FIT_OK) {
 		reason = "without room";
 		if (!counts->example[PLACEMENT_NO_ROOM] ||
@@ -205,7 +214,7 @@ static void count_capable_worker(const struct worker_table *table,
 	counts->used += worker->used_slots;
 	counts->slots += worker->slots;
 	counts->free += reason == NULL;
-	counts->full += worker_entry_is_full(table, worker);
+	counts->full += !window && worker_entry_is_full(table, worker);
 	while (reason && i < counts->reason_count && strcmp(counts->reasons[i], reason) != 0)
 		i++;
 	if (!reason || i == sizeof(counts->reasons) / sizeof(*counts->reasons))
@@ -423,5 +432,7 @@ const char *placement_pending_reason(const struct worker_table *table,
 					    !counts.example[PLACEMENT_TOO_SMALL] &&
 					    !counts.example[PLACEMENT_AVOIDED],
 				    &text);
+	if (counts.window && counts.free == 0)
+		append(&text, "; see maintenance window %s", counts.window->name);
 	return out;
 }

@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "sched/director/placement/admin_exec.h"
 #include "sched/director/placement/choice.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
 
 /* Workers to visit for eligibility, beside a few for each flow. A submitter may use half of what is
@@ -92,6 +93,9 @@ static void read_workers(struct snapshot *s, const struct worker_table *table)
 	s->worker_count = table->count;
 	s->workers = grow_resize(NULL, table->count + 1, sizeof(*s->workers));
 	s->awaited = worker_set_new(table->count);
+	s->windows = table->windows;
+	if (table->windows)
+		s->window_masks = window_table_masks(table->windows, table);
 	for (uint32_t i = 0; i < table->count; i++) {
 		struct worker_entry *worker = table->entries[i];
 		const uint32_t assigned_max = worker->slots + MIN(worker->slots, PREASSIGNED_MAX);
@@ -194,6 +198,9 @@ static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submit
 				  .duration_ms = duration_of(s, flow),
 				  .is_estimated = size->duration_us == 0,
 				  .is_pinned = !id_is_none(flow->job_class->pinned_worker)};
+	if (s->windows)
+		out->clearance_ms =
+			window_clearance_ms(s->request.index->workers, flow, out->duration_ms);
 	find_limits(s, flow, out->limits);
 	if (array)
 		read_array(s, out, array);

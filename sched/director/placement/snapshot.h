@@ -66,6 +66,7 @@ struct plan_flow {
 	uint32_t submitter, group;
 	uint32_t limits[SCOPE_COUNT];
 	int64_t duration_ms;
+	int64_t clearance_ms; /* see window_clearance_ms(); 0 if there are no windows */
 	bool alone;
 	bool is_estimated;
 	bool is_array, is_pinned;
@@ -102,8 +103,10 @@ struct snapshot {
 	int64_t now_ms;
 	struct fair_share share; /* borrows its capacity */
 
-	struct plan_worker *workers; /* by worker_entry.table_index */
-	uint64_t *awaited;           /* the set of those with WORKER_AWAITED */
+	struct plan_worker *workers;        /* by worker_entry.table_index */
+	uint64_t *awaited;                  /* the set of those with WORKER_AWAITED */
+	const struct window_table *windows; /* NULL if there are none */
+	const uint64_t *window_masks;       /* by worker */
 	struct plan_group *groups;
 	struct plan_owner *owners;
 	struct plan_limit *limits;

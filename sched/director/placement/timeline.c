@@ -7,6 +7,7 @@
 
 #include "core/base/grow.h"
 #include "sched/director/placement/fit.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/director/placement/worker_set.h"
 
 /* --- Pools --- */
@@ -72,6 +73,24 @@ static int64_t pool_earliest(struct timeline *t, struct pool *pool, const struct
 
 	t->work += 2 + pool->profile.row_count / 4;
 	return end_of(start_ms, flow->duration_ms) <= pool->closed_ms ? start_ms : NEVER_MS;
+}
+
+/* --- Maintenance windows --- */
+
+static int64_t skip_windows(struct timeline *t, const struct plan_flow *flow, uint32_t worker,
+			    int64_t from_ms)
+{
+	const struct snapshot *s = t->snapshot;
+
+	if (flow->clearance_ms == 0)
+		return from_ms;
+	t->work += s->windows->count / 8;
+	return window_earliest_ms(s->windows, s->window_masks[worker], from_ms, flow->clearance_ms);
+}
+
+static bool is_clear_of_windows(struct timeline *t, const struct plan_flow *flow, uint32_t worker)
+{
+	return skip_windows(t, flow, worker, t->snapshot->now_ms) == t->snapshot->now_ms;
 }
 
 /* --- Amounts --- */
@@ -364,7 +383,8 @@ bool timeline_worker_fits(struct timeline *t, const struct plan_flow *flow, uint
 
 	t->work += 3;
 	if (!node_amounts(t, flow, worker, amounts) ||
-	    !pool_fits(t, &t->workers[worker], flow, amounts))
+	    !pool_fits(t, &t->workers[worker], flow, amounts) ||
+	    !is_clear_of_windows(t, flow, worker))
 		return false;
 	return !whole_amounts(t, flow, worker, amounts) ||
 	       pool_fits(t, &t->limits[flow->limits[SCOPE_OWNER]], flow, amounts);
@@ -380,7 +400,7 @@ bool timeline_worker_can_preassign(struct timeline *t, const struct plan_flow *f
 	if (pool->holder || pool->alone_count > 0 || !node_amounts(t, flow, worker, amounts))
 		return false;
 	amounts[DIM_SLOTS] = 0;
-	return pool_fits(t, pool, flow, amounts);
+	return pool_fits(t, pool, flow, amounts) && is_clear_of_windows(t, flow, worker);
 }
 
 /* --- Room later --- */
@@ -421,6 +441,7 @@ static int64_t worker_earliest(struct timeline *t, const struct plan_flow *flow,
 	if (!node_amounts(t, flow, worker, amounts))
 		return NEVER_MS;
 	from_ms = pool_earliest(t, &t->workers[worker], flow, from_ms, amounts);
+	from_ms = skip_windows(t, flow, worker, from_ms);
 	if (from_ms == NEVER_MS || !whole_amounts(t, flow, worker, amounts))
 		return from_ms;
 	return pool_earliest(t, &t->limits[flow->limits[SCOPE_OWNER]], flow, from_ms, amounts);

@@ -37,6 +37,8 @@ static void append_expected_start(enum forecast_result result, uint64_t start_us
 		[FORECAST_ESTIMATE] =
 			" (an estimate: some jobs are preemptible, or have steps or no timeout)",
 		[FORECAST_PREEMPTIBLE] = "; a preemptible job has no expected start",
+		[FORECAST_PREEMPTING] =
+			"; it starts once preemptible jobs have exited, and has no expected start",
 		[FORECAST_TOO_FAR] = "; it is too far down the queue for an expected start",
 		[FORECAST_ENDLESS] = "; no expected start while jobs without a timeout run",
 		[FORECAST_NONE] = "",
@@ -238,8 +240,8 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
 
 	snprintf(out, size, "it is queued: %s", wait_reason_queued(d, entry, reason));
-	if (preview.awaits_room) { /* the forecast allows them no time for that */
-		text_append(out, size, "; it starts once preemptible jobs have exited");
+	if (preview.awaits_room) { /* the forecast may be older than the preview */
+		append_expected_start(FORECAST_PREEMPTING, 0, out, size);
 		return;
 	}
 	if (preview.has_reservation)

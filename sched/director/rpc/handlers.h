@@ -55,6 +55,10 @@ rpc_handler rpc_list_workers;
 rpc_handler rpc_list_worker_load;
 /* RPC_DRAINS, ordered by name. */
 rpc_handler rpc_list_drains;
+/* Maintenance windows. */
+rpc_handler rpc_list_windows;
+rpc_handler rpc_list_window_jobs;
+rpc_handler rpc_handle_window_change;
 /* RPC_WORKER_ADMIN: see enum worker_action. */
 rpc_handler rpc_handle_worker_admin;
 /* List the ended jobs that saved result files on a worker. */

@@ -490,6 +490,21 @@ static bool is_extension(const struct job *job, const struct job_set_request *ar
 	       job->spec.timeout_ms > 0 && args->timeout_ms > job->spec.timeout_ms;
 }
 
+static const char *check_windows(const struct director *d, const struct job_entry *entry,
+				 const struct job *changed, char text[REASON_TEXT_MAX])
+{
+	const struct window *window =
+		windows_find_reached(d, entry, job_size_duration_us(&changed->spec, changed->step));
+
+	if (!window)
+		return NULL;
+	snprintf(text, REASON_TEXT_MAX,
+		 "the job would run into maintenance window %s at %.20s; give it less time, or "
+		 "move the window",
+		 window->name, text_time(window->record.start_us).s);
+	return text;
+}
+
 /* Returns true if it has refused the change. */
 static bool refuse_set(struct director *d, const struct job_entry *entry, const struct job *job,
 		       const struct job_set_request *args, const struct reply_target *reply)
@@ -500,6 +515,8 @@ static bool refuse_set(struct director *d, const struct job_entry *entry, const 
 
 	if (!reason && args->timeout_ms > 0)
 		reason = check_timeout(d, entry, job, &changed.spec, text);
+	if (!reason && is_extension(job, args))
+		reason = check_windows(d, entry, &changed, text);
 	if (reason) {
 		reply_conflict(d, reply, reason);
 		return true;

@@ -301,8 +301,8 @@ static void start_jobs(struct director *d, const struct snapshot *snapshot,
 		group_records_stage_cursors(d, last);
 }
 
-/* Like `job requeue`. A job that cannot be changed now is chosen again after the next commit. */
-static void preempt(struct director *d, struct job_entry *entry)
+/* A job that cannot be changed now is chosen again after the next commit. */
+void assign_preempt(struct director *d, struct job_entry *entry)
 {
 	struct job job;
 
@@ -330,7 +330,7 @@ static void plan_and_assign(struct director *d)
 	planner_run(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
 	start_jobs(d, &snapshot, &plan);
 	for (uint32_t i = 0; i < plan.victim_count; i++)
-		preempt(d, plan.victims[i]);
+		assign_preempt(d, plan.victims[i]);
 	plan_fini(&plan);
 	snapshot_fini(&snapshot);
 }

@@ -29,6 +29,9 @@ struct job_preview {
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
 		    struct job_preview *out);
 
+/* Stop a preemptible job like `job requeue`, unless it has an uncommitted change. */
+void assign_preempt(struct director *d, struct job_entry *entry);
+
 /* Assign queued jobs until jobs, free workers or batch capacity run out. */
 void assign_turn(struct director *d);
 uint64_t assign_deadline_us(const struct director *d);

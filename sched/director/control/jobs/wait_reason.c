@@ -13,6 +13,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/model/role_monitor.h"
 #include "sched/director/placement/gang_fit.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/job/dependency.h"
 #include "sched/proto/end_reason.h"
 
@@ -70,11 +71,47 @@ static void append_layouts(const struct job_layouts *layouts, char reason[PLACEM
 			 "; may spread over up to %u workers", layouts->max_nodes);
 }
 
+static const struct wait_reason_cache *explain_flow(const struct director *d,
+						    const struct job_flow *flow)
+{
+	struct wait_reason_cache *cache = d->wait_reason_cache;
+
+	if (cache->flow_serial == flow->serial && cache->computed_us == d->now_us &&
+	    cache->plan_serial == d->jobs.fair_queue.plan_serial &&
+	    cache->workers_version == d->workers.version)
+		return cache;
+	const struct placement_requirements requirements =
+		placement_flow_requirements(&d->workers, flow);
+
+	if (flow->job_class->size.nodes > 0)
+		gang_pending_reason(&d->workers, &requirements, cache->reason);
+	else
+		placement_pending_reason(&d->workers, &requirements, cache->reason);
+	append_layouts(&flow->job_class->size.layouts, cache->reason);
+	cache->window = d->workers.windows ? window_find_holder(&d->workers, &requirements) : NULL;
+	cache->flow_serial = flow->serial;
+	cache->plan_serial = d->jobs.fair_queue.plan_serial;
+	cache->computed_us = d->now_us;
+	cache->workers_version = d->workers.version;
+	return cache;
+}
+
+/* The maintenance window for which the job waits, whatever else is in its way, or NULL. */
+static const struct window *find_holding_window(const struct director *d,
+						const struct job_entry *entry)
+{
+	if (!d->workers.windows || !failover_may_assign(d))
+		return NULL;
+	if (!entry->pinned)
+		return explain_flow(d, entry->flow)->window;
+	const struct worker_entry *worker = worker_table_find(&d->workers, entry->worker_id);
+
+	return worker ? window_find_obstacle(&d->workers, worker, entry->flow) : NULL;
+}
+
 const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
 			       char out[REASON_TEXT_MAX])
 {
-	struct placement_requirements requirements;
-
 	entry = job_entry_queued_step(entry);
 	if (!entry->flow) {
 		snprintf(out, REASON_TEXT_MAX, "the job is ending");
@@ -86,33 +123,20 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 	}
 	if (d->failover.holding)
 		return role_held_text(&d->failover.held, out);
+	const struct window *window = find_holding_window(d, entry);
+
+	if (window)
+		return window_wait_reason(&d->workers, window, out);
 	if (limit_checks_wait_reason(d, entry->flow, out))
 		return out;
 	if (entry->pinned && failover_may_assign(d))
 		return pinned_reason(d, entry, out);
 	if (failover_may_assign(d) && result_quota_wait_reason(d, entry->flow, out))
 		return out;
-	if (!failover_may_assign(d)) {
+	if (failover_may_assign(d))
+		memcpy(out, explain_flow(d, entry->flow)->reason, REASON_TEXT_MAX);
+	else
 		snprintf(out, REASON_TEXT_MAX, "scheduling is paused while the director changes");
-	} else {
-		struct wait_reason_cache *cache = d->wait_reason_cache;
-
-		if (cache->flow_serial != entry->flow->serial || cache->computed_us != d->now_us ||
-		    cache->plan_serial != d->jobs.fair_queue.plan_serial ||
-		    cache->workers_version != d->workers.version) {
-			requirements = placement_flow_requirements(&d->workers, entry->flow);
-			if (entry->flow->job_class->size.nodes > 0)
-				gang_pending_reason(&d->workers, &requirements, cache->reason);
-			else
-				placement_pending_reason(&d->workers, &requirements, cache->reason);
-			append_layouts(&entry->flow->job_class->size.layouts, cache->reason);
-		}
-		cache->flow_serial = entry->flow->serial;
-		cache->plan_serial = d->jobs.fair_queue.plan_serial;
-		cache->computed_us = d->now_us;
-		cache->workers_version = d->workers.version;
-		memcpy(out, cache->reason, sizeof(cache->reason));
-	}
 	return out;
 }
 
