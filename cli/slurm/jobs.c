@@ -14,6 +14,7 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
+#include "sched/api/windows.h"
 #include "sched/auth/owner.h"
 #include "sched/job/end_cause.h"
 #include "sched/proto/end_reason.h"
@@ -83,6 +84,8 @@ static void read_state(struct row row, struct slurm_job *job)
 	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0;
 	if (!job->is_held && end_text_is_unmet_dependency(text(row, JOB_COLUMN_REASON)))
 		job->reason = "DependencyNeverSatisfied";
+	if (text_has_prefix(text(row, JOB_COLUMN_REASON), WINDOW_WAIT_REASON))
+		job->reason = "ReqNodeNotAvail, Reserved for maintenance";
 	if (number(row, JOB_COLUMN_PAUSED))
 		job->reason = "PartitionDown";
 	if (!job->reason || job->number == 0)

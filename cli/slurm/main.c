@@ -28,7 +28,9 @@ static const struct slurm_command {
 	 "show job [ID] | show node [LIST] | show partition [NAME] | show hostnames [LIST] | show "
 	 "config | hold ID | release ID | requeue ID | reboot [ASAP] [nextstate=RESUME|DOWN] "
 	 "[reason=TEXT] LIST|ALL | cancel_reboot LIST | update JobId=ID TimeLimit=TIME | "
-	 "update NodeName=LIST State=DRAIN|RESUME Reason=TEXT",
+	 "update NodeName=LIST State=DRAIN|RESUME Reason=TEXT | show reservation [NAME] | "
+	 "create reservation Flags=MAINT StartTime=TIME Duration=TIME Nodes=LIST|ALL | "
+	 "update ReservationName=NAME KEY=VALUE | delete ReservationName=NAME",
 	 scontrol_options, scontrol_run},
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };

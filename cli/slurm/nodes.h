@@ -26,6 +26,7 @@ struct slurm_node_info {
 	const char *reason; /* why it takes no jobs; NULL if there is none */
 	enum slurm_node_state state;
 	struct slurm_drain drain; /* from slurm_nodes_read_drains() */
+	const char *reservation;  /* an active one, or NULL; from slurm_reservations_mark_nodes() */
 	bool is_responding, is_full;
 	uint64_t cpus, cpus_used, memory_mib, memory_used_mib;
 	uint32_t gpus, gpus_used;

@@ -13,6 +13,7 @@
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/query_options.h"
 #include "cli/slurm/scontrol_reboot.h"
+#include "cli/slurm/scontrol_reservation.h"
 #include "cli/slurm/submit.h"
 #include "sched/api/jobs.h"
 
@@ -160,6 +161,12 @@ int scontrol_run(struct slurm_options *options)
 		return scontrol_reboot(&rest);
 	if (!strcasecmp(verb, "cancel_reboot"))
 		return scontrol_cancel_reboot(&rest);
+	if (!strcasecmp(verb, "create") && scontrol_names_reservation(&rest))
+		return scontrol_create_reservation(&rest);
+	if (!strcasecmp(verb, "delete") && scontrol_names_reservation(&rest))
+		return scontrol_delete_reservation(&rest);
+	if (!strcasecmp(verb, "update") && scontrol_names_reservation(&rest))
+		return scontrol_update_reservation(&rest);
 	if (!strcasecmp(verb, "update"))
 		return scontrol_updates_nodes(&rest) ? scontrol_update_nodes(&rest) : update(&rest);
 	return slurm_fail("`%s` is not supported; see --help", words_join(words, " "));

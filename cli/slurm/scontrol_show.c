@@ -8,6 +8,7 @@
 #include "cli/slurm/commands.h"
 #include "cli/slurm/job_fields.h"
 #include "cli/slurm/nodes.h"
+#include "cli/slurm/reservations.h"
 #include "core/base/text.h"
 #include "sched/api/jobs.h"
 
@@ -27,7 +28,7 @@ static const char *line_separator(bool one_line)
 	return one_line ? " " : "\n   ";
 }
 
-static void print_record(const struct words *lines, bool one_line)
+void scontrol_print_record(const struct words *lines, bool one_line)
 {
 	for (uint32_t i = 0; i < lines->count; i++) {
 		char *line = slurm_printf("%s", lines->items[i]);
@@ -120,19 +121,22 @@ static void print_node(const struct slurm_node_info *node, const struct words *p
 	words_add(&lines, slurm_printf("NodeAddr=%s NodeHostName=%s", node->address, node->name));
 	words_add(&lines, slurm_printf("RealMemory=%" PRIu64 " AllocMem=%" PRIu64, node->memory_mib,
 				       node->memory_used_mib));
-	words_add(&lines, slurm_printf("State=%s", node_state_text(node)));
+	words_add(&lines, slurm_printf("State=%s%s", node_state_text(node),
+				       node->reservation ? "+MAINTENANCE+RESERVED" : ""));
 	words_add(&lines, slurm_printf("Partitions=%s", words_join(partitions, ",")));
 	words_add(&lines, slurm_printf("CfgTRES=%s", resources_text(node->cpus, node->memory_mib, 0,
 								    node->gpus)));
 	words_add(&lines, slurm_printf("AllocTRES=%s",
 				       resources_text(node->cpus_used, node->memory_used_mib, 0,
 						      node->gpus_used)));
+	if (node->reservation)
+		words_add(&lines, slurm_printf("ReservationName=%s", node->reservation));
 	if (node->reason && node->drain.time)
 		words_add(&lines, slurm_printf("Reason=%s [%s@%s]", node->reason, node->drain.user,
 					       node->drain.time));
 	else if (node->reason)
 		words_add(&lines, slurm_printf("Reason=%s", node->reason));
-	print_record(&lines, one_line);
+	scontrol_print_record(&lines, one_line);
 }
 
 static int show_nodes(const char *list, bool one_line)
@@ -145,6 +149,7 @@ static int show_nodes(const char *list, bool one_line)
 
 	if (list && (!slurm_parse_hosts(list, &names) || names.count == 0))
 		return slurm_fail("`%s` is not a list of nodes", list);
+	slurm_reservations_mark_nodes(&nodes);
 	if (names.count == 0)
 		puts("No nodes in the system");
 	for (uint32_t p = 0; p < partitions.count; p++)
@@ -189,7 +194,7 @@ static void print_partition(const char *name, const struct slurm_nodes *members,
 		resources_text(total.cpus, total.memory_mib, members->count, total.gpus);
 
 	words_add(&lines, slurm_printf("TRES=%s", resources[0] ? resources : "(null)"));
-	print_record(&lines, one_line);
+	scontrol_print_record(&lines, one_line);
 }
 
 static int show_partitions(const char *name, bool one_line)
@@ -254,6 +259,8 @@ int scontrol_show(const struct words *arguments, bool one_line)
 		return show_nodes(id, one_line);
 	if (abbreviates(entity, "partitions", 1) || abbreviates(entity, "partitionname", 1))
 		return show_partitions(id, one_line);
+	if (abbreviates(entity, "reservations", 1) || abbreviates(entity, "reservationname", 1))
+		return slurm_reservations_show(id, one_line);
 	if (abbreviates(entity, "hostnames", 5))
 		return show_hosts(id ? id : getenv("SLURM_JOB_NODELIST"));
 	if (abbreviates(entity, "config", 2))

@@ -10,6 +10,7 @@
 #include "cli/slurm/nodes.h"
 #include "cli/slurm/query_options.h"
 #include "cli/slurm/request.h"
+#include "cli/slurm/reservations.h"
 #include "core/base/grow.h"
 
 const struct slurm_option sinfo_options[] = {
@@ -21,6 +22,7 @@ const struct slurm_option sinfo_options[] = {
 	{"nodes", 'n', .type = SLURM_VALUE, .is_filter = true},
 	{"noheader", .letter = 'h'},
 	{"partition", 'p', .type = SLURM_VALUE, .is_filter = true},
+	{"reservation", .letter = 'T', .is_recent = true},
 	{"states", 't', .type = SLURM_VALUE, .is_filter = true},
 	{"summarize", .letter = 's'},
 	{"all", 'a', .has_no_effect = true},
@@ -97,6 +99,8 @@ static const struct slurm_field fields[] = {
 /* A bit for each enum slurm_node_state, and one more. */
 #define IN(state)      (1u << SLURM_NODE_##state)
 #define NOT_RESPONDING (IN(IDLE) << 1)
+/* A node in a maintenance reservation has its bits in the upper half. */
+#define IN_MAINTENANCE(states) ((states) << 16)
 
 /* What --states selects, which follows Slurm. An abbreviation stands for the first match. */
 static const struct {
@@ -113,13 +117,16 @@ static const struct {
 	{"idle", IN(IDLE) | IN(DRAINED)},
 	{"mixed", IN(MIXED)},
 	{"no_respond", NOT_RESPONDING},
+	{"maintenance", IN_MAINTENANCE(UINT32_MAX)},
+	{"reserved", IN_MAINTENANCE(UINT32_MAX)},
+	{"resv", IN_MAINTENANCE(UINT32_MAX)},
 };
 
 /* Slurm's states that no node has here. */
 #define OTHER_STATES                                                                               \
-	"cloud completing failing future futr maintenance npc perfctrs planned power_down "        \
+	"cloud completing failing future futr npc perfctrs planned power_down "                    \
 	"powered_down power_up powering_down powering_up reboot^ reboot_issued reboot_requested "  \
-	"reserved resv unknown"
+	"unknown"
 
 enum usage { ALLOCATED, IDLE, OTHER, USAGE_COUNT };
 
@@ -155,7 +162,7 @@ static uint32_t parse_state(const char *name)
 		return UINT32_MAX;
 	for (size_t i = 0; i < sizeof(state_filters) / sizeof(*state_filters); i++)
 		if (strncasecmp(state_filters[i].name, name, strlen(name)) == 0)
-			return state_filters[i].states;
+			return state_filters[i].states | IN_MAINTENANCE(state_filters[i].states);
 	for (uint32_t i = 0; i < others.count; i++)
 		if (strncasecmp(others.items[i], name, strlen(name)) == 0)
 			return 0;
@@ -164,7 +171,9 @@ static uint32_t parse_state(const char *name)
 
 static uint32_t states_of(const struct slurm_node_info *node)
 {
-	return 1u << node->state | (node->is_responding ? 0 : NOT_RESPONDING);
+	const uint32_t states = 1u << node->state | (node->is_responding ? 0 : NOT_RESPONDING);
+
+	return node->reservation ? IN_MAINTENANCE(states) : states;
 }
 
 /* A node must be in one of the states of `a,b`, and in all those of `a&b`. */
@@ -178,7 +187,7 @@ static uint32_t parse_states(const char *list)
 		uint32_t named = parse_state(names.items[i]);
 
 		if (named & IN(DOWN)) /* only such a node can be without response */
-			named |= NOT_RESPONDING;
+			named |= NOT_RESPONDING | IN_MAINTENANCE(NOT_RESPONDING);
 		states = needs_all ? states & named : states | named;
 	}
 	return states;
@@ -215,6 +224,16 @@ static struct node_row empty_row(const char *partition, uint32_t position)
 			  [WEIGHT] = "0"}};
 }
 
+/* As in Slurm, `$` takes the place of `*`. */
+static const char *state_text(const struct slurm_node_info *node, const char *name)
+{
+	if (!node->reservation)
+		return name;
+	if (node->state == SLURM_NODE_IDLE)
+		return "maint";
+	return slurm_printf("%.*s$", (int)strcspn(name, "*"), name);
+}
+
 static void describe_node(const struct slurm_node_info *node, struct node_row *out)
 {
 	static const struct {
@@ -229,8 +248,8 @@ static void describe_node(const struct slurm_node_info *node, struct node_row *o
 		      [SLURM_NODE_IDLE] = {"idle", "idle", IDLE}};
 
 	out->state = node->state;
-	out->cells[STATE] = states[node->state].name;
-	out->cells[STATE_LONG] = states[node->state].long_name;
+	out->cells[STATE] = state_text(node, states[node->state].name);
+	out->cells[STATE_LONG] = state_text(node, states[node->state].long_name);
 	out->cells[HOST] = node->name;
 	out->cells[CPUS] = slurm_decimal(node->cpus);
 	out->cells[CPU_LAYOUT] = slurm_printf("%" PRIu64 ":1:1", node->cpus);
@@ -417,6 +436,8 @@ int sinfo_run(struct slurm_options *options)
 	if (options->arguments.count > 0 ||
 	    !slurm_parse_hosts(slurm_option(options, "nodes"), &r.wanted_nodes))
 		return slurm_fail("it takes no arguments, and --nodes takes a list of nodes");
+	if (has_option(&r, "reservation"))
+		return slurm_reservations_list(!has_option(&r, "noheader"));
 	if (has_option(&r, "states"))
 		r.wanted_states = parse_states(slurm_option(options, "states"));
 	else if (has_option(&r, "list-reasons"))
@@ -432,6 +453,7 @@ int sinfo_run(struct slurm_options *options)
 
 	if (error)
 		return slurm_fail("%s", error);
+	slurm_reservations_mark_nodes(&nodes);
 	for (uint32_t i = 0; i < partitions.count; i++) {
 		const char *name = partitions.items[i];
 
