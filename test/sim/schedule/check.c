@@ -17,8 +17,8 @@
 #define LONG_QUEUE               128u
 
 static const struct check *const all_checks[] = {
-	priority_checks, starvation_checks, independence_checks, preemption_checks,
-	form_checks,     forecast_checks,   uniform_checks,      exception_checks};
+	priority_checks, starvation_checks, independence_checks, preemption_checks, form_checks,
+	forecast_checks, uniform_checks,    exception_checks,    window_checks};
 
 static struct {
 	const struct check *check;     /* NULL between runs */

@@ -321,6 +321,18 @@ static void set_groups_and_limits(struct cluster *c)
 	}
 }
 
+static void add_windows(struct cluster *c)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(FRAME_MAX);
+
+	for (uint32_t i = 0; i < WORKLOAD_WINDOWS_MAX; i++) {
+		if (c->workload->windows[i].end_us == 0)
+			continue;
+		request_window(c->workload, i, WALL_BASE_US, &arguments);
+		call(c, RPC_WINDOW_CHANGE, &arguments);
+	}
+}
+
 static void submit_next(struct cluster *c)
 {
 	const uint32_t first = c->submitted;
@@ -465,6 +477,14 @@ static void cause_plan(struct cluster *c)
 	send_request(c, RPC_LIMIT_SET, ROOT_UID, &arguments);
 }
 
+static bool has_window_ahead(const struct cluster *c)
+{
+	for (uint32_t i = 0; i < WORKLOAD_WINDOWS_MAX; i++)
+		if (c->workload->windows[i].end_us >= c->now_us)
+			return true;
+	return false;
+}
+
 static void run_events(struct cluster *c)
 {
 	const struct workload *workload = c->workload;
@@ -483,7 +503,7 @@ static void run_events(struct cluster *c)
 			MIN(deadline_us(c), MIN(until_us, next_extra_event_us(c)));
 
 		c->now_us = MIN(MIN(event_us, timer_us), MIN(renewal_us, c->next_failover_us));
-		if (c->running.count > 0 || queued == 0)
+		if (c->running.count > 0 || queued == 0 || has_window_ahead(c))
 			busy_us = c->now_us;
 		if (c->now_us > busy_us + 2 * SECOND_US)
 			errx(EXIT_INVARIANT, "%u jobs wait in an idle cluster at %.3f s", queued,
@@ -527,6 +547,7 @@ void cluster_run(struct cluster *c)
 	id_map_init(&c->job_indexes, c->workload->count);
 	start_director(c);
 	set_groups_and_limits(c);
+	add_windows(c);
 	run_events(c);
 	director_close(c->director);
 	id_map_fini(&c->job_indexes);

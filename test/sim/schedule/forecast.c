@@ -2,11 +2,13 @@
  * marked as an estimate, or absent with the reason. */
 #include <err.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "test/sim/schedule/check.h"
 #include "test/sim/schedule/cluster.h"
 #include "test/sim/schedule/random.h"
+#include "test/sim/schedule/windows.h"
 
 #define QUESTION_ROUNDS 3u
 /* So many waiting jobs must all have an expected start. */
@@ -41,6 +43,15 @@ static struct workload draw(struct rng *rng, bool is_exact)
 static struct workload draw_timeouts(struct rng *rng)
 {
 	return draw(rng, true);
+}
+
+static struct workload draw_windows(struct rng *rng)
+{
+	struct workload workload = draw(rng, true);
+	const struct job_mix mix = random_exact_mix(rng);
+
+	windows_add_random(rng, &workload, &mix);
+	return workload;
 }
 
 static struct workload draw_any(struct rng *rng)
@@ -117,7 +128,7 @@ static bool check_answers(struct workload *workload, bool must_be_exact)
 	for (uint32_t i = 0; i < workload->count; i++) {
 		const uint64_t expected_us = answers.starts_us[i];
 
-		if (expected_us && expected_us != workload->jobs[i].start_us)
+		if (expected_us && expected_us != roundup(workload->jobs[i].start_us, SECOND_US))
 			errx(1, "job %u was expected at %.3f s, but starts at %.3f s", i,
 			     seconds(expected_us), seconds(workload->jobs[i].start_us));
 		is_distant |= expected_us > asked_us + LONGEST_US;
@@ -138,6 +149,7 @@ static bool estimates_are_marked(struct workload *workload)
 
 const struct check forecast_checks[] = {
 	{"forecast.exact", 100, draw_timeouts, expected_start_is_exact},
+	{"forecast.windows", 100, draw_windows, expected_start_is_exact},
 	{"forecast.marked", 100, draw_any, estimates_are_marked},
 	{0},
 };

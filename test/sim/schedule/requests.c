@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "sched/api/jobs.h"
 #include "sched/api/limits.h"
+#include "sched/api/windows.h"
 
 #define COMMAND BYTES("\x91\xa4true")
 
@@ -157,4 +158,27 @@ void request_unused_limit(uint32_t value, struct buffer *out)
 	snprintf(request.owner, sizeof(request.owner), "%u", FIRST_UID - 1);
 	request.change.values[LIMIT_RUNNING] = value;
 	must_ok(limit_set_request_encode(&request, out));
+}
+
+void request_window(const struct workload *workload, uint32_t window, uint64_t wall_base_us,
+		    struct buffer *out)
+{
+	const struct workload_window *wanted = &workload->windows[window];
+	struct window_request request = {.fields = WINDOW_FIELD_START | WINDOW_FIELD_END |
+						   WINDOW_FIELD_WORKERS,
+					 .start_us = wall_base_us + wanted->start_us,
+					 .end_us = wall_base_us + wanted->end_us};
+	AUTO_BUFFER names = BUFFER_INIT(FRAME_MAX);
+	struct pack p = pack_message(&names, (uint32_t)__builtin_popcount(wanted->workers));
+	char name[16];
+
+	for (uint32_t i = 0; i < WORKER_KINDS_MAX; i++) {
+		snprintf(name, sizeof(name), "w%u", i);
+		if (wanted->workers >> i & 1)
+			pack_str(&p, name);
+	}
+	must_ok(pack_end(&p));
+	snprintf(request.name, sizeof(request.name), "m%u", window);
+	request.workers = buffer_bytes(&names);
+	must_ok(window_request_encode(&request, out));
 }

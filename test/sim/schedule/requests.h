@@ -18,6 +18,9 @@ static inline struct id node_id(uint32_t node)
 void request_submit(const struct workload *workload, uint32_t first, struct buffer *out);
 /* RPC_GROUP_SET */
 void request_group(const struct workload *workload, uint32_t group, struct buffer *out);
+/* RPC_WINDOW_CHANGE. The run begins at `wall_base_us`. */
+void request_window(const struct workload *workload, uint32_t window, uint64_t wall_base_us,
+		    struct buffer *out);
 /* RPC_LIMIT_SET */
 void request_limits(const struct workload *workload, uint32_t owner, struct buffer *out);
 void request_fair_share(struct buffer *out);

@@ -131,6 +131,8 @@ static void remove_worker(struct workload *workload, uint32_t worker)
 		workload->kinds[i] = workload->kinds[i + 1];
 	for (uint32_t i = 0; i < WORKLOAD_GROUPS_MAX; i++)
 		workload->groups[i].members = without_bit(workload->groups[i].members, worker);
+	for (uint32_t i = 0; i < WORKLOAD_WINDOWS_MAX; i++)
+		workload->windows[i].workers = without_bit(workload->windows[i].workers, worker);
 	for (uint32_t i = 0; i < workload->count; i++) {
 		struct workload_job *job = &workload->jobs[i];
 

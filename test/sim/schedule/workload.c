@@ -144,6 +144,15 @@ void workload_print(const struct workload *workload)
 		print_number("max_active", group->max_active);
 		printf("\n");
 	}
+	for (uint32_t i = 0; i < WORKLOAD_WINDOWS_MAX; i++) {
+		if (workload->windows[i].end_us == 0)
+			continue;
+		printf("window %u:", i);
+		print_time("start", workload->windows[i].start_us);
+		print_time("end", workload->windows[i].end_us);
+		print_workers("workers", workload->windows[i].workers);
+		printf("\n");
+	}
 	for (uint32_t i = 0; i < LIMITED_OWNERS_MAX; i++)
 		print_amounts("limits of owner ", i, workload->limits[i]);
 	for (uint32_t i = 0; i < workload->count; i++)

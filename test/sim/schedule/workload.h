@@ -7,13 +7,14 @@
 
 #include "sched/api/groups.h"
 
-#define SECOND_US           UINT64_C(1000000)
-#define HOUR_US             (3600 * SECOND_US)
-#define NEVER               UINT64_MAX
+#define SECOND_US            UINT64_C(1000000)
+#define HOUR_US              (3600 * SECOND_US)
+#define NEVER                UINT64_MAX
 
-#define WORKER_KINDS_MAX    16u
-#define WORKLOAD_GROUPS_MAX 4u
-#define LIMITED_OWNERS_MAX  16u
+#define WORKER_KINDS_MAX     16u
+#define WORKLOAD_GROUPS_MAX  4u
+#define WORKLOAD_WINDOWS_MAX 3u
+#define LIMITED_OWNERS_MAX   16u
 
 enum amount { SLOTS, CORES, MEMORY_GIB, GPUS, AMOUNT_COUNT };
 
@@ -64,6 +65,12 @@ struct workload_group {
 	enum group_policy policy;
 };
 
+/* It is announced before the first job. Zeroed, it does not exist. */
+struct workload_window {
+	uint64_t start_us, end_us;
+	uint32_t workers; /* a bit for each; 0 for all */
+};
+
 struct workload {
 	struct workload_job *jobs; /* in order of submission */
 	uint32_t count, capacity;
@@ -74,6 +81,7 @@ struct workload {
 	struct workload_group groups[WORKLOAD_GROUPS_MAX];
 	struct amounts limits[LIMITED_OWNERS_MAX]; /* by owner; an amount of 0 is unlimited */
 	bool fair_share;
+	struct workload_window windows[WORKLOAD_WINDOWS_MAX];
 
 	uint64_t until_us;             /* 0 to run until every job has ended */
 	uint64_t failover_interval_us; /* 0 for none */
