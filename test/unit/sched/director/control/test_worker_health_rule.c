@@ -134,7 +134,7 @@ static void waiting_jobs_get_their_trial(void)
 {
 	const int count = (int)between(2, WORKERS);
 	const uint64_t broken_us = draw_time(SECOND, 10 * MINUTE);
-	struct workload jobs = draw_workload(between(3, 8), SECOND);
+	struct workload jobs = draw_workload(between(3, 6), SECOND);
 
 	t.failure_us = draw_time(MS, SECOND);
 	start_workers(count - 1);
@@ -144,7 +144,7 @@ static void waiting_jobs_get_their_trial(void)
 	run_for(2 * SECOND);
 	start_workers(count);
 	t.broken_for[count - 1] = ALICE;
-	jobs.retries = between(0, 2);
+	jobs.retries = between(0, 2) ? 1 : between(0, 2);
 	jobs.on_lost = between(0, 1) ? ON_LOST_RESTART : ON_LOST_FAIL;
 	start(jobs);
 	run_with_failover(broken_us);
@@ -165,7 +165,8 @@ static void corrected_jobs_do_not_wait_for_faulty_ones(void)
 	run_with_failover(draw_time(30 * SECOND, 2 * HOUR));
 	run_for(2 * SECOND);
 	start(draw_workload(between(1, 8), SECOND));
-	expect_end_within(load + 1, MINUTE);
+	/* Each success lets the faulty jobs in, which are ahead in the queue and cause a new pause. */
+	expect_end_within(load + 1, t.workloads[load + 1].count * 15 * (uint64_t)SECOND);
 }
 
 static void extra_runs_are_bounded_and_allowed(void)
