@@ -168,14 +168,19 @@ static uint64_t to_mib(uint64_t bytes)
 static bool ended_later(const struct director *d, const struct job *job, const struct job_entry *a,
 			const struct job_entry *b)
 {
-	const struct attempt_report *report = find_report(d, a);
+	const struct attempt_report *x = find_report(d, a), *y = find_report(d, b);
 
-	if (!was_taken(a, report))
+	if (!was_taken(a, x))
 		return false;
-	const uint64_t a_us = describe_attempt(d, a, job, report).ended_us;
-	const uint64_t b_us = describe_attempt(d, b, job, find_report(d, b)).ended_us;
+	const uint64_t a_us = describe_attempt(d, a, job, x).ended_us;
+	const uint64_t b_us = describe_attempt(d, b, job, y).ended_us;
 
-	return a_us != b_us ? a_us > b_us : a->step > b->step;
+	if (a_us != b_us)
+		return a_us > b_us;
+	/* If the worker's clock is ahead, both were moved to the present. */
+	if (x && y && x->ended_wall_us != y->ended_wall_us)
+		return x->ended_wall_us > y->ended_wall_us;
+	return a->step > b->step;
 }
 
 /* A job that runs alone holds its whole worker. Of several tasks there, the last to end is charged. */
