@@ -20,11 +20,11 @@ static void report_failure(struct worker *w, struct outbox *outbox)
 /* An inherited keeper is about to be replaced, and could not report a failure. */
 static bool may_reboot(const struct worker *w)
 {
-	return w->accepting && worker_is_drained(w) && keeper_client_is_ready(w) &&
-	       !w->keeper_inherited;
+	return w->accepting && keeper_client_is_ready(w) && !w->keeper_inherited;
 }
 
-void reboot_handle_order(struct worker *w, const struct event *event, struct outbox *outbox)
+void reboot_handle_order(struct worker *w, const struct event *event, bool is_idle,
+			 struct outbox *outbox)
 {
 	struct reboot_frame frame;
 
@@ -36,7 +36,7 @@ void reboot_handle_order(struct worker *w, const struct event *event, struct out
 		report_failure(w, outbox);
 		return;
 	}
-	if (!may_reboot(w))
+	if (!is_idle || !may_reboot(w))
 		return;
 	w->reboot = (struct passed_reboot){.serial = frame.message.serial};
 	outbox_log(outbox, LOG_LEVEL_INFO, "rebooting the machine for an admin");

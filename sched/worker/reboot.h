@@ -14,6 +14,7 @@ struct passed_reboot {
 };
 
 /* Handle FRAME_REBOOT. An order that comes while the worker is not idle is ignored. */
-void reboot_handle_order(struct worker *w, const struct event *event, struct outbox *outbox);
+void reboot_handle_order(struct worker *w, const struct event *event, bool is_idle,
+			 struct outbox *outbox);
 /* Returns false if the keeper's message is not about a reboot. */
 bool reboot_handle_keeper_message(struct worker *w, struct bytes body, struct outbox *outbox);

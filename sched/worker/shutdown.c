@@ -49,12 +49,3 @@ bool worker_holds_checkpoint(const struct worker *w)
 			return true;
 	return false;
 }
-
-bool worker_is_drained(const struct worker *w)
-{
-	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (spool_entry_is_held(w->spool.entries[i]) ||
-		    w->spool.entries[i]->state == SPOOL_REFUSED)
-			return false;
-	return w->session.attached && !hooks_are_running(w);
-}

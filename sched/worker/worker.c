@@ -128,6 +128,15 @@ struct worker_health worker_health(const struct worker *w)
 				      .self_test = w->self_test};
 }
 
+bool worker_is_drained(const struct worker *w)
+{
+	for (uint32_t i = 0; i < w->spool.count; i++)
+		if (spool_entry_is_held(w->spool.entries[i]) ||
+		    w->spool.entries[i]->state == SPOOL_REFUSED)
+			return false;
+	return w->session.attached && !hooks_are_running(w);
+}
+
 static bool holds_attempts(const struct worker *w)
 {
 	return spool_held_count(&w->spool) > 0;
@@ -587,7 +596,7 @@ static void handle_frame(struct worker *w, const struct event *event, struct out
 		worker_start_session(w, event, outbox);
 		break;
 	case FRAME_REBOOT:
-		reboot_handle_order(w, event, outbox);
+		reboot_handle_order(w, event, worker_is_drained(w), outbox);
 		break;
 	case FRAME_MOVE_STATES:
 		moves_handle_states(w, event, outbox);
