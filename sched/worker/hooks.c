@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/fetch.h"
@@ -133,6 +134,7 @@ void hooks_fini(struct hooks *hooks)
 		next = TAILQ_NEXT(hook, link);
 		free_hook(hooks, hook);
 	}
+	free(hooks->refusals);
 }
 
 static struct hook *find_hook(const struct hooks *hooks, struct attempt attempt)
@@ -195,6 +197,38 @@ enum err hooks_load(struct worker *w, const struct disk_reader *disk)
 
 /* --- Before an attempt --- */
 
+static void refuse(struct hooks *hooks, struct attempt attempt, const char *reason)
+{
+	GROW(hooks->refusals, hooks->refusal_capacity, hooks->refusal_count + 1, 4);
+	struct hook_refusal *refusal = &hooks->refusals[hooks->refusal_count++];
+
+	refusal->attempt = attempt;
+	snprintf(refusal->reason, sizeof(refusal->reason), "%s", reason);
+}
+
+/* NULL unless the attempt has yet to start. */
+static struct spool_entry *find_waiting(struct worker *w, struct attempt attempt)
+{
+	struct spool_entry *entry = spool_find(&w->spool, attempt);
+
+	if (entry == NULL || entry->state != SPOOL_ACCEPTED || !spool_entry_is_unstarted(entry))
+		return NULL;
+	return entry;
+}
+
+struct spool_entry *hooks_take_refusal(struct worker *w, const char **reason)
+{
+	while (w->hooks.refusal_count > 0) {
+		const struct hook_refusal *refusal = &w->hooks.refusals[--w->hooks.refusal_count];
+		struct spool_entry *entry = find_waiting(w, refusal->attempt);
+
+		*reason = refusal->reason;
+		if (entry != NULL)
+			return entry;
+	}
+	return NULL;
+}
+
 /* A director before 0.5.0 does not describe the attempt, so its assignment has to do. */
 static struct hook_job job_of(const struct assignment *assignment)
 {
@@ -247,9 +281,9 @@ static bool admit(struct worker *w, struct spool_entry *entry, struct outbox *ou
 	    (is_unhealthy || w->space.is_full)) /* it may be the repair */
 		return true;
 	if (is_unhealthy && !entry->ignores_full_disk)
-		attempt_give_back(w, entry, w->hooks.problem, outbox);
+		refuse(&w->hooks, entry->attempt, w->hooks.problem);
 	else if (w->hooks.count >= HOOKS_MAX)
-		attempt_give_back(w, entry, "too many epilogs have yet to succeed", outbox);
+		refuse(&w->hooks, entry->attempt, "too many epilogs have yet to succeed");
 	else
 		write_record(w, &assignment, &job, outbox);
 	return false;
@@ -262,7 +296,7 @@ bool hooks_allow_start(struct worker *w, struct spool_entry *entry, struct outbo
 	if (hook == NULL)
 		return !hooks_are_configured(&w->hooks) || admit(w, entry, outbox);
 	if (has_ended(hook) && has_failed(hook)) /* the director has repeated the assignment */
-		attempt_give_back(w, entry, hook->problem, outbox);
+		refuse(&w->hooks, entry->attempt, hook->problem);
 	if (hook->state == HOOK_INTERRUPTED) {
 		hook->arrived_us = w->now_us;
 		hook_move(hook, HOOK_PROLOG_DUE);
@@ -270,24 +304,12 @@ bool hooks_allow_start(struct worker *w, struct spool_entry *entry, struct outbo
 	return hook->state == HOOK_PASSED;
 }
 
-/* The hook's attempt, if it has yet to start. */
-static struct spool_entry *waiting_entry(struct worker *w, const struct hook *hook)
+static void give_back(struct worker *w, struct hook *hook, const char *reason)
 {
-	struct spool_entry *entry = has_ended(hook) ? NULL : spool_find(&w->spool, hook->attempt);
-
-	if (entry == NULL || entry->state != SPOOL_ACCEPTED || !spool_entry_is_unstarted(entry))
-		return NULL;
-	return entry;
-}
-
-static void give_back(struct worker *w, struct hook *hook, const char *reason,
-		      struct outbox *outbox)
-{
-	struct spool_entry *entry = waiting_entry(w, hook);
-
-	if (entry != NULL)
-		attempt_give_back(w, entry, reason, outbox);
-	hook->ended_us = min_u64(hook->ended_us, w->now_us);
+	if (has_ended(hook))
+		return;
+	refuse(&w->hooks, hook->attempt, reason);
+	hook->ended_us = w->now_us;
 }
 
 /* --- Results --- */
@@ -357,7 +379,7 @@ static void finish_prolog(struct worker *w, struct hook *hook, const char *probl
 				hook->token);
 		return;
 	}
-	give_back(w, hook, problem, outbox);
+	give_back(w, hook, problem);
 	if (!has_failed(hook) && another_prolog_has_failed(&w->hooks, hook)) {
 		hook_move(hook, HOOK_EPILOG_DUE);
 		return;
@@ -389,7 +411,7 @@ static void handle_response(struct worker *w, struct hook *hook, struct bytes bo
 		   outbox);
 }
 
-static void handle_write(struct worker *w, struct hook *hook, enum err err, struct outbox *outbox)
+static void handle_write(struct worker *w, struct hook *hook, enum err err)
 {
 	char reason[128];
 
@@ -399,7 +421,7 @@ static void handle_write(struct worker *w, struct hook *hook, enum err err, stru
 	}
 	snprintf(reason, sizeof(reason),
 		 "cannot write to " HOOKS_DIRECTORY "/ in its data directory: %s", err_text(err));
-	give_back(w, hook, reason, outbox);
+	give_back(w, hook, reason);
 	hook_move(hook, hook->needs_epilog ? HOOK_EPILOG_DUE : HOOK_DONE);
 }
 
@@ -417,7 +439,7 @@ bool hooks_handle_event(struct worker *w, const struct event *event, struct outb
 			continue;
 		hook->token = 0;
 		if (is_write)
-			handle_write(w, hook, event->disk.err, outbox);
+			handle_write(w, hook, event->disk.err);
 		else
 			handle_response(w, hook, event->fetched.body, outbox);
 		return true;
@@ -488,7 +510,7 @@ static void start_run(struct worker *w, struct hook *hook, struct outbox *outbox
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "%s skipped, because hook_root has changed: job=%s attempt=%u",
 			   hook_name(hook), id_text(hook->attempt.job).s, hook->attempt.number);
-		give_back(w, hook, "hook_root has changed", outbox);
+		give_back(w, hook, "hook_root has changed");
 	}
 	if (has_changed_account || (command[0] == '\0' && !config->as_root))
 		finish_run(w, hook, "", true, outbox);
@@ -536,15 +558,15 @@ static bool may_run(const struct worker *w, const struct hook *hook, uint64_t cl
 }
 
 /* Take the steps that follow from the attempt's end, or from another hook's failure. */
-static void advance(struct worker *w, struct hook *hook, struct outbox *outbox)
+static void advance(struct worker *w, struct hook *hook)
 {
 	const bool awaits_prolog = hook->state == HOOK_PROLOG_DUE && !has_failed(hook);
 
 	if (awaits_prolog && w->hooks.problem[0] != '\0') {
-		const struct spool_entry *entry = waiting_entry(w, hook);
+		const struct spool_entry *entry = find_waiting(w, hook->attempt);
 
 		if (entry != NULL && !entry->ignores_full_disk)
-			give_back(w, hook, w->hooks.problem, outbox);
+			give_back(w, hook, w->hooks.problem);
 	}
 	notice_end(w, hook);
 	if (has_ended(hook) &&
@@ -557,7 +579,7 @@ void hooks_turn(struct worker *w, struct outbox *outbox)
 	struct hook *hook, *next;
 
 	TAILQ_FOREACH (hook, &w->hooks.list, link)
-		advance(w, hook, outbox);
+		advance(w, hook);
 	const uint64_t cleanup_us = oldest_cleanup_us(&w->hooks);
 
 	for (hook = TAILQ_FIRST(&w->hooks.list); hook != NULL; hook = next) {

@@ -22,6 +22,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
+#include "sched/proto/attempt.h"
 #include "sched/proto/self_test.h"
 
 struct problem_list;
@@ -34,11 +35,19 @@ struct hooks_config {
 	bool as_root;
 };
 
+/* An attempt that is to be given back to the director. */
+struct hook_refusal {
+	struct attempt attempt;
+	char reason[SELF_TEST_DETAIL_MAX];
+};
+
 struct hooks {
 	struct hooks_config config;
 	TAILQ_HEAD(, hook) list; /* one for each attempt, oldest first */
 	uint32_t count;
 	uint32_t running_count;
+	struct hook_refusal *refusals; /* of this step */
+	uint32_t refusal_count, refusal_capacity;
 	char problem[SELF_TEST_DETAIL_MAX]; /* of the oldest hook that has failed; else "" */
 };
 
@@ -53,12 +62,15 @@ void hooks_fini(struct hooks *hooks);
 MUST_USE enum err hooks_load(struct worker *w, const struct disk_reader *disk);
 
 /* Call when nothing else keeps the attempt from starting. If it returns false, the attempt waits for
- * its prolog, or has been given back. */
+ * its prolog, or is refused. */
 bool hooks_allow_start(struct worker *w, struct spool_entry *entry, struct outbox *outbox);
 /* Handle EVENT_DISK or EVENT_FETCHED. Returns false if the event is not about a hook. */
 bool hooks_handle_event(struct worker *w, const struct event *event, struct outbox *outbox);
 /* Call after attempts_turn(). */
 void hooks_turn(struct worker *w, struct outbox *outbox);
+/* Call after hooks_turn() until it returns NULL, and give each attempt back. `reason` is valid until
+ * the next step. */
+struct spool_entry *hooks_take_refusal(struct worker *w, const char **reason);
 uint64_t hooks_deadline_us(const struct worker *w);
 void hooks_list_problems(const struct hooks *hooks, struct problem_list *list);
 /* Whether a hook is running, or an epilog is about to. Those that have failed do not count. */

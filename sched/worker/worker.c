@@ -564,6 +564,16 @@ static void health_turn(struct worker *w, struct outbox *outbox)
 	advertise_slots(w, w->now_us, outbox);
 }
 
+static void advance_hooks(struct worker *w, struct outbox *outbox)
+{
+	struct spool_entry *entry;
+	const char *reason;
+
+	hooks_turn(w, outbox);
+	while ((entry = hooks_take_refusal(w, &reason)) != NULL)
+		attempt_give_back(w, entry, reason, outbox);
+}
+
 /* --- Event dispatch --- */
 
 static void handle_frame(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -668,7 +678,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 	keeper_client_turn(w, outbox);
 	worker_turn(w, outbox);
 	attempts_turn(w, outbox);
-	hooks_turn(w, outbox);
+	advance_hooks(w, outbox);
 	disk_space_turn(w, outbox);
 	health_turn(w, outbox);
 	workdirs_turn(w, outbox);
