@@ -62,7 +62,7 @@ void slurm_strings_free(void)
 
 const char *slurm_without_brackets(const char *text, const char *brackets)
 {
-	const char *end = text && text[0] == brackets[0] ? strchr(text, brackets[1]) : NULL;
+	const char *end = text && text[0] == brackets[0] ? strchr(text + 1, brackets[1]) : NULL;
 
 	return end && !end[1] ? slurm_copy(bytes_of(text + 1, strlen(text) - 2)) : text;
 }
