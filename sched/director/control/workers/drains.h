@@ -13,7 +13,7 @@
 #include "sched/director/model/worker_table.h"
 
 /* Of removed workers. A new record replaces the oldest, with a warning. */
-#define DRAIN_RECORDS_MAX WORKERS_MAX
+#define DRAIN_RECORDS_MAX 10000u
 
 struct director;
 
