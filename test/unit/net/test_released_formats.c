@@ -263,6 +263,10 @@ static void cluster_records(void **state)
 			 .drain_deadline_us = 3,
 			 .restart_grace_ms = 4},
 	       .absence = {.since_us = 5, .left = true}, .capacity.memory = 6);
+	EXPECT(drain_record, "9602a1720304a175c2",
+	       .admin = {.mode = WORKER_ADMIN_DRAINING,
+			 .reason = "r",
+			 .author = {.time_us = 3, .uid = 4, .name = "u"}});
 	EXPECT(role_record,
 	       "9ac410aa00000000000000000000000000000065660201c410bb0000000000000000000000000000"
 	       "0003c3a16ea170",
