@@ -41,14 +41,18 @@ class Machine(cluster.Host):
             setup = ["join", invite, f"--role={role}", "--discovery=static", f"--seeds={first.ip}"]
         else:
             setup = ["init", "--secure", "--discovery=none"]
-        run(*self.enter, "unshare", "--mount", "sh", "-ec", f'{self.mounts()}; exec "$@"', "-", BIN / "witan", *setup,
-            "--no-start", f"--name={name}", "--job_cgroup=none", "--job_isolation=no", "--log=stderr", "--slots=2",
-            f"--socket=/run/witan/{role}.sock", f"--health_check={HEALTH_CHECK}", "--health_check_interval_s=1", *flags)
+        self.witan_while_off(*setup, "--no-start", f"--name={name}", "--job_cgroup=none", "--job_isolation=no",
+                             "--log=stderr", "--slots=2", f"--socket=/run/witan/{role}.sock",
+                             f"--health_check={HEALTH_CHECK}", "--health_check_interval_s=1", *flags)
         self.power_on()
 
     def mounts(self) -> str:
         return (f"mkdir -p /etc/witan; touch /etc/machine-id; mount --bind {self.disk}/machine-id /etc/machine-id; "
                 f"mount --bind {self.etc} /etc/witan; mount --bind {self.disk}/lib /var/lib")
+
+    def witan_while_off(self, *arguments: Any) -> None:
+        run(*self.enter, "unshare", "--mount", "sh", "-ec", f'{self.mounts()}; exec "$@"', "-", BIN / "witan",
+            *arguments)
 
     def power_on(self) -> None:
         self.stays_off = False

@@ -83,7 +83,7 @@ def test_rolling_reboot_loses_no_job(a: Machine, *workers: Machine) -> None:
         a.until("witan node reboots", f"^{worker.name} +done")
     a.root("witan node reboots --wait")
     for worker in workers:
-        expect(a.run(f"witan run --priority 100 --on node={worker.name} -- uname -n"), f"^{worker.name}$")
+        expect(a.run(f"witan run --on node={worker.name} -- uname -n"), f"^{worker.name}$")
     a.run("touch stop")
     a.until(f"test -e /home/{USER}/stopped")
     a.run("test ! -e errors && witan job wait $(cat submitted)")
@@ -99,9 +99,10 @@ def test_it_stops_at_a_worker_that_stays_unhealthy(a: Machine, *workers: Machine
     a.root("witan node reboot --all --timeout 2m")
     broken = await_shutdown(list(workers))
     broken.boot()
-    a.until("witan node reboots", f"^{broken.name} +failed .*health check", timeout_s=RESPONSE_TIMEOUT_S)
+    a.until("witan workers", f" {broken.name} .* unhealthy ")
+    a.until("witan node reboots", f"^{broken.name} +failed .*not back after", timeout_s=RESPONSE_TIMEOUT_S)
     assert sorted(states(a).values()) == ["failed", "stopped", "stopped"]
-    a.until("witan status; true", "reboot-failed")
+    a.until("witan status -o json; true", "reboot-failed")
     broken.root("rm /etc/broken")
     a.until("witan node reboots", f"^{broken.name} +done")
     a.root("scontrol cancel_reboot ALL")
