@@ -46,7 +46,8 @@ static struct pending_batch *start_or_queue(struct director *d, struct array_sta
 	entry->queue_us = MIN(entry->queue_us, elements->entry->queue_node.stamp - 1);
 	if (place.tasks)
 		return job_attempts_assign_gang(d, entry, job, place.tasks);
-	if (!job_in_parallel_block(job) && (job->attempt == 0 || !job_has_shared_workdir(job)))
+	if (place.worker && !job_in_parallel_block(job) &&
+	    (job->attempt == 0 || !job_has_shared_workdir(job)))
 		return job_attempts_assign(d, entry, place.worker, job);
 	elements->paused = true;
 	return txn_stage_job(d, entry, job);
@@ -135,6 +136,18 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
 	if (!batch)
 		array_index_mark_dirty(&d->jobs.arrays, elements);
 	return batch;
+}
+
+bool arrays_queues_elements(const struct director *d, const struct array_state *elements)
+{
+	struct job array;
+
+	if (elements->paused)
+		return true;
+	must_ok(txn_read_job(d, elements->entry, &array));
+	if (elements->to_retry.count > 0)
+		return job_has_shared_workdir(&array);
+	return job_in_parallel_block(&array);
 }
 
 bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements)

@@ -34,7 +34,7 @@ struct array_counts {
 	uint32_t failed;
 };
 
-/* One of the two is set. */
+/* With neither, the element is queued as a job of its own. */
 struct element_place {
 	struct worker_entry *worker;
 	struct parallel_step *tasks; /* of a multi-node job */
@@ -43,6 +43,9 @@ struct element_place {
 /* Start the array's next element, retries first. Returns the batch, or NULL if none can start. */
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
 					   struct element_place place, const struct job *array);
+/* Whether the next element will be queued as a job of its own whatever its place, or the array is
+ * paused for one that was. */
+bool arrays_queues_elements(const struct director *d, const struct array_state *elements);
 
 /* Whether the history has room for a further element that is cancelled before its turn. */
 bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements);

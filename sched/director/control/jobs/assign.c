@@ -207,28 +207,70 @@ static struct pending_batch *start_job(struct director *d, const struct snapshot
 	return batch;
 }
 
-/* The first time, the job takes its turn as if it had started. */
-static void postpone_start(struct director *d, const struct snapshot *snapshot,
-			   const struct queue_plan *plan, const struct plan_start *start)
+/* The first time, the job takes its turn as if it had started. Returns the place that it had. */
+static uint64_t take_turn_early(struct director *d, const struct snapshot *snapshot,
+				const struct plan_start *start)
 {
+	if (start->was_postponed)
+		return start->stamp;
 	struct array_state *array = job_index_as_array(&d->jobs, start->job);
+	const uint64_t place_us = start->job->queue_node.stamp, stamp_us = txn_stamp(d);
+
+	if (array)
+		job_index_requeue_array(&d->jobs, array, stamp_us);
+	record_turn(d, snapshot->flows[start->flow].flow, start);
+	return place_us;
+}
+
+struct waiting_start {
+	const struct plan_start *start;
+	uint64_t place_us;
+};
+
+/* Call after the plan's other starts: that of a parallel step moves the others to a new flow. */
+static void postpone_start(struct director *d, const struct snapshot *snapshot,
+			   const struct queue_plan *plan, struct waiting_start waiting)
+{
+	const struct plan_start *start = waiting.start;
+
+	if (!start->job->queue_node.linked)
+		return;
 	const struct postponed_start postponed = {
-		.flow = snapshot->flows[start->flow].flow,
+		.flow = start->job->flow,
 		.job = start->job->id,
-		.stamp = start->was_postponed ? start->stamp : start->job->queue_node.stamp,
+		.stamp = waiting.place_us,
 		.nodes = start->nodes,
 		.workers = must_calloc(start->nodes, sizeof(struct id))};
 
 	for (uint32_t i = 0; i < start->nodes; i++)
 		postponed.workers[i] = worker_of(snapshot, plan, start, i)->id;
 	postponed_starts_add(&d->jobs.fair_queue, postponed);
-	if (start->was_postponed)
-		return;
-	const uint64_t stamp_us = txn_stamp(d);
+}
 
-	if (array)
-		job_index_requeue_array(&d->jobs, array, stamp_us);
-	record_turn(d, postponed.flow, start);
+/* An element that is queued as a job of its own needs no room for that, and then has starts of its
+ * own. A postponed start of its array would go before those. */
+static bool only_queues_element(const struct director *d, const struct plan_start *start)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, start->job);
+
+	return array && arrays_queues_elements(d, array);
+}
+
+/* Returns NULL if nothing was staged. */
+static struct pending_batch *queue_element(struct director *d, const struct snapshot *snapshot,
+					   const struct plan_start *start)
+{
+	struct job array;
+
+	if (!job_index_may_start(&d->jobs, start->job))
+		return NULL;
+	must_ok(txn_read_job(d, start->job, &array));
+	struct pending_batch *batch =
+		arrays_start_element(d, start->job, (struct element_place){0}, &array);
+
+	if (batch && !start->was_postponed)
+		record_turn(d, snapshot->flows[start->flow].flow, start);
+	return batch;
 }
 
 /* Whether the start is certain, but has to wait. One that stops no job may wait for ever. */
@@ -271,6 +313,8 @@ static void start_jobs(struct director *d, const struct snapshot *snapshot,
 {
 	struct fair_queue *queue = &d->jobs.fair_queue;
 	const uint64_t eligibility_version = queue->eligibility_version;
+	struct waiting_start *waiting = must_calloc(plan->start_count + 1, sizeof(*waiting));
+	uint32_t waiting_count = 0;
 	struct pending_batch *last = NULL;
 
 	/* Staging a job can move it and its parallel steps to other flows. */
@@ -282,15 +326,22 @@ static void start_jobs(struct director *d, const struct snapshot *snapshot,
 		/* A worker that is paused for an owner gets only one job as a trial. */
 		const bool is_valid =
 			txn_has_capacity(d) && queue->eligibility_version == eligibility_version;
+		struct pending_batch *batch = NULL;
 
 		if (is_valid && can_start_now(d, snapshot, plan, start)) {
-			struct pending_batch *batch = start_job(d, snapshot, plan, start);
-
-			last = batch ? batch : last;
+			batch = start_job(d, snapshot, plan, start);
 		} else if (start->was_postponed || (is_valid && must_postpone(snapshot, start))) {
-			postpone_start(d, snapshot, plan, start);
+			if (!only_queues_element(d, start))
+				waiting[waiting_count++] = (struct waiting_start){
+					start, take_turn_early(d, snapshot, start)};
+			else if (is_valid)
+				batch = queue_element(d, snapshot, start);
 		}
+		last = batch ? batch : last;
 	}
+	for (uint32_t i = 0; i < waiting_count; i++)
+		postpone_start(d, snapshot, plan, waiting[i]);
+	free(waiting);
 	for (uint32_t i = 0; i < plan->start_count; i++) {
 		struct job_flow *flow = snapshot->flows[plan->starts[i].flow].flow;
 

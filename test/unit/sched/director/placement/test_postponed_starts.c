@@ -77,6 +77,31 @@ static void lowered_limit_applies_to_a_job_that_has_preempted(void **state)
 	assert_int_equal(job->state, JOB_QUEUED);
 }
 
+static void element_with_parallel_steps_keeps_the_room_that_was_made_for_it(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+	const struct job_entry *victims[] = {SUBMIT(ALICE, .preemptible = true),
+					     SUBMIT(ALICE, .preemptible = true)};
+	const struct job_step steps[] = {{.name = "a", .command = COMMAND},
+					 {.name = "b", .command = COMMAND, .with_previous = true}};
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
+	mute_workers(w);
+	const struct job_entry *array = SUBMIT(BOB, .steps = buffer_bytes(&encoded),
+					       .array = {.first = 1, .last = 9, .step = 1});
+	const struct job_entry *urgent = SUBMIT(CAROL, .priority = 90);
+
+	report_exit(w, victims[0], 143);
+	report_exit(w, victims[1], 143);
+	assert_int_equal(urgent->state, JOB_QUEUED);
+	const struct job_entry *element = find_job(w, job_array_element_id(array->id, 1));
+
+	assert_int_equal(element->next_step->state, JOB_EXECUTING);
+	assert_int_equal(element->next_step->next_step->state, JOB_EXECUTING);
+	assert_null(find_job(w, job_array_element_id(array->id, 2)));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -85,6 +110,7 @@ int main(void)
 		trace_test(job_is_planned_again_if_its_worker_is_drained),
 		trace_test(job_takes_an_equal_worker_that_is_free_sooner),
 		trace_test(lowered_limit_applies_to_a_job_that_has_preempted),
+		trace_test(element_with_parallel_steps_keeps_the_room_that_was_made_for_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
