@@ -401,7 +401,8 @@ static struct job_size size_of_record(const struct job *job, struct resource_set
 	return job_size_with_nodes(&size, size.layouts.min_nodes, named);
 }
 
-struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
+static struct job_flow *ref_flow(struct job_index *index, const struct job *job,
+				 struct bytes refusers)
 {
 	struct resource_set named;
 	const struct owner owner = OWNER_OF(index->workers->map, job);
@@ -411,6 +412,7 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 							result_room_bits(job),
 			       .size = size_of_record(job, &named),
 			       .array = job_is_array(job) ? job->id : id_none,
+			       .refusers = refusers,
 			       .owner = owner.key,
 			       .priority = job->spec.priority};
 
@@ -420,6 +422,11 @@ struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *j
 			&owner_table_get(&index->fair_queue.owners, owner.key)->streaks,
 			job->submitted_us);
 	return fair_queue_ref_flow(&index->fair_queue, &key);
+}
+
+struct job_flow *job_index_ref_flow(struct job_index *index, const struct job *job)
+{
+	return ref_flow(index, job, (struct bytes){0});
 }
 
 /* reindex() adds it to the worker. */
@@ -625,9 +632,9 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 		entry->flow = job_index_ref_flow(index, job);
 	} else if (entry->flow && has_other_layout(entry, job)) {
 		release_worker_slot(index, entry); /* at its old size */
-		change_flow(index, entry, job_index_ref_flow(index, job));
+		change_flow(index, entry, ref_flow(index, job, entry->flow->job_class->refusers));
 	} else if (entry->flow && has_outdated_flow(entry, job)) {
-		change_flow(index, entry, job_index_ref_flow(index, job));
+		change_flow(index, entry, ref_flow(index, job, entry->flow->job_class->refusers));
 	}
 	if (entry->attempt != job->attempt)
 		entry->retry_wait_ended = false;

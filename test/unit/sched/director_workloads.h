@@ -22,6 +22,7 @@ struct workload {
 	bool runs_anywhere;       /* also on a broken worker */
 	const char *affinity;
 	uint32_t steps;
+	uint32_t processes; /* of one core each, on one to three nodes */
 	enum on_lost on_lost;
 };
 
@@ -126,6 +127,12 @@ static struct id start(struct workload load)
 	assert_int_equal(
 		job_steps_encode((struct job_step[]){step, step}, MAX(load.steps, 1), &steps), OK);
 	request.spec.steps = buffer_bytes(&steps);
+	if (load.processes > 0) {
+		request.spec.steps = (struct bytes){0};
+		request.spec.command = buffer_bytes(&command);
+		request.spec.layouts = (struct job_layouts){load.processes, 1, 3, false};
+		request.spec.reserved_cpu_percent = 100 * load.processes;
+	}
 	snprintf(request.spec.affinity, sizeof(request.spec.affinity), "%s",
 		 load.affinity ? load.affinity : "");
 	if (!load.separate)

@@ -294,6 +294,19 @@ static void input_that_fits_nowhere_fails_its_jobs(void **state)
 	assert_int_equal(director_stats(director()).failed, 6);
 }
 
+static void job_with_layouts_remembers_its_refusals(void **state)
+{
+	(void)state;
+	for (int i = 0; i < WORKERS; i++) {
+		t.w->worker[i].capacity.cpu_percent = 400;
+		t.broken_for[i] = ALICE;
+	}
+	start_workers(WORKERS);
+	start((struct workload){.count = 1, .separate = true, .processes = 6, .lacks_room = true});
+	run_for(10 * SECOND);
+	assert_int_equal(director_stats(director()).failed, 1);
+}
+
 static void repaired_worker_is_used_again(void **state)
 {
 	(void)state;
@@ -669,6 +682,7 @@ int main(void)
 		cluster_test(refused_job_asks_again_once_a_minute),
 		cluster_test(worker_is_not_its_own_reference),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
+		cluster_test(job_with_layouts_remembers_its_refusals),
 		cluster_test(repaired_worker_is_used_again),
 		cluster_test(enable_or_restart_ends_a_long_pause),
 		cluster_test(other_owners_keep_the_worker),
