@@ -12,7 +12,7 @@
  *                     problem_add(list, PROBLEM_PET_HUNGRY, pet->name, "for %u days", pet->days);
  *     }
  *
- * Call it from sched/director/control/problems.c, sched/worker/problems.c or net/node/problems.c. */
+ * Call it from sched/director/problems.c, sched/worker/problems.c or net/node/problems.c. */
 #pragma once
 
 #include "core/base/bytes.h"
