@@ -18,7 +18,6 @@ int sinfo_run(struct slurm_options *options);
 int scontrol_run(struct slurm_options *options);
 /* `arguments` follow the word `show`; there is at least one. */
 int scontrol_show(const struct words *arguments, bool one_line);
-void scontrol_print_record(const struct words *lines, bool one_line);
 /* For the settings of `scontrol update`. */
 bool scontrol_updates_nodes(const struct words *settings);
 int scontrol_update_nodes(const struct words *settings);

@@ -7,8 +7,7 @@
 #include <sys/param.h>
 
 #include "cli/slurm/cluster.h"
-#include "cli/slurm/commands.h"
-#include "cli/slurm/nodes.h"
+#include "cli/slurm/scontrol_record.h"
 #include "cli/slurm/time_format.h"
 #include "cli/slurm/values.h"
 #include "core/base/text.h"
@@ -35,9 +34,10 @@ static struct slurm_reservation read_reservation(const struct table *table, uint
 
 struct slurm_reservations slurm_reservations_read(void)
 {
+	const uint8_t code = slurm_try(RPC_WINDOWS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS).code;
 	AUTO_TABLE table = {0};
 
-	if (slurm_try(RPC_WINDOWS, RPC_NO_ARGUMENTS, SLURM_RETRY_MS).code == EXIT_CONFIG)
+	if (code == EXIT_USAGE || code == EXIT_CONFIG)
 		return (struct slurm_reservations){0};
 	slurm_read_pages(&(struct pages){.method = RPC_WINDOWS}, &table);
 	const struct slurm_reservations all = {

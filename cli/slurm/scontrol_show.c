@@ -9,7 +9,7 @@
 #include "cli/slurm/job_fields.h"
 #include "cli/slurm/nodes.h"
 #include "cli/slurm/reservations.h"
-#include "core/base/text.h"
+#include "cli/slurm/scontrol_record.h"
 #include "sched/api/jobs.h"
 
 /* In the notation of `squeue --Format`: each `,FIELD:` stands for a value. */
@@ -23,29 +23,13 @@
 	"Command=,Command:\nWorkDir=,WorkDir:\nComment=,Comment:\nStdErr=,StdErr:\nStdOut=,"       \
 	"StdOut:"
 
-static const char *line_separator(bool one_line)
-{
-	return one_line ? " " : "\n   ";
-}
-
-void scontrol_print_record(const struct words *lines, bool one_line)
-{
-	for (uint32_t i = 0; i < lines->count; i++) {
-		char *line = slurm_printf("%s", lines->items[i]);
-
-		text_sanitize(line, false);
-		printf("%s%s", i ? line_separator(one_line) : "", line);
-	}
-	fputs(one_line ? "\n" : "\n\n", stdout);
-}
-
 /* --- Jobs --- */
 
 static void print_job(const struct slurm_job *job, bool one_line)
 {
 	const struct words lines =
 		words_split(slurm_printf(JOB_FORMAT, job->exit_code, job->signal), "\n");
-	const char *names = words_join(&lines, line_separator(one_line));
+	const char *names = words_join(&lines, scontrol_line_separator(one_line));
 	struct slurm_format format = {.prefix = " JobName="};
 
 	(void)slurm_format_parse_names(squeue_fields, names, &format);

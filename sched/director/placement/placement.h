@@ -15,6 +15,8 @@
 
 #define PLACEMENT_REASON_MAX 160u
 
+struct window; /* sched/director/model/window_table.h */
+
 /* What a job or step requires of its worker. */
 struct placement_requirements {
 	struct worker_group *group; /* never NULL; `all` by default */
@@ -82,6 +84,9 @@ struct worker_entry *placement_select(const struct worker_table *table,
 const char *placement_pending_reason(const struct worker_table *table,
 				     const struct placement_requirements *req,
 				     char out[PLACEMENT_REASON_MAX]);
+/* A maintenance window that leaves the job too few workers, even if they were idle, or NULL. `req` has a flow. */
+const struct window *placement_find_window(const struct worker_table *table,
+					   const struct placement_requirements *req);
 
 /* The warning for a job that is larger than every worker. Returns `out`, which is otherwise empty. */
 const char *placement_warning(const struct placement_requirements *req,

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -435,4 +436,29 @@ const char *placement_pending_reason(const struct worker_table *table,
 	if (counts.window && counts.free == 0)
 		append(&text, "; see maintenance window %s", counts.window->name);
 	return out;
+}
+
+const struct window *placement_find_window(const struct worker_table *table,
+					   const struct placement_requirements *req)
+{
+	const struct job_size *size = &req->flow->job_class->size;
+	const uint32_t needed = MAX(size->nodes, 1);
+	const struct window *holder = NULL;
+	uint32_t clear = 0, held = 0;
+
+	worker_group_refresh(table, req->group);
+	for (uint32_t i = 0; i < req->group->member_count && clear < needed; i++) {
+		const struct worker_entry *worker = req->group->members[i].worker;
+
+		if (!worker_entry_is_listed(worker) ||
+		    placement_check_attributes(table, worker, req) != PLACEMENT_OK)
+			continue;
+		const struct window *obstacle = window_find_obstacle(table, worker, req->flow);
+
+		holder = holder ? holder : obstacle;
+		held += obstacle != NULL;
+		clear += !obstacle && worker->plan_state & WORKER_IN_SERVICE &&
+			 worker->slots >= size->tasks_per_node;
+	}
+	return clear < needed && clear + held >= needed ? holder : NULL;
 }

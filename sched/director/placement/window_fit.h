@@ -22,9 +22,6 @@ int64_t window_earliest_ms(const struct window_table *windows, uint64_t mask, in
 const struct window *window_find_obstacle(const struct worker_table *table,
 					  const struct worker_entry *worker,
 					  const struct job_flow *flow);
-/* A window that leaves the job too few workers, even if they were idle, or NULL. `req` has a flow. */
-const struct window *window_find_holder(const struct worker_table *table,
-					const struct placement_requirements *req);
 /* Returns `out`. */
 const char *window_wait_reason(const struct worker_table *table, const struct window *window,
 			       char out[PLACEMENT_REASON_MAX]);

@@ -88,7 +88,8 @@ static const struct wait_reason_cache *explain_flow(const struct director *d,
 	else
 		placement_pending_reason(&d->workers, &requirements, cache->reason);
 	append_layouts(&flow->job_class->size.layouts, cache->reason);
-	cache->window = d->workers.windows ? window_find_holder(&d->workers, &requirements) : NULL;
+	cache->window =
+		d->workers.windows ? placement_find_window(&d->workers, &requirements) : NULL;
 	cache->flow_serial = flow->serial;
 	cache->plan_serial = d->jobs.fair_queue.plan_serial;
 	cache->computed_us = d->now_us;

@@ -20,7 +20,7 @@ struct wait_reason_cache {
 	uint64_t computed_us;
 	uint64_t workers_version, plan_serial;
 	char reason[REASON_TEXT_MAX];
-	const struct window *window; /* see window_find_holder() */
+	const struct window *window; /* see placement_find_window() */
 
 	struct forecast forecast;
 	uint64_t forecast_version, forecast_made_us;
