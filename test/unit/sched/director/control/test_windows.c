@@ -1,0 +1,158 @@
+/* Maintenance windows: their requests, and the cases that test/sim/schedule does not draw. */
+#include "sched/api/problem.h"
+#include "sched/api/windows.h"
+#include "test/unit/sched/director_queue.h"
+
+#define MINUTE_US (60 * SECOND)
+#define ALL       BYTES("\x90")
+#define W0        BYTES("\x91\xa2w0")
+#define NEW       (WINDOW_FIELD_START | WINDOW_FIELD_LENGTH | WINDOW_FIELD_WORKERS)
+
+static const struct director *leader_of(const struct world *w)
+{
+	return w->director[w->leader];
+}
+
+static uint8_t change(struct world *w, const struct window_request *request)
+{
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	return answer_of(w,
+			 ask(w, RPC_WINDOW_CHANGE, 0, window_request_encode(request, &body), &body))
+		->code;
+}
+
+/* It lasts a minute. */
+static uint8_t add_window(struct world *w, const char *name, struct bytes workers,
+			  uint64_t delay_us)
+{
+	struct window_request request = {.fields = NEW,
+					 .start_us = leader_of(w)->wall_us + delay_us,
+					 .length_us = MINUTE_US,
+					 .workers = workers};
+
+	snprintf(request.name, sizeof(request.name), "%s", name);
+	return change(w, &request);
+}
+
+static bool is_listed_as_busy(const struct world *w)
+{
+	AUTO_PROBLEMS list = {0};
+
+	director_list_problems(leader_of(w), &list);
+	return list.kinds[PROBLEM_WINDOW_BUSY].listed > 0;
+}
+
+static void request_and_record_have_fixed_bytes(void **state)
+{
+	const struct window_request request = {.action = WINDOW_ACTION_SET,
+					       .name = "a",
+					       .fields = 31,
+					       .start_us = 1,
+					       .end_us = 2,
+					       .length_us = 3,
+					       .workers = W0,
+					       .reason = "r"};
+	const struct window_record record = {.start_us = 1, .end_us = 2, .reason = "r"};
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
+
+	(void)state;
+	assert_int_equal(window_request_encode(&request, &out), OK);
+	assert_true(bytes_equal(buffer_bytes(&out), BYTES("\x98\x01\xa1"
+							  "a\x1f\x01\x02\x03\x91\xa2w0\xa1r")));
+	buffer_clear(&out);
+	assert_int_equal(window_record_encode(&record, &out), OK);
+	assert_true(bytes_equal(buffer_bytes(&out), BYTES("\x94\x01\x02\x90\xa1r")));
+}
+
+static void new_start_moves_the_whole_window(void **state)
+{
+	struct window_record record = {.start_us = 10 * SECOND, .end_us = 30 * SECOND};
+	struct window_request request = {
+		.action = WINDOW_ACTION_SET, .fields = WINDOW_FIELD_START, .start_us = 50 * SECOND};
+
+	(void)state;
+	assert_null(window_request_apply(&request, SECOND, &record));
+	assert_int_equal(record.end_us, 70 * SECOND);
+	request.start_us = UINT64_MAX;
+	assert_non_null(window_request_apply(&request, SECOND, &record));
+}
+
+static void ended_windows_make_room_for_new_ones(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	char name[8];
+
+	for (uint32_t i = 0; i < WINDOWS_MAX; i++) {
+		snprintf(name, sizeof(name), "m%u", i);
+		assert_int_equal(add_window(w, name, ALL, 0), EXIT_OK);
+	}
+	assert_int_equal(add_window(w, "more", ALL, 0), EXIT_ERROR);
+	advance(w, MINUTE_US + SECOND);
+	assert_null(leader_of(w)->workers.windows);
+	assert_int_equal(add_window(w, "more", ALL, 0), EXIT_OK);
+}
+
+static void job_without_timeout_is_held_only_by_an_estimate(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	assert_int_equal(add_window(w, "m", ALL, 3 * MINUTE_US), EXIT_OK);
+	mute_workers(w);
+	const struct job_entry *first = SUBMIT(ALICE, .priority = 50);
+
+	assert_int_equal(first->state, JOB_EXECUTING);
+	advance(w, 2 * MINUTE_US);
+	report_exit(w, first, 0);
+	const struct job_entry *second = SUBMIT(ALICE, .priority = 50);
+
+	assert_true(says(why(w, second), "held by maintenance window m: it would not end before"));
+	advance(w, 2 * MINUTE_US + SECOND);
+	assert_int_equal(second->state, JOB_EXECUTING);
+}
+
+static void long_running_job_is_a_problem_but_is_not_stopped(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *job = SUBMIT(ALICE, .priority = 50);
+
+	assert_int_equal(add_window(w, "m", W0, MINUTE_US), EXIT_OK);
+	advance(w, 20 * SECOND);
+	assert_false(is_listed_as_busy(w));
+	advance(w, 20 * SECOND);
+	assert_true(is_listed_as_busy(w));
+	advance(w, 40 * SECOND);
+	assert_true(is_listed_as_busy(w));
+	assert_int_equal(job->state, JOB_EXECUTING);
+	report_exit(w, job, 0);
+	assert_false(is_listed_as_busy(w));
+}
+
+static void new_director_preempts_when_the_window_begins(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+	const struct id inside = SUBMIT(ALICE, .preemptible = true, .constraints = ON_W0)->id;
+	const struct id outside = SUBMIT(ALICE, .preemptible = true, .constraints = ON_W1)->id;
+
+	assert_int_equal(add_window(w, "m", W0, MINUTE_US), EXIT_OK);
+	world_fail_over(w);
+	advance(w, MINUTE_US - 2 * SECOND);
+	assert_int_equal(find_job(w, inside)->state, JOB_EXECUTING);
+	advance(w, 4 * SECOND);
+	assert_int_equal(find_job(w, inside)->state, JOB_QUEUED);
+	assert_int_equal(find_job(w, outside)->state, JOB_EXECUTING);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(request_and_record_have_fixed_bytes),
+		cmocka_unit_test(new_start_moves_the_whole_window),
+		trace_test(ended_windows_make_room_for_new_ones),
+		trace_test(job_without_timeout_is_held_only_by_an_estimate),
+		trace_test(long_running_job_is_a_problem_but_is_not_stopped),
+		trace_test(new_director_preempts_when_the_window_begins),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
