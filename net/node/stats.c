@@ -3,6 +3,7 @@
 
 #include "gossip/swim.h"
 #include "net/node/health.h"
+#include "net/node/problem_metrics.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
 #include "sched/director/model/worker_group.h"
@@ -136,7 +137,9 @@ enum err node_stats_print(struct node *n, struct buffer *out)
 		metrics_set(metrics, METRIC_RUNNING, worker_running_count(n->worker));
 		metrics_set(metrics, METRIC_SLOTS, worker_slots(n->worker));
 	}
-	const enum err err = metrics_print(metrics, out);
+	enum err err = metrics_print(metrics, out);
 
+	if (err == OK)
+		err = problem_metrics_print(n, out);
 	return err == OK && n->director ? print_labelled(n->director, out) : err;
 }

@@ -2,6 +2,38 @@
 groups:
   - name: witan
     rules:
+      # One alert for each entry of the problem list. Without a director the list has gaps, so no alert ends then.
+      - alert: WitanProblem
+        expr: max by (job, kind, severity, subject, node) (witan_problem)
+          or on (job, kind, subject, node)
+          (max by (job, kind, severity, subject, node) (ALERTS{alertname="WitanProblem", alertstate="firing"})
+          unless on (job) witan_director == 1)
+        for: 1m
+        labels:
+          severity: '{{ if eq $labels.severity "critical" }}critical{{ else }}warning{{ end }}'
+        annotations:
+          summary: "{{ $labels.kind }}: {{ $labels.subject }}"
+          description: "`witan status` on a scheduler has the details and the remedy."
+
+      - alert: WitanCertificateExpiring
+        expr: witan_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The HTTPS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Renew public_cert_file, then reload the scheduler."
+
+      - alert: WitanDiskFilling
+        expr: predict_linear(witan_disk_free_bytes[1h], 4 * 3600) < 0
+          and witan_disk_free_bytes < witan_disk_size_bytes * 0.2
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "At this rate, the disk of {{ $labels.instance }} is full within four hours"
+          description: "Free some space on the disk of its data directory."
+
       - alert: WitanSchedulerDown
         expr: up{job=~"witan.*", role="scheduler"} == 0
         for: 1m
