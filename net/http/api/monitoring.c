@@ -1,10 +1,23 @@
-/* The Prometheus endpoints. Neither needs a director, so both work during an outage. */
+/* The problem list and the Prometheus endpoints. None needs a director, so all work during an outage. */
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/problem_listing.h"
 
 #define HOST_HEADER_MAX 260u /* a DNS name and a port */
+
+/* --- problems --- */
+
+static API_LISTING_SCHEMA(problem_schema, "Problem", NULL, PROBLEM_COLUMNS, &problem_view);
+
+const struct api_operation api_problem_list = {
+	.id = "listProblems",
+	.summary = "List whatever has stopped work, or soon will",
+	.rpc = RPC_PROBLEMS,
+	.response = &problem_schema,
+	.is_list = true,
+};
 
 /* --- metrics --- */
 

@@ -35,7 +35,7 @@ extern const struct api_operation api_job_list, api_job_get, api_job_steps, api_
 /* job_bulk.c */
 extern const struct api_operation api_jobs_cancel, api_jobs_retry;
 /* monitoring.c */
-extern const struct api_operation api_metrics, api_prometheus_targets;
+extern const struct api_operation api_problem_list, api_metrics, api_prometheus_targets;
 /* network.c */
 extern const struct api_operation api_discovery, api_rtt;
 /* nodes.c */

@@ -67,6 +67,7 @@ static const struct api_operation rpc_tunnel = {
 const struct api_route api_routes[] = {
 	{"GET", "/v1/status", "cluster", &api_status},
 	{"GET", "/v1/health", "cluster", &api_health},
+	{"GET", "/v1/problems", "cluster", &api_problem_list},
 	{"GET", "/v1/stats", "cluster", &api_stats},
 	{"GET", "/v1/members", "cluster", &api_member_list},
 	{"GET", "/v1/discovery", "cluster", &api_discovery},

@@ -9,6 +9,7 @@ import { isAdmin, session, setUser, signOut } from '../lib/session.js';
 import { theme, toggleTheme } from '../lib/theme.js';
 import { button, iconButton } from './button.js';
 import { icon } from './icon.js';
+import { problemCount, withCommands } from './problems.js';
 import { badge, notice } from './status.js';
 /** @import { View } from '../lib/dom.js' */
 /** @import { Route } from '../lib/router.js' */
@@ -83,18 +84,11 @@ function topbar() {
     }, icon(menuOpen ? 'close' : 'menu')),
     h('strong', {}, status?.cluster),
     level && badge(level === 'ok' ? 'healthy' : level),
+    problemCount(),
     h('span', { class: 'push' }),
     status && h('small', { class: 'wide-only' }, `witan ${status.version} on ${status.name}`),
     h('span', { class: anyStale() ? 'dot warn' : 'dot ok', role: 'status' },
       anyStale() ? 'Stale' : 'Live'));
-}
-
-/** @param {string} advice whose commands are in backticks, or follow a colon */
-function withCommands(advice) {
-  return advice.split(/`(.*?)`|(?<=^|: |, or )((?:witan|journalctl) .*)/).map((text = '', index) => {
-    if (index % 3 > 0) return text && h('code', {}, text);
-    return index === 0 ? capitalize(text) : text;
-  });
 }
 
 /** @param {Route} route */

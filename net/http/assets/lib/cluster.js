@@ -12,6 +12,8 @@ import { live } from './live.js';
  * @typedef {{name: string, cluster: string, version: string, time: string, members: number,
  *   schedulers: number, director: string?, state: string?, health: string, problem: string?}} Status
  * @typedef {{health: string, condition: string, problem: string?, fix: string?}} Health
+ * @typedef {{kind: string, severity: string, subject: string, node: string?, since: string?, deadline: string?,
+ *   detail: string, remedy: string}} Problem
  * @typedef {{time: string, queued: number, running: number, succeeded: number,
  *   failed: number}} Sample
  * @typedef {{waiting: number, queued: number, running: number, workers: number,
@@ -102,6 +104,8 @@ export const status = () => live(['status'], { lane: 'status', onData: setClock 
 export const openapi = () => live(['..', 'openapi.json'], { intervalMs: 600_000 });
 /** @type {() => Resource<Health>} */
 export const health = () => live(['health'], { lane: 'status' });
+/** @type {() => Resource<List<Problem>>} */
+export const problems = () => live(['problems'], { lane: 'status' });
 /** @type {() => Resource<Stats>} */
 export const stats = () => live(['stats']);
 /** @type {() => Resource<Director>} */

@@ -1,8 +1,9 @@
-// The cluster at a glance: health, capacity, queue depth, throughput and recent activity.
+// The cluster at a glance: problems, capacity, queue depth, throughput and recent activity.
 import { chart } from '../components/chart.js';
 import { choiceFilter } from '../components/filters.js';
 import { jobTable, runLink } from '../components/job-table.js';
 import { card, emptyState, loaded, pageHeader, split } from '../components/layout.js';
+import { problemCard } from '../components/problems.js';
 import { timeline } from '../components/timeline.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
@@ -82,6 +83,7 @@ export function overviewPage({ query }) {
   const empty = emptyState('No jobs yet', ['Try ', h('code', {}, 'witan run -- hostname')]);
   return [
     pageHeader('Overview', { actions: [range, runLink()] }),
+    problemCard(),
     tiles(),
     h('div', { class: 'halves' },
       card({ title: 'Queue depth', tools: h('small', {}, 'jobs') },
