@@ -8,6 +8,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
+#include "cli/slurm/node_problems.h"
 #include "cli/slurm/request.h"
 #include "cli/slurm/time_format.h"
 #include "sched/api/drain_columns.h"
@@ -197,6 +198,7 @@ struct slurm_nodes slurm_nodes_read_drains(bool with_removed)
 	for (uint32_t i = 0; i < nodes.count; i++)
 		all.items[all.count++] = nodes.items[i];
 	qsort(all.items, all.count, sizeof(*all.items), compare_names);
+	slurm_nodes_add_problems(&all);
 	return all;
 }
 

@@ -14,7 +14,7 @@ enum slurm_node_state {
 	SLURM_NODE_IDLE,
 };
 
-/* Who drained or disabled a node, and when. */
+/* Who drained or disabled a node, and when. Without a drain, the time is that of a problem. */
 struct slurm_drain {
 	const char *user, *user_with_uid, *time; /* NULL if they are not known */
 	bool exists;
@@ -28,6 +28,7 @@ struct slurm_node_info {
 	struct slurm_drain drain; /* from slurm_nodes_read_drains() */
 	const char *reservation;  /* an active one, or NULL; from slurm_reservations_mark_nodes() */
 	bool is_responding, is_full;
+	bool has_problem; /* from slurm_nodes_read_drains() */
 	uint64_t cpus, cpus_used, memory_mib, memory_used_mib;
 	uint32_t gpus, gpus_used;
 };
@@ -39,7 +40,7 @@ struct slurm_nodes {
 
 /* A reinstalled machine is listed once. */
 struct slurm_nodes slurm_nodes_read(void);
-/* The same with their drains, and optionally with the removed machines that are still drained. */
+/* The same with their drains and problems, and optionally with the removed machines that are still drained. */
 struct slurm_nodes slurm_nodes_read_drains(bool with_removed);
 /* NULL if there is none of that name. */
 const struct slurm_node_info *slurm_nodes_find(const struct slurm_nodes *nodes, const char *name);

@@ -195,7 +195,9 @@ static uint32_t parse_states(const char *list)
 
 static bool is_wanted(const struct report *r, const struct slurm_node_info *node)
 {
-	return (states_of(node) & r->wanted_states) &&
+	const bool lists_problems = has_option(r, "list-reasons") && !has_option(r, "states");
+
+	return ((states_of(node) & r->wanted_states) || (lists_problems && node->has_problem)) &&
 	       (!has_option(r, "nodes") || words_contain(&r->wanted_nodes, node->name));
 }
 
