@@ -1,4 +1,4 @@
-/* `witan watch`: run a command whenever the members change, or for the events of jobs. */
+/* `witan watch`: run a command whenever the members change, or for the events of jobs or problems. */
 #include <errno.h>
 
 #include "cli/base/clock.h"
@@ -11,6 +11,7 @@
 #include "cli/watcher/job_watcher.h"
 #include "cli/watcher/json_input.h"
 #include "cli/watcher/member_feed.h"
+#include "cli/watcher/problem_watcher.h"
 #include "cli/watcher/serf_events.h"
 #include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
@@ -20,8 +21,10 @@
 #define EVENT_OPTIONS_MAX  8u
 #define DEFAULT_TIMEOUT_MS 60000
 #define DEFAULT_SETTLE_MS  30000
-#define AGENT_TIMEOUT_MS   10000
-#define RETRY_MAX_MS       30000u
+/* Longer than an election, and than the interval at which nodes repeat their reports. */
+#define PROBLEM_SETTLE_MS 20000
+#define AGENT_TIMEOUT_MS  10000
+#define RETRY_MAX_MS      30000u
 /* Serf ignores exit codes, so a handler may always fail for one event. That must neither hold back
  * the others nor collect members without limit. */
 #define SERF_ATTEMPTS_MAX 20u
@@ -215,7 +218,8 @@ static int watch_members(struct command_context *ctx, const struct handler *hand
 
 	if (ctx->client->remote)
 		return fail(EXIT_USAGE,
-			    "without --jobs, `witan watch` acts only on the machine where it runs, "
+			    "without --jobs or --problems, `witan watch` acts only on the machine "
+			    "where it runs, "
 			    "but a remote cluster is selected; run it on the node itself, or use "
 			    "`--address local` for this machine");
 	if (is_serf && (w.json.with_director || option_is_set(line, "--state")))
@@ -245,9 +249,6 @@ static const struct command_option member_watch_options[] = {
 	{.name = "--grace",
 	 .value = "DURATION",
 	 .help = "Keep a member for this long while its agent restarts (default: 0)"},
-	{.name = "--settle",
-	 .value = "DURATION",
-	 .help = "How long a starting agent may take to find the members (default: 30s)"},
 	{0},
 };
 
@@ -280,10 +281,16 @@ static const struct command_option job_filter_options[] = {
 
 static const struct command_option options[] = {
 	{.name = "--jobs", .help = "Watch jobs instead of members"},
+	{.name = "--problems", .help = "Watch the list of problems instead of members"},
+	{.name = "--settle",
+	 .value = "DURATION",
+	 .help = "How long a starting agent may take to find the members (default: 30s); with "
+		 "--problems, how long a change must last (default: 20s)"},
 	{.name = "--no-retry", .help = "Do not repeat a run that fails"},
 	{.name = "--state-file",
 	 .value = "FILE",
-	 .help = "With --jobs: where to record the progress (default: in ~/.local/state/witan)",
+	 .help = "With --jobs or --problems: where to record the progress (default: in "
+		 "~/.local/state/witan)",
 	 .max_len = PATH_MAX - 16,
 	 .kind = VALUE_FILE},
 	{.name = "--timeout",
@@ -318,36 +325,66 @@ static void append_word(struct buffer *words, const char *word)
 	buffer_must_append(words, bytes_of(word, strlen(word) + 1));
 }
 
-/* The same cluster, filters and command are the same watcher. */
-static int choose_state_file(const struct command_context *ctx, struct job_watcher *w)
+/* The same cluster, filters and command are the same watcher. `filter` is NULL for problems. */
+static int choose_state_file(const struct command_context *ctx,
+			     const struct job_event_filter *filter, struct state_file *file)
 {
 	const struct remote_config *remote = ctx->client->remote;
 	char socket[CONFIG_SOCKET_MAX + 1], types[16];
 	AUTO_BUFFER identity = BUFFER_INIT(SIZE_MAX);
 
+	option_copy(ctx->line, "--state-file", file->path, sizeof(file->path));
+	if (file->path[0])
+		return EXIT_OK;
 	config_socket(ctx->config, socket);
 	append_word(&identity, remote ? remote->addresses.items[0] : socket);
-	snprintf(types, sizeof(types), "%u%s", w->filter.types, w->filter.mail_only ? "m" : "");
-	append_word(&identity, types);
-	append_word(&identity, w->filter.query.user);
-	append_word(&identity, w->filter.query.name);
-	append_word(&identity, w->filter.query.kind);
-	append_word(&identity, w->filter.calendar);
+	if (filter) {
+		snprintf(types, sizeof(types), "%u%s", filter->types, filter->mail_only ? "m" : "");
+		append_word(&identity, types);
+		append_word(&identity, filter->query.user);
+		append_word(&identity, filter->query.name);
+		append_word(&identity, filter->query.kind);
+		append_word(&identity, filter->calendar);
+	}
 	for (uint32_t i = 0; i < ctx->line->job_argc; i++)
 		append_word(&identity, ctx->line->job_argv[i]);
-	return state_file_choose_path(&w->file, buffer_bytes(&identity));
+	return state_file_choose_path(file, filter ? "jobs" : "problems", buffer_bytes(&identity));
+}
+
+/* The first event may be days away. */
+static int check_handler(const struct handler *handler)
+{
+	if (handler_exists(handler))
+		return EXIT_OK;
+	return fail(EXIT_USAGE, "`%s` cannot be started: there is no such executable file",
+		    handler->argv[0]);
 }
 
 static int watch_jobs(struct command_context *ctx, const struct handler *handler)
 {
-	const struct command_line *line = ctx->line;
 	struct job_watcher w = {.client = ctx->client, .config = ctx->config, .handler = *handler};
 	int code = parse_job_filter(ctx, &w.filter);
 
-	option_copy(line, "--state-file", w.file.path, sizeof(w.file.path));
-	if (code == EXIT_OK && !w.file.path[0])
-		code = choose_state_file(ctx, &w);
+	if (code == EXIT_OK)
+		code = choose_state_file(ctx, &w.filter, &w.file);
+	if (code == EXIT_OK)
+		code = check_handler(handler);
 	return code == EXIT_OK ? job_watcher_run(&w) : code;
+}
+
+static int watch_problems(struct command_context *ctx, const struct handler *handler)
+{
+	struct problem_watcher w = {.client = ctx->client,
+				    .config = ctx->config,
+				    .handler = *handler,
+				    .tracker.settle_ms = PROBLEM_SETTLE_MS};
+	int code = parse_duration(ctx->line, "--settle", &w.tracker.settle_ms);
+
+	if (code == EXIT_OK)
+		code = choose_state_file(ctx, NULL, &w.file);
+	if (code == EXIT_OK)
+		code = check_handler(handler);
+	return code == EXIT_OK ? problem_watcher_run(&w) : code;
 }
 
 /* The name of the first option of `table` that is set, or NULL. */
@@ -375,8 +412,19 @@ static int run_watch(struct command_context *ctx)
 		return fail(EXIT_ERROR, "cannot set up signal handling: %s", strerror(errno));
 	if (!for_members)
 		for_members = first_set(line, member_watch_options);
-	if (option_is_set(line, "--state-file"))
-		for_jobs = "--state-file";
+	if (option_is_set(line, "--problems")) {
+		const char *other = for_members ? for_members : for_jobs;
+
+		if (option_is_set(line, "--jobs"))
+			other = "--jobs";
+		if (other)
+			return fail(EXIT_USAGE, "%s cannot be combined with --problems", other);
+		return watch_problems(ctx, &handler);
+	}
+	if (option_is_set(line, "--settle"))
+		for_members = "--settle";
+	if (option_is_set(line, "--state-file") && !option_is_set(line, "--jobs"))
+		return fail(EXIT_USAGE, "--state-file needs --jobs or --problems");
 	if (!option_is_set(line, "--jobs"))
 		return for_jobs ? fail(EXIT_USAGE, "%s needs --jobs", for_jobs)
 				: watch_members(ctx, &handler);
@@ -388,7 +436,7 @@ static int run_watch(struct command_context *ctx)
 
 const struct command watch_command = {
 	.name = "watch",
-	.summary = "Run a command when members change, or jobs start or end",
+	.summary = "Run a command when members, jobs or problems change",
 	.description =
 		"Runs the command at the start and after each change of the matching members, with "
 		"the list and the changes as JSON on standard input. Runs never overlap, and a "
@@ -397,12 +445,15 @@ const struct command watch_command = {
 		"unless --state names `suspect` or --exclude-suspects is given.\n"
 		"With --jobs, it runs the command at least once for each job that starts, ends "
 		"or is requeued, with the event as JSON on standard input. An array counts once. "
-		"After a restart, the watcher continues where it stopped. Only --jobs works with "
-		"a remote cluster.",
+		"After a restart, the watcher continues where it stopped.\n"
+		"With --problems, it does the same for each problem that appears or clears, also "
+		"without a quorum. "
+		"Only --jobs and --problems work with a remote cluster.",
 	.options = {member_filter_options, member_watch_options, options, job_filter_options},
 	.examples = {"witan watch -- cat", "witan watch --on app=web -- ./update-backends",
 		     "witan watch --serf-events --no-retry -- ./serf-handler.sh",
-		     "witan watch --jobs --event fail -- ./send-mail ops@example.com"},
+		     "witan watch --jobs --event fail -- ./send-mail ops@example.com",
+		     "witan watch --problems -- ./send-mail ops@example.com"},
 	.takes_job_command = true,
 	.run = run_watch,
 };

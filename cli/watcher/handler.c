@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
@@ -21,8 +22,10 @@
 #include "core/os/process.h"
 #include "core/proto/rpc.h"
 
-#define KILL_DELAY_MS 2000 /* from SIGTERM to SIGKILL */
-#define RETRY_MIN_MS  1000u
+#define KILL_DELAY_MS      2000 /* from SIGTERM to SIGKILL */
+#define RETRY_MIN_MS       1000u
+#define EVENT_RETRY_MAX_MS 600000u
+#define EVENT_ATTEMPTS_MAX 1000u /* about a week */
 
 static bool is_executable(const char *path)
 {
@@ -173,4 +176,13 @@ bool handler_plan_retry(const struct handler *handler, struct handler_retry *ret
 	retry->due_ms = monotonic_ms() + delay_ms;
 	wakeup_log("%s`%s` %s; retrying in %u s", prefix, name, handler->error, delay_ms / 1000);
 	return true;
+}
+
+bool handler_plan_event_retry(const struct handler *handler, struct handler_retry *retry,
+			      const char *prefix)
+{
+	/* With EX_DATAERR, the command says that this input will never succeed. */
+	const uint32_t attempts_max = handler->code == EX_DATAERR ? 1 : EVENT_ATTEMPTS_MAX;
+
+	return handler_plan_retry(handler, retry, attempts_max, EVENT_RETRY_MAX_MS, prefix);
 }

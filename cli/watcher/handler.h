@@ -36,3 +36,6 @@ bool handler_run(struct handler *handler, FILE *input);
 /* Count a failed run and log it after `prefix`. Returns false if there will be no retry. */
 bool handler_plan_retry(const struct handler *handler, struct handler_retry *retry,
 			uint32_t attempts_max, uint32_t delay_max_ms, const char *prefix);
+/* The same with the limits for an event of a job or a problem. */
+bool handler_plan_event_retry(const struct handler *handler, struct handler_retry *retry,
+			      const char *prefix);

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/format/render.h"
+#include "cli/watcher/event_json.h"
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 
@@ -55,62 +55,38 @@ bool job_input_matches(const struct job_event_filter *filter, const struct job_e
 	       is_selected(filter->calendar, event->calendar);
 }
 
-/* These write a member that is not the first of its object. An empty text and a time of 0 are null. */
-
-static void write_text(const char *key, const char *text, FILE *out)
-{
-	fprintf(out, ",\"%s\":", key);
-	if (text && text[0])
-		render_json_string("", bytes_str(text), out);
-	else
-		fputs("null", out);
-}
-
-static void write_time(const char *key, uint64_t wall_us, FILE *out)
-{
-	write_text(key, wall_us ? text_time(wall_us).s : NULL, out);
-}
-
-static void write_number(const char *key, bool is_known, uint32_t number, FILE *out)
-{
-	if (is_known)
-		fprintf(out, ",\"%s\":%" PRIu32, key, number);
-	else
-		write_text(key, NULL, out);
-}
-
 static void write_array(const struct job_event *event, FILE *out)
 {
 	if (event->array_total == 0) {
-		write_text("array", NULL, out);
+		event_json_text("array", NULL, out);
 		return;
 	}
 	const bool has_ended = job_state_is_ended(event->state);
 
 	fprintf(out, ",\"array\":{\"total\":%" PRIu32, event->array_total);
-	write_number("succeeded", has_ended, event->array_succeeded, out);
-	write_number("failed", has_ended, event->array_failed, out);
+	event_json_number("succeeded", has_ended, event->array_succeeded, out);
+	event_json_number("failed", has_ended, event->array_failed, out);
 	fputc('}', out);
 }
 
 static void write_job(const struct job_event *event, FILE *out)
 {
 	fprintf(out, ",\"job\":{\"id\":\"%s\"", id_text(event->job).s);
-	write_number("number", event->number != 0, event->number, out);
-	write_text("name", event->name, out);
-	write_text("summary", event->name[0] ? event->name : event->command, out);
-	write_text("state", job_state_name(event->state), out);
-	write_text("end_cause", end_cause_names[event->end_cause], out);
-	write_number("exit_code", event->exit_code >= 0, (uint32_t)event->exit_code, out);
-	write_text("user", event->owner, out);
-	write_text("account", event->account, out);
-	write_number("uid", true, event->uid, out);
-	write_text("worker", event->worker, out);
-	write_number("attempt", true, event->attempt, out);
-	write_text("kind", event->kind, out);
-	write_text("calendar", event->calendar, out);
-	write_time("submitted_at", event->submitted_us, out);
-	write_time("started_at", event->started_us, out);
+	event_json_number("number", event->number != 0, event->number, out);
+	event_json_text("name", event->name, out);
+	event_json_text("summary", event->name[0] ? event->name : event->command, out);
+	event_json_text("state", job_state_name(event->state), out);
+	event_json_text("end_cause", end_cause_names[event->end_cause], out);
+	event_json_number("exit_code", event->exit_code >= 0, (uint32_t)event->exit_code, out);
+	event_json_text("user", event->owner, out);
+	event_json_text("account", event->account, out);
+	event_json_number("uid", true, event->uid, out);
+	event_json_text("worker", event->worker, out);
+	event_json_number("attempt", true, event->attempt, out);
+	event_json_text("kind", event->kind, out);
+	event_json_text("calendar", event->calendar, out);
+	event_json_time("submitted_at", event->submitted_us, out);
+	event_json_time("started_at", event->started_us, out);
 	write_array(event, out);
 	fputc('}', out);
 }
@@ -118,11 +94,11 @@ static void write_job(const struct job_event *event, FILE *out)
 static void write_mail(const struct job_event *event, FILE *out)
 {
 	if (!event->wants_mail) {
-		write_text("mail", NULL, out);
+		event_json_text("mail", NULL, out);
 		return;
 	}
 	fprintf(out, ",\"mail\":{\"hidden\":%s", event->is_redacted ? "true" : "false");
-	write_text("to", event->mail_user, out);
+	event_json_text("to", event->mail_user, out);
 	fputc('}', out);
 }
 
@@ -138,10 +114,10 @@ void job_input_write(const struct job_event *event, FILE *out)
 		fputs("-gap\"", out);
 	else
 		fprintf(out, "-%" PRIx64 "\"", event->time_us);
-	write_time("time", event->real_end_us ? event->real_end_us : event->time_us, out);
-	write_text("reason", event->reason, out);
+	event_json_time("time", event->real_end_us ? event->real_end_us : event->time_us, out);
+	event_json_text("reason", event->reason, out);
 	if (is_gap)
-		write_text("job", NULL, out);
+		event_json_text("job", NULL, out);
 	else
 		write_job(event, out);
 	write_mail(event, out);

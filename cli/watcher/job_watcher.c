@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include <sys/param.h>
-#include <sysexits.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
@@ -14,8 +13,6 @@
 #define START_INTERVAL_MS   50 /* while the director begins the log */
 #define SAVE_INTERVAL_MS    1000
 #define RESPONSE_TIMEOUT_MS 10000
-#define RETRY_MAX_MS        600000u
-#define ATTEMPTS_MAX        1000u /* about a week */
 
 /* --- Saving --- */
 
@@ -24,12 +21,7 @@ static void save(struct job_watcher *w)
 {
 	const enum err err = state_file_save(&w->file, &w->queue);
 
-	if (err != OK && !w->save_failed)
-		wakeup_log("cannot write %s: %s; continuing, but a restart will repeat events",
-			   w->file.path, err_text(err));
-	if (err == OK && w->save_failed)
-		wakeup_log("wrote %s again", w->file.path);
-	w->save_failed = err != OK;
+	state_file_log_result(&w->file, err, &w->save_failed);
 	w->is_unsaved = err != OK;
 	w->save_ms = monotonic_ms() + SAVE_INTERVAL_MS;
 }
@@ -153,15 +145,13 @@ static int poll_events(struct job_watcher *w)
 
 static bool plan_retry(const struct job_watcher *w, struct queued_event *item)
 {
-	/* With EX_DATAERR, the command says that this input will never succeed. */
-	const uint32_t attempts_max = w->handler.code == EX_DATAERR ? 1 : ATTEMPTS_MAX;
 	char prefix[80] = "event gap: ";
 
 	if (item->event.type != JOB_EVENT_GAP)
 		snprintf(prefix, sizeof(prefix),
 			 "event %s of job %s: ", job_event_names[item->event.type],
 			 id_text(item->event.job).s);
-	return handler_plan_retry(&w->handler, &item->retry, attempts_max, RETRY_MAX_MS, prefix);
+	return handler_plan_event_retry(&w->handler, &item->retry, prefix);
 }
 
 static void deliver(struct job_watcher *w, struct queued_event *item)
@@ -220,10 +210,6 @@ static int follow_jobs(struct job_watcher *w)
 
 int job_watcher_run(struct job_watcher *w)
 {
-	/* The first event may be days away. */
-	if (!handler_exists(&w->handler))
-		return fail(EXIT_USAGE, "`%s` cannot be started: there is no such executable file",
-			    w->handler.argv[0]);
 	event_queue_init(&w->queue);
 	int code = state_file_open(&w->file, &w->queue);
 

@@ -1,4 +1,4 @@
-/* Finds, locks, reads and writes a job watcher's state. */
+/* Finds, locks, reads and writes a watcher's state. */
 #include "cli/watcher/state_file.h"
 
 #include <errno.h>
@@ -14,6 +14,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/watcher/wakeup.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 
@@ -28,7 +29,7 @@ static const char *absolute_variable(const char *name)
 	return value && value[0] == '/' ? value : NULL;
 }
 
-int state_file_choose_path(struct state_file *file, struct bytes identity)
+int state_file_choose_path(struct state_file *file, const char *unit_file, struct bytes identity)
 {
 	const char *of_unit = absolute_variable("STATE_DIRECTORY");
 	const char *of_user = absolute_variable("XDG_STATE_HOME");
@@ -38,8 +39,8 @@ int state_file_choose_path(struct state_file *file, struct bytes identity)
 
 	/* A service keeps its place when its arguments change. systemd may list several directories. */
 	if (of_unit) {
-		snprintf(file->path, sizeof(file->path), "%.*s/jobs", (int)strcspn(of_unit, ":"),
-			 of_unit);
+		snprintf(file->path, sizeof(file->path), "%.*s/%s", (int)strcspn(of_unit, ":"),
+			 of_unit, unit_file);
 		return EXIT_OK;
 	}
 	if (!of_user && !home)
@@ -72,8 +73,9 @@ static int lock(struct state_file *file)
 		    file->path);
 }
 
-static bool decode(struct bytes content, struct event_queue *queue)
+static bool decode_queue(struct bytes content, void *state)
 {
+	struct event_queue *queue = state;
 	struct job_events_page page;
 	struct job_event event;
 
@@ -90,23 +92,20 @@ static bool decode(struct bytes content, struct event_queue *queue)
 	return true;
 }
 
-static int load(struct state_file *file, struct event_queue *queue)
+static int load(struct state_file *file, const struct state_format *format, void *state)
 {
-	AUTO_BUFFER content = BUFFER_INIT(FILE_SIZE_MAX);
+	AUTO_BUFFER content = BUFFER_INIT(format->size_max);
 	const enum err err = file_read(file->path, &content);
 
 	file->exists = err != ERR_NOT_FOUND;
 	if (file->exists && err != OK && err != ERR_TOO_BIG)
 		return fail(EXIT_ERROR, "cannot read %s: %s", file->path, err_text(err));
-	if (file->exists && (err != OK || !decode(buffer_bytes(&content), queue)))
-		return fail(EXIT_CONFIG,
-			    "%s is damaged, or is not the state of a job watcher; without that "
-			    "file, the watcher reports only what happens from then on",
-			    file->path);
+	if (file->exists && (err != OK || !format->decode(buffer_bytes(&content), state)))
+		return fail(EXIT_CONFIG, "%s is damaged, %s", file->path, format->if_damaged);
 	return EXIT_OK;
 }
 
-int state_file_open(struct state_file *file, struct event_queue *queue)
+int state_file_open_as(struct state_file *file, const struct state_format *format, void *state)
 {
 	struct stat info;
 
@@ -116,7 +115,18 @@ int state_file_open(struct state_file *file, struct event_queue *queue)
 		return fail(EXIT_USAGE, "the state file %s is not a regular file", file->path);
 	const int code = lock(file);
 
-	return code == EXIT_OK ? load(file, queue) : code;
+	return code == EXIT_OK ? load(file, format, state) : code;
+}
+
+int state_file_open(struct state_file *file, struct event_queue *queue)
+{
+	static const struct state_format format = {
+		.size_max = FILE_SIZE_MAX,
+		.decode = decode_queue,
+		.if_damaged = "or is not the state of a job watcher; without that file, the "
+			      "watcher reports only what happens from then on"};
+
+	return state_file_open_as(file, &format, queue);
 }
 
 void state_file_close(struct state_file *file)
@@ -153,17 +163,32 @@ static enum err sync_directory(const struct state_file *file)
 	return fsync(fd) == 0 ? OK : ERR_IO;
 }
 
-enum err state_file_save(struct state_file *file, const struct event_queue *queue)
+enum err state_file_write(struct state_file *file, struct bytes content)
 {
-	AUTO_BUFFER content = BUFFER_INIT(FILE_SIZE_MAX);
-	enum err err = encode(queue, &content);
+	enum err err = file_write(file->path, content, 0600, (gid_t)-1);
 
-	if (err == OK)
-		err = file_write(file->path, buffer_bytes(&content), 0600, (gid_t)-1);
 	/* A power cut may undo a later version, but must not leave none. */
 	if (err == OK && !file->exists)
 		err = sync_directory(file);
 	if (err == OK)
 		file->exists = true;
 	return err;
+}
+
+enum err state_file_save(struct state_file *file, const struct event_queue *queue)
+{
+	AUTO_BUFFER content = BUFFER_INIT(FILE_SIZE_MAX);
+	const enum err err = encode(queue, &content);
+
+	return err == OK ? state_file_write(file, buffer_bytes(&content)) : err;
+}
+
+void state_file_log_result(const struct state_file *file, enum err err, bool *is_failing)
+{
+	if (err != OK && !*is_failing)
+		wakeup_log("cannot write %s: %s; continuing, but a restart will repeat events",
+			   file->path, err_text(err));
+	if (err == OK && *is_failing)
+		wakeup_log("wrote %s again", file->path);
+	*is_failing = err != OK;
 }
