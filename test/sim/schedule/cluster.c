@@ -86,7 +86,7 @@ static void report(struct cluster *c, const struct task *task, enum report_kind 
 static void record_start(struct cluster *c, struct workload_job *job, uint32_t worker)
 {
 	if (job->start_us != c->now_us)
-		job->workers = job->spared = 0;
+		job->workers = job->spared = job->vacated = 0;
 	job->start_us = c->now_us;
 	if (c->workload->workers > WORKER_KINDS_MAX)
 		return;
@@ -98,8 +98,7 @@ static void record_start(struct cluster *c, struct workload_job *job, uint32_t w
 		if (c->killed_us[i] != c->now_us)
 			continue;
 		job->has_preempted = true;
-		job->spared |=
-			1u << i; /* it may have been stopped for a limit, or for another job */
+		job->vacated |= 1u << i;
 	}
 }
 

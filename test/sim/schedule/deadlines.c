@@ -13,6 +13,8 @@ struct entry {
 	uint64_t needs;
 	uint64_t deadline_us; /* or NEVER */
 	uint64_t set_us;      /* when it got that deadline */
+	uint64_t previous_us; /* one that it had more than exit_us before that, or NEVER */
+	bool may_await_exit;  /* at the last instant, a competing task had been told to stop */
 	struct deadline_stats stats;
 };
 
@@ -36,30 +38,31 @@ static bool has_started(const struct entry *entry)
 	return entry->job->start_us != NEVER;
 }
 
-/* Whether a job that starts now may have waited for stopped tasks to exit. */
-static bool follows_preemption(const struct cluster *c)
-{
-	for (uint32_t i = 0; i < c->workload->workers && c->workload->exit_us > 0; i++)
-		if (c->killed_us[i] != NEVER && c->killed_us[i] + c->workload->exit_us >= c->now_us)
-			return true;
-	return false;
-}
-
-/* A competitor's start may have been decided before the deadline was set, or else be late. */
+/* A competitor that has waited for a preemption runs later than it was planned, and its plan knew
+ * only the deadline that held before the preemption. */
 static void allow_for_preemption(const struct cluster *c, struct entry *entry)
 {
-	if (entry->deadline_us == NEVER || !follows_preemption(c))
-		return;
-	if (entry->set_us + c->workload->exit_us >= c->now_us)
-		entry->deadline_us = NEVER;
-	else
-		entry->deadline_us += c->workload->exit_us;
+	const uint64_t exit_us = c->workload->exit_us;
+
+	if (entry->set_us + exit_us >= c->now_us)
+		entry->deadline_us = entry->previous_us;
+	if (entry->deadline_us != NEVER)
+		entry->deadline_us += exit_us;
+	entry->previous_us = entry->deadline_us;
+}
+
+static void advance_deadline(const struct cluster *c, struct entry *entry, uint64_t deadline_us)
+{
+	if (entry->set_us + c->workload->exit_us < c->now_us)
+		entry->previous_us = entry->deadline_us;
+	entry->deadline_us = deadline_us;
+	entry->set_us = c->now_us;
 }
 
 static void update_deadline(const struct cluster *c, const struct queue *queue, struct entry *entry)
 {
 	const struct workload_job *job = entry->job;
-	bool is_cancelled = false, was_overtaken = false;
+	bool is_cancelled = false, follows_preemption = false;
 	uint32_t ahead = 0;
 
 	for (const struct entry *other = queue->entries; other < queue->entries + queue->count;
@@ -69,7 +72,7 @@ static void update_deadline(const struct cluster *c, const struct queue *queue, 
 		if (!(other->needs & entry->needs)) {
 			ahead += other < entry && other->job->priority >= job->priority;
 		} else if (has_started(other)) {
-			was_overtaken = true;
+			follows_preemption |= other->may_await_exit;
 			is_cancelled |= !goes_before(job, other->job) || !other->job->limit_us;
 			entry->stats.was_passed |= other->job->priority < job->priority;
 		} else if (!goes_before(job, other->job)) {
@@ -77,18 +80,16 @@ static void update_deadline(const struct cluster *c, const struct queue *queue, 
 			return;
 		}
 	}
-	if (was_overtaken)
+	if (follows_preemption)
 		allow_for_preemption(c, entry);
 	if (is_cancelled || entry->deadline_us == NEVER) {
-		entry->deadline_us = NEVER;
+		entry->deadline_us = entry->previous_us = NEVER;
 		entry->stats = (struct deadline_stats){.most_ahead = ahead};
 	}
 	const uint64_t earliest_us = room_earliest_us(c->workload, &c->running, job, c->now_us);
 
-	if (earliest_us < entry->deadline_us) {
-		entry->deadline_us = earliest_us;
-		entry->set_us = c->now_us;
-	}
+	if (earliest_us < entry->deadline_us)
+		advance_deadline(c, entry, earliest_us);
 	for (uint32_t i = 0; i < c->workload->workers && earliest_us == c->now_us; i++)
 		entry->stats.has_preempted |= c->killed_us[i] == c->now_us;
 }
@@ -108,6 +109,20 @@ static void check_deadline(const struct cluster *c, const struct queue *queue,
 		     "job %td is first in line and could start at %.3f s, but waits until %.3f s",
 		     entry->job - c->workload->jobs, seconds(entry->deadline_us),
 		     seconds(c->now_us));
+}
+
+/* The workers and limits in which stopped tasks are making room. */
+static uint64_t find_vacated(const struct cluster *c)
+{
+	uint64_t needs = 0;
+
+	for (uint32_t i = 0; i < c->running.count; i++) {
+		const struct task *task = &c->running.items[i];
+
+		if (task->was_killed)
+			needs |= room_limits(c->workload, task->job) | 1u << task->worker;
+	}
+	return needs;
 }
 
 static void observe(struct cluster *c)
@@ -137,6 +152,10 @@ static void observe(struct cluster *c)
 		if (!has_started(&queue->entries[i]))
 			queue->entries[kept++] = queue->entries[i];
 	queue->count = kept;
+	const uint64_t vacated = find_vacated(c);
+
+	for (uint32_t i = 0; i < queue->count; i++)
+		queue->entries[i].may_await_exit = queue->entries[i].needs & vacated;
 }
 
 struct deadline_stats deadlines_check(struct workload *workload)

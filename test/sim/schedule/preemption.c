@@ -43,10 +43,29 @@ static bool is_preemptible(const struct workload *workload, const struct workloa
 	return job->preemptible;
 }
 
-/* The job got another worker, and a preemptible job had the one that it would have had. */
-static bool has_moved(const struct workload_job *job, const struct workload_job *was)
+/* Whether a task on a worker that the job did not get may have been stopped for a reason: for a limit,
+ * with its job's task on one of the job's own workers, or for another job. */
+static bool explains_other_stops(const struct workload *workload, const struct workload_job *job)
 {
-	return job->start_us == was->start_us && (was->workers & ~job->workers & job->spared);
+	if (room_limits(workload, job) || (job->workers & job->vacated))
+		return true;
+	for (const struct workload_job *other = workload->jobs;
+	     other < workload->jobs + workload->count; other++)
+		if (other != job && !other->preemptible && other->start_us == job->start_us)
+			return true;
+	return false;
+}
+
+/* The job got another worker, and a preemptible job had the one that it would have had. */
+static bool has_moved(const struct workload *workload, const struct workload_job *job,
+		      const struct workload_job *was)
+{
+	const uint32_t avoided = was->workers & ~job->workers;
+
+	if (job->start_us != was->start_us)
+		return false;
+	return (avoided & job->spared) ||
+	       ((avoided & job->vacated) && explains_other_stops(workload, job));
 }
 
 /* From this time on, the runs may differ: see exception.spared. */
@@ -56,7 +75,7 @@ static uint64_t find_divergence_us(const struct workload *workload, const struct
 
 	for (uint32_t i = 0; i < workload->count; i++)
 		if (!workload->jobs[i].preemptible &&
-		    has_moved(&workload->jobs[i], &without->jobs[i]))
+		    has_moved(workload, &workload->jobs[i], &without->jobs[i]))
 			first_us = MIN(first_us, workload->jobs[i].start_us);
 	return first_us;
 }

@@ -129,11 +129,11 @@ bool room_is_pinned(const struct workload *workload, const struct workload_job *
 	return (uint32_t)__builtin_popcount(room_eligible(workload, job)) <= job->nodes;
 }
 
-uint64_t room_needs(const struct workload *workload, const struct workload_job *job)
+uint64_t room_limits(const struct workload *workload, const struct workload_job *job)
 {
 	const uint64_t first_group = 1u << WORKER_KINDS_MAX;
 	const uint64_t first_owner = first_group << WORKLOAD_GROUPS_MAX;
-	uint64_t needs = room_eligible(workload, job);
+	uint64_t needs = 0;
 
 	if (workload->groups[0].max_active)
 		needs |= first_group;
@@ -142,6 +142,11 @@ uint64_t room_needs(const struct workload *workload, const struct workload_job *
 	if (job->owner < LIMITED_OWNERS_MAX && amounts_any(workload->limits[job->owner]))
 		needs |= first_owner << job->owner;
 	return needs;
+}
+
+uint64_t room_needs(const struct workload *workload, const struct workload_job *job)
+{
+	return room_eligible(workload, job) | room_limits(workload, job);
 }
 
 static void count_task(struct use *use, const struct workload *workload,

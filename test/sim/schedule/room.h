@@ -29,7 +29,9 @@ const char *room_find_excess(const struct workload *workload, const struct tasks
 uint32_t room_eligible(const struct workload *workload, const struct workload_job *job);
 /* Whether it needs all of them. */
 bool room_is_pinned(const struct workload *workload, const struct workload_job *job);
-/* The eligible workers, and a bit for each limit that the job counts towards. Two jobs compete if these overlap. */
+/* A bit for each limit that the job counts towards, above those of the workers. */
+uint64_t room_limits(const struct workload *workload, const struct workload_job *job);
+/* Those and the eligible workers. Two jobs compete if these overlap. */
 uint64_t room_needs(const struct workload *workload, const struct workload_job *job);
 /* Whether the job fits when nothing runs. */
 bool room_fits_alone(const struct workload *workload, const struct workload_job *job);

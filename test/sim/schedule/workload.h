@@ -55,7 +55,8 @@ struct workload_job {
 	/* The result, of its last attempt. */
 	uint64_t start_us;  /* or NEVER */
 	uint32_t workers;   /* a bit for each of the first WORKER_KINDS_MAX that it got */
-	uint32_t spared;    /* likewise for those with preemptible tasks at that instant */
+	uint32_t spared;    /* likewise for those on which preemptible tasks then ran */
+	uint32_t vacated;   /* likewise for those on which one was stopped at that instant */
 	bool has_preempted; /* a preemptible job was stopped at that instant */
 };
 
