@@ -65,6 +65,11 @@ static void give_up_item(struct window *w, struct slot *slot, struct rpc_respons
 	w->finished++;
 }
 
+static bool may_repeat(const struct window *w, const struct slot *slot)
+{
+	return w->pipeline->is_idempotent || failover_may_repeat(w->pipeline->method, slot->key[0]);
+}
+
 static void handle_response(struct window *w, struct slot *slot,
 			    const struct rpc_response *response)
 {
@@ -73,8 +78,7 @@ static void handle_response(struct window *w, struct slot *slot,
 		slot->key[0] = '\0';
 		return;
 	}
-	if (!failover_may_repeat(w->pipeline->method, slot->key[0]) &&
-	    client_outcome_is_unknown(response->code, response->kind)) {
+	if (!may_repeat(w, slot) && client_outcome_is_unknown(response->code, response->kind)) {
 		give_up_item(w, slot, *response);
 		return;
 	}
@@ -97,7 +101,7 @@ static void handle_lost_connection(struct window *w, struct slot *slot)
 	const struct rpc_response lost = {.code = EXIT_UNAVAILABLE,
 					  .error = bytes_str(w->client->error)};
 
-	if (slot->request_id && !failover_may_repeat(w->pipeline->method, slot->key[0]))
+	if (slot->request_id && !may_repeat(w, slot))
 		give_up_item(w, slot, lost);
 	slot->request_id = 0;
 }

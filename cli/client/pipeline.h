@@ -9,6 +9,7 @@ struct pipeline {
 	uint32_t item_count;
 	int64_t deadline_ms; /* monotonic; 0 for none */
 	int64_t outage_ms;   /* give up after this long without an answer; 0 for never */
+	bool is_idempotent; /* unlike other requests of the method, these need no key to be repeated */
 	void *context;
 	enum err (*encode)(void *context, uint32_t item, struct buffer *arguments);
 	/* Gets a retryable error only if the request may have taken effect and cannot be repeated.

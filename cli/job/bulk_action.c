@@ -85,9 +85,11 @@ static int apply_to_listing(struct client *c, struct pages *pages, enum rpc_meth
 			    struct selection *selection)
 {
 	int code = select_jobs(c, pages, selection);
+	/* The job may have failed again by the second try. The other actions change nothing then. */
 	const struct pipeline pipeline = {.method = method,
 					  .item_count = selection->count,
 					  .outage_ms = FAILOVER_WAIT_MS,
+					  .is_idempotent = selection->action != JOB_ACTION_RETRY,
 					  .context = selection,
 					  .encode = encode_request,
 					  .handle = handle_response};

@@ -133,10 +133,12 @@ static struct rpc_response try_once(enum rpc_method method, struct bytes argumen
 	return response;
 }
 
-/* Every submission has an idempotency key among its arguments. */
+/* Every submission has an idempotency key among its arguments. The job actions need none: they are stop
+ * and resume, which are idempotent, and abort, after which a job of one step cannot run again. */
 static bool may_repeat(enum rpc_method method)
 {
-	return method == RPC_SUBMIT || failover_may_repeat(method, slurm_client()->key[0]);
+	return method == RPC_SUBMIT || method == RPC_JOB_ACTION ||
+	       failover_may_repeat(method, slurm_client()->key[0]);
 }
 
 static struct rpc_response repeat(enum rpc_method method, struct bytes arguments, int timeout_ms)
