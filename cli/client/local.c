@@ -414,7 +414,8 @@ int client_try(struct client *c, enum rpc_method method, struct id node, struct 
 			return c->error_code;
 		const int code = await_response(c, sent_id, timeout_ms, body);
 
-		c->outcome_unknown = client_outcome_is_unknown(code, c->error_kind);
+		if (client_outcome_is_unknown(code, c->error_kind))
+			c->outcome_unknown = true; /* whatever the next scheduler answers */
 		if (!c->remote || c->fd >= 0)
 			return code;
 		if (!info->repeatable && !(info->keyed && c->key[0])) {
