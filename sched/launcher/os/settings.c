@@ -33,6 +33,7 @@ static const enum setting_id needed_settings[] = {
 	SETTING_epilog,
 	SETTING_hook_root,
 	SETTING_hook_timeout_s,
+	SETTING_reboot_command,
 	SETTING_COUNT,
 };
 
