@@ -178,8 +178,7 @@ static const struct command subcommands[] = {
 		.description = "Saves the settings given as flags and reloads the local node. If "
 			       "one of them needs a restart, restarts its systemd unit instead; "
 			       "running jobs continue. If the node then does not work, restores "
-			       "the previous "
-			       "settings and exits with 78.",
+			       "the previous settings and exits with 78.",
 		.examples = {"sudo witan config set --in_process_worker=yes"},
 		.run = run_set,
 	},

@@ -2,7 +2,6 @@
 #include "cli/setup/config_change.h"
 
 #include <fcntl.h>
-#include <libgen.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +21,9 @@
 #include "core/proto/node_columns.h"
 #include "sched/api/health.h"
 
+/* Only root can open it, so no user can hold up a change. Others restart no unit, and need no lock. */
+#define LOCK_FILE         "/run/witan-config.lock"
+
 #define RETURN_TIMEOUT_MS 30000
 #define STATUS_TIMEOUT_MS 10000
 #define POLL_INTERVAL_MS  100
@@ -40,13 +42,9 @@ struct node_report {
 
 int config_change_begin(struct config_change *change, const struct install *install)
 {
-	char directory[PATH_MAX];
-
 	*change = (struct config_change){.install = install,
 					 .previous = BUFFER_INIT(CONFIG_FILE_MAX)};
-	/* The file itself is replaced by each change. */
-	memcpy(directory, install->config_path, sizeof(directory));
-	change->lock_fd = open(dirname(directory), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	change->lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (change->lock_fd >= 0 && flock(change->lock_fd, LOCK_EX | LOCK_NB) != 0) {
 		fail(0, "waiting for another change of %s", install->config_path);
 		(void)flock(change->lock_fd, LOCK_EX);
