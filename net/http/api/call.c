@@ -38,6 +38,8 @@ struct api_call *api_call_open(struct exchange *x, const struct api_operation *o
 
 bool api_takes_key(const struct api_operation *operation)
 {
+	if (operation->builtin)
+		return false;
 	return operation->keyed || rpc_method_info((uint8_t)operation->rpc)->keyed;
 }
 
