@@ -5,12 +5,14 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "core/base/text.h"
 #include "core/config/config.h"
 #include "core/proto/status_values.h"
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/placement/admin_exec.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/director/rpc/job_kinds.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
@@ -29,6 +31,11 @@ static const char *worker_note(const struct director *d, const struct worker_ent
 		if (!worker_entry_is_schedulable(&d->workers, worker) ||
 		    !failing_workers_describe(d, worker, reason))
 			worker_entry_status_reason(&d->workers, worker, reason);
+		const struct window *window = window_find_obstacle(&d->workers, worker, NULL);
+
+		if (window && reason[0] == '\0')
+			snprintf(reason, WORKER_ENTRY_REASON_MAX, "maintenance window %s until %s",
+				 window->name, text_time(window->record.end_us).s);
 		return reason;
 	}
 	snprintf(reason, WORKER_ENTRY_REASON_MAX,
