@@ -93,20 +93,39 @@ struct blocking_pool *blocking_pool_open(uv_loop_t *loop)
 	return pool;
 }
 
-void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task)
+/* If no thread can be started, a task waits for a running or later one. The caller holds the lock. */
+static void start_thread(struct blocking_pool *pool)
 {
 	pthread_t thread;
 
-	pthread_mutex_lock(&pool->lock);
-	must(!pool->closing);
-	STAILQ_INSERT_TAIL(&pool->queued, task, entry);
-	/* If no thread can be started, the task waits for a running or later one. */
 	if (pool->thread_count < BLOCKING_THREADS_MAX &&
 	    pthread_create(&thread, NULL, thread_main, pool) == 0) {
 		pthread_detach(thread);
 		pool->thread_count++;
 	}
+}
+
+void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task)
+{
+	pthread_mutex_lock(&pool->lock);
+	must(!pool->closing);
+	STAILQ_INSERT_TAIL(&pool->queued, task, entry);
+	start_thread(pool);
 	pthread_mutex_unlock(&pool->lock);
+}
+
+bool blocking_pool_retry(struct blocking_pool *pool, const struct blocking_task *task)
+{
+	const struct blocking_task *queued;
+
+	pthread_mutex_lock(&pool->lock);
+	STAILQ_FOREACH (queued, &pool->queued, entry)
+		if (queued == task)
+			break;
+	if (queued != NULL)
+		start_thread(pool);
+	pthread_mutex_unlock(&pool->lock);
+	return queued != NULL;
 }
 
 static void on_async_closed(uv_handle_t *handle)

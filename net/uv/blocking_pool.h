@@ -25,6 +25,8 @@ struct blocking_task {
 struct blocking_pool *blocking_pool_open(uv_loop_t *loop);
 /* Queue a task. Tasks start in submission order. */
 void blocking_pool_submit(struct blocking_pool *pool, struct blocking_task *task);
+/* Returns whether the task still waits for a thread, and if so tries again to start one. */
+bool blocking_pool_retry(struct blocking_pool *pool, const struct blocking_task *task);
 /* Close the pool without waiting. Queued tasks never run. Every outstanding task gets done(task,
  * true): at once, or on its own thread if it is still running. The pool is freed when its handle
  * has closed and its last thread exits. */

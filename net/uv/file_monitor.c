@@ -56,7 +56,7 @@ static void apply(struct file_monitor *monitor, const struct measurement *measur
 	const bool has_changed =
 		monitor->config_stamp != 0 && monitor->config_stamp != measurement->config_stamp;
 
-	monitor->is_measuring = false;
+	monitor->measurement = NULL;
 	monitor->config_stamp = measurement->config_stamp;
 	status->disk = measurement->disk;
 	if (options->check_config && (has_changed || status->config_error[0] != '\0') &&
@@ -77,9 +77,12 @@ static void finish(struct blocking_task *task, bool cancelled)
 
 void file_monitor_tick(struct file_monitor *monitor)
 {
-	if (monitor->is_measuring && monitor->ticks >= HANG_S)
+	/* The wait for a thread says nothing of the disk. */
+	if (monitor->measurement && blocking_pool_retry(monitor->pool, monitor->measurement))
+		return;
+	if (monitor->measurement && monitor->ticks >= HANG_S)
 		monitor->status->disk.failure = "does not respond";
-	if (monitor->is_measuring || (monitor->ticks > 0 && monitor->ticks < INTERVAL_S)) {
+	if (monitor->measurement || (monitor->ticks > 0 && monitor->ticks < INTERVAL_S)) {
 		monitor->ticks++;
 		return;
 	}
@@ -90,7 +93,7 @@ void file_monitor_tick(struct file_monitor *monitor)
 				     .monitor = monitor,
 				     .data_dir = must_strdup(monitor->options->root),
 				     .config_path = must_strdup(monitor->options->config->path)};
-	monitor->is_measuring = true;
+	monitor->measurement = &measurement->task;
 	monitor->ticks = 1;
 	blocking_pool_submit(monitor->pool, &measurement->task);
 }

@@ -11,7 +11,7 @@ struct file_monitor {
 	struct blocking_pool *pool;
 	const struct loop_options *options;
 	struct host_status *status;
-	bool is_measuring;
+	const struct blocking_task *measurement; /* the one in progress, or NULL */
 	uint32_t ticks;        /* since the last measurement began; 0 before the first */
 	uint64_t config_stamp; /* changes with the file; 0 before the first measurement */
 };
