@@ -7,11 +7,14 @@
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/problem_text.h"
+#include "core/base/must.h"
 #include "core/config/database_config.h"
 #include "core/proto/node_columns.h"
 
 #define CHECK_DIRECTOR "director"
 #define CHECK_FAILOVER "fail-over"
+#define CHECK_HEALTH   "worker's health"
+#define CHECK_WORKERS  "workers"
 
 /* `witan agent` has no command that starts a scheduler: a new machine becomes one if one is missing. */
 static const char *remedy_for(const struct doctor *d, const struct problem *problem,
@@ -52,12 +55,14 @@ static const char *check_name(const struct doctor *d, const struct problem *prob
 		[PROBLEM_OLD_SCHEDULER] = {"schedulers", NULL},
 		[PROBLEM_HTTPS_FAILED] = {"https", NULL},
 		[PROBLEM_CERTIFICATE_EXPIRING] = {"https", NULL},
-		[PROBLEM_UNHEALTHY] = {"worker's health", "workers"},
-		[PROBLEM_SELF_TEST_FAILED] = {"jobs", "workers"},
-		[PROBLEM_WORKER_DOWN] = {"workers", "workers"},
-		[PROBLEM_WORKER_DISCONNECTED] = {"workers", "workers"},
-		[PROBLEM_WORKER_INCOMPATIBLE] = {"workers", "workers"},
-		[PROBLEM_WORKER_UNHEALTHY] = {"workers", "workers"},
+		[PROBLEM_UNHEALTHY] = {CHECK_HEALTH, CHECK_WORKERS},
+		[PROBLEM_DISK_FULL] = {CHECK_HEALTH, CHECK_WORKERS},
+		[PROBLEM_SELF_TEST_FAILED] = {"jobs", CHECK_WORKERS},
+		[PROBLEM_SCHEDULER_DOWN] = {CHECK_WORKERS, CHECK_WORKERS},
+		[PROBLEM_WORKER_DOWN] = {CHECK_WORKERS, CHECK_WORKERS},
+		[PROBLEM_WORKER_DISCONNECTED] = {CHECK_WORKERS, CHECK_WORKERS},
+		[PROBLEM_WORKER_INCOMPATIBLE] = {CHECK_WORKERS, CHECK_WORKERS},
+		[PROBLEM_WORKER_UNHEALTHY] = {CHECK_HEALTH, CHECK_WORKERS},
 	};
 	const struct problem_description *kind = problem_describe(problem->kind);
 	const char *name =
@@ -69,7 +74,22 @@ static const char *check_name(const struct doctor *d, const struct problem *prob
 	return name ? name : kind->name;
 }
 
-static void report_problem(struct doctor *d, const struct problem *problem, const char *survives)
+/* Scripts run doctor on each machine, so an error of another node fails it only if that node is out
+ * of service, or its replica is about to be. */
+static enum problem_severity severity_here(const struct doctor *d, const struct problem *problem,
+					   const struct table *workers)
+{
+	const struct problem_description *kind = problem_describe(problem->kind);
+
+	if (kind->severity != PROBLEM_SEVERITY_ERROR || kind->scope != PROBLEM_SCOPE_NODE ||
+	    is_local(d, problem) || problem->kind == PROBLEM_STORE_RESERVE)
+		return kind->severity;
+	return doctor_worker_is_unhealthy(workers, problem->node) ? PROBLEM_SEVERITY_ERROR
+								  : PROBLEM_SEVERITY_WARNING;
+}
+
+static void report_problem(struct doctor *d, const struct problem *problem,
+			   enum problem_severity severity, const char *survives)
 {
 	const struct problem_description *kind = problem_describe(problem->kind);
 	const char *check = check_name(d, problem);
@@ -85,7 +105,7 @@ static void report_problem(struct doctor *d, const struct problem *problem, cons
 		snprintf(state, sizeof(state), "%s; %s", detail.s, survives);
 	else
 		snprintf(state, sizeof(state), "%s: %s", problem->subject, detail.s);
-	findings_add_problem(&d->findings, check, problem, state, remedy);
+	findings_add_problem(&d->findings, check, problem, severity, state, remedy);
 	if (problem->kind == PROBLEM_DATABASE_FAULT && !config_uses_database(d->config) &&
 	    strcmp(check, CHECK_DIRECTOR) == 0)
 		finding_skipped(&d->findings, "database",
@@ -102,7 +122,7 @@ static bool has_check(const struct doctor *d, const struct problem_list *list, c
 
 /* A scheduler that is old, or that doctor asks as a guest, gives only its condition. */
 static void add_condition(const struct doctor *d, struct bytes director_status,
-			  struct problem_list *list)
+			  const struct problem_list *known, struct problem_list *out)
 {
 	const enum health_condition condition =
 		director_status.len > 0 ? director_row_condition(director_status, d->member_count)
@@ -112,19 +132,14 @@ static void add_condition(const struct doctor *d, struct bytes director_status,
 		return;
 	const enum problem_kind kind = health_problem_kind(condition);
 
-	for (uint32_t i = 0; i < list->count; i++)
-		if (list->items[i].kind == kind)
+	for (uint32_t i = 0; i < known->count; i++)
+		if (known->items[i].kind == kind)
 			return;
-	AUTO_PROBLEMS finished = *list;
-
-	*list = (struct problem_list){0};
-	for (uint32_t i = 0; i < finished.count; i++)
-		problem_list_put(list, &finished.items[i]);
-	problem_add_plain(list, kind, PROBLEM_SUBJECT_CLUSTER);
-	problem_list_finish(list);
+	problem_add_plain(out, kind, PROBLEM_SUBJECT_CLUSTER);
 }
 
-static void report(struct doctor *d, const struct problem_list *list, struct bytes status)
+static void report(struct doctor *d, const struct problem_list *list, const struct table *workers,
+		   struct bytes status)
 {
 	char state[32], name[NAME_MAX_LEN + 1], epoch[48], survives[128];
 	const bool has_director = status.len > 0 && !has_check(d, list, CHECK_DIRECTOR);
@@ -136,7 +151,8 @@ static void report(struct doctor *d, const struct problem_list *list, struct byt
 		       sizeof(survives));
 	for (uint32_t i = 0; i < list->count; i++)
 		if (!is_reported_already(d, &list->items[i]))
-			report_problem(d, &list->items[i], survives);
+			report_problem(d, &list->items[i],
+				       severity_here(d, &list->items[i], workers), survives);
 	if (has_director)
 		finding_ok(&d->findings, CHECK_DIRECTOR, "%s, epoch %s, %s", name, epoch, state);
 	if (has_check(d, list, CHECK_FAILOVER))
@@ -147,15 +163,29 @@ static void report(struct doctor *d, const struct problem_list *list, struct byt
 		finding_skipped(&d->findings, CHECK_FAILOVER, "needs an active director");
 }
 
+/* The table is empty without a director. It points into `copy`. */
+static struct table read_workers(struct doctor *d, struct buffer *copy)
+{
+	struct bytes listing;
+
+	if (d->node_responds && d->has_director &&
+	    doctor_request(d, RPC_WORKERS, &listing) == EXIT_OK)
+		must_ok(buffer_append(copy, listing));
+	return table_decode_or_empty(buffer_bytes(copy));
+}
+
 void doctor_check_cluster(struct doctor *d)
 {
 	struct bytes status = buffer_bytes(&d->director_status);
+	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
+	AUTO_TABLE workers = read_workers(d, &listing);
+	AUTO_PROBLEMS known = {0};
 	AUTO_PROBLEMS list = {0};
 	bool has_schedulers_list = false;
 
 	if (d->node_responds) {
 		has_schedulers_list =
-			problem_reader_read(&d->client, d->is_scheduler, DOCTOR_TIMEOUT_MS, &list);
+			problem_reader_read(&d->client, d->is_scheduler, DOCTOR_TIMEOUT_MS, &known);
 		if (doctor_request(d, RPC_DIRECTOR_STATUS, &status) != EXIT_OK)
 			status = (struct bytes){0};
 	} else if (status.len == 0) {
@@ -164,9 +194,12 @@ void doctor_check_cluster(struct doctor *d)
 	} else {
 		problem_add(&list, PROBLEM_UNKNOWN, PROBLEM_SUBJECT_CLUSTER,
 			    "only a running node lists its problems");
-		problem_list_finish(&list);
 	}
+	for (uint32_t i = 0; i < known.count; i++)
+		problem_list_put(&list, &known.items[i]);
+	doctor_add_workers(&workers, &known, &list);
 	if (!has_schedulers_list || status.len == 0)
-		add_condition(d, status, &list);
-	report(d, &list, status);
+		add_condition(d, status, &known, &list);
+	problem_list_finish(&list);
+	report(d, &list, &workers, status);
 }

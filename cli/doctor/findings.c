@@ -84,17 +84,17 @@ void finding_add(struct findings *f, const char *check, enum verdict verdict, co
 }
 
 void findings_add_problem(struct findings *f, const char *check, const struct problem *problem,
-			  const char *state, const char *fix)
+			  enum problem_severity severity, const char *state, const char *fix)
 {
 	static const char *const prefixes[] = {[PROBLEM_SEVERITY_CRITICAL] = "",
 					       [PROBLEM_SEVERITY_ERROR] = "",
 					       [PROBLEM_SEVERITY_WARNING] = "warning: ",
 					       [PROBLEM_SEVERITY_UNKNOWN] = "not checked: "};
 	const struct problem_description *kind = problem_describe(problem->kind);
-	const bool is_failure = kind->severity <= PROBLEM_SEVERITY_ERROR;
+	const bool is_failure = severity <= PROBLEM_SEVERITY_ERROR;
 	char text[FINDING_MAX];
 
-	snprintf(text, sizeof(text), "%s%s", prefixes[kind->severity], state);
+	snprintf(text, sizeof(text), "%s%s", prefixes[severity], state);
 	begin_row(f, check, is_failure ? VERDICT_FAILED : VERDICT_SKIPPED, fix, text);
 	listing_text(&f->listing, kind->name);
 	listing_text(&f->listing, problem->subject);

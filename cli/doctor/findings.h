@@ -35,9 +35,9 @@ void finding_add(struct findings *f, const char *check, enum verdict verdict, co
 	finding_add(f, check, VERDICT_SKIPPED, "", "not checked", __VA_ARGS__)
 #define finding_warning(f, check, ...)                                                             \
 	finding_add(f, check, VERDICT_SKIPPED, "", "warning", __VA_ARGS__)
-/* A failure, a warning or a skipped check, according to the problem's severity. */
+/* A failure, a warning or a skipped check, according to `severity`. */
 void findings_add_problem(struct findings *f, const char *check, const struct problem *problem,
-			  const char *state, const char *fix);
+			  enum problem_severity severity, const char *state, const char *fix);
 /* Print any remaining output and free `f`. Returns EXIT_ERROR if a check failed, else EXIT_OK. */
 int findings_finish(struct findings *f);
 

@@ -83,6 +83,10 @@ void doctor_check_accounts(struct doctor *d);
 /* Report whether the launcher will give containers the subordinate ids of their accounts. */
 void doctor_check_image_users(struct doctor *d);
 void doctor_check_gpus(struct doctor *d);
+/* Add the workers of the RPC_WORKERS listing whose problem the finished list `known` lacks. */
+void doctor_add_workers(const struct table *workers, const struct problem_list *known,
+			struct problem_list *out);
+bool doctor_worker_is_unhealthy(const struct table *workers, struct id id);
 /* Report the list of problems, and the director. */
 void doctor_check_cluster(struct doctor *d);
 

@@ -1,8 +1,7 @@
 /* Decodes the cells of a worker's row. */
 #include "cli/format/worker_row.h"
 
-static bool worker_row_has_status(const struct table *table, uint32_t row,
-				  enum worker_status status)
+bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status)
 {
 	return bytes_equal(column_read(table, row, &worker_columns[WORKER_STATUS]).text,
 			   bytes_str(worker_status_name(status)));

@@ -5,5 +5,6 @@
 #include "sched/api/worker_columns.h"
 #include "sched/api/workers.h"
 
+bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status);
 /* Connected, and neither draining, disabled, unhealthy nor incompatible. */
 bool worker_row_accepts_jobs(const struct table *table, uint32_t row);
