@@ -105,7 +105,8 @@ static enum health_condition assess_node(const struct node *n, enum health_condi
 		return cluster;
 	if (has_failed_self_test(n))
 		return CONDITION_SELF_TEST_FAILED;
-	if (host_disk_is_full(n) || (n->worker && worker_health(n->worker).problem[0] != '\0'))
+	if ((host_disk_is_full(n) && !node_is_member_only(n)) ||
+	    (n->worker && worker_health(n->worker).problem[0] != '\0'))
 		return CONDITION_UNHEALTHY;
 	if (is_relayed(n))
 		return CONDITION_RELAYED;

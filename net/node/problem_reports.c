@@ -1,6 +1,7 @@
 /* Sends, keeps and reads the nodes' reports of their problems. */
 #include "net/node/problem_reports.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,29 +12,46 @@
 #include "net/node/internal.h"
 #include "net/node/routing.h"
 #include "net/transport/link.h"
+#include "sched/api/problem_access.h"
 #include "sched/api/problem_listing.h"
 
 #define REPEAT_US (15 * SECOND_US)
 #define FORGET_US (3 * REPEAT_US)
 /* Enough for one entry of each kind that a worker can have. */
-#define WORKER_REPORT_MAX  (32u << 10)
-#define RECEIVED_BYTES_MAX (64u << 20)
+#define WORKER_REPORT_MAX (32u << 10)
 
 struct received_report {
 	struct id node;
 	uint64_t boot;
 	uint64_t received_us;
 	bool is_director;
-	struct buffer listing;
+	struct problem *problems; /* see problem_access_accept() */
+	uint32_t problem_count;
+	struct buffer reporters;
 };
 
-CODEC(problem_report, FIELD_BOOL(is_director), FIELD_BIN(listing, FRAME_MAX));
+CODEC(problem_report, FIELD_BOOL(is_director), FIELD_BIN(listing, FRAME_MAX),
+      FIELD_BIN(reporters, WORKER_TABLE_MAX * sizeof(struct id)));
+
+static void received_report_fini(struct received_report *report)
+{
+	free(report->problems);
+	buffer_fini(&report->reporters);
+}
 
 void problem_reports_fini(struct problem_reports *reports)
 {
 	for (uint32_t i = 0; i < reports->count; i++)
-		buffer_fini(&reports->received[i].listing);
+		received_report_fini(&reports->received[i]);
 	free(reports->received);
+}
+
+/* A node that has failed or restarted no longer has the problems that it reported. */
+static bool is_current(const struct node *n, const struct received_report *report)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], report->node);
+
+	return member && member_is_live(member) && member->boot <= report->boot;
 }
 
 /* --- Sending --- */
@@ -68,17 +86,33 @@ static void send_report(struct node *n, struct id scheduler, struct bytes body)
 			     purpose, FRAME_PROBLEMS, 0, body);
 }
 
+static void append_reporters(const struct node *n, struct buffer *ids)
+{
+	const struct problem_reports *reports = &n->problems.reports;
+
+	for (uint32_t i = 0; i < reports->count; i++) {
+		const struct received_report *report = &reports->received[i];
+
+		if (report->problem_count > 0 && !report->is_director && is_current(n, report))
+			must_ok(buffer_append(ids, bytes_of(&report->node, sizeof(report->node))));
+	}
+}
+
 static void send_if_due(struct node *n, const struct problem_list *shared)
 {
 	struct problem_reports *reports = &n->problems.reports;
 	struct problem_report report = {.is_director = n->lifecycle.is_director};
 	struct recipients to = {.self = n->identity->id};
 	AUTO_BUFFER listing = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER reporters = BUFFER_INIT(FRAME_MAX);
 
 	if (shared->count == 0 && !report.is_director && !reports->sent_problems)
 		return;
 	must_ok(problem_list_encode(shared, &listing));
+	if (report.is_director)
+		append_reporters(n, &reporters);
 	report.listing = buffer_bytes(&listing);
+	report.reporters = buffer_bytes(&reporters);
 	swim_for_each(n->views[VIEW_ALL], add_scheduler, &to);
 	const struct bytes body = OUTBOX_ENCODE(n->effects, problem_report_encode, &report);
 	const uint32_t digest = crc32c(to.digest, body);
@@ -95,103 +129,176 @@ static void send_if_due(struct node *n, const struct problem_list *shared)
 
 /* --- Receiving --- */
 
-static void forget(struct problem_reports *reports, uint32_t index)
+/* The position of the node's report, or where it would be inserted. */
+static uint32_t position_of(const struct problem_reports *reports, struct id node)
 {
-	buffer_fini(&reports->received[index].listing);
-	reports->received[index] = reports->received[--reports->count];
+	uint32_t low = 0, high = reports->count;
+
+	while (low < high) {
+		const uint32_t middle = low + (high - low) / 2;
+
+		if (memcmp(&reports->received[middle].node, &node, sizeof(node)) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
 }
 
+static bool has_report(const struct problem_reports *reports, struct id node)
+{
+	const uint32_t index = position_of(reports, node);
+
+	return index < reports->count && id_equal(reports->received[index].node, node);
+}
+
+/* Takes over `report`. */
+static void keep(struct problem_reports *reports, struct received_report report)
+{
+	const uint32_t index = position_of(reports, report.node);
+
+	if (has_report(reports, report.node)) {
+		received_report_fini(&reports->received[index]);
+	} else {
+		GROW(reports->received, reports->capacity, reports->count + 1, 4);
+		memmove(&reports->received[index + 1], &reports->received[index],
+			(reports->count - index) * sizeof(report));
+		reports->count++;
+	}
+	reports->received[index] = report;
+}
+
+static void forget_old_reports(struct problem_reports *reports, uint64_t now_us)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < reports->count; i++) {
+		if (now_us >= reports->received[i].received_us + FORGET_US)
+			received_report_fini(&reports->received[i]);
+		else
+			reports->received[kept++] = reports->received[i];
+	}
+	reports->count = kept;
+}
+
+static enum problem_sender sender_of(const struct node *n, const struct event *event,
+				     const struct problem_report *report)
+{
+	/* Gossip may not have told of the sender yet. */
+	const struct member *member = swim_find(n->views[VIEW_ALL], event->frame.peer.id);
+
+	if (event->frame.worker_only || (member && !(member->info->roles & ROLE_SCHEDULER)))
+		return PROBLEM_SENDER_WORKER;
+	return report->is_director ? PROBLEM_SENDER_DIRECTOR : PROBLEM_SENDER_SCHEDULER;
+}
+
+/* An empty report is kept too: the director names its sender for a few seconds more. */
 void problem_reports_handle_frame(struct node *n, const struct event *event)
 {
 	struct problem_reports *reports = &n->problems.reports;
-	const struct member *member = swim_find(n->views[VIEW_ALL], event->frame.peer.id);
+	struct problem_report report;
+	AUTO_PROBLEMS reported = {0};
+	AUTO_PROBLEMS accepted = {0};
+
+	if (!n->director || problem_report_decode(event->frame.body, &report) != OK)
+		return;
+	const enum problem_sender sender = sender_of(n, event, &report);
+	const bool has_room =
+		reports->count < WORKERS_MAX || has_report(reports, event->frame.peer.id);
+
+	if (sender == PROBLEM_SENDER_WORKER &&
+	    (report.listing.len > WORKER_REPORT_MAX || !has_room))
+		return;
+	if (problem_list_decode(report.listing, &reported) != OK)
+		return;
+	problem_list_finish(&reported);
+	problem_access_accept(&reported, sender, &accepted);
 	struct received_report received = {.node = event->frame.peer.id,
 					   .boot = event->frame.boot,
 					   .received_us = n->now_us,
-					   .listing = BUFFER_INIT(FRAME_MAX)};
-	struct problem_report report;
-	struct listing_cursor cursor;
-	size_t total_bytes = 0;
+					   .is_director = sender == PROBLEM_SENDER_DIRECTOR,
+					   .problem_count = accepted.count,
+					   .reporters = BUFFER_INIT(FRAME_MAX)};
 
-	if (!n->director || problem_report_decode(event->frame.body, &report) != OK ||
-	    listing_cursor_init(report.listing, &cursor) != OK)
-		return;
-	/* Gossip may not have told of the sender yet. */
-	received.is_director = report.is_director && !event->frame.worker_only &&
-			       (!member || (member->info->roles & ROLE_SCHEDULER));
-	for (uint32_t i = reports->count; i-- > 0;) {
-		if (id_equal(reports->received[i].node, received.node))
-			forget(reports, i);
-		else
-			total_bytes += reports->received[i].listing.len;
+	/* A copy, because the list has kept the room of the entries that it joined. */
+	if (accepted.count > 0) {
+		received.problems = must_calloc(accepted.count, sizeof(struct problem));
+		memcpy(received.problems, accepted.items, accepted.count * sizeof(struct problem));
 	}
-	if (!received.is_director &&
-	    (cursor.row_count == 0 || report.listing.len > WORKER_REPORT_MAX ||
-	     total_bytes > RECEIVED_BYTES_MAX))
-		return;
-	must_ok(buffer_append(&received.listing, report.listing));
-	GROW(reports->received, reports->capacity, reports->count + 1, 4);
-	reports->received[reports->count++] = received;
+	if (received.is_director)
+		must_ok(buffer_append(&received.reporters, report.reporters));
+	keep(reports, received);
 }
 
-/* A node that has failed or restarted no longer has the problems that it reported. */
-static bool is_current(const struct node *n, const struct received_report *report)
-{
-	const struct member *member = swim_find(n->views[VIEW_ALL], report->node);
+/* --- Listing --- */
 
-	return member && member_is_live(member) && member->boot <= report->boot;
-}
-
-static bool is_from_director(const struct node *n, const struct received_report *report)
-{
-	return report->is_director && id_equal(report->node, routing_director_id(n));
-}
-
-static bool knows_directors_part(const struct node *n)
+/* NULL if there is none. */
+static const struct received_report *directors_report(const struct node *n)
 {
 	const struct problem_reports *reports = &n->problems.reports;
+	const struct id director = routing_director_id(n);
 
-	for (uint32_t i = 0; i < reports->count; i++)
-		if (is_from_director(n, &reports->received[i]) &&
-		    is_current(n, &reports->received[i]))
-			return true;
-	return n->lifecycle.is_director;
+	if (!has_report(reports, director))
+		return NULL;
+	const struct received_report *report = &reports->received[position_of(reports, director)];
+
+	return report->is_director && is_current(n, report) ? report : NULL;
 }
 
 static void update_unknown_since(struct node *n)
 {
 	struct problem_reports *reports = &n->problems.reports;
 
-	if (!n->director || knows_directors_part(n))
+	if (!n->director || n->lifecycle.is_director || directors_report(n))
 		reports->unknown_since_us = 0;
 	else if (reports->unknown_since_us == 0)
 		reports->unknown_since_us = n->wall_us;
 }
 
-/* Apart from the director, a node can speak only of itself. */
+void problem_reports_list_missing(struct node *n, struct problem_list *list)
+{
+	const struct received_report *director = directors_report(n);
+	const struct bytes ids = director ? buffer_bytes(&director->reporters) : BYTES("");
+	struct id id, example = id_none;
+	uint32_t count = 0;
+
+	for (size_t at = 0; at + sizeof(id) <= ids.len; at += sizeof(id)) {
+		memcpy(&id, ids.data + at, sizeof(id));
+		const struct member *member = swim_find(n->views[VIEW_ALL], id);
+
+		if (!member || !member_is_live(member) || id_equal(id, n->identity->id) ||
+		    has_report(&n->problems.reports, id))
+			continue;
+		example = id;
+		count++;
+	}
+	if (count == 0)
+		return;
+	struct problem *problem =
+		problem_add(list, PROBLEM_UNKNOWN, "unreachable nodes",
+			    "the problems of %u node(s), such as %s, have not reached %s", count,
+			    swim_node_info(n->views[VIEW_ALL], example)->name, n->info.name);
+
+	snprintf(
+		problem->remedy, sizeof(problem->remedy),
+		"see `witan status` on the director; `witan doctor` on such a node tests the path");
+}
+
 static void list_report(struct node *n, const struct received_report *report,
 			struct problem_list *list)
 {
-	const bool is_director = is_from_director(n, report);
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], report->node);
-	AUTO_PROBLEMS entries = {0};
 
-	if (problem_list_decode(buffer_bytes(&report->listing), &entries) != OK)
-		return;
-	problem_list_finish(&entries);
-	for (uint32_t i = 0; i < entries.count; i++) {
-		struct problem *problem = &entries.items[i];
-		const enum problem_scope scope = problem_describe(problem->kind)->scope;
+	for (uint32_t i = 0; i < report->problem_count; i++) {
+		struct problem problem = report->problems[i];
 
-		if (is_director &&
-		    (scope == PROBLEM_SCOPE_DIRECTOR || problem->kind == PROBLEM_OTHER)) {
-			problem_list_put(list, problem);
-		} else if (scope == PROBLEM_SCOPE_NODE) {
-			memcpy(problem->subject, info->name, sizeof(info->name));
-			problem->node = report->node;
-			problem->count = 1;
-			problem_list_put(list, problem);
+		if (problem.subject[0] == '\0') {
+			memcpy(problem.subject, info->name, sizeof(info->name));
+			problem.node = report->node;
+		} else if (report != directors_report(n)) {
+			continue;
 		}
+		problem_list_put(list, &problem);
 	}
 }
 
@@ -200,7 +307,7 @@ void problem_reports_list(struct node *n, struct problem_list *list)
 	const struct problem_reports *reports = &n->problems.reports;
 
 	for (uint32_t i = 0; i < reports->count; i++)
-		if (is_current(n, &reports->received[i]))
+		if (reports->received[i].problem_count > 0 && is_current(n, &reports->received[i]))
 			list_report(n, &reports->received[i], list);
 	update_unknown_since(n);
 	if (reports->unknown_since_us != 0)
@@ -214,17 +321,13 @@ void problem_reports_take_directors(struct problem_reports *reports, struct prob
 {
 	for (uint32_t i = 0; i < reports->count; i++) {
 		struct received_report *report = &reports->received[i];
-		AUTO_PROBLEMS entries = {0};
 
-		if (!report->is_director ||
-		    problem_list_decode(buffer_bytes(&report->listing), &entries) != OK)
+		if (!report->is_director)
 			continue;
 		report->is_director = false;
-		problem_list_finish(&entries);
-		for (uint32_t k = 0; k < entries.count; k++)
-			if (problem_describe(entries.items[k].kind)->scope ==
-			    PROBLEM_SCOPE_DIRECTOR)
-				problem_list_put(list, &entries.items[k]);
+		for (uint32_t k = 0; k < report->problem_count; k++)
+			if (report->problems[k].subject[0] != '\0')
+				problem_list_put(list, &report->problems[k]);
 	}
 }
 
@@ -233,16 +336,15 @@ void problem_reports_turn(struct node *n, const struct problem_list *found)
 	struct problem_reports *reports = &n->problems.reports;
 	AUTO_PROBLEMS shared = {0};
 
-	for (uint32_t i = reports->count; i-- > 0;)
-		if (n->now_us >= reports->received[i].received_us + FORGET_US)
-			forget(reports, i);
+	forget_old_reports(reports, n->now_us);
 	update_unknown_since(n);
 	for (uint32_t i = 0; i < found->count; i++)
 		if (found->items[i].due_us <= n->now_us &&
 		    problem_describe(found->items[i].kind)->scope != PROBLEM_SCOPE_VIEW)
 			problem_list_put(&shared, &found->items[i]);
 	problem_list_finish(&shared);
-	send_if_due(n, &shared);
+	if (!node_is_member_only(n)) /* its problems stop no work */
+		send_if_due(n, &shared);
 	reports->checked_us = n->now_us;
 	reports->was_director = n->lifecycle.is_director;
 }

@@ -8,6 +8,7 @@
 #include "net/node/health.h"
 #include "net/node/host_problems.h"
 #include "net/node/internal.h"
+#include "sched/api/problem_access.h"
 #include "sched/api/problem_listing.h"
 #include "sched/director/director.h"
 #include "sched/worker/worker.h"
@@ -37,8 +38,10 @@ static void ask_sources(struct node *n, struct problem_list *list)
 	host_list_problems(n, list);
 	if (n->worker)
 		worker_list_problems(n->worker, n->now_us, n->wall_us, lacks_director(n), list);
-	if (n->director)
+	if (n->director) {
 		director_list_problems(n->director, list);
+		problem_reports_list_missing(n, list);
+	}
 }
 
 static void check(struct node *n)
@@ -110,7 +113,6 @@ uint64_t node_problems_deadline_us(const struct node *n)
 
 static void add_found(struct node *n, struct problem_list *out)
 {
-	check(n);
 	for (uint32_t i = 0; i < n->problems.found.count; i++)
 		if (n->problems.found.items[i].due_us <= n->now_us)
 			problem_list_put(out, &n->problems.found.items[i]);
@@ -118,6 +120,7 @@ static void add_found(struct node *n, struct problem_list *out)
 
 void node_problems_list(struct node *n, struct problem_list *out)
 {
+	check(n);
 	add_found(n, out);
 	problem_reports_list(n, out);
 	problem_list_finish(out);
@@ -128,11 +131,17 @@ void node_problems_handle_request(struct node *n, const struct event *event,
 {
 	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 	AUTO_PROBLEMS list = {0};
+	AUTO_PROBLEMS restricted = {0};
 
+	/* A check visits all workers and the queue, and `witan status` may run on every node. */
+	if (event->frame.purpose == PURPOSE_LOCAL)
+		check(n);
 	add_found(n, &list);
 	if (request->method == RPC_PROBLEMS)
 		problem_reports_list(n, &list);
 	problem_list_finish(&list);
-	must_ok(problem_list_encode(&list, &body));
+	if (event->frame.worker_only)
+		problem_access_restrict(&list, &restricted);
+	must_ok(problem_list_encode(event->frame.worker_only ? &restricted : &list, &body));
 	router_respond(event, EXIT_OK, buffer_bytes(&body), NULL, n->effects);
 }

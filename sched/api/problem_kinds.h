@@ -125,12 +125,12 @@
 	  "its settings or its version differ from the director's", \
 	  "match the director's settings and version there") \
 	X(PROBLEM_WORKER_UNHEALTHY, "worker-unhealthy", DIRECTOR, ERROR, \
-	  "a worker of an earlier release is unhealthy", "run `witan doctor` on that machine") \
+	  "it is unhealthy, and has not reported why", "run `witan doctor` on that machine") \
 	X(PROBLEM_WORKER_REFUSING, "worker-refusing", DIRECTOR, WARNING, \
 	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again") \
 	X(PROBLEM_WORKER_PAUSED, "worker-paused", DIRECTOR, WARNING, \
 	  "an owner's jobs fail quickly there, so it is paused for that owner", \
-	  "find the cause in the logs of those jobs; after a repair: witan node enable NAME", \
+	  "find the cause in the logs of those jobs; after a repair: witan node enable NODE_ID", \
 	  .after_s = 10) \
 	X(PROBLEM_STALE_JOBS, "stale-jobs", DIRECTOR, ERROR, "it came back after removal with jobs", \
 	  "witan node restore NODE_ID, or witan node discard NODE_ID") \
@@ -149,7 +149,7 @@
 	  .after_s = 30) \
 	X(PROBLEM_OLD_KEEPER, "old-keeper", NODE, WARNING, \
 	  "the keeper of an earlier release still runs, so jobs there lack newer features", \
-	  "witan node drain NAME --wait --force, then witan node enable NAME", .after_s = 30) \
+	  "witan node drain NODE_ID --wait --force, then witan node enable NODE_ID", .after_s = 30) \
 	\
 	/* --- jobs --- */ \
 	X(PROBLEM_NO_WORKER, "no-worker", DIRECTOR, WARNING, \

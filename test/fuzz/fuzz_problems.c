@@ -1,6 +1,7 @@
 /* A node's report of its problems, and the listing in it. */
 #include "core/base/must.h"
 #include "net/node/problem_reports.h"
+#include "sched/api/problem_access.h"
 #include "sched/api/problem_listing.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -10,6 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct problem_report report = {.listing = bytes_of(data, size)};
 	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
 	AUTO_PROBLEMS list = {0};
+	AUTO_PROBLEMS accepted = {0};
 
 	(void)!problem_report_decode(bytes_of(data, size), &report);
 	if (problem_list_decode(report.listing, &list) != OK)
@@ -17,5 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	problem_list_finish(&list);
 	must(list.count <= PROBLEMS_MAX + PROBLEM_KIND_COUNT);
 	must_ok(problem_list_encode(&list, &out));
+	problem_access_accept(&list, PROBLEM_SENDER_WORKER, &accepted);
+	must(accepted.count < PROBLEM_KIND_COUNT);
 	return 0;
 }
