@@ -13,6 +13,8 @@
 #define QUESTION_ROUNDS 3u
 /* So many waiting jobs must all have an expected start. */
 #define SHORT_QUEUE 16u
+/* Asking about more held jobs at one instant can exceed the director's time for explanations. */
+#define WINDOW_JOBS_MAX 200u
 
 struct answers {
 	bool must_be_exact;
@@ -51,6 +53,8 @@ static struct workload draw_windows(struct rng *rng)
 	const struct job_mix mix = random_exact_mix(rng);
 
 	windows_add_random(rng, &workload, &mix);
+	if (workload.count > WINDOW_JOBS_MAX)
+		workload_remove(&workload, WINDOW_JOBS_MAX, workload.count - WINDOW_JOBS_MAX);
 	return workload;
 }
 
@@ -97,13 +101,28 @@ static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
 	answers->starts_us[job] = start_us;
 }
 
+/* With fair share, a plan depends on when it is made, and a forecast begins with one. The director also
+ * wakes up only to look for the start of a window, and then makes none. */
+static bool may_be_between_plans(const struct cluster *c)
+{
+	const struct workload *workload = c->workload;
+
+	if (!workload->fair_share || workload->windows[0].end_us == 0)
+		return false;
+	for (uint32_t i = 0; i < c->submitted; i++)
+		if (workload->jobs[i].submit_us == c->now_us ||
+		    workload->jobs[i].start_us == c->now_us)
+			return false;
+	return true;
+}
+
 static void ask_in_rounds(struct cluster *c)
 {
 	struct answers *answers = c->context;
 	uint32_t waiting = 0;
 
 	if (c->submitted < c->workload->count || c->now_us < answers->next_round_us ||
-	    answers->rounds == QUESTION_ROUNDS)
+	    answers->rounds == QUESTION_ROUNDS || may_be_between_plans(c))
 		return;
 	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds);
 	answers->rounds++;

@@ -60,7 +60,7 @@ static void watch_task(struct cluster *c, const struct task *task,
 	struct watch *watch = c->context;
 	const ptrdiff_t job = task->job - c->workload->jobs;
 
-	if (task->start_us >= window->start_us)
+	if (task->job->start_us >= window->start_us)
 		errx(1, "job %td starts in a window at %.3f s", job, seconds(task->start_us));
 	if (task->was_killed || (!task->job->limit_us && !task->job->preemptible))
 		return;

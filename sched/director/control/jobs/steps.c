@@ -5,12 +5,16 @@
 
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/pinned_jobs.h"
+#include "sched/director/placement/window_fit.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/gang.h"
 
 /* A worker may run the next step of its job even while it accepts no other jobs. */
-static bool may_continue(const struct director *d, const struct worker_entry *worker)
+static bool may_continue(const struct director *d, const struct worker_entry *worker,
+			 const struct job *job)
 {
+	if (worker && job->spec.preemptible && window_find_obstacle(&d->workers, worker, NULL))
+		return false;
 	return failover_may_assign(d) && worker && worker_entry_is_reconciled(worker) &&
 	       !worker_admin_drain_expired(d, worker);
 }
@@ -36,7 +40,7 @@ struct pending_batch *steps_finish_attempt(struct director *d, struct job_entry 
 	job->ended_first = job_entry_command_has_ended(entry) && report_ended_by_itself(report);
 	bool continues = job_finish_attempt(job, report, txn_stamp(d), &d->scratch.step_results);
 
-	if (continues && (must_yield || !may_continue(d, worker))) {
+	if (continues && (must_yield || !may_continue(d, worker, job))) {
 		job_requeue(job, "its next step waits for the worker");
 		continues = false;
 	}

@@ -76,11 +76,18 @@ static void check_again_soon(struct director *d)
 	d->windows.check_us = min_u64(d->windows.check_us, d->now_us + RECHECK_US);
 }
 
+static bool only_finishes_jobs(const struct director *d, const struct worker_entry *worker)
+{
+	return worker_entry_is_reconciled(worker) &&
+	       (worker_entry_is_disabled(worker) ||
+		worker_entry_status(&d->workers, worker) != WORKER_STATUS_CONNECTED);
+}
+
 /* A job with a workdir would wait on its worker, and so keep a drain or a reboot from ending. */
 static bool is_stopped_by_windows(const struct director *d, const struct job_entry *entry)
 {
 	return entry->flow->job_class->size.preemptible && !entry->stale &&
-	       (!entry->has_workdir || worker_entry_is_schedulable(&d->workers, entry->worker));
+	       !(entry->has_workdir && only_finishes_jobs(d, entry->worker));
 }
 
 static void preempt_jobs(struct director *d, const struct worker_entry *worker)
