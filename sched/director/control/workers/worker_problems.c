@@ -6,6 +6,8 @@
 
 #include "sched/director/control/context.h"
 
+#define REFUSAL_TRIAL_US (5 * SECOND_US)
+
 struct problem *worker_problems_add(struct problem_list *list, enum problem_kind kind,
 				    const struct worker_entry *worker, const char *detail)
 {
@@ -101,6 +103,12 @@ static bool has_stale_jobs(const struct worker_entry *worker)
 	return false;
 }
 
+/* After each backoff the worker gets a job again. The entry lasts until that one starts, or none comes. */
+static bool is_refusing(const struct director *d, const struct worker_entry *worker)
+{
+	return worker->backoff_ms > 0 && d->now_us < worker->backoff_until_us + REFUSAL_TRIAL_US;
+}
+
 static void list_session(const struct director *d, const struct worker_entry *worker,
 			 struct problem_list *list)
 {
@@ -120,8 +128,9 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 	if (status == WORKER_STATUS_INCOMPATIBLE)
 		worker_problems_add(list, PROBLEM_WORKER_INCOMPATIBLE, worker,
 				    worker_entry_status_reason(&d->workers, worker, reason));
-	if (worker_entry_is_attached(worker) && worker->shortage)
-		worker_problems_add(list, PROBLEM_WORKER_REFUSING, worker, worker->shortage);
+	if (worker_entry_is_attached(worker) && is_refusing(d, worker))
+		worker_problems_add(list, PROBLEM_WORKER_REFUSING, worker,
+				    worker->shortage ? worker->shortage : "");
 }
 
 void worker_problems_list_sessions(const struct director *d, struct problem_list *list)

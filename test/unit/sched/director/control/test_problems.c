@@ -83,6 +83,20 @@ static void queue_is_a_problem_only_without_a_usable_worker(void **state)
 	expect_problems(w, "");
 }
 
+static void nearly_full_queue_is_a_problem_until_it_has_room(void **state)
+{
+	struct world *w = empty_world(state);
+	struct director *d = w->director[w->leader];
+
+	submit_job(w, (struct wanted){0});
+	d->config.jobs_max = 1;
+	expect_problems(w, "state-full no-worker ");
+	d->config.jobs_max = 2;
+	expect_problems(w, "no-worker ");
+	d->config.state_max = kv_size(d->map);
+	expect_problems(w, "state-full no-worker ");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -90,6 +104,7 @@ int main(void)
 		trace_test(older_worker_is_a_gap_and_the_director_speaks_for_it),
 		trace_test(incompatible_worker_is_a_problem),
 		trace_test(queue_is_a_problem_only_without_a_usable_worker),
+		trace_test(nearly_full_queue_is_a_problem_until_it_has_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
