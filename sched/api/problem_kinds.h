@@ -127,7 +127,8 @@
 	X(PROBLEM_WORKER_UNHEALTHY, "worker-unhealthy", DIRECTOR, ERROR, \
 	  "it is unhealthy, and has not reported why", "run `witan doctor` on that machine") \
 	X(PROBLEM_WORKER_REFUSING, "worker-refusing", DIRECTOR, WARNING, \
-	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again") \
+	  "it refuses jobs for lack of a resource", "free that resource; it then takes jobs again", \
+	  .after_s = 10) \
 	X(PROBLEM_WORKER_PAUSED, "worker-paused", DIRECTOR, WARNING, \
 	  "an owner's jobs fail quickly there, so it is paused for that owner", \
 	  "find the cause in the logs of those jobs; after a repair: witan node enable NODE_ID", \
