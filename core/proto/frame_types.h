@@ -41,7 +41,7 @@ enum frame_sender {
 	X(FRAME_TIMEOUT_ANSWER, 34, FROM_NODE) /* sched/proto/worker_protocol.h */                 \
 	X(FRAME_REBOOT_FAILED, 41, FROM_NODE)  /* sched/proto/reboot_protocol.h */                 \
 	X(FRAME_REBOOT, 40, FROM_SCHEDULER)    /* likewise */                                      \
-	X(FRAME_PROBLEMS, 42, FROM_PEER)       /* net/node/problem_reports.h */                    \
+	X(FRAME_PROBLEMS, 42, FROM_NODE)       /* net/node/problem_reports.h */                    \
 	X(FRAME_REQUEST, 20, FROM_ANY)         /* core/proto/rpc.h */                              \
 	X(FRAME_RESPONSE, 21, FROM_PEER)       /* a response, or one part of it */
 
