@@ -90,6 +90,8 @@ STATES = {
     ("status.md", "Worker states"): {"sched/api/workers.c": r'\[WORKER_STATUS_\w+\] = "(.*?)"',
                                      "sched/api/worker_columns.h": r'WORKER_TEXT_DRAINED +"(.*?)"'},
     ("status.md", "Director states"): {"sched/api/role.c": r'\[ROLE_(?!CAUSE_)\w+\] = "(.*?)"'},
+    # The health conditions, which have a level, are in status.md.
+    ("problems.md", "Kinds"): {"sched/api/problem_kinds.h": r'X\(PROBLEM_\w+, "(.*?)"(?![^\t]*(?:\t  [^\t]*)*\.level)'},
 }
 
 
