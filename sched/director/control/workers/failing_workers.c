@@ -16,9 +16,13 @@
 #define FAILURES_MIN    3u
 #define BLAMING_WORKERS 3u
 #define FIRST_PAUSE_US  (10 * (uint64_t)SECOND_US)
-/* A trial may cost a job. Without a longest pause, their number is logarithmic in time. */
+/* A trial may cost a job. So that an array's losses are logarithmic in time, the pause for jobs that
+ * have failed has no maximum. */
 #define PAUSE_FACTOR 3
 #define UNUSED_US    (3600 * (uint64_t)SECOND_US)
+/* The other timer costs each submission at most one job. Waiting for it must not take longer than
+ * submitting nothing until the pause is forgotten. */
+#define LATER_PAUSE_MAX_US UNUSED_US
 /* Nothing reports that a job has run for a minute, or that a trial was cancelled or lost. */
 #define SWEEP_INTERVAL_US FIRST_PAUSE_US
 
@@ -112,7 +116,9 @@ static void lengthen_pause(const struct director *d, struct failure_streak *stre
 		timer = &streak->later_job;
 	if (d->wall_us < timer->due_us)
 		return;
-	*timer = timer_of(d, PAUSE_FACTOR * timer->length_us);
+	const uint64_t max_us = timer == &streak->later_job ? LATER_PAUSE_MAX_US : UINT64_MAX;
+
+	*timer = timer_of(d, MIN(PAUSE_FACTOR * timer->length_us, max_us));
 	streak->is_logged = false;
 }
 

@@ -169,25 +169,52 @@ static void corrected_jobs_do_not_wait_for_faulty_ones(void)
 	expect_end_within(load + 1, t.workloads[load + 1].count * 15 * (uint64_t)SECOND);
 }
 
+/* Alice corrects and submits a job again and again, while one or two workers have room. */
+static void new_job_waits_at_most_an_hour_for_its_trial(void)
+{
+	const int count = (int)between(3, WORKERS);
+	const uint32_t load = start_cluster(count, count - (int)between(1, 2), FOR_EVER);
+	struct workload attempt = draw_workload(1, SECOND);
+
+	attempt.fails_everywhere = true;
+	for (int i = 0; i < 25; i++) {
+		t.workload_count = load;
+		t.failed[load] = 0;
+		start(attempt);
+		expect_end_within(load, HOUR + MINUTE);
+		run_for(2 * SECOND);
+	}
+}
+
+/* On that many free workers, jobs that fail everywhere take at most three times as long as without
+ * pauses. */
+static uint64_t time_to_fail_us(const struct workload *jobs, int worker_count)
+{
+	const uint32_t rounds = howmany(jobs->count, (uint32_t)worker_count * SLOTS);
+
+	return (1 + jobs->retries) * (3 * rounds * jobs->run_us + 3 * MINUTE);
+}
+
+/* However long the pauses have become, the jobs end once the other workers have room. */
 static void extra_runs_are_bounded_and_allowed(void)
 {
 	const int count = (int)between(2, 4);
-	const uint32_t load = start_cluster(count, (int)between(0, (uint32_t)count - 1),
-					    draw_time(MINUTE, 2 * HOUR));
+	const uint64_t busy_us = draw_time(MINUTE, 2 * HOUR);
+	const uint32_t load = start_cluster(count, (int)between(0, (uint32_t)count - 1), busy_us);
 	struct workload jobs = draw_workload(between(1, 30), 50 * SECOND);
 
 	jobs.retries = between(0, 2);
 	jobs.on_lost = between(0, 1) ? ON_LOST_RESTART : ON_LOST_FAIL;
 	jobs.fails_everywhere = true;
 	start(jobs);
-	run_until_ended(load, jobs.count);
+	expect_end_within(load, busy_us + time_to_fail_us(&jobs, count));
 	const bool may_repeat = jobs.retries > 0 && jobs.on_lost == ON_LOST_RESTART;
 
 	expect(t.most_attempts[load] <= 1 + jobs.retries + (may_repeat ? 10 : 0),
 	       "a job with %u retries ran %u times", jobs.retries, t.most_attempts[load]);
 }
 
-/* Three workers have room, or all do. The jobs take at most three times as long as without pauses. */
+/* Three workers have room, or all do. */
 static void jobs_that_fail_everywhere_end(void)
 {
 	const int count = (int)between(1, WORKERS);
@@ -198,9 +225,7 @@ static void jobs_that_fail_everywhere_end(void)
 	jobs.retries = between(0, 2);
 	jobs.fails_everywhere = true;
 	start(jobs);
-	const uint32_t rounds = howmany(jobs.count, (uint32_t)(count - busy) * SLOTS);
-
-	expect_end_within(load, (1 + jobs.retries) * (3 * rounds * jobs.run_us + 3 * MINUTE));
+	expect_end_within(load, time_to_fail_us(&jobs, count - busy));
 }
 
 /* Alice's jobs fail on any of the workers, or are refused by them, and keep coming. */
@@ -315,6 +340,7 @@ int main(void)
 		property_test(repaired_worker_returns_by_itself),
 		property_test(waiting_jobs_get_their_trial),
 		property_test(corrected_jobs_do_not_wait_for_faulty_ones),
+		property_test(new_job_waits_at_most_an_hour_for_its_trial),
 		property_test(extra_runs_are_bounded_and_allowed),
 		property_test(jobs_that_fail_everywhere_end),
 		property_test(owner_cannot_take_a_worker_from_others),
