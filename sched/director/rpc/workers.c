@@ -171,6 +171,9 @@ static void take_out_of_service(const struct director *d, struct worker_admin_st
 {
 	const struct worker_admin_state before = *admin;
 	const bool is_worker = caller->role == ACCESS_VIEWER; /* see authorize_worker_action() */
+	/* A drain from before SCHEMA_DRAINS has no author, and counts as an admin's. */
+	const bool keeps_author =
+		is_worker && before.mode != WORKER_ADMIN_ENABLED && !before.author.is_worker;
 
 	if (args->action == WORKER_ACTION_DRAIN)
 		worker_admin_drain(admin);
@@ -178,11 +181,11 @@ static void take_out_of_service(const struct director *d, struct worker_admin_st
 		worker_admin_disable(admin);
 	if (args->action == WORKER_ACTION_DRAIN && args->has_deadline)
 		admin->drain_deadline_us = d->wall_us + args->deadline_ms * 1000;
-	if (is_worker && admin->author.time_us != 0 && !admin->author.is_worker)
+	if (keeps_author && before.author.time_us != 0)
 		return; /* the admin's reason stays */
 	if (args->reason[0] != '\0' && schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
 		snprintf(admin->reason, sizeof(admin->reason), "%s", args->reason);
-	if (!schema_upgrade_reached(d, SCHEMA_DRAINS))
+	if (keeps_author || !schema_upgrade_reached(d, SCHEMA_DRAINS))
 		return;
 	admin->author.is_worker = is_worker;
 	if (admin_state_equal(&before, admin))

@@ -309,7 +309,9 @@ void attach_handle_request(struct director *d, const struct event *event)
 	if (worker->attach_serial > 0 && (worker->boot != attach.boot || worker->unhealthy))
 		failing_workers_try_again(d, worker);
 	worker_entry_attach(worker, &attach, peer, d->now_us);
-	if (!registered)
+	if (registered)
+		drains_check_rename(d, worker);
+	else
 		drains_inherit(d, worker, attach.joins_drained);
 	result_quota_set_room(d, worker, &attach.result_room);
 	if (worker->absence.since_us || worker_entry_is_draining(worker))

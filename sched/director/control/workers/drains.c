@@ -153,34 +153,68 @@ static bool find_latest_drain(const struct director *d, const struct worker_entr
 	return found;
 }
 
-void drains_inherit(struct director *d, struct worker_entry *worker, bool joins_drained)
+/* Returns false if the name has none that binds this worker. */
+static bool take_drain_of_name(const struct director *d, struct worker_entry *worker)
 {
 	struct worker_admin_state *admin = &worker->admin, drain;
+
+	if (!find_latest_drain(d, worker, &drain) || name_is_in_service(d, worker))
+		return false;
+	if (worker_admin_is_disabled(&drain))
+		worker_admin_disable(admin);
+	if (worker_admin_is_draining(&drain))
+		worker_admin_drain(admin);
+	memcpy(admin->reason, drain.reason, sizeof(admin->reason));
+	admin->author = drain.author;
+	return true;
+}
+
+static void drain_on_joining(const struct director *d, struct worker_admin_state *admin)
+{
+	worker_admin_drain(admin);
+	if (schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
+		snprintf(admin->reason, sizeof(admin->reason), JOINED_DRAINED_REASON);
+	if (schema_upgrade_reached(d, SCHEMA_DRAINS))
+		admin->author =
+			(struct worker_admin_author){.time_us = d->wall_us, .is_worker = true};
+}
+
+void drains_inherit(struct director *d, struct worker_entry *worker, bool joins_drained)
+{
 	char name[NAME_MAX_LEN + 1];
 
 	if (worker->pending_writes > 0)
 		return; /* it has repeated its request */
-	worker_admin_enable(admin);
-	if (find_latest_drain(d, worker, &drain) && !name_is_in_service(d, worker)) {
-		if (worker_admin_is_disabled(&drain))
-			worker_admin_disable(admin);
-		if (worker_admin_is_draining(&drain))
-			worker_admin_drain(admin);
-		memcpy(admin->reason, drain.reason, sizeof(admin->reason));
-		admin->author = drain.author;
-	} else if (joins_drained) {
-		worker_admin_drain(admin);
-		if (schema_upgrade_reached(d, SCHEMA_WORKER_REASONS))
-			snprintf(admin->reason, sizeof(admin->reason), JOINED_DRAINED_REASON);
-		if (schema_upgrade_reached(d, SCHEMA_DRAINS))
-			admin->author = (struct worker_admin_author){.time_us = d->wall_us,
-								     .is_worker = true};
-	} else {
+	worker_admin_enable(&worker->admin);
+	if (!take_drain_of_name(d, worker) && joins_drained)
+		drain_on_joining(d, &worker->admin);
+	if (worker->admin.mode != WORKER_ADMIN_ENABLED)
+		outbox_log(d->outbox, LOG_LEVEL_INFO,
+			   "worker registers out of service: id=%s name=%s why=\"%s\"",
+			   id_text(worker->id).s, worker_entry_name(worker, name),
+			   worker->admin.reason);
+}
+
+static bool was_renamed(const struct director *d, const struct worker_entry *worker)
+{
+	struct worker_record record;
+	struct bytes value;
+
+	return state_find(d->map, state_key_worker(worker->id), &value) &&
+	       worker_record_decode(value, &record) == OK && strcmp(record.name, worker->name) != 0;
+}
+
+void drains_check_rename(struct director *d, struct worker_entry *worker)
+{
+	if (has_admins_drain(worker) || !was_renamed(d, worker))
 		return;
+	if (take_drain_of_name(d, worker)) {
+		worker_admin_check_now(d);
+		outbox_log(d->outbox, LOG_LEVEL_INFO,
+			   "worker's new name is out of service: id=%s name=%s why=\"%s\"",
+			   id_text(worker->id).s, worker->name, worker->admin.reason);
 	}
-	outbox_log(d->outbox, LOG_LEVEL_INFO,
-		   "worker registers out of service: id=%s name=%s why=\"%s\"",
-		   id_text(worker->id).s, worker_entry_name(worker, name), admin->reason);
+	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 
 void drains_stage_removal(struct director *d, const struct worker_entry *worker,

@@ -1,6 +1,6 @@
 /* Keeps an admin's drain with a machine's name. Here a drain includes a disable.
  *
- * A node that registers starts with the latest drain of its name, and only `node enable` ends that.
+ * A node that registers or is renamed gets the latest drain of its name; only `node enable` ends that.
  * While a drained worker is registered, its record holds the drain. From SCHEMA_DRAINS, its removal
  * leaves the drain under the key `drain/` + name.
  *
@@ -21,6 +21,9 @@ struct director;
 const char *drains_check_registration(const struct director *d, const struct worker_entry *worker);
 /* Set the admin state of a node whose registration is about to be staged. */
 void drains_inherit(struct director *d, struct worker_entry *worker, bool joins_drained);
+/* Call when a registered worker may have another name than its record. Otherwise it could end a drain
+ * by putting the name into service. */
+void drains_check_rename(struct director *d, struct worker_entry *worker);
 /* Call in the batch that deletes the worker's record. */
 void drains_stage_removal(struct director *d, const struct worker_entry *worker,
 			  struct pending_batch *batch);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_registry.h"
 
@@ -144,8 +145,11 @@ void liveness_handle_member(struct director *d, const struct event *event)
 		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "worker disconnected: id=%s name=%s jobs=%u why=\"its node failed\"",
 			   id_text(worker->id).s, info->name, worker_entry_job_count(worker));
-	if (worker_entry_update_member(worker, event->notification.member.state, info))
+	if (worker_entry_update_member(worker, event->notification.member.state, info)) {
 		d->workers.version++;
+		if (d->serving && worker_entry_is_accepted(worker))
+			drains_check_rename(d, worker);
+	}
 	if (!worker_entry_is_live(worker))
 		worker_admin_check_after_lease(d, worker);
 	else if (worker->absence.since_us)

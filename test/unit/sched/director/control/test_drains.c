@@ -8,15 +8,21 @@
 #define ADMIN_UID 1234u
 #define NAME      "node7"
 
-static void tell_member(struct world *w, int i, enum member_state state)
+static void tell_named_member(struct world *w, int i, enum member_state state, const char *name)
 {
-	const struct node_info info = {.id = w->worker[i].id, .roles = ROLE_WORKER, .name = NAME};
+	struct node_info info = {.id = w->worker[i].id, .roles = ROLE_WORKER};
 	const struct notification change = {
 		.kind = NOTIFY_MEMBER, .member = {.view = VIEW_ALL, .state = state, .info = &info}};
 
+	snprintf(info.name, sizeof(info.name), "%s", name);
 	for (int k = 0; k < DIRECTORS; k++)
 		world_tell(w, k, &change);
 	world_pump(w);
+}
+
+static void tell_member(struct world *w, int i, enum member_state state)
+{
+	tell_named_member(w, i, state, NAME);
 }
 
 static void power_on(struct world *w, int i)
@@ -151,6 +157,91 @@ static void name_that_is_in_service_passes_no_drain_on(void **state)
 	power_off(w, 0);
 	wait_for_expiry(w);
 	assert_false(state_find(w->kv, state_key_named(STATE_DRAIN, NAME), &(struct bytes){0}));
+}
+
+static void start_spare_beside_absent_drained_machine(struct world *w)
+{
+	tell_named_member(w, 1, MEMBER_ALIVE, "spare");
+	world_connect(w, 1);
+	assert_true(takes_jobs(w, 1));
+	assert_int_equal(administer(w, WORKER_ACTION_DRAIN, NAME, "bad DIMM"), EXIT_OK);
+	power_off(w, 0);
+}
+
+static void worker_cannot_end_a_drain_by_taking_its_name(void **state)
+{
+	struct world *w = world_with_machine(state);
+
+	start_spare_beside_absent_drained_machine(w);
+	tell_member(w, 1, MEMBER_ALIVE);
+	assert_false(takes_jobs(w, 1));
+	wait_for_expiry(w);
+	assert_false(is_registered(w));
+	tell_named_member(w, 1, MEMBER_ALIVE, "spare");
+	power_on(w, 0);
+	assert_string_equal(entry_of(w, 0)->admin.reason, "bad DIMM");
+}
+
+static void new_director_notices_a_name_that_changed_before_it_served(void **state)
+{
+	struct world *w = world_with_machine(state);
+	const int standby = 1 - w->leader;
+
+	start_spare_beside_absent_drained_machine(w);
+	const struct node_info info = {.id = w->worker[1].id, .roles = ROLE_WORKER, .name = NAME};
+
+	world_tell(w, standby,
+		   &(struct notification){
+			   .kind = NOTIFY_MEMBER,
+			   .member = {.view = VIEW_ALL, .state = MEMBER_ALIVE, .info = &info}});
+	world_lead(w, standby);
+	advance(w, SECOND);
+	assert_string_equal(entry_of(w, 1)->admin.reason, "bad DIMM");
+	assert_int_equal(administer(w, WORKER_ACTION_ENABLE, NAME, ""), EXIT_OK);
+	assert_true(takes_jobs(w, 1));
+}
+
+/* As on a worker of a secure cluster. */
+static void drain_itself(struct world *w)
+{
+	const struct worker_admin_request drain = {.action = WORKER_ACTION_DRAIN, .node = NAME};
+	AUTO_BUFFER arguments = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
+
+	assert_int_equal(worker_admin_request_encode(&drain, &arguments), OK);
+	const struct rpc_request request = {.method = RPC_WORKER_ADMIN,
+					    .local_role = ACCESS_VIEWER,
+					    .arguments = buffer_bytes(&arguments)};
+
+	assert_int_equal(rpc_request_encode(&request, &body), OK);
+	world_frame(w, w->leader, &(struct peer){.id = w->worker[0].id, .link = 900}, FRAME_REQUEST,
+		    ++w->request, &body);
+	world_pump(w);
+	assert_true(worker_entry_is_draining(entry_of(w, 0)));
+}
+
+static void own_drain_does_not_bind_the_name(void **state)
+{
+	struct world *w = world_with_machine(state);
+
+	drain_itself(w);
+	power_off(w, 0);
+	reinstall(w);
+	power_on(w, 0);
+	assert_true(takes_jobs(w, 0));
+}
+
+static void worker_cannot_take_over_a_drain_from_before_the_upgrade(void **state)
+{
+	struct world *w = world_with_machine(state);
+
+	worker_admin_disable(
+		&worker_table_find(&w->director[w->leader]->workers, w->worker[0].id)->admin);
+	drain_itself(w);
+	power_off(w, 0);
+	reinstall(w);
+	power_on(w, 0);
+	assert_false(takes_jobs(w, 0));
 }
 
 static void node_that_registers_during_an_enable_is_not_drained(void **state)
@@ -291,6 +382,10 @@ int main(void)
 		trace_test(node_without_a_known_name_waits_while_a_name_is_drained),
 		trace_test(replaced_worker_expires_although_it_is_disabled),
 		trace_test(name_that_is_in_service_passes_no_drain_on),
+		trace_test(worker_cannot_end_a_drain_by_taking_its_name),
+		trace_test(new_director_notices_a_name_that_changed_before_it_served),
+		trace_test(own_drain_does_not_bind_the_name),
+		trace_test(worker_cannot_take_over_a_drain_from_before_the_upgrade),
 		trace_test(node_that_registers_during_an_enable_is_not_drained),
 		trace_test(full_table_forgets_the_oldest_drain),
 		trace_test(machine_has_the_admin_state_that_its_name_was_last_given),
