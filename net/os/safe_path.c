@@ -83,6 +83,9 @@ int safe_path_sync_new_dirs(struct safe_path_new_dirs *new_dirs, bool sync)
 	return rc;
 }
 
+/* A removal must end even if a process keeps adding levels. This is more than a job can leave. */
+#define MOVES_MAX (1u << 24)
+
 /* State of a recursive removal. Each level holds open descriptors and a job can create a tree of
  * any depth, so recursion stops at REMOVE_DEPTH_MAX. Deeper subtrees are moved up to `top_fd` and
  * removed afterwards. */
@@ -95,6 +98,24 @@ static char *moved_name(uint32_t number, char name[32])
 {
 	snprintf(name, 32, ".%u.old", number);
 	return name;
+}
+
+/* A name that is taken, by a job or by an earlier removal, is skipped, and removed like the others. */
+static void move_to_top(struct removal *removal, int dir_fd, const char *name)
+{
+	char trash_name[32];
+
+	(void)fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW); /* moving takes write permission */
+	while (removal->moved_count < MOVES_MAX) {
+		const bool is_moved = renameat(dir_fd, name, removal->top_fd,
+					       moved_name(removal->moved_count, trash_name)) == 0;
+
+		if (!is_moved && errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR)
+			return;
+		removal->moved_count++;
+		if (is_moved)
+			return;
+	}
 }
 
 static void remove_entry(struct removal *removal, int dir_fd, const char *name, uint32_t depth);
@@ -125,19 +146,14 @@ static void remove_children(struct removal *removal, int dir_fd, uint32_t depth)
 
 static void remove_entry(struct removal *removal, int dir_fd, const char *name, uint32_t depth)
 {
-	char trash_name[32];
-
 	if (unlinkat(dir_fd, name, 0) == 0 || errno == ENOENT)
 		return;
 	if (unlinkat(dir_fd, name, AT_REMOVEDIR) == 0)
 		return;
+	if (errno == EBUSY) /* a mount point: the files there are not the job's */
+		return;
 	if (depth == REMOVE_DEPTH_MAX) {
-		/* Moving a directory takes write permission on it. */
-		(void)fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW);
-		if (removal->moved_count < REMOVE_MOVES_MAX &&
-		    renameat(dir_fd, name, removal->top_fd,
-			     moved_name(removal->moved_count, trash_name)) == 0)
-			removal->moved_count++;
+		move_to_top(removal, dir_fd, name);
 		return;
 	}
 	int subdir_fd = force_open_dir(dir_fd, name);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <unistd.h>
 
 #include "core/os/clock.h"
@@ -295,6 +296,15 @@ void workdirs_discard_private(const struct workdirs *w)
 	discard_unused(w, -1);
 }
 
+/* `find -xdev` enters bind mounts of the same file system, so it gets a view without any mounts where
+ * the kernel offers that. The descriptor stays open, because closing it ends the view. */
+static bool enter_without_mounts(int fd)
+{
+	const int view = open_tree(fd, "", OPEN_TREE_CLONE | AT_EMPTY_PATH);
+
+	return fchdir(view >= 0 ? view : fd) == 0;
+}
+
 /* find copes with any depth, and with a tree that its owner changes meanwhile. It holds the lock. */
 void workdirs_exec_cleaner(const struct workdirs *w)
 {
@@ -306,7 +316,7 @@ void workdirs_exec_cleaner(const struct workdirs *w)
 		return;
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fchdir(fd) == 0)
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && enter_without_mounts(fd))
 		execle("/usr/bin/find", "find", ".", "-xdev", "-mindepth", "1", "-delete",
 		       (char *)NULL, environment);
 }
