@@ -73,13 +73,19 @@ static bool lock_record(int record)
 	return false;
 }
 
-/* What the command does beyond its first word is the administrator's to protect. */
+/* What the command does beyond its first word is the administrator's to protect. If the program
+ * is missing, nobody else may be able to create it before the shell looks. */
 static bool program_is_exposed(const char *command)
 {
 	char program[CONFIG_PATH_MAX + 1];
+	struct stat st;
 
 	snprintf(program, sizeof(program), "%.*s", (int)strcspn(command, " \t;&|<>"), command);
-	return program[0] == '/' && access(program, F_OK) == 0 && !path_is_protected(program);
+	if (program[0] != '/')
+		return false;
+	while (program[0] != '\0' && lstat(program, &st) != 0)
+		*strrchr(program, '/') = '\0';
+	return program[0] != '\0' && !path_is_protected(program);
 }
 
 /* `record` proves that a ticket has covered the description. */
