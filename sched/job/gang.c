@@ -5,8 +5,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
+#include "sched/proto/slurm_job.h"
 
 static void store_tasks(struct job *job, const struct parallel_step *tasks,
 			struct parallel_buffers buffers)
@@ -114,6 +116,17 @@ static bool is_yielding(const struct job *job)
 	       job->losses.last_attempt != job->attempt;
 }
 
+/* No task starts before all have their image, and no Slurm script before all nodes have joined. For
+ * a job that does not restart when it is lost, a restart is pending only if a task was given back. */
+static bool cannot_have_run(const struct job *job)
+{
+	const struct bytes command = job_spec_step(&job->spec, 0).command;
+
+	if (job->spec.exec_options.image.awaits_pulls)
+		return true;
+	return job->restart_pending && slurm_command_has_option(command, BYTES(SLURM_SUPERVISE));
+}
+
 static void merge_view(struct job *job, struct parallel_step *tasks, const struct job *view,
 		       bool has_result)
 {
@@ -159,7 +172,7 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 		job->exit_code = view->exit_code;
 		job->signal = view->signal;
 	}
-	const bool may_have_run = was_lost || !job->spec.exec_options.image.awaits_pulls;
+	const bool may_have_run = was_lost || !cannot_have_run(job);
 
 	/* If other tasks may have run, even a refusal must not start the job again. */
 	if (may_have_run && !job_restarts_when_lost(job) && (view->was_drained || !has_result)) {
