@@ -8,8 +8,9 @@
 #include "core/base/must.h"
 
 /* The later fields are optional: during an upgrade, the old agent starts the new helper. */
-#define REQUEST_FIELDS_MIN 15u
-#define REQUEST_FIELDS     18u
+#define REQUEST_FIELDS_MIN      15u
+#define REQUEST_FIELDS_DATABASE 18u
+#define REQUEST_FIELDS          19u
 
 struct fetch_request fetch_request_make(const char *method, const char *url, uint32_t timeout_ms)
 {
@@ -20,6 +21,7 @@ struct fetch_request fetch_request_make(const char *method, const char *url, uin
 				      .ca_file = "",
 				      .cert_file = "",
 				      .key_file = "",
+				      .user = "",
 				      .sigv4 = "",
 				      .access_key = "",
 				      .secret_key = "",
@@ -59,6 +61,7 @@ enum err fetch_request_encode(const struct fetch_request *request, struct buffer
 	pack_bool(&p, request->database);
 	pack_str(&p, request->cert_file);
 	pack_str(&p, request->key_file);
+	pack_str(&p, request->user);
 	return pack_end(&p);
 }
 
@@ -109,12 +112,19 @@ enum err fetch_request_decode(struct bytes body, struct buffer *strings, struct 
 	request.path_count = unpack_array_in(&u, 0, FETCH_PATHS_MAX);
 	for (uint32_t i = 0; i < request.path_count; i++)
 		request.paths[i] = decode_string(&u, strings);
-	if (n >= REQUEST_FIELDS) {
+	uint32_t known = REQUEST_FIELDS_MIN;
+
+	if (n >= REQUEST_FIELDS_DATABASE) {
+		known = REQUEST_FIELDS_DATABASE;
 		request.database = unpack_bool(&u);
 		request.cert_file = decode_string(&u, strings);
 		request.key_file = decode_string(&u, strings);
 	}
-	if (unpack_end(&u, n - (n >= REQUEST_FIELDS ? REQUEST_FIELDS : REQUEST_FIELDS_MIN)) != OK)
+	if (n >= REQUEST_FIELDS) {
+		known = REQUEST_FIELDS;
+		request.user = decode_string(&u, strings);
+	}
+	if (unpack_end(&u, n - known) != OK)
 		return unpack_err(&u);
 	if (!is_valid(&request))
 		return ERR_MALFORMED;
@@ -126,7 +136,7 @@ bool fetch_request_is_database(struct bytes body)
 {
 	struct unpack u;
 
-	(void)unpack_begin(&u, body, REQUEST_FIELDS);
+	(void)unpack_begin(&u, body, REQUEST_FIELDS_DATABASE);
 	unpack_skip(&u, REQUEST_FIELDS_MIN);
 	return unpack_bool(&u);
 }

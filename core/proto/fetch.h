@@ -54,8 +54,8 @@ struct fetch_request {
 	 *           output, or else of its stderr, cut to 256 bytes. Its processes
 	 *           hold a lock on `file`, so it fails while those of a run that timed out remain.
 	 *   HOOK    Like CHECK, in a helper of their own. With a `body`, that is a request to the launcher
- *           at the socket `url`, and the reason in its reply is the output.
- *   READ    The values are the lines of `file`; `url` is its name. */
+	 *           at the socket `url`, and the reason in its reply is the output.
+	 *   READ    The values are the lines of `file`; `url` is its name. */
 	const char *method;
 	const char *url;
 	const char *headers; /* "Name: value" lines, separated by newlines */
@@ -75,6 +75,7 @@ struct fetch_request {
 	 * open and is never busy with discovery or event handlers. */
 	bool database;
 	const char *cert_file, *key_file; /* TLS client certificate, in PEM */
+	const char *user; /* the account of a HOOK's command, if the helper is root; "": its own */
 };
 
 struct fetch_response {

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "net/fetch/launcher_call.h"
+#include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os/procfs.h"
 
 #define COMMAND_ARGS_MAX 128u /* as many as discovery_exec can hold */
@@ -65,19 +67,22 @@ static uint32_t split_args(char *text, char *argv[COMMAND_ARGS_MAX + 1])
 	return count;
 }
 
-/* Combine the NAME=value lines of `extra_env`, split in place, with our environment. The caller
- * frees the array but not the strings. */
-static char **build_env(char *extra_env)
+/* Ours may hold the node's secrets, which another account's processes could then read. */
+static char *const other_users_environment[] = {(char *)"PATH=/usr/local/bin:/usr/bin:/bin", NULL};
+
+/* Combine the NAME=value lines of `extra_env`, split in place, with `base`. The caller frees the
+ * array but not the strings. */
+static char **build_env(char *extra_env, char *const *base)
 {
 	uint32_t inherited = 0, count = 0;
 
-	while (environ[inherited] != NULL)
+	while (base[inherited] != NULL)
 		inherited++;
 	char **envp = must_calloc(inherited + EXTRA_ENV_MAX + 1, sizeof(*envp));
 	for (char *line; (line = strsep(&extra_env, "\n")) != NULL && count < EXTRA_ENV_MAX;)
 		if (line[0] != '\0')
 			envp[count++] = line;
-	memcpy(envp + count, environ, inherited * sizeof(*envp));
+	memcpy(envp + count, base, inherited * sizeof(*envp));
 	return envp;
 }
 
@@ -97,6 +102,24 @@ static int open_stdin(const struct fetch_task *task)
 	must(written == (ssize_t)body.len);
 	close(ends[1]);
 	return ends[0];
+}
+
+/* For the child, which exits if it cannot give up root. */
+static void switch_user(const char *name)
+{
+	static struct job_user user;
+	const char *problem = job_user_resolve(name, &user);
+
+	if (problem == NULL && user.uid == geteuid())
+		return;
+	if (problem == NULL && (setgroups((size_t)user.group_count, user.groups) != 0 ||
+				setgid(user.gid) != 0 || setuid(user.uid) != 0))
+		problem = strerror(errno);
+	if (problem != NULL) {
+		dprintf(STDERR_FILENO, "cannot run as %s: %s\n", name, problem);
+		_exit(127);
+	}
+	prctl(PR_SET_PDEATHSIG, SIGKILL); /* changing user has cleared it */
 }
 
 /* Runs in the child. Resets the signal handling and memory limit that apply only to witan-fetch,
@@ -124,6 +147,8 @@ static _Noreturn void exec_child(char *const argv[], char *const envp[], int inp
 		(void)fcntl(command->lock, F_DUPFD, 10);
 	if (command->is_hook && task->request.body.len > 0)
 		_exit(launcher_call(&task->request));
+	if (task->request.user[0] != '\0')
+		switch_user(task->request.user);
 	execvpe(argv[0], argv, envp);
 	dprintf(STDERR_FILENO, "%s\n", strerror(errno));
 	_exit(127);
@@ -211,7 +236,8 @@ void fetch_command_start(struct fetch_task *task)
 	char shell[] = "/bin/sh", flag[] = "-c";
 	char *argv[COMMAND_ARGS_MAX + 1] = {shell, flag, text};
 
-	char **envp = build_env(extra_env);
+	char **envp =
+		build_env(extra_env, task->request.user[0] ? other_users_environment : environ);
 	int input = open_stdin(task);
 	task->command = command;
 	command->fds[PIPE_STDOUT] = command->fds[PIPE_STDERR] = -1;

@@ -32,6 +32,7 @@
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/keeper/os/file_owner.h"
+#include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os/keeper_lock.h"
 #include "sched/keeper/os/rlimits.h"
 #include "sched/keeper/os/self_test_run.h"
@@ -636,8 +637,7 @@ static int serve(struct options *options, struct delegation cgroup, int activati
 
 	fcntl(d.listen_fd, F_SETFD, FD_CLOEXEC);
 	fcntl(d.listen_fd, F_SETFL, O_NONBLOCK);
-	if (options->user[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
-		options->user = "witan"; /* avoid running jobs as root */
+	options->user = job_user_default(options->user);
 	/* This must finish before the first LIST is answered. */
 	uint32_t killed = children_kill_leftovers(options->node, cgroup.path);
 	if (killed > 0)

@@ -19,6 +19,13 @@ static bool is_no_such_user(int errnum)
 	       errnum == EPERM || errnum == ERANGE;
 }
 
+const char *job_user_default(const char *configured)
+{
+	if (configured[0] == '\0' && geteuid() == 0 && getpwnam("witan") != NULL)
+		return "witan"; /* avoid running jobs as root */
+	return configured;
+}
+
 const char *job_user_resolve(const char *name, struct job_user *out)
 {
 	struct passwd entry, *found = NULL;

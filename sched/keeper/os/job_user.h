@@ -20,6 +20,8 @@ struct job_user {
 /* The one result of job_user_resolve() that is temporary. */
 extern const char job_user_unavailable[];
 
+/* The name of the account that jobs run as, given the setting job_user. "" is the caller's own. */
+const char *job_user_default(const char *configured);
 /* Look up a user by name, or the keeper's own for "". Returns NULL on success, else a static
  * message. May block on a directory server. */
 const char *job_user_resolve(const char *name, struct job_user *out);

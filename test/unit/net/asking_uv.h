@@ -51,6 +51,7 @@ static inline struct fetch_request asking_for(const char *url)
 				      .ca_file = "",
 				      .cert_file = "",
 				      .key_file = "",
+				      .user = "",
 				      .sigv4 = "",
 				      .access_key = "",
 				      .secret_key = "",

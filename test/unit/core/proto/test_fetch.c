@@ -39,6 +39,7 @@ static struct fetch_request question(void)
 		.ca_file = "",
 		.cert_file = "",
 		.key_file = "",
+		.user = "",
 		.sigv4 = "aws:amz:eu-west-1:ec2",
 		.access_key = "AKIA",
 		.secret_key = "geheim",
