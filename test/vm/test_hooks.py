@@ -13,7 +13,8 @@ while [ -e "/srv/hooks/$WITAN_HOOK.hold" ]; do sleep 0.2; done
 ! cat "/srv/hooks/$WITAN_HOOK.fail" 2>/dev/null
 """
 LITTER = "mkdir -p $TMPDIR/a/b && touch $TMPDIR/a/b/litter && chmod 0 $TMPDIR/a/b $TMPDIR/a"
-FIND_LITTER = "find /var/lib/witan /var/lib/witan-launcher -name litter 2>/dev/null | grep ."
+# The launcher's directory may be missing, so the exit code of find says nothing.
+FIND_LITTER = "{ find /var/lib/witan /var/lib/witan-launcher -name litter 2>/dev/null || true; }"
 
 
 def setup(release: Any) -> Any:
@@ -34,8 +35,8 @@ def await_done(a: Machine, job: str) -> None:
 
 
 def await_clean(b: Machine) -> None:
-    records = "find /var/lib/witan-launcher/hooks /var/lib/witan/worker/hooks -mindepth 1 2>/dev/null | grep ."
-    b.until(f"! {FIND_LITTER} && ! {records}")
+    records = "find /var/lib/witan-launcher/hooks /var/lib/witan/worker/hooks -mindepth 1 2>/dev/null"
+    b.until(f"{FIND_LITTER}; {records}; true", r"\A\Z")
 
 
 def check_one_job(a: Machine, b: Machine, identity: str) -> None:
@@ -92,7 +93,7 @@ def test_failed_epilog_stops_the_worker_until_it_succeeds(a: Machine, b: Machine
 
 def test_killed_keeper_is_followed_by_the_epilog(a: Machine, b: Machine) -> None:
     job = submit(a, f"{LITTER}; [ $WITAN_ATTEMPT != 1 ] || exec sleep 600")
-    b.until(FIND_LITTER)
+    b.until(FIND_LITTER, "litter")
     b.root("systemctl kill -s KILL witan-keeper@worker")
     await_done(a, job)
     await_hooks(b, job, "prolog 1", "epilog 1", "prolog 2", "epilog 2")
@@ -100,8 +101,9 @@ def test_killed_keeper_is_followed_by_the_epilog(a: Machine, b: Machine) -> None
 
 
 def test_epilog_runs_after_a_power_failure(a: Machine, b: Machine) -> None:
-    job = submit(a, f"{LITTER}; sync $TMPDIR; [ $WITAN_ATTEMPT != 1 ] || exec sleep 600")
-    b.until(FIND_LITTER)
+    job = submit(a, f"{LITTER}; [ $WITAN_ATTEMPT != 1 ] || exec sleep 600")
+    b.until(FIND_LITTER, "litter")
+    b.root("sync")
     b.cut_power()
     b.boot()
     await_done(a, job)
