@@ -56,8 +56,11 @@ struct hook {
 	struct attempt attempt;
 	enum hook_state state;
 	struct buffer record; /* encoded */
-	bool needs_epilog;    /* a prolog may have begun */
-	uint64_t token;       /* of the write or the run in flight; 0: none */
+	char owner[NAME_MAX_LEN + 1];
+	bool has_resources;
+	bool needs_epilog; /* a prolog may have begun */
+	bool is_given_up;  /* its prolog has failed, and is not to be repeated */
+	uint64_t token;    /* of the write or the run in flight; 0: none */
 	uint64_t arrived_us;
 	uint64_t ended_us; /* of the attempt; UINT64_MAX until then */
 	uint64_t retry_us;
@@ -81,6 +84,11 @@ static bool has_ended(const struct hook *hook)
 	return hook->ended_us != UINT64_MAX;
 }
 
+static bool has_failed_prolog(const struct hook *hook)
+{
+	return has_failed(hook) && hook->state < HOOK_EPILOG_DUE;
+}
+
 static bool is_due(const struct hook *hook)
 {
 	return hook->state == HOOK_PROLOG_DUE || hook->state == HOOK_EPILOG_DUE;
@@ -95,6 +103,16 @@ static struct hook_record record_of(const struct hook *hook)
 	return record;
 }
 
+static bool has_changed_account(const struct worker *w, const struct hook *hook)
+{
+	return record_of(hook).as_root != w->hooks.config.as_root;
+}
+
+static bool runs_as_root(const struct worker *w, const struct hook *hook)
+{
+	return w->hooks.config.as_root && record_of(hook).as_root;
+}
+
 /* --- The table --- */
 
 void hooks_init(struct hooks *hooks, const struct hooks_config *config)
@@ -103,17 +121,19 @@ void hooks_init(struct hooks *hooks, const struct hooks_config *config)
 	TAILQ_INIT(&hooks->list);
 }
 
-static struct hook *add_hook(struct worker *w, struct attempt attempt, enum hook_state state,
+static struct hook *add_hook(struct worker *w, const struct hook_job *job, enum hook_state state,
 			     struct bytes record)
 {
 	struct hook *hook = must_malloc(sizeof(*hook));
 
-	*hook = (struct hook){.attempt = attempt,
+	*hook = (struct hook){.attempt = job->attempt,
+			      .has_resources = job->resources.count > 0,
 			      .state = state,
 			      .record = BUFFER_INIT(HOOK_RECORD_MAX),
 			      .needs_epilog = state != HOOK_RECORDING,
 			      .arrived_us = w->now_us,
 			      .ended_us = UINT64_MAX};
+	memcpy(hook->owner, job->owner, sizeof(hook->owner));
 	buffer_must_append(&hook->record, record);
 	TAILQ_INSERT_TAIL(&w->hooks.list, hook, link);
 	w->hooks.count++;
@@ -179,7 +199,7 @@ static void load_hook(void *context, const char *name)
 					   &mark) != ERR_NOT_FOUND;
 	struct spool_entry *entry = spool_find(&loader->worker->spool, job.attempt);
 
-	add_hook(loader->worker, job.attempt, has_passed ? HOOK_PASSED : HOOK_INTERRUPTED,
+	add_hook(loader->worker, &job, has_passed ? HOOK_PASSED : HOOK_INTERRUPTED,
 		 buffer_bytes(&file));
 	/* No keeper has started it, so it is not lost even if the keeper has exited. */
 	if (!has_passed && entry != NULL && entry->state == SPOOL_ACCEPTED &&
@@ -193,6 +213,62 @@ enum err hooks_load(struct worker *w, const struct disk_reader *disk)
 	const enum err err = disk->list(disk->self, HOOKS_DIRECTORY, load_hook, &loader);
 
 	return err == OK || err == ERR_NOT_FOUND ? loader.err : err;
+}
+
+/* --- Failed hooks --- */
+
+static void update_problems(struct hooks *hooks)
+{
+	const struct hook *hook;
+
+	hooks->problem[0] = hooks->prolog_problem[0] = '\0';
+	TAILQ_FOREACH (hook, &hooks->list, link) {
+		char *problem = has_failed_prolog(hook) ? hooks->prolog_problem : hooks->problem;
+
+		if (problem[0] == '\0')
+			memcpy(problem, hook->problem, sizeof(hook->problem));
+	}
+}
+
+static const struct hook *find_failed_prolog(const struct hooks *hooks, const char *owner)
+{
+	const struct hook *hook;
+
+	if (hooks->prolog_problem[0] == '\0')
+		return NULL;
+	TAILQ_FOREACH (hook, &hooks->list, link) {
+		if (has_failed_prolog(hook) && strcmp(hook->owner, owner) == 0)
+			return hook;
+	}
+	return NULL;
+}
+
+/* Why the attempt is to be given back, or NULL (rules 4 and 5). A failed epilog stops the same
+ * attempts as a full disk does. */
+static const char *find_obstacle(const struct hooks *hooks, const struct spool_entry *entry,
+				 const char *owner)
+{
+	const struct hook *failed = find_failed_prolog(hooks, owner);
+
+	if (hooks->problem[0] != '\0' && !entry->ignores_full_disk)
+		return hooks->problem;
+	return failed != NULL ? failed->problem : NULL;
+}
+
+/* They then count as cleaning up, so the new attempt waits for their epilogs (rules 3 and 5). */
+static void give_up_prologs_with_resources(struct hooks *hooks)
+{
+	struct hook *hook;
+
+	TAILQ_FOREACH (hook, &hooks->list, link) {
+		if (!has_failed_prolog(hook) || !hook->has_resources)
+			continue;
+		hook->is_given_up = true;
+		hook->problem[0] = '\0';
+		hook->retry_us = 0;
+		hooks->has_recovered = true;
+	}
+	update_problems(hooks);
 }
 
 /* --- Before an attempt --- */
@@ -257,31 +333,33 @@ static void write_record(struct worker *w, const struct assignment *assignment,
 		must_ok(hook_job_encode(job, &description));
 		record.job = buffer_bytes(&description);
 	}
-	struct hook *hook = add_hook(w, job->attempt, HOOK_RECORDING,
+	struct hook *hook = add_hook(w, job, HOOK_RECORDING,
 				     OUTBOX_ENCODE(outbox, hook_record_encode, &record));
 
+	if (hook->has_resources)
+		give_up_prologs_with_resources(&w->hooks);
 	hook->token = ++w->last_token;
 	outbox_put(outbox, hook_path(hook->attempt, HOOK_RECORD_FILE).s,
 		   buffer_bytes(&hook->record), hook->token);
 }
 
-/* Returns true for an attempt that needs no hooks. A failed hook stops the same attempts as a full
- * disk does. */
+/* Returns true for an attempt that needs no hooks. */
 static bool admit(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
 {
 	struct assignment assignment;
 
 	must_ok(assignment_decode(buffer_bytes(&entry->assignment), &assignment));
 	const struct hook_job job = job_of(&assignment);
-	const bool is_unhealthy = w->hooks.problem[0] != '\0';
+	const bool is_unhealthy = w->hooks.problem[0] != '\0' || w->hooks.prolog_problem[0] != '\0';
+	const char *obstacle = find_obstacle(&w->hooks, entry, job.owner);
 
 	if (job.attempt.step & ATTEMPT_RESOLVES_IMAGE) /* the real attempt follows */
 		return true;
 	if (assignment.is_admin_exec &&
 	    (is_unhealthy || w->space.is_full)) /* it may be the repair */
 		return true;
-	if (is_unhealthy && !entry->ignores_full_disk)
-		refuse(&w->hooks, entry->attempt, w->hooks.problem);
+	if (obstacle != NULL)
+		refuse(&w->hooks, entry->attempt, obstacle);
 	else if (w->hooks.count >= HOOKS_MAX)
 		refuse(&w->hooks, entry->attempt, "too many epilogs have yet to succeed");
 	else
@@ -314,22 +392,9 @@ static void give_back(struct worker *w, struct hook *hook, const char *reason)
 
 /* --- Results --- */
 
-static void update_problem(struct hooks *hooks)
-{
-	const struct hook *hook;
-
-	hooks->problem[0] = '\0';
-	TAILQ_FOREACH (hook, &hooks->list, link) {
-		if (has_failed(hook)) {
-			memcpy(hooks->problem, hook->problem, sizeof(hooks->problem));
-			return;
-		}
-	}
-}
-
 static const char *hook_name(const struct hook *hook)
 {
-	return hook->state < HOOK_EPILOG_DUE ? "prolog" : "epilog";
+	return hook->state < HOOK_EPILOG_DUE ? PROLOG_NAME : "epilog";
 }
 
 static void set_problem(struct worker *w, struct hook *hook, const char *problem,
@@ -344,7 +409,7 @@ static void set_problem(struct worker *w, struct hook *hook, const char *problem
 	snprintf(hook->problem, sizeof(hook->problem), "%s", problem);
 	hook->problem_kind =
 		hook->state < HOOK_EPILOG_DUE ? PROBLEM_PROLOG_FAILED : PROBLEM_EPILOG_FAILED;
-	update_problem(&w->hooks);
+	w->hooks.has_recovered |= !has_failed(hook);
 	if (has_failed(hook))
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "worker is unhealthy: job=%s attempt=%u why=\"%s\"",
@@ -354,18 +419,7 @@ static void set_problem(struct worker *w, struct hook *hook, const char *problem
 			   hook_name(hook), id_text(hook->attempt.job).s, hook->attempt.number);
 }
 
-static bool another_prolog_has_failed(const struct hooks *hooks, const struct hook *except)
-{
-	const struct hook *hook;
-
-	TAILQ_FOREACH (hook, &hooks->list, link) {
-		if (hook != except && has_failed(hook) && hook->state < HOOK_EPILOG_DUE)
-			return true;
-	}
-	return false;
-}
-
-/* One failed prolog is enough to find out when the fault is gone. */
+/* The epilog waits for a success, because it may fail for the same reason and would stop all jobs. */
 static void finish_prolog(struct worker *w, struct hook *hook, const char *problem,
 			  bool is_repeatable, struct outbox *outbox)
 {
@@ -380,7 +434,7 @@ static void finish_prolog(struct worker *w, struct hook *hook, const char *probl
 		return;
 	}
 	give_back(w, hook, problem);
-	if (!has_failed(hook) && another_prolog_has_failed(&w->hooks, hook)) {
+	if (hook->is_given_up) {
 		hook_move(hook, HOOK_EPILOG_DUE);
 		return;
 	}
@@ -394,10 +448,11 @@ static void finish_run(struct worker *w, struct hook *hook, const char *problem,
 {
 	if (hook->state == HOOK_PROLOG_RUNNING) {
 		finish_prolog(w, hook, problem, is_repeatable, outbox);
-		return;
+	} else {
+		set_problem(w, hook, problem, outbox);
+		hook_move(hook, has_failed(hook) ? HOOK_EPILOG_DUE : HOOK_DONE);
 	}
-	set_problem(w, hook, problem, outbox);
-	hook_move(hook, has_failed(hook) ? HOOK_EPILOG_DUE : HOOK_DONE);
+	update_problems(&w->hooks);
 }
 
 static void handle_response(struct worker *w, struct hook *hook, struct bytes body,
@@ -407,7 +462,14 @@ static void handle_response(struct worker *w, struct hook *hook, struct bytes bo
 	const uint32_t status = health_check_describe(hook_name(hook), body, problem);
 
 	w->hooks.running_count--;
-	finish_run(w, hook, problem, !record_of(hook).as_root || status != FETCH_HOOK_REFUSED,
+	if (problem[0] != '\0' && has_changed_account(w, hook)) { /* rule 6 */
+		outbox_log(outbox, LOG_LEVEL_WARN,
+			   "epilog given up, because hook_root has changed: job=%s attempt=%u "
+			   "why=\"%s\"",
+			   id_text(hook->attempt.job).s, hook->attempt.number, problem);
+		problem[0] = '\0';
+	}
+	finish_run(w, hook, problem, !runs_as_root(w, hook) || status != FETCH_HOOK_REFUSED,
 		   outbox);
 }
 
@@ -477,7 +539,7 @@ static void send_request(struct worker *w, struct hook *hook, const char *comman
 	char lock[WORKER_DATA_DIR_MAX + sizeof(struct hook_path)];
 	struct hook_job job;
 
-	if (record.as_root) {
+	if (runs_as_root(w, hook)) {
 		encode_launcher_request(w, hook, command[0] != '\0', &body);
 		request.url = LAUNCHER_SOCKET;
 		request.body = buffer_bytes(&body);
@@ -486,6 +548,7 @@ static void send_request(struct worker *w, struct hook *hook, const char *comman
 		must_ok(hook_job_decode(record.job, &job));
 		hook_environment_build(&job, hook_name(hook), w->name, &environment);
 		request.headers = (const char *)environment.data;
+		request.user = w->hooks.config.user;
 	}
 	snprintf(lock, sizeof(lock), "%s/%s", w->data_dir,
 		 hook_path(hook->attempt, HOOK_LOCK_FILE).s);
@@ -502,17 +565,13 @@ static void start_run(struct worker *w, struct hook *hook, struct outbox *outbox
 	const struct hooks_config *config = &w->hooks.config;
 	const bool is_prolog = hook->state == HOOK_PROLOG_DUE;
 	const char *command = is_prolog ? config->prolog : config->epilog;
-	const bool has_changed_account = record_of(hook).as_root != config->as_root;
+	const bool skips_prolog = is_prolog && has_changed_account(w, hook);
 
 	hook_move(hook, is_prolog ? HOOK_PROLOG_RUNNING : HOOK_EPILOG_RUNNING);
 	hook->needs_epilog = true;
-	if (has_changed_account) {
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "%s skipped, because hook_root has changed: job=%s attempt=%u",
-			   hook_name(hook), id_text(hook->attempt.job).s, hook->attempt.number);
+	if (skips_prolog)
 		give_back(w, hook, "hook_root has changed");
-	}
-	if (has_changed_account || (command[0] == '\0' && !config->as_root))
+	if (skips_prolog || (command[0] == '\0' && !runs_as_root(w, hook)))
 		finish_run(w, hook, "", true, outbox);
 	else
 		send_request(w, hook, command, outbox);
@@ -561,13 +620,11 @@ static bool may_run(const struct worker *w, const struct hook *hook, uint64_t cl
 static void advance(struct worker *w, struct hook *hook)
 {
 	const bool awaits_prolog = hook->state == HOOK_PROLOG_DUE && !has_failed(hook);
+	const struct spool_entry *entry = awaits_prolog ? find_waiting(w, hook->attempt) : NULL;
+	const char *obstacle = entry != NULL ? find_obstacle(&w->hooks, entry, hook->owner) : NULL;
 
-	if (awaits_prolog && w->hooks.problem[0] != '\0') {
-		const struct spool_entry *entry = find_waiting(w, hook->attempt);
-
-		if (entry != NULL && !entry->ignores_full_disk)
-			give_back(w, hook, w->hooks.problem);
-	}
+	if (obstacle != NULL)
+		give_back(w, hook, obstacle);
 	notice_end(w, hook);
 	if (has_ended(hook) &&
 	    (awaits_prolog || hook->state == HOOK_INTERRUPTED || hook->state == HOOK_PASSED))

@@ -14,7 +14,11 @@
  *  3. A prolog waits for the epilogs of the attempts that had ended when its own attempt arrived.
  *     The director has given it their slots and devices.
  *  4. A hook that fails is repeated until it succeeds. Meanwhile the worker is unhealthy, and gives
- *     back the new jobs that have not started. */
+ *     back the new jobs that have not started.
+ *  5. For a prolog those are only the jobs of the same owner, whom alone the fault may concern. If
+ *     another job may get the attempt's devices, the epilog follows instead of a repetition.
+ *  6. If hook_root has changed since the prolog, the launcher would not run the epilog. It then runs
+ *     without root, and only once, because it may be unable to succeed like that. */
 #pragma once
 
 #include <sys/queue.h>
@@ -33,6 +37,7 @@ struct hooks_config {
 	char prolog[CONFIG_PATH_MAX + 1], epilog[CONFIG_PATH_MAX + 1]; /* "": none */
 	uint32_t timeout_s;
 	bool as_root;
+	char user[NAME_MAX_LEN + 1]; /* unless as_root; "": the agent's own */
 };
 
 /* An attempt that is to be given back to the director. */
@@ -48,7 +53,9 @@ struct hooks {
 	uint32_t running_count;
 	struct hook_refusal *refusals; /* of this step */
 	uint32_t refusal_count, refusal_capacity;
-	char problem[SELF_TEST_DETAIL_MAX]; /* of the oldest hook that has failed; else "" */
+	/* Of the oldest failed hook that stops all jobs, and of the oldest that stops one owner's. */
+	char problem[SELF_TEST_DETAIL_MAX], prolog_problem[SELF_TEST_DETAIL_MAX];
+	bool has_recovered; /* a problem has ended, and the director has yet to be told */
 };
 
 static inline bool hooks_are_configured(const struct hooks *hooks)

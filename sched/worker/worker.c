@@ -103,8 +103,8 @@ uint32_t worker_slots(const struct worker *w)
 	return w->slots;
 }
 
-/* A scheduler that runs no jobs has none. */
-static const char *health_problem(const struct worker *w)
+/* What keeps all new jobs away. A scheduler that runs no jobs has none. */
+static const char *blocking_problem(const struct worker *w)
 {
 	if (w->slots_withdrawn)
 		return "";
@@ -113,6 +113,13 @@ static const char *health_problem(const struct worker *w)
 	if (tmpdirs_need_new_keeper(w))
 		return TMPDIR_OLD_KEEPER_REASON;
 	return w->hooks.problem[0] != '\0' ? w->hooks.problem : w->health_check.problem;
+}
+
+static const char *health_problem(const struct worker *w)
+{
+	const char *problem = blocking_problem(w);
+
+	return problem[0] != '\0' || w->slots_withdrawn ? problem : w->hooks.prolog_problem;
 }
 
 struct worker_health worker_health(const struct worker *w)
@@ -169,6 +176,11 @@ static struct self_test advertised_test(const struct worker *w)
 	return w->self_test;
 }
 
+static bool offers_slots(const struct worker *w)
+{
+	return w->self_test.result != SELF_TEST_FAILED && blocking_problem(w)[0] == '\0';
+}
+
 static bool may_send_attach(const struct worker *w)
 {
 	return keeper_client_is_ready(w) || (keeper_client_has_problem(w) && !w->leaving);
@@ -192,7 +204,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	} else if (w->accepting && !w->slots_withdrawn && !w->restarting &&
 		   w->idle.withdrawn_us == 0) {
 		request->self_test = advertised_test(w);
-		request->slots = request->self_test.result == SELF_TEST_FAILED ? 0 : w->slots;
+		request->slots = offers_slots(w) ? w->slots : 0;
 	}
 	request->runs_jobs = !w->slots_withdrawn;
 	request->joins_drained = w->joins_drained;
@@ -551,7 +563,7 @@ void worker_set_health_check(struct worker *w, const struct health_check_config 
 
 static bool health_has_changed(const struct worker *w)
 {
-	return strcmp(w->advertised_problem, health_problem(w)) != 0;
+	return strcmp(w->advertised_problem, health_problem(w)) != 0 || w->hooks.has_recovered;
 }
 
 static void health_turn(struct worker *w, struct outbox *outbox)
@@ -561,6 +573,7 @@ static void health_turn(struct worker *w, struct outbox *outbox)
 	if (!health_has_changed(w))
 		return;
 	snprintf(w->advertised_problem, sizeof(w->advertised_problem), "%s", health_problem(w));
+	w->hooks.has_recovered = false;
 	advertise_slots(w, w->now_us, outbox);
 }
 

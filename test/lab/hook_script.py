@@ -12,10 +12,12 @@ if [ -e $me.hold ]; then
     echo $$ $! >$me.pids
     while [ -e $me.hold ]; do sleep 0.02; done
 fi
-if [ -e $me.fail ]; then
-    cat $me.fail
-    exit 1
-fi
+for file in $me.fail $me.$WITAN_UNIX_ACCOUNT.fail; do
+    if [ -e $file ]; then
+        cat $file
+        exit 1
+    fi
+done
 """
 
 

@@ -59,11 +59,19 @@ void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]
 	worker_groups_init(table);
 }
 
+static void forget_refused_owners(struct worker_entry *worker)
+{
+	while (worker->refused_owner_count > 0)
+		free(worker->refused_owners[--worker->refused_owner_count]);
+}
+
 static void free_entry(struct worker_entry *worker)
 {
 	free(worker->labels);
 	free(worker->certified_labels);
 	free(worker->config_mismatch);
+	forget_refused_owners(worker);
+	free(worker->refused_owners);
 	free(worker->self_test_detail);
 	free(worker->keeper_problem);
 	free(worker->shortage);
@@ -442,6 +450,7 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	worker->finishing_slots =
 		attach->self_test.finishes_jobs ? MAX(attach->self_test.finishing_slots, 1) : 0;
 	worker->runs_jobs = attach->runs_jobs;
+	forget_refused_owners(worker);
 	free(worker->self_test_detail);
 	worker->self_test_detail =
 		worker->unhealthy || attach->self_test.result == SELF_TEST_DEGRADED
@@ -609,11 +618,23 @@ static bool is_ready(const struct worker_entry *worker)
 	       (!worker->has_node_info || worker->member_state == MEMBER_ALIVE);
 }
 
+bool worker_entry_takes_new_jobs(const struct worker_table *table,
+				 const struct worker_entry *worker)
+{
+	const enum worker_status status = worker_entry_status(table, worker);
+
+	if (worker_entry_is_disabled(worker))
+		return false;
+	if (status != WORKER_STATUS_UNHEALTHY)
+		return status == WORKER_STATUS_CONNECTED;
+	return worker->slots > 0 && (worker->capabilities & EXEC_CAP_HOOKS) &&
+	       !reboot_state_takes_no_jobs(worker->reboot.state);
+}
+
 bool worker_entry_is_schedulable(const struct worker_table *table,
 				 const struct worker_entry *worker)
 {
-	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
-	       !worker_entry_is_disabled(worker) && is_ready(worker);
+	return worker_entry_takes_new_jobs(table, worker) && is_ready(worker);
 }
 
 bool worker_entry_has_free_slot(const struct worker_table *table, const struct worker_entry *worker)
@@ -623,8 +644,7 @@ bool worker_entry_has_free_slot(const struct worker_table *table, const struct w
 
 bool worker_entry_is_full(const struct worker_table *table, const struct worker_entry *worker)
 {
-	return worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED &&
-	       !worker_entry_is_disabled(worker) && worker->used_slots >= worker->slots;
+	return worker_entry_takes_new_jobs(table, worker) && worker->used_slots >= worker->slots;
 }
 
 bool worker_entry_can_preassign(const struct worker_table *table, const struct worker_entry *worker)
@@ -696,6 +716,23 @@ void worker_entry_start_backoff(struct worker_entry *worker, const char *shortag
 	}
 	worker->backing_off = true;
 	worker->backoff_until_us = now_us + backoff_ms * UINT64_C(1000);
+}
+
+bool worker_entry_refuses_owner(const struct worker_entry *worker, const char *key)
+{
+	for (uint32_t i = 0; worker->unhealthy && i < worker->refused_owner_count; i++)
+		if (strcmp(worker->refused_owners[i], key) == 0)
+			return true;
+	return false;
+}
+
+void worker_entry_add_refused_owner(struct worker_entry *worker, const char *key)
+{
+	if (!worker->unhealthy || worker_entry_refuses_owner(worker, key))
+		return;
+	GROW(worker->refused_owners, worker->refused_owner_capacity,
+	     worker->refused_owner_count + 1, 4);
+	worker->refused_owners[worker->refused_owner_count++] = must_strdup(key);
 }
 
 void worker_entry_end_backoff(struct worker_entry *worker)

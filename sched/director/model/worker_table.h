@@ -155,6 +155,11 @@ struct worker_entry {
 	uint32_t finishing_slots; /* while it is unhealthy, for jobs whose workdir it has */
 	bool runs_jobs;           /* as in its attach request */
 	char *self_test_detail;   /* NULL unless the self-test found a problem */
+	/* The keys of the owners for whom its prolog has failed since it attached. It attaches again
+	 * when one passes. */
+	char **refused_owners;
+	uint32_t refused_owner_count, refused_owner_capacity;
+	uint32_t planned_refused_owners; /* their count when the planner last looked */
 	uint64_t last_contact_us;
 	uint64_t lease_start_us; /* latest time at which a lease could have started */
 	/* Latest expiry of a restart grace lease, or 0. */
@@ -341,6 +346,9 @@ const char *worker_entry_status_reason(const struct worker_table *table,
 /* True if the worker may get new jobs, regardless of free slots. */
 bool worker_entry_is_schedulable(const struct worker_table *table,
 				 const struct worker_entry *worker);
+/* Connected and enabled. One whose only fault is its prolog counts too, for other owners' jobs. */
+bool worker_entry_takes_new_jobs(const struct worker_table *table,
+				 const struct worker_entry *worker);
 /* Schedulable, with an unused slot. */
 bool worker_entry_has_free_slot(const struct worker_table *table,
 				const struct worker_entry *worker);
@@ -366,6 +374,9 @@ uint32_t worker_entry_load(const struct worker_entry *worker, uint32_t used_slot
  * starts there. */
 void worker_entry_start_backoff(struct worker_entry *worker, const char *shortage, uint64_t now_us);
 void worker_entry_end_backoff(struct worker_entry *worker);
+/* The worker has given back a job of this owner because its prolog fails. */
+void worker_entry_add_refused_owner(struct worker_entry *worker, const char *key);
+bool worker_entry_refuses_owner(const struct worker_entry *worker, const char *key);
 /* The name, or the id if the name is unknown. Returns `out`. */
 const char *worker_entry_name(const struct worker_entry *worker, char out[NAME_MAX_LEN + 1]);
 /* When the worker will have missed two lease renewals, and counts as partitioned or hung. By then

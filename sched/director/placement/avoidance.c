@@ -31,6 +31,9 @@ static bool admits_trial(const struct job_flow *flow, const struct failure_strea
 const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidance,
 			     const struct worker_entry *worker)
 {
+	if (flow && worker->refused_owner_count > 0 &&
+	    worker_entry_refuses_owner(worker, flow->submitter->owner->key))
+		return "its prolog fails for the owner's jobs";
 	if (avoidance == AVOID_NONE)
 		return NULL;
 	const struct failure_streak *pause =

@@ -1,6 +1,7 @@
 /* The workers that a job stays away from because of failures: the one on which its last attempt
  * failed, those without room for its input, and those that are paused for its owner
- * (sched/director/model/failure_streak.h). */
+ * (sched/director/model/failure_streak.h). It stays away from one whose prolog fails for its owner
+ * even if there is no other. */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"

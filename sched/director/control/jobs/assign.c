@@ -26,8 +26,7 @@ static uint32_t plan_state_of(const struct director *d, const struct worker_entr
 
 	if (!d->assign.awaits_no_worker && announce_awaits_worker(d, worker))
 		state |= WORKER_AWAITED;
-	if (!worker_entry_is_disabled(worker) && !worker->shortage &&
-	    worker_entry_status(table, worker) == WORKER_STATUS_CONNECTED)
+	if (!worker->shortage && worker_entry_takes_new_jobs(table, worker))
 		state |= WORKER_IN_SERVICE;
 	if (worker->gang_wait_us)
 		return state;
@@ -52,12 +51,14 @@ static void observe_worker(struct director *d, struct worker_entry *worker)
 
 	queue->version += state != worker->plan_state;
 	d->workers.version += has_capacity != worker->had_capacity;
-	if (is_alternative != worker->was_alternative || worker->slots != worker->planned_slots)
+	if (is_alternative != worker->was_alternative || worker->slots != worker->planned_slots ||
+	    worker->refused_owner_count != worker->planned_refused_owners)
 		fair_queue_reconsider(queue);
 	worker->plan_state = state;
 	worker->had_capacity = has_capacity;
 	worker->was_alternative = is_alternative;
 	worker->planned_slots = worker->slots;
+	worker->planned_refused_owners = worker->refused_owner_count;
 	if (state & WORKER_AWAITED)
 		d->assign.awaited_check_us = d->now_us + AWAITED_CHECK_US;
 }

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
+#include "sched/proto/hook_order.h"
 
 void job_attempts_reset(struct director *d)
 {
@@ -115,6 +117,12 @@ static void schedule_backoff_end(struct director *d, const struct worker_entry *
 		d->job_attempts.backoff_check_us = worker->backoff_until_us;
 }
 
+static bool is_failed_prolog(const struct attempt_report *report)
+{
+	return report->code == REFUSAL_WORKER_FAULT &&
+	       bytes_has_prefix(bytes_str(report->reason), BYTES(PROLOG_NAME ": "));
+}
+
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
@@ -131,6 +139,8 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 			d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
+	if (entry->worker && is_failed_prolog(report))
+		worker_entry_add_refused_owner(entry->worker, entry->flow->submitter->owner->key);
 	snprintf(reason, sizeof(reason), "%s: %.100s",
 		 was_lost ? "the attempt was lost" : "a worker refused it",
 		 report->reason[0] ? report->reason : "no reason");

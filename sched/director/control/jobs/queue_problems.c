@@ -14,8 +14,7 @@
 /* A worker that is full, or has just refused a job, will take one again. */
 static bool is_in_service(const struct director *d, const struct worker_entry *worker)
 {
-	return worker_entry_status(&d->workers, worker) == WORKER_STATUS_CONNECTED &&
-	       !worker_entry_is_disabled(worker);
+	return worker_entry_takes_new_jobs(&d->workers, worker);
 }
 
 /* The rejections from PLACEMENT_AVOIDED on pass, or have entries of their own. */
