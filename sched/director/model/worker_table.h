@@ -168,6 +168,7 @@ struct worker_entry {
 	struct worker_extension extension;
 	bool powered_off; /* an admin has told this director so, and it has not attached since */
 	uint64_t source_until_us;           /* a result that only it has is needed */
+	uint64_t uncopied_until_us;         /* likewise, and its copy has failed */
 	uint64_t move_round;                /* see sched/proto/result_moves.h */
 	uint64_t leave_round;               /* see struct worker_admin_request */
 	uint32_t sole_copy_keep_s;          /* see sole_copies_mark_workers() */
