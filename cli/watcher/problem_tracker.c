@@ -49,6 +49,8 @@ static bool hides(const struct problem *listed, const struct problem *absent)
 		return false;
 	if (has_subject(listed, "director"))
 		return !is_own && !is_silence;
+	if (has_subject(listed, "unreachable nodes"))
+		return is_own;
 	if (has_subject(listed, "queue"))
 		return absent->kind == PROBLEM_NO_WORKER || absent->kind == PROBLEM_RESULTS_FULL;
 	return has_subject(listed, PROBLEM_SUBJECT_CLUSTER);

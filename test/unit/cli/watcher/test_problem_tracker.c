@@ -118,6 +118,7 @@ static void the_failure_of_a_node_does_not_clear_its_problems(void **state)
 		     "+disk-full +clock-skew ");
 	expect_after(&w, 60, ENTRIES({PROBLEM_WORKER_DOWN, "w1"}), "-clock-skew +worker-down ");
 	expect_after(&w, 60, ENTRIES({PROBLEM_DISK_FULL, "w1"}), "-worker-down ");
+	expect_after(&w, 60, ENTRIES({PROBLEM_UNKNOWN, "unreachable nodes"}), "+unknown ");
 	problem_tracker_fini(&w.tracker);
 }
 
