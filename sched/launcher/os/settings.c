@@ -18,7 +18,8 @@
 
 enum { CONFIG_FILE, TRUST_FILE, FILE_COUNT };
 
-/* Every setting that parse_config() reads. A mistake in another does not stop jobs. */
+/* The settings that decide how jobs run. A mistake in another does not stop them; one in
+ * reboot_command leaves that unset, so reboots are refused. */
 static const enum setting_id needed_settings[] = {
 	SETTING_job_account,
 	SETTING_job_root,
@@ -33,7 +34,6 @@ static const enum setting_id needed_settings[] = {
 	SETTING_epilog,
 	SETTING_hook_root,
 	SETTING_hook_timeout_s,
-	SETTING_reboot_command,
 	SETTING_COUNT,
 };
 
