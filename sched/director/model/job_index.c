@@ -37,6 +37,7 @@ void job_index_fini(struct job_index *index)
 		LIST_INIT(&index->workers->entries[i]->allocations.list);
 		worker_entry_refresh_room(index->workers->entries[i]);
 	}
+	postponed_starts_clear(&index->fair_queue);
 	fair_queue_fini(&index->fair_queue);
 	job_table_fini(index);
 	job_order_fini(&index->order);

@@ -248,7 +248,7 @@ void fair_queue_init(struct fair_queue *queue, struct worker_table *workers)
 
 void fair_queue_fini(struct fair_queue *queue)
 {
-	postponed_starts_clear(queue);
+	must(queue->postponed.count == 0);
 	while (queue->flows)
 		free_flow(queue, *(struct job_flow **)queue->flows);
 	owner_table_fini(&queue->owners);

@@ -283,8 +283,11 @@ static uint64_t last_element_end_us(const struct director *d, const struct array
 		for (const struct job_entry *entry = job_list_last(&array->ended[kind]);
 		     entry && entry->ended_us > end_us; entry = job_list_prev(entry)) {
 			struct job element;
-			const bool is_readable = job_entry_is_committed(entry) &&
-						 txn_read_job(d, entry, &element) == OK;
+			struct bytes record;
+			const bool is_readable =
+				job_entry_is_committed(entry) &&
+				state_find(d->map, state_key_job(entry->id), &record) &&
+				job_decode(record, &element) == OK;
 
 			end_us =
 				MAX(end_us, is_readable ? job_ended_us(&element) : entry->ended_us);
