@@ -16,17 +16,19 @@ FEATURES = {
                    "weather", "", "gossip"),
     "Events, labels and watchers": ("watch", "events *labels load-balancer serf-* watch*", "", "cli/watcher"),
     "Director and failover": ("failure-behaviour", "birth corrected-clock cut-link cycles drill failover* held isolate "
-                              "lost-answers partial-network slow-disk switch twins", "", "sched/director"),
+                              "keys-older-cluster lost-answers partial-network slow-disk switch twins", "",
+                              "sched/director"),
     "Store, backup and recovery": ("recovery", "backup* damaged-store loss majority remove-scheduler replace restore-* "
                                    "stores", "", "sched/store"),
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
-    "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outages "
-                                    "moved-data* reattach rerun spool", "outages self_test", "sched/worker"),
+    "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outage* "
+                                    "moved-data* nat-worker reattach rerun spool", "outages self_test", "sched/worker"),
+    "Maintenance and hooks": ("maintenance", "drains* hooks* reboots windows*", "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
-    "Arrays, the queue and listings": ("queue", "array listing* new-timeout queue scarce-room scheduling",
+    "Arrays, the queue and listings": ("queue", "array listing* moved-warning new-timeout queue scarce-room scheduling",
                                        "", "sched/api"),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
@@ -43,8 +45,9 @@ FEATURES = {
     "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https remote", "", "net/http"),
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
-    "Monitoring and errors": ("monitoring", "advice doctor health prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "agent-cluster agent-roles dev dist-scripts hosts reload",
+    "Monitoring and errors": ("monitoring", "advice doctor health *problem* prometheus stuck wrong", "", "cli/doctor"),
+    "Installation and settings": ("installation", "agent-cluster agent-roles config-mistakes dev dist-scripts hosts "
+                                  "reload",
                                   "agent dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
