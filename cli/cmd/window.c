@@ -34,9 +34,9 @@ static int run_jobs(struct command_context *ctx)
 
 /* --- Changes --- */
 
-static int parse_time(const char *option, const char *value, uint64_t *out_us)
+static int parse_time(const char *option, const char *value, uint64_t after_us, uint64_t *out_us)
 {
-	if (parse_start_time(value, clock_wall_us(), out_us) != OK)
+	if (parse_start_time(value, after_us, out_us) != OK)
 		return fail(EXIT_USAGE, "%s takes " START_TIME_FORMATS ", not `%s`", option, value);
 	*out_us = max_u64(*out_us / SECOND_US * SECOND_US, 1); /* 0 would mean now */
 	return EXIT_OK;
@@ -48,16 +48,19 @@ static int set_from(void *target, const char *value)
 
 	request->fields |= WINDOW_FIELD_START;
 	request->start_us = 0;
-	return strcmp(value, "now") == 0 ? EXIT_OK
-					 : parse_time("--from", value, &request->start_us);
+	return strcmp(value, "now") == 0
+		       ? EXIT_OK
+		       : parse_time("--from", value, clock_wall_us(), &request->start_us);
 }
 
-static int set_until(void *target, const char *value)
+/* A time of day is the first one after the start, but +2h counts from now. */
+static int read_until(const char *value, struct window_request *request)
 {
-	struct window_request *request = target;
+	const bool follows_start = request->start_us != 0 && value[0] != '+';
 
 	request->fields |= WINDOW_FIELD_END;
-	return parse_time("--until", value, &request->end_us);
+	return parse_time("--until", value, follows_start ? request->start_us : clock_wall_us(),
+			  &request->end_us);
 }
 
 static int set_length(void *target, const char *value)
@@ -140,6 +143,8 @@ static int run_change(struct command_context *ctx)
 	int code = options_apply(ctx->line, &request);
 
 	snprintf(request.name, sizeof(request.name), "%s", ctx->line->arguments[0]);
+	if (code == EXIT_OK && option_is_set(ctx->line, "--until"))
+		code = read_until(option_value(ctx->line, "--until"), &request);
 	if (code == EXIT_OK)
 		code = read_workers(ctx->line, &request, &names);
 	if (code == EXIT_OK && request.action == WINDOW_ACTION_ADD)
@@ -166,7 +171,7 @@ static const struct command_option change_options[] = {
 	 .value = "TIME",
 	 .help = "Begin at this time, such as now, 14:30, 2026-12-24T18:00 or +2d",
 	 .set = set_from},
-	{.name = "--until", .value = "TIME", .help = "End at this time", .set = set_until},
+	{.name = "--until", .value = "TIME", .help = "End at this time"},
 	{.name = "--for",
 	 .value = "DURATION",
 	 .help = "End this long after the start",

@@ -84,7 +84,7 @@ static void read_state(struct row row, struct slurm_job *job)
 	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0;
 	if (!job->is_held && end_text_is_unmet_dependency(text(row, JOB_COLUMN_REASON)))
 		job->reason = "DependencyNeverSatisfied";
-	if (text_has_prefix(text(row, JOB_COLUMN_REASON), WINDOW_WAIT_REASON))
+	if (strstr(text(row, JOB_COLUMN_REASON), WINDOW_WAIT_REASON))
 		job->reason = "ReqNodeNotAvail, Reserved for maintenance";
 	if (number(row, JOB_COLUMN_PAUSED))
 		job->reason = "PartitionDown";

@@ -86,6 +86,10 @@ static struct settings read_settings(const struct words *items)
 			exit(slurm_fail("`%s` is not supported: " ONLY_MAINTENANCE, item));
 		if (value == &s.duration && sign[0] != '\0' && sign[0] != '=' && sign[1] == '=')
 			s.duration_sign = *sign++;
+		if (sign[0] == '+' || sign[0] == '-')
+			exit(slurm_fail("`%s` is not supported: only Duration takes += and -=, so "
+					"give the whole new value",
+					item));
 		if (sign[0] != '=' || sign[1] == '\0')
 			exit(slurm_fail("`%s` is not of the form KEY=VALUE", item));
 		*value = sign + 1;
