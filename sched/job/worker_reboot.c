@@ -21,14 +21,15 @@ const char *const reboot_then_names[] = {
 	[REBOOT_THEN_COUNT] = NULL,
 };
 
-/* A worker that is not restarting is DONE if its machine has booted for another reason. */
+/* A worker that is not restarting is DONE if its machine has booted for another reason. One that has
+ * booted and is not healthy yet restarts again for a new request. */
 static const unsigned allowed_next[] = {
 	[REBOOT_NONE] = STATE(REBOOT_QUEUED),
 	[REBOOT_QUEUED] = STATE(REBOOT_DRAINING) | STATE(REBOOT_RESTARTING) | STATE(REBOOT_DONE) |
 			  STATE(REBOOT_STOPPED) | STATE(REBOOT_CANCELLED),
 	[REBOOT_DRAINING] = STATE(REBOOT_QUEUED) | STATE(REBOOT_RESTARTING) | STATE(REBOOT_DONE) |
 			    STATE(REBOOT_STOPPED) | STATE(REBOOT_CANCELLED),
-	[REBOOT_RESTARTING] = STATE(REBOOT_DONE) | STATE(REBOOT_FAILED),
+	[REBOOT_RESTARTING] = STATE(REBOOT_RESTARTING) | STATE(REBOOT_DONE) | STATE(REBOOT_FAILED),
 	[REBOOT_DONE] = STATE(REBOOT_QUEUED),
 	[REBOOT_FAILED] = STATE(REBOOT_QUEUED) | STATE(REBOOT_DONE) | STATE(REBOOT_CANCELLED),
 	[REBOOT_STOPPED] = STATE(REBOOT_QUEUED) | STATE(REBOOT_DONE) | STATE(REBOOT_CANCELLED),
@@ -48,7 +49,10 @@ CODEC_TABLE(worker_reboot, worker_reboot,
 	    FIELD_RECORD(options, reboot_options),
 	    FIELD_FIXED(machine_boot),
 	    FIELD_U64(since_us),
-	    FIELD_STR(failure));
+	    FIELD_STR(failure),
+	    FIELD_U64(requested_us),
+	    FIELD_U32(author_uid),
+	    FIELD_STR(author_name));
 
 void reboot_options_pack(struct pack *p, const struct reboot_options *options)
 {

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "core/base/id.h"
+#include "core/base/limits.h"
 #include "core/base/pack.h"
 
 #define REBOOT_REASON_MAX  120u
@@ -31,7 +32,7 @@ enum reboot_state {
 	REBOOT_STATE_COUNT,
 };
 
-/* What becomes of an admin's own drain once the worker is back. */
+/* What becomes of an admin's drain from before the request, once the worker is back. */
 enum reboot_then {
 	REBOOT_THEN_KEEP,
 	REBOOT_THEN_ENABLE,
@@ -57,6 +58,10 @@ struct worker_reboot {
 	uint8_t machine_boot[16]; /* the kernel's boot id at the time of the request */
 	uint64_t since_us;        /* the timestamp of the last change of `state` */
 	char failure[REBOOT_FAILURE_MAX + 1];
+	/* When it was asked for, and by whom, as in struct worker_admin_author. */
+	uint64_t requested_us;
+	uint32_t author_uid;
+	char author_name[NAME_MAX_LEN + 1];
 };
 
 void reboot_options_pack(struct pack *p, const struct reboot_options *options);

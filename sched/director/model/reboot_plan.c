@@ -12,6 +12,12 @@ struct plan {
 	bool is_store_member_out;
 };
 
+/* Whether draining it could hold up the others for ever. */
+static bool must_not_drain(const struct reboot_candidate *w)
+{
+	return w->is_absent || w->when_idle || w->has_booted || w->has_uncopied_input;
+}
+
 /* Rules 1 and 2. Returns whether anything has changed. */
 static bool settle(struct reboot_candidate *workers, uint32_t count)
 {
@@ -30,7 +36,7 @@ static bool settle(struct reboot_candidate *workers, uint32_t count)
 	for (struct reboot_candidate *w = workers; w < workers + count; w++) {
 		if (has_failure && (w->state == REBOOT_QUEUED || w->state == REBOOT_DRAINING)) {
 			w->state = REBOOT_STOPPED;
-		} else if (w->state == REBOOT_DRAINING && (w->is_absent || w->when_idle)) {
+		} else if (w->state == REBOOT_DRAINING && must_not_drain(w)) {
 			w->state = REBOOT_QUEUED;
 			has_changed = true;
 		}
@@ -40,7 +46,7 @@ static bool settle(struct reboot_candidate *workers, uint32_t count)
 
 static bool may_leave_service(const struct plan *plan, const struct reboot_candidate *w)
 {
-	if (!w->is_connected || w->has_booted)
+	if (!w->is_connected || w->has_booted || w->has_uncopied_input)
 		return false;
 	return w->duty == DUTY_NONE || (w->duty == DUTY_SPARE && !plan->is_store_member_out);
 }

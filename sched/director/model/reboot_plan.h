@@ -5,7 +5,9 @@
  *  3. A worker leaves service only while fewer than its `parallel` are draining or restarting.
  *  4. Only an idle worker restarts. The one with the fewest jobs goes next, and one that is idle
  *     takes the turn of one that is still draining.
- *  5. Members of the store restart one at a time, and only while the store can spare them. */
+ *  5. Members of the store restart one at a time, and only while the store can spare them.
+ *  6. A worker with the only copy of a job's input stays in service, since that job may need to
+ *     run there. */
 #pragma once
 
 #include "sched/job/worker_reboot.h"
@@ -20,11 +22,12 @@ enum store_duty {
 struct reboot_candidate {
 	enum reboot_state state; /* unfinished; reboot_plan() changes it by one step */
 	uint32_t parallel;
-	uint32_t job_count;
+	uint32_t job_count; /* copying its results counts as one */
 	enum store_duty duty;
 	bool when_idle;
 	bool is_connected;
 	bool is_absent; /* for longer than its lease */
+	bool has_uncopied_input;
 	bool has_booted;
 	bool is_healthy;
 	bool has_failed; /* its launcher says so, or its time is up */

@@ -80,11 +80,29 @@ static bool select_workers(struct director *d, const struct reboot_request *args
 	return true;
 }
 
-static bool is_any_restarting(const struct director *d)
+static bool is_store_member_restarting(const struct director *d)
 {
-	for (uint32_t i = 0; i < d->workers.count; i++)
-		if (d->workers.entries[i]->reboot.state == REBOOT_RESTARTING)
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker->reboot.state == REBOOT_RESTARTING &&
+		    reboots_store_duty(d, worker) != DUTY_NONE)
 			return true;
+	}
+	return false;
+}
+
+/* The other node's jobs and vote would go down with it. */
+static bool shares_machine(const struct director *d, const struct worker_entry *worker)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *other = d->workers.entries[i];
+
+		if (other != worker && worker_entry_is_attached(other) &&
+		    memcmp(other->machine_boot, worker->machine_boot,
+			   sizeof(worker->machine_boot)) == 0)
+			return true;
+	}
 	return false;
 }
 
@@ -103,7 +121,9 @@ static const char *find_obstacle(const struct director *d, const struct worker_e
 		return "runs a version that is too old";
 	if (!(worker->capabilities & EXEC_CAP_REBOOT))
 		return "has no reboot_command in effect: see `sudo witan doctor` there";
-	if (reboots_store_duty(d, worker) == DUTY_NEEDED && !is_any_restarting(d))
+	if (shares_machine(d, worker))
+		return "shares its machine with another node: drain both, and reboot it yourself";
+	if (reboots_store_duty(d, worker) == DUTY_NEEDED && !is_store_member_restarting(d))
 		return "is needed for the quorum or as the director: see `witan director`";
 	return NULL;
 }
@@ -112,7 +132,7 @@ static const char *find_obstacle(const struct director *d, const struct worker_e
 static bool check_workers(struct director *d, const struct reboot_request *args, bool *selected,
 			  const struct reply_target *reply)
 {
-	char text[RPC_ERROR_MAX] = "nothing has changed", name[NAME_MAX_LEN + 1];
+	char text[RPC_ERROR_MAX] = "", name[NAME_MAX_LEN + 1];
 	uint32_t obstacle_count = 0, count = 0;
 
 	for (uint32_t i = 0; i < d->workers.count; i++) {
@@ -130,31 +150,39 @@ static bool check_workers(struct director *d, const struct reboot_request *args,
 		selected[i] = obstacle == NULL;
 		count += selected[i];
 		if (obstacle && ++obstacle_count <= NAMED_OBSTACLES_MAX)
-			text_append(text, sizeof(text), "; %s %s", worker_entry_name(worker, name),
-				    obstacle);
+			text_append(text, sizeof(text), "%s%s %s", text[0] ? "; " : "",
+				    worker_entry_name(worker, name), obstacle);
 	}
 	if (obstacle_count > NAMED_OBSTACLES_MAX)
 		text_append(text, sizeof(text), "; and %u more",
 			    obstacle_count - NAMED_OBSTACLES_MAX);
 	if (count == 0 && obstacle_count == 0 && args->action == REBOOT_ACTION_START)
-		text_append(text, sizeof(text), "; there are no workers");
+		text_append(text, sizeof(text), "there are no workers");
 	else if (obstacle_count == 0 || (args->skips && count > 0))
 		return true;
 	reply_conflict(d, reply, text);
 	return false;
 }
 
-/* A reboot that is under way keeps its place, and takes the new options. */
+/* A reboot that is under way keeps its place, and takes the new options. If its machine has booted
+ * already, it needs another boot, and so an order with another serial. */
 static void start(struct director *d, struct worker_entry *worker,
-		  const struct reboot_request *args)
+		  const struct reboot_request *args, const struct principal *caller)
 {
 	struct worker_reboot *reboot = &worker->reboot;
+	const bool restarts_again =
+		reboot->state == REBOOT_RESTARTING && reboots_has_booted(worker);
 
 	reboot->request = args->id;
 	reboot->options = args->options;
-	if (reboot->state != REBOOT_RESTARTING)
-		memcpy(reboot->machine_boot, worker->machine_boot, sizeof(reboot->machine_boot));
-	if (reboot_state_is_active(reboot->state))
+	reboot->requested_us = d->wall_us;
+	reboot->author_uid = caller->uid;
+	memcpy(reboot->author_name, principal_is_local(caller) ? caller->account : caller->name,
+	       sizeof(reboot->author_name));
+	memcpy(reboot->machine_boot, worker->machine_boot, sizeof(reboot->machine_boot));
+	if (restarts_again)
+		reboots_stage(d, worker, REBOOT_RESTARTING);
+	else if (reboot_state_is_active(reboot->state))
 		worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 	else
 		reboots_stage(d, worker, REBOOT_QUEUED);
@@ -162,10 +190,10 @@ static void start(struct director *d, struct worker_entry *worker,
 
 /* Returns whether the worker has changed. */
 static bool apply(struct director *d, struct worker_entry *worker,
-		  const struct reboot_request *args)
+		  const struct reboot_request *args, const struct principal *caller)
 {
 	if (args->action == REBOOT_ACTION_START) {
-		start(d, worker, args);
+		start(d, worker, args, caller);
 	} else if (args->action == REBOOT_ACTION_RESUME && worker->reboot.state == REBOOT_STOPPED) {
 		worker->reboot.request = args->id;
 		reboots_stage(d, worker, REBOOT_QUEUED);
@@ -187,7 +215,7 @@ static void stage_request(struct director *d, const struct reboot_request *args,
 	for (uint32_t i = 0; i < d->workers.count; i++) {
 		struct worker_entry *worker = d->workers.entries[i];
 
-		if (selected[i] && apply(d, worker, args)) {
+		if (selected[i] && apply(d, worker, args, &reply->caller)) {
 			text_append_item(names, sizeof(names), ",",
 					 worker_entry_name(worker, name));
 			count++;

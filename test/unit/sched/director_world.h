@@ -374,6 +374,7 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 	case FRAME_TIMEOUT:
 		w->receive_timeout(w, f, e->frame.body);
 		break;
+	case FRAME_REBOOT:
 	case FRAME_MOVE_STATES:
 	case FRAME_RESULT_STATES:
 	case FRAME_STOP_REQUEST:

@@ -542,9 +542,21 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 	const bool awaits_audit = state != COPY_PENDING && d->result_copies.audit_us != UINT64_MAX;
 	const uint64_t from_us = awaits_audit ? d->result_copies.audit_us : d->now_us;
 
-	if (entry && inputs_has_dependents(d, entry))
-		worker->source_until_us =
-			max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
+	if (!entry || !inputs_has_dependents(d, entry))
+		return;
+	worker->source_until_us = max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
+	if (state != COPY_PENDING)
+		worker->uncopied_until_us = worker->source_until_us;
+}
+
+bool result_copies_may_read(const struct director *d, const struct worker_entry *worker)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (id_equal(state->tasks[i].copy.worker, worker->id))
+			return true;
+	return state->fresh.count + state->audit.count > 0;
 }
 
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker)

@@ -91,3 +91,5 @@ struct replication {
 struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
 /* Whether the worker may have the only copy of a waiting job's input. During a backlog, any may. */
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker);
+/* Whether a result or checkpoint of the worker is being copied. During a backlog, any may be. */
+bool result_copies_may_read(const struct director *d, const struct worker_entry *worker);

@@ -20,7 +20,7 @@ static bool is_self(const struct director *d, const struct worker_entry *worker)
 	return id_equal(worker->id, d->config.self);
 }
 
-static bool has_booted(const struct worker_entry *worker)
+bool reboots_has_booted(const struct worker_entry *worker)
 {
 	return memcmp(worker->machine_boot, worker->reboot.machine_boot,
 		      sizeof(worker->machine_boot)) != 0;
@@ -29,6 +29,12 @@ static bool has_booted(const struct worker_entry *worker)
 static uint32_t count_jobs(const struct worker_entry *worker)
 {
 	return worker_entry_job_count(worker) + worker_entry_has_pinned_jobs(worker);
+}
+
+/* The job that needs it would be refused by one worker after another during the reboot, and fail. */
+static bool has_uncopied_input(const struct director *d, const struct worker_entry *worker)
+{
+	return d->now_us < worker->uncopied_until_us;
 }
 
 enum store_duty reboots_store_duty(const struct director *d, const struct worker_entry *worker)
@@ -65,6 +71,10 @@ static const char *describe_wait(const struct director *d, const struct worker_e
 								 : "it is not connected";
 	if (count_jobs(worker) > 0)
 		return "it has jobs";
+	if (has_uncopied_input(d, worker))
+		return "it has the only copy of a job's input: see `witan node results`";
+	if (result_copies_may_read(d, worker))
+		return "results are being copied to the schedulers";
 	if (reboots_store_duty(d, worker) == DUTY_NEEDED)
 		return "the store cannot spare it: see `witan director`";
 	if (worker->reboot.state != REBOOT_RESTARTING)
@@ -83,7 +93,7 @@ const char *reboots_describe(const struct director *d, const struct worker_entry
 		snprintf(out, REBOOT_DETAIL_MAX, "%s", reboot->failure);
 	else if (reboot->state == REBOOT_STOPPED)
 		snprintf(out, REBOOT_DETAIL_MAX, "another worker has failed to reboot");
-	else if (reboot_state_is_active(reboot->state) && !has_booted(worker))
+	else if (reboot_state_is_active(reboot->state) && !reboots_has_booted(worker))
 		snprintf(out, REBOOT_DETAIL_MAX, "%s", describe_wait(d, worker));
 	else if (reboot_state_is_active(reboot->state) && problem)
 		snprintf(out, REBOOT_DETAIL_MAX, "it has booted, but: %s", problem);
@@ -126,12 +136,13 @@ static struct reboot_candidate observe(const struct director *d, const struct wo
 	return (struct reboot_candidate){
 		.state = reboot->state,
 		.parallel = reboot->options.parallel,
-		.job_count = count_jobs(worker),
+		.job_count = count_jobs(worker) + result_copies_may_read(d, worker),
 		.duty = reboots_store_duty(d, worker),
 		.when_idle = reboot->options.when_idle,
 		.is_connected = worker_entry_is_reconciled(worker),
 		.is_absent = worker->absence.since_us != 0,
-		.has_booted = has_booted(worker),
+		.has_uncopied_input = has_uncopied_input(d, worker),
+		.has_booted = reboots_has_booted(worker),
 		.is_healthy = health_problem(d, worker) == NULL,
 		.has_failed = reboot->failure[0] != '\0' || is_overdue(d, reboot),
 		.is_director = is_self(d, worker),
@@ -166,19 +177,30 @@ void reboots_stage(struct director *d, struct worker_entry *worker, enum reboot_
 			   worker_entry_name(worker, name), reboot_state_names[next]);
 }
 
+static void attribute_to_request(const struct director *d, const struct worker_reboot *reboot,
+				 struct worker_admin_state *admin)
+{
+	admin->author =
+		(struct worker_admin_author){.time_us = d->wall_us, .uid = reboot->author_uid};
+	memcpy(admin->author.name, reboot->author_name, sizeof(admin->author.name));
+	if (reboot->options.reason[0] != '\0')
+		snprintf(admin->reason, sizeof(admin->reason), "%s", reboot->options.reason);
+}
+
+/* The request's author did not know of a later drain, so that stays, with its reason. */
 static void finish(struct director *d, struct worker_entry *worker)
 {
-	const struct reboot_options *options = &worker->reboot.options;
+	const struct worker_reboot *reboot = &worker->reboot;
 	struct worker_admin_state *admin = &worker->admin;
+	const bool has_later_drain = admin->author.time_us > reboot->requested_us;
 
-	if (options->then == REBOOT_THEN_ENABLE) {
+	if (reboot->options.then == REBOOT_THEN_ENABLE && !has_later_drain) {
 		worker_admin_enable(admin);
 		drains_enable_predecessors(d, worker, pending_batches_current(&d->batches));
-	} else if (options->then == REBOOT_THEN_DISABLE) {
+	} else if (reboot->options.then == REBOOT_THEN_DISABLE) {
 		worker_admin_disable(admin);
-		admin->author = (struct worker_admin_author){.time_us = d->wall_us};
-		if (options->reason[0] != '\0')
-			snprintf(admin->reason, sizeof(admin->reason), "%s", options->reason);
+		if (!has_later_drain)
+			attribute_to_request(d, reboot, admin);
 	}
 	reboots_stage(d, worker, REBOOT_DONE);
 }
@@ -200,7 +222,7 @@ static void restart(struct director *d, const struct worker_entry *worker,
 		    const struct reboot_candidate *now)
 {
 	if (!now->is_connected || now->has_booted || now->job_count > 0 ||
-	    now->duty == DUTY_NEEDED || !launch_tickets_are_possible(d))
+	    now->has_uncopied_input || now->duty == DUTY_NEEDED || !launch_tickets_are_possible(d))
 		return;
 	if (now->is_director)
 		failover_hand_over(d, standbys_first_ready(d)->node);

@@ -25,6 +25,8 @@ void reboots_list_problems(const struct director *d, struct problem_list *list);
 
 /* Change the state, and stage the worker's record. */
 void reboots_stage(struct director *d, struct worker_entry *worker, enum reboot_state next);
+/* Whether its machine has booted since the request. */
+bool reboots_has_booted(const struct worker_entry *worker);
 enum store_duty reboots_store_duty(const struct director *d, const struct worker_entry *worker);
 
 #define REBOOT_DETAIL_MAX 256u

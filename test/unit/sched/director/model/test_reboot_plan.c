@@ -12,7 +12,7 @@
 
 #define SEEDS       2000u
 #define CLUSTER_MAX 12u
-#define STEPS_MAX   2000u
+#define ROUNDS_MAX  2000u
 
 struct cluster {
 	struct rng rng;
@@ -64,6 +64,7 @@ static void change_worker(struct cluster *c, struct reboot_candidate *w)
 	w->has_failed = one_in(c, 40);
 	w->is_connected = !one_in(c, 8);
 	w->is_absent = !w->is_connected && one_in(c, 3);
+	w->has_uncopied_input = one_in(c, 20);
 	w->has_booted |= one_in(c, 300);
 	if (w->duty != DUTY_NONE)
 		w->duty = one_in(c, 4) ? DUTY_NEEDED : DUTY_SPARE;
@@ -110,7 +111,7 @@ static void check_every_step(bool (*check)(const struct cluster *c, uint32_t wor
 
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
 		cluster_init(&c, seed, true);
-		for (uint32_t steps = 0; steps < STEPS_MAX && step(&c); steps++)
+		for (uint32_t steps = 0; steps < ROUNDS_MAX && step(&c); steps++)
 			for (uint32_t i = 0; i < c.count; i++)
 				relevant_count += check(&c, i);
 	}
@@ -161,6 +162,7 @@ static bool check_idle(const struct cluster *c, uint32_t i)
 	if (!has_entered(c, i, REBOOT_RESTARTING))
 		return false;
 	assert_true(w->job_count == 0 && w->is_connected && !w->has_booted);
+	assert_false(w->has_uncopied_input);
 	return true;
 }
 
@@ -219,7 +221,7 @@ static void busy_cluster_finishes(void **state)
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
 		cluster_init(&c, seed, false);
 		for (uint32_t steps = 0; step(&c); steps++)
-			assert_true(steps < STEPS_MAX);
+			assert_true(steps < ROUNDS_MAX);
 		assert_int_equal(c.count, 0);
 	}
 }
@@ -240,6 +242,19 @@ static void long_job_delays_no_idle_worker(void **state)
 	assert_int_equal(workers[1].state, REBOOT_QUEUED);
 }
 
+static void worker_that_has_crashed_and_stays_unhealthy_gives_up_its_turn(void **state)
+{
+	struct reboot_candidate workers[] = {
+		{.state = REBOOT_DRAINING, .parallel = 1, .has_booted = true, .is_connected = true},
+		{.state = REBOOT_QUEUED, .parallel = 1, .job_count = 1, .is_connected = true},
+	};
+
+	(void)state;
+	reboot_plan(workers, 2);
+	reboot_plan(workers, 2);
+	assert_int_equal(workers[1].state, REBOOT_DRAINING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -251,6 +266,7 @@ int main(void)
 		cmocka_unit_test(store_members_restart_alone_and_if_spare),
 		cmocka_unit_test(busy_cluster_finishes),
 		cmocka_unit_test(long_job_delays_no_idle_worker),
+		cmocka_unit_test(worker_that_has_crashed_and_stays_unhealthy_gives_up_its_turn),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
