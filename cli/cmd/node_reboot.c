@@ -13,7 +13,8 @@
 #include "core/base/text.h"
 #include "sched/api/reboots.h"
 
-#define POLL_MS 300
+#define POLL_MS            300
+#define REQUEST_TIMEOUT_MS 10000
 
 static int set_parallel(void *target, const char *value)
 {
@@ -252,11 +253,27 @@ static int warn_of_restarts(struct client *c)
 	return code;
 }
 
+/* Only a refusal names the workers that cannot be rebooted, so `skips` takes a second request. */
+static int send_request(struct client *c, struct reboot_request *request, bool skips)
+{
+	char refusal[sizeof(c->error)];
+	int code = client_call(c, RPC_REBOOT, id_none, ARGUMENTS(reboot_request_encode, request),
+			       REQUEST_TIMEOUT_MS, NULL);
+
+	if (code == EXIT_OK)
+		return code;
+	if (!skips || code != EXIT_ERROR)
+		return fail(code, "%s", c->error);
+	snprintf(refusal, sizeof(refusal), "%s", c->error);
+	request->skips = true;
+	code = client_call_or_fail(c, RPC_REBOOT, ARGUMENTS(reboot_request_encode, request), NULL);
+	return code == EXIT_OK ? fail(EXIT_OK, "warning: left out: %s", refusal) : code;
+}
+
 int node_reboot_run(struct command_context *ctx)
 {
 	const struct command_line *line = ctx->line;
 	struct reboot_request request = {
-		.skips = option_is_set(line, "--skip"),
 		.options = {.parallel = 1,
 			    .timeout_s = REBOOT_TIMEOUT_DEFAULT_S,
 			    .when_idle = option_is_set(line, "--when-idle"),
@@ -277,8 +294,7 @@ int node_reboot_run(struct command_context *ctx)
 
 	must_ok(reboot_nodes_encode(line->arguments, line->argument_count, &nodes));
 	request.nodes = buffer_bytes(&nodes);
-	code = client_call_or_fail(ctx->client, RPC_REBOOT,
-				   ARGUMENTS(reboot_request_encode, &request), NULL);
+	code = send_request(ctx->client, &request, option_is_set(line, "--skip"));
 	if (code != EXIT_OK)
 		return code;
 	if (request.action != REBOOT_ACTION_CANCEL)

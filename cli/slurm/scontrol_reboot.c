@@ -49,10 +49,11 @@ static int set_reason(struct reboot_options *options, const char *reason)
 	return 0;
 }
 
-/* As in Slurm, any number of the nodes reboot at once, and only ASAP drains them. */
+/* As in Slurm, only ASAP drains the nodes. They take turns, so that a kernel that does not boot
+ * stops the reboots and not the cluster. */
 int scontrol_reboot(const struct words *words)
 {
-	struct reboot_request request = {.options = {.parallel = UINT32_MAX,
+	struct reboot_request request = {.options = {.parallel = 1,
 						     .timeout_s = REBOOT_TIMEOUT_DEFAULT_S,
 						     .when_idle = true}};
 	const char *list = NULL;
