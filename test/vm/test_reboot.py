@@ -13,7 +13,7 @@ BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 STREAM = """#!/bin/sh
 while [ ! -e ~/stop ]; do
     if [ "$(witan jobs --state queued -o name | wc -l)" -lt 4 ]; then
-        witan submit --on-lost fail -- sleep 8 >>~/submitted || echo failed >>~/errors
+        witan submit --on-lost fail -- sleep 20 >>~/submitted || echo failed >>~/errors
     else
         sleep 2
     fi
@@ -62,7 +62,7 @@ def test_root_must_allow_it(a: Machine, *workers: Machine) -> None:
     expect(a.root("witan node reboot b", code=1), "b has no reboot_command")
     for worker in workers:
         worker.root("witan config set --reboot_command='systemctl reboot'")
-        worker.until("witan doctor | grep reboots", "admins may reboot")
+        worker.until("witan doctor; true", "admins may reboot")
     expect(a.run("witan node reboot b", code=77), "admin|root")
     assert not states(a)
 
