@@ -49,10 +49,12 @@ static struct worker_entry *find_worker(struct director *d, enum reboot_action a
 	return NULL;
 }
 
-static bool is_among_all(const struct worker_entry *worker, enum reboot_action action)
+static bool is_among_all(const struct director *d, const struct worker_entry *worker,
+			 enum reboot_action action)
 {
 	if (action == REBOOT_ACTION_START)
-		return worker->registered && worker_entry_is_listed(worker);
+		return worker->registered && worker_entry_is_listed(worker) &&
+		       !worker_table_is_replaced(&d->workers, worker);
 	return is_unfinished(worker) && worker->reboot.state != REBOOT_RESTARTING;
 }
 
@@ -64,7 +66,7 @@ static bool select_workers(struct director *d, const struct reboot_request *args
 	const uint32_t name_count = unpack_init_array(&u, args->nodes);
 
 	for (uint32_t i = 0; name_count == 0 && i < d->workers.count; i++)
-		selected[i] = is_among_all(d->workers.entries[i], args->action);
+		selected[i] = is_among_all(d, d->workers.entries[i], args->action);
 	for (uint32_t i = 0; i < name_count; i++) {
 		const struct bytes text = unpack_text(&u, JOB_TEXT_MAX);
 		char name[NAME_MAX_LEN + 2]; /* so that a longer text matches no name */

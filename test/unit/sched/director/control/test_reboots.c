@@ -214,6 +214,29 @@ static void machine_with_two_nodes_is_refused(void **state)
 	expect_state(w, "none");
 }
 
+static void tell_name(struct world *w, int i, enum member_state state)
+{
+	const struct node_info info = {.id = w->worker[i].id, .roles = ROLE_WORKER, .name = "w"};
+	const struct notification change = {
+		.kind = NOTIFY_MEMBER, .member = {.view = VIEW_ALL, .state = state, .info = &info}};
+
+	world_tell(w, w->leader, &change);
+	world_pump(w);
+}
+
+static void all_leaves_out_the_previous_node_of_a_reinstalled_machine(void **state)
+{
+	struct world *w = *state;
+
+	world_connect(w, 1);
+	world_cut(w, 1);
+	tell_name(w, 1, MEMBER_DEAD);
+	assert_non_null(strstr(request_reboot(w, REBOOT_THEN_KEEP), "w is not connected"));
+	tell_name(w, 0, MEMBER_ALIVE);
+	assert_string_equal(request_reboot(w, REBOOT_THEN_KEEP), "");
+	expect_state(w, "restarting");
+}
+
 #define world_test(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -225,6 +248,7 @@ int main(void)
 		world_test(then_disable_names_the_admin_who_asked),
 		world_test(request_after_the_boot_needs_another_boot),
 		world_test(machine_with_two_nodes_is_refused),
+		world_test(all_leaves_out_the_previous_node_of_a_reinstalled_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
