@@ -106,8 +106,14 @@ static int update_node(const struct slurm_node_info *node, enum worker_action ac
 	if (response.code != EXIT_OK)
 		return slurm_fail("cannot update node %s: %s", node->name,
 				  slurm_copy(response.error));
-	if (request.reason[0] != '\0' &&
-	    worker_admin_response_decode(response.body, &worker) == OK && !worker.has_reason)
+	if (worker_admin_response_decode(response.body, &worker) != OK)
+		return 0;
+	if (action == WORKER_ACTION_ENABLE && worker.is_rebooting)
+		fail(0,
+		     "warning: %s takes no jobs until it has rebooted: see `scontrol "
+		     "cancel_reboot`",
+		     node->name);
+	if (request.reason[0] != '\0' && !worker.has_reason)
 		fail(0,
 		     "warning: the reason for %s was not stored: that needs a newer version on "
 		     "every node",

@@ -89,4 +89,5 @@ CODEC(worker_admin_response,
       FIELD_BOOL(draining),
       FIELDS_IF_SET(FIELD_BOOL(removal_is_pending)),
       FIELDS_IF_SET(FIELD_BOOL(has_reason)),
+      FIELDS_IF_SET(FIELD_BOOL(is_rebooting)),
       ALLOW_TRAILING_BYTES);
