@@ -84,7 +84,8 @@ static const char *value_in(const struct words *environment, const char *name)
 }
 
 /* The attempt's own directory replaces the submitter's, and that of another attempt or node. Only a
- * TMPDIR that a job has chosen instead of its own is passed on. */
+ * TMPDIR that a job has chosen instead of its own is passed on. A node without such directories
+ * falls back to /tmp, because Slurm scripts rely on the variable. */
 static void use_own_tmpdir(const struct words *exported, const char *own)
 {
 	const char *tmpdir = value_in(exported, "TMPDIR");
@@ -93,7 +94,7 @@ static void use_own_tmpdir(const struct words *exported, const char *own)
 
 	slurm_set_variable(TMPDIR_VARIABLE, own);
 	if (!is_chosen && (own || senders))
-		slurm_set_variable("TMPDIR", own);
+		slurm_set_variable("TMPDIR", own ? own : "/tmp");
 }
 
 void slurm_replace_environment(const struct words *environment)
