@@ -355,7 +355,7 @@ static const struct command_option reason_options[] = {
 
 static const struct command_option drain_options[] = {
 	{.name = "--wait",
-	 .help = "Wait until the worker has no jobs left, and has moved its results"},
+	 .help = "Wait until the worker has no jobs or epilogs left, and has moved its results"},
 	{.name = "--force", .help = "With --wait, succeed even if results are left on the worker"},
 	{0},
 };

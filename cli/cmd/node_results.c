@@ -122,6 +122,15 @@ int node_results_check_removal(struct client *c, const struct worker_admin_reque
 	return results.is_moving ? EXIT_OK : report_recorded(&results, "");
 }
 
+/* Returns at once if the worker cannot be asked. Hooks have a timeout. */
+static void wait_for_hooks(struct client *c, struct id worker)
+{
+	struct held_results results;
+
+	while (call_node(c, worker, list_only, &results) == EXIT_OK && results.runs_hooks)
+		(void)poll(NULL, 0, POLL_MS);
+}
+
 /* Poll until no move is under way, or until `end_us`. `results` has the last answer. */
 static int wait_for_moves(struct client *c, struct id worker, uint64_t end_us,
 			  struct held_results *results)
@@ -153,6 +162,8 @@ static int check_drain(struct client *c, const char *node, uint64_t end_us, bool
 
 	if (code == EXIT_DENIED) /* in secure mode, a worker may drain and ask only itself */
 		worker = node_results_local_id(c);
+	if (!id_is_none(worker) && end_us > 0)
+		wait_for_hooks(c, worker);
 	if (!id_is_none(worker) && wait_for_moves(c, worker, end_us, &results) == EXIT_OK) {
 		if (results.running > 0 && end_us == 0)
 			fail(EXIT_OK, "warning: %u running job(s) will save result files on %s",

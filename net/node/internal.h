@@ -88,6 +88,8 @@ struct shutdown_options {
 	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
 	bool keeps_process;   /* the node restarts within this process */
 	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
+	/* Until when a drain waits for hooks. The others run again at the next start. */
+	uint64_t hooks_deadline_us;
 };
 
 struct lifecycle {

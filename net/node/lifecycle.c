@@ -439,6 +439,15 @@ static bool is_saving_checkpoint(const struct node *n)
 	       n->now_us < n->lifecycle.phase_deadline_us + CHECKPOINT_TIMEOUT_US;
 }
 
+/* A node that leaves has no next start, so it waits past its deadline. Hooks have a timeout. */
+static bool awaits_hooks(const struct node *n)
+{
+	const struct shutdown_options *options = &n->lifecycle.shutdown;
+
+	return (options->leave || n->now_us < options->hooks_deadline_us) &&
+	       hooks_are_running(n->worker);
+}
+
 static void cancel_leave(struct node *n)
 {
 	n->lifecycle.state = LIFECYCLE_RUNNING;
@@ -489,7 +498,7 @@ static void poll_worker_shutdown(struct node *n)
 		worker_stop_jobs(n->worker, n->now_us, n->effects);
 		node_dispatch_effects(n, COMPONENT_WORKER);
 	} else if (worker_done || n->now_us >= n->lifecycle.phase_deadline_us) {
-		if (!is_saving_checkpoint(n))
+		if (!is_saving_checkpoint(n) && !awaits_hooks(n))
 			poll_leave_check(n);
 	} else if (!has_jobs && n->lifecycle.phase_deadline_us == UINT64_MAX) {
 		n->lifecycle.phase_deadline_us = n->now_us + FINAL_REPORT_TIMEOUT_US;
@@ -521,7 +530,7 @@ void lifecycle_shutdown(struct node *n, const struct shutdown_options *options)
 	if (options->leave)
 		leave_check_begin(n, options->deadline_us);
 	if (n->worker && (checks_results || worker_running_count(n->worker) > 0 ||
-			  worker_director(n->worker, &director))) {
+			  awaits_hooks(n) || worker_director(n->worker, &director))) {
 		enter_stopping_worker(n);
 	} else if (checks_results) {
 		n->lifecycle.state = LIFECYCLE_STOPPING_WORKER;

@@ -259,6 +259,8 @@ static void handle_shutdown(struct node *n, const struct event *event,
 		args.deadline_ms = DRAIN_MAX_MS;
 	if (args.has_deadline)
 		options.deadline_us = n->now_us + args.deadline_ms * 1000;
+	if (options.drain)
+		options.hooks_deadline_us = options.deadline_us;
 	const bool holds_response =
 		options.leave && !args.follows_leave && leave_check_can_hold_response(n);
 

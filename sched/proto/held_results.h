@@ -28,6 +28,7 @@ struct held_results {
 	struct bytes
 		move_states; /* borrowed; while it is moving: an enum move_state for each job */
 	enum leave_state leave;
+	bool runs_hooks; /* such as the last job's epilog, for which a drain waits too */
 };
 
 static inline size_t held_results_count(const struct held_results *results)

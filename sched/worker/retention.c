@@ -147,7 +147,7 @@ bool worker_will_save_results(const struct worker *w)
 
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
-	struct held_results results = {.worker = w->self};
+	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
 	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
 	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
 

@@ -107,7 +107,8 @@ static API_SCHEMA(
 	FIELD("reason_stored", BOOL, "If a reason was given: false until all nodes are upgraded"),
 	FIELD("unfetched_results", INTEGER,
 	      "After a drain: job results that have yet to move from this worker. Repeat the "
-	      "request until it and `jobs` are 0"));
+	      "request until it and `jobs` are 0"),
+	FIELD("runs_hooks", BOOL, "After a drain: an epilog has yet to end"));
 
 /* The drain has succeeded, so the response only lacks the exact count. */
 static bool on_count_failure(struct api_call *call, const struct rpc_response *response)
@@ -123,9 +124,11 @@ static void on_count(struct api_call *call, struct bytes body)
 	struct held_results results;
 	const bool decoded = held_results_decode(body, &results) == OK;
 
-	if (decoded)
+	if (decoded) {
 		json_object_set_new(call->result, "unfetched_results",
 				    value_from_u64(held_results_count(&results)));
+		json_object_set_new(call->result, "runs_hooks", json_boolean(results.runs_hooks));
+	}
 	if (!decoded || call->method == RPC_NODE_RESULTS) {
 		api_respond(call, json_incref(call->result));
 		return;
