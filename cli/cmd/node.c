@@ -218,6 +218,11 @@ static int run_worker_action(struct command_context *ctx)
 		     "warning: %s is out of service, but the reason was not stored: that needs a "
 		     "newer version on every node",
 		     request.node);
+	if (action == WORKER_ACTION_ENABLE && worker.is_rebooting)
+		fail(EXIT_OK,
+		     "warning: %s takes no jobs until it has rebooted: see `witan node reboots`, "
+		     "and `witan node reboot --cancel`",
+		     request.node);
 	if (option_is_set(line, "--wait")) {
 		explain_interruptions(
 			"witan: interrupted, but the drain goes on; `witan node enable` ends it\n");
