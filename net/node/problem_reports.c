@@ -284,6 +284,14 @@ void problem_reports_list_missing(struct node *n, struct problem_list *list)
 		"see `witan status` on the director; `witan doctor` on such a node tests the path");
 }
 
+/* Of two nodes with one identity, only the one with the older boot notices the other. */
+static bool is_from_older_boot(const struct node *n, const struct received_report *report)
+{
+	const struct member *member = swim_find(n->views[VIEW_ALL], report->node);
+
+	return member && member_is_live(member) && member->boot > report->boot;
+}
+
 static void list_report(struct node *n, const struct received_report *report,
 			struct problem_list *list)
 {
@@ -292,6 +300,8 @@ static void list_report(struct node *n, const struct received_report *report,
 	for (uint32_t i = 0; i < report->problem_count; i++) {
 		struct problem problem = report->problems[i];
 
+		if (problem.kind != PROBLEM_CLONED && is_from_older_boot(n, report))
+			continue;
 		if (problem.subject[0] == '\0') {
 			memcpy(problem.subject, info->name, sizeof(info->name));
 			problem.node = report->node;
@@ -307,7 +317,9 @@ void problem_reports_list(struct node *n, struct problem_list *list)
 	const struct problem_reports *reports = &n->problems.reports;
 
 	for (uint32_t i = 0; i < reports->count; i++)
-		if (reports->received[i].problem_count > 0 && is_current(n, &reports->received[i]))
+		if (reports->received[i].problem_count > 0 &&
+		    (is_current(n, &reports->received[i]) ||
+		     is_from_older_boot(n, &reports->received[i])))
 			list_report(n, &reports->received[i], list);
 	update_unknown_since(n);
 	if (reports->unknown_since_us != 0)
