@@ -105,7 +105,7 @@
 	X(PROBLEM_CLOCK_SKEW, "clock-skew", NODE, WARNING, "its clock differs from the director's", \
 	  "on both machines: sudo timedatectl set-ntp true") \
 	X(PROBLEM_PROLOG_FAILED, "prolog-failed", NODE, ERROR, \
-	  "its prolog fails, so it takes no new jobs", \
+	  "its prolog fails, so it takes no new jobs of that job's owner", \
 	  "fix the cause; the worker repeats the prolog, and then takes jobs again") \
 	X(PROBLEM_EPILOG_FAILED, "epilog-failed", NODE, ERROR, \
 	  "its epilog fails, so it takes no new jobs", \
