@@ -54,13 +54,13 @@ void fair_share_charge(const struct fair_share *share, struct share_account *acc
 	account->rate = resource_total_dominant_share(running, &share->capacity);
 }
 
-double fair_share_rank(const struct fair_share *share, const struct share_account *account,
+double fair_share_rank(const struct fair_share *share, double use_s,
 		       const struct resource_total *running, uint64_t weight)
 {
 	const double advance_s = MIN(ADVANCE_MAX_S, share->half_life_s / 8);
 	const double rate = resource_total_dominant_share(running, &share->capacity);
 
-	return (scaled_use(share, account) + rate * advance_s * share->scale) / (double)weight;
+	return (use_s + rate * advance_s) / (double)weight;
 }
 
 double fair_share_use_s(const struct fair_share *share, const struct share_account *account)

@@ -23,7 +23,8 @@ struct share_account {
 	double use;
 	double rate; /* the dominant share since `clock` */
 	double clock;
-	bool is_dirty; /* `use` has grown since it was stored */
+	double planned_use_s; /* see plan_request.repeats_plan */
+	bool is_dirty;        /* `use` has grown since it was stored */
 };
 
 static inline bool fair_share_is_on(const struct fair_share *share)
@@ -37,8 +38,8 @@ void fair_share_advance(struct fair_share *share, uint64_t now_us);
 /* Account for the time since the last call, and continue with `running`. */
 void fair_share_charge(const struct fair_share *share, struct share_account *account,
 		       const struct resource_total *running);
-/* The use at present, with the advance on `running`, divided by the weight. The lowest goes first. */
-double fair_share_rank(const struct fair_share *share, const struct share_account *account,
+/* The use, with the advance on `running`, divided by the weight. The lowest goes first. */
+double fair_share_rank(const struct fair_share *share, double use_s,
 		       const struct resource_total *running, uint64_t weight);
 /* The decayed use at present. */
 double fair_share_use_s(const struct fair_share *share, const struct share_account *account);

@@ -190,6 +190,8 @@ static void advance(struct snapshot *s, int64_t to_ms)
 		charge_owners(s);
 		fair_share_advance(&s->share,
 				   s->share.now_us + 1000 * (uint64_t)(to_ms - s->now_ms));
+		for (uint32_t i = 0; i < s->owner_count; i++)
+			s->owners[i].use_s = fair_share_use_s(&s->share, &s->owners[i].account);
 	}
 	for (uint32_t i = 0; i < s->task_count; i++)
 		if (plan_task_end_ms(&s->tasks[i], s->now_ms) > to_ms)

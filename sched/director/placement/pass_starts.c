@@ -143,7 +143,7 @@ double pass_rank_of(const struct pass *pass, uint32_t owner)
 
 	if (!pass->totals)
 		return 0;
-	return fair_share_rank(&s->share, &s->owners[owner].account, &pass->totals[owner],
+	return fair_share_rank(&s->share, s->owners[owner].use_s, &pass->totals[owner],
 			       owner_weight(table, s->owners[owner].entry));
 }
 

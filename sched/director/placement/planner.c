@@ -162,13 +162,21 @@ static int64_t review_delay_ms(const struct snapshot *s, const struct queue_plan
 	return delay_ms < INT64_MAX / 4000 ? delay_ms : 0;
 }
 
+static bool is_current(const struct planner *planner, const struct fair_queue *queue)
+{
+	return planner->has_planned && planner->version == queue->version &&
+	       planner->table_version == queue->workers->version;
+}
+
+bool planner_can_repeat(const struct planner *planner, const struct fair_queue *queue)
+{
+	return planner->has_noted_use && is_current(planner, queue);
+}
+
 bool planner_is_due(struct planner *planner, const struct fair_queue *queue, uint64_t now_us)
 {
-	const bool is_current = planner->has_planned && planner->version == queue->version &&
-				planner->table_version == queue->workers->version;
-
 	planner->deadline_us = planner->review_us;
-	if (is_current && (planner->review_us == 0 || now_us < planner->review_us))
+	if (is_current(planner, queue) && (planner->review_us == 0 || now_us < planner->review_us))
 		return false;
 	if (planner->charged_us <= now_us + BURST_US)
 		return true;
@@ -189,6 +197,7 @@ void planner_skip(struct planner *planner, struct fair_queue *queue)
 	if (planner->has_holds)
 		clear_notes(queue);
 	planner->has_holds = false;
+	planner->has_noted_use = false;
 	mark_current(planner, queue);
 }
 
@@ -202,6 +211,9 @@ void planner_run(struct planner *planner, const struct plan_request *request, ui
 
 	mark_current(planner, queue);
 	planner->has_holds = true;
+	planner->has_noted_use = fair_share_is_on(&snapshot->share);
+	for (uint32_t i = 0; planner->has_noted_use && i < snapshot->owner_count; i++)
+		queue->owners.entries[i]->share.planned_use_s = snapshot->owners[i].use_s;
 	if (delay_ms > 0)
 		planner->deadline_us = planner->review_us = now_us + 1000 * (uint64_t)delay_ms;
 	if (snapshot->lacks_flows)

@@ -15,6 +15,7 @@
 struct planner {
 	bool has_planned;
 	bool has_holds;                  /* perhaps; see worker_entry.holds */
+	bool has_noted_use;              /* see share_account.planned_use_s */
 	uint64_t version, table_version; /* the queue's and the workers', at the last plan */
 	uint64_t review_us;              /* when that is out of date even without a change, or 0 */
 	uint64_t charged_us;             /* plans have used their share of the time until then */
@@ -23,6 +24,8 @@ struct planner {
 };
 
 bool planner_is_due(struct planner *planner, const struct fair_queue *queue, uint64_t now_us);
+/* For plan_request.repeats_plan, in a preview or a forecast. */
+bool planner_can_repeat(const struct planner *planner, const struct fair_queue *queue);
 /* Plan, and note the result. The caller carries it out, and releases the snapshot and the plan. */
 void planner_run(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		 struct snapshot *snapshot, struct queue_plan *plan);

@@ -147,6 +147,9 @@ static void read_owners(struct snapshot *s, const struct job_index *index)
 		s->owners[i] = (struct plan_owner){
 			.entry = owner,
 			.account = owner->share,
+			.use_s = s->request.repeats_plan
+					 ? owner->share.planned_use_s
+					 : fair_share_use_s(&s->share, &owner->share),
 			.limit = add_owner_limit(s, table, owner),
 			.estimate_ms =
 				estimate_us ? (int64_t)MAX(estimate_us / 1000, 1) : NEVER_MS};

@@ -32,6 +32,7 @@ struct plan_limit {
 struct plan_owner {
 	const struct owner_entry *entry;
 	struct share_account account;
+	double use_s; /* that ranks it */
 	uint32_t limit;
 	int64_t estimate_ms; /* NEVER_MS if there is none */
 };
@@ -94,6 +95,9 @@ struct job_hints {
 struct plan_request {
 	struct job_index *index;
 	uint64_t stamp_us; /* the wall clock, but not before any stamp in the index */
+	/* Nothing has changed since the last plan, so rank the owners by the use that it saw. Use
+	 * changes all the time, but that causes no plan, and so starts no job. */
+	bool repeats_plan;
 	void (*read_hints)(const void *context, const struct job_entry *job, struct job_hints *out);
 	const void *context;
 };

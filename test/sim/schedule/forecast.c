@@ -13,13 +13,14 @@
 #define QUESTION_ROUNDS 3u
 /* So many waiting jobs must all have an expected start. */
 #define SHORT_QUEUE 16u
-/* Asking about more held jobs at one instant can exceed the director's time for explanations. */
-#define WINDOW_JOBS_MAX 200u
+/* See draw_rank_change(). */
+#define RANK_CHANGED_US (700 * SECOND_US)
 
 struct answers {
 	bool must_be_exact;
 	uint64_t *starts_us; /* for each job; 0 if it had no exact one */
 	uint64_t next_round_us;
+	uint64_t extra_events_us[2]; /* so that the later rounds fall between two plans */
 	uint32_t rounds, estimates;
 };
 
@@ -53,8 +54,6 @@ static struct workload draw_windows(struct rng *rng)
 	const struct job_mix mix = random_exact_mix(rng);
 
 	windows_add_random(rng, &workload, &mix);
-	if (workload.count > WINDOW_JOBS_MAX)
-		workload_remove(&workload, WINDOW_JOBS_MAX, workload.count - WINDOW_JOBS_MAX);
 	return workload;
 }
 
@@ -101,31 +100,19 @@ static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
 	answers->starts_us[job] = start_us;
 }
 
-/* With fair share, a plan depends on when it is made, and a forecast begins with one. The director also
- * wakes up only to look for the start of a window, and then makes none. */
-static bool may_be_between_plans(const struct cluster *c)
-{
-	const struct workload *workload = c->workload;
-
-	if (!workload->fair_share || workload->windows[0].end_us == 0)
-		return false;
-	for (uint32_t i = 0; i < c->submitted; i++)
-		if (workload->jobs[i].submit_us == c->now_us ||
-		    workload->jobs[i].start_us == c->now_us)
-			return false;
-	return true;
-}
-
 static void ask_in_rounds(struct cluster *c)
 {
 	struct answers *answers = c->context;
 	uint32_t waiting = 0;
 
 	if (c->submitted < c->workload->count || c->now_us < answers->next_round_us ||
-	    answers->rounds == QUESTION_ROUNDS || may_be_between_plans(c))
+	    answers->rounds == QUESTION_ROUNDS)
 		return;
-	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds);
+	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds) + SECOND_US;
 	answers->rounds++;
+	answers->extra_events_us[0] = answers->next_round_us;
+	answers->extra_events_us[1] = NEVER;
+	c->extra_events_us = answers->extra_events_us;
 	c->next_failover_us = NEVER; /* a new director does not know whose turn it is */
 	for (uint32_t i = 0; i < c->submitted; i++)
 		waiting += c->workload->jobs[i].start_us == NEVER;
@@ -166,7 +153,57 @@ static bool estimates_are_marked(struct workload *workload)
 	return check_answers(workload, false);
 }
 
+/* At 300 s, job 2 reserves both workers, because its owner has used less. By 700 s that is no longer so,
+ * but nothing causes a plan until job 1 ends. */
+static struct workload draw_rank_change(struct rng *rng)
+{
+	const struct workload_job jobs[] = {
+		{.owner = 1, .nodes = 1, .limit_us = 300 * SECOND_US},
+		{.submit_us = 290 * SECOND_US, .nodes = 1, .limit_us = 600 * SECOND_US},
+		{.submit_us = 290 * SECOND_US, .nodes = 2, .limit_us = 60 * SECOND_US},
+		{.submit_us = 290 * SECOND_US, .owner = 1, .nodes = 1, .limit_us = 900 * SECOND_US},
+	};
+	struct workload workload = workload_uniform(2, 1);
+
+	(void)rng;
+	workload.fair_share = true;
+	for (size_t i = 0; i < sizeof(jobs) / sizeof(*jobs); i++) {
+		workload_add(&workload, jobs[i]);
+		workload.jobs[i].run_us = jobs[i].limit_us;
+	}
+	return workload;
+}
+
+static void ask_after_rank_change(struct cluster *c)
+{
+	uint64_t *expected_us = c->context;
+	const uint32_t last = c->workload->count - 1;
+
+	if (c->now_us != RANK_CHANGED_US)
+		return;
+	*expected_us = cluster_expected_start_us(c, last);
+	if (!cluster_why_says(c, last, "keeping room for job"))
+		errx(1, "`why` does not name the reservation that the last job waits for");
+}
+
+static bool start_is_exact_between_plans(struct workload *workload)
+{
+	const uint64_t events_us[] = {RANK_CHANGED_US, NEVER};
+	const struct workload_job *last = &workload->jobs[workload->count - 1];
+	uint64_t expected_us = 0;
+
+	cluster_run(&(struct cluster){.workload = workload,
+				      .observe = ask_after_rank_change,
+				      .context = &expected_us,
+				      .extra_events_us = events_us});
+	if (expected_us != last->start_us)
+		errx(1, "the last job was expected at %.3f s, but starts at %.3f s",
+		     seconds(expected_us), seconds(last->start_us));
+	return true;
+}
+
 const struct check forecast_checks[] = {
+	{"forecast.between", 1, draw_rank_change, start_is_exact_between_plans},
 	{"forecast.exact", 100, draw_timeouts, expected_start_is_exact},
 	{"forecast.windows", 100, draw_windows, expected_start_is_exact},
 	{"forecast.marked", 100, draw_any, estimates_are_marked},

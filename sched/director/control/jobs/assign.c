@@ -114,6 +114,7 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 	if (!failover_may_assign(d))
 		return;
 	(void)observe_workers(d);
+	request.repeats_plan = planner_can_repeat(&d->assign.planner, &d->jobs.fair_queue);
 	request.read_hints = read_preview_hints;
 	request.context = &context;
 	planner_preview(&d->assign.planner, &request, d->now_us, &snapshot, &plan);

@@ -222,8 +222,9 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 		cache->forecast_version == version ? max_u64(FORECAST_KEEP_US, reuse_us) : reuse_us;
 
 	if (cache->forecast_made_us == 0 || d->now_us >= cache->forecast_made_us + keep_us) {
-		const struct plan_request request = plan_request_of(d);
+		struct plan_request request = plan_request_of(d);
 
+		request.repeats_plan = planner_can_repeat(&d->assign.planner, &d->jobs.fair_queue);
 		forecast_make(&cache->forecast, &request);
 		cache->forecast_version = version;
 		cache->forecast_made_us = d->now_us;
