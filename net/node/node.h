@@ -30,10 +30,11 @@ struct node_options {
 	machine_size_fn *machine_size; /* likewise; may be NULL */
 	const struct gpu_list *gpus;   /* borrowed; the detected ones, or NULL */
 	uint32_t uid;                  /* effective uid; only root can run jobs as another user */
-	uint64_t seed;                 /* for the cores' random number generators */
-	uint8_t random[32];            /* secret entropy for ephemeral keys and nonces */
-	uint8_t machine_id[16];        /* from /etc/machine-id */
-	uint8_t kernel_boot_id[16];    /* changes when the machine reboots */
+	const char *job_user;       /* that setting, or its default; NULL or "": the node's own */
+	uint64_t seed;              /* for the cores' random number generators */
+	uint8_t random[32];         /* secret entropy for ephemeral keys and nonces */
+	uint8_t machine_id[16];     /* from /etc/machine-id */
+	uint8_t kernel_boot_id[16]; /* changes when the machine reboots */
 	uint64_t now_us;
 	uint64_t wall_us;
 	struct metrics *metrics; /* shared with the I/O drivers; NULL for a private set */

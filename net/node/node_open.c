@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -19,7 +18,6 @@
 #include "net/node/store_duty.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
-#include "sched/keeper/os/job_user.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/no_replica.h"
@@ -334,13 +332,12 @@ static void open_director(struct node *n, const struct node_options *options)
 }
 
 /* Only hook_root gives a hook more rights than the jobs of an agent that runs as root. */
-static const char *hook_user(const struct config *settings)
+static const char *hook_user(const struct node_options *options)
 {
-	const bool has_hooks = settings->prolog[0] != '\0' || settings->epilog[0] != '\0';
-
-	if (!has_hooks || geteuid() != 0 || strcmp(settings->job_user, "root") == 0)
+	if (options->uid != 0 || options->job_user == NULL ||
+	    strcmp(options->job_user, "root") == 0)
 		return "";
-	return job_user_default(settings->job_user);
+	return options->job_user;
 }
 
 static enum err open_worker(struct node *n, const struct node_options *options, char error[200])
@@ -381,7 +378,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 
 	memcpy(config.hooks.prolog, settings->prolog, sizeof(config.hooks.prolog));
 	memcpy(config.hooks.epilog, settings->epilog, sizeof(config.hooks.epilog));
-	snprintf(config.hooks.user, sizeof(config.hooks.user), "%s", hook_user(settings));
+	snprintf(config.hooks.user, sizeof(config.hooks.user), "%s", hook_user(options));
 	/* Commands find `witan agent` through HOME, which is another directory in a job. */
 	config_socket(settings, socket);
 	config.socket = options->automatic_role ? socket : NULL;

@@ -29,6 +29,7 @@
 #include "net/uv/drivers.h"
 #include "net/uv/host_monitor.h"
 #include "net/uv/https.h"
+#include "sched/keeper/os/job_user.h"
 
 /* Rounds of deferred events in one turn, before the sockets are polled again. */
 #define TURN_ROUNDS_MAX 4u
@@ -378,6 +379,7 @@ static enum err open_node(struct event_loop *loop, char error[DRIVERS_ERROR_MAX]
 	struct node_options node_options = {
 		.config = options->config,
 		.gpus = options->gpus,
+		.job_user = job_user_default(options->config->job_user),
 		.identity = options->identity,
 		.credentials = options->credentials,
 		.keyring = options->keyring,
