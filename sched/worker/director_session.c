@@ -14,6 +14,8 @@
 #define ATTACH_TIMEOUT_US UINT64_C(2000000)
 /* The timeout doubles this often, because a new connection needs three round trips to attach. */
 #define ATTACH_BACKOFF_MAX 2u
+/* A renewal that is only on its way is not overdue. */
+#define RENEWAL_DELAY_US UINT64_C(1000000)
 
 static void schedule_attach(struct director_session *s, uint64_t now_us)
 {
@@ -308,12 +310,17 @@ uint64_t session_begin_attach(struct director_session *s, const struct peer *to,
 	return scheduler->serial;
 }
 
+static uint64_t renewal_interval_us(const struct director_session *s)
+{
+	return (uint64_t)s->lease_ms * 1000 / 5;
+}
+
 bool session_take_lease_request(struct director_session *s, uint64_t now_us)
 {
 	if (now_us < s->next_lease_request_us)
 		return false;
 	must(s->attached);
-	s->next_lease_request_us = now_us + (uint64_t)s->lease_ms * 1000 / 5;
+	s->next_lease_request_us = now_us + renewal_interval_us(s);
 	return true;
 }
 
@@ -333,6 +340,12 @@ uint64_t session_deadline_us(const struct director_session *s, bool may_attach)
 bool session_has_lease(const struct director_session *s, uint64_t now_us)
 {
 	return s->attached && s->lease_granted && now_us < s->lease_expires_us;
+}
+
+bool session_is_renewed(const struct director_session *s, uint64_t now_us)
+{
+	return s->attached &&
+	       now_us <= s->last_answer_us + renewal_interval_us(s) + RENEWAL_DELAY_US;
 }
 
 const char *session_peer_name(const struct director_session *s, struct id id)

@@ -129,5 +129,8 @@ uint64_t session_deadline_us(const struct director_session *s, bool may_attach);
 /* Whether the lease is valid and the current director has granted one. A director sends KILL for
  * the attempts it has given up before its first grant. */
 bool session_has_lease(const struct director_session *s, uint64_t now_us);
+/* Whether a director answers the lease requests. One that has lost its quorum or its store keeps the
+ * connection open, so the worker stays attached to it for half a lease. */
+bool session_is_renewed(const struct director_session *s, uint64_t now_us);
 /* The scheduler's name, or "" if unknown. */
 const char *session_peer_name(const struct director_session *s, struct id id);

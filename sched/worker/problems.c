@@ -56,7 +56,7 @@ static void list_health(const struct worker *w, struct problem_list *list)
 void worker_list_problems(const struct worker *w, uint64_t now_us, uint64_t wall_us,
 			  bool lacks_director, struct problem_list *list)
 {
-	if (lacks_director || !w->session.attached)
+	if (lacks_director || !session_is_renewed(&w->session, now_us))
 		outage_deadline_list_problem(w, now_us, wall_us, list);
 	list_keeper(w, list);
 	list_health(w, list);
