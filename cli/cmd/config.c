@@ -80,6 +80,18 @@ static void warn_about_accounts(struct command_context *ctx)
 			"`sudo witan doctor` on a scheduler");
 }
 
+/* Such a change is not undone, because the nodes have to differ while it is rolled out. */
+static void warn_about_shared_settings(const struct config *config)
+{
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++)
+		if (config->origin[id] == ORIGIN_FLAG && (config_setting(id)->flags & SHARED) &&
+		    id != SETTING_store) /* only schedulers have one */
+			fail(0,
+			     "warning: set the same %s on the other nodes: a worker that differs "
+			     "from the director gets no new jobs",
+			     config_setting(id)->name);
+}
+
 static int save_and_apply(struct command_context *ctx, struct config_change *change,
 			  bool needs_restart)
 {
@@ -133,6 +145,8 @@ static int run_set(struct command_context *ctx)
 	if (code == EXIT_OK)
 		code = save_and_apply(ctx, &change, needs_restart);
 	config_change_end(&change);
+	if (code == EXIT_OK)
+		warn_about_shared_settings(config);
 	return code;
 }
 
