@@ -17,12 +17,16 @@ static bool withholds_jobs(enum problem_kind kind)
 	return kind == PROBLEM_WORKER_PAUSED || kind == PROBLEM_WORKER_REFUSING;
 }
 
-/* The worker's own reason often is the detail of one of its problems. */
-static const char *joined_reason(const char *reason, const char *detail)
+/* The worker's own reason often describes one of its problems already. */
+static const char *joined_reason(const char *reason, const struct problem *problem)
 {
+	const char *detail = problem->detail;
+
 	if (!reason || strstr(detail, reason))
 		return slurm_copy(bytes_str(detail));
-	return strstr(reason, detail) ? reason : slurm_printf("%s; %s", reason, detail);
+	if (strstr(reason, detail) || strstr(reason, problem_describe(problem->kind)->problem))
+		return reason;
+	return slurm_printf("%s; %s", reason, detail);
 }
 
 static void add_problem(struct slurm_node_info *node, const struct problem *problem)
@@ -30,7 +34,7 @@ static void add_problem(struct slurm_node_info *node, const struct problem *prob
 	node->has_problem = true;
 	/* The state and the reason already say why a node does not respond. */
 	if (node->is_responding)
-		node->reason = joined_reason(node->reason, problem->detail);
+		node->reason = joined_reason(node->reason, problem);
 	if (withholds_jobs(problem->kind) && node->state >= SLURM_NODE_MIXED)
 		node->state =
 			node->state == SLURM_NODE_IDLE ? SLURM_NODE_DRAINED : SLURM_NODE_DRAINING;
