@@ -406,8 +406,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	send_spawn(w, entry, &assignment, outbox);
 	if (entry->timeout_serial != 0)
 		send_timeout(w, entry, outbox);
-	/* The keeper ignored the extension of an attempt that still waited for its input. */
-	if (w->held_terms.terms.extension_ms > 0)
+	/* The keeper ignored the terms of an attempt that still waited for its input or its prolog. */
+	if (w->held_terms.terms.extension_ms > 0 || entry->outage.grace_until_us != 0)
 		keeper_client_send_lease(w, outbox);
 }
 
