@@ -126,9 +126,14 @@ int node_results_check_removal(struct client *c, const struct worker_admin_reque
 static void wait_for_hooks(struct client *c, struct id worker)
 {
 	struct held_results results;
+	bool has_explained = false;
 
-	while (call_node(c, worker, list_only, &results) == EXIT_OK && results.runs_hooks)
+	while (call_node(c, worker, list_only, &results) == EXIT_OK && results.runs_hooks) {
+		if (!has_explained)
+			fail(EXIT_OK, "%s has no jobs; waiting for an epilog", results.name);
+		has_explained = true;
 		(void)poll(NULL, 0, POLL_MS);
+	}
 }
 
 /* Poll until no move is under way, or until `end_us`. `results` has the last answer. */
