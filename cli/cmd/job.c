@@ -110,7 +110,14 @@ static int run_job_listing(struct command_context *ctx)
 	struct bytes body;
 	int code = command_call_job(ctx, method, ctx->line->arguments[0], &body);
 
-	return code == EXIT_OK ? render_listing(body, ctx->format, false) : code;
+	if (code != EXIT_OK)
+		return code;
+	AUTO_TABLE rows = table_decode_or_empty(body);
+
+	if (method == RPC_JOB_ATTEMPTS && rows.row_count == 0 && ctx->format == FORMAT_TABLE)
+		fail(0, "the job has no attempts; those of an array belong to its elements: "
+			"witan job attempts ID.INDEX");
+	return render_listing(body, ctx->format, false);
 }
 
 /* --- upload, fetch and wait --- */
