@@ -375,6 +375,11 @@ uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job)
 	return (cell.number - WALL_BASE_US + 500) / 1000 * 1000;
 }
 
+bool cluster_start_is_estimate(struct cluster *c, uint32_t job)
+{
+	return ask(c, RPC_JOB, job, &job_columns[JOB_COLUMN_START_IS_ESTIMATE]).number != 0;
+}
+
 /* --- Events --- */
 
 /* The new director has only the stored records, and the workers attach to it one by one. */

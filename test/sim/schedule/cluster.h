@@ -48,5 +48,6 @@ void cluster_run(struct cluster *c);
 /* For `observe`: what `witan job show` gives as the expected start, or NEVER. For an element of an
  * array, it is that of the array's next element. */
 uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job);
+bool cluster_start_is_estimate(struct cluster *c, uint32_t job);
 /* Likewise, whether the answer of `witan why` contains the text. */
 bool cluster_why_says(struct cluster *c, uint32_t job, const char *text);

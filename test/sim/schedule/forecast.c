@@ -13,6 +13,8 @@
 #define QUESTION_ROUNDS 3u
 /* So many waiting jobs must all have an expected start. */
 #define SHORT_QUEUE 16u
+/* The director limits the time for `why`, and none passes here. Jobs behind windows cost more of it. */
+#define WINDOW_WHYS_MAX 128u
 /* See draw_rank_change(). */
 #define RANK_CHANGED_US (700 * SECOND_US)
 
@@ -22,6 +24,7 @@ struct answers {
 	uint64_t next_round_us;
 	uint64_t extra_events_us[2]; /* so that the later rounds fall between two plans */
 	uint32_t rounds, estimates;
+	uint32_t asked; /* in this round */
 };
 
 static struct workload draw(struct rng *rng, bool is_exact)
@@ -77,18 +80,25 @@ static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
 {
 	struct answers *answers = c->context;
 	const uint64_t start_us = cluster_expected_start_us(c, job);
+	const bool asks_why =
+		c->workload->windows[0].end_us == 0 || answers->asked < WINDOW_WHYS_MAX;
 
+	answers->asked++;
 	if (start_us == NEVER) {
 		if (answers->must_be_exact && waiting <= SHORT_QUEUE)
 			errx(1, "job %u has no expected start at %.3f s", job, seconds(c->now_us));
-		if (!cluster_why_says(c, job, "expected start"))
+		if (asks_why && !cluster_why_says(c, job, "expected start"))
 			errx(1, "at %.3f s, `why` does not say why job %u has no expected start",
 			     seconds(c->now_us), job);
 		return;
 	}
 	if (start_us < c->now_us)
 		errx(1, "at %.3f s, job %u is expected in the past", seconds(c->now_us), job);
-	if (cluster_why_says(c, job, "an estimate")) {
+	const bool is_estimate = cluster_start_is_estimate(c, job);
+
+	if (asks_why && cluster_why_says(c, job, "an estimate") != is_estimate)
+		errx(1, "`why` and `job show` differ on whether job %u has an estimate", job);
+	if (is_estimate) {
 		if (answers->must_be_exact)
 			errx(1, "job %u has only an estimate at %.3f s", job, seconds(c->now_us));
 		answers->estimates++;
@@ -110,6 +120,7 @@ static void ask_in_rounds(struct cluster *c)
 		return;
 	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds) + SECOND_US;
 	answers->rounds++;
+	answers->asked = 0;
 	answers->extra_events_us[0] = answers->next_round_us;
 	answers->extra_events_us[1] = NEVER;
 	c->extra_events_us = answers->extra_events_us;
