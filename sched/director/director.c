@@ -19,7 +19,7 @@
 #include "sched/director/control/workers/liveness.h"
 #include "sched/director/control/workers/result_moves.h"
 #include "sched/director/leadership.h"
-#include "sched/director/model/demand.h"
+#include "sched/director/placement/demand.h"
 #include "sched/director/rpc/dispatch.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/job/state_key.h"

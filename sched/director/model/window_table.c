@@ -138,6 +138,15 @@ bool window_has(const struct window *window, const struct worker_entry *worker)
 	return window->name_count == 0 || window_lists(window, bytes_str(worker->name));
 }
 
+bool window_table_covers(const struct window_table *table, const struct worker_entry *worker)
+{
+	for (uint32_t i = 0; i < table->count; i++)
+		if (window_is_active(table->items[i], table->now_ms) &&
+		    window_has(table->items[i], worker))
+			return true;
+	return false;
+}
+
 bool window_may_have(const struct window *window, const struct worker_entry *worker)
 {
 	return worker->name[0] == '\0' || window_has(window, worker);

@@ -45,5 +45,7 @@ static inline bool window_is_active(const struct window *window, int64_t now_ms)
 
 bool window_lists(const struct window *window, struct bytes name);
 bool window_has(const struct window *window, const struct worker_entry *worker);
+/* Whether an active window has the worker. */
+bool window_table_covers(const struct window_table *table, const struct worker_entry *worker);
 /* Also true for a worker whose name gossip has yet to tell. */
 bool window_may_have(const struct window *window, const struct worker_entry *worker);

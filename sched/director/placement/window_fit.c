@@ -67,10 +67,13 @@ const struct window *window_find_obstacle(const struct worker_table *table,
 	const int64_t clearance_ms =
 		flow ? window_clearance_ms(table, flow, planned_duration_ms(windows, flow)) : 1;
 
-	for (uint32_t i = 0; i < windows->count; i++)
-		if (overlaps(windows->items[i], windows->now_ms, clearance_ms) &&
-		    window_may_have(windows->items[i], worker))
-			return windows->items[i];
+	for (uint32_t i = 0; i < windows->count; i++) {
+		const struct window *window = windows->items[i];
+
+		if (overlaps(window, windows->now_ms, clearance_ms) &&
+		    (worker ? window_may_have(window, worker) : window->name_count == 0))
+			return window;
+	}
 	return NULL;
 }
 

@@ -18,7 +18,7 @@ int64_t window_earliest_ms(const struct window_table *windows, uint64_t mask, in
 			   int64_t clearance_ms);
 
 /* For explanations: the window that keeps the job from starting there now, or NULL. `flow` is NULL for
- * no job in particular. */
+ * no job in particular, and `worker` for one that has yet to join. */
 const struct window *window_find_obstacle(const struct worker_table *table,
 					  const struct worker_entry *worker,
 					  const struct job_flow *flow);

@@ -5,7 +5,7 @@
 #include "sched/api/worker_columns.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
-#include "sched/director/model/demand.h"
+#include "sched/director/placement/demand.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
 

@@ -35,12 +35,12 @@ static uint8_t add_window(struct world *w, const char *name, struct bytes worker
 	return change(w, &request);
 }
 
-static bool is_listed_as_busy(const struct world *w)
+static bool is_listed(const struct world *w, enum problem_kind kind)
 {
 	AUTO_PROBLEMS list = {0};
 
 	director_list_problems(leader_of(w), &list);
-	return list.kinds[PROBLEM_WINDOW_BUSY].listed > 0;
+	return list.kinds[kind].listed > 0;
 }
 
 static void request_and_record_have_fixed_bytes(void **state)
@@ -118,14 +118,14 @@ static void long_running_job_is_a_problem_but_is_not_stopped(void **state)
 
 	assert_int_equal(add_window(w, "m", W0, MINUTE_US), EXIT_OK);
 	advance(w, 20 * SECOND);
-	assert_false(is_listed_as_busy(w));
+	assert_false(is_listed(w, PROBLEM_WINDOW_BUSY));
 	advance(w, 20 * SECOND);
-	assert_true(is_listed_as_busy(w));
+	assert_true(is_listed(w, PROBLEM_WINDOW_BUSY));
 	advance(w, 40 * SECOND);
-	assert_true(is_listed_as_busy(w));
+	assert_true(is_listed(w, PROBLEM_WINDOW_BUSY));
 	assert_int_equal(job->state, JOB_EXECUTING);
 	report_exit(w, job, 0);
-	assert_false(is_listed_as_busy(w));
+	assert_false(is_listed(w, PROBLEM_WINDOW_BUSY));
 }
 
 static void new_director_preempts_when_the_window_begins(void **state)
@@ -143,6 +143,25 @@ static void new_director_preempts_when_the_window_begins(void **state)
 	assert_int_equal(find_job(w, outside)->state, JOB_EXECUTING);
 }
 
+static uint64_t waiting_slots(struct world *w)
+{
+	return director_demand(w->director[w->leader])->groups[0]->demand[DEMAND_SLOTS];
+}
+
+static void held_job_is_demand_only_if_a_new_worker_could_run_it(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	assert_int_equal(add_window(w, "one", W0, 0), EXIT_OK);
+	SUBMIT(ALICE, .timeout_ms = MINUTE_MS);
+	SUBMIT(ALICE, .timeout_ms = HOUR_MS);
+	assert_int_equal(waiting_slots(w), 2);
+	assert_int_equal(add_window(w, "later", ALL, 10 * MINUTE_US), EXIT_OK);
+	assert_int_equal(waiting_slots(w), 1);
+	assert_int_equal(add_window(w, "now", ALL, 0), EXIT_OK);
+	assert_int_equal(waiting_slots(w), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,6 +171,7 @@ int main(void)
 		trace_test(job_without_timeout_is_held_only_by_an_estimate),
 		trace_test(long_running_job_is_a_problem_but_is_not_stopped),
 		trace_test(new_director_preempts_when_the_window_begins),
+		trace_test(held_job_is_demand_only_if_a_new_worker_could_run_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,9 +1,10 @@
 /* Adds up the queued jobs, as far as the limits of their arrays, owners and groups allow. */
-#include "sched/director/model/demand.h"
+#include "sched/director/placement/demand.h"
 
 #include "core/base/minmax.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_group.h"
+#include "sched/director/placement/window_fit.h"
 
 static uint64_t count_jobs(const struct job_index *index, const struct job_flow *flow)
 {
@@ -51,6 +52,12 @@ static uint64_t add_flow(const struct job_index *index, const struct job_flow *f
 	return slots;
 }
 
+static bool could_use_new_worker(const struct worker_table *table, const struct job_flow *flow)
+{
+	return id_is_none(flow->job_class->pinned_worker) &&
+	       !window_find_obstacle(table, NULL, flow);
+}
+
 void demand_update(const struct job_index *index)
 {
 	const struct fair_queue *queue = &index->fair_queue;
@@ -66,6 +73,7 @@ void demand_update(const struct job_index *index)
 
 		LIST_FOREACH (submitter, &queue->owners.entries[i]->submitters, owner_link)
 			LIST_FOREACH (flow, &submitter->all_flows, submitter_link)
-				slots_max -= add_flow(index, flow, slots_max, owned);
+				if (could_use_new_worker(queue->workers, flow))
+					slots_max -= add_flow(index, flow, slots_max, owned);
 	}
 }
