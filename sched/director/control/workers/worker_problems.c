@@ -28,6 +28,12 @@ static bool is_expected(const struct worker_entry *node)
 	       node->reboot.state != REBOOT_FAILED;
 }
 
+/* A window is for work that may cut the power. A scheduler is needed even then. */
+static bool is_in_maintenance(const struct director *d, const struct worker_entry *node)
+{
+	return !node->is_scheduler && window_table_covers(&d->windows.table, node);
+}
+
 /* After a restart of this node, gossip no longer knows of one that was already dead. */
 static bool is_down(const struct worker_entry *node)
 {
@@ -87,7 +93,7 @@ void worker_problems_list_nodes(const struct director *d, struct problem_list *l
 		const enum problem_kind kind =
 			node->is_scheduler ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
 
-		if (is_down(node) && is_expected(node))
+		if (is_down(node) && is_expected(node) && !is_in_maintenance(d, node))
 			worker_problems_add(list, kind, node, "")->since_us =
 				node->absence.since_us;
 	}
@@ -123,7 +129,7 @@ static void list_session(const struct director *d, const struct worker_entry *wo
 				    worker->self_test_detail ? worker->self_test_detail : "");
 	if (!is_expected(worker) || is_down(worker))
 		return;
-	if (status == WORKER_STATUS_DISCONNECTED)
+	if (status == WORKER_STATUS_DISCONNECTED && !is_in_maintenance(d, worker))
 		worker_problems_add(list, PROBLEM_WORKER_DISCONNECTED, worker, "");
 	if (status == WORKER_STATUS_INCOMPATIBLE)
 		worker_problems_add(list, PROBLEM_WORKER_INCOMPATIBLE, worker,

@@ -162,6 +162,23 @@ static void held_job_is_demand_only_if_a_new_worker_could_run_it(void **state)
 	assert_int_equal(waiting_slots(w), 0);
 }
 
+static void worker_may_be_off_only_during_its_window(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	struct worker_entry *worker = worker_table_find(&leader_of(w)->workers, w->worker[0].id);
+	const struct node_info info = {.id = worker->id, .roles = ROLE_WORKER, .name = "w0"};
+
+	assert_int_equal(add_window(w, "m", W0, 5 * SECOND), EXIT_OK);
+	disconnect(w, "w1"); /* the trace counts from 1 */
+	assert_true(is_listed(w, PROBLEM_WORKER_DISCONNECTED));
+	advance(w, 6 * SECOND);
+	assert_false(is_listed(w, PROBLEM_WORKER_DISCONNECTED));
+	(void)worker_entry_update_member(worker, MEMBER_DEAD, &info);
+	assert_false(is_listed(w, PROBLEM_WORKER_DOWN));
+	advance(w, MINUTE_US);
+	assert_true(is_listed(w, PROBLEM_WORKER_DOWN));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +189,7 @@ int main(void)
 		trace_test(long_running_job_is_a_problem_but_is_not_stopped),
 		trace_test(new_director_preempts_when_the_window_begins),
 		trace_test(held_job_is_demand_only_if_a_new_worker_could_run_it),
+		trace_test(worker_may_be_off_only_during_its_window),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
