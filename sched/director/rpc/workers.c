@@ -279,6 +279,7 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 	if (args->action == WORKER_ACTION_ENABLE && worker->reboot.state == REBOOT_FAILED)
 		worker_reboot_move(&worker->reboot, REBOOT_CANCELLED, txn_time(d));
 	if (removes_record(args->action)) {
+		drains_stage_removal(d, worker, batch);
 		worker_registry_stage_removal(d, worker, batch);
 		removals_stage(d, worker, batch);
 	} else {

@@ -208,12 +208,10 @@ void drains_check_rename(struct director *d, struct worker_entry *worker)
 {
 	if (has_admins_drain(worker) || !was_renamed(d, worker))
 		return;
-	if (take_drain_of_name(d, worker)) {
-		worker_admin_check_now(d);
+	if (take_drain_of_name(d, worker))
 		outbox_log(d->outbox, LOG_LEVEL_INFO,
 			   "worker's new name is out of service: id=%s name=%s why=\"%s\"",
 			   id_text(worker->id).s, worker->name, worker->admin.reason);
-	}
 	worker_registry_update(d, worker, ON_COMMIT_WORKER_UPDATED);
 }
 

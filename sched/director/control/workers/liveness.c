@@ -152,7 +152,7 @@ void liveness_handle_member(struct director *d, const struct event *event)
 	}
 	if (!worker_entry_is_live(worker))
 		worker_admin_check_after_lease(d, worker);
-	else if (worker->absence.since_us)
+	else if (worker->absence.since_us || worker_entry_is_draining(worker))
 		worker_admin_check_now(d);
 	if (d->serving && (worker->is_worker || worker->registered) &&
 	    worker->member_state == MEMBER_ALIVE && !was_alive && !worker_entry_is_attached(worker))

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "core/machine/log_event.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 
@@ -62,6 +63,7 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
 							       .subject = worker->id});
+	drains_stage_removal(d, worker, batch);
 	worker_registry_stage_removal(d, worker, batch);
 	snprintf(text, sizeof(text), "%s %s", worker_entry_name(worker, name),
 		 id_text(worker->id).s);

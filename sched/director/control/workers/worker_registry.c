@@ -5,7 +5,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/workers/drains.h"
 #include "sched/job/state_key.h"
 #include "sched/job/worker_record.h"
 
@@ -40,7 +39,6 @@ void worker_registry_update(struct director *d, struct worker_entry *worker,
 void worker_registry_stage_removal(struct director *d, struct worker_entry *worker,
 				   struct pending_batch *batch)
 {
-	drains_stage_removal(d, worker, batch);
 	stage_delete(d, batch, state_key_worker(worker->id));
 	worker->pending_writes++;
 }
