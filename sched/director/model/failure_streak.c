@@ -84,9 +84,8 @@ struct failure_streak *failure_streaks_find_pause(const struct failure_streaks *
 	return streak && streak->state != STREAK_COUNTING ? streak : NULL;
 }
 
-uint64_t failure_streaks_later_than(const struct failure_streaks *streaks, uint64_t submitted_us)
+uint64_t failure_streaks_later_than(const struct failure_streaks *streaks, struct job_origin job)
 {
-	const struct job_origin job = {.submitted_us = submitted_us};
 	uint64_t latest_us = 0;
 
 	for (uint32_t i = 0; streaks->paused_count > 0 && i < streaks->count; i++) {

@@ -42,6 +42,7 @@ struct failure_streak {
 	uint64_t trial_stamp;     /* an attempt that is assigned after it is a trial */
 	uint32_t blaming_workers; /* how many workers must fail the jobs for those to be at fault */
 	struct trial_timer any_job, later_job;
+	bool later_jobs_pass; /* one has, so they are no trials until three in a row fail */
 	bool may_be_repaired; /* the next trial is due, whatever the timers say */
 	bool is_logged;       /* the current timers are */
 };
@@ -83,10 +84,9 @@ void failure_streaks_set_state(struct failure_streaks *streaks, struct failure_s
 /* NULL unless the worker is paused. */
 struct failure_streak *failure_streaks_find_pause(const struct failure_streaks *streaks,
 						  struct id worker);
-/* The latest submission that has failed on a paused worker, if a single job that is submitted at that
- * time is later. Otherwise 0. Only a flow's first job can be a trial, so such a job needs another
- * flow than those that fail. */
-uint64_t failure_streaks_later_than(const struct failure_streaks *streaks, uint64_t submitted_us);
+/* The latest submission that has failed on a paused worker, if `job` is later. Otherwise 0. Only a
+ * flow's first job can be a trial, so such a job needs another flow than those that fail. */
+uint64_t failure_streaks_later_than(const struct failure_streaks *streaks, struct job_origin job);
 
 MUST_USE enum err pause_record_encode(const struct pause_record *record, struct buffer *out);
 MUST_USE enum err pause_record_decode(struct bytes value, struct pause_record *out);

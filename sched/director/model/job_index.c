@@ -402,6 +402,15 @@ static struct job_size size_of_record(const struct job *job, struct resource_set
 	return job_size_with_nodes(&size, size.layouts.min_nodes, named);
 }
 
+static struct job_origin origin_of_record(const struct job_index *index, const struct job *job)
+{
+	if (!job_is_element(job))
+		return (struct job_origin){job->submitted_us, false};
+	const struct job_entry *array = job_index_find(index, job->array_id);
+
+	return (struct job_origin){array ? array->submitted_us : 0, true};
+}
+
 static struct job_flow *ref_flow(struct job_index *index, const struct job *job,
 				 struct bytes refusers)
 {
@@ -418,10 +427,12 @@ static struct job_flow *ref_flow(struct job_index *index, const struct job *job,
 			       .priority = job->spec.priority};
 
 	key.size.duration_us = job_size_duration_us(&job->spec, job->step);
-	if (!job_is_array(job) && !job_is_element(job))
-		key.later_than_us = failure_streaks_later_than(
-			&owner_table_get(&index->fair_queue.owners, owner.key)->streaks,
-			job->submitted_us);
+	const struct failure_streaks *streaks =
+		&owner_table_get(&index->fair_queue.owners, owner.key)->streaks;
+
+	if (streaks->paused_count > 0 && !job_is_array(job))
+		key.later_than_us =
+			failure_streaks_later_than(streaks, origin_of_record(index, job));
 	return fair_queue_ref_flow(&index->fair_queue, &key);
 }
 

@@ -15,9 +15,11 @@ static bool starts_with_later_job(const struct job_flow *flow, const struct fail
 	const struct job_entry *first = (const struct job_entry *)TAILQ_FIRST(&flow->jobs);
 	const bool is_array = !id_is_none(flow->array);
 
-	/* The time of an element is that of its first start. */
-	if (!first || (!is_array && (first->parent ? first->parent : first)->array_slot))
+	if (!first)
 		return false;
+	/* The time of an element is that of its first start, but its class follows from its array's. */
+	if (!is_array && (first->parent ? first->parent : first)->array_slot)
+		return flow->job_class->later_than_us >= pause->latest.submitted_us;
 	return job_origin_is_later((struct job_origin){first->submitted_us, is_array},
 				   pause->latest);
 }

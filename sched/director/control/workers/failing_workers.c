@@ -71,15 +71,42 @@ static void end_streak(struct director *d, struct owner_entry *owner, struct fai
 
 /* --- Outcomes --- */
 
+static bool is_exempt(const struct failure_streak *streak, struct job_origin origin)
+{
+	return streak->later_jobs_pass && job_origin_is_later(origin, streak->latest);
+}
+
+static void exempt_later_jobs(struct failure_streak *streak)
+{
+	streak->later_jobs_pass = true;
+	streak->count = 0;
+}
+
+/* For a job that has passed. The worker may lack something that only the failing jobs need, so a
+ * later job ends a pause only if it has had their trial, or none of them waits. */
+static bool ends_streak(const struct director *d, const struct job_entry *entry,
+			const struct failure_streak *streak, uint64_t assigned_us)
+{
+	return streak->state == STREAK_COUNTING ||
+	       !job_origin_is_later(origin_of(d, entry), streak->latest) ||
+	       assigned_us >= streak->any_job.due_us || owner_of_entry(entry)->queued == 0;
+}
+
 /* An attempt from before the streak says nothing about the worker since. */
 static void record_pass(struct director *d, const struct job_entry *entry, struct id worker,
 			uint64_t assigned_us)
 {
-	struct failure_streak *streak =
-		failure_streaks_find(&owner_of_entry(entry)->streaks, worker);
+	struct owner_entry *owner = owner_of_entry(entry);
+	struct failure_streak *streak = failure_streaks_find(&owner->streaks, worker);
 
-	if (streak && (streak->state == STREAK_COUNTING || assigned_us > streak->first_stamp))
-		end_streak(d, owner_of_entry(entry), streak);
+	if (!streak || (streak->state != STREAK_COUNTING && assigned_us <= streak->first_stamp))
+		return;
+	if (ends_streak(d, entry, streak, assigned_us)) {
+		end_streak(d, owner, streak);
+		return;
+	}
+	exempt_later_jobs(streak);
+	request_review(d, owner);
 }
 
 static void record_success(struct director *d, const struct job_entry *entry, struct id worker,
@@ -141,7 +168,13 @@ static bool record_failure(struct director *d, const struct job_entry *entry,
 	streak->count += !id_equal(streak->last_job, entry->id);
 	streak->last_job = entry->id;
 	streak->used_us = d->wall_us;
-	if (is_trial) {
+	if (is_exempt(streak, origin)) {
+		if (streak->count < FAILURES_MIN)
+			return false;
+		streak->later_jobs_pass = false;
+		streak->later_job = timer_of(d, FIRST_PAUSE_US);
+		await_next_trial(d, owner, streak);
+	} else if (is_trial) {
 		lengthen_pause(d, streak, origin);
 		await_next_trial(d, owner, streak);
 	} else if (streak->state == STREAK_COUNTING && streak->count >= FAILURES_MIN) {
@@ -258,7 +291,7 @@ void failing_workers_assigned(struct director *d, const struct job_entry *entry)
 		failure_streaks_find_pause(&owner->streaks, entry->worker_id);
 
 	owner->streaks.was_used = true;
-	if (pause && !is_exec(entry))
+	if (pause && !is_exec(entry) && !is_exempt(pause, origin_of(d, entry)))
 		set_state(d, owner, pause, STREAK_ON_TRIAL);
 }
 
@@ -269,26 +302,33 @@ static bool counts_for(const struct job_entry *entry, const struct owner_entry *
 	return owner_of_entry(entry) == owner && !is_exec(entry);
 }
 
-static bool has_lasting_job(const struct director *d, const struct owner_entry *owner,
-			    const struct failure_streak *streak, const struct worker_entry *worker)
+/* Returns whether a job that has run for a minute ends the streak. */
+static bool check_lasting_jobs(const struct director *d, const struct owner_entry *owner,
+			       struct failure_streak *streak, const struct worker_entry *worker)
 {
 	if (!worker_entry_is_attached(worker))
 		return false;
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
-	     entry = worker_jobs_next(entry))
-		if (counts_for(entry, owner) && entry->assigned_us > streak->first_stamp &&
-		    entry->started_us > 0 &&
-		    MAX(entry->assigned_us, entry->started_us) <= d->wall_us - QUICK_US)
+	     entry = worker_jobs_next(entry)) {
+		if (!counts_for(entry, owner) || entry->assigned_us <= streak->first_stamp ||
+		    entry->started_us == 0 ||
+		    MAX(entry->assigned_us, entry->started_us) > d->wall_us - QUICK_US)
+			continue;
+		if (ends_streak(d, entry, streak, entry->assigned_us))
 			return true;
+		if (!streak->later_jobs_pass)
+			exempt_later_jobs(streak);
+	}
 	return false;
 }
 
-static bool has_trial(const struct owner_entry *owner, const struct failure_streak *streak,
-		      const struct worker_entry *worker)
+static bool has_trial(const struct director *d, const struct owner_entry *owner,
+		      const struct failure_streak *streak, const struct worker_entry *worker)
 {
 	for (const struct job_entry *entry = worker_jobs_first(worker); entry;
 	     entry = worker_jobs_next(entry))
-		if (counts_for(entry, owner) && entry->assigned_us > streak->trial_stamp)
+		if (counts_for(entry, owner) && entry->assigned_us > streak->trial_stamp &&
+		    !is_exempt(streak, origin_of(d, entry)))
 			return true;
 	return false;
 }
@@ -310,7 +350,7 @@ static enum streak_state state_of_pause(const struct director *d, const struct o
 					const struct failure_streak *streak,
 					const struct worker_entry *worker)
 {
-	if (has_trial(owner, streak, worker))
+	if (has_trial(d, owner, streak, worker))
 		return STREAK_ON_TRIAL;
 	if (streak->may_be_repaired || streak->any_job.due_us <= d->wall_us)
 		return STREAK_AWAITING_TRIAL;
@@ -326,7 +366,8 @@ static void review_streak(struct director *d, struct owner_entry *owner,
 		streak->used_us = d->wall_us;
 	follow_clock(d, streak);
 	if (!worker || streak->used_us + UNUSED_US <= d->wall_us ||
-	    has_lasting_job(d, owner, streak, worker)) {
+	    (streak->later_jobs_pass && owner->queued == 0) ||
+	    check_lasting_jobs(d, owner, streak, worker)) {
 		end_streak(d, owner, streak);
 		return;
 	}

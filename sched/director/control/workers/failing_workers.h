@@ -10,7 +10,8 @@
  *
  * While the other workers are full, a broken worker and faulty jobs look the same, so a pause needs
  * no evidence from them. Every wrong decision is cheap. A wrong pause delays jobs until a trial, and
- * corrected jobs have a timer of their own. Wrongly blaming the jobs only starts the count again.
+ * later jobs, which may be corrected ones, are judged separately. Wrongly blaming the jobs only
+ * starts the count again.
  *
  * pause_records.h stores the pauses. */
 #pragma once

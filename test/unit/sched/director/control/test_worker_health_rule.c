@@ -96,6 +96,27 @@ static void broken_worker_costs_at_most_three_percent(void)
 	expect(t.failed[load] <= 30, "%u jobs have failed", t.failed[load]);
 }
 
+/* The worker lacks something that only the array needs, and Alice keeps submitting other jobs. */
+static void other_jobs_of_the_owner_cost_the_array_nothing(void)
+{
+	const uint32_t load = start_cluster(4, 3, FOR_EVER);
+
+	t.broken_for[3] = ALICE;
+	t.failure_us = MIN(t.failure_us, 10 * SECOND);
+	start((struct workload){.count = 1000, .run_us = MINUTE});
+	for (int i = 0; i < 20; i++) {
+		struct workload other = draw_workload(between(1, 8), 2 * MINUTE);
+
+		run_for(draw_time(15 * SECOND, 5 * MINUTE));
+		other.runs_anywhere = true;
+		t.workload_count = load + 1;
+		t.succeeded[load + 1] = 0;
+		start(other);
+		expect_end_within(load + 1, 3 * other.run_us + MINUTE);
+	}
+	expect(t.failed[load] <= 30, "%u jobs have failed", t.failed[load]);
+}
+
 static void one_retry_saves_every_job(void)
 {
 	const int count = (int)between(2, WORKERS);
@@ -165,8 +186,7 @@ static void corrected_jobs_do_not_wait_for_faulty_ones(void)
 	run_with_failover(draw_time(30 * SECOND, 2 * HOUR));
 	run_for(2 * SECOND);
 	start(draw_workload(between(1, 8), SECOND));
-	/* Each success lets the faulty jobs in, which are ahead in the queue and cause a new pause. */
-	expect_end_within(load + 1, t.workloads[load + 1].count * 15 * (uint64_t)SECOND);
+	expect_end_within(load + 1, 30 * SECOND);
 }
 
 /* Alice corrects and submits a job again and again, while one or two workers have room. */
@@ -336,6 +356,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		property_test(broken_worker_costs_at_most_three_percent),
+		property_test(other_jobs_of_the_owner_cost_the_array_nothing),
 		property_test(one_retry_saves_every_job),
 		property_test(repaired_worker_returns_by_itself),
 		property_test(waiting_jobs_get_their_trial),
