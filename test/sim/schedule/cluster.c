@@ -200,6 +200,9 @@ static void accept_response(struct cluster *c, const struct effect *effect)
 	struct rpc_response response;
 
 	must_ok(rpc_response_decode(effect->frame.body, &response));
+	if (effect->frame.request_id == CALL_ID && c->allows_busy &&
+	    response.code == EXIT_NO_DIRECTOR)
+		return;
 	if (response.code != EXIT_OK)
 		errx(EXIT_REFUSED, "a request was refused: %.*s", (int)response.error.len,
 		     response.error.data);
@@ -343,7 +346,7 @@ static void submit_next(struct cluster *c)
 	send_request(c, RPC_SUBMIT, FIRST_UID + c->workload->jobs[first].owner, &arguments);
 }
 
-/* The first row's cell. It borrows from c->response. */
+/* The first row's cell. It borrows from c->response, and is nil if the director was busy. */
 static struct listing_cell ask(struct cluster *c, uint8_t method, uint32_t job,
 			       const struct column *column)
 {
@@ -352,16 +355,32 @@ static struct listing_cell ask(struct cluster *c, uint8_t method, uint32_t job,
 
 	must_ok(job_request_encode(id_text(c->job_ids[job]).s, &arguments));
 	call(c, method, &arguments);
+	if (c->response.len == 0)
+		return cell_nil();
 	must_ok(table_decode(buffer_bytes(&c->response), &table));
 	return column_read(&table, 0, column);
 }
 
+bool cluster_try_why(struct cluster *c, uint32_t job, const char *text, bool *says)
+{
+	c->allows_busy = true;
+	const struct listing_cell answer =
+		ask(c, RPC_JOB_EXPLAIN, job, &worker_columns[CANDIDATE_ANSWER]);
+
+	c->allows_busy = false;
+	if (c->response.len == 0)
+		return false;
+	*says = memmem(answer.text.data, answer.text.len, text, strlen(text)) != NULL;
+	return true;
+}
+
 bool cluster_why_says(struct cluster *c, uint32_t job, const char *text)
 {
-	const struct bytes answer =
-		ask(c, RPC_JOB_EXPLAIN, job, &worker_columns[CANDIDATE_ANSWER]).text;
+	bool says;
 
-	return memmem(answer.data, answer.len, text, strlen(text)) != NULL;
+	if (!cluster_try_why(c, job, text, &says))
+		errx(EXIT_REFUSED, "the director is too busy to explain job %u", job);
+	return says;
 }
 
 uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job)

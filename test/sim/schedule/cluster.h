@@ -40,6 +40,7 @@ struct cluster {
 	uint64_t killed_us[WORKER_KINDS_MAX]; /* when a task was last stopped there */
 	uint64_t term, position;
 	uint32_t request_id; /* of the request that is being sent */
+	bool allows_busy;    /* as the answer to it */
 };
 
 /* Run until every job has ended, and set their results. Exits if the director stalls, exceeds a worker
@@ -51,3 +52,5 @@ uint64_t cluster_expected_start_us(struct cluster *c, uint32_t job);
 bool cluster_start_is_estimate(struct cluster *c, uint32_t job);
 /* Likewise, whether the answer of `witan why` contains the text. */
 bool cluster_why_says(struct cluster *c, uint32_t job, const char *text);
+/* The same, but returns false if the director is too busy to answer. */
+bool cluster_try_why(struct cluster *c, uint32_t job, const char *text, bool *says);

@@ -13,8 +13,6 @@
 #define QUESTION_ROUNDS 3u
 /* So many waiting jobs must all have an expected start. */
 #define SHORT_QUEUE 16u
-/* The director limits the time for `why`, and none passes here. Jobs behind windows cost more of it. */
-#define WINDOW_WHYS_MAX 128u
 /* See draw_rank_change(). */
 #define RANK_CHANGED_US (700 * SECOND_US)
 
@@ -24,7 +22,6 @@ struct answers {
 	uint64_t next_round_us;
 	uint64_t extra_events_us[2]; /* so that the later rounds fall between two plans */
 	uint32_t rounds, estimates;
-	uint32_t asked; /* in this round */
 };
 
 static struct workload draw(struct rng *rng, bool is_exact)
@@ -76,18 +73,23 @@ static bool can_ask(const struct workload *workload, uint32_t index)
 	       job[-1].start_us != NEVER;
 }
 
+/* The director limits its time for `why`, and no time passes between these questions. */
+static bool why_differs(struct cluster *c, uint32_t job, const char *text, bool must_say)
+{
+	bool says;
+
+	return cluster_try_why(c, job, text, &says) && says != must_say;
+}
+
 static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
 {
 	struct answers *answers = c->context;
 	const uint64_t start_us = cluster_expected_start_us(c, job);
-	const bool asks_why =
-		c->workload->windows[0].end_us == 0 || answers->asked < WINDOW_WHYS_MAX;
 
-	answers->asked++;
 	if (start_us == NEVER) {
 		if (answers->must_be_exact && waiting <= SHORT_QUEUE)
 			errx(1, "job %u has no expected start at %.3f s", job, seconds(c->now_us));
-		if (asks_why && !cluster_why_says(c, job, "expected start"))
+		if (why_differs(c, job, "expected start", true))
 			errx(1, "at %.3f s, `why` does not say why job %u has no expected start",
 			     seconds(c->now_us), job);
 		return;
@@ -96,7 +98,7 @@ static void ask(struct cluster *c, uint32_t job, uint32_t waiting)
 		errx(1, "at %.3f s, job %u is expected in the past", seconds(c->now_us), job);
 	const bool is_estimate = cluster_start_is_estimate(c, job);
 
-	if (asks_why && cluster_why_says(c, job, "an estimate") != is_estimate)
+	if (why_differs(c, job, "an estimate", is_estimate))
 		errx(1, "`why` and `job show` differ on whether job %u has an estimate", job);
 	if (is_estimate) {
 		if (answers->must_be_exact)
@@ -120,7 +122,6 @@ static void ask_in_rounds(struct cluster *c)
 		return;
 	answers->next_round_us = c->now_us + (LONGEST_US << 2 * answers->rounds) + SECOND_US;
 	answers->rounds++;
-	answers->asked = 0;
 	answers->extra_events_us[0] = answers->next_round_us;
 	answers->extra_events_us[1] = NEVER;
 	c->extra_events_us = answers->extra_events_us;
