@@ -72,8 +72,10 @@ groups:
           summary: "The cluster schedules jobs, but needs repair"
           description: "`witan status` on {{ $labels.instance }} names the problem."
 
+      # The problem list leaves out a planned absence, such as during a maintenance window.
       - alert: WitanWorkerDown
         expr: max by (job) (witan_workers{state="disconnected"}) > 0
+          and on (job) witan_problem{kind=~"(worker|scheduler)-(down|disconnected)|reboot-failed"}
         for: 2m
         labels:
           severity: warning
