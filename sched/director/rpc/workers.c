@@ -249,6 +249,7 @@ static void send_status(struct director *d, const struct worker_entry *worker,
 						 .draining = worker_entry_is_draining(worker),
 						 .has_reason = worker->admin.reason[0] != '\0'};
 
+	response.is_rebooting = reboot_state_takes_no_jobs(worker->reboot.state);
 	worker_entry_name(worker, response.name);
 	reply_body(reply, ENCODE_BODY(d, worker_admin_response_encode, &response), d->outbox);
 }
