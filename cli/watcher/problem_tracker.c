@@ -44,7 +44,9 @@ static bool hides(const struct problem *listed, const struct problem *absent)
 	if (listed->kind == absent->kind && has_subject(listed, PROBLEM_SUBJECT_OTHERS))
 		return true;
 	if (listed->kind == PROBLEM_WORKER_DOWN || listed->kind == PROBLEM_SCHEDULER_DOWN)
-		return id_equal(listed->node, absent->node);
+		return has_subject(listed, PROBLEM_SUBJECT_OTHERS)
+			       ? !id_is_none(absent->node)
+			       : id_equal(listed->node, absent->node);
 	if (listed->kind != PROBLEM_UNKNOWN)
 		return false;
 	if (has_subject(listed, "director"))

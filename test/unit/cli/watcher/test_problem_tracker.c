@@ -145,6 +145,20 @@ static void an_entry_that_is_only_counted_has_not_cleared(void **state)
 	problem_tracker_fini(&w.tracker);
 }
 
+static void failed_nodes_that_are_only_counted_hide_only_the_problems_of_nodes(void **state)
+{
+	(void)state;
+	struct world w = WORLD;
+
+	expect_after(
+		&w, 60,
+		ENTRIES({PROBLEM_DISK_FULL, "w1"}, {PROBLEM_NO_QUORUM, PROBLEM_SUBJECT_CLUSTER}),
+		"+no-quorum +disk-full ");
+	expect_after(&w, 60, ENTRIES({PROBLEM_WORKER_DOWN, PROBLEM_SUBJECT_OTHERS}),
+		     "-no-quorum +worker-down ");
+	problem_tracker_fini(&w.tracker);
+}
+
 static void a_problem_that_clears_while_the_command_fails_is_still_reported(void **state)
 {
 	(void)state;
@@ -217,6 +231,8 @@ int main(void)
 		cmocka_unit_test(the_failure_of_a_node_does_not_clear_its_problems),
 		cmocka_unit_test(a_restarted_director_has_time_to_find_a_problem_again),
 		cmocka_unit_test(an_entry_that_is_only_counted_has_not_cleared),
+		cmocka_unit_test(
+			failed_nodes_that_are_only_counted_hide_only_the_problems_of_nodes),
 		cmocka_unit_test(a_problem_that_clears_while_the_command_fails_is_still_reported),
 		cmocka_unit_test(events_alternate_and_reach_the_truth),
 	};
