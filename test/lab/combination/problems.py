@@ -15,7 +15,9 @@ OF_FAULTS = frozenset({"scheduler-down", "voter-down", "no-standby", "no-redunda
 
 
 def listed(site: Any) -> list[dict]:
-    return [problem for node in site.schedulers for problem in node.status()["problems"]]
+    """Many generated jobs are meant to fail, and three of one owner in a row rightly pause a worker."""
+    return [problem for node in site.schedulers for problem in node.status()["problems"]
+            if problem["kind"] != "worker-paused"]
 
 
 def wait_for_none(site: Any) -> None:
