@@ -204,8 +204,6 @@
 #define MULTICAST_SOCKETS_MAX 16u
 /* Directories held open while a tree is removed, which bounds file descriptors. */
 #define REMOVE_DEPTH_MAX 64u
-/* Deeper subtrees that are moved up to be removed, so that the removal always ends. */
-#define REMOVE_MOVES_MAX 4096u
 /* Time to flush connections at exit, so that a slow peer cannot block a shutdown. */
 #define EXIT_FLUSH_MS 500u
 
