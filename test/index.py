@@ -23,7 +23,7 @@ FEATURES = {
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outage* "
                                     "moved-data* nat-worker reattach rerun spool", "outages self_test", "sched/worker"),
-    "Maintenance and hooks": ("maintenance", "drains* hooks* reboots windows*", "hooks reboot", ""),
+    "Maintenance and hooks": ("maintenance", "drains* hooks* reboots tmpdir-* windows*", "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
