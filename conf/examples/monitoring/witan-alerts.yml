@@ -2,12 +2,13 @@
 groups:
   - name: witan
     rules:
-      # One alert for each entry of the problem list. Without a director the list has gaps, so no alert ends then.
+      # One alert for each entry of the schedulers' problem list. In an outage, every worker would add its own.
+      # Without a director the list has gaps, so no alert ends then, unless the cluster is no longer scraped.
       - alert: WitanProblem
-        expr: max by (job, kind, severity, subject, node) (witan_problem)
+        expr: max by (job, kind, severity, subject, node) (witan_problem{role="scheduler"})
           or on (job, kind, subject, node)
           (max by (job, kind, severity, subject, node) (ALERTS{alertname="WitanProblem", alertstate="firing"})
-          unless on (job) witan_director == 1)
+          and on (job) up{role="scheduler"} unless on (job) witan_director == 1)
         for: 1m
         labels:
           severity: '{{ if eq $labels.severity "critical" }}critical{{ else }}warning{{ end }}'
