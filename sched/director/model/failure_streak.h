@@ -58,6 +58,7 @@ struct failure_streaks {
 	struct id success_worker;
 	struct job_origin success_origin;
 	uint64_t success_us;
+	uint64_t blamed_stamp; /* when its jobs were last at fault; 0 if one has succeeded since */
 };
 
 /* The record of a pause, under pause/ + the worker's id as text + the owner's key. */

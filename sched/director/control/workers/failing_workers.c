@@ -117,6 +117,7 @@ static void record_success(struct director *d, const struct job_entry *entry, st
 	streaks->success_worker = worker;
 	streaks->success_origin = origin_of(d, entry);
 	streaks->success_us = d->wall_us;
+	streaks->blamed_stamp = 0;
 	record_pass(d, entry, worker, assigned_us);
 }
 
@@ -403,6 +404,13 @@ static bool runs_elsewhere(const struct director *d, const struct owner_entry *o
 	return false;
 }
 
+/* The last few of the jobs that were at fault are too few to fail on enough workers again. */
+static bool is_from_last_blamed_jobs(const struct owner_entry *owner,
+				     const struct failure_streak *streak)
+{
+	return owner->queued == 0 && streak->latest.submitted_us <= owner->streaks.blamed_stamp;
+}
+
 static bool jobs_are_at_fault(const struct director *d, const struct owner_entry *owner)
 {
 	const struct failure_streak *oldest = NULL;
@@ -412,7 +420,8 @@ static bool jobs_are_at_fault(const struct director *d, const struct owner_entry
 
 		if (streak->state == STREAK_COUNTING)
 			continue;
-		if (owner->streaks.count < streak->blaming_workers)
+		if (owner->streaks.count < streak->blaming_workers &&
+		    !is_from_last_blamed_jobs(owner, streak))
 			return false;
 		if (!oldest || streak->first_stamp < oldest->first_stamp)
 			oldest = streak;
@@ -444,9 +453,11 @@ static void review(struct director *d, struct owner_entry *owner)
 
 	for (uint32_t i = streaks->count; i-- > 0;)
 		review_streak(d, owner, &streaks->items[i]);
-	if (jobs_are_at_fault(d, owner))
+	if (jobs_are_at_fault(d, owner)) {
+		streaks->blamed_stamp = d->txn.stamp_us;
 		while (streaks->count > 0)
 			end_streak(d, owner, &streaks->items[streaks->count - 1]);
+	}
 	for (uint32_t i = 0; i < streaks->count; i++)
 		if (streaks->items[i].state != STREAK_COUNTING && !streaks->items[i].is_logged)
 			log_pause(d, owner, &streaks->items[i]);

@@ -367,6 +367,28 @@ static void array_that_fails_everywhere_uses_every_slot(void **state)
 	assert_true(run_until_ended(0, 800) < (2 * 800 / (WORKERS * SLOTS) + 3) * SECOND);
 }
 
+/* After each verdict the count starts again, so its last failures may be on only one or two workers. */
+static void array_that_fails_everywhere_leaves_no_pause(void **state)
+{
+	char text[WORKER_ENTRY_REASON_MAX];
+
+	(void)state;
+	for (uint32_t count = 40; count < 40 + WORKERS * SLOTS; count++) {
+		close_cluster(NULL);
+		open_cluster(NULL);
+		start_workers(WORKERS);
+		start((struct workload){.count = count,
+					.run_us = 5 * MS,
+					.fails_everywhere = true,
+					.affinity = "cache"});
+		run_until_ended(0, count);
+		run_for(11 * SECOND); /* until the next sweep */
+		for (uint32_t i = 0; i < WORKERS; i++)
+			assert_false(failing_workers_describe(
+				director(), director()->workers.entries[i], text));
+	}
+}
+
 /* It cannot be told from two broken workers until one of the others has room. */
 static void failing_array_leaves_its_owner_the_workers(void **state)
 {
@@ -687,6 +709,7 @@ int main(void)
 		cluster_test(enable_or_restart_ends_a_long_pause),
 		cluster_test(other_owners_keep_the_worker),
 		cluster_test(array_that_fails_everywhere_uses_every_slot),
+		cluster_test(array_that_fails_everywhere_leaves_no_pause),
 		cluster_test(failing_array_leaves_its_owner_the_workers),
 		cluster_test(faulty_jobs_beside_older_ones_fail_promptly),
 		cluster_test(pause_continues_after_a_reboot_with_an_earlier_clock),
