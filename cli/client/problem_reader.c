@@ -26,6 +26,14 @@ static bool read_part(struct client *c, enum rpc_method method, int timeout_ms, 
 	return code == EXIT_OK;
 }
 
+bool problem_reader_node_is_old(struct client *c, int timeout_ms)
+{
+	struct bytes body;
+
+	return client_try(c, RPC_NODE_PROBLEMS, id_none, RPC_NO_ARGUMENTS, timeout_ms, &body) ==
+	       EXIT_USAGE;
+}
+
 bool problem_reader_read(struct client *c, bool is_scheduler, int timeout_ms,
 			 struct problem_list *list)
 {

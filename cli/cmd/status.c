@@ -108,7 +108,8 @@ static void print_status(struct command_context *ctx, struct table *status)
 			  is_worse);
 		fill_cell(status, STATUS_PROBLEM, cluster.health->problem, is_worse);
 	}
-	if (status->row_count == 0 || ctx->format == FORMAT_CSV || ctx->format == FORMAT_NAME)
+	if (status->row_count == 0 || ctx->format == FORMAT_CSV || ctx->format == FORMAT_NAME ||
+	    problem_reader_node_is_old(ctx->client, ROLE_TIMEOUT_MS))
 		render_table(status, ctx->format, true);
 	else
 		print_with_problems(ctx, status);
