@@ -16,7 +16,6 @@
 /* A check is due after the first. A node that nothing else wakes sleeps until the second. */
 #define CHECK_INTERVAL_US     (2 * SECOND_US)
 #define CHECK_INTERVAL_MAX_US (5 * SECOND_US)
-#define RISK_LOG_INTERVAL_US  (60 * SECOND_US)
 
 void node_problems_fini(struct node_problems *problems)
 {
@@ -78,18 +77,19 @@ static void log_jobs_at_risk(struct node *n)
 
 		if (problem->kind != PROBLEM_JOBS_AT_RISK || problem->due_us > n->now_us)
 			continue;
-		if (problems->risk_logged_us == 0 ||
-		    n->now_us >= problems->risk_logged_us + RISK_LOG_INTERVAL_US) {
+		if (!problems->is_risk_logged ||
+		    problems->logged_deadline_us != problem->deadline_us) {
 			const uint64_t left_us =
 				problem->deadline_us - min_u64(problem->deadline_us, n->wall_us);
 
 			outbox_log(n->effects, LOG_LEVEL_WARN, "%s: left_s=%" PRIu64,
 				   problem->detail, left_us / SECOND_US);
-			problems->risk_logged_us = n->now_us;
+			problems->is_risk_logged = true;
+			problems->logged_deadline_us = problem->deadline_us;
 		}
 		return;
 	}
-	problems->risk_logged_us = 0;
+	problems->is_risk_logged = false;
 }
 
 void node_problems_turn(struct node *n)

@@ -11,7 +11,8 @@ struct node;
 
 struct node_problems {
 	struct problem_list found; /* at the last check, also those within their `after_s` */
-	uint64_t risk_logged_us;   /* of PROBLEM_JOBS_AT_RISK; 0 while there is none */
+	bool is_risk_logged;       /* PROBLEM_JOBS_AT_RISK, with this deadline: */
+	uint64_t logged_deadline_us;
 	struct problem_reports reports;
 };
 
