@@ -10,6 +10,7 @@
 #include "core/os/clock.h"
 #include "sched/job/idempotency.h"
 
+#define SAME_OUTAGE_MS      2000
 #define PAUSE_MS            100
 #define RESPONSE_TIMEOUT_MS 10000 /* long enough for a newly elected director */
 
@@ -29,7 +30,7 @@ void failover_report(struct client *c, struct bytes reason)
 
 	if (found)
 		reason.len = (size_t)(found - reason.data);
-	if (!c->outage.is_reported)
+	if (!c->outage.is_reported && monotonic_ms() >= c->outage.quiet_until_ms)
 		fail(EXIT_OK, "%.*s; waiting", BYTES_ARG(reason));
 	c->outage.is_reported = true;
 }
@@ -55,7 +56,11 @@ bool failover_wait(struct client *c, int64_t started_ms)
 
 void failover_end(struct client *c)
 {
-	c->outage = (struct client_outage){0};
+	/* A new director answers some requests before others, so the command's next one may wait too. */
+	const int64_t quiet_until_ms =
+		c->outage.is_reported ? monotonic_ms() + SAME_OUTAGE_MS : c->outage.quiet_until_ms;
+
+	c->outage = (struct client_outage){.quiet_until_ms = quiet_until_ms};
 }
 
 void failover_use_key(struct client *c, enum rpc_method method)

@@ -31,6 +31,7 @@ enum client_wait {
 struct client_outage {
 	int64_t deadline_ms; /* monotonic; 0 until a request has waited */
 	bool is_reported;
+	int64_t quiet_until_ms; /* a reported outage has just ended, and may go on */
 };
 
 struct client {
