@@ -340,10 +340,10 @@ static bool call_any_other_method(struct trial *t, bool permitted)
 #undef X
 	};
 	static const uint8_t for_workers[] = {
-		RPC_STATUS,    RPC_MEMBERS,     RPC_COORDINATE,         RPC_DIRECTOR_STATUS,
-		RPC_UDP_CHECK, RPC_WORKERS,     RPC_WORKER_ADMIN,       RPC_ENROL_INFO,
-		RPC_BLOB_READ, RPC_CREDENTIALS, RPC_CREDENTIALS_NOTICE, RPC_INPUT_LIST,
-		RPC_INPUT_READ};
+		RPC_STATUS,     RPC_MEMBERS,     RPC_COORDINATE,         RPC_DIRECTOR_STATUS,
+		RPC_UDP_CHECK,  RPC_WORKERS,     RPC_WORKER_ADMIN,       RPC_ENROL_INFO,
+		RPC_BLOB_READ,  RPC_CREDENTIALS, RPC_CREDENTIALS_NOTICE, RPC_INPUT_LIST,
+		RPC_INPUT_READ, RPC_PROBLEMS};
 
 	for (size_t i = 0; i < sizeof(methods); i++)
 		if (!memchr(for_workers, methods[i], sizeof(for_workers)) &&
