@@ -105,7 +105,8 @@ static void move_to_top(struct removal *removal, int dir_fd, const char *name)
 {
 	char trash_name[32];
 
-	(void)!fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW); /* moving takes write permission */
+	/* Moving takes write permission. */
+	(void)!fchmodat(dir_fd, name, 0700, AT_SYMLINK_NOFOLLOW);
 	while (removal->moved_count < MOVES_MAX) {
 		const bool is_moved = renameat(dir_fd, name, removal->top_fd,
 					       moved_name(removal->moved_count, trash_name)) == 0;
