@@ -46,7 +46,7 @@ static void worker_admin_bytes(void **state)
 {
 	struct worker_admin_request request = {
 		.action = WORKER_ACTION_DRAIN, .node = "w", .has_deadline = true, .deadline_ms = 5};
-	struct worker_admin_response response = {"w", 2, true, false, false};
+	struct worker_admin_response response = {"w", 2, true, false, false, false};
 
 	(void)state;
 	EXPECT_WIRE(worker_admin_request, request, "\224\245drain\241w\303\005");
