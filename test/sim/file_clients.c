@@ -329,6 +329,9 @@ static void remove_lost_schedulers(struct sim *s, struct host *director, const s
 		if ((h->config.role & ROLE_SCHEDULER) && h->away_until_us == UINT64_MAX &&
 		    state_find(map, state_key_worker(h->identity.id), &record))
 			duty_ask(s, director, "remove", id_text(h->identity.id).s, 0);
+	/* A reinstalled one has lost its disk, so the operator gives up the copies of its former id. */
+	if (is_unreachable && state_find(map, state_key_scheduler(s->lost_node), &record))
+		duty_ask(s, director, "powered-off-force", id_text(s->lost_node).s, 0);
 }
 
 static void resolve_wait(struct sim *s, struct host *director, const struct job *job)
