@@ -5,8 +5,9 @@
 
 #include "sched/api/problem_listing.h"
 
-static bool read_part(struct client *c, enum rpc_method method, int timeout_ms, const char *subject,
-		      struct problem_list *part)
+/* Returns the exit code of the request. */
+static int read_part(struct client *c, enum rpc_method method, int timeout_ms, const char *subject,
+		     struct problem_list *part)
 {
 	struct bytes body;
 	int code = client_try(c, method, id_none, RPC_NO_ARGUMENTS, timeout_ms, &body);
@@ -23,27 +24,23 @@ static bool read_part(struct client *c, enum rpc_method method, int timeout_ms, 
 			    c->error);
 	}
 	problem_list_finish(part);
-	return code == EXIT_OK;
+	return code;
 }
 
-bool problem_reader_node_is_old(struct client *c, int timeout_ms)
-{
-	struct bytes body;
-
-	return client_try(c, RPC_NODE_PROBLEMS, id_none, RPC_NO_ARGUMENTS, timeout_ms, &body) ==
-	       EXIT_USAGE;
-}
-
-bool problem_reader_read(struct client *c, bool is_scheduler, int timeout_ms,
-			 struct problem_list *list)
+struct problem_reading problem_reader_read(struct client *c, bool is_scheduler, int timeout_ms,
+					   struct problem_list *list)
 {
 	AUTO_PROBLEMS own = {0};
 	AUTO_PROBLEMS cluster = {0};
+	int own_code = EXIT_OK;
 
 	if (!is_scheduler)
-		(void)read_part(c, RPC_NODE_PROBLEMS, timeout_ms, "this node", &own);
-	const bool has_cluster =
+		own_code = read_part(c, RPC_NODE_PROBLEMS, timeout_ms, "this node", &own);
+	const int cluster_code =
 		read_part(c, RPC_PROBLEMS, timeout_ms, PROBLEM_SUBJECT_CLUSTER, &cluster);
+
+	if (is_scheduler) /* it has answered that request itself */
+		own_code = cluster_code;
 
 	for (uint32_t i = 0; i < own.count; i++)
 		problem_list_put(list, &own.items[i]);
@@ -51,5 +48,6 @@ bool problem_reader_read(struct client *c, bool is_scheduler, int timeout_ms,
 		if (!problem_list_find(&own, &cluster.items[i]))
 			problem_list_put(list, &cluster.items[i]);
 	problem_list_finish(list);
-	return has_cluster;
+	return (struct problem_reading){.has_cluster = cluster_code == EXIT_OK,
+					.node_is_old = own_code == EXIT_USAGE};
 }

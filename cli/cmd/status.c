@@ -79,9 +79,12 @@ static void print_with_problems(struct command_context *ctx, const struct table 
 	const bool is_scheduler =
 		bytes_equal(read_cell(status, STATUS_ROLE).text, BYTES(ROLE_TEXT_SCHEDULER));
 	AUTO_PROBLEMS problems = {0};
+	const struct problem_reading reading =
+		problem_reader_read(ctx->client, is_scheduler, ROLE_TIMEOUT_MS, &problems);
 
-	(void)problem_reader_read(ctx->client, is_scheduler, ROLE_TIMEOUT_MS, &problems);
-	if (output_format_is_table(ctx->format)) {
+	if (reading.node_is_old) {
+		render_table(status, ctx->format, true);
+	} else if (output_format_is_table(ctx->format)) {
 		render_table(status, ctx->format, true);
 		problem_text_print(&problems);
 	} else {
@@ -108,8 +111,7 @@ static void print_status(struct command_context *ctx, struct table *status)
 			  is_worse);
 		fill_cell(status, STATUS_PROBLEM, cluster.health->problem, is_worse);
 	}
-	if (status->row_count == 0 || ctx->format == FORMAT_CSV || ctx->format == FORMAT_NAME ||
-	    problem_reader_node_is_old(ctx->client, ROLE_TIMEOUT_MS))
+	if (status->row_count == 0 || ctx->format == FORMAT_CSV || ctx->format == FORMAT_NAME)
 		render_table(status, ctx->format, true);
 	else
 		print_with_problems(ctx, status);
