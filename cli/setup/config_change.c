@@ -12,9 +12,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
-#include "cli/base/retry.h"
 #include "cli/base/settings.h"
-#include "cli/client/local.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
@@ -25,8 +23,6 @@
 #define LOCK_FILE         "/run/witan-config.lock"
 
 #define RETURN_TIMEOUT_MS 30000
-#define STATUS_TIMEOUT_MS 10000
-#define POLL_INTERVAL_MS  100
 
 /* From worst to best. */
 enum service_level {
@@ -38,6 +34,13 @@ enum service_level {
 struct node_report {
 	enum service_level level;
 	char problem[256];
+};
+
+static const struct node_report silent_report = {SERVICE_SILENT, "it does not answer"};
+
+struct level_wait {
+	enum service_level wanted;
+	struct node_report report; /* from the last answer */
 };
 
 int config_change_begin(struct config_change *change, const struct install *install)
@@ -79,20 +82,13 @@ static struct node_report read_report(const struct table *status)
 	return report;
 }
 
-static struct node_report ask_node(const struct config *config)
+static bool has_wanted_level(void *context, struct bytes encoded)
 {
-	struct node_report report = {.level = SERVICE_SILENT, .problem = "it does not answer"};
-	struct bytes encoded = {0};
-	AUTO_TABLE status = {0};
-	struct client client;
+	struct level_wait *wait = context;
+	AUTO_TABLE status = table_decode_or_empty(encoded);
 
-	if (client_open(&client, config) == EXIT_OK &&
-	    client_call(&client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS, STATUS_TIMEOUT_MS,
-			&encoded) == EXIT_OK &&
-	    table_decode(encoded, &status) == OK && status.row_count > 0)
-		report = read_report(&status);
-	client_close(&client);
-	return report;
+	wait->report = status.row_count > 0 ? read_report(&status) : silent_report;
+	return wait->report.level >= wait->wanted;
 }
 
 /* Poll the node that runs with the file `text` until it reaches `wanted`, or the time is over. */
@@ -100,7 +96,7 @@ static struct node_report await_level(struct bytes text, const char *role,
 				      enum service_level wanted)
 {
 	struct config *config = must_malloc(sizeof(*config));
-	struct node_report report = {.level = SERVICE_SILENT, .problem = "its file is invalid"};
+	struct level_wait wait = {.wanted = wanted, .report.problem = "its file is invalid"};
 	char error[CONFIG_ERROR_MAX];
 
 	config_init(config);
@@ -109,25 +105,26 @@ static struct node_report await_level(struct bytes text, const char *role,
 		/* A worker is not ready before its first health check has ended. */
 		const int64_t check_s =
 			config->health_check[0] ? config->health_check_timeout_s : 0;
-		const struct retry retry =
-			retry_begin(RETURN_TIMEOUT_MS + check_s * 1000, POLL_INTERVAL_MS);
+		const int64_t wait_ms =
+			wanted == SERVICE_SILENT ? 0 : RETURN_TIMEOUT_MS + check_s * 1000;
 
-		do
-			report = ask_node(config);
-		while (report.level < wanted && retry_wait(&retry));
+		(void)install_poll_status(config, has_wanted_level, &wait, wait_ms, error);
+		if (error[0] != '\0')
+			wait.report = silent_report;
 	}
 	free(config);
-	return report;
+	return wait.report;
 }
 
-/* The node's own words: before its log is open, it writes errors to stderr. */
+/* The node's last errors and warnings. Before its log is open it writes them to stderr, which the
+ * journal files under the transport "stdout", without their priority. */
 static void print_errors(const char *role, time_t since)
 {
 	char command[256];
 
 	snprintf(command, sizeof(command),
-		 "journalctl --sync; journalctl -q --no-pager -o cat -u %s.service --since=@%lld | "
-		 "grep -E '^witan: |cannot |waiting for ' | uniq | tail -n 3 >&2",
+		 "journalctl --sync; journalctl -q --no-pager -o cat -u %s.service -t witan "
+		 "--since=@%lld _TRANSPORT=stdout + PRIORITY=3 PRIORITY=4 | uniq | tail -n 3 >&2",
 		 role, (long long)since);
 	(void)!system(command);
 }

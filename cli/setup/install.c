@@ -310,33 +310,41 @@ bool install_unit_runs_as_witan(const char *unit)
 	return is_witan;
 }
 
-int install_wait_for_status(const struct config *c,
-			    bool (*is_ready)(void *context, struct bytes status), void *context,
-			    int wait_ms)
+int install_poll_status(const struct config *c, status_test_fn *is_ready, void *context,
+			int64_t wait_ms, char error[CONFIG_ERROR_MAX])
 {
 	const struct retry retry = retry_begin(wait_ms, POLL_INTERVAL_MS);
 	struct client client;
+	int code;
 
-	for (;;) {
+	do {
 		struct bytes status = {0};
-		int code = client_open(&client, c);
 
+		code = client_open(&client, c);
 		if (code == EXIT_OK)
 			code = client_call(&client, RPC_STATUS, id_none, RPC_NO_ARGUMENTS,
 					   STATUS_TIMEOUT_MS, &status);
-		const bool is_done = code == EXIT_OK && (!is_ready || is_ready(context, status));
-
+		error[0] = '\0';
+		if (code != EXIT_OK)
+			fail_into(error, code, "%s", client.error);
+		else if (is_ready && !is_ready(context, status))
+			code = EXIT_TIMEOUT;
 		client_close(&client);
-		if (is_done)
-			return EXIT_OK;
-		if (retry_wait(&retry))
-			continue;
-		if (code == EXIT_OK)
-			return EXIT_TIMEOUT;
-		const char *unit = node_role_name(c->role);
-		return fail(code, "%s was started, but does not respond: %s; see journalctl -u %s",
-			    unit, client.error, unit);
-	}
+	} while (code != EXIT_OK && retry_wait(&retry));
+	return code;
+}
+
+int install_wait_for_status(const struct config *c, status_test_fn *is_ready, void *context,
+			    int wait_ms)
+{
+	const char *unit = node_role_name(c->role);
+	char error[CONFIG_ERROR_MAX];
+	const int code = install_poll_status(c, is_ready, context, wait_ms, error);
+
+	if (error[0] == '\0')
+		return code;
+	return fail(code, "%s was started, but does not respond: %s; see journalctl -u %s", unit,
+		    error, unit);
 }
 
 int install_start(const struct install *install, const struct config *c, const char *role,

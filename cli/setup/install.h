@@ -53,10 +53,14 @@ int install_systemctl(const char *verb, const char *unit, bool show_errors);
 bool install_is_used_by_units(const struct install *install);
 /* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(const char *unit);
-/* Poll the local node's status until `is_ready` accepts it. NULL accepts any status. If
- * the node responds but is not ready after `wait_ms`, returns EXIT_TIMEOUT and prints nothing. */
-int install_wait_for_status(const struct config *c,
-			    bool (*is_ready)(void *context, struct bytes status), void *context,
+typedef bool status_test_fn(void *context, struct bytes status);
+/* Poll the local node's status until `is_ready` accepts it, and print nothing. NULL accepts any status.
+ * Returns EXIT_TIMEOUT if the node responds but is not ready after `wait_ms`. `error` says why the
+ * last request has failed, and is "" if it was answered. */
+int install_poll_status(const struct config *c, status_test_fn *is_ready, void *context,
+			int64_t wait_ms, char error[CONFIG_ERROR_MAX]);
+/* The same, but with a message if the node does not respond. */
+int install_wait_for_status(const struct config *c, status_test_fn *is_ready, void *context,
 			    int wait_ms);
 /* Add this node's advertised address to an invite. */
 int install_add_own_address(const struct config *c, struct invite *invite);
