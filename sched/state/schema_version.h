@@ -93,6 +93,8 @@
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
 #define SCHEMA_WINDOWS        8u
+/* A multi-node job that must not run twice can have a restart pending while its tasks end. */
+#define SCHEMA_UNSTARTED_TASKS 8u
 
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
