@@ -68,6 +68,14 @@ struct hook {
 	enum problem_kind problem_kind;
 };
 
+/* What remains of a failed prolog that is not repeated. */
+struct given_up_prolog {
+	struct id job;
+	char owner[NAME_MAX_LEN + 1];
+	char problem[SELF_TEST_DETAIL_MAX];
+	uint64_t until_us;
+};
+
 static void hook_move(struct hook *hook, enum hook_state next)
 {
 	must(allowed_next[hook->state] & STATE(next));
@@ -155,6 +163,7 @@ void hooks_fini(struct hooks *hooks)
 		free_hook(hooks, hook);
 	}
 	free(hooks->refusals);
+	free(hooks->given_up);
 }
 
 static struct hook *find_hook(const struct hooks *hooks, struct attempt attempt)
@@ -228,9 +237,13 @@ static void update_problems(struct hooks *hooks)
 		if (problem[0] == '\0')
 			memcpy(problem, hook->problem, sizeof(hook->problem));
 	}
+	if (hooks->prolog_problem[0] == '\0' && hooks->given_up_count > 0)
+		memcpy(hooks->prolog_problem, hooks->given_up[0].problem,
+		       sizeof(hooks->prolog_problem));
 }
 
-static const struct hook *find_failed_prolog(const struct hooks *hooks, const char *owner)
+/* NULL unless a prolog has failed for the owner. */
+static const char *find_prolog_problem(const struct hooks *hooks, const char *owner)
 {
 	const struct hook *hook;
 
@@ -238,8 +251,11 @@ static const struct hook *find_failed_prolog(const struct hooks *hooks, const ch
 		return NULL;
 	TAILQ_FOREACH (hook, &hooks->list, link) {
 		if (has_failed_prolog(hook) && strcmp(hook->owner, owner) == 0)
-			return hook;
+			return hook->problem;
 	}
+	for (uint32_t i = 0; i < hooks->given_up_count; i++)
+		if (strcmp(hooks->given_up[i].owner, owner) == 0)
+			return hooks->given_up[i].problem;
 	return NULL;
 }
 
@@ -248,26 +264,55 @@ static const struct hook *find_failed_prolog(const struct hooks *hooks, const ch
 static const char *find_obstacle(const struct hooks *hooks, const struct spool_entry *entry,
 				 const char *owner)
 {
-	const struct hook *failed = find_failed_prolog(hooks, owner);
-
 	if (hooks->problem[0] != '\0' && !entry->ignores_full_disk)
 		return hooks->problem;
-	return failed != NULL ? failed->problem : NULL;
+	return find_prolog_problem(hooks, owner);
 }
 
-/* They then count as cleaning up, so the new attempt waits for their epilogs (rules 3 and 5). */
-static void give_up_prologs_with_resources(struct hooks *hooks)
+static uint64_t next_repetition_us(const struct worker *w)
+{
+	return w->now_us + w->health_check.interval_s * SECOND_US;
+}
+
+/* It then counts as cleaning up, so a new attempt waits for its epilog (rules 3 and 5). */
+static void give_up_prolog(struct worker *w, struct hook *hook)
+{
+	struct hooks *hooks = &w->hooks;
+
+	GROW(hooks->given_up, hooks->given_up_capacity, hooks->given_up_count + 1, 4);
+	struct given_up_prolog *prolog = &hooks->given_up[hooks->given_up_count++];
+
+	prolog->job = hook->attempt.job;
+	memcpy(prolog->owner, hook->owner, sizeof(prolog->owner));
+	memcpy(prolog->problem, hook->problem, sizeof(prolog->problem));
+	prolog->until_us = next_repetition_us(w);
+	hook->is_given_up = true;
+	hook->problem[0] = '\0';
+	hook->retry_us = 0;
+}
+
+static void give_up_prologs_with_resources(struct worker *w)
 {
 	struct hook *hook;
 
-	TAILQ_FOREACH (hook, &hooks->list, link) {
-		if (!has_failed_prolog(hook) || !hook->has_resources)
-			continue;
-		hook->is_given_up = true;
-		hook->problem[0] = '\0';
-		hook->retry_us = 0;
-		hooks->has_recovered = true;
+	TAILQ_FOREACH (hook, &w->hooks.list, link) {
+		if (has_failed_prolog(hook) && hook->has_resources)
+			give_up_prolog(w, hook);
 	}
+	update_problems(&w->hooks);
+}
+
+static void expire_given_up_prologs(struct hooks *hooks, uint64_t now_us)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < hooks->given_up_count; i++)
+		if (now_us < hooks->given_up[i].until_us)
+			hooks->given_up[kept++] = hooks->given_up[i];
+	if (kept == hooks->given_up_count)
+		return;
+	hooks->given_up_count = kept;
+	hooks->has_recovered = true;
 	update_problems(hooks);
 }
 
@@ -337,7 +382,7 @@ static void write_record(struct worker *w, const struct assignment *assignment,
 				     OUTBOX_ENCODE(outbox, hook_record_encode, &record));
 
 	if (hook->has_resources)
-		give_up_prologs_with_resources(&w->hooks);
+		give_up_prologs_with_resources(w);
 	hook->token = ++w->last_token;
 	outbox_put(outbox, hook_path(hook->attempt, HOOK_RECORD_FILE).s,
 		   buffer_bytes(&hook->record), hook->token);
@@ -402,8 +447,7 @@ static void set_problem(struct worker *w, struct hook *hook, const char *problem
 {
 	const bool has_changed = strcmp(hook->problem, problem) != 0;
 
-	hook->retry_us =
-		problem[0] == '\0' ? 0 : w->now_us + w->health_check.interval_s * SECOND_US;
+	hook->retry_us = problem[0] == '\0' ? 0 : next_repetition_us(w);
 	if (!has_changed)
 		return;
 	snprintf(hook->problem, sizeof(hook->problem), "%s", problem);
@@ -635,6 +679,7 @@ void hooks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct hook *hook, *next;
 
+	expire_given_up_prologs(&w->hooks, w->now_us);
 	TAILQ_FOREACH (hook, &w->hooks.list, link)
 		advance(w, hook);
 	const uint64_t cleanup_us = oldest_cleanup_us(&w->hooks);
@@ -660,6 +705,8 @@ uint64_t hooks_deadline_us(const struct worker *w)
 		if (may_run(w, hook, cleanup_us))
 			deadline_us = min_u64(deadline_us, hook->retry_us);
 	}
+	for (uint32_t i = 0; i < w->hooks.given_up_count; i++)
+		deadline_us = min_u64(deadline_us, w->hooks.given_up[i].until_us);
 	return deadline_us;
 }
 
@@ -672,6 +719,9 @@ void hooks_list_problems(const struct hooks *hooks, struct problem_list *list)
 			problem_add(list, hook->problem_kind, "", "%s (job %s)", hook->problem,
 				    id_text(hook->attempt.job).s);
 	}
+	for (uint32_t i = 0; i < hooks->given_up_count; i++)
+		problem_add(list, PROBLEM_PROLOG_FAILED, "", "%s (job %s)",
+			    hooks->given_up[i].problem, id_text(hooks->given_up[i].job).s);
 }
 
 bool hooks_are_running(const struct worker *w)

@@ -16,7 +16,9 @@
  *  4. A hook that fails is repeated until it succeeds. Meanwhile the worker is unhealthy, and gives
  *     back the new jobs that have not started.
  *  5. For a prolog those are only the jobs of the same owner, whom alone the fault may concern. If
- *     another job may get the attempt's devices, the epilog follows instead of a repetition.
+ *     another job may get the attempt's devices, the epilog follows instead of a repetition, and
+ *     the owner's jobs are given back for one more interval. Two owners would otherwise take turns
+ *     without a pause.
  *  6. If hook_root has changed since the prolog, the launcher would not run the epilog. It then runs
  *     without root, and only once, because it may be unable to succeed like that. */
 #pragma once
@@ -53,6 +55,8 @@ struct hooks {
 	uint32_t running_count;
 	struct hook_refusal *refusals; /* of this step */
 	uint32_t refusal_count, refusal_capacity;
+	struct given_up_prolog *given_up; /* see rule 5 */
+	uint32_t given_up_count, given_up_capacity;
 	/* Of the oldest failed hook that stops all jobs, and of the oldest that stops one owner's. */
 	char problem[SELF_TEST_DETAIL_MAX], prolog_problem[SELF_TEST_DETAIL_MAX];
 	bool has_recovered; /* a problem has ended, and the director has yet to be told */
