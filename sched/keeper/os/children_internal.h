@@ -1,0 +1,124 @@
+/* The state behind children.h, and what its source files share. */
+#pragma once
+
+#include <sys/queue.h>
+
+#include "sched/keeper/os/children.h"
+#include "sched/keeper/os/exec.h"
+#include "sched/keeper/os/janitor.h"
+#include "sched/keeper/os/output_watch.h"
+#include "sched/keeper/os/process_tree.h"
+#include "sched/keeper/os/resource_limits.h"
+#include "sched/keeper/os/usage_sampler.h"
+
+enum child_phase {
+	PHASE_RUNNING,
+	PHASE_TERMINATING, /* SIGTERM was sent */
+	/* The leader has exited after SIGTERM, and the other processes get the rest of the grace
+	 * period. The leader stays a zombie, which keeps its pid from being reused. */
+	PHASE_DRAINING,
+	PHASE_ENDING, /* the leader's exit ends the attempt, even after SIGTERM */
+};
+
+/* See end_mark.h. */
+enum mark_state { MARK_AWAITED, MARK_FOUND, MARK_REPORTED };
+
+struct child {
+	struct process_tree tree; /* first, so that a process's mark is also its child */
+	LIST_ENTRY(child) link;
+	LIST_ENTRY(child) polled_link;
+	LIST_ENTRY(child) marked_link;
+	enum mark_state mark;
+	bool polled;
+	uint64_t token;    /* from the SPAWN effect */
+	struct id joining; /* the session, if this is a helper that joins another child */
+	enum child_phase phase;
+	uint64_t started_us;
+	struct output_pump pump;
+	struct output_watch output;
+	struct deadline_notice *notice; /* may be NULL */
+	int launcher_fd;                /* if tree.supervisor is set */
+	bool shares_workdir;
+	bool has_files;
+	bool has_supervisor;    /* see sched/supervisor */
+	bool may_share_results; /* with parallel steps, also in a directory of the user's */
+	bool isolated;
+	bool uses_image_cache;
+	bool has_limits;
+	bool oom_killed;
+	bool reports_oom;      /* see struct launch_result */
+	uint64_t oom_kill_us;  /* when to kill it for its memory; 0: not due */
+	uint64_t memory_limit; /* bytes; 0: unlimited */
+	uint64_t memory_used;  /* at the last measure_memory() */
+	int pending_signal;    /* for descendants outside its process group; 0: none */
+	bool has_orphans;      /* at the last find_orphans() */
+	struct usage_probe *probe;
+	uint64_t cgroup_cpu_us; /* at its start */
+	uint64_t cpu_us;        /* of the processes reaped so far */
+	uint64_t max_rss;       /* of the largest of them, in bytes */
+};
+
+struct children {
+	LIST_HEAD(, child) running;  /* children that have called exec */
+	LIST_HEAD(, child) polled;   /* those with an output check scheduled */
+	LIST_HEAD(, child) joining;  /* first processes of session helpers, until they are reaped */
+	LIST_HEAD(, child) marked;   /* those in MARK_FOUND */
+	struct process_tree **trees; /* scratch for children_list_trees() */
+	uint32_t tree_capacity;
+	uint32_t draining_count;
+	struct usage_sampler *sampler;
+	struct launcher *launcher;
+	struct launcher_client *launcher_client; /* may be NULL */
+	struct spawn_pool *spawn_pool;
+	struct cgroup_controllers controllers;
+	struct janitor janitor;
+	int inotify_fd;                /* watches their output files */
+	uint64_t next_memory_check_us; /* UINT64_MAX: no child needs it */
+	uint64_t next_sweep_us;
+	bool reap_deferred;
+	bool reap_due; /* a zombie is ready although no SIGCHLD will come */
+	bool signals_pending;
+	uint64_t next_signal_scan_us;
+	struct launch_result launched; /* backs the strings of the last SPAWNED event */
+};
+
+/* --- child_table.c --- */
+
+struct child *children_find(struct children *c, int32_t pid);
+void child_set_phase(struct children *c, struct child *child, enum child_phase phase);
+/* Fill c->trees, and return their number. */
+uint32_t children_list_trees(struct children *c);
+/* List all processes, each marked with the child whose tree it is in. */
+void children_snapshot_trees(struct children *c, struct procfs_snapshot *processes);
+
+/* --- child_memory.c --- */
+
+/* Whether the keeper has to poll to enforce this child's memory limit. */
+bool child_needs_memory_check(const struct children *c, const struct child *child);
+/* Why the job has no room for this session, or NULL. */
+const char *children_refuse_session(struct children *c, const struct spawn_request *spawn);
+/* Kill the whole process tree of each job that exceeded its memory limit. cgroup v1 kills only one
+ * process, and without a memory controller the kernel kills none. */
+void children_check_memory(struct children *c, uint64_t now_us);
+
+/* --- child_orphans.c --- */
+
+/* The child that an orphan belongs to, or NULL. `tree_count` is the result of children_list_trees(). */
+struct child *children_orphan_owner(struct children *c, uint32_t tree_count,
+				    const struct procfs_process *orphan, bool *has_markers);
+/* Kill the orphans of ended attempts. An orphan of unknown origin is killed once it is older than
+ * every running child. Returns true if another pass is needed: the children of a killed orphan are
+ * reparented to the keeper in turn. */
+bool children_kill_orphans(struct children *c);
+/* `options` may restrict the question to the main thread, which starts no jobs but adopts orphans. */
+bool has_child_processes(int options);
+/* End the grace period of the children that have no process left. Returns whether there was one. */
+bool children_end_drained(struct children *c);
+/* Of the processes that outlive the child's leader, kill those outside its group. Returns the CPU
+ * time of all of them. */
+uint64_t child_end_survivors(struct children *c, const struct child *child);
+
+/* --- child_output.c --- */
+
+void child_set_polled(struct children *c, struct child *child, bool polled);
+void child_check_end_mark(struct children *c, struct child *child);
