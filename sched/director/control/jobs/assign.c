@@ -2,16 +2,12 @@
 #include "sched/director/control/jobs/assign.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/plan_request.h"
-#include "sched/director/control/workers/group_records.h"
+#include "sched/director/control/jobs/plan_starts.h"
 #include "sched/director/placement/admin_exec.h"
-#include "sched/director/placement/choice.h"
 #include "sched/job/gang.h"
 
 #define AWAITED_CHECK_US UINT64_C(100000)
@@ -136,224 +132,6 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 
 /* --- Carrying out a plan --- */
 
-/* Returns NULL if nothing was staged. */
-static struct pending_batch *assign_job(struct director *d, struct job_entry *entry,
-					struct worker_entry *const *workers, uint32_t nodes)
-{
-	AUTO_BUFFER command = BUFFER_INIT(JOB_RECORD_MAX);
-	struct job job;
-
-	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
-	job_layouts_apply(&job, nodes, &command);
-	if (job_spec_is_gang(&job.spec))
-		return gangs_assign(d, entry, &job, workers);
-	if (job_is_array(&job))
-		return arrays_start_element(d, entry, (struct element_place){.worker = workers[0]},
-					    &job);
-	return job_attempts_assign(d, entry, workers[0], &job);
-}
-
-static void advance_rotation(const struct job_flow *flow, uint32_t member)
-{
-	struct worker_group *group = flow->job_class->group;
-
-	if (flow->job_class->size.preemptible)
-		group->next_preemptible_member = member + 1;
-	else
-		choice_record(group, group->members[member].worker);
-}
-
-static void record_turn(struct director *d, struct job_flow *flow, const struct plan_start *start)
-{
-	turn_record_start(&flow->submitter->turn, start->stamp, d->txn.stamp_us);
-	if (start->member != NO_INDEX)
-		advance_rotation(flow, start->member);
-}
-
-static struct worker_entry *worker_of(const struct snapshot *snapshot,
-				      const struct queue_plan *plan, const struct plan_start *start,
-				      uint32_t node)
-{
-	return snapshot->workers[plan->workers[start->first_worker + node]].entry;
-}
-
-/* The element gets the place that its array had then, and the array stays where it is now. */
-static struct pending_batch *assign_postponed_element(struct director *d, struct array_state *array,
-						      const struct plan_start *start,
-						      struct worker_entry *const *workers)
-{
-	const uint64_t served_us = array->served_us;
-
-	job_index_requeue_array(&d->jobs, array, start->stamp);
-	struct pending_batch *batch = assign_job(d, start->job, workers, start->nodes);
-
-	job_index_requeue_array(&d->jobs, array, served_us);
-	return batch;
-}
-
-static struct pending_batch *start_job(struct director *d, const struct snapshot *snapshot,
-				       const struct queue_plan *plan,
-				       const struct plan_start *start)
-{
-	struct array_state *array = job_index_as_array(&d->jobs, start->job);
-	struct worker_entry *workers[STEPS_MAX] = {NULL};
-
-	for (uint32_t i = 0; i < start->nodes; i++)
-		workers[i] = worker_of(snapshot, plan, start, i);
-	if (array && start->was_postponed)
-		return assign_postponed_element(d, array, start, workers);
-	struct pending_batch *batch = assign_job(d, start->job, workers, start->nodes);
-
-	if (batch && !start->was_postponed)
-		record_turn(d, snapshot->flows[start->flow].flow, start);
-	return batch;
-}
-
-/* The first time, the job takes its turn as if it had started. Returns the place that it had. */
-static uint64_t take_turn_early(struct director *d, const struct snapshot *snapshot,
-				const struct plan_start *start)
-{
-	if (start->was_postponed)
-		return start->stamp;
-	struct array_state *array = job_index_as_array(&d->jobs, start->job);
-	const uint64_t place_us = start->job->queue_node.stamp, stamp_us = txn_stamp(d);
-
-	if (array)
-		job_index_requeue_array(&d->jobs, array, stamp_us);
-	record_turn(d, snapshot->flows[start->flow].flow, start);
-	return place_us;
-}
-
-struct waiting_start {
-	const struct plan_start *start;
-	uint64_t place_us;
-};
-
-/* Call after the plan's other starts: that of a parallel step moves the others to a new flow. */
-static void postpone_start(struct director *d, const struct snapshot *snapshot,
-			   const struct queue_plan *plan, struct waiting_start waiting)
-{
-	const struct plan_start *start = waiting.start;
-
-	if (!start->job->queue_node.linked)
-		return;
-	const struct postponed_start postponed = {
-		.flow = start->job->flow,
-		.job = start->job->id,
-		.stamp = waiting.place_us,
-		.nodes = start->nodes,
-		.workers = must_calloc(start->nodes, sizeof(struct id))};
-
-	for (uint32_t i = 0; i < start->nodes; i++)
-		postponed.workers[i] = worker_of(snapshot, plan, start, i)->id;
-	postponed_starts_add(&d->jobs.fair_queue, postponed);
-}
-
-/* An element that is queued as a job of its own needs no room for that, and then has starts of its
- * own. A postponed start of its array would go before those. */
-static bool only_queues_element(const struct director *d, const struct plan_start *start)
-{
-	const struct array_state *array = job_index_as_array(&d->jobs, start->job);
-
-	return array && arrays_queues_elements(d, array);
-}
-
-/* Returns NULL if nothing was staged. */
-static struct pending_batch *queue_element(struct director *d, const struct snapshot *snapshot,
-					   const struct plan_start *start)
-{
-	struct job array;
-
-	if (!job_index_may_start(&d->jobs, start->job))
-		return NULL;
-	must_ok(txn_read_job(d, start->job, &array));
-	struct pending_batch *batch =
-		arrays_start_element(d, start->job, (struct element_place){0}, &array);
-
-	if (batch && !start->was_postponed)
-		record_turn(d, snapshot->flows[start->flow].flow, start);
-	return batch;
-}
-
-/* Whether the start is certain, but has to wait. One that stops no job may wait for ever. */
-static bool must_postpone(const struct snapshot *snapshot, const struct plan_start *start)
-{
-	const struct plan_flow *flow = &snapshot->flows[start->flow];
-
-	if (start->is_preassigned || flow->size->never_preempts)
-		return false;
-	return start->awaits_room || (flow->is_array && start->job->pending_submit);
-}
-
-static bool awaits_gang(const struct snapshot *snapshot, const struct queue_plan *plan,
-			const struct plan_start *start)
-{
-	for (uint32_t i = 0; i < start->nodes; i++)
-		if (worker_of(snapshot, plan, start, i)->gang_wait_us)
-			return true;
-	return false;
-}
-
-/* If a start before it has not happened, a pre-assigned job would get that one's slot. */
-static bool would_take_free_slot(const struct snapshot *snapshot, const struct queue_plan *plan,
-				 const struct plan_start *start)
-{
-	const struct worker_entry *worker = worker_of(snapshot, plan, start, 0);
-
-	return start->is_preassigned && worker->used_slots < worker->slots;
-}
-
-static bool can_start_now(const struct director *d, const struct snapshot *snapshot,
-			  const struct queue_plan *plan, const struct plan_start *start)
-{
-	return !start->awaits_room && job_index_may_start(&d->jobs, start->job) &&
-	       !would_take_free_slot(snapshot, plan, start) && !awaits_gang(snapshot, plan, start);
-}
-
-static void start_jobs(struct director *d, const struct snapshot *snapshot,
-		       const struct queue_plan *plan)
-{
-	struct fair_queue *queue = &d->jobs.fair_queue;
-	const uint64_t eligibility_version = queue->eligibility_version;
-	struct waiting_start *waiting = must_calloc(plan->start_count + 1, sizeof(*waiting));
-	uint32_t waiting_count = 0;
-	struct pending_batch *last = NULL;
-
-	/* Staging a job can move it and its parallel steps to other flows. */
-	for (uint32_t i = 0; i < plan->start_count; i++)
-		snapshot->flows[plan->starts[i].flow].flow->ref_count++;
-	postponed_starts_clear(queue);
-	for (uint32_t i = 0; i < plan->start_count; i++) {
-		const struct plan_start *start = &plan->starts[i];
-		/* A worker that is paused for an owner gets only one job as a trial. */
-		const bool is_valid =
-			txn_has_capacity(d) && queue->eligibility_version == eligibility_version;
-		struct pending_batch *batch = NULL;
-
-		if (is_valid && can_start_now(d, snapshot, plan, start)) {
-			batch = start_job(d, snapshot, plan, start);
-		} else if (start->was_postponed || (is_valid && must_postpone(snapshot, start))) {
-			if (!only_queues_element(d, start))
-				waiting[waiting_count++] = (struct waiting_start){
-					start, take_turn_early(d, snapshot, start)};
-			else if (is_valid)
-				batch = queue_element(d, snapshot, start);
-		}
-		last = batch ? batch : last;
-	}
-	for (uint32_t i = 0; i < waiting_count; i++)
-		postpone_start(d, snapshot, plan, waiting[i]);
-	free(waiting);
-	for (uint32_t i = 0; i < plan->start_count; i++) {
-		struct job_flow *flow = snapshot->flows[plan->starts[i].flow].flow;
-
-		submitter_update_places(flow->submitter);
-		fair_queue_unref_flow(queue, flow);
-	}
-	if (last)
-		group_records_stage_cursors(d, last);
-}
-
 /* A job that cannot be changed now is chosen again after the next commit. */
 void assign_preempt(struct director *d, struct job_entry *entry)
 {
@@ -381,7 +159,7 @@ static void plan_and_assign(struct director *d)
 	struct queue_plan plan;
 
 	planner_run(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
-	start_jobs(d, &snapshot, &plan);
+	plan_starts_carry_out(d, &snapshot, &plan);
 	for (uint32_t i = 0; i < plan.victim_count; i++)
 		assign_preempt(d, plan.victims[i]);
 	plan_fini(&plan);
