@@ -38,37 +38,54 @@ static bool is_ending(const struct snapshot *s, const struct job_entry *entry)
 	return entry->state != JOB_EXECUTING && entry->state != JOB_STOPPING;
 }
 
+/* The task of a job or step that runs, or NO_INDEX. */
+static uint32_t find_task(const struct preemption *p, const struct job_entry *entry)
+{
+	if (!entry->worker)
+		return NO_INDEX;
+	const uint32_t *range = &p->first_tasks[entry->worker->table_index];
+
+	for (uint32_t i = range[0]; i < range[1]; i++)
+		if (p->snapshot->tasks[i].entry == entry && p->snapshot->tasks[i].is_preemptible)
+			return i;
+	return NO_INDEX;
+}
+
+static void set_leaving(struct preemption *p, const struct job_entry *job, bool is_leaving)
+{
+	for (const struct job_entry *entry = job; entry; entry = entry->next_step) {
+		const uint32_t i = find_task(p, entry);
+
+		if (i == NO_INDEX || is_ending(p->snapshot, entry) ||
+		    p->is_leaving[i] == is_leaving)
+			continue;
+		p->is_leaving[i] = is_leaving;
+		timeline_add_task(&p->eventual, &p->snapshot->tasks[i], is_leaving ? -1 : 1);
+	}
+}
+
 static void stop_job(struct preemption *p, struct job_entry *job)
 {
-	const struct snapshot *s = p->snapshot;
 	struct queue_plan *plan = p->plan;
 
 	GROW(plan->victims, plan->victim_capacity, plan->victim_count + 1, 8);
 	plan->victims[plan->victim_count++] = job;
-	for (const struct job_entry *entry = job; entry; entry = entry->next_step) {
-		if (!entry->worker)
-			continue;
-		const uint32_t *range = &p->first_tasks[entry->worker->table_index];
+	set_leaving(p, job, true);
+}
 
-		for (uint32_t i = range[0]; i < range[1]; i++) {
-			if (s->tasks[i].entry != entry || !s->tasks[i].is_preemptible ||
-			    p->is_leaving[i])
-				continue;
-			p->is_leaving[i] = true;
-			timeline_add_task(&p->eventual, &s->tasks[i], -1);
-		}
-	}
+static int compare_ages(const struct job_entry *x, const struct job_entry *y)
+{
+	const uint64_t x_us = (x->next_step ? x->next_step : x)->assigned_us;
+	const uint64_t y_us = (y->next_step ? y->next_step : y)->assigned_us;
+
+	return x_us != y_us ? (x_us < y_us ? -1 : 1) : id_cmp(x->id, y->id);
 }
 
 /* Oldest first, and the tasks of a job together. */
 static int compare_tasks(const void *a, const void *b)
 {
-	const struct job_entry *x = job_entry_root((*(const struct plan_task *const *)a)->entry);
-	const struct job_entry *y = job_entry_root((*(const struct plan_task *const *)b)->entry);
-	const uint64_t x_us = (x->next_step ? x->next_step : x)->assigned_us;
-	const uint64_t y_us = (y->next_step ? y->next_step : y)->assigned_us;
-
-	return x_us != y_us ? (x_us < y_us ? -1 : 1) : id_cmp(x->id, y->id);
+	return compare_ages(job_entry_root((*(const struct plan_task *const *)a)->entry),
+			    job_entry_root((*(const struct plan_task *const *)b)->entry));
 }
 
 /* The tasks that could be stopped on a worker, or within a limit. Returns their number. */
@@ -277,6 +294,26 @@ static bool check_limits(struct preemption *p, const struct plan_flow *flow,
 	return has_room;
 }
 
+/* A postponed start stays where room is being made for it. Elsewhere it would have stopped jobs in
+ * vain, and could take the room of another start. */
+static bool should_move(const struct preemption *p, const struct plan_start *start,
+			const struct plan_flow *flow, const uint32_t *workers)
+{
+	const struct timeline *timeline = start->was_postponed ? &p->eventual : p->actual;
+	int64_t needed[DIMS_MAX];
+
+	if (flow->is_pinned || start->is_preassigned)
+		return false;
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		const struct plan_task task = snapshot_task_of(p->snapshot, flow, i, workers[i]);
+
+		task_amounts(p, &task, ON_WORKER, needed);
+		if (!profile_fits_now(profile_of(timeline, ON_WORKER, workers[i]), 1, needed))
+			return true;
+	}
+	return false;
+}
+
 static void handle_start(struct preemption *p, struct plan_start *start)
 {
 	struct plan_layout storage;
@@ -286,7 +323,7 @@ static void handle_start(struct preemption *p, struct plan_start *start)
 	/* After a failover, a worker that has yet to attach may have room. */
 	const bool stops = !flow->size->never_preempts && !plan_awaits_worker(p->snapshot, flow);
 
-	if (!flow->is_pinned && !check_workers(p, start, flow, workers, false))
+	if (should_move(p, start, flow, workers))
 		move_start(p, start, flow, workers);
 	const bool workers_have_room = check_workers(p, start, flow, workers, stops);
 	const bool limits_have_room = check_limits(p, flow, workers, stops);
@@ -300,6 +337,71 @@ static void handle_start(struct preemption *p, struct plan_start *start)
 	for (uint32_t i = 0; i < flow->nodes && start->awaits_room; i++)
 		pool_set_holder(&p->actual->workers[workers[i]], start->job);
 }
+
+/* --- Victims that later ones make needless --- */
+
+static bool overdraws_pool(const struct preemption *p, const struct plan_task *task,
+			   enum limit_scope scope, uint32_t pool)
+{
+	const struct profile *profile = profile_of(&p->eventual, scope, pool);
+	const int64_t *left = profile_free_now(profile);
+	int64_t amounts[DIMS_MAX];
+
+	task_amounts(p, task, scope, amounts);
+	for (uint32_t k = 0; k < profile->dims; k++)
+		if (amounts[k] > 0 && left[k] < 0)
+			return true;
+	return false;
+}
+
+/* Whether a job that is not leaving lacks room beside the starts. */
+static bool is_in_the_way(const struct preemption *p, const struct job_entry *job)
+{
+	for (const struct job_entry *entry = job; entry; entry = entry->next_step) {
+		const uint32_t i = find_task(p, entry);
+
+		if (i == NO_INDEX)
+			continue;
+		const struct plan_task *task = &p->snapshot->tasks[i];
+
+		if (overdraws_pool(p, task, ON_WORKER, task->worker))
+			return true;
+		for (enum limit_scope scope = 0; scope < SCOPE_ARRAY; scope++)
+			if (task->limits[scope] != NO_INDEX &&
+			    overdraws_pool(p, task, scope, task->limits[scope]))
+				return true;
+	}
+	return false;
+}
+
+static int compare_victims(const void *a, const void *b)
+{
+	return compare_ages(*(struct job_entry *const *)a, *(struct job_entry *const *)b);
+}
+
+/* Victims are chosen for one worker or limit at a time, but each makes room in several. */
+static void spare_needless_victims(struct preemption *p)
+{
+	struct queue_plan *plan = p->plan;
+	uint32_t count = 0;
+
+	if (plan->victim_count < 2)
+		return;
+	qsort((void *)plan->victims, plan->victim_count, sizeof(struct job_entry *),
+	      compare_victims);
+	for (uint32_t i = 0; i < plan->victim_count; i++) {
+		struct job_entry *job = plan->victims[i];
+
+		set_leaving(p, job, false);
+		if (!is_in_the_way(p, job))
+			continue;
+		set_leaving(p, job, true);
+		plan->victims[count++] = job;
+	}
+	plan->victim_count = count;
+}
+
+/* --- The plan --- */
 
 static void add_preemptible_tasks(struct timeline *timeline, const bool *is_leaving)
 {
@@ -330,6 +432,7 @@ static void handle_starts(struct timeline *ordinary, struct queue_plan *plan,
 	add_preemptible_tasks(&p.eventual, p.is_leaving);
 	for (uint32_t i = 0; i < plan->start_count; i++)
 		handle_start(&p, &plan->starts[i]);
+	spare_needless_victims(&p);
 	ordinary->work += p.ordinary.work + p.eventual.work;
 	timeline_fini(&p.ordinary);
 	timeline_fini(&p.eventual);

@@ -1,8 +1,8 @@
 /* Makes room for the ordinary jobs that a pass has started as if no preemptible job ran.
  *
- * On each worker and within each limit, the oldest preemptible jobs that fit beside them continue.
- * Until the others have exited, the starts are postponed: each plan has them again, and keeps their
- * room from further preemptible jobs. */
+ * On each worker and within each limit, the oldest preemptible jobs that fit beside them continue, and
+ * so does any that fits once the other victims have gone. Until those have exited, the starts are
+ * postponed: each plan has them again, and keeps their room from further preemptible jobs. */
 #pragma once
 
 #include "sched/director/placement/plan.h"

@@ -49,19 +49,19 @@ static void job_is_planned_again_if_its_worker_is_drained(void **state)
 	assert_true(id_equal(job->worker_id, w->worker[1].id));
 }
 
-static void job_takes_an_equal_worker_that_is_free_sooner(void **state)
+static void job_stays_on_the_worker_where_it_has_preempted(void **state)
 {
 	struct world *w = world_with_workers(state, 2, 1);
-
-	SUBMIT(ALICE, .preemptible = true, .constraints = ON_W0);
+	const struct job_entry *victim = SUBMIT(ALICE, .preemptible = true, .constraints = ON_W0);
 	const struct job_entry *other = SUBMIT(ALICE, .constraints = ON_W1);
 
 	w->worker[0].mute = true;
 	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
 
-	assert_int_equal(job->state, JOB_QUEUED);
 	report_exit(w, other, 0);
-	assert_int_equal(job->state, JOB_EXECUTING);
+	assert_int_equal(job->state, JOB_QUEUED);
+	report_exit(w, victim, 143);
+	assert_true(id_equal(job->worker_id, w->worker[0].id));
 }
 
 static void lowered_limit_applies_to_a_job_that_has_preempted(void **state)
@@ -108,7 +108,7 @@ int main(void)
 		trace_test(urgent_job_takes_no_room_that_was_made_for_another),
 		trace_test(room_of_a_cancelled_job_goes_to_the_first_in_line),
 		trace_test(job_is_planned_again_if_its_worker_is_drained),
-		trace_test(job_takes_an_equal_worker_that_is_free_sooner),
+		trace_test(job_stays_on_the_worker_where_it_has_preempted),
 		trace_test(lowered_limit_applies_to_a_job_that_has_preempted),
 		trace_test(element_with_parallel_steps_keeps_the_room_that_was_made_for_it),
 	};
