@@ -151,6 +151,8 @@ static void kill_task(struct cluster *c, struct bytes body)
 		task->was_killed = true;
 		if (task->worker < WORKER_KINDS_MAX)
 			c->killed_us[task->worker] = c->now_us;
+		if (c->observe_stop)
+			c->observe_stop(c, task->job);
 	}
 }
 

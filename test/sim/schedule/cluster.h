@@ -15,6 +15,7 @@ struct cluster {
 	/* Set by the caller. All but the first are optional. */
 	struct workload *workload;
 	void (*observe)(struct cluster *c); /* called whenever time is about to pass */
+	void (*observe_stop)(struct cluster *c, const struct workload_job *job); /* for each task */
 	void *context;
 	/* At every event, a request without effect on the jobs causes a new plan. */
 	bool always_plans;

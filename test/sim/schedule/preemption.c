@@ -9,6 +9,7 @@
 #include "test/sim/schedule/deadlines.h"
 #include "test/sim/schedule/random.h"
 #include "test/sim/schedule/requests.h"
+#include "test/sim/schedule/victims.h"
 
 static struct workload draw(struct rng *rng, uint64_t exit_us)
 {
@@ -104,6 +105,16 @@ static bool preemption_takes_kill_after(struct workload *workload)
 	return deadlines_check(workload).has_preempted;
 }
 
+static struct workload draw_any_exits(struct rng *rng)
+{
+	return draw(rng, rng_below(rng, 2) * KILL_AFTER_US);
+}
+
+static bool every_stop_is_needed(struct workload *workload)
+{
+	return victims_check(workload) > 0;
+}
+
 static struct workload draw_exec(struct rng *rng)
 {
 	struct workload workload = random_cluster(rng);
@@ -148,6 +159,7 @@ static bool exec_preempts_nothing(struct workload *workload)
 const struct check preemption_checks[] = {
 	{"preemption.same", 100, draw_instant_exits, ordinary_jobs_start_alike},
 	{"preemption.cost", 100, draw_slow_exits, preemption_takes_kill_after},
+	{"preemption.needed", 100, draw_any_exits, every_stop_is_needed},
 	{"preemption.exec", 40, draw_exec, exec_preempts_nothing},
 	{0},
 };
