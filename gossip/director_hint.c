@@ -66,7 +66,7 @@ static void forward(struct swim *s)
 		packet_begin(s);
 		director_hint_append(s, member, &s->packet);
 		if (s->packet.len > 0)
-			packet_send(s, swim_member_addr(s, member));
+			packet_send(s, targets[i]);
 	}
 }
 

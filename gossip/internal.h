@@ -145,6 +145,17 @@ struct tunnel {
 	} * peers; /* allocated on first use */
 };
 
+/* See nat.c. */
+struct nat {
+	struct nat_mapping {
+		struct id id;
+		uint64_t boot;
+		struct addr source;
+		uint64_t expires_us;
+	} * mappings; /* indexed by slot; allocated on first use */
+	uint32_t capacity;
+};
+
 /* See sweep.c. */
 struct sweep {
 	uint32_t credit;                /* probes left */
@@ -187,6 +198,7 @@ struct swim {
 	uint64_t last_received_us; /* last valid packet from any peer */
 	struct member_log log;
 	struct tunnel tunnel;
+	struct nat nat;
 	struct director_hint director;
 	uint64_t director_received_us;
 
@@ -341,6 +353,13 @@ bool tunnel_receive(struct swim *s, const struct event *event, struct swim_sende
 /* Account for an ack from the current sender. `ends_probe`: it is the first for its probe. */
 void tunnel_observe_ack(struct swim *s, const struct swim_probe_message *ack, bool ends_probe);
 
+/* --- nat.c: members behind NAT --- */
+
+/* Call for each datagram that came over UDP. */
+void nat_record_source(struct swim *s, struct id id, uint64_t boot, struct addr source);
+/* Where the member's datagrams have recently come from, or NULL if that is its own address. */
+const struct addr *nat_find_source(const struct swim *s, uint32_t slot);
+
 /* --- send.c: packets and replies --- */
 
 /* Describe the current status of the member in `slot`. */
@@ -349,7 +368,11 @@ struct member_update swim_make_update(const struct swim *s, uint32_t slot);
 MUST_USE enum err swim_encode_node_info(const struct cached_node_info *cached, struct buffer *out);
 void packet_begin(struct swim *s);
 /* Piggyback broadcasts on s->packet and send it, unless it is empty. */
-void packet_send(struct swim *s, struct addr to);
+void packet_send(struct swim *s, uint32_t slot);
+/* Likewise, to the source of an earlier datagram. */
+void packet_send_back(struct swim *s, struct addr to);
+/* Send s->packet as it is. */
+void packet_send_plain(struct swim *s, uint32_t slot);
 /* Queue a broadcast and make sure that the gossip timer is running. */
 void swim_broadcast(struct swim *s, uint32_t slot, enum broadcast_kind kind);
 /* A `quiet` join only counts towards the rate of joins. */

@@ -117,8 +117,8 @@ static void append_suspicion(const struct swim *s, uint32_t slot, struct buffer 
 }
 
 /* The suspicion comes first, so that the refutation precedes the ack and a helper can forward
- * both. Returns the address to send s->packet to. */
-static struct addr encode_ping(struct swim *s, uint32_t slot, uint32_t seq)
+ * both. */
+static void encode_ping(struct swim *s, uint32_t slot, uint32_t seq)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct swim_probe_message ping = {.seq = seq, .target = member->info->id};
@@ -129,14 +129,12 @@ static struct addr encode_ping(struct swim *s, uint32_t slot, uint32_t seq)
 	must_ok(message_encode_probe(&s->packet, MESSAGE_PING, &ping));
 	must_ok(message_encode_digest(&s->packet, &digest));
 	director_hint_append(s, member, &s->packet);
-	return swim_member_addr(s, member);
 }
 
 void probe_ping(struct swim *s, uint32_t slot)
 {
-	const struct addr to = encode_ping(s, slot, next_seq(s));
-
-	tunnel_send(s, to, buffer_bytes(&s->packet));
+	encode_ping(s, slot, next_seq(s));
+	packet_send_plain(s, slot);
 }
 
 /* Returns NULL if the member is already being probed or all probe slots are in use. */
@@ -155,7 +153,8 @@ static struct probe *start_probe(struct swim *s, uint32_t slot, bool is_recheck)
 		.indirect_us = s->now_us + scaled_us(s, direct_timeout_ms(s, is_recheck)),
 	};
 	probe->deadline_us = probe->indirect_us + scaled_us(s, indirect_timeout_ms(s));
-	packet_send(s, encode_ping(s, slot, probe->seq));
+	encode_ping(s, slot, probe->seq);
+	packet_send(s, slot);
 	arm_probe_timer(s, probe);
 	return probe;
 }
@@ -202,10 +201,13 @@ void probe_tick(struct swim *s)
 
 void probe_verify_suspect(struct swim *s, uint32_t slot)
 {
-	if (has_feature(s, SWIM_VERIFY_SUSPECT) &&
-	    rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
+	if (!has_feature(s, SWIM_VERIFY_SUSPECT))
+		return;
+	if (rng_below(&s->rng, swim_size(s)) < VERIFIER_COUNT &&
 	    active_probe_count(s) < RECHECKS_MAX)
 		start_probe(s, slot, true);
+	else if (nat_find_source(s, slot) != NULL) /* few members may be able to tell it */
+		probe_ping(s, slot);
 }
 
 static void look_for_responders(struct swim *s)
@@ -320,8 +322,7 @@ static uint32_t remaining_ms(const struct swim *s, const struct probe *probe)
 	return (uint32_t)((probe->deadline_us - s->now_us) / 1000);
 }
 
-static void send_ping_req(struct swim *s, const struct probe *probe, uint32_t slot,
-			  const struct member *helper)
+static void send_ping_req(struct swim *s, const struct probe *probe, uint32_t slot, uint32_t helper)
 {
 	struct swim_probe_message request = {
 		.seq = probe->seq,
@@ -332,7 +333,7 @@ static void send_ping_req(struct swim *s, const struct probe *probe, uint32_t sl
 	packet_begin(s);
 	append_suspicion(s, slot, &s->packet);
 	must_ok(message_encode_probe(&s->packet, MESSAGE_PING_REQ, &request));
-	packet_send(s, swim_member_addr(s, helper));
+	packet_send(s, helper);
 }
 
 static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
@@ -345,7 +346,7 @@ static void send_ping_reqs(struct swim *s, struct probe *probe, uint32_t slot)
 		const struct member *member = member_table_at(&s->members, helpers[i]);
 
 		probe->helpers[probe->helper_count++] = member->info->id;
-		send_ping_req(s, probe, slot, member);
+		send_ping_req(s, probe, slot, helpers[i]);
 	}
 }
 
@@ -369,10 +370,10 @@ static bool has_asked(const struct probe *probe, struct id id)
  * last member that was heard before the refusal, and the first one after it. */
 static void ask_last_sender(struct swim *s, struct probe *probe)
 {
-	const struct member *sender = swim_find(s, s->last_sender);
+	const uint32_t sender = member_table_find(&s->members, s->last_sender);
 	const uint32_t slot = member_table_find(&s->members, probe->target);
 
-	if (sender == NULL || slot == SLOT_NONE || s->now_us >= probe->deadline_us ||
+	if (sender == SLOT_NONE || slot == SLOT_NONE || s->now_us >= probe->deadline_us ||
 	    !member_is_live(member_table_at(&s->members, slot)) ||
 	    id_equal(s->last_sender, probe->target) || has_asked(probe, s->last_sender))
 		return;
@@ -491,10 +492,10 @@ static void send_suspicion_to_all(struct swim *s, uint32_t suspect)
 	packet_begin(s);
 	must_ok(message_encode_update(&s->packet, &update));
 	for (uint32_t i = 0; i < s->members.live.count; i++) {
-		const struct member *peer = member_table_at(&s->members, s->members.live.slots[i]);
+		const uint32_t peer = s->members.live.slots[i];
 
-		if (peer->state == MEMBER_ALIVE)
-			tunnel_send(s, swim_member_addr(s, peer), buffer_bytes(&s->packet));
+		if (member_table_at(&s->members, peer)->state == MEMBER_ALIVE)
+			packet_send_plain(s, peer);
 	}
 }
 
@@ -583,7 +584,7 @@ static void answer_requester(struct swim *s, const struct probe_relay *relay,
 
 	packet_begin(s);
 	must_ok(message_encode_probe(&s->packet, type, &answer));
-	packet_send(s, relay->requester);
+	packet_send_back(s, relay->requester);
 }
 
 static void advance_relay(struct swim *s, struct probe_relay *relay)
@@ -730,8 +731,8 @@ static struct probe_relay *find_unused_relay(struct swim *s)
 	return NULL;
 }
 
-/* To prevent reflection attacks, serve only known members and ping only the address in our own
- * table. If the ping cannot be sent, nack at once so that the requester's health does not
+/* To prevent reflection attacks, serve only known members and ping only the addresses in our own
+ * tables. If the ping cannot be sent, nack at once so that the requester's health does not
  * suffer. */
 void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *request)
 {
@@ -758,6 +759,7 @@ void probe_handle_ping_req(struct swim *s, const struct swim_probe_message *requ
 	 * nobody. In an overload that is intended. */
 	if (overload_own_report(&s->overload, s->now_us).remaining_ms > 0 && !is_overloaded(s))
 		reply_probe(s, MESSAGE_NACK, request);
-	packet_send(s, encode_ping(s, slot, relay->seq));
+	encode_ping(s, slot, relay->seq);
+	packet_send(s, slot);
 	arm_timer(s, TIMER_PROBE_TIMEOUT, relay->nack_us);
 }

@@ -198,7 +198,7 @@ void packet_begin(struct swim *s)
 }
 
 /* Each kind first gets a third of the free space. A second pass uses the rest, failures first. */
-void packet_send(struct swim *s, struct addr to)
+static void fill_packet(struct swim *s)
 {
 	must(s->packet.len <= s->body_max);
 	if (s->packet.len > 0 || !broadcast_queue_is_empty(&s->broadcasts))
@@ -213,8 +213,29 @@ void packet_send(struct swim *s, struct addr to)
 		for (uint32_t kind = 0; kind < BROADCAST_KIND_COUNT; kind++)
 			piggyback(s, kind, s->body_max);
 	}
+}
+
+void packet_send_plain(struct swim *s, uint32_t slot)
+{
+	const struct addr *source = nat_find_source(s, slot);
+
+	tunnel_send(s, swim_member_addr(s, member_table_at(&s->members, slot)),
+		    buffer_bytes(&s->packet));
+	if (source != NULL)
+		outbox_datagram(s->outbox, s->view, *source, buffer_bytes(&s->packet));
+}
+
+void packet_send(struct swim *s, uint32_t slot)
+{
+	fill_packet(s);
 	if (s->packet.len > 0)
-		tunnel_send(s, to, buffer_bytes(&s->packet));
+		packet_send_plain(s, slot);
+}
+
+void packet_send_back(struct swim *s, struct addr to)
+{
+	fill_packet(s);
+	tunnel_send(s, to, buffer_bytes(&s->packet));
 }
 
 static uint32_t pick_recently_dead(struct swim *s)
@@ -246,7 +267,7 @@ void send_gossip(struct swim *s)
 	count += targets[count] != SLOT_NONE;
 	for (uint32_t i = 0; i < count; i++) {
 		packet_begin(s);
-		packet_send(s, swim_member_addr(s, member_table_at(&s->members, targets[i])));
+		packet_send(s, targets[i]);
 	}
 	if (count > 0 && !broadcast_queue_is_empty(&s->broadcasts))
 		s->timers[TIMER_GOSSIP] = s->now_us + (uint64_t)s->gossip_interval_ms * 1000;
@@ -315,7 +336,7 @@ static void reply_flush(struct swim *s)
 	packet_begin(s);
 	buffer_must_append(&s->packet, buffer_bytes(&reply->body));
 	s->tunnel.is_replying = reply->sender.tunnelled;
-	packet_send(s, reply->sender.addr);
+	packet_send_back(s, reply->sender.addr);
 	s->tunnel.is_replying = false;
 	buffer_fini(&reply->body);
 }

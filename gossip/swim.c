@@ -83,6 +83,7 @@ void swim_close(struct swim *s)
 	buffer_fini(&s->reply.body);
 	free(s->relays);
 	free(s->tunnel.peers);
+	free(s->nat.mappings);
 	if (s->owns_info_cache)
 		node_info_cache_close(s->info_cache);
 	free(s);
@@ -211,6 +212,7 @@ static void handle_datagram(struct swim *s, const struct event *event)
 
 	if (event->datagram.view != s->view || id_equal(from.id, s->identity->id))
 		return;
+	nat_record_source(s, from.id, event->datagram.boot, from.addr);
 	handle_body(s, &from, event->datagram.boot, event->datagram.body);
 }
 

@@ -17,11 +17,6 @@ static void notify_response(struct swim *s, const struct query_response *respons
 	outbox_notify(s->outbox, &notification);
 }
 
-static void send_to(struct swim *s, const struct member *member)
-{
-	tunnel_send(s, swim_member_addr(s, member), buffer_bytes(&s->packet));
-}
-
 /* --- events --- */
 
 /* Events below the retransmit limit go to all targets. Those in the slow phase go to one target
@@ -39,7 +34,7 @@ void user_event_gossip(struct swim *s)
 				      slow_due && i == 0 ? 2 * fast_limit : fast_limit, &s->packet,
 				      s->now_us);
 		if (s->packet.len > 0)
-			send_to(s, member_table_at(&s->members, targets[i]));
+			packet_send_plain(s, targets[i]);
 	}
 	if (slow_due)
 		s->next_slow_send_us = s->now_us + SLOW_PHASE_TICKS * interval_us;
@@ -132,7 +127,7 @@ static void send_response(struct swim *s, const struct query_response *response,
 		slot = relay;
 	packet_begin(s);
 	if (slot != SLOT_NONE && message_encode_response(&s->packet, response) == OK)
-		send_to(s, member_table_at(&s->members, slot));
+		packet_send_plain(s, slot);
 }
 
 void user_event_send_responses(struct swim *s)
@@ -187,7 +182,7 @@ static void forward(struct swim *s, struct id from, struct id to, enum err err)
 	uint32_t slot = member_table_find(&s->members, to);
 
 	if (err == OK && slot != SLOT_NONE && id_equal(s->reply.sender.id, from))
-		send_to(s, member_table_at(&s->members, slot));
+		packet_send_plain(s, slot);
 }
 
 static void handle_response(struct swim *s, const struct query_response *response)

@@ -37,6 +37,7 @@ struct node {
 	uint64_t outlived;  /* NOTIFY_STALE_BOOT, of whatever life */
 	uint64_t frozen_us; /* runs no step before */
 	uint64_t wall_offset_us;
+	uint64_t *nat_until_us; /* see world_put_behind_nat(); NULL: reachable */
 	uint32_t life;
 	struct buffer disk, heard; /* two files */
 	uint64_t disk_token;       /* of the last PUT */
@@ -199,6 +200,7 @@ static inline void world_close(struct world *w)
 		buffer_fini(&w->node[i].disk);
 		buffer_fini(&w->node[i].heard);
 		free(w->node[i].block);
+		free(w->node[i].nat_until_us);
 	}
 	while (w->parcels > 0)
 		free(parcel_take(w).body);
@@ -233,6 +235,23 @@ static inline uint64_t world_delay(struct world *w)
 	return rng_between(&w->rng, w->delay_min_us, w->delay_max_us);
 }
 
+#define NAT_TIMEOUT_US (30 * SECOND) /* Linux's shortest for UDP */
+#define NAT_NETWORK    1u            /* the second byte of a router's address */
+
+/* Nothing reaches the node's own address. Its router forwards a peer's datagrams only for a while
+ * after the node has sent one to that peer, and accepts no connection. */
+static inline void world_put_behind_nat(struct world *w, uint32_t i)
+{
+	w->node[i].nat_until_us = calloc(w->count, sizeof(uint64_t));
+}
+
+static inline bool nat_drops(const struct world *w, uint32_t from, uint32_t to, struct addr addr)
+{
+	const uint64_t *until_us = w->node[to].nat_until_us;
+
+	return until_us != NULL && (addr.ip[1] != NAT_NETWORK || w->now_us >= until_us[from]);
+}
+
 static inline void carry_datagram(struct world *w, uint32_t from, const struct effect *e)
 {
 	uint32_t to = world_at(w, e->send.to);
@@ -245,11 +264,15 @@ static inline void carry_datagram(struct world *w, uint32_t from, const struct e
 	w->bytes += e->send.body.len;
 	world_hash(w, e->send.body.data, e->send.body.len);
 	if (to == UINT32_MAX || lost || w->cut[from * w->count + to] || from == w->mute ||
-	    to == w->mute || w->node[to].swim == NULL)
+	    to == w->mute || w->node[to].swim == NULL || nat_drops(w, from, to, e->send.to))
 		return;
 	event.datagram.view = e->send.view;
 	event.datagram.from =
 		addr_with_port(world_home(w, from), (uint16_t)(8081 + (e->send.view + 1) * 1000));
+	if (w->node[from].nat_until_us != NULL) {
+		w->node[from].nat_until_us[to] = w->now_us + NAT_TIMEOUT_US;
+		event.datagram.from.ip[1] = NAT_NETWORK;
+	}
 	event.datagram.sender = w->node[from].me.id;
 	event.datagram.boot = w->node[from].boot;
 	send_to(w, to, delay, event, e->send.body);
@@ -280,7 +303,9 @@ static inline void carry_post(struct world *w, uint32_t from, const struct effec
 	bool gone = to == UINT32_MAX || w->node[to].swim == NULL;
 	bool another = !gone && !id_is_none(e->frame.peer.id) &&
 		       !id_equal(e->frame.peer.id, w->node[to].me.id);
-	if (gone || another || w->cut[from * w->count + to] || w->cut[to * w->count + from]) {
+	bool hidden = !gone && w->node[to].nat_until_us != NULL && e->frame.peer.link == 0;
+	if (gone || another || hidden || w->cut[from * w->count + to] ||
+	    w->cut[to * w->count + from]) {
 		event.kind = EVENT_LINK;
 		event.link.peer = e->frame.peer;
 		event.link.purpose = e->frame.purpose;
