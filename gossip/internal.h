@@ -215,6 +215,7 @@ struct swim {
 	struct probe probes[PROBES_MAX];
 	struct probe_relay *relays; /* RELAYS_MAX entries, allocated on first use */
 	struct sync_session syncs[SYNCS_MAX];
+	struct addr answered_addr; /* of the last sync that was answered */
 	struct admission admission;
 	bool is_referred;         /* by a busy seed, and still without the member list */
 	uint64_t last_request_id; /* numbers sync sessions */
@@ -366,6 +367,8 @@ const struct addr *nat_find_source(const struct swim *s, uint32_t slot);
 struct member_update swim_make_update(const struct swim *s, uint32_t slot);
 /* Append a NODE_INFO message. On ERR_FULL, `out` is unchanged. */
 MUST_USE enum err swim_encode_node_info(const struct cached_node_info *cached, struct buffer *out);
+/* Append the member's update, or its signed leave. */
+MUST_USE enum err swim_encode_state(const struct swim *s, uint32_t slot, struct buffer *out);
 void packet_begin(struct swim *s);
 /* Piggyback broadcasts on s->packet and send it, unless it is empty. */
 void packet_send(struct swim *s, uint32_t slot);
@@ -512,6 +515,8 @@ uint32_t sweep_pick_responders(struct swim *s, uint32_t except, uint32_t *out, u
  * already has that address. */
 void sync_join(struct swim *s, struct addr addr);
 void sync_handle_message(struct swim *s, struct swim_message *message);
+/* Send this node's leave to the peers that its syncs have introduced it to. */
+void sync_send_leave(struct swim *s);
 void sync_handle_link_lost(struct swim *s, const struct peer *peer);
 void sync_turn(struct swim *s);
 void sync_bulk_turn(struct swim *s);

@@ -13,10 +13,16 @@ void pending_members_init(struct pending_members *table)
 	id_map_init(&table->by_id, PENDING_MEMBERS_MAX);
 }
 
+static void entry_fini(struct pending_member *entry)
+{
+	free(entry->info);
+	free(entry->leave);
+}
+
 void pending_members_fini(struct pending_members *table)
 {
 	for (uint32_t i = 0; i < table->count; i++)
-		free(table->entries[i].info);
+		entry_fini(&table->entries[i]);
 	free(table->entries);
 	id_map_fini(&table->by_id);
 	pending_members_init(table);
@@ -71,7 +77,7 @@ struct pending_member *pending_members_add(struct pending_members *table,
 		entry->update = *update;
 		return entry;
 	} else {
-		free(entry->info);
+		entry_fini(entry);
 	}
 	*entry = (struct pending_member){.update = *update, .sender = *sender};
 	return entry;
@@ -84,7 +90,7 @@ void pending_members_remove(struct pending_members *table, struct id id)
 	if (index == ID_MAP_NONE)
 		return;
 	must(index < table->count);
-	free(table->entries[index].info);
+	entry_fini(&table->entries[index]);
 	table->count--;
 	if (index < table->count) {
 		table->entries[index] = table->entries[table->count];

@@ -27,12 +27,18 @@ struct swim_sender {
 	bool initial_sync;
 };
 
+struct held_leave {
+	uint64_t incarnation;
+	uint8_t signature[64];
+};
+
 struct pending_member {
 	struct member_update update;
 	struct swim_sender sender; /* where to request the node info */
 	uint64_t requested_us;
-	uint64_t verify_token;  /* non-zero while VERIFYING */
-	struct node_info *info; /* set while VERIFYING; owned */
+	uint64_t verify_token;    /* non-zero while VERIFYING */
+	struct node_info *info;   /* set while VERIFYING; owned */
+	struct held_leave *leave; /* arrived meanwhile, and not yet verified; owned */
 	uint8_t retries;
 };
 

@@ -113,7 +113,7 @@ void swim_drop_broadcasts(struct swim *s)
 			broadcast_queue_remove(&s->broadcasts, slot);
 }
 
-static enum err encode_state(const struct swim *s, uint32_t slot, struct buffer *out)
+enum err swim_encode_state(const struct swim *s, uint32_t slot, struct buffer *out)
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	struct member_update update = swim_make_update(s, slot);
@@ -141,7 +141,7 @@ static enum err encode_member(const struct swim *s, uint32_t slot, bool with_inf
 {
 	const struct member *member = member_table_at(&s->members, slot);
 	size_t start = out->len;
-	enum err err = encode_state(s, slot, out);
+	enum err err = swim_encode_state(s, slot, out);
 
 	if (err == OK && with_info && member_is_live(member))
 		err = swim_encode_node_info(member->info, out);

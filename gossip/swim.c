@@ -179,6 +179,7 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 	/* Only a seed answers a node that has no peer yet. */
 	const bool is_seed = s->members.live.count == 0 && from->stream && from->request_id != 0;
 	struct overload_report overload = {0};
+	bool sender_has_left = false;
 
 	if (trust_is_revoked(s->trust, from->id) || message_validate(body) != OK)
 		return;
@@ -196,11 +197,13 @@ static void handle_body(struct swim *s, const struct swim_sender *from, uint64_t
 			director_hint_append(s, swim_find(s, from->id), &s->reply.body);
 		if (message.type == MESSAGE_OVERLOAD)
 			overload = message.overload;
+		if (message.type == MESSAGE_LEAVE && id_equal(message.leave.id, from->id))
+			sender_has_left = true; /* it would answer a request with the leave again */
 	}
 	record_overload_report(s, from->id, is_seed, overload);
 	if (is_stale_boot(s, from, boot))
 		reply_member(s, member_table_find(&s->members, from->id), true);
-	else if (!from->stream)
+	else if (!from->stream && !sender_has_left)
 		request_info_if_unknown(s, from->id, boot);
 	reply_end(s);
 	probe_record_sender(s, from->id);
@@ -463,6 +466,8 @@ void swim_leave(struct swim *s, uint64_t now_us, struct outbox *outbox)
 	broadcast_queue_remove(&s->broadcasts, s->self_slot);
 	swim_broadcast(s, s->self_slot, BROADCAST_DOWN);
 	send_gossip(s);
+	if (!s->has_converged) /* gossip may reach only members that do not know this node yet */
+		sync_send_leave(s);
 	s->timers[TIMER_PROBE] = NEVER;
 	arm_timer(s, TIMER_LEAVE, now_us + LEAVE_TIMEOUT_US);
 	s->left = s->members.live.count == 0;

@@ -155,6 +155,27 @@ void sync_join(struct swim *s, struct addr addr)
 		notify_joined(s, addr, known->info->id);
 }
 
+/* --- leaving --- */
+
+static void send_leave_to(struct swim *s, struct addr addr)
+{
+	struct buffer body;
+
+	swim_frame_begin(s, &body);
+	must_ok(swim_encode_state(s, s->self_slot, &body));
+	swim_frame_send(s, &(struct peer){.addr = addr}, 0, &body);
+}
+
+/* The leave follows the opening on its connection, so the peer cannot get it too early. */
+void sync_send_leave(struct swim *s)
+{
+	for (uint32_t i = 0; i < SYNCS_MAX; i++)
+		if (s->syncs[i].request_id != 0)
+			send_leave_to(s, s->syncs[i].addr);
+	if (!addr_is_none(s->answered_addr) && !has_session_with(s, s->answered_addr))
+		send_leave_to(s, s->answered_addr);
+}
+
 /* --- serving joins --- */
 
 static bool is_last_part(uint8_t bits, uint8_t part)
@@ -286,6 +307,7 @@ static void handle_digest(struct swim *s, const struct view_digest *digest)
 		reply_to_digest(s, digest, equal, same_version);
 	} else if (session != NULL) {
 		session->peer_id = s->reply.sender.id;
+		s->answered_addr = session->addr;
 		/* The digest does not cover suspicions. */
 		if (equal && session->reason == SYNC_BULK && s->members.suspect_count > 0)
 			reply_summary_request(

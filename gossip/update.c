@@ -90,6 +90,22 @@ static void apply_to_self(struct swim *s, const struct member_update *update)
 
 /* --- updates about other members --- */
 
+/* Like transition_admit(). The member's pending entry ends, and a leave that it held is handled. */
+static void admit(struct swim *s, const struct member_update *update,
+		  struct cached_node_info *cached, bool quiet)
+{
+	const struct pending_member *pending = pending_members_find(&s->pending, update->id);
+	const bool has_left =
+		pending != NULL && pending->leave != NULL && pending->update.boot == update->boot;
+	const struct held_leave held = has_left ? *pending->leave : (struct held_leave){0};
+
+	pending_members_remove(&s->pending, update->id);
+	transition_admit(s, update, cached, quiet);
+	if (has_left)
+		update_handle_leave(s, &(struct member_leave){update->id, update->boot,
+							      held.incarnation, held.signature});
+}
+
 /* Handle an update whose node info is not in the table: use the cache, or request it. */
 static void admit_or_request_info(struct swim *s, const struct member_update *update)
 {
@@ -101,8 +117,7 @@ static void admit_or_request_info(struct swim *s, const struct member_update *up
 	struct cached_node_info *cached =
 		node_info_cache_acquire(s->info_cache, update->id, update->info_digest);
 	if (cached != NULL && cached->boot == update->boot) {
-		pending_members_remove(&s->pending, update->id);
-		transition_admit(s, update, cached, s->reply.sender.initial_sync);
+		admit(s, update, cached, s->reply.sender.initial_sync);
 		return;
 	}
 	node_info_cache_release(s->info_cache, cached);
@@ -317,6 +332,19 @@ void update_handle_node_info(struct swim *s, struct bytes encoded)
 	verify_node_info(s, pending->verify_token, &info);
 }
 
+/* Keep the leave of a pending member for admit(). */
+static void hold_leave(struct swim *s, const struct member_leave *leave)
+{
+	struct pending_member *pending = pending_members_find(&s->pending, leave->id);
+
+	if (pending == NULL || pending->update.boot != leave->boot)
+		return;
+	if (pending->leave == NULL)
+		pending->leave = must_malloc(sizeof(*pending->leave));
+	pending->leave->incarnation = leave->incarnation;
+	memcpy(pending->leave->signature, leave->signature, sizeof(pending->leave->signature));
+}
+
 /* Start verifying a leave against the public key in the member's node info. */
 void update_handle_leave(struct swim *s, const struct member_leave *leave)
 {
@@ -328,6 +356,7 @@ void update_handle_leave(struct swim *s, const struct member_leave *leave)
 		authenticate_own_leave(s, leave);
 		conflict_handle_newer_boot(s, leave->boot, true);
 	}
+	hold_leave(s, leave);
 	if (slot == SLOT_NONE || slot == s->self_slot)
 		return;
 	const struct member *member = member_table_at(&s->members, slot);
@@ -383,13 +412,13 @@ void update_handle_verified(struct swim *s, uint64_t token, bool valid)
 	if (pending == NULL)
 		return;
 	struct member_update update = pending->update;
-	bool quiet = pending->sender.initial_sync;
 	struct cached_node_info *cached =
 		valid ? node_info_cache_intern(s->info_cache, pending->info) : NULL;
 
-	pending_members_remove(&s->pending, update.id);
 	if (cached != NULL)
-		transition_admit(s, &update, cached, quiet);
+		admit(s, &update, cached, pending->sender.initial_sync);
+	else
+		pending_members_remove(&s->pending, update.id);
 }
 
 /* --- retries --- */
