@@ -372,6 +372,7 @@ static int request_credentials(struct join *join, struct credentials *out)
 		code = enrol_request(&join->enrol, &identity, (uint8_t)join->config->role, out);
 	while (client_is_retryable(code) && retry_wait(&retry));
 	identity_wipe(&identity);
+	join->contact = join->enrol.scheduler;
 	return code == EXIT_OK ? code : fail(code, "%s", join->search.error);
 }
 
@@ -392,11 +393,38 @@ static bool load_current_credentials(const struct join *join, struct credentials
 	return true;
 }
 
-static int check_schedulers(const struct join *join)
+/* The search could not ask for the list, which takes the key that enrolment brings. The scheduler
+ * that gives it becomes the contact. */
+static bool fetch_members_after_enrolment(struct join *join)
 {
-	/* The search could not ask for the list, which takes the key that enrolment brings. */
-	if (join->invite.is_secure)
-		return member_check_schedulers(join->config, &join->invite.ring, join->contact);
+	struct addr addr;
+
+	join->search.error[0] = '\0';
+	for (uint32_t i = 0; enrol_scheduler_at(&join->enrol, i, &addr); i++) {
+		struct remote remote;
+
+		if (remote_open(&remote, &join->invite.ring, (struct addr){0}, addr,
+				CONNECT_TIMEOUT_MS) != CONNECT_OK) {
+			contact_set_error(&join->search,
+					  "cannot connect to %s for the list of members",
+					  addr_text(addr).s);
+			continue;
+		}
+		const bool has_answered = fetch_members(join, &remote);
+
+		remote_close(&remote);
+		if (has_answered) {
+			join->contact = addr;
+			return true;
+		}
+	}
+	return false;
+}
+
+static int check_schedulers(struct join *join)
+{
+	if (join->invite.is_secure && !fetch_members_after_enrolment(join))
+		return fail(EXIT_UNAVAILABLE, "%s", join->search.error);
 	return member_check_list(join->config, buffer_bytes(&join->members));
 }
 

@@ -59,6 +59,14 @@ bool enrol_find_scheduler(struct enrol *e, uint32_t discovery_ms)
 	return contact_search_run(e->search, discovery_ms, try_member, e);
 }
 
+bool enrol_scheduler_at(const struct enrol *e, uint32_t index, struct addr *out)
+{
+	if (index > e->info.addr_count)
+		return false;
+	*out = index == 0 ? e->scheduler : e->info.addrs[index - 1];
+	return true;
+}
+
 /* --- Redeeming the invite --- */
 
 static int exchange(struct enrol *e, struct remote *remote, uint8_t roles, struct credentials *out)
@@ -92,17 +100,19 @@ int enrol_request(struct enrol *e, const struct identity *identity, uint8_t role
 		  struct credentials *out)
 {
 	int code = EXIT_UNAVAILABLE;
+	struct addr addr;
 
 	e->search->error[0] = '\0';
 	/* The first scheduler may be cut off from the director. */
-	for (uint32_t i = 0; i <= e->info.addr_count && client_is_retryable(code); i++) {
+	for (uint32_t i = 0; client_is_retryable(code) && enrol_scheduler_at(e, i, &addr); i++) {
 		struct remote remote;
 
-		if (!contact_open(e->search, identity, i == 0 ? e->scheduler : e->info.addrs[i - 1],
-				  &remote))
+		if (!contact_open(e->search, identity, addr, &remote))
 			continue;
 		code = exchange(e, &remote, roles, out);
 		remote_close(&remote);
+		if (code == EXIT_OK)
+			e->scheduler = addr;
 	}
 	return code;
 }

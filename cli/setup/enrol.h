@@ -20,7 +20,9 @@ struct enrol {
 
 /* Search for any member, and follow its referral to a scheduler. */
 bool enrol_find_scheduler(struct enrol *e, uint32_t discovery_ms);
+/* Get the selected scheduler, at index 0, or one of those that it knows. False after the last. */
+bool enrol_scheduler_at(const struct enrol *e, uint32_t index, struct addr *out);
 /* Exchange the invite for credentials. Repeating it with the same identity is not another use.
- * Returns an exit code. */
+ * Selects the scheduler that grants them. Returns an exit code. */
 int enrol_request(struct enrol *e, const struct identity *identity, uint8_t roles,
 		  struct credentials *out);

@@ -55,22 +55,3 @@ int member_check_list(const struct config *config, struct bytes members)
 		code = check_row(config, &table, row);
 	return code;
 }
-
-int member_check_schedulers(const struct config *config, const struct keyring *keyring,
-			    struct addr contact)
-{
-	struct remote remote;
-	AUTO_BUFFER members = BUFFER_INIT(FRAME_MAX);
-
-	if (remote_open(&remote, keyring, (struct addr){0}, contact, TIMEOUT_MS) != CONNECT_OK)
-		return fail(EXIT_UNAVAILABLE, "cannot connect to %s for the list of members",
-			    addr_text(contact).s);
-	int code = member_check_fetch(&remote, &members);
-
-	if (code == EXIT_OK)
-		code = member_check_list(config, buffer_bytes(&members));
-	else
-		fail(code, "cannot list the members of %s: %s", addr_text(contact).s, remote.error);
-	remote_close(&remote);
-	return code;
-}

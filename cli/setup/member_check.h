@@ -8,6 +8,3 @@
 MUST_USE int member_check_fetch(struct remote *remote, struct buffer *members);
 /* Fails with a message if `members` lists a scheduler that would give the node jobs. */
 int member_check_list(const struct config *config, struct bytes members);
-/* Connects to `contact`, and checks its member list. */
-int member_check_schedulers(const struct config *config, const struct keyring *keyring,
-			    struct addr contact);
