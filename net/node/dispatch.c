@@ -150,7 +150,7 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		outbox_add(n->outbox, effect);
 		break;
 	case EFFECT_LOG:
-		log_names_forward(n->views[VIEW_ALL], effect, n->outbox);
+		log_names_forward(&n->log_names, effect, n->outbox);
 		break;
 	case EFFECT_APPEND:
 	case EFFECT_MULTICAST_REJOIN:

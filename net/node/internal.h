@@ -9,6 +9,7 @@
 #include "net/node/event_history.h"
 #include "net/node/leave_check.h"
 #include "net/node/live_labels.h"
+#include "net/node/log_names.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
 #include "net/node/planned_stop.h"
@@ -115,8 +116,9 @@ struct lifecycle {
 	/* Leadership, as last reported by the store. */
 	struct epoch epoch;
 	struct id leader;
-	struct id last_director; /* the most recent director known to this node */
-	struct id lost_leader;   /* the previous leader, while there is none */
+	struct id last_director;     /* the most recent director known to this node */
+	struct id reported_director; /* the most recent one in the event history */
+	struct id lost_leader;       /* the previous leader, while there is none */
 	uint64_t leaderless_since_us;
 	bool is_director; /* this node is the leader and is serving */
 	uint64_t director_since_us;
@@ -175,6 +177,7 @@ struct node {
 	struct enrolment enrolment;
 	struct links *links;
 	struct reject_log reject_log;
+	struct log_names log_names;
 	struct router *router;
 	struct director_relay director_relay;
 	struct planned_stop planned_stop;

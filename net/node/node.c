@@ -228,6 +228,9 @@ static void route_link(struct node *n, const struct event *event)
 		step_component(n, COMPONENT_RPC, event);
 		return;
 	}
+	if (event->link.up)
+		log_names_add_peer(&n->log_names,
+				   links_peer_hello(n->links, event->link.peer.link));
 	generation_check_link(n, event);
 	director_relay_handle_link(n, event);
 	step_component(n, COMPONENT_TRANSFER, event);

@@ -124,6 +124,7 @@ static void open_view(struct node *n, const struct node_options *options, enum v
 	    options->disk->read(options->disk->self, SEEN_EVENTS_FILE, &seen_events) == OK)
 		config.seen_events = buffer_bytes(&seen_events);
 	n->views[view] = swim_open(&config, buffer_bytes(&saved), options->now_us);
+	n->log_names.view = n->views[VIEW_ALL];
 }
 
 static void fill_hello(void *context, struct hello *out)
@@ -135,13 +136,14 @@ static void fill_hello(void *context, struct hello *out)
 	/* Releases before 0.3 drop all frames from a peer that has neither of their roles. */
 	out->roles = node_is_member_only(n) ? ROLE_WORKER : n->info.roles;
 	out->port = n->info.addr.port;
+	memcpy(out->name, n->info.name, sizeof(out->name));
 }
 
 static struct log_subject describe_peer(void *context, struct id id)
 {
 	const struct node *n = context;
 
-	return log_names_subject(n->views[VIEW_ALL], id);
+	return log_names_subject(&n->log_names, id);
 }
 
 static enum err open_transport(struct node *n, const struct node_options *options, char error[200])
@@ -494,6 +496,7 @@ void node_close(struct node *n)
 	member_waiters_fini(&n->member_waiters);
 	session_relay_fini(&n->session_relay);
 	event_history_fini(&n->history);
+	log_names_fini(&n->log_names);
 	user_events_fini(&n->user_events);
 	live_labels_fini(&n->labels);
 	outbox_close(n->effects);

@@ -3,6 +3,7 @@
 
 #include "core/base/codec.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 
 /* A format that this release does not know counts as no certificate. */
 static void unpack_certificate(struct unpack *u, struct certificate *out)
@@ -28,6 +29,7 @@ static bool has_relay_fields(const void *message)
 static enum err check_hello(struct hello *hello)
 {
 	hello->id = id_from_key(hello->key);
+	text_sanitize(hello->name, false);
 	return hello->version_min <= hello->version_max ? OK : ERR_MALFORMED;
 }
 
@@ -51,7 +53,8 @@ CODEC_TABLE(hello, hello,
 		      FIELD_ID(director),
 		      FIELD_ADDR(director_addr)),
 	    FIELDS_IF(has_source,
-		      FIELD_ADDR(source)));
+		      FIELD_ADDR(source)),
+	    FIELDS_IF_SET(FIELD_STR(name)));
 CODEC_DECODER(hello, hello, check_hello);
 
 enum err hello_encode(const struct hello *hello, struct buffer *out)

@@ -3,9 +3,9 @@
  *
  *     [key bin 32, certificate bin, cluster text, version min, version max, store id,
  *      generation, term, boot, purpose, roles, port, wants relay, director id, director address,
- *      source address]
+ *      source address, name]
  *
- * The certificate is empty in shared-key mode. The last four fields are left out if unset. */
+ * The certificate is empty in shared-key mode. The last five fields are left out if unset. */
 #pragma once
 
 #include <stdbool.h>
@@ -40,6 +40,7 @@ struct hello {
 	struct addr director_addr;
 
 	struct addr source; /* from the responder: where the connection came from, or none */
+	char name[NAME_MAX_LEN + 1]; /* for the log; empty from clients, and before 0.5.0 */
 };
 
 MUST_USE enum err hello_encode(const struct hello *hello, struct buffer *out);

@@ -70,8 +70,10 @@ static struct log_subject describe_peer(const struct links *l, const struct link
 
 static void log_secondary_key(const struct links *l, const struct link *link, struct outbox *outbox)
 {
-	const struct log_subject peer = describe_peer(l, link);
+	struct log_subject peer = describe_peer(l, link);
 
+	if (peer.name == NULL && link->channel.peer_hello.name[0] != '\0')
+		peer.name = link->channel.peer_hello.name;
 	outbox_log_event(outbox, LOG_LEVEL_INFO, LOG_EVENT_OTHER, peer,
 			 "peer connected with a secondary cluster key: id=%s addr=%s name=%s",
 			 id_text(peer.id).s, addr_text(link->addr).s, peer.name ? peer.name : "-");
