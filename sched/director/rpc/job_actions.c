@@ -234,6 +234,19 @@ static const char *check_gang_action(const struct job *job, enum job_action acti
 	return NULL;
 }
 
+static bool is_being_preempted(const struct job *job)
+{
+	return job->state == JOB_ABORTING && job->preempted;
+}
+
+/* A preemption is not the user's doing, so a job takes the same actions as it did before. */
+static enum job_state state_for_actions(const struct job *job)
+{
+	if (!is_being_preempted(job))
+		return job->state;
+	return job->requeue ? JOB_EXECUTING : JOB_STOPPING;
+}
+
 /* An empty message means that the action is already in effect. That cannot be confirmed while the
  * worker is unreachable. */
 static const char *check_action(const struct director *d, const struct job_entry *entry,
@@ -244,10 +257,9 @@ static const char *check_action(const struct director *d, const struct job_entry
 
 	if (reason)
 		return reason;
-	if (action == JOB_ACTION_ABORT && job->state == JOB_ABORTING &&
-	    (job->requeue || job->preempted))
+	if (action == JOB_ACTION_ABORT && state_for_actions(job) == JOB_ABORTING && job->requeue)
 		return "the job is being requeued; use `witan job cancel` instead";
-	reason = job_action_check(action, job->state);
+	reason = job_action_check(action, state_for_actions(job));
 	if ((!reason || !reason[0]) && wait_reason_unreachable(d, entry, text))
 		return text;
 	if (!reason)
@@ -280,9 +292,25 @@ static const char *check_requeue(const struct director *d, const struct job_entr
 	return job->state == JOB_ABORTING ? NULL : job_action_check(JOB_ACTION_ABORT, job->state);
 }
 
+/* The attempt is already being terminated. The action decides only what follows it. */
+static void apply_during_preemption(struct job *job, enum job_action action)
+{
+	must(action == JOB_ACTION_STOP || action == JOB_ACTION_RESUME ||
+	     action == JOB_ACTION_ABORT);
+	job->requeue = action == JOB_ACTION_RESUME;
+	if (action == JOB_ACTION_ABORT) {
+		job->preempted = false;
+		job->reason[0] = '\0';
+	}
+}
+
 static const char *apply_action(struct director *d, struct job *job,
 				const struct job_action_request *args)
 {
+	if (is_being_preempted(job) && args->action != JOB_ACTION_SKIP) {
+		apply_during_preemption(job, args->action);
+		return NULL;
+	}
 	if (is_running_gang(job)) {
 		gang_terminate(job, JOB_ABORTING, txn_step_buffers(d));
 		return NULL;
