@@ -6,9 +6,10 @@
  *  1. There is one entry for each job in the state and for each pending submit.
  *  2. At most one uncommitted batch, `pending_token`, changes a job. The entry then shows the state
  *     after that commit, and no other decision about the job is made until then.
- *  3. A job is in the fair queue exactly while it is queued. It keeps its place and its reservation
- *     there during a change, but cannot start. If it has a shared workdir, it is also in that
- *     worker's `pinned_jobs`. A job is in the timer heap while it is scheduled with no pending change.
+ *  3. A job is in the fair queue exactly while it is queued, and not an element of a stopped array.
+ *     It keeps its place and its reservation there during a change, but cannot start. If it has a
+ *     shared workdir, it is also in that worker's `pinned_jobs`. A job is in the timer heap while it
+ *     is scheduled with no pending change.
  *  4. A job is in a worker's list, exactly while it is assigned. It uses one slot and its allocation,
  *     unless it has vacated them.
  *  5. In a parallel block each step has its own entry, chained to the job's. Then 3 and 4 apply to
@@ -204,6 +205,16 @@ bool job_entry_is_stale(const struct job_entry *entry);
 static inline struct job_entry *job_flow_first(const struct job_flow *flow)
 {
 	return (struct job_entry *)TAILQ_FIRST(&flow->jobs);
+}
+
+/* Whether the entry is an element of a stopped array, or a step of such an element. */
+static inline bool job_index_in_stopped_array(const struct job_index *index,
+					      const struct job_entry *entry)
+{
+	const struct array_state *array =
+		job_index_parent_array(index, entry->parent ? entry->parent : entry);
+
+	return array && array->entry && array->entry->state == JOB_STOPPED;
 }
 
 /* Iteration over a job_list, oldest first. Each returns NULL at the end. */

@@ -282,6 +282,8 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
 	    !array_state_can_start(array))
 		describe_full_array(d, entry, array, out, size);
+	else if (job->state == JOB_QUEUED && job_index_in_stopped_array(&d->jobs, entry))
+		snprintf(out, size, "%s", wait_reason_queued(d, entry, reason));
 	else if (job->state == JOB_QUEUED)
 		describe_queued(d, entry, out, size);
 	else if (entry->next_step && !job_state_is_ended(job->state))
@@ -344,7 +346,8 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
 	const struct job_entry *waiting = job_entry_queued_step(entry);
-	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned) {
+	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned &&
+	    !job_index_in_stopped_array(&d->jobs, waiting)) {
 		requirements = placement_flow_requirements(&d->workers, waiting->flow);
 		rpc_list_candidates(d, request, &requirements, NULL, summary, reply);
 		return;

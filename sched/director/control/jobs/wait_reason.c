@@ -118,6 +118,13 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 		snprintf(out, REASON_TEXT_MAX, "the job is ending");
 		return out;
 	}
+	if (job_index_in_stopped_array(&d->jobs, entry)) {
+		const struct job_entry *element = entry->parent ? entry->parent : entry;
+
+		snprintf(out, REASON_TEXT_MAX, "its array is stopped: witan job resume %.8s",
+			 id_text(job_index_parent_array(&d->jobs, element)->job).s);
+		return out;
+	}
 	if (d->failover.split_brain) {
 		snprintf(out, REASON_TEXT_MAX, "%s", failover_check_writable(d));
 		return out;
@@ -215,7 +222,8 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 	const uint64_t version = d->jobs.fair_queue.version + d->workers.version;
 
 	*start_us = 0;
-	if (entry->state != JOB_QUEUED || !entry->flow || !failover_may_assign(d))
+	if (entry->state != JOB_QUEUED || !entry->flow || !failover_may_assign(d) ||
+	    job_index_in_stopped_array(&d->jobs, entry))
 		return FORECAST_NONE;
 	const uint64_t reuse_us = cache->forecast.reuse_us;
 	const uint64_t keep_us =
