@@ -6,6 +6,7 @@ from typing import Any, Iterator
 
 import cluster
 
+from .pauses import Streaks
 from .site import PATIENCE_S
 
 # What a node that is away for some seconds, or an election, can cause.
@@ -15,31 +16,31 @@ OF_FAULTS = frozenset({"scheduler-down", "voter-down", "no-standby", "no-redunda
 
 
 def listed(site: Any) -> list[dict]:
-    """Many generated jobs are meant to fail, and three of one owner in a row rightly pause a worker."""
-    return [problem for node in site.schedulers for problem in node.status()["problems"]
-            if problem["kind"] != "worker-paused"]
+    return [problem for node in site.schedulers for problem in node.status()["problems"]]
 
 
-def wait_for_none(site: Any) -> None:
+def wait_for_none(site: Any, streaks: Streaks) -> None:
+    """For an idle cluster. Many jobs are meant to fail, so the pauses that they have caused may stay."""
     def is_empty() -> bool:
-        if found := listed(site):
+        if found := [problem for problem in listed(site) if not streaks.explain(problem)]:
             raise cluster.CommandError(found)
         return True
+    streaks.forget_ended()
     cluster.wait_for("an empty list of problems", is_empty, PATIENCE_S)
 
 
 @contextlib.contextmanager
-def only(site: Any, kinds: frozenset[str]) -> Iterator[None]:
+def only(site: Any, streaks: Streaks, kinds: frozenset[str]) -> Iterator[None]:
     """Read every scheduler's list each second while the block runs."""
     stopping = threading.Event()
 
     def collect() -> dict:
-        unexpected = {}
+        seen = {}
         while not stopping.wait(1):
             with contextlib.suppress(*([cluster.CommandError] if kinds else [])):  # a fault has stopped a scheduler
-                unexpected.update({(problem["kind"], problem["subject"]): problem["detail"]
-                                   for problem in listed(site) if problem["kind"] not in kinds})
-        return unexpected
+                seen.update({(problem["kind"], problem["subject"], problem["detail"]): problem
+                             for problem in listed(site) if problem["kind"] not in kinds})
+        return seen
 
     with ThreadPoolExecutor(1) as thread:
         found = thread.submit(collect)
@@ -47,4 +48,6 @@ def only(site: Any, kinds: frozenset[str]) -> Iterator[None]:
             yield
         finally:
             stopping.set()
-    assert not found.result(), f"problems without a cause: {found.result()}"
+    # A pause can be listed before the job that caused it has ended.
+    unexpected = [key for key, problem in found.result().items() if not streaks.explain(problem)]
+    assert not unexpected, f"problems without a cause: {unexpected}"

@@ -110,10 +110,10 @@ def save_evidence(case):
 
 
 class Runner:
-    """`origin` names the seed in reports. Jobs are (label, job) tuples."""
+    """`origin` names the seed in reports. Jobs are (label, job) tuples. `on_end` gets each case that has ended."""
 
-    def __init__(self, site, origin):
-        self.site, self.origin = site, origin
+    def __init__(self, site, origin, on_end=lambda case: None):
+        self.site, self.origin, self.on_end = site, origin, on_end
         self.passed, self.failed = [], []
         self.with_directories = []
         self.repeats = 0
@@ -133,6 +133,7 @@ class Runner:
             if case.problems and case.id:
                 save_evidence(case)
             abandon(case)
+            self.on_end(case)
             is_void = case.problems and case.id and allowance != ALLOWANCES[-1] and was_overtaken(case)
             case.close()
         with self.lock:
