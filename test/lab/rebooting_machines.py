@@ -5,6 +5,7 @@ program, this file is that process. Call launcher_node.prepare() first.
 """
 import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -68,7 +69,8 @@ class Machine(cluster.Host):
             self.power_on()
 
     def cut_power(self) -> None:
-        self.process.kill()
+        """Process 1 ends only after all others of its namespace, so the machine's ports are free on return."""
+        os.kill(int(self.init_pid), signal.SIGKILL)
         self.process.wait()
 
     def is_off(self) -> bool:
