@@ -37,7 +37,7 @@ bool host_disk_is_full(const struct node *n)
 static void list_disk(const struct node *n, struct problem_list *list)
 {
 	const struct host_disk *disk = &n->host->disk;
-	const char *path = n->config->data_dir;
+	const char *path = n->host->data_dir;
 
 	if (disk->failure)
 		problem_add(list, PROBLEM_DATA_DIR_FAILED, "", "the file system of %s %s", path,

@@ -14,6 +14,7 @@ struct host_disk {
 };
 
 struct host_status {
+	const char *data_dir; /* the path that is measured; set before `disk` */
 	struct host_disk disk;
 	bool lacks_address;
 	bool lacks_descriptors; /* this and the next: lately */

@@ -93,6 +93,7 @@ void file_monitor_tick(struct file_monitor *monitor)
 				     .monitor = monitor,
 				     .data_dir = must_strdup(monitor->options->root),
 				     .config_path = must_strdup(monitor->options->config->path)};
+	monitor->status->data_dir = monitor->options->root;
 	monitor->measurement = &measurement->task;
 	monitor->ticks = 1;
 	blocking_pool_submit(monitor->pool, &measurement->task);
