@@ -441,7 +441,9 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 	if (role_choice_is_changing(s))
 		return;
 	if (embedded_is_empty(s)) {
-		try_begin_proposal(s, outbox);
+		/* A replica is set aside only for a store that exists, whose leader will invite us. */
+		if (embedded_set_aside_dir(s)[0] == '\0')
+			try_begin_proposal(s, outbox);
 	} else if (embedded_has_proposal(s) && s->boot_synced) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[0]);
 
