@@ -17,7 +17,9 @@
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_NO_QUORUM, "no-quorum", VIEW, CRITICAL, \
 	  "too few voters are reachable and able to write", \
-	  "restart the missing voters; `witan director` lists them", .level = HEALTH_UNAVAILABLE) \
+	  "restart the missing voters, which `witan director` lists; if one runs but has lost its " \
+	  "replica, stop it, run `witan director confirm-loss`, and start it again", \
+	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_NO_DIRECTOR, "no-director", VIEW, CRITICAL, "no director is reachable", \
 	  "start a scheduler", .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_HELD, "held", VIEW, CRITICAL, \
@@ -27,7 +29,8 @@
 	X(PROBLEM_ISOLATED, "isolated", VIEW, CRITICAL, "this node sees no other member", \
 	  "witan doctor", .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_NO_STORE, "empty", NODE, CRITICAL, "the scheduler has no cluster state yet", \
-	  "start the machine where `witan init` ran, or the others that run `witan agent`; see the log", \
+	  "start the machine where `witan init` ran, or the others that run `witan agent`; " \
+	  "if the cluster exists already, restore its quorum; see the log", \
 	  .level = HEALTH_UNAVAILABLE) \
 	X(PROBLEM_DISK_FAULT, "fault", NODE, CRITICAL, \
 	  "the scheduler's disk is full, stalled or has failed", \
@@ -52,7 +55,7 @@
 	  "this node failed its job self-test", "run `witan doctor` on that machine", \
 	  .level = HEALTH_DEGRADED) \
 	X(PROBLEM_UNHEALTHY, "unhealthy", NODE, ERROR, \
-	  "this node's disk is full, or its health check fails", \
+	  "this node's disk is full, or its health check or a hook fails", \
 	  "fix the cause; the worker then takes jobs again by itself", .level = HEALTH_DEGRADED) \
 	X(PROBLEM_UDP_BLOCKED, "udp-blocked", NODE, WARNING, \
 	  "UDP to or from this node is blocked, so gossip uses TCP", \
