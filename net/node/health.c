@@ -166,6 +166,20 @@ static void list_down_voters(const struct store_description *store, struct probl
 		problem_add_plain(list, PROBLEM_VOTER_DOWN, PROBLEM_SUBJECT_CLUSTER);
 }
 
+/* Both sides go on scheduling, so this is no health condition. */
+static void list_other_store(const struct node *n, struct problem_list *list)
+{
+	struct id node;
+
+	if (!n->embedded || !embedded_sees_other_store(n->embedded, &node))
+		return;
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], node);
+
+	problem_add(list, PROBLEM_SPLIT_BRAIN, PROBLEM_SUBJECT_CLUSTER,
+		    "the cluster was bootstrapped or restored twice, and %s has the other store",
+		    info ? info->name : id_text(node).s);
+}
+
 /* The health model names only the most serious condition, so it is asked again without each fact
  * that can hide another. A missing spare voter is left to the missing voter that causes it. */
 static void list_cluster(const struct node *n, struct problem_list *list)
@@ -177,6 +191,8 @@ static void list_cluster(const struct node *n, struct problem_list *list)
 
 	if (facts.split_brain)
 		add_condition(n, CONDITION_SPLIT_BRAIN, list);
+	else
+		list_other_store(n, list);
 	if (facts.voter_down && !facts.external) {
 		list_down_voters(&store, list);
 		facts.tolerates_failure = true;

@@ -92,6 +92,8 @@ bool embedded_has_become_worker(const struct embedded_store *s);
 const char *embedded_damage(const struct embedded_store *s);
 /* The directory to which this node has moved a replica since it started, or "". */
 const char *embedded_set_aside_dir(const struct embedded_store *s);
+/* True while this node hears from a second store of its cluster, of which `node` is a member. */
+bool embedded_sees_other_store(const struct embedded_store *s, struct id *node);
 
 /* The store and generation of a node, as exchanged in connection handshakes. Fields are zero while
  * unknown. Nodes without a replica also learn of every generation after the first. */

@@ -6,10 +6,27 @@
 #include "core/proto/rpc.h"
 #include "sched/store/embedded/internal.h"
 
+/* The leaders of two stores invite each other's schedulers in every round. */
+#define FOREIGN_SILENCE_US (20 * HELLO_INTERVAL_US)
+
+bool embedded_sees_other_store(const struct embedded_store *s, struct id *node)
+{
+	const struct join_state *join = &s->join;
+
+	*node = join->foreign_node;
+	return !id_is_none(join->foreign_store) &&
+	       s->now_us < join->foreign_seen_us + FOREIGN_SILENCE_US && !embedded_is_empty(s) &&
+	       !id_equal(join->foreign_store, s->wal.store) &&
+	       !embedded_is_retired(s, join->foreign_store);
+}
+
 static void report_foreign_store(struct embedded_store *s, const struct peer *from,
 				 const struct raft_message *msg, struct outbox *outbox)
 {
 	s->rejected++;
+	s->join.foreign_store = msg->store;
+	s->join.foreign_node = from->id;
+	s->join.foreign_seen_us = s->now_us;
 	if (msg->generation_tag == 1)
 		s->generations.foreign = generation_first(msg->store);
 	generation_sync_handle_mismatch(s, from, msg, outbox);

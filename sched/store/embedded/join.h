@@ -8,6 +8,9 @@
 struct join_state {
 	uint64_t next_round_us; /* next round of invitations or bootstrap messages */
 	bool foreign_logged;    /* a second store in this cluster was reported */
+	/* The latest contact with such a store. */
+	struct id foreign_store, foreign_node;
+	uint64_t foreign_seen_us;
 };
 
 /* Handle RAFT_HELLO, RAFT_HELLO_RESPONSE or a RAFT_BOOTSTRAP_* message. */
