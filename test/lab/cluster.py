@@ -202,6 +202,9 @@ class Lab:
     def cluster(self, schedulers=3, workers=1, **settings):
         """Start s1, s2... and w1, w2..., and wait until the cluster can run jobs and fail over."""
         nodes = [self.node(f"s{i + 1}", "scheduler", **settings).start() for i in range(schedulers)]
+        if schedulers >= 3 and workers:  # a worker that joins before the third scheduler keeps its vote for a minute
+            for node in nodes:
+                wait_for(f"{node.name} to meet the schedulers", lambda: node.status()["members"] == schedulers)
         nodes += [self.node(f"w{i + 1}", "worker", **settings).start() for i in range(workers)]
         for node in nodes:
             wait_for(f"{node.name} to join", lambda: node.status()["members"] == len(nodes))
