@@ -336,9 +336,18 @@ static bool changes_list(struct job_index *index, const struct job_entry *entry,
 		     : job_state_is_ended(job->state) != entry->ended;
 }
 
+/* After an array was stopped or resumed. */
+static void update_element_links(struct job_index *index, const struct array_state *array)
+{
+	for (struct job_entry *element = job_list_first(&array->active); element;
+	     element = job_list_next(element))
+		job_links_update_with_steps(index, element);
+}
+
 struct job_entry *job_index_update(struct job_index *index, const struct job *job)
 {
 	struct job_entry *entry = job_index_find(index, job->id);
+	const bool was_stopped = entry && entry->state == JOB_STOPPED;
 	bool same_list = entry && !changes_list(index, entry, job);
 	bool same_order = entry && entry->submitted_us == job->submitted_us;
 
@@ -363,6 +372,8 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 		job_links_add_to_list(index, entry);
 	job_links_update_with_steps(index, entry);
 	job_links_update_parent_array(index, entry);
+	if (job_is_array(job) && was_stopped != (job->state == JOB_STOPPED))
+		update_element_links(index, job_index_as_array(index, entry));
 	update_dependencies(index, job);
 	return entry;
 }

@@ -123,7 +123,9 @@ static bool is_placeable(const struct job_index *index, const struct job_entry *
 {
 	const struct array_state *array = job_index_as_array(index, entry);
 
-	return entry->state == JOB_QUEUED && (!array || array_state_count_startable(array) > 0);
+	if (entry->state != JOB_QUEUED || job_index_in_stopped_array(index, entry))
+		return false;
+	return !array || array_state_count_startable(array) > 0;
 }
 
 bool job_index_may_start(const struct job_index *index, const struct job_entry *entry)
