@@ -35,6 +35,18 @@ static void note_holds(const struct timeline *timeline, bool preemptible)
 	}
 }
 
+/* A start that waits for a preemption goes before every reservation, and before later such starts. */
+static void note_waiting_starts(const struct snapshot *s, const struct queue_plan *plan)
+{
+	for (uint32_t i = plan->start_count; i-- > 0;) {
+		const struct plan_start *start = &plan->starts[i];
+
+		for (uint32_t k = 0; start->awaits_room && k < start->nodes; k++)
+			s->workers[plan->workers[start->first_worker + k]].entry->holds[0] =
+				(struct worker_hold){start->job->id, UINT32_MAX};
+	}
+}
+
 static void note_limit_waits(const struct snapshot *s, const struct queue_plan *plan)
 {
 	const struct fair_queue *queue = &s->request.index->fair_queue;
@@ -81,6 +93,7 @@ static uint64_t run_passes(const struct snapshot *s, bool reserves_all, struct q
 	note_holds(&ordinary, false);
 	if (has_preemptible) {
 		preemption_make_room(&ordinary, plan, &actual);
+		note_waiting_starts(s, plan);
 		options.preemptible = true;
 		options.reserves_all = reserves_all;
 		pass_run(&actual, &options, plan);

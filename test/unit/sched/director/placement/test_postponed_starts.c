@@ -17,6 +17,23 @@ static void urgent_job_takes_no_room_that_was_made_for_another(void **state)
 	assert_int_equal(urgent->state, JOB_QUEUED);
 }
 
+static void why_names_the_job_whose_victims_are_exiting(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+	char expected[64];
+
+	SUBMIT(ALICE, .preemptible = true);
+	mute_workers(w);
+	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS, .exclusive = true);
+	const struct job_entry *urgent = SUBMIT(CAROL, .priority = 90, .timeout_ms = MINUTE_MS);
+	const struct job_entry *other = SUBMIT(CAROL, .timeout_ms = MINUTE_MS);
+
+	snprintf(expected, sizeof(expected), "keeping room for job %.8s", id_text(job->id).s);
+	assert_true(says(why(w, urgent), expected));
+	assert_true(says(why(w, other), expected));
+	assert_false(says(why(w, job), "keeping room"));
+}
+
 static void room_of_a_cancelled_job_goes_to_the_first_in_line(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 1);
@@ -106,6 +123,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(urgent_job_takes_no_room_that_was_made_for_another),
+		trace_test(why_names_the_job_whose_victims_are_exiting),
 		trace_test(room_of_a_cancelled_job_goes_to_the_first_in_line),
 		trace_test(job_is_planned_again_if_its_worker_is_drained),
 		trace_test(job_stays_on_the_worker_where_it_has_preempted),
