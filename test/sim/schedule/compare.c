@@ -105,7 +105,7 @@ void compare_expect_same(const struct workload *workload, const struct workload 
 		     workers_of(workload, workload, i) != workers_of(other, workload, i)))
 			errx(1,
 			     "job %u starts at %.3f s on the workers %#x, but %s at %.3f s on %#x",
-			     i, seconds(job->start_us), job->workers, difference,
-			     seconds(was->start_us), was->workers);
+			     i, seconds(job->start_us), workers_of(workload, workload, i),
+			     difference, seconds(was->start_us), workers_of(other, workload, i));
 	}
 }
