@@ -69,10 +69,11 @@ bool job_entry_is_unknown(const struct job_entry *entry)
 	return job_entry_unreachable_step(entry) != NULL;
 }
 
+/* A cancel or an abort has already decided about the attempt. A stop lets it run to its end. */
 static bool is_stale(const struct job_entry *entry)
 {
-	return entry->state == JOB_EXECUTING && entry->worker && entry->worker->registered &&
-	       entry->stale;
+	return (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING) && entry->worker &&
+	       entry->worker->registered && entry->stale;
 }
 
 bool job_entry_is_stale(const struct job_entry *entry)

@@ -194,9 +194,9 @@ void attach_registration_committed(struct director *d, const struct commit_actio
 	outbox_log(d->outbox, LOG_LEVEL_INFO, "worker registered: id=%s name=%s slots=%u",
 		   id_text(worker->id).s, worker_entry_name(worker, name), worker->slots);
 	worker_entry_move_session(worker, WORKER_SESSION_RECONCILED);
-	/* Its attempts predate a removal or belong to another store. Now that it is registered,
-	 * a second attach reconciles them. */
-	if (worker->attached_with_attempts)
+	/* Attempts that it holds, or that are assigned to it, predate a removal or belong to another
+	 * store. Now that it is registered, a second attach reconciles them. */
+	if (worker->attached_with_attempts || worker_jobs_first(worker))
 		announce_reattach(d, worker);
 }
 
