@@ -9,6 +9,7 @@
 #include "cli/base/fail.h"
 #include "cli/session/terminal.h"
 #include "core/base/minmax.h"
+#include "core/os/accept.h"
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"
 
@@ -75,7 +76,7 @@ static void accept_connections(struct forwarder *f, int listen_fd, uint32_t limi
 	int fd;
 
 	while (channels->count < limit &&
-	       (fd = accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0)
+	       (fd = accept_or_pause(listen_fd, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0)
 		if (channels_add_duplex(channels, ++f->last_channel, CHANNEL_SOCKET, fd))
 			channels_send(channels, &(struct record){.type = RECORD_CONNECT,
 								 .channel = f->last_channel});

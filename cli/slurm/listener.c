@@ -101,7 +101,7 @@ static void accept_one(struct slurm_listener *l, int64_t now_ms)
 	const int fd = accept4(l->fd, NULL, NULL, SOCK_CLOEXEC);
 
 	if (fd < 0) {
-		if (errno == EMFILE || errno == ENFILE)
+		if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
 			(void)make_room(l, now_ms);
 		return;
 	}

@@ -57,8 +57,7 @@ static void check_address(struct host_monitor *monitor)
 		signal_node(monitor, SIGNAL_RESTART);
 }
 
-/* The listeners count the connections that they refuse near the limit. At the limit itself libuv
- * drops connections without telling us, so also try to open a file. */
+/* The listeners notice a shortage only when somebody connects, so also try to open a file. */
 static void check_descriptors(struct host_monitor *monitor)
 {
 	int fd = open("/", O_PATH | O_CLOEXEC);

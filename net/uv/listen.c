@@ -12,7 +12,8 @@
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
 
-#define BACKLOG 1024
+#define BACKLOG         1024
+#define ACCEPT_RETRY_MS 100
 
 /* Free a stream that was never registered. */
 static void on_rejected_closed(uv_handle_t *handle)
@@ -60,36 +61,6 @@ static bool check_descriptor_reserve(struct stream *stream, enum listener_kind k
 	return false;
 }
 
-static void on_connection(uv_stream_t *handle, int status);
-
-/* Resume accepting after throttle_accept(). */
-static void on_accept_timer(uv_timer_t *timer)
-{
-	struct listener *listener = timer->data;
-
-	listener->accepted = 0;
-	on_connection(&listener->stream, 0);
-}
-
-/* Returns true, and schedules a retry, once ACCEPTS_PER_TURN is reached. When thousands of peers
- * connect at once, this lets accepted ones finish their handshake instead of all timing out
- * together. The others wait in the kernel's backlog: libuv stops polling the listener until the
- * pending connection is accepted. */
-static bool throttle_accept(struct listener *listener)
-{
-	uint64_t now_ms = uv_now(listener->owner->loop);
-
-	if (now_ms != listener->turn_ms) {
-		listener->turn_ms = now_ms;
-		listener->accepted = 0;
-	}
-	if (listener->accepted < ACCEPTS_PER_TURN)
-		return false;
-	int rc = uv_timer_start(&listener->accept_timer, on_accept_timer, 0, 0);
-	must(rc == 0);
-	return true;
-}
-
 static void announce_stream(struct stream *stream, struct event *event)
 {
 	stream->suppress_events = false;
@@ -117,22 +88,17 @@ static void await_account(struct streams *s, struct stream *stream, uint32_t uid
 	account_lookup_start(s->accounts, stream->conn, uid);
 }
 
-static void on_connection(uv_stream_t *handle, int status)
+static void adopt_connection(struct listener *listener, int fd)
 {
-	struct listener *listener = handle->data;
 	struct streams *s = listener->owner;
+	const bool is_local = listener->kind == LISTENER_LOCAL;
+	struct stream *stream = stream_new(s, is_local);
 	struct event event = {.kind = EVENT_ACCEPTED};
+	const int rc = is_local ? uv_pipe_open(&stream->pipe, fd) : uv_tcp_open(&stream->tcp, fd);
 
-	if (status < 0) {
-		metrics_add(s->sink.metrics, METRIC_STREAMS_TURNED_AWAY, 1);
-		return;
-	}
-	if (throttle_accept(listener))
-		return;
-	listener->accepted++;
-	struct stream *stream = stream_new(s, listener->kind == LISTENER_LOCAL);
-	if (uv_accept(handle, &stream->stream) != 0 || s->count >= LINKS_MAX ||
-	    !check_descriptor_reserve(stream, listener->kind) ||
+	if (rc != 0)
+		close(fd);
+	if (rc != 0 || s->count >= LINKS_MAX || !check_descriptor_reserve(stream, listener->kind) ||
 	    !identify_peer(stream, listener->kind, &event)) {
 		metrics_add(s->sink.metrics, METRIC_STREAMS_TURNED_AWAY, 1);
 		uv_close(&stream->handle, on_rejected_closed);
@@ -140,10 +106,59 @@ static void on_connection(uv_stream_t *handle, int status)
 	}
 	stream_register(stream, ++s->last_conn);
 	event.stream.listener = listener->kind;
-	if (listener->kind == LISTENER_LOCAL && event.stream.uid != 0)
+	if (is_local && event.stream.uid != 0)
 		await_account(s, stream, event.stream.uid);
 	else
 		announce_stream(stream, &event);
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events);
+
+static void on_accept_timer(uv_timer_t *timer)
+{
+	struct listener *listener = timer->data;
+	const int rc = uv_poll_start(&listener->poll, UV_READABLE, on_readable);
+
+	must(rc == 0);
+}
+
+/* Meanwhile, connections wait in the kernel's backlog. */
+static void pause_accepting(struct listener *listener)
+{
+	uv_poll_stop(&listener->poll);
+	const int rc = uv_timer_start(&listener->accept_timer, on_accept_timer, ACCEPT_RETRY_MS, 0);
+
+	must(rc == 0);
+}
+
+/* uv_listen() cannot be used: when libuv's own spare descriptor is of no use, it repeats accept()
+ * without ever returning to the loop.
+ *
+ * When thousands of peers connect at once, the limit per turn lets accepted ones finish their
+ * handshake instead of all timing out together. */
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+	struct listener *listener = poll->data;
+	struct streams *s = listener->owner;
+
+	(void)events;
+	if (status < 0) {
+		pause_accepting(listener);
+		return;
+	}
+	for (uint32_t i = 0; i < ACCEPTS_PER_TURN && !s->closing; i++) {
+		const int fd = accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+		if (fd >= 0) {
+			adopt_connection(listener, fd);
+			continue;
+		}
+		if (errno == EMFILE || errno == ENFILE)
+			metrics_add(s->sink.metrics, METRIC_FD_SHORTAGES, 1);
+		if (errno != EAGAIN && errno != ECONNABORTED)
+			pause_accepting(listener);
+		return;
+	}
 }
 
 static struct listener *listener_add(struct streams *s, enum listener_kind kind)
@@ -153,6 +168,7 @@ static struct listener *listener_add(struct streams *s, enum listener_kind kind)
 
 	listener->owner = s;
 	listener->kind = kind;
+	listener->fd = -1;
 	s->open_handles += 2;
 	uv_timer_init(s->loop, &listener->accept_timer);
 	listener->accept_timer.data = listener;
@@ -172,7 +188,15 @@ static int start_listening(struct listener *listener)
 
 	if (rc != 0)
 		return -rc;
-	return listen(fd, BACKLOG) < 0 ? errno : 0;
+	if (listen(fd, BACKLOG) < 0)
+		return errno;
+	rc = uv_poll_init(listener->owner->loop, &listener->poll, fd);
+	if (rc != 0)
+		return -rc;
+	listener->poll.data = listener;
+	listener->fd = fd;
+	listener->owner->open_handles++;
+	return 0;
 }
 
 int streams_listen(struct streams *s, enum listener_kind kind, struct addr *addr)
@@ -247,7 +271,7 @@ int streams_listen_local(struct streams *s, const char *path, bool admits_group)
 void streams_start_accepting(struct streams *s)
 {
 	for (uint32_t i = 0; i < s->listener_count; i++) {
-		int rc = uv_listen(&s->listeners[i].stream, BACKLOG, on_connection);
+		int rc = uv_poll_start(&s->listeners[i].poll, UV_READABLE, on_readable);
 
 		must(rc == 0);
 	}

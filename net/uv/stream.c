@@ -506,6 +506,8 @@ static void on_listener_closed(uv_handle_t *handle)
 static void close_listeners(struct streams *s)
 {
 	for (uint32_t i = 0; i < s->listener_count; i++) {
+		if (s->listeners[i].fd >= 0)
+			uv_close((uv_handle_t *)&s->listeners[i].poll, on_listener_closed);
 		uv_close(&s->listeners[i].handle, on_listener_closed);
 		uv_close((uv_handle_t *)&s->listeners[i].accept_timer, on_listener_closed);
 	}

@@ -39,15 +39,14 @@ LIST_HEAD(stream_list, stream);
 struct listener {
 	union {
 		uv_handle_t handle;
-		uv_stream_t stream;
 		uv_tcp_t tcp;
 		uv_pipe_t pipe;
 	};
 	struct streams *owner;
 	enum listener_kind kind;
-	uv_timer_t accept_timer; /* resumes accepting after throttling */
-	uint64_t turn_ms;
-	uint32_t accepted; /* connections accepted at loop time `turn_ms` */
+	int fd; /* the socket of `handle` once it listens, and `poll` is open; or -1 */
+	uv_poll_t poll;
+	uv_timer_t accept_timer; /* resumes accepting after a failure */
 };
 
 struct streams {

@@ -26,6 +26,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/outbox.h"
+#include "core/os/accept.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/keeper/keeper.h"
@@ -206,7 +207,7 @@ static void handle_activation(struct keeper_daemon *d)
 	}
 	log_line(LOG_LEVEL_WARN,
 		 "start request refused: this keeper serves another data directory");
-	fd_close(accept4(d->activation_fd, NULL, NULL, SOCK_CLOEXEC));
+	fd_close(accept_or_pause(d->activation_fd, SOCK_CLOEXEC));
 }
 
 static void disconnect_agent(struct keeper_daemon *d)
@@ -224,7 +225,7 @@ static void disconnect_agent(struct keeper_daemon *d)
 
 static void accept_agent(struct keeper_daemon *d)
 {
-	int fd = accept4(d->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int fd = accept_or_pause(d->listen_fd, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0)
 		return;

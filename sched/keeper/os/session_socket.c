@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/accept.h"
 #include "core/os/fd.h"
 
 #define BACKLOG 64
@@ -50,5 +51,5 @@ int session_socket_dial(struct bytes name)
 /* The peer of a listener is the user who called listen(). */
 int session_socket_accept(int listen_fd)
 {
-	return require_peer(accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC), fd_peer_uid(listen_fd));
+	return require_peer(accept_or_pause(listen_fd, SOCK_CLOEXEC), fd_peer_uid(listen_fd));
 }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/os/accept.h"
 #include "core/os/clock.h"
 #include "core/proto/rpc.h"
 #include "sched/launcher/os/supervisor.h"
@@ -27,7 +28,6 @@
 /* One for each job that a keeper can hold, and some for probes. */
 #define SUPERVISORS_MAX   (KEEPER_ATTEMPTS_MAX + 16u)
 #define TRASH_INTERVAL_MS 1000
-#define ACCEPT_RETRY_MS   100
 
 struct server {
 	const char *config_path;
@@ -65,13 +65,11 @@ static void start_cleaner(struct server *s)
 
 static void accept_connection(struct server *s)
 {
-	const int fd = accept4(SOCKET_FD, NULL, NULL, SOCK_CLOEXEC);
+	const int fd = accept_or_pause(SOCKET_FD, SOCK_CLOEXEC);
 	const pid_t parent = getpid();
 
-	if (fd < 0) {
-		poll(NULL, 0, ACCEPT_RETRY_MS);
+	if (fd < 0)
 		return;
-	}
 	const pid_t pid = s->supervisor_count < SUPERVISORS_MAX ? fork() : -1;
 
 	if (pid == 0) {
