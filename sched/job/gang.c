@@ -127,6 +127,18 @@ static bool cannot_have_run(const struct job *job)
 	return job->restart_pending && slurm_command_has_option(command, BYTES(SLURM_SUPERVISE));
 }
 
+/* Whether a task was given back, and none of those that have ended since, up to `view`, had started. */
+static bool is_still_unstarted(const struct job *job, const struct parallel_step *tasks,
+			       const struct job *view, bool has_result)
+{
+	if (!job->restart_pending)
+		return false;
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++)
+		if (tasks[rank].state == JOB_EXECUTED)
+			return false;
+	return has_result ? end_text_is_unstarted(view->reason) : view->was_given_back;
+}
+
 static void merge_view(struct job *job, struct parallel_step *tasks, const struct job *view,
 		       bool has_result)
 {
@@ -172,10 +184,13 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 		job->exit_code = view->exit_code;
 		job->signal = view->signal;
 	}
-	const bool may_have_run = was_lost || !cannot_have_run(job);
+	if (job_restarts_when_lost(job))
+		return;
+	const bool may_have_run = was_lost || (!cannot_have_run(job) &&
+					       !is_still_unstarted(job, tasks, view, has_result));
 
-	/* If other tasks may have run, even a refusal must not start the job again. */
-	if (may_have_run && !job_restarts_when_lost(job) && (view->was_drained || !has_result)) {
+	/* If any task may have run, even a refusal must not start the job again. */
+	if (may_have_run && (job->restart_pending || view->was_drained || !has_result)) {
 		job->exit_code = job->restart_pending ? EXIT_RUN_FAILED : job->exit_code;
 		job->restart_pending = false;
 		job->losses.count = MAX(job->losses.count, 1);

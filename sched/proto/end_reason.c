@@ -37,6 +37,13 @@ bool end_text_is_out_of_memory(const char *text)
 	return begins_with(text, END_TEXT_OUT_OF_MEMORY);
 }
 
+bool end_text_is_unstarted(const char *text)
+{
+	const size_t len = strlen(text), suffix_len = strlen(UNSTARTED_SUFFIX);
+
+	return len >= suffix_len && strcmp(text + len - suffix_len, UNSTARTED_SUFFIX) == 0;
+}
+
 bool end_text_is_loss(const char *text)
 {
 	return strncmp(text, END_TEXT_LOST, strlen(END_TEXT_LOST)) == 0 ||

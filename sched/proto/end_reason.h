@@ -26,6 +26,8 @@
 
 bool end_text_is_unmet_dependency(const char *text);
 bool end_text_is_out_of_memory(const char *text);
+/* Whether a report's reason says that the attempt was stopped before its command started. */
+bool end_text_is_unstarted(const char *text);
 /* Whether a report's reason says that the attempt was lost, so that on_lost applies. */
 bool end_text_is_loss(const char *text);
 /* Whether a kill with this reason also stops an attempt whose command has ended by itself. */

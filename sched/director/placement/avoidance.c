@@ -30,11 +30,17 @@ static bool admits_trial(const struct job_flow *flow, const struct failure_strea
 	       (pause->state == STREAK_AWAITING_LATER_JOB && starts_with_later_job(flow, pause));
 }
 
+bool avoidance_prolog_fails(const struct job_flow *flow, const struct worker_entry *worker)
+{
+	/* An admin's exec skips the hooks of such a worker. */
+	return flow && worker->refused_owner_count > 0 && !flow->job_class->size.is_admin_exec &&
+	       worker_entry_refuses_owner(worker, flow->submitter->owner->key);
+}
+
 const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidance,
 			     const struct worker_entry *worker)
 {
-	if (flow && worker->refused_owner_count > 0 &&
-	    worker_entry_refuses_owner(worker, flow->submitter->owner->key))
+	if (avoidance_prolog_fails(flow, worker))
 		return "its prolog fails for the owner's jobs";
 	if (avoidance == AVOID_NONE)
 		return NULL;

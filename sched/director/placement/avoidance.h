@@ -14,6 +14,8 @@ enum avoidance {
 
 /* The most that the flow's jobs would avoid if there were enough other workers. */
 enum avoidance avoidance_wanted(const struct job_flow *flow);
+/* Whether the worker's prolog fails for the flow's owner. `flow` may be NULL. */
+bool avoidance_prolog_fails(const struct job_flow *flow, const struct worker_entry *worker);
 /* Why the flow's jobs avoid the worker, as a phrase, or NULL if they do not. */
 const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidance,
 			     const struct worker_entry *worker);

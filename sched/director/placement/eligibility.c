@@ -51,7 +51,7 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 	filter_members(&selector->eligible, table, &req);
 	selector->largest = NULL;
 	selector->least_cpu_percent = selector->least_memory = INT64_MAX;
-	selector->has_full_results = false;
+	selector->has_full_results = selector->has_failed_prolog = false;
 	WORKER_SET_FOREACH(i, selector->eligible.bits, selector->eligible.bits, table->count)
 	{
 		const struct worker_entry *worker = table->entries[i];
@@ -60,6 +60,7 @@ static void refresh_selector(const struct worker_table *table, struct worker_sel
 		selector->least_cpu_percent = MIN(selector->least_cpu_percent, all.cpu_percent);
 		selector->least_memory = MIN(selector->least_memory, all.memory);
 		selector->has_full_results |= worker->results_are_full;
+		selector->has_failed_prolog |= worker->refused_owner_count > 0;
 		if (worker_entry_has_capacity(worker) &&
 		    (!selector->largest ||
 		     worker->capacity.memory > selector->largest->capacity.memory))
@@ -85,7 +86,7 @@ static bool needs_own(const struct fair_queue *queue, const struct job_flow *flo
 	if (job_class->size.exclusive &&
 	    owner_has_size_limits(flow->owners, flow->submitter->owner))
 		return true;
-	return avoidance_wanted(flow) != AVOID_NONE ||
+	return avoidance_wanted(flow) != AVOID_NONE || job_class->selector->has_failed_prolog ||
 	       may_be_oversized(job_class->selector, &job_class->size);
 }
 

@@ -176,6 +176,7 @@ const char *placement_reject_reason(const struct worker_table *table,
 
 /* How many workers pass each filter, and why the capable ones are unavailable. */
 struct worker_counts {
+	uint32_t avoided, failed_prologs; /* the first includes the second */
 	uint32_t in_group;
 	uint32_t matching;  /* of those, meeting the constraints */
 	uint32_t capable;   /* of those, able to run the job when idle */
@@ -241,6 +242,9 @@ static struct worker_counts count_workers(const struct worker_table *table,
 		counts.example[reject] = worker;
 		counts.matching += reject != PLACEMENT_CONSTRAINT_FAILED;
 		counts.incapable += reject == PLACEMENT_MISSING_CAPABILITY;
+		counts.avoided += reject == PLACEMENT_AVOIDED;
+		counts.failed_prologs +=
+			reject == PLACEMENT_AVOIDED && avoidance_prolog_fails(req->flow, worker);
 		if (reject == PLACEMENT_OK)
 			count_capable_worker(table, worker, req, &counts);
 	}
@@ -384,6 +388,16 @@ static void append_avoided(const struct worker_entry *worker,
 	       avoidance_reason(req->flow, req->avoidance, worker));
 }
 
+static void append_failed_prologs(const struct worker_entry *worker, struct reason_buffer *text)
+{
+	const char *detail = worker_entry_reject_detail(worker);
+	char name[NAME_MAX_LEN + 1];
+
+	append(text, "it waits until its prolog passes, which fails on every eligible worker");
+	if (detail)
+		append(text, " (%.24s: %s)", worker_entry_name(worker, name), detail);
+}
+
 /* For a group that is not full. */
 static void append_group_limit(const struct worker_group *group, const struct job_flow *flow,
 			       struct reason_buffer *text)
@@ -402,6 +416,10 @@ const char *placement_pending_reason(const struct worker_table *table,
 	struct worker_counts counts = count_workers(table, req);
 
 	out[0] = '\0';
+	if (counts.capable == 0 && counts.avoided > 0 && counts.failed_prologs == counts.avoided) {
+		append_failed_prologs(counts.example[PLACEMENT_AVOIDED], &text);
+		return out;
+	}
 	if (counts.example[PLACEMENT_AVOIDED] && counts.free == 0)
 		append_avoided(counts.example[PLACEMENT_AVOIDED], req, &text);
 	if (group != all && !group->has_record)

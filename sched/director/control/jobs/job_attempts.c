@@ -123,6 +123,15 @@ static bool is_failed_prolog(const struct attempt_report *report)
 	       bytes_has_prefix(bytes_str(report->reason), BYTES(PROLOG_NAME ": "));
 }
 
+/* What makes the worker's backoff grow, or "". After a failed prolog the owner's jobs avoid the worker
+ * instead, except those whose working directory it has. */
+static const char *shortage_of(const struct job *job, const struct attempt_report *report)
+{
+	if (is_failed_prolog(report) && !job_workdir_exists(job))
+		return "";
+	return report->code == REFUSAL_WORKER_FAULT ? report->reason : "";
+}
+
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
@@ -134,16 +143,19 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		return;
 	/* One owner's input must not keep the other owners from the worker. */
 	if (entry->worker && report->code != REFUSAL_NO_ROOM) {
-		worker_entry_start_backoff(
-			entry->worker, report->code == REFUSAL_WORKER_FAULT ? report->reason : "",
-			d->now_us);
+		worker_entry_start_backoff(entry->worker, shortage_of(&job, report), d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
-	if (entry->worker && is_failed_prolog(report))
+	if (entry->worker && is_failed_prolog(report)) {
 		worker_entry_add_refused_owner(entry->worker, entry->flow->submitter->owner->key);
+		d->workers.version++;
+	}
 	snprintf(reason, sizeof(reason), "%s: %.100s",
 		 was_lost ? "the attempt was lost" : "a worker refused it",
 		 report->reason[0] ? report->reason : "no reason");
+	/* An older director would restart a multi-node job even if another task then starts. */
+	job.was_given_back = !was_lost && report->code == REFUSAL_WORKER_FAULT &&
+			     schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS);
 	if (was_lost)
 		job_count_loss(&job, d->config.max_lost_attempts);
 	else if (report->code == REFUSAL_NO_ROOM)

@@ -5,6 +5,7 @@
 
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/placement/avoidance.h"
 #include "sched/director/placement/placement.h"
 
 /* Workers examined in one check. Flows that wait only for their turn cost about one each. */
@@ -29,7 +30,7 @@ static bool has_enough_workers(const struct director *d, const struct placement_
 		const struct worker_entry *worker = req->group->members[i].worker;
 
 		(*visits_left)--;
-		if (!is_in_service(d, worker))
+		if (!is_in_service(d, worker) || avoidance_prolog_fails(req->flow, worker))
 			continue;
 		const enum placement_reject reject =
 			placement_check_attributes(&d->workers, worker, req);
