@@ -194,7 +194,7 @@ static const char **build_environment(const struct job_starter *s,
 					: s->workdirs.tmpdir_name[0] != '\0';
 	char tmpdir[sizeof(s->workdirs.account_path) + sizeof(s->workdirs.tmpdir_name)];
 
-	snprintf(tmpdir, sizeof(tmpdir), "%s/%s", s->workdirs.account_path,
+	snprintf(tmpdir, sizeof(tmpdir), "%s/work/%s/" TMPDIR_INNER_NAME, s->workdirs.root,
 		 s->workdirs.tmpdir_name);
 	const struct job_host host = {.node = launch->ticket.node,
 				      .tmpdir = has_tmpdir ? tmpdir : NULL,

@@ -73,16 +73,16 @@ bool workdirs_open(struct workdirs *w, const char *root, struct os_error *error)
 	return true;
 }
 
-static void discard(const struct workdirs *w, int account_fd, const char *name)
+static void discard(const struct workdirs *w, int parent_fd, const char *name)
 {
 	char unique[64];
 
-	if (unlinkat(account_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
+	if (unlinkat(parent_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)
 		return;
 	snprintf(unique, sizeof(unique), "%d.%llu", (int)getpid(),
 		 (unsigned long long)clock_wall_us());
 	/* On a full disk this can fail. The next probe tries again. */
-	if (renameat(account_fd, name, w->trash_fd, unique) == 0)
+	if (renameat(parent_fd, name, w->trash_fd, unique) == 0)
 		kill(w->main_pid, TRASH_SIGNAL);
 }
 
@@ -164,9 +164,12 @@ bool workdirs_create_image_cache(struct workdirs *w, const struct job_user *user
 bool workdirs_create_tmpdir(struct workdirs *w, const struct job_user *user, struct os_error *error)
 {
 	snprintf(w->tmpdir_name, sizeof(w->tmpdir_name), "tmp.%d", (int)getpid());
-	discard(w, w->account_fd, w->tmpdir_name);
-	return create_workdir(w, w->tmpdir_name, user) ||
-	       os_error_set(error, "mkdir TMPDIR in", w->account_path);
+	discard(w, w->work_fd, w->tmpdir_name);
+	AUTO_FD guard = open_or_create(w->work_fd, w->tmpdir_name, PRIVATE_MODE);
+	AUTO_FD inner = guard < 0 ? -1 : open_or_create(guard, TMPDIR_INNER_NAME, PRIVATE_MODE);
+
+	return (hand_over(inner, user) && hand_over(guard, user)) ||
+	       os_error_set(error, "mkdir TMPDIR in", w->root);
 }
 
 /* A rename costs a twentieth of creating and removing a directory. */
@@ -236,7 +239,7 @@ void workdirs_end_job(struct workdirs *w)
 		image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
 	w->uses_image_cache = false;
 	if (w->tmpdir_name[0] != '\0')
-		discard(w, w->account_fd, w->tmpdir_name);
+		discard(w, w->work_fd, w->tmpdir_name);
 	w->tmpdir_name[0] = '\0';
 	if (w->private_name[0] != '\0' && !is_reusable(w))
 		discard_private_name(w);
@@ -270,6 +273,11 @@ static void discard_unused(const struct workdirs *w, int spool_fd)
 	const struct dirent *entry;
 
 	while (accounts != NULL && (entry = readdir(accounts)) != NULL) {
+		if (fnmatch(TMPDIR_PATTERN, entry->d_name, 0) == 0) {
+			if (is_unused(w, entry->d_name, spool_fd))
+				discard(w, w->work_fd, entry->d_name);
+			continue;
+		}
 		DIR *account =
 			entry->d_name[0] == '.' ? NULL : directory_list(w->work_fd, entry->d_name);
 

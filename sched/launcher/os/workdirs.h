@@ -2,20 +2,22 @@
  *
  *     LAUNCHER_DIR/work/UID/JOB.STEP.ATTEMPT.PID    private to one attempt; PID is its supervisor
  *     LAUNCHER_DIR/work/UID/JOB.RUN                 shared by a job's steps
- *     LAUNCHER_DIR/work/UID/tmp.PID                 the TMPDIR of that supervisor's attempt
  *     LAUNCHER_DIR/work/UID/images                  the account's cache of container images
+ *     LAUNCHER_DIR/work/tmp.PID/tmp                 the TMPDIR of that supervisor's attempt
  *     LAUNCHER_DIR/trash/                           waiting to be deleted
  *
- * They are outside the node's data directory, where the agent could fill or swap them. UID belongs
- * to the account, with mode 0700. Root follows no symbolic link in it. */
+ * They are outside the node's data directory, where the agent could fill or swap them. UID and
+ * tmp.PID belong to the account, with mode 0700. Root follows no symbolic link in them. A job can
+ * rename its TMPDIR, but not tmp.PID, which is what gets removed. */
 #pragma once
 
 #include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os_error.h"
 #include "sched/launcher/os/settings.h"
 
-#define IMAGE_CACHE_NAME "images"
-#define TRASH_SIGNAL     SIGUSR1
+#define IMAGE_CACHE_NAME  "images"
+#define TMPDIR_INNER_NAME "tmp"
+#define TRASH_SIGNAL      SIGUSR1
 
 struct workdirs {
 	pid_t main_pid;                 /* gets TRASH_SIGNAL when there is something to delete */
@@ -27,7 +29,7 @@ struct workdirs {
 	char account_path[CONFIG_PATH_MAX + 24];
 	/* In account_fd: the running job's, or an empty one to reuse; or "". */
 	char private_name[80];
-	char tmpdir_name[24];  /* in account_fd: the running job's, or "" */
+	char tmpdir_name[24];  /* in work_fd: the running job's, or "" */
 	bool uses_image_cache; /* the running job may leave its container's root behind */
 };
 
