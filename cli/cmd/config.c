@@ -14,6 +14,7 @@
 #include "cli/setup/config_change.h"
 #include "cli/setup/install.h"
 #include "cli/setup/launcher_trust.h"
+#include "cli/setup/setting_files.h"
 
 static int validate(const struct config *config)
 {
@@ -139,6 +140,8 @@ static int run_set(struct command_context *ctx)
 		return fail(EXIT_USAGE, "to change the role, use `witan join --role`");
 	int code = install_locate(&install, config, NULL);
 
+	if (code == EXIT_OK)
+		code = setting_files_check(&install, config);
 	if (code != EXIT_OK)
 		return code;
 	code = config_change_begin(&change, &install);

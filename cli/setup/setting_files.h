@@ -1,0 +1,8 @@
+/* Checks the files, directories and programs that settings name, before they are saved. */
+#pragma once
+
+#include "cli/setup/install.h"
+
+/* Only settings that were given as flags are checked. Returns an exit code, and prints a message on
+ * failure. */
+int setting_files_check(const struct install *install, const struct config *config);
