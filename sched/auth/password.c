@@ -2,9 +2,11 @@
 #include "sched/auth/password.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 #define PASSES       2u
 #define MEMORY_BYTES (19456u << 10)
+#define TAG_BYTES    32u
 #define PARAMETERS   "$argon2id$v=19$m=19456,t=2,p=1$"
 
 _Static_assert(PASSWORD_HASH_SIZE == crypto_pwhash_argon2id_STRBYTES, "libsodium's size");
@@ -27,6 +29,25 @@ enum err password_hash(struct bytes password, char out[PASSWORD_HASH_SIZE])
 						PASSES, MEMORY_BYTES);
 
 	return failed ? ERR_FULL : OK;
+}
+
+enum err password_hash_repeatable(struct bytes password, struct bytes request,
+				  char out[PASSWORD_HASH_SIZE])
+{
+	enum { BASE64 = sodium_base64_VARIANT_ORIGINAL_NO_PADDING };
+	uint8_t salt[crypto_pwhash_argon2id_SALTBYTES], tag[TAG_BYTES];
+	char salt_text[sodium_base64_ENCODED_LEN(sizeof(salt), BASE64)];
+	char tag_text[sodium_base64_ENCODED_LEN(sizeof(tag), BASE64)];
+
+	crypto_generichash(salt, sizeof(salt), request.data, request.len, NULL, 0);
+	if (crypto_pwhash_argon2id(tag, sizeof(tag), (const char *)password.data, password.len,
+				   salt, PASSES, MEMORY_BYTES,
+				   crypto_pwhash_argon2id_ALG_ARGON2ID13) != 0)
+		return ERR_FULL;
+	sodium_bin2base64(salt_text, sizeof(salt_text), salt, sizeof(salt), BASE64);
+	sodium_bin2base64(tag_text, sizeof(tag_text), tag, sizeof(tag), BASE64);
+	snprintf(out, PASSWORD_HASH_SIZE, PARAMETERS "%s$%s", salt_text, tag_text);
+	return OK;
 }
 
 bool password_verify(const char *hash, struct bytes password)

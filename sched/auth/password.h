@@ -14,6 +14,10 @@
 const char *password_check(struct bytes password);
 /* Fails with ERR_FULL when out of memory. */
 MUST_USE enum err password_hash(struct bytes password, char out[PASSWORD_HASH_SIZE]);
+/* The same, but the salt follows from `request`, which must identify the change among those of all
+ * users and clusters. A repetition then has the same hash. */
+MUST_USE enum err password_hash_repeatable(struct bytes password, struct bytes request,
+					   char out[PASSWORD_HASH_SIZE]);
 /* Pass "" for an unknown user: the result is false, and takes as long as for a known one. */
 bool password_verify(const char *hash, struct bytes password);
 /* True if `hash` has exactly our costs. Clients supply hashes, and must not choose how much memory

@@ -1,6 +1,8 @@
 /* Operations on users, tokens and sessions. */
 #include "sched/api/access.h"
 
+#include <stdio.h>
+
 #include "net/http/api/operations.h"
 #include "net/http/api/value.h"
 #include "net/http/builtin/builtin.h"
@@ -23,6 +25,8 @@ static API_SCHEMA(principal_schema, NULL, NULL,
 struct change {
 	struct access_request request;
 	enum err hashed;
+	char identity[64 + NAME_MAX_LEN +
+		      JOB_KEY_MAX]; /* cluster, user and the client's key, or "" */
 	char token[TOKEN_TEXT_LEN + 1];
 };
 
@@ -61,14 +65,20 @@ const struct api_operation api_user_list = {
 	.is_list = true,
 };
 
-/* Runs on another thread. */
+/* Runs on another thread. The director recognizes a repetition by its key and its arguments, which
+ * include the hash. */
 static void hash_password(void *state)
 {
 	const struct api_call *call = state;
 	struct change *change = call->state;
+	const struct bytes password = value_bytes(call->input, "password");
+	char *hash = change->request.password_hash;
 
-	change->hashed =
-		password_hash(value_bytes(call->input, "password"), change->request.password_hash);
+	if (change->identity[0] == '\0')
+		change->hashed = password_hash(password, hash);
+	else
+		change->hashed =
+			password_hash_repeatable(password, bytes_str(change->identity), hash);
 }
 
 static void on_hashed(struct exchange *x)
@@ -84,7 +94,12 @@ static void on_hashed(struct exchange *x)
 
 static void on_authenticated(struct api_call *call, struct bytes body)
 {
+	struct change *change = call->state;
+
 	(void)body;
+	if (call->key[0] != '\0' && !call->is_key_generated)
+		snprintf(change->identity, sizeof(change->identity), "%s %s %s",
+			 call->x->site->cookie_name, change->request.name, call->key);
 	if (!exchange_offload(call->x, hash_password, on_hashed))
 		api_fail(call, 503, NULL, "too many passwords are being hashed; try again");
 }
