@@ -242,7 +242,16 @@ void routing_hold_request(struct node *n, const struct event *event,
 	router_hold(n->router, event, question, &view, n->effects);
 }
 
-/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. */
+/* The first step of a migration is to configure the database, and to leave `store` as it is. */
+static bool prepares_migration(const struct config *config)
+{
+	return config->etcd_hosts[0] != '\0' || config->dynamodb_region[0] != '\0' ||
+	       config->dynamodb_endpoint[0] != '\0' ||
+	       config->origin[SETTING_dynamodb_table] != ORIGIN_DEFAULT;
+}
+
+/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. Only a migration
+ * is sure to complete such a removal, so it otherwise fails like any change without a director. */
 static bool answer_pending_removal(struct node *n, const struct event *event,
 				   const struct rpc_request *request)
 {
@@ -251,6 +260,7 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 
 	/* Only a director verifies a relayed token. */
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
+	    !prepares_migration(n->config) ||
 	    worker_admin_request_decode(request->arguments, &args) != OK ||
 	    args.action != WORKER_ACTION_REMOVE ||
 	    !embedded_remove_stopped(n->embedded, args.node, n->effects))
