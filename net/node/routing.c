@@ -84,27 +84,37 @@ struct epoch routing_epoch(const struct node *n)
 	return n->lifecycle.epoch;
 }
 
-void routing_turn(struct node *n)
+/* Waits until gossip has brought the director's name. */
+static void report_director(struct node *n, struct id director)
 {
 	struct event event = node_make_event(n, EVENT_WAKE);
-	struct id current = routing_director_id(n);
-
-	if (!node_is_member_only(n))
-		swim_set_director(n->views[VIEW_ALL], current, routing_epoch(n));
-	if (id_is_none(current) || id_equal(current, n->lifecycle.last_director))
-		return;
-	if (!id_is_none(n->lifecycle.last_director))
-		router_director_replaced(n->router, n->lifecycle.last_director, n->now_us);
-	n->lifecycle.last_director = current;
-	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], current);
+	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], director);
 	unsigned long long epoch = routing_epoch(n).term;
 
+	if (info == NULL)
+		return;
+	n->lifecycle.reported_director = director;
 	event_history_add(&n->history, &event, "director", info, "epoch=%llu", epoch);
 	/* A worker and the director itself log this on their own. */
-	if (!n->worker && info != NULL && !id_equal(current, n->identity->id))
+	if (!n->worker && !id_equal(director, n->identity->id))
 		outbox_log_event(n->outbox, LOG_LEVEL_INFO, LOG_EVENT_DIRECTOR,
 				 log_subject_of(info), "director is %s: epoch=%llu", info->name,
 				 epoch);
+}
+
+void routing_turn(struct node *n)
+{
+	const struct id current = routing_director_id(n), last = n->lifecycle.last_director;
+
+	if (!node_is_member_only(n))
+		swim_set_director(n->views[VIEW_ALL], current, routing_epoch(n));
+	if (id_is_none(current))
+		return;
+	if (!id_is_none(last) && !id_equal(current, last))
+		router_director_replaced(n->router, last, n->now_us);
+	n->lifecycle.last_director = current;
+	if (!id_equal(current, n->lifecycle.reported_director))
+		report_director(n, current);
 }
 
 /* A member-only node has no session that redials the director, and its requests may be far apart.
