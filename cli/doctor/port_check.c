@@ -10,6 +10,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
+#include "cli/setup/ports.h"
 #include "core/base/must.h"
 #include "core/proto/node_rpc.h"
 #include "net/os/sockaddr.h"
@@ -113,7 +114,9 @@ static struct prober *prober_open(const struct port_check_local *local,
 	prober->seal.scheduler_keyring = local->scheduler_ring;
 	socklen_t len = sockaddr_from_addr(result->local_addr, &any);
 	prober->fd = socket(any.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (prober->fd >= 0 && bind(prober->fd, &any.any, len) == 0)
+	/* A starting node takes the TCP port first, and then waits for this one. */
+	if (prober->fd >= 0 && port_is_free(SOCK_STREAM, result->local_addr) &&
+	    bind(prober->fd, &any.any, len) == 0)
 		return prober;
 	prober_close(prober);
 	return NULL;
@@ -142,8 +145,8 @@ static void check_udp_directly(const struct port_check_local *local, struct remo
 			poll(NULL, 0, PROBE_INTERVAL_MS);
 		}
 	}
-	result->udp_outbound_ok = await_peer_result(remote, result);
 	prober_close(prober);
+	result->udp_outbound_ok = await_peer_result(remote, result);
 }
 
 static void check_udp_via_node(const struct port_check_local *local, struct remote *remote,
