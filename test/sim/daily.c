@@ -264,6 +264,7 @@ static unsigned alarm_of(const char *line, enum log_level level)
 		{"no director now: a majority", ALARM_MEMBER},
 		{"worker disconnected", ALARM_WORKER},
 		{"worker was lost", ALARM_WORKER},
+		{"no director renews the lease", ALARM_WORKER},
 		{"job lost", ALARM_WORKER},
 		{"job ended with no recorded exit status", ALARM_WORKER},
 		{"spool was damaged", ALARM_WORKER},
