@@ -160,6 +160,9 @@ struct rpc_method_info {
 	/* job_request -> nothing */                                                               \
 	X(RPC_JOB_REQUEUE, 230, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,               \
 	  .for_jobs = true, .keyed = true, .unsafe_without_key = true)                             \
+	/* job_rerun_request -> nothing */                                                         \
+	X(RPC_JOB_RERUN, 232, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL, .keyed = true,  \
+	  .unsafe_without_key = true)                                                              \
 	/* job_set_request -> nothing or job_set_response */                                       \
 	X(RPC_JOB_SET, 231, ROUTE_DIRECTOR, ACCESS_OPERATOR, .cost = COST_SMALL,                   \
 	  .repeatable = true, .for_jobs = true)                                                    \
