@@ -139,6 +139,8 @@ struct rpc_method_info {
 	X(RPC_JOB_STEPS, 51, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
 	/* job_request -> listing */                                                               \
 	X(RPC_JOB_ATTEMPTS, 176, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                \
+	/* -> listing (sched/api/activity_columns.h) */                                            \
+	X(RPC_ACTIVITY, 250, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                    \
 	/* usage_request -> listing */                                                             \
 	X(RPC_USAGE, 175, ROUTE_DIRECTOR, ACCESS_VIEWER, .repeatable = true)                       \
 	/* -> listing; makes the workers report their load for a while */                          \

@@ -16,6 +16,7 @@ static const uint8_t methods[] = {
 /* The intended rules, written independently of the table. A new method must be added here. */
 static const uint8_t for_viewers[] = {RPC_USAGE,
 				      RPC_JOB_ATTEMPTS,
+				      RPC_ACTIVITY,
 				      RPC_WORKER_LOAD,
 				      RPC_STATUS,
 				      RPC_HTTPS_STATUS,
