@@ -39,7 +39,8 @@
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results; the records and removals of schedulers;
  *              reboots in worker records; maintenance windows;
- *              the job attributes `exec` and `layouts`; the drains of removed workers, a drain's
+ *              the job attributes `exec`, `layouts` and `columns`;
+ *              the drains of removed workers, a drain's
  *              user and time, and an admin's `exec` */
 #pragma once
 
@@ -93,6 +94,7 @@
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
 #define SCHEMA_WINDOWS        8u
+#define SCHEMA_TABLES         8u
 /* A multi-node job that must not run twice can have a restart pending while its tasks end. */
 #define SCHEMA_UNSTARTED_TASKS 8u
 
