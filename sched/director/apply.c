@@ -145,6 +145,8 @@ void apply_batch(struct director *d, const struct notification *notification)
 	/* A standby follows the director's rewind, so that it keeps the same queue order. */
 	if (!d->serving && reader.timestamp_us + CLOCK_STEP_MIN_US < d->txn.stamp_us)
 		txn_rewind_stamp(d, reader.timestamp_us);
+	if (!d->serving)
+		wall_clock_compare(d, reader.timestamp_us);
 	txn_observe_stamp(d, reader.timestamp_us);
 	job_stats_begin_batch(&d->job_stats, reader.timestamp_us);
 	while (!d->state_unsupported && batch_reader_next(&reader, &key, &value, &deleted) == OK) {

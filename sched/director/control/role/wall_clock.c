@@ -95,12 +95,18 @@ static bool undoes_step_back(const struct director *d, const struct clock_step *
 	       clock_step_update(&before_back, d->now_us, d->wall_us) == 0;
 }
 
+void wall_clock_compare(struct director *d, uint64_t stamp_us)
+{
+	if (stamp_us < d->wall_us + CLOCK_STEP_MIN_US && d->wall_us < stamp_us + CLOCK_STEP_MIN_US)
+		d->wall_clock.is_confirmed = true;
+}
+
 /* A clock that was behind the recorded times from its first reading, and has now reached them. */
 static bool corrects_start(const struct director *d, const struct clock_step *previous)
 {
 	const uint64_t recorded_us = d->txn.highest_stamp_us;
 
-	return d->wall_clock.backward_steps == 0 &&
+	return d->wall_clock.backward_steps == 0 && !d->wall_clock.is_confirmed &&
 	       previous->wall_us + CLOCK_STEP_MIN_US < recorded_us && recorded_us <= d->wall_us;
 }
 

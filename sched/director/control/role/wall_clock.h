@@ -15,6 +15,7 @@ struct wall_clock_state {
 	struct clock_step before_back; /* the last reading before the last step back */
 	uint64_t returned_us;          /* the part of step.ahead_us that only corrected it */
 	uint64_t retry_us;             /* when to try again to rewind the timestamps */
+	bool is_confirmed;             /* it has agreed with another director's */
 };
 
 /* Whether the clock recently stepped ahead, other than from a time that is known to be wrong. */
@@ -28,6 +29,9 @@ uint64_t wall_clock_undone_step_back_us(const struct director *d);
 
 /* Whether timestamps are ahead of the clock, and their rewind waits only for a commit. */
 bool wall_clock_is_rewinding(const struct director *d);
+
+/* Call with the timestamp of each batch that another director has written. */
+void wall_clock_compare(struct director *d, uint64_t stamp_us);
 
 /* Call before every step and turn, once d->now_us and d->wall_us are set. */
 void wall_clock_update(struct director *d);

@@ -144,6 +144,29 @@ static void entry_resumes_once_a_clock_that_started_behind_is_corrected(void **s
 	assert_int_equal(pass_periods(w, 3), 3);
 }
 
+/* The recorded times that were ahead of the new director's clock came from an earlier mistake. */
+static void step_past_wrong_times_is_not_a_correction(void **state)
+{
+	struct world *w = *state;
+
+	add_entry(w);
+	step_ahead(w, 8 * HOUR_US);
+	set_paused(w, true);
+	(void)submitted_id(w, submit(w, (struct wanted){0}));
+	director_close(w->director[1]);
+	w->director[1] = world_director(w, 1, 1000);
+	w->wall_us -= 8 * HOUR_US;
+	world_lead(w, 0);
+	set_paused(w, false);
+	assert_int_equal(pass_periods(w, 2), 2);
+	world_fail_over(w);
+	const uint32_t before = count_jobs(w);
+
+	step_ahead(w, 9 * HOUR_US);
+	(void)pass_periods(w, 1);
+	assert_in_range(count_jobs(w) - before, 0, 1);
+}
+
 #define WORLD_TEST(f) cmocka_unit_test_setup_teardown(f, open_world, close_world)
 
 int main(void)
@@ -152,6 +175,7 @@ int main(void)
 		WORLD_TEST(entry_follows_second_step_back),
 		WORLD_TEST(entry_added_after_second_step_back_does_not_catch_up),
 		WORLD_TEST(entry_resumes_once_a_clock_that_started_behind_is_corrected),
+		WORLD_TEST(step_past_wrong_times_is_not_a_correction),
 		WORLD_TEST(entry_paused_while_ahead_runs_when_resumed),
 	};
 
