@@ -39,6 +39,7 @@
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results; the records and removals of schedulers;
  *              reboots in worker records; maintenance windows;
+ *              records of array elements that wait for their turn;
  *              the job attributes `exec`, `layouts` and `columns`;
  *              the drains of removed workers, a drain's
  *              user and time, and an admin's `exec` */
@@ -94,6 +95,7 @@
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
 #define SCHEMA_WINDOWS        8u
+#define SCHEMA_ELEMENTS       8u
 #define SCHEMA_TABLES         8u
 /* A multi-node job that must not run twice can have a restart pending while its tasks end. */
 #define SCHEMA_UNSTARTED_TASKS 8u
