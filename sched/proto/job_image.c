@@ -156,6 +156,14 @@ bool job_image_pin(struct job_image *image, struct bytes digest)
 	return true;
 }
 
+void job_image_unpin(struct job_image *image)
+{
+	const size_t digest_len = job_image_digest(image).len;
+
+	if (digest_len > 0)
+		image->reference[strlen(image->reference) - digest_len - 1] = '\0';
+}
+
 bool job_image_is_in_job_directory(const struct job_image *image)
 {
 	struct image_reference reference;

@@ -69,6 +69,7 @@ bool job_image_is_unpinned(const struct job_image *image);
 bool job_image_is_pending(const struct job_image *image);
 /* Append a valid digest to an unpinned reference. Returns false if it does not fit. */
 bool job_image_pin(struct job_image *image, struct bytes digest);
+void job_image_unpin(struct job_image *image);
 /* Whether the image is an archive in the job's directory. */
 bool job_image_is_in_job_directory(const struct job_image *image);
 

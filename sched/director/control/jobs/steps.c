@@ -109,6 +109,18 @@ void steps_retry_job(struct director *d, struct job *job)
 		job->progress.retried_us = txn_stamp(d);
 }
 
+void steps_replace_upload(struct director *d, struct job *job, const struct blob_id *upload)
+{
+	struct exec_options *options = &job->spec.exec_options;
+
+	if (blob_id_equal(&options->files.upload, upload))
+		return;
+	options->files.upload = *upload;
+	if (job_image_is_in_job_directory(&options->image))
+		job_image_unpin(&options->image);
+	job_reset_steps(job, &d->scratch.step_results);
+}
+
 void steps_cancel_job(struct director *d, struct job *job, const char *reason)
 {
 	if (job->parallel_steps.len == 0) {

@@ -23,6 +23,9 @@ bool steps_workdir_is_obsolete(const struct director *d, struct attempt run, str
 /* Change `job` for an operator's retry; the caller stages it. The job resumes at the failed
  * step, or at the first if its workdir is lost. An array retries its failed elements. */
 void steps_retry_job(struct director *d, struct job *job);
+/* Call before steps_retry_job(). If `upload` differs from the job's, the job takes it and starts over
+ * in a new workdir. */
+void steps_replace_upload(struct director *d, struct job *job, const struct blob_id *upload);
 
 /* Cancel a job with all of its parallel steps or tasks. The caller stages it. */
 void steps_cancel_job(struct director *d, struct job *job, const char *reason);
