@@ -94,6 +94,7 @@
 #define SCHEMA_DRAINS         8u
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
+#define SCHEMA_RERUNS         8u
 #define SCHEMA_WINDOWS        8u
 #define SCHEMA_ELEMENTS       8u
 #define SCHEMA_TABLES         8u
