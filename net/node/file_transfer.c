@@ -24,8 +24,8 @@ static uint64_t stored_files_limit(const void *context, const struct rpc_request
 {
 	const struct node *n = context;
 
-	/* The director checks a submission itself, once it knows that it is no repetition. */
-	if (!n->director || request->method == RPC_SUBMIT)
+	/* The director checks a job's files itself, once it knows that it is no repetition. */
+	if (!n->director || request->method == RPC_SUBMIT || request->method == RPC_JOB_RERUN)
 		return UINT64_MAX;
 	struct principal caller = access_gate_caller(n, request);
 	struct token_record token;

@@ -1,5 +1,6 @@
 /* Finds the blobs that requests and stored records refer to. */
 #include "sched/api/calendar.h"
+#include "sched/api/job_rerun.h"
 #include "sched/api/services.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
@@ -11,11 +12,14 @@ struct job_files references_in_request(const struct rpc_request *request)
 {
 	const struct bytes body = request->arguments;
 	struct submit_request submit;
+	struct job_rerun_request rerun;
 	struct service_request service;
 	struct calendar_put_request entry;
 
 	if (request->method == RPC_SUBMIT && submit_request_decode(body, &submit) == OK)
 		return submit.spec.exec_options.files;
+	if (request->method == RPC_JOB_RERUN && job_rerun_request_decode(body, &rerun) == OK)
+		return (struct job_files){.upload = rerun.upload};
 	if (request->method == RPC_SERVICE_PUT && service_request_decode(body, &service) == OK)
 		return (struct job_files){.upload = stored_upload_find(service.text)};
 	if (request->method == RPC_CALENDAR_PUT && calendar_put_request_decode(body, &entry) == OK)

@@ -43,6 +43,8 @@ rpc_handler rpc_handle_session_open;
 rpc_handler rpc_handle_job_cancel, rpc_handle_job_requeue, rpc_handle_job_set;
 /* RPC_JOB_ACTION: every action except cancel. */
 rpc_handler rpc_handle_job_action;
+/* RPC_JOB_RERUN: a retry with a new upload. */
+rpc_handler rpc_handle_job_rerun;
 /* RPC_PLAN: where a job would run if it were next in the queue. */
 rpc_handler rpc_handle_plan;
 /* RPC_JOB_EXPLAIN: what a job is doing and, if it is queued, why each worker does not take it. */

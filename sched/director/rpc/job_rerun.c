@@ -1,0 +1,70 @@
+/* Request handler for `witan job rerun`: a retry with a new upload. An array takes the upload at once,
+ * and each failed element takes it from the array when it starts again. */
+#include "sched/api/job_rerun.h"
+
+#include "sched/director/control/access/authorize.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/jobs/steps.h"
+#include "sched/director/control/reply.h"
+#include "sched/director/rpc/handlers.h"
+#include "sched/director/rpc/job_actions.h"
+
+/* New files are new code, which runs with the job's account and secrets. So only a caller who could
+ * have submitted the same job may replace them. */
+static const char *check_caller(const struct director *d, const struct job *job,
+				const struct principal *caller)
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+
+	if (!owner_is_caller(&owner, caller))
+		return "only its owner can give a job other files; `witan job retry` uses the "
+		       "stored ones";
+	if (job->spec.service[0] || job->spec.calendar[0])
+		return "the job's files are those of its service or calendar entry; store that "
+		       "again, and start a new run";
+	if (job->spec.user[0] && authorize_job_extension(caller) != NULL)
+		return "only root and admins can give other files to a job with --user";
+	return NULL;
+}
+
+static const char *check_job(const struct director *d, const struct job *job)
+{
+	if (!schema_upgrade_reached(d, SCHEMA_RERUNS))
+		return "this needs every node to run 0.5.0 or later; see `witan status -o wide`";
+	if (job_is_element(job))
+		return "the elements of an array share their files; name the whole array";
+	if (job->spec.exec_options.files.upload.size == 0)
+		return "the job has no upload to replace; submit it again with --upload";
+	if (!job_state_is_ended(job->state))
+		return "the job has not ended; `witan job wait` waits for it";
+	return job_action_check(JOB_ACTION_RETRY, job->state);
+}
+
+void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
+			  const struct reply_target *reply)
+{
+	struct job_rerun_request args;
+	struct job job;
+
+	if (!DECODE_OR_REFUSE(d, request, reply, job_rerun_request_decode, &args))
+		return;
+	struct job_entry *entry = job_lookup(d, args.prefix, reply);
+
+	if (!entry || !authorize_read_own_job(d, entry, &job, reply))
+		return;
+	const char *denial = check_caller(d, &job, &reply->caller);
+	const char *conflict = check_job(d, &job);
+
+	if (denial) {
+		reply_refuse(d, reply, EXIT_DENIED, denial);
+	} else if (!job_entry_is_committed(entry) || !failover_may_commit(d)) {
+		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
+			    d->outbox);
+	} else if (conflict) {
+		reply_conflict(d, reply, conflict);
+	} else {
+		steps_replace_upload(d, &job, &args.upload);
+		job_actions_retry(d, entry, &job, reply);
+	}
+}
