@@ -82,7 +82,8 @@ bool job_action_was_needless(enum job_action action, const struct rpc_response *
 CODEC(job_list_request,
       FIELD_BOOL(all),
       FIELD_U32(limit),
-      FIELDS_OPTIONAL(FIELD_BOOL(failed_only)));
+      FIELDS_OPTIONAL(FIELD_BOOL(failed_only)),
+      FIELDS_IF_SET(FIELD_BOOL(all_elements), FIELD_BOOL(for_action)));
 
 CODEC(job_wait_request,
       FIELD_STR(prefix),

@@ -77,6 +77,9 @@ struct job_list_request {
 	bool all; /* include ended jobs */
 	uint32_t limit;
 	bool failed_only; /* list only failed and aborted jobs */
+	/* An array's elements include those without a record, of which there can be millions. */
+	bool all_elements;
+	bool for_action; /* a job that is being preempted also matches its earlier state */
 };
 
 MUST_USE enum err job_list_request_encode(const struct job_list_request *request,
