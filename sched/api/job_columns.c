@@ -26,6 +26,8 @@ const struct column step_columns[] = {STEP_COLUMNS(COLUMN_ENTRY)};
 const struct column_view job_list_view = {LIST_VIEW};
 const struct column_view job_list_with_arrays_view = {
 	LIST_VIEW, .also_in_table = &job_columns[JOB_COLUMN_ARRAY]};
+const struct column_view job_list_with_values_view = {
+	LIST_VIEW, .also_in_table = &job_columns[JOB_COLUMN_VALUES_TEXT]};
 
 const struct column_view job_detail_view = {
 	VIEW_OF(job_columns), .is_detail = true,

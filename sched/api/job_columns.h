@@ -79,6 +79,10 @@
 	  API("failed", "Failed", .required = true, .parent = "array"))                            \
 	X(JOB_COLUMN_LINE, TEXT, "LINE", IN_JSON | IN_DETAIL(IN_TABLE),                            \
 	  API("line", "Its line, if that array has `each_line`"))                                  \
+	X(JOB_COLUMN_VALUES, MAP, "COLUMN VALUES", IN_BOTH(IN_JSON) | TYPED_ONLY,                  \
+	  API("values", "Its row, if that array has `each_row` or `each`"))                        \
+	X(JOB_COLUMN_COLUMNS, TEXTS, "COLUMNS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                   \
+	  API("columns", "The names of those values, in order; also for the array"))               \
 	X(JOB_COLUMN_KIND, TEXT, "KIND", IN_WIDE | IN_DETAIL(IN_TABLE),                            \
 	  API("kind", "Null if it has none"))                                                      \
 	X(JOB_COLUMN_END_CAUSE, TEXT, "END CAUSE", IN_BOTH(IN_CLIENT),                             \
@@ -180,6 +184,8 @@
 	X(JOB_COLUMN_COMMAND_TEXT, TEXT, "COMMAND", IN_DETAIL(IN_TABLE), NO_API)                   \
 	X(JOB_COLUMN_TIMEOUT, DURATION, "TIMEOUT", IN_DETAIL(IN_TABLE), NO_API)                    \
 	X(JOB_COLUMN_FAILED_TEXT, TEXT, "FAILED ELEMENTS", IN_DETAIL(IN_TABLE), NO_API)            \
+	X(JOB_COLUMN_VALUES_TEXT, TEXT, "VALUES", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,      \
+	  NO_API)                                                                                  \
 	X(JOB_COLUMN_CPU_TIME_TEXT, TEXT, "CPU TIME", IN_DETAIL(IN_TABLE), NO_API)                 \
 	X(JOB_COLUMN_PEAK_MEMORY_TEXT, TEXT, "PEAK MEMORY", IN_DETAIL(IN_TABLE), NO_API)
 
@@ -218,3 +224,4 @@ enum step_column { STEP_COLUMNS(COLUMN_ENUM) };
 extern const struct column job_columns[], step_columns[];
 extern const struct column_view job_list_view, job_detail_view, step_list_view;
 extern const struct column_view job_list_with_arrays_view; /* ARRAY is in the default table */
+extern const struct column_view job_list_with_values_view; /* VALUES is */

@@ -3,6 +3,7 @@
 
 #include "core/base/signal_name.h"
 #include "sched/job/attribute.h"
+#include "sched/job/columns.h"
 #include "sched/job/dependency.h"
 #include "sched/job/spec.h"
 #include "sched/state/schema_version.h"
@@ -180,6 +181,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "array", JOB(array), .type = ATTRIBUTE_ARRAY, EXTENSION(15, SCHEMA_ARRAYS)},
 	{.name = "each_line", JOB(lines), .type = ATTRIBUTE_LINES, EXTENSION(17, SCHEMA_WORKLOADS),
 	 .api_with_file = true},
+	{.name = "columns", JOB(columns), .type = ATTRIBUTE_LIST, .decode = columns_decode,
+	 EXTENSION(62, SCHEMA_TABLES), .flag = "", .key = "", .api = ""},
 	{.name = "max_parallel", JOB(array.max_parallel), NUMBER(COUNT, 0, UINT32_MAX),
 	 .value = "N", .api_object = "array",
 	 .help = "Run at most N array elements at a time",

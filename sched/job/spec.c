@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "sched/job/attribute.h"
 #include "sched/job/certified_label.h"
+#include "sched/job/columns.h"
 #include "sched/job/dependency.h"
 #include "sched/job/service.h"
 #include "sched/proto/job_inputs.h"
@@ -417,7 +418,7 @@ size_t job_spec_size(const struct job_spec *spec)
 	return spec->command.len + spec->steps.len + spec->env.len + spec->constraints.len +
 	       spec->dependencies.len + spec->array.runs.len + spec->exec_options.secrets.len +
 	       spec->exec_options.image.mounts.len + spec->exec_options.files.download.len +
-	       spec->exec_options.files.inputs.text.len;
+	       spec->exec_options.files.inputs.text.len + spec->columns.len;
 }
 
 void job_spec_set_lines(struct job_spec *spec, struct job_lines lines)
@@ -703,6 +704,8 @@ const char *job_spec_validate(const struct job_spec *spec)
 		problem = job_image_validate(&spec->exec_options.image);
 	if (!problem)
 		problem = check_checkpoint(spec);
+	if (!problem)
+		problem = columns_check_spec(spec);
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {
@@ -729,7 +732,7 @@ const char *job_spec_validate(const struct job_spec *spec)
 		return "an environment entry is not NAME=value";
 	if (spec->lines.count > 0 &&
 	    (spec->array.first == 0 || spec->array.last > spec->lines.count))
-		return "the array's indexes must be between 1 and the number of lines";
+		return "the array's indexes must be between 1 and the number of lines or rows";
 	if (spec->kind[0] && !service_name_is_valid(spec->kind))
 		return "a kind has only letters, digits and . _ -, and starts with a letter or "
 		       "digit";

@@ -5,6 +5,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
+#include "sched/job/columns.h"
 #include "sched/proto/reserved_variables.h"
 
 #define NAMES_LISTED_MAX 32u
@@ -42,7 +43,13 @@ static bool is_replaced(const struct job_spec *spec, struct bytes name)
 	if (is_listed(name, ARRAY_NAMES))
 		return spec->array.step > 0;
 	if (is_listed(name, "WITAN_LINE"))
-		return spec->lines.count > 0;
+		return spec->lines.count > 0 && spec->columns.len == 0;
+	if (bytes_has_prefix(name, BYTES(COLUMN_VARIABLE_PREFIX))) {
+		struct columns columns;
+
+		columns_read(spec->columns, &columns);
+		return columns_have_variable(&columns, name);
+	}
 	if (is_listed(name, TASK_NAMES))
 		return spec->nodes > 0 || spec->tasks_per_node > 0;
 	if (is_listed(name, GPU_NAMES))

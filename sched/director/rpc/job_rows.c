@@ -15,6 +15,7 @@
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
 #include "sched/job/attribute.h"
+#include "sched/job/columns.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/parallel_steps.h"
 
@@ -276,6 +277,27 @@ static struct listing_cell array_number(const struct job *job, uint32_t value)
 	return cell_if(job_is_array(job), cell_number(value));
 }
 
+/* `name=value` for each column of an element. */
+static struct listing_cell values_cell(struct buffer *scratch, const struct job_spec *spec,
+				       bool as_list)
+{
+	AUTO_BUFFER pair = BUFFER_INIT(FRAME_MAX);
+	struct listing_cell cell = cell_list();
+	struct columns columns;
+
+	columns_of_element(spec, &columns);
+	for (uint32_t i = 0; i < columns.count; i++) {
+		buffer_clear(&pair);
+		cell_bytes(&pair, columns.names[i]);
+		cell_append(&pair, "=", columns.values[i]);
+		if (as_list)
+			cell_list_add_text(scratch, &cell, buffer_bytes(&pair));
+		else
+			cell = cell_append(scratch, " ", buffer_bytes(&pair));
+	}
+	return cell_if(columns.count > 0, cell);
+}
+
 static int compare_u32(const void *a, const void *b)
 {
 	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -483,6 +505,12 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return job_is_element(job) && job_spec_line(spec).len > 0
 			       ? cell_bytes(scratch, job_spec_line(spec))
 			       : cell_nil();
+	case JOB_COLUMN_VALUES:
+		return values_cell(scratch, spec, true);
+	case JOB_COLUMN_VALUES_TEXT:
+		return values_cell(scratch, spec, false);
+	case JOB_COLUMN_COLUMNS:
+		return cell_if(spec->columns.len > 0, cell_strings(scratch, spec->columns));
 	case JOB_COLUMN_NUMBER:
 		return cell_optional_number(job_numbers_of(row->d, job));
 	case JOB_COLUMN_KIND:

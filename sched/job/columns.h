@@ -1,0 +1,72 @@
+/* The named columns of an array over a table (`--each-row`, `--each`), and what a row does to its
+ * element.
+ *
+ * The spec holds the names, and the rows are a stored list of lines (sched/job/lines.h). A row
+ * sets the variable COLUMN_name for each column, and replaces {name} in each argument. Values are
+ * never split or searched for further names. The prefix is not WITAN_, because released workers
+ * drop such variables. */
+#pragma once
+
+#include "sched/job/spec.h"
+
+#define COLUMNS_MAX            256u
+#define COLUMN_NAME_MAX        128u
+#define COLUMN_VARIABLE_PREFIX "COLUMN_"
+
+/* Borrows. `values` is used only for a row. */
+struct columns {
+	struct bytes names[COLUMNS_MAX], values[COLUMNS_MAX];
+	uint32_t count;
+};
+
+struct column_variable {
+	char s[sizeof(COLUMN_VARIABLE_PREFIX) + COLUMN_NAME_MAX];
+};
+
+/* Returns NULL, or why a column cannot have this name. */
+const char *column_name_problem(struct bytes name);
+/* ASCII characters other than letters and digits become `_`. */
+struct column_variable column_variable(struct bytes name);
+/* The position of the column that has the same variable as `name`, or the count. */
+uint32_t columns_find_variable(const struct columns *columns, struct bytes name);
+/* Whether `name` is the variable of a column. */
+bool columns_have_variable(const struct columns *columns, struct bytes name);
+
+/* Validate and consume job_spec.columns. Returns its bytes, borrowed. */
+struct bytes columns_decode(struct unpack *u);
+/* Read the names from an encoded array that is valid or empty. */
+void columns_read(struct bytes encoded, struct columns *out);
+/* The names and values of an element. The count is 0 for any other job. */
+void columns_of_element(const struct job_spec *spec, struct columns *out);
+
+/* Find the next {TEXT} in `rest`, and consume it. `before` receives what precedes it. ${TEXT}
+ * belongs to shells and job files, and is passed over. */
+bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *name);
+/* The position of the column with this name, or the count. */
+uint32_t columns_find(const struct columns *columns, struct bytes name);
+
+/* Finds the arguments that are code, like the script in `sh -c SCRIPT`. Starts zeroed. */
+struct script_finder {
+	char option;      /* that precedes the script of the last interpreter seen, or 0 */
+	bool has_option;  /* so the next operand is the script */
+	bool takes_value; /* the last argument was an option such as -o */
+};
+
+/* Call it for each argument of a command. Returns whether this one is a script. */
+bool script_finder_next(struct script_finder *finder, struct bytes argument);
+
+/* Returns NULL, or why the spec cannot have its columns. */
+const char *columns_check_spec(const struct job_spec *spec);
+
+/* Owns what an element's spec borrows. Starts zeroed. */
+struct row_storage {
+	struct buffer command, env;
+};
+
+void row_storage_fini(struct row_storage *storage);
+#define AUTO_ROW_STORAGE __attribute__((cleanup(row_storage_fini))) struct row_storage
+
+/* Give a copy of an array's spec the command and variables of the row in `line`. Returns NULL, or
+ * why the element cannot run; the spec is then unchanged. */
+const char *columns_apply_row(struct job_spec *spec, struct bytes line,
+			      struct row_storage *storage);
