@@ -24,9 +24,9 @@ PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
 PKG_CFLAGS += $(patsubst -I%,-isystem%,$(shell pkg-config --cflags-only-I pmix 2>/dev/null | grep -o '[^ ]*pmix[^ ]*'))
 PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 # Only witan-fetch and the tests of its response parsers link these; the agent never does.
-READER_LIBS := -ljansson -lexpat
+READER_LIBS := -ljansson -lexpat -lcsv
 # Likewise for witan-http.
-HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson
+HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson -lcsv
 
 CFLAGS_debug := -O1 -g
 CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
@@ -78,8 +78,10 @@ all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-ima
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
 missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1 pmix; do pkg-config --exists $$p || echo $$p; done)
+# libcsv has no pkg-config file.
+missing_libs += $(shell $(CC) $(CPPFLAGS) -E -include csv.h -x c /dev/null >/dev/null 2>&1 || echo libcsv)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
-check_tools    = $(call require,$(or $(missing_tools),$(missing_libs)))
+check_tools    = $(call require,$(or $(missing_tools),$(strip $(missing_libs))))
 check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
 # Before the first compilation only: installing a finished build needs no compiler.
 check_once     = $(if $(checked),,$(eval checked := yes)$(check_writable)$(check_tools))
