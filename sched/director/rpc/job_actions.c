@@ -390,6 +390,12 @@ static void run_action(struct director *d, struct job_entry *entry, struct job *
 	commit_action(d, entry, job, job_action_name(args->action), reply);
 }
 
+void job_actions_retry(struct director *d, struct job_entry *entry, struct job *job,
+		       const struct reply_target *reply)
+{
+	run_action(d, entry, job, &(struct job_action_request){.action = JOB_ACTION_RETRY}, reply);
+}
+
 static void run_requeue(struct director *d, struct job_entry *entry, struct job *job,
 			const struct reply_target *reply)
 {

@@ -68,6 +68,7 @@ static struct pending_batch *retry_element(struct director *d, struct array_stat
 		return NULL;
 	}
 	must_ok(txn_read_job(d, entry, &job));
+	steps_replace_upload(d, &job, &array->spec.exec_options.files.upload);
 	steps_retry_job(d, &job);
 	/* It was placed with these, which `job set` may have changed. */
 	job.spec.timeout_ms = array->spec.timeout_ms;
