@@ -23,7 +23,8 @@ FEATURES = {
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outage* "
                                     "moved-data* nat-worker reattach rerun spool", "outages self_test", "sched/worker"),
-    "Maintenance and hooks": ("maintenance", "drains* hooks* reboots tmpdir-* windows*", "hooks reboot", ""),
+    "Maintenance and hooks": ("maintenance", "drains* hooks* prolog-* reboots tmpdir-* windows*",
+                              "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
                              "logs-requeued references refused-user safe soak "
@@ -42,11 +43,12 @@ FEATURES = {
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
     "Accounts and isolation": ("accounts", "*accounts* isolation launcher-*", "accounts isolation", "sched/launcher"),
     "Secure mode": ("security", "access convert flood invites revoke rotate *secur* worker-rights", "", "sched/auth"),
-    "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https remote", "", "net/http"),
+    "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https password-keys remote", "", "net/http"),
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
-    "Monitoring and errors": ("monitoring", "advice doctor health *problem* prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "agent-cluster agent-roles config-mistakes dev dist-scripts hosts "
+    "Monitoring and errors": ("monitoring", "absent-schedulers advice descriptor-shortage doctor* health *problem* "
+                              "prometheus stuck wrong", "", "cli/doctor"),
+    "Installation and settings": ("installation", "agent-cluster agent-roles config-* dev dist-scripts hosts "
                                   "reload",
                                   "agent dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
