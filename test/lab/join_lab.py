@@ -1,5 +1,6 @@
 """Shared by the labs join-ways and join-mistakes: machines that are set up by `witan join`, and their networks."""
 import shutil
+import signal
 import threading
 import traceback
 from concurrent.futures import ThreadPoolExecutor
@@ -83,7 +84,9 @@ def begin(name):
 
 
 def copy_files(original, machine):
+    original.process.send_signal(signal.SIGSTOP)  # its temporary files would vanish during the copy
     shutil.copytree(original.data, machine.data, ignore=shutil.ignore_patterns("*.sock"))
+    original.process.send_signal(signal.SIGCONT)
     if (original.folder / "keyring").exists():
         shutil.copy(original.folder / "keyring", machine.folder)
 
