@@ -2,8 +2,9 @@
  *
  * Such a member advertises an address that its peers cannot reach. But after it has sent a datagram
  * to a peer, its router forwards what that peer sends back. So a datagram for a member goes to its
- * advertised address and, if its own recently came from another one, there too. A wrong or forged
- * source therefore cannot cut off a member that can be reached directly. */
+ * advertised address and, if its latest came from another one, there too. A wrong or forged
+ * source therefore cannot cut off a member that can be reached directly, and gets copies only until
+ * that member's next datagram. */
 #include "core/base/grow.h"
 #include "gossip/internal.h"
 
@@ -19,8 +20,13 @@ void nat_record_source(struct swim *s, struct id id, uint64_t boot, struct addr 
 	const struct member *member = member_table_at(&s->members, slot);
 	const uint32_t old_capacity = s->nat.capacity;
 
-	if (boot != member->boot || addr_equal(source, swim_member_addr(s, member)))
+	if (boot != member->boot)
 		return;
+	if (addr_equal(source, swim_member_addr(s, member))) {
+		if (slot < s->nat.capacity)
+			s->nat.mappings[slot].expires_us = 0;
+		return;
+	}
 	GROW(s->nat.mappings, s->nat.capacity, slot + 1, 4);
 	for (uint32_t i = old_capacity; i < s->nat.capacity; i++)
 		s->nat.mappings[i] = (struct nat_mapping){0};

@@ -91,6 +91,35 @@ static void user_events_arrive(void **state)
 	world_close(w);
 }
 
+static bool change_one_source(struct world *w, uint32_t to, struct event *event)
+{
+	(void)to;
+	if (event->kind == EVENT_DATAGRAM) {
+		event->datagram.from.ip[1] = NAT_NETWORK;
+		w->forge = NULL;
+	}
+	return true;
+}
+
+static uint64_t count_datagrams(bool has_wrong_source)
+{
+	struct world *w = world_with_nat(3, 0, 1);
+
+	w->forge = has_wrong_source ? change_one_source : NULL;
+	world_run(w, 120 * SECOND);
+	const uint64_t count = w->datagrams;
+
+	world_close(w);
+	return count;
+}
+
+/* Somebody on the path can resend a datagram from any address. */
+static void wrong_source_attracts_few_datagrams(void **state)
+{
+	(void)state;
+	assert_in_range(count_datagrams(true), 1, count_datagrams(false) + 10);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -98,6 +127,7 @@ int main(void)
 		cmocka_unit_test(only_failed_members_are_reported),
 		cmocka_unit_test(large_view_reports_no_failure),
 		cmocka_unit_test(user_events_arrive),
+		cmocka_unit_test(wrong_source_attracts_few_datagrams),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
