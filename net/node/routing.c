@@ -252,12 +252,10 @@ void routing_hold_request(struct node *n, const struct event *event,
 	router_hold(n->router, event, question, &view, n->effects);
 }
 
-/* The first step of a migration is to configure the database, and to leave `store` as it is. */
-static bool prepares_migration(const struct config *config)
+/* A migration begins by adding the database's settings to the file, without a restart. */
+static bool prepares_migration(const struct node *n)
 {
-	return config->etcd_hosts[0] != '\0' || config->dynamodb_region[0] != '\0' ||
-	       config->dynamodb_endpoint[0] != '\0' ||
-	       config->origin[SETTING_dynamodb_table] != ORIGIN_DEFAULT;
+	return host_config_names_database(n->config) || (n->host && n->host->file_names_database);
 }
 
 /* Answer `witan node remove` for a standby whose stop has cost this node its quorum. Only a migration
@@ -270,7 +268,7 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 
 	/* Only a director verifies a relayed token. */
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
-	    !prepares_migration(n->config) ||
+	    !prepares_migration(n) ||
 	    worker_admin_request_decode(request->arguments, &args) != OK ||
 	    args.action != WORKER_ACTION_REMOVE ||
 	    !embedded_remove_stopped(n->embedded, args.node, n->effects))
