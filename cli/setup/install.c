@@ -296,18 +296,28 @@ bool install_is_used_by_units(const struct install *install)
 	return install->has_systemd && strcmp(install->config_path, CONFIG_FILE) == 0;
 }
 
-bool install_unit_runs_as_witan(const char *unit)
+bool install_unit_has_property(const char *unit, const char *property, const char *value)
 {
-	char user[NAME_MAX_LEN + 2], command[96];
+	char line[NAME_MAX_LEN + 2], command[128];
 
-	snprintf(command, sizeof(command), "systemctl show --value -p User %s.service", unit);
+	snprintf(command, sizeof(command), "systemctl show --value -p %s %s.service", property,
+		 unit);
 	FILE *output = popen(command, "re");
 
 	if (output == NULL)
 		return false;
-	bool is_witan = fgets(user, sizeof(user), output) != NULL && strcmp(user, "witan\n") == 0;
+	const bool has_line = fgets(line, sizeof(line), output) != NULL;
+
 	pclose(output);
-	return is_witan;
+	if (!has_line)
+		return false;
+	line[strcspn(line, "\n")] = '\0';
+	return strcmp(line, value) == 0;
+}
+
+bool install_unit_runs_as_witan(const char *unit)
+{
+	return install_unit_has_property(unit, "User", "witan");
 }
 
 int install_poll_status(const struct config *c, status_test_fn *is_ready, void *context,

@@ -51,6 +51,8 @@ int install_start(const struct install *install, const struct config *c, const c
 int install_systemctl(const char *verb, const char *unit, bool show_errors);
 /* True if systemd's units read this configuration file. */
 bool install_is_used_by_units(const struct install *install);
+/* Compares with what `systemctl show` prints. */
+bool install_unit_has_property(const char *unit, const char *property, const char *value);
 /* False if a drop-in gave the unit another User=. */
 bool install_unit_runs_as_witan(const char *unit);
 typedef bool status_test_fn(void *context, struct bytes status);

@@ -1,4 +1,7 @@
-/* A node starts without most of these files, so a restart does not reveal that one is missing. */
+/* A node starts without most of these files, so a restart does not reveal that one is missing.
+ *
+ * A hook or a scheduler's certificate must be usable. Any other file gets only a warning: the node
+ * may wait for it, not need it, or get it from its unit. */
 #include "cli/setup/setting_files.h"
 
 #include <errno.h>
@@ -109,11 +112,23 @@ static const char *path_of(const struct named_file *file, char buffer[CONFIG_PAT
 	return file->use == USE_PARENT ? dirname(buffer) : buffer;
 }
 
-/* Only a unit tells us the user of a node that may not be running. */
+/* Only a unit tells us the user of a node that may not be running. With further groups, the node
+ * can open more than that user. */
 static bool runs_as_other_user(const struct install *install, const struct config *config)
 {
+	const char *unit = config_setting(SETTING_role)->choices[config->role];
+
 	return install->user != geteuid() && install_is_used_by_units(install) &&
-	       install_unit_runs_as_witan(config_setting(SETTING_role)->choices[config->role]);
+	       install_unit_runs_as_witan(unit) &&
+	       install_unit_has_property(unit, "SupplementaryGroups", "");
+}
+
+static bool is_required(const struct config *config, enum setting_id setting)
+{
+	if (setting == SETTING_public_cert_file || setting == SETTING_public_key_file)
+		return config->role == ROLE_SCHEDULER;
+	return setting == SETTING_prolog || setting == SETTING_epilog ||
+	       setting == SETTING_reboot_command;
 }
 
 static int check_file(const struct install *install, const struct config *config,
@@ -129,11 +144,15 @@ static int check_file(const struct install *install, const struct config *config
 
 	if (errnum == 0)
 		return EXIT_OK;
-	return fail(
-		EXIT_CONFIG,
-		"%s: %scannot %s %s: %s. Nothing was saved; correct that, and repeat the command",
-		config_setting(file->setting)->name, as_node_user ? "the user witan " : "",
-		file->use == USE_RUN ? "run" : "open", path, strerror(errnum));
+	char problem[CONFIG_PATH_MAX + 256];
+
+	snprintf(problem, sizeof(problem), "%s: %scannot %s %s: %s",
+		 config_setting(file->setting)->name, as_node_user ? "the user witan " : "",
+		 file->use == USE_RUN ? "run" : "open", path, strerror(errnum));
+	if (!is_required(config, file->setting))
+		return fail(EXIT_OK, "warning: %s", problem);
+	return fail(EXIT_CONFIG, "%s. Nothing was saved; correct that, and repeat the command",
+		    problem);
 }
 
 int setting_files_check(const struct install *install, const struct config *config)
