@@ -103,6 +103,18 @@ static int run_show(struct command_context *ctx)
 	return code == EXIT_OK && is_array ? print_array_usage(ctx, id) : code;
 }
 
+/* Replaces the client's last response. */
+static int explain_no_attempts(struct command_context *ctx, const char *job)
+{
+	struct bytes body;
+	const int code = command_call_job(ctx, RPC_JOB, job, &body);
+
+	if (code == EXIT_OK && row_number(body, 0, job_columns[JOB_COLUMN_ARRAY_TOTAL].name) > 0)
+		fail(0, "the attempts of an array belong to its elements: witan job attempts "
+			"ID.INDEX");
+	return code;
+}
+
 /* The subcommand's action is its RPC method. */
 static int run_job_listing(struct command_context *ctx)
 {
@@ -113,11 +125,13 @@ static int run_job_listing(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	AUTO_TABLE rows = table_decode_or_empty(body);
+	const bool needs_hint =
+		method == RPC_JOB_ATTEMPTS && rows.row_count == 0 && ctx->format == FORMAT_TABLE;
 
-	if (method == RPC_JOB_ATTEMPTS && rows.row_count == 0 && ctx->format == FORMAT_TABLE)
-		fail(0, "the job has no attempts; those of an array belong to its elements: "
-			"witan job attempts ID.INDEX");
-	return render_listing(body, ctx->format, false);
+	code = render_listing(body, ctx->format, false);
+	if (code == EXIT_OK && needs_hint)
+		code = explain_no_attempts(ctx, ctx->line->arguments[0]);
+	return code;
 }
 
 /* --- upload, fetch and wait --- */
