@@ -245,7 +245,10 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 		return;
 	}
 	if (preview.has_reservation)
-		text_append(out, size, "; it holds a reservation");
+		text_append(out, size, "; it holds a reservation%s",
+			    entry->flow && entry->flow->job_class->size.preemptible
+				    ? " among preemptible jobs"
+				    : "");
 	/* The forecast has one reason for all jobs that it did not start. */
 	if (start_us || !entry->flow || !lacks_workers(&d->workers, entry->flow))
 		append_expected_start(result, start_us, out, size);
