@@ -34,6 +34,16 @@ static void why_names_the_job_whose_victims_are_exiting(void **state)
 	assert_false(says(why(w, job), "keeping room"));
 }
 
+static void why_says_whom_a_preemptible_reservation_binds(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	SUBMIT(BOB, .timeout_ms = MINUTE_MS);
+	const struct job_entry *job = SUBMIT(ALICE, .preemptible = true);
+
+	assert_true(says(why(w, job), "it holds a reservation among preemptible jobs"));
+}
+
 static void room_of_a_cancelled_job_goes_to_the_first_in_line(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 1);
@@ -124,6 +134,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(urgent_job_takes_no_room_that_was_made_for_another),
 		trace_test(why_names_the_job_whose_victims_are_exiting),
+		trace_test(why_says_whom_a_preemptible_reservation_binds),
 		trace_test(room_of_a_cancelled_job_goes_to_the_first_in_line),
 		trace_test(job_is_planned_again_if_its_worker_is_drained),
 		trace_test(job_stays_on_the_worker_where_it_has_preempted),
