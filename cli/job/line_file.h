@@ -3,9 +3,10 @@
 
 #include "sched/job/spec.h"
 
-/* Starts zeroed. The owner frees `text`. */
+/* Starts zeroed. The owner frees the buffers. */
 struct line_file {
 	struct buffer text;
+	struct buffer columns; /* if the lines are the rows of a table */
 	struct job_lines lines;
 };
 

@@ -34,7 +34,8 @@ static const char *other_reader(const struct command_line *line)
 
 		if (!strcmp(name, "--secret")
 			    ? equals && names_stdin(equals + 1)
-			    : (!strcmp(name, "--file") || !strcmp(name, "--each-line")) &&
+			    : (!strcmp(name, "--file") || !strcmp(name, "--each-line") ||
+			       !strcmp(name, "--each-row")) &&
 				      names_stdin(value))
 			return name;
 	}

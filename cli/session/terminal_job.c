@@ -16,8 +16,8 @@ const struct command_option terminal_job_options[] = {
 int terminal_job_apply(const struct command_line *line, struct id session,
 		       struct submission *submission)
 {
-	static const char *const conflicts[] = {"--stdin", "--key", "--retries", "--array",
-						"--each-line"};
+	static const char *const conflicts[] = {"--stdin",     "--key",      "--retries", "--array",
+						"--each-line", "--each-row", "--each"};
 	struct buffer original = submission->request;
 	struct submit_request request;
 

@@ -179,6 +179,7 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 	buffer_init(&out->env, JOB_SIZE_MAX);
 	buffer_init(&out->constraints, JOB_TEXT_MAX);
 	buffer_init(&out->uploads, JOB_SIZE_MAX);
+	buffer_init(&out->each, JOB_SIZE_MAX);
 	buffer_init(&out->downloads, DOWNLOAD_TEXT_MAX);
 	buffer_init(&out->mounts, JOB_TEXT_MAX);
 	buffer_init(&out->inputs, INPUTS_TEXT_MAX);
@@ -223,6 +224,7 @@ void job_file_fini(struct job_file *file)
 	buffer_fini(&file->secrets);
 	buffer_fini(&file->indexes);
 	buffer_fini(&file->uploads);
+	buffer_fini(&file->each);
 	buffer_fini(&file->downloads);
 	buffer_fini(&file->mounts);
 	buffer_fini(&file->inputs);

@@ -41,6 +41,8 @@ struct job_file {
 	struct buffer mounts;
 	struct buffer downloads, inputs;
 	char each_line[4096]; /* a path that the submitting client reads, or "" */
+	char each_row[4096];  /* likewise */
+	struct buffer each;   /* NUL-terminated NAME=A,B,... lists */
 	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
 	struct buffer warnings;
 };

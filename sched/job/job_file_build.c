@@ -163,8 +163,11 @@ static enum err build_environment(struct job_file_parser *parser)
 static const char *validate(const struct job_file *file)
 {
 	struct job_spec spec = file->submit.spec;
+	const bool has_table = file->each_row[0] || file->each.len > 0;
 
-	if (file->each_line[0]) /* it becomes an array when the client reads the lines */
+	if (file->each_line[0] && has_table)
+		return "each_line cannot be combined with each_row or each";
+	if (file->each_line[0] || has_table) /* it becomes an array when the client reads them */
 		spec.max_failures = 0;
 	else if (spec.array.max_parallel && !spec.array.step)
 		return "max_parallel requires `array`";

@@ -223,12 +223,22 @@ static enum err parse_secret(struct job_file_parser *parser, const char *value)
 	return append_string(parser, &file->secrets, bytes_str(value));
 }
 
-static enum err parse_each_line(struct job_file_parser *parser, const char *value)
+/* For each_line, each_row and each. The client stores their lists before the job. */
+static enum err parse_each(struct job_file_parser *parser, const char *value)
 {
+	struct job_file *file = parser->out;
+
 	if (!parser->options->allow_secrets)
-		return report(parser, "only `witan submit` and `witan run` can read this file; a "
-				      "service or calendar entry cannot");
-	return parse_text(parser, value, parser->out->each_line, sizeof(parser->out->each_line));
+		return report(parser,
+			      "only `witan submit` and `witan run` can store these inputs; a "
+			      "service or calendar entry cannot");
+	if (!strcmp(parser->key, "each_line"))
+		return parse_text(parser, value, file->each_line, sizeof(file->each_line));
+	if (!strcmp(parser->key, "each_row"))
+		return parse_text(parser, value, file->each_row, sizeof(file->each_row));
+	if (!strchr(value, '='))
+		return report(parser, "expected NAME=A,B,..., such as seed=1,2,3");
+	return append_string(parser, &file->each, bytes_str(value));
 }
 
 static enum err parse_upload(struct job_file_parser *parser, const char *value)
@@ -343,7 +353,9 @@ static const struct key own_keys[] = {
 	{"after", IN_JOB, .parse = parse_dependencies, .repeatable = true},
 	{"after_ok", IN_JOB, .parse = parse_dependencies, .repeatable = true},
 	{"array", IN_JOB, .parse = parse_array},
-	{"each_line", IN_JOB, .parse = parse_each_line},
+	{"each_line", IN_JOB, .parse = parse_each},
+	{"each_row", IN_JOB, .parse = parse_each},
+	{"each", IN_JOB, .parse = parse_each, .repeatable = true},
 	{"env", IN_JOB, .parse = job_file_add_env, .quoting = QUOTING_WARN, .repeatable = true},
 	{"gpus", IN_JOB, .parse = parse_gpus},
 	{"resources", IN_JOB, .parse = parse_resources},

@@ -7,9 +7,9 @@ import re
 import tempfile
 import uuid
 import warnings
-from typing import Any, Iterable, Iterator, Sequence
+from typing import Any, Iterable, Iterator, Mapping, Sequence
 
-from . import files
+from . import files, tables
 from .errors import IncompleteOutputError, JobError
 from .job import Job, Result, describe_failure
 from .login import find_login
@@ -55,14 +55,23 @@ class Client:
     def submit(self, command: str | Sequence[str] | None = None, *,
                upload: files.PathName | Iterable[files.PathName] = (), download: str | Iterable[str] = (),
                stdin: bytes | str = b"", cpu: float | None = None, memory: int | str | None = None,
-               gpus: int | None = None, timeout: float | None = None, key: str | None = None, **fields: Any) -> Job:
+               gpus: int | None = None, timeout: float | None = None, key: str | None = None,
+               each_row: tables.Table | None = None, each: Mapping[str, Iterable[Any]] | None = None,
+               **fields: Any) -> Job:
         """Queue a job. A string is run by `sh -c`. `timeout` is in seconds, and `key` is an idempotency key.
+
+        `each_row` is the path of a table, or dictionaries, and `each` has lists to combine. Either makes an array, and
+        a column replaces {name} in the arguments.
 
         Other keywords are fields of the API's job request, such as `name`, `env`, `retries`, `array` and `after_ok`.
         A Job may stand for its id.
         """
         if command is not None:
             fields["command"] = ["sh", "-c", command] if isinstance(command, str) else files.path_list(command)
+        if each_row is not None:
+            fields["each_row"] = tables.rows_field(each_row)
+        if each is not None:
+            fields["each"] = tables.lists_field(each)
         if cpu:
             fields["limits"] = {**fields.get("limits", {}), "cpu_percent": round(cpu * 100)}
         if memory:
@@ -95,7 +104,7 @@ class Client:
 
         With `check`, a failure raises JobError. Output with a missing part raises IncompleteOutputError.
         """
-        if "array" in attributes or "each_line" in attributes:
+        if attributes.keys() & {"array", "each_line", "each_row", "each"}:
             raise ValueError("run() takes one job; use submit() for an array")
         job = self.submit(command, **attributes)
         try:

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text_file.h"
+#include "net/http/api/job_table.h"
 #include "net/http/api/value.h"
 #include "sched/job/attribute.h"
 #include "sched/job/dependency.h"
@@ -22,7 +23,7 @@ static struct api_field spec_fields[JOB_ATTRIBUTES_MAX], limit_fields[JOB_ATTRIB
 static struct api_field request_fields[JOB_ATTRIBUTES_MAX] = {
 	FIELD("file", STRING,
 	      "The text of a job file. Combines only with parameters, name, secrets, start_at, "
-	      "each_line, upload_id, stdin_id, inputs, after and after_ok.",
+	      "each_line, each_row, each, upload_id, stdin_id, inputs, after and after_ok.",
 	      .min = 1, .max = JOB_SIZE_MAX),
 	FIELD_PARAMETERS,
 };
@@ -69,6 +70,11 @@ static const struct api_field own_fields[] = {
 	FIELD("stdin_id", STRING, "An upload to pass as standard input"),
 	FIELD("each_line", STRING,
 	      "Run once for each line that is not blank, passed in $WITAN_LINE"),
+	FIELD("each_row", STRING,
+	      "The text of a CSV, TSV or JSON Lines file. Run once for each row; a column replaces "
+	      "{NAME} in arguments, and is in $COLUMN_NAME"),
+	FIELD("each", OBJECT, "Run once for each combination of these columns' values",
+	      .list = true, .schema = &job_list_of_values_schema, .max_items = COLUMNS_MAX),
 	FIELD("after", STRING, "Start after these jobs have ended", .list = true, .min = 1,
 	      .max = JOB_REF_LEN, .pattern = JOB_ID_PATTERN, .max_items = DEPENDENCIES_MAX),
 	FIELD("after_ok", STRING,
@@ -284,12 +290,13 @@ static bool read_array(struct builder *b, const json_t *object, struct job_array
 {
 	const bool has_range = value_has(object, "first") || value_has(object, "last") ||
 			       value_has(object, "step");
+	const bool has_inputs = value_has(b->call->input, "each_line") ||
+				job_table_is_requested(b->call->input, &b->file);
 
 	if (json_object_size(object) == 0)
 		return true;
 	if (!value_has(object, "indexes"))
-		return (!has_range && value_has(b->call->input, "each_line")) ||
-		       read_range(b, object, array);
+		return (!has_range && has_inputs) || read_range(b, object, array);
 	const char *expected = has_range ? "no `first`, `last` or `step` beside it"
 					 : job_array_parse_list(value_bytes(object, "indexes"),
 								&b->indexes, array);
@@ -435,12 +442,26 @@ static bool read_dependencies(struct builder *b, const json_t *input, struct job
 	return valid;
 }
 
+static bool read_table(struct builder *b)
+{
+	struct input_table *table = &b->extras->table;
+
+	input_table_init(table);
+	if (!job_table_read(b->call, &b->file, table))
+		return false;
+	value_append_lines(b->extras->warnings, buffer_bytes(&table->warnings));
+	b->extras->lines = (struct lines_part){table->lines.hash, 1, buffer_bytes(&table->rows)};
+	return true;
+}
+
 static bool read_lines(struct builder *b, const json_t *input, struct job_spec *spec)
 {
 	struct buffer *text = &b->extras->line_text;
 	char error[LINES_ERROR_MAX];
 	struct job_lines lines;
 
+	if (job_table_is_requested(input, &b->file))
+		return read_table(b);
 	if (!value_has(input, "each_line"))
 		return !b->file.each_line[0] || api_fail(b->call, 400, "each_line",
 							 "the job file needs a list of lines; give "
@@ -552,6 +573,7 @@ static bool encode_job(struct builder *b, const char *key, bool is_generated)
 void job_extras_fini(struct job_extras *extras)
 {
 	buffer_fini(&extras->line_text);
+	input_table_fini(&extras->table);
 	json_decref(extras->warnings);
 }
 

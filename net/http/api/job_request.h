@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/http/api/call.h"
-#include "sched/job/lines.h"
+#include "sched/job/input_table.h"
 #include "sched/job/spec.h"
 
 #define FIELD_COMMAND(...)                                                                         \
@@ -20,7 +20,8 @@ extern const struct api_schema job_request_schema;
 /* What a request yields besides the job. Starts zeroed. */
 struct job_extras {
 	struct buffer line_text;
-	struct lines_part lines; /* to store before the job; borrows from line_text */
+	struct input_table table;
+	struct lines_part lines; /* to store before the job; borrows from one of those */
 	json_t *warnings;        /* an array of strings */
 };
 

@@ -81,7 +81,9 @@ static void add_compound(struct buffer *text, const struct job_attribute *a,
 	else if (a->type == ATTRIBUTE_LAYOUTS && spec->layouts.processes > 0)
 		cell_format(text, "%u processes on %u to %u nodes", spec->layouts.processes,
 			    spec->layouts.min_nodes, spec->layouts.max_nodes);
-	else if (a->type == ATTRIBUTE_LINES && spec->lines.count > 0)
+	else if (strcmp(a->name, "each_row") == 0 && spec->lines.count > 0 && spec->columns.len > 0)
+		cell_format(text, "%" PRIu32 " rows", spec->lines.count);
+	else if (a->type == ATTRIBUTE_LINES && spec->lines.count > 0 && spec->columns.len == 0)
 		cell_format(text, "%" PRIu32 " lines", spec->lines.count);
 	else if (a->type == ATTRIBUTE_FILES)
 		job_attributes_lines_cell(text, files->download);

@@ -19,7 +19,7 @@ import { upload, uploadFiles } from '../lib/upload.js';
 
 // runForm() lays these out itself, or offers another way to give them. Every other field of the API gets an option.
 const NOT_OPTIONS = ['command', 'name', 'upload_id', 'download', 'constraints', 'resources', 'each_line', 'stdin_id',
-  'steps', 'file', 'parameters', 'array.first', 'array.last', 'array.step'];
+  'each_row', 'each', 'steps', 'file', 'parameters', 'array.first', 'array.last', 'array.step'];
 
 /** @type {[ending: string, label: string, scale: number][]} */
 const UNITS = [

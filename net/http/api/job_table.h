@@ -1,0 +1,14 @@
+/* The fields `each_row` and `each` of a job request. */
+#pragma once
+
+#include "net/http/api/call.h"
+#include "sched/job/input_table.h"
+#include "sched/job/job_file.h"
+
+extern const struct api_schema job_list_of_values_schema;
+
+/* Whether the request or its job file has one of them. */
+bool job_table_is_requested(const json_t *input, const struct job_file *file);
+/* Make the job an array over the table, which is new and which the job then borrows. Responds with
+ * an error if the table is invalid. */
+bool job_table_read(struct api_call *call, struct job_file *file, struct input_table *table);

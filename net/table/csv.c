@@ -1,0 +1,265 @@
+/* CSV and TSV with libcsv. The first row that is not empty names the columns. */
+#include <csv.h>
+#include <string.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/base/text_value.h"
+#include "net/table/internal.h"
+
+#define HEADER_HINT "the first line must name the columns, with no title above it"
+/* Never in the text, so it turns quoting off. */
+#define NO_QUOTE '\0'
+
+struct reader {
+	struct input_table *table;
+	uint8_t delimiter, quote;
+	bool has_failed;
+	uint32_t line;     /* being parsed */
+	uint32_t row_line; /* where the current row began */
+
+	/* The current row. Cells beyond COLUMNS_MAX are only counted. */
+	struct buffer cells; /* allocated in full, so it never moves */
+	struct bytes values[COLUMNS_MAX];
+	uint32_t cell_count;
+	uint32_t width; /* up to its last cell that is not empty */
+
+	uint32_t header_line, header_width; /* 0 before the header */
+	bool is_named[COLUMNS_MAX];
+	struct columns columns;
+	struct row_review review;
+};
+
+/* --- Rows --- */
+
+static const char *delimiter_name(uint8_t delimiter)
+{
+	if (delimiter == '\t')
+		return "a tab";
+	if (delimiter == ';')
+		return "a semicolon";
+	return delimiter == ',' ? "a comma" : "the separator";
+}
+
+/* A name that is wrapped within its cell has a line break. */
+static bool add_column(struct input_table *table, struct bytes cell)
+{
+	AUTO_BUFFER name = BUFFER_INIT(cell.len);
+
+	buffer_must_append(&name, cell);
+	for (size_t i = 0; i < name.len; i++)
+		if (name.data[i] == '\n')
+			name.data[i] = ' ';
+	if (value_is_number(cell))
+		return input_table_fail(table, "`%.*s` is a value, not a name; " HEADER_HINT,
+					BYTES_ARG(input_table_excerpt(cell)));
+	return input_table_add_column(table, buffer_bytes(&name));
+}
+
+static bool read_header(struct reader *r)
+{
+	if (r->width > COLUMNS_MAX)
+		return input_table_fail(r->table, "more than the limit of %u columns", COLUMNS_MAX);
+	for (uint32_t i = 0; i < r->width; i++) {
+		const struct bytes name = text_trim(r->values[i]);
+
+		r->is_named[i] = name.len > 0;
+		if (r->is_named[i] && !add_column(r->table, name))
+			return false;
+	}
+	columns_read(buffer_bytes(&r->table->names), &r->columns);
+	r->header_line = r->row_line;
+	r->header_width = r->width;
+	return true;
+}
+
+static bool fail_unnamed(const struct reader *r, uint32_t column)
+{
+	return input_table_fail(r->table,
+				"column %u has a value, but no name in line %u; " HEADER_HINT
+				", and a value that contains %s needs double quotes",
+				column + 1, r->header_line, delimiter_name(r->delimiter));
+}
+
+static bool repeats_header(const struct columns *row)
+{
+	for (uint32_t i = 0; i < row->count; i++)
+		if (!bytes_equal(row->names[i], row->values[i]))
+			return false;
+	return row->count > 1; /* a single value may equal its name by chance */
+}
+
+static bool read_row(struct reader *r)
+{
+	uint32_t count = 0;
+
+	if (r->width > r->header_width)
+		return fail_unnamed(r, r->width - 1);
+	if (r->cell_count < r->header_width)
+		return input_table_fail(r->table,
+					"it has %u of the %u cells in line %u; add the missing "
+					"ones, or delete it if it is a note",
+					r->cell_count, r->header_width, r->header_line);
+	for (uint32_t i = 0; i < r->header_width; i++) {
+		if (r->is_named[i])
+			r->columns.values[count++] = r->values[i];
+		else if (text_trim(r->values[i]).len > 0)
+			return fail_unnamed(r, i);
+	}
+	if (repeats_header(&r->columns))
+		return input_table_fail(r->table, "it repeats the column names; delete it");
+	row_review_add(&r->review, r->table, &r->columns, r->row_line);
+	return input_table_add_row(r->table, r->columns.values, count);
+}
+
+static void fail_in_row(struct reader *r)
+{
+	(void)input_table_fail_at(r->table, r->row_line);
+	r->has_failed = true;
+}
+
+/* --- libcsv --- */
+
+static void on_cell(void *data, size_t len, void *context)
+{
+	struct reader *r = context;
+	const struct bytes cell = len > 0 ? bytes_of(data, len) : BYTES("");
+	const size_t start = r->cells.len;
+
+	if (r->has_failed)
+		return;
+	if (r->quote == NO_QUOTE && bytes_has_prefix(cell, BYTES("\""))) {
+		r->has_failed = true;
+		return;
+	}
+	if (buffer_append(&r->cells, cell) != OK) {
+		(void)input_table_fail(r->table, "a row is longer than the limit of %u KiB",
+				       LINE_LENGTH_MAX >> 10);
+		fail_in_row(r);
+		return;
+	}
+	if (r->cell_count < COLUMNS_MAX)
+		r->values[r->cell_count] = bytes_of(r->cells.data + start, len);
+	r->cell_count++;
+	if (text_trim(cell).len > 0)
+		r->width = r->cell_count;
+}
+
+static void on_row(int terminator, void *context)
+{
+	struct reader *r = context;
+
+	(void)terminator;
+	if (!r->has_failed && r->width > 0 && !(r->header_line ? read_row(r) : read_header(r)))
+		fail_in_row(r);
+	buffer_clear(&r->cells);
+	r->cell_count = r->width = 0;
+	r->row_line = r->line + 1;
+}
+
+/* Returns false if the quotes are wrong. For other failures, see `has_failed`. */
+static bool parse(struct reader *r, struct bytes text)
+{
+	struct csv_parser parser;
+	bool is_valid = true;
+
+	const int result = csv_init(&parser, CSV_STRICT | CSV_STRICT_FINI | CSV_REPALL_NL);
+	must(result == 0);
+	csv_set_delim(&parser, r->delimiter);
+	csv_set_quote(&parser, r->quote);
+	csv_set_blk_size(&parser, 1u << 20); /* an unclosed quote takes the rest of the file */
+	for (; text.len > 0 && is_valid && !r->has_failed; r->line++) {
+		const struct bytes line = bytes_split(text, '\n', &text);
+
+		is_valid =
+			csv_parse(&parser, line.data, line.len, on_cell, on_row, r) == line.len &&
+			csv_parse(&parser, "\n", 1, on_cell, on_row, r) == 1;
+	}
+	is_valid = is_valid && csv_fini(&parser, on_cell, on_row, r) == 0;
+	csv_free(&parser);
+	return is_valid || r->has_failed;
+}
+
+/* --- Dialects --- */
+
+/* That of the first line that has one outside quotes. Commas come last, because files with another
+ * delimiter do not quote them. */
+static uint8_t find_delimiter(struct bytes text)
+{
+	static const char candidates[] = "\t;,";
+	const char *best = NULL;
+	bool is_quoted = false, is_blank = true;
+
+	for (size_t i = 0; i < text.len; i++) {
+		const char *candidate = is_quoted ? NULL : strchr(candidates, text.data[i]);
+
+		if (candidate && (!best || candidate < best))
+			best = candidate;
+		is_quoted ^= text.data[i] == '"';
+		is_blank = is_blank && strchr(" \t\n", text.data[i]);
+		if (text.data[i] == '\n' && is_blank)
+			best = NULL;
+		if (text.data[i] == '\n' && !is_quoted && best)
+			break;
+	}
+	return best ? (uint8_t)*best : ',';
+}
+
+static void reader_init(struct reader *r, struct bytes *text, struct input_table *table,
+			uint8_t quote)
+{
+	struct bytes rest, first = text_unquote(bytes_split(*text, '\n', &rest));
+
+	*r = (struct reader){.table = table, .quote = quote, .line = 1};
+	/* Excel's way to declare the delimiter. */
+	if (bytes_strip_prefix(&first, BYTES("sep=")) && first.len == 1) {
+		r->delimiter = first.data[0];
+		r->line++;
+		*text = rest;
+	} else {
+		r->delimiter = find_delimiter(*text);
+	}
+	r->row_line = r->line;
+	buffer_init(&r->cells, LINE_LENGTH_MAX);
+	const uint8_t *storage = buffer_reserve(&r->cells, r->cells.limit);
+	must(storage);
+}
+
+/* `bad_quote_line` is 0 unless the quotes are wrong. */
+static bool read_with_quote(struct bytes text, struct input_table *table, uint8_t quote,
+			    uint32_t *bad_quote_line)
+{
+	struct reader r;
+
+	reader_init(&r, &text, table, quote);
+	const bool has_valid_quotes = parse(&r, text);
+
+	buffer_fini(&r.cells);
+	*bad_quote_line = has_valid_quotes ? 0 : r.row_line;
+	if (!has_valid_quotes || r.has_failed)
+		return false;
+	row_review_finish(&r.review, table);
+	return true;
+}
+
+/* Many programs never quote, and write 3.5" as it is. That is unambiguous if no cell starts with a
+ * quote. */
+bool table_read_csv(struct bytes text, struct input_table *table)
+{
+	uint32_t line, unused;
+
+	if (read_with_quote(text, table, '"', &line))
+		return true;
+	if (line == 0)
+		return false;
+	input_table_fini(table);
+	input_table_init(table);
+	if (read_with_quote(text, table, NO_QUOTE, &unused))
+		return true;
+	if (table->error[0])
+		return false;
+	return input_table_fail(table,
+				"line %u: a double quote is not closed, or is inside a value; put "
+				"the whole value in quotes, and write each quote within it twice",
+				line);
+}

@@ -1,0 +1,8 @@
+/* Reads the file of `--each-row`: CSV, TSV or JSON Lines, told apart by content. Only witan-fetch
+ * and witan-http link this folder, so that the agent needs neither libcsv nor Jansson. */
+#pragma once
+
+#include "sched/job/input_table.h"
+
+/* Fill a new table with at least one row. Changes `content`. */
+MUST_USE bool table_file_read(struct buffer *content, struct input_table *table);

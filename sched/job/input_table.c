@@ -1,0 +1,323 @@
+/* Adding columns, rows and combinations, and checking them against a job's command. */
+#include "sched/job/input_table.h"
+
+#include <ctype.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "core/base/text.h"
+#include "core/base/text_value.h"
+#include "sched/job/row.h"
+
+#define EXCERPT_MAX     60u
+#define RESPONSE_FIELDS 5u
+
+void input_table_init(struct input_table *table)
+{
+	*table = (struct input_table){.names = BUFFER_INIT(JOB_TEXT_MAX),
+				      .rows = BUFFER_INIT(LINES_SIZE_MAX),
+				      .warnings = BUFFER_INIT(INPUT_TABLE_WARNINGS_MAX)};
+}
+
+void input_table_fini(struct input_table *table)
+{
+	buffer_fini(&table->names);
+	buffer_fini(&table->rows);
+	buffer_fini(&table->warnings);
+}
+
+/* --- Messages --- */
+
+bool input_table_fail(struct input_table *table, const char *format, ...)
+{
+	char error[sizeof(table->error)]; /* the arguments may include the previous one */
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(error, sizeof(error), format, arguments);
+	va_end(arguments);
+	text_sanitize(error, false);
+	memcpy(table->error, error, strlen(error) + 1);
+	return false;
+}
+
+bool input_table_fail_at(struct input_table *table, uint32_t line)
+{
+	return input_table_fail(table, "line %u: %s", line, table->error);
+}
+
+void input_table_warn(struct input_table *table, const char *format, ...)
+{
+	char warning[INPUT_TABLE_MESSAGE_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(warning, sizeof(warning), format, arguments);
+	va_end(arguments);
+	text_sanitize(warning, false);
+	if (table->warnings.len + strlen(warning) >= table->warnings.limit)
+		return;
+	buffer_must_append(&table->warnings, bytes_str(warning));
+	buffer_must_append(&table->warnings, BYTES("\n"));
+}
+
+struct bytes input_table_excerpt(struct bytes value)
+{
+	return value.len > 0 ? text_prefix(value, EXCERPT_MAX) : BYTES("");
+}
+
+/* --- Building --- */
+
+bool input_table_add_column(struct input_table *table, struct bytes name)
+{
+	const char *problem = column_name_problem(name);
+	struct columns columns;
+
+	columns_read(buffer_bytes(&table->names), &columns);
+	if (problem)
+		return input_table_fail(table, "`%.*s` cannot be the name of a column: %s",
+					BYTES_ARG(input_table_excerpt(name)), problem);
+	if (columns.count == COLUMNS_MAX)
+		return input_table_fail(table, "more than the limit of %u columns", COLUMNS_MAX);
+	if (columns_find(&columns, name) < columns.count)
+		return input_table_fail(table, "two columns are named `%.*s`; rename one",
+					BYTES_ARG(name));
+	const uint32_t other = columns_find_variable(&columns, name);
+
+	if (other < columns.count)
+		return input_table_fail(
+			table, "the columns `%.*s` and `%.*s` would both be $%s; rename one",
+			BYTES_ARG(columns.names[other]), BYTES_ARG(name), column_variable(name).s);
+	struct buffer names = BUFFER_INIT(table->names.limit);
+	struct pack p = pack_message(&names, columns.count + 1);
+
+	for (uint32_t i = 0; i < columns.count; i++)
+		pack_text(&p, columns.names[i]);
+	pack_text(&p, name);
+	must_ok(pack_end(&p));
+	buffer_fini(&table->names);
+	table->names = names;
+	return true;
+}
+
+/* Append a row that begins with the encoded values of `prefix`. */
+static bool append_row(struct input_table *table, struct bytes prefix, const struct bytes *values,
+		       uint32_t count)
+{
+	const size_t start = table->rows.len;
+	enum err err = buffer_append(&table->rows, prefix);
+
+	for (uint32_t i = 0; i < count && err == OK; i++) {
+		if (values[i].len > 0 && memchr(values[i].data, 0, values[i].len))
+			return input_table_fail(table, "a value contains a NUL byte");
+		err = row_append_value(&table->rows, values[i]);
+	}
+	if (table->rows.len - start > LINE_LENGTH_MAX)
+		return input_table_fail(table, "a row is longer than the limit of %u KiB",
+					LINE_LENGTH_MAX >> 10);
+	if (err != OK || buffer_append(&table->rows, BYTES("\n")) != OK)
+		return input_table_fail(table, "the rows exceed the limit of %u MiB; split them",
+					LINES_SIZE_MAX >> 20);
+	table->lines.count++;
+	return true;
+}
+
+bool input_table_add_row(struct input_table *table, const struct bytes *values, uint32_t count)
+{
+	return append_row(table, BYTES(""), values, count);
+}
+
+bool input_table_combine(struct input_table *table, struct bytes name, const struct bytes *values,
+			 size_t count)
+{
+	const bool is_first = table->names.len == 0;
+
+	if (!input_table_add_column(table, name))
+		return false;
+	if (count == 0)
+		return input_table_fail(table, "`%.*s` has no values", BYTES_ARG(name));
+	AUTO_BUFFER earlier = table->rows;
+	struct bytes rest = is_first ? BYTES("\n") : buffer_bytes(&earlier);
+
+	buffer_init(&table->rows, LINES_SIZE_MAX);
+	table->lines.count = 0;
+	while (rest.len > 0) {
+		const struct bytes row = bytes_split(rest, '\n', &rest);
+
+		for (size_t i = 0; i < count; i++)
+			if (!append_row(table, row, &values[i], 1))
+				return false;
+	}
+	return true;
+}
+
+bool input_table_combine_list(struct input_table *table, struct bytes list)
+{
+	struct bytes rest, value;
+	const struct bytes name = bytes_split(list, '=', &rest);
+	size_t count = 0;
+	const char *problem = NULL;
+
+	if (name.len == list.len)
+		return input_table_fail(table, "`%.*s` is not NAME=A,B,..., such as seed=1,2,3",
+					BYTES_ARG(input_table_excerpt(list)));
+	struct bytes *values = must_calloc(rest.len + 1, sizeof(*values));
+
+	while (text_list_next(&rest, LIST_COMMAS, &value)) {
+		if (value.len == 0)
+			problem = "an empty value";
+		else if (value.data[0] == '"' && !memchr(value.data + 1, '"', value.len - 1))
+			problem = "a comma within quotes";
+		values[count++] = value;
+	}
+	const bool is_added =
+		problem ? input_table_fail(table, "`%.*s` has %s; only a table file can hold that",
+					   BYTES_ARG(input_table_excerpt(name)), problem)
+			: input_table_combine(table, text_trim(name), values, count);
+
+	free(values);
+	return is_added;
+}
+
+/* --- Attaching --- */
+
+/* Unlike the braces of JSON or awk. The empty name and numbers are habits from GNU parallel. */
+static bool looks_like_name(struct bytes name, const struct columns *columns)
+{
+	if (columns_find_variable(columns, name) < columns->count)
+		return true;
+	for (size_t i = 0; i < name.len; i++)
+		if (!isalnum(name.data[i]) && name.data[i] != '_' && name.data[i] < 0x80)
+			return false;
+	return true;
+}
+
+static bool find_unknown_name(struct bytes command, const struct columns *columns,
+			      struct bytes *name)
+{
+	struct script_finder finder = {0};
+	struct unpack u;
+
+	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
+		struct bytes argument = unpack_text(&u, JOB_TEXT_MAX), before;
+
+		if (script_finder_next(&finder, argument))
+			continue;
+		while (placeholder_next(&argument, &before, name))
+			if (columns_find(columns, *name) == columns->count &&
+			    looks_like_name(*name, columns))
+				return true;
+	}
+	return false;
+}
+
+static void warn_of_unknown_name(struct input_table *table, const struct job_spec *spec)
+{
+	char known[INPUT_TABLE_MESSAGE_MAX / 2] = "";
+	struct columns columns;
+	struct bytes name;
+
+	columns_read(spec->columns, &columns);
+	for (uint32_t i = 0; i < columns.count; i++)
+		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
+		if (!find_unknown_name(job_spec_step(spec, i).command, &columns, &name))
+			continue;
+		input_table_warn(table,
+				 "{%.*s} is not a column, so it is passed as written; the columns "
+				 "are%s",
+				 BYTES_ARG(input_table_excerpt(name)), known);
+		return;
+	}
+}
+
+/* Trying a million rows would take seconds, so this skips those that cannot fail: a row that has
+ * no empty value, and would fit even if each placeholder took all of it. */
+static bool check_rows(struct input_table *table, const struct job_spec *spec)
+{
+	const struct bytes commands = spec->steps.len > 0 ? spec->steps : spec->command;
+	struct bytes rest = buffer_bytes(&table->rows);
+	AUTO_ROW_STORAGE storage = {0};
+	size_t placeholders = 0;
+
+	for (size_t i = 0; i < commands.len; i++)
+		placeholders += commands.data[i] == '{';
+	for (uint32_t number = 1; rest.len > 0; number++) {
+		const struct bytes row = bytes_split(rest, '\n', &rest);
+		const bool has_empty = row.data[0] == '\t' || memmem(row.data, row.len, "\t\t", 2);
+
+		if (!has_empty && job_spec_size(spec) + placeholders * row.len <= JOB_TEXT_MAX)
+			continue;
+		struct job_spec element = *spec;
+		const char *problem = columns_apply_row(&element, row, &storage);
+
+		if (problem)
+			return input_table_fail(table, "row %u: %s", number, problem);
+	}
+	return true;
+}
+
+bool input_table_attach(struct input_table *table, struct job_spec *spec)
+{
+	must(table->lines.count > 0);
+	crypto_generichash(table->lines.hash.b, sizeof(table->lines.hash.b), table->rows.data,
+			   table->rows.len, NULL, 0);
+	job_spec_set_lines(spec, table->lines);
+	spec->columns = buffer_bytes(&table->names);
+	warn_of_unknown_name(table, spec);
+	return check_rows(table, spec);
+}
+
+/* --- The response of witan-fetch --- */
+
+enum err input_table_encode(const struct input_table *table, struct buffer *out)
+{
+	struct pack p = pack_message(out, table->error[0] ? 1 : RESPONSE_FIELDS);
+
+	pack_str(&p, table->error);
+	if (table->error[0])
+		return pack_end(&p);
+	pack_bin(&p, buffer_bytes(&table->warnings));
+	pack_raw(&p, buffer_bytes(&table->names));
+	pack_u64(&p, table->lines.count);
+	pack_bin(&p, buffer_bytes(&table->rows));
+	return pack_end(&p);
+}
+
+static bool has_rows(struct bytes text, uint32_t count)
+{
+	if (text.len == 0 || text.data[text.len - 1] != '\n')
+		return false;
+	for (; text.len > 0 && count > 0; count--)
+		if (bytes_split(text, '\n', &text).len == 0)
+			return false;
+	return text.len == 0 && count == 0;
+}
+
+bool input_table_decode(struct bytes response, struct input_table *table)
+{
+	struct unpack u = unpack_of(response);
+
+	(void)unpack_array(&u, 1);
+	unpack_str(&u, table->error, sizeof(table->error));
+	if (unpack_err(&u) == OK && table->error[0])
+		return false;
+	const struct bytes warnings = unpack_bin(&u, INPUT_TABLE_WARNINGS_MAX);
+	const struct bytes names = columns_decode(&u);
+	const uint32_t count = unpack_u32(&u);
+	const struct bytes rows = unpack_bin(&u, LINES_SIZE_MAX);
+
+	if (unpack_err(&u) != OK || !has_rows(rows, count))
+		return input_table_fail(table, "cannot decode the response of witan-fetch; check "
+					       "that it has the same version as witan");
+	buffer_must_append(&table->warnings, warnings);
+	buffer_must_append(&table->names, names);
+	buffer_must_append(&table->rows, rows);
+	table->lines.count = count;
+	return true;
+}
