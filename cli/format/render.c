@@ -15,6 +15,8 @@
 #include "core/proto/listing.h"
 #include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
+#include "sched/api/job_columns.h"
+#include "sched/job/job_state.h"
 
 #define CELL_TEXT_MAX 1024u
 #define COLUMN_GAP    2u
@@ -150,6 +152,7 @@ struct layout {
 	const struct table *table;
 	uint32_t first_column;
 	bool wide;
+	uint32_t failure_column;                  /* see find_failure_column() */
 	uint32_t terminal_width;                  /* 0 for unlimited */
 	uint32_t widths[LISTING_COLUMNS_MAX];     /* in characters */
 	uint32_t id_lengths[LISTING_COLUMNS_MAX]; /* displayed prefix of ids; 0 for all */
@@ -179,10 +182,38 @@ static uint32_t utf8_length(const char *text)
 	return count;
 }
 
+static bool job_has_failed(const struct table *jobs, uint32_t row)
+{
+	const struct bytes state = column_read(jobs, row, &job_columns[JOB_COLUMN_STATE]).text;
+	const struct listing_cell succeeded =
+		column_read(jobs, row, &job_columns[JOB_COLUMN_SUCCEEDED]);
+
+	if (bytes_equal(state, bytes_str(job_state_name(JOB_DONE)))) /* perhaps archived */
+		return succeeded.kind == CELL_BOOL && !succeeded.number;
+	return bytes_equal(state, bytes_str(job_state_name(JOB_FAILED))) ||
+	       bytes_equal(state, bytes_str(job_state_name(JOB_ABORTED)));
+}
+
+/* A table of jobs that leaves out their reasons still shows those of the failed ones, as FAILURE.
+ * Returns that column, or column_count. */
+static uint32_t find_failure_column(const struct table *table, bool wide)
+{
+	const uint32_t column = table_find_column(table, job_columns[JOB_COLUMN_REASON].name);
+
+	if (wide || column == table->column_count || !table->wide_only[column] ||
+	    !table_has_column(table, job_columns[JOB_COLUMN_EXIT_CODE].name))
+		return table->column_count;
+	for (uint32_t row = 0; row < table->row_count; row++)
+		if (job_has_failed(table, row))
+			return column;
+	return table->column_count;
+}
+
 static bool is_shown(const struct layout *layout, uint32_t column)
 {
 	return column >= layout->first_column &&
-	       table_shows_column(layout->table, column, layout->wide);
+	       (column == layout->failure_column ||
+		table_shows_column(layout->table, column, layout->wide));
 }
 
 /* Row 0 is the header. */
@@ -191,6 +222,10 @@ static void format_cell(const struct layout *layout, uint32_t row, uint32_t colu
 {
 	const struct table *table = layout->table;
 
+	if (column == layout->failure_column && (row == 0 || !job_has_failed(table, row - 1))) {
+		snprintf(text, CELL_TEXT_MAX, "%s", row == 0 ? "FAILURE" : "-");
+		return;
+	}
 	if (row > 0) {
 		table_display_text(table, row - 1, column, text, CELL_TEXT_MAX);
 		if (layout->id_lengths[column] && strlen(text) == ID_TEXT_LEN)
@@ -287,6 +322,7 @@ static void print_columns(const struct table *table, uint32_t first, bool wide)
 	struct layout layout = {.table = table,
 				.first_column = first,
 				.wide = wide,
+				.failure_column = find_failure_column(table, wide),
 				.terminal_width = terminal_columns()};
 
 	if (measure_columns(&layout) > layout.terminal_width && layout.terminal_width) {

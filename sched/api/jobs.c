@@ -139,6 +139,22 @@ const char *job_status_step_name(const struct job_status *status, uint32_t step,
 	return out;
 }
 
+struct failure_text job_status_failure(const struct job_status *status)
+{
+	const struct job_failure failure = {.reason = status->reason,
+					    .exit_code = status->exit_code,
+					    .signal = status->signal,
+					    .step_count = status->step_count,
+					    .is_gang = status->is_gang,
+					    .step_results = status->step_results};
+	char name[NAME_MAX_LEN + 1];
+
+	if (!job_state_is_ended(status->state) || job_status_succeeded(status))
+		return (struct failure_text){""};
+	return job_failure_text(&failure,
+				job_status_step_name(status, job_failure_step(&failure), name));
+}
+
 /* Changes when a parallel step ends or is retried, even if the job's own state does not. */
 static uint64_t parallel_progress(const struct job *job)
 {

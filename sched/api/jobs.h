@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/proto/rpc.h"
+#include "sched/job/failure_text.h"
 #include "sched/job/job.h"
 #include "sched/job/submit_request.h"
 
@@ -149,6 +150,9 @@ MUST_USE enum err job_status_decode(struct bytes body, struct job_status *out);
 /* Returns `out`, which is empty if the step has no name. */
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1]);
+
+/* How the job ended. Empty unless it has ended without success. */
+struct failure_text job_status_failure(const struct job_status *status);
 
 /* A cursor that ignores all changes until the job has ended. */
 #define JOB_CURSOR_UNTIL_ENDED 255u

@@ -22,7 +22,7 @@ HARMLESS_LOSSES = ("incomplete", "not_run", "released", "dangling_link")
 
 
 def describe_failure(status: dict[str, Any]) -> str:
-    cause = status["reason"] or (f"signal {status['signal']}" if status["signal"] else None)
+    cause = status.get("failure") or status["reason"] or (f"signal {status['signal']}" if status["signal"] else None)
     cause = cause or (f"exit code {status['exit_code']}" if status["exit_code"] else status["state"])
     return f"job {status['id']} did not succeed: {cause}"
 
@@ -163,7 +163,7 @@ class Job:
 
 @dataclass(frozen=True)
 class Result:
-    """The outcome of Client.run(). `exit_code` is None if the command did not run."""
+    """The outcome of Client.run(). `exit_code` is None if the command did not run; `reason` says how it failed."""
     job: Job
     succeeded: bool
     exit_code: int | None

@@ -150,7 +150,10 @@ const struct api_operation api_job_why = {
 
 API_SCHEMA(job_status_schema, "JobStatus", &outcome_schema,
 	   FIELD("ended", BOOL, "It has ended", .required = true),
-	   FIELD("signal", INTEGER, "The signal that ended it"));
+	   FIELD("signal", INTEGER, "The signal that ended it"),
+	   FIELD("failure", STRING,
+		 "How it ended, unless it succeeded. Here `reason` is null if its command ended by "
+		 "itself"));
 
 /* A negative number is rendered as null. */
 json_t *jobs_status_source(const struct job_status *status)
@@ -160,14 +163,15 @@ json_t *jobs_status_source(const struct job_status *status)
 	const bool has_code = ended && (succeeded || status->exit_code != 0);
 
 	return json_pack(
-		"{s:o*,s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o}", "succeeded",
+		"{s:o*,s:s,s:s,s:b,s:i,s:i,s:o,s:o,s:b,s:o,s:o,s:o,s:o}", "succeeded",
 		ended ? json_boolean(succeeded) : NULL, "id", id_text(status->job).s, "state",
 		job_state_name(status->state), "ended", ended, "exit_code",
 		has_code ? status->exit_code : -1, "signal", status->signal ? status->signal : -1,
 		"reason", value_from_string(status->reason), "worker",
 		value_from_string(status->worker_name), "unreachable", status->unknown, "attempt",
 		value_from_u64(status->attempt), "step", value_from_u64(status->step + 1),
-		"step_count", value_from_u64(status->step_count));
+		"step_count", value_from_u64(status->step_count), "failure",
+		value_from_string(job_status_failure(status).s));
 }
 
 struct waiter {

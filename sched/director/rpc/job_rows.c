@@ -17,6 +17,7 @@
 #include "sched/job/attribute.h"
 #include "sched/job/columns.h"
 #include "sched/job/end_cause.h"
+#include "sched/job/failure_text.h"
 #include "sched/job/parallel_steps.h"
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
@@ -196,7 +197,7 @@ static struct listing_cell reason_text(struct buffer *scratch, const struct job_
 		return cell_text(scratch, wait_reason_unreachable(d, entry, reason));
 	if (job_entry_is_preassigned(entry))
 		return cell_text(scratch, "assigned; waiting for a free slot on the worker");
-	return cell_text(scratch, job->reason);
+	return cell_text(scratch, job_shown_reason(job).s);
 }
 
 /* `2/3 build`, or `2-3/5` for parallel steps. */

@@ -9,6 +9,7 @@
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/service_failures.h"
 #include "sched/job/attempt_history.h"
+#include "sched/job/failure_text.h"
 #include "sched/job/parallel_steps.h"
 
 /* --- Classifying --- */
@@ -252,7 +253,7 @@ static void append_event(struct director *d, struct pending_batch *batch, const 
 	memcpy(event.account, job_account(d->map, job).s, sizeof(event.account));
 	memcpy(event.kind, job->spec.kind, sizeof(event.kind));
 	memcpy(event.calendar, job->spec.calendar, sizeof(event.calendar));
-	memcpy(event.reason, job->reason, sizeof(event.reason));
+	memcpy(event.reason, job_shown_reason(job).s, sizeof(event.reason));
 	if (!job->spec.name[0])
 		describe_command(job, &event);
 	describe_worker(d, job, &event);
