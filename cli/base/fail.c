@@ -8,6 +8,7 @@
 #include "core/proto/credentials.h"
 #include <stdlib.h>
 
+#include "cli/base/status_line.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 
@@ -21,6 +22,7 @@ int fail(int code, const char *format, ...)
 	va_end(args);
 	must(len >= 0);
 	text_sanitize(text, true); /* the message may quote untrusted text */
+	status_line_before_write(stderr, BYTES("\n"));
 	fprintf(stderr, "witan: %s\n", text);
 	free(text);
 	return code;

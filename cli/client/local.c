@@ -130,6 +130,7 @@ int client_connect(struct client *c, const struct config *config)
 		const int code = client_open(c, config);
 
 		c->wait = before.wait;
+		c->poller = before.poller;
 		memcpy(c->key, before.key, sizeof(c->key));
 		return code;
 	}
@@ -274,9 +275,21 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 		}
 		if (response->code != EXIT_OK)
 			explain_unknown_method(response);
+		if (c->poller && c->poller->take(c->poller->context, frame.request_id, response))
+			continue;
 		*request_id = frame.request_id;
 		return true;
 	}
+}
+
+/* Returns how long the client may wait now. */
+static int run_poller(struct client *c, int timeout_ms)
+{
+	if (!c->poller || c->fd < 0)
+		return timeout_ms;
+	const int tick_ms = c->poller->tick(c->poller->context);
+
+	return tick_ms < timeout_ms ? tick_ms : timeout_ms;
 }
 
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
@@ -287,18 +300,22 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 	for (;;) {
 		if (next_buffered_response(c, request_id, response))
 			return true;
+		const int wait_ms = run_poller(c, timeout_until(deadline_ms));
+
 		if (c->fd < 0 || !client_flush(c))
 			return false;
 		buffer_clear(&c->in); /* the frame reader has copied any partial frame */
 		c->in_consumed = 0;
 
-		int64_t remaining_ms = deadline_ms - monotonic_ms();
 		struct pollfd poll_fd = {.fd = c->fd, .events = POLLIN};
-		int ready = poll(&poll_fd, 1, remaining_ms > 0 ? (int)remaining_ms : 0);
+		int ready = poll(&poll_fd, 1, wait_ms);
 		if (ready < 0 && errno == EINTR)
 			return false; /* let the caller handle the signal */
-		if (ready == 0)
+		/* A signal can also arrive between two ticks of the poller. */
+		if (ready == 0 && (monotonic_ms() >= deadline_ms || client_is_interrupted(c)))
 			return false;
+		if (ready == 0)
+			continue;
 		uint8_t *space = buffer_reserve(&c->in, READ_CHUNK);
 		must(space);
 		ssize_t n = read(c->fd, space, READ_CHUNK);

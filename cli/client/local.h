@@ -34,6 +34,15 @@ struct client_outage {
 	int64_t quiet_until_ms; /* a reported outage has just ended, and may go on */
 };
 
+/* Makes requests of its own on a client's connection, whenever the command waits for a response. */
+struct client_poller {
+	void *context;
+	/* May call client_send(). Returns the most milliseconds until its next call. */
+	int (*tick)(void *context);
+	/* Returns true if the response is the poller's, which hides it from the command. */
+	bool (*take)(void *context, uint64_t request_id, const struct rpc_response *response);
+};
+
 struct client {
 	/* If set, the client is not connected yet; the first request connects with this. */
 	const struct config *lazy_config;
@@ -57,6 +66,7 @@ struct client {
 	struct client_outage outage;
 	/* Optional. Once the flag is set, client_call() returns EXIT_INTERRUPTED. */
 	volatile sig_atomic_t *interrupted;
+	const struct client_poller *poller; /* optional */
 };
 
 /* Whether a request that failed with this exit code may succeed when repeated. */

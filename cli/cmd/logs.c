@@ -1,11 +1,14 @@
 /* `witan logs`: print or follow a job's output. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/job/array_follow.h"
+#include "cli/job/failed_elements.h"
 #include "cli/job/follow.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 
@@ -61,6 +64,9 @@ static int read_options(const struct command_line *line, struct follow_options *
 	int code = options_apply(line, follow);
 	if (code == EXIT_OK && follow->tail && follow->since_us > 0)
 		return fail(EXIT_USAGE, "--tail and --since cannot be combined");
+	if (code == EXIT_OK && follow->until_end && option_is_set(line, "--failed"))
+		return fail(EXIT_USAGE, "--failed prints the elements that have failed so far, and "
+					"takes no --follow; run `witan job wait ID` first");
 	return code;
 }
 
@@ -83,28 +89,78 @@ static int resolve_job(struct client *c, const char *prefix, struct id *out, boo
 	return EXIT_OK;
 }
 
-static int print_array(struct client *c, const struct follow_options *follow, const char *indexes)
+/* `selected` is NULL for all. */
+static int print_elements(struct client *c, const struct follow_options *follow,
+			  const struct job_array *selected, bool only_failed)
 {
-	struct job_array selected = {0};
-	AUTO_BUFFER storage = {0};
 	struct array_logs logs;
-	const char *expected =
-		indexes ? job_array_parse_list(bytes_str(indexes), &storage, &selected) : NULL;
-	const int code = expected ? EXIT_USAGE
-				  : follow_array_logs(c, follow, indexes ? &selected : NULL, &logs);
+	const int code = follow_array_logs(c, follow, selected, &logs);
 
-	if (expected)
-		return fail(code, "--indexes takes %s, not `%.100s`", expected, indexes);
 	if (code != EXIT_OK)
 		return code == EXIT_USAGE || code == EXIT_INTERRUPTED ? code
 								      : fail(code, "%s", c->error);
 	if (logs.next_index > 0)
 		return fail(EXIT_ERROR, "stopped after %u indexes; continue with --indexes %u-%u",
-			    ARRAY_LOGS_MAX, logs.next_index, logs.next_index + ARRAY_LOGS_MAX - 1);
+			    ARRAY_LOGS_MAX, logs.next_index,
+			    only_failed ? selected->last : logs.next_index + ARRAY_LOGS_MAX - 1);
 	if (logs.lost > 0)
 		return fail(EXIT_ERROR, "the output of %u elements is no longer available in full",
 			    logs.lost);
 	return EXIT_OK;
+}
+
+/* Append those of the indexes that `selected` has, as job_array_parse_list() reads them. */
+static void list_indexes(const struct failed_elements *failed, const struct job_array *selected,
+			 struct buffer *list)
+{
+	char item[16];
+
+	for (uint32_t i = 0; i < failed->count && i < ARRAY_RUNS_MAX; i++) {
+		if (selected && !job_array_contains(selected, failed->indexes[i]))
+			continue;
+		snprintf(item, sizeof(item), "%s%u", list->len > 0 ? "," : "", failed->indexes[i]);
+		buffer_must_append(list, bytes_str(item));
+	}
+}
+
+static int print_failed(struct client *c, const struct follow_options *follow,
+			const struct job_array *selected)
+{
+	AUTO_BUFFER list = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER storage = {0};
+	struct job_array indexes = {0};
+	struct failed_elements failed;
+	int code = failed_elements_fetch(c, follow->job, &failed);
+
+	if (code != EXIT_OK)
+		return fail(code, "%s", c->error);
+	list_indexes(&failed, selected, &list);
+	free(failed.indexes);
+	if (list.len > 0 && job_array_parse_list(buffer_bytes(&list), &storage, &indexes))
+		return fail_bad_response();
+	if (list.len > 0)
+		code = print_elements(c, follow, &indexes, true);
+	if (code == EXIT_OK && failed.total > failed.count)
+		return fail(EXIT_ERROR, "%u failed elements have left the history",
+			    failed.total - failed.count);
+	if (list.len == 0)
+		return fail(EXIT_OK, "no %selement has failed", selected ? "such " : "");
+	return code;
+}
+
+static int print_array(struct command_context *ctx, const struct follow_options *follow)
+{
+	const char *indexes = option_value(ctx->line, "--indexes");
+	struct job_array selected = {0};
+	AUTO_BUFFER storage = {0};
+	const char *expected =
+		indexes ? job_array_parse_list(bytes_str(indexes), &storage, &selected) : NULL;
+
+	if (expected)
+		return fail(EXIT_USAGE, "--indexes takes %s, not `%.100s`", expected, indexes);
+	if (option_is_set(ctx->line, "--failed"))
+		return print_failed(ctx->client, follow, indexes ? &selected : NULL);
+	return print_elements(ctx->client, follow, indexes ? &selected : NULL, false);
 }
 
 static int run_logs(struct command_context *ctx)
@@ -121,7 +177,11 @@ static int run_logs(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	if (is_array)
-		return print_array(ctx->client, &follow, option_value(ctx->line, "--indexes"));
+		return print_array(ctx, &follow);
+	if (option_is_set(ctx->line, "--failed"))
+		return fail(EXIT_USAGE,
+			    "--failed selects elements of an array, and this is a single job; "
+			    "leave it out");
 	if (option_is_set(ctx->line, "--indexes"))
 		return fail(EXIT_USAGE, "--indexes requires an array");
 	code = follow_job(ctx->client, &follow, &result);
@@ -140,6 +200,7 @@ static const struct command_option options[] = {
 	{.name = "--indexes",
 	 .value = "INDEXES",
 	 .help = "Print only these elements of an array, such as 1-100 or 1,3,7-9"},
+	{.name = "--failed", .help = "Print only the failed elements of an array"},
 	{.name = "--stdout", .help = "Print only stdout"},
 	{.name = "--stderr", .help = "Print only stderr"},
 	LABEL_OPTION,
@@ -162,6 +223,7 @@ const struct command logs_command = {
 	.arguments =
 		{{.name = "ID", .help = JOB_ID_HELP, .kind = VALUE_JOB, .max_len = JOB_REF_LEN}},
 	.options = {options, unused_output_options},
-	.examples = {"witan logs 3ce67dc0", "witan logs --tail 20 -f 3ce67dc0"},
+	.examples = {"witan logs 3ce67dc0", "witan logs --tail 20 -f 3ce67dc0",
+		     "witan logs --failed --stderr 3ce67dc0"},
 	.run = run_logs,
 };

@@ -8,6 +8,7 @@
 #include "cli/cmd/common.h"
 #include "cli/job/array_follow.h"
 #include "cli/job/download.h"
+#include "cli/job/failed_elements.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
 #include "cli/session/attach.h"
@@ -31,6 +32,14 @@ static int handle_interrupt(struct client *c, struct id job, int signal_number)
 	else if (!cancel_job(c, job))
 		fprintf(stderr, "witan: cannot cancel the job: %s\n", c->error);
 	return 128 + signal_number;
+}
+
+/* A script learns of a plain exit code from ours, and gets only the command's own stderr. */
+static void report_failure(const struct follow_result *result)
+{
+	if (result->failure.s[0] &&
+	    (result->reason[0] || result->signal > 0 || isatty(STDERR_FILENO)))
+		fail(EXIT_OK, "job %s: %s", job_state_name(result->state), result->failure.s);
 }
 
 static int follow_to_end(struct client *c, struct id job, bool has_results, bool report_progress,
@@ -60,14 +69,19 @@ static int follow_to_end(struct client *c, struct id job, bool has_results, bool
 	if (result.stdout_closed)
 		fprintf(stderr, "witan: cannot write the output: %s\n",
 			cancel_job(c, job) ? "the job is cancelled" : c->error);
-	else if (result.state != JOB_DONE && result.state != JOB_EXECUTED && result.reason[0])
-		fprintf(stderr, "witan: job %s: %s\n", job_state_name(result.state), result.reason);
+	else
+		report_failure(&result);
 	if (result.output_cut && !result.stdout_closed)
 		fprintf(stderr, "witan: the output is incomplete; raise --max-output, or write it "
 				"to a file and use --download\n");
 	code = follow_exit_code(&result);
-	if (!has_results || result.stdout_closed || result.state == JOB_CANCELLED ||
-	    download_results(c, id_text(job).s, ".") == EXIT_OK || code != EXIT_OK)
+	const bool downloads =
+		has_results && !result.stdout_closed && result.state != JOB_CANCELLED;
+	const int download_code = downloads ? download_results(c, id_text(job).s, ".") : EXIT_OK;
+
+	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
+		failed_elements_report(c, job);
+	if (download_code == EXIT_OK || code != EXIT_OK)
 		return code;
 	return fail(EXIT_RUN_FAILED,
 		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s` "

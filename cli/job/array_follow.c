@@ -10,6 +10,7 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
+#include "cli/job/live_progress.h"
 #include "cli/job/printer.h"
 #include "core/base/limits.h"
 #include "sched/api/column_reader.h"
@@ -228,7 +229,8 @@ static bool is_stdout_discarded(void)
 	       S_ISCHR(out.st_mode) && out.st_rdev == null.st_rdev;
 }
 
-int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
+static int follow_to_end(struct client *c, const struct follow_options *options,
+			 struct follow_result *out)
 {
 	struct follow_options parent = *options;
 	struct follow_result elements = {0};
@@ -239,10 +241,9 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 
 	parent.wait_for_array = true;
 	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded())
-		fprintf(stderr,
-			"witan: the array is too large to stream its output; use `witan logs "
-			"%s.INDEX`\n",
-			id_text(options->job).s);
+		fail(EXIT_OK,
+		     "the array is too large to stream its output; use `witan logs %s.INDEX`",
+		     id_text(options->job).s);
 	else if (code == EXIT_OK)
 		code = follow_elements(c, options, &range, &elements);
 	/* An array that ended at max_failures has elements that never had any output. */
@@ -256,11 +257,36 @@ int follow_array(struct client *c, const struct follow_options *options, struct 
 	out->output_cut = elements.output_cut;
 	if (elements.output_lost && out->state != JOB_CANCELLED && counts.waiting == 0) {
 		out->output_lost = true;
-		fprintf(stderr,
-			"witan: the output of some elements is no longer available; see `witan "
-			"logs %s.INDEX`\n",
-			id_text(options->job).s);
+		fail(EXIT_OK,
+		     "the output of some elements is no longer available; see `witan "
+		     "logs %s.INDEX`",
+		     id_text(options->job).s);
 	}
+	return code;
+}
+
+/* The reader of a pipe, such as tee or less, may write to the terminal at any time. */
+static bool is_stdout_piped(void)
+{
+	struct stat out;
+
+	return fstat(STDOUT_FILENO, &out) == 0 && (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode));
+}
+
+int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
+{
+	const struct id_text id = id_text(options->job);
+	const char *const jobs[] = {id.s};
+	struct follow_options array = *options;
+	struct live_progress *progress = options->report_progress && !is_stdout_piped()
+						 ? live_progress_open(c, jobs, 1)
+						 : NULL;
+
+	if (progress)
+		array.report_progress = array.report_waiting = false;
+	const int code = follow_to_end(c, &array, out);
+
+	live_progress_close(progress);
 	return code;
 }
 

@@ -3,7 +3,8 @@
 
 #include "cli/job/follow.h"
 
-/* Like follow_job(), where options->job is an array. The result is that of the whole array. */
+/* Like follow_job(), where options->job is an array. The result is that of the whole array.
+ * report_progress shows the counts of its elements on a terminal. */
 MUST_USE int follow_array(struct client *c, const struct follow_options *options,
 			  struct follow_result *out);
 

@@ -84,7 +84,7 @@ static void request_status(struct follower *f)
 static void notify_user(const struct follower *f, const char *text)
 {
 	if (!f->options->quiet && text[0])
-		fprintf(stderr, "witan: %s\n", text);
+		fail(EXIT_OK, "%s", text);
 }
 
 /* --- printing --- */
@@ -136,11 +136,10 @@ static void on_loss(void *context, const struct output_loss *loss)
 	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
 		f->output_lost = true;
 	if (loss->stream == STREAM_COUNT)
-		fprintf(stderr, "witan: … output unavailable: %.*s …\n", BYTES_ARG(loss->reason));
+		fail(EXIT_OK, "… output unavailable: %.*s …", BYTES_ARG(loss->reason));
 	else
-		fprintf(stderr, "witan: … %llu bytes of %s unavailable: %.*s …\n",
-			(unsigned long long)loss->bytes, name[loss->stream],
-			BYTES_ARG(loss->reason));
+		fail(EXIT_OK, "… %llu bytes of %s unavailable: %.*s …",
+		     (unsigned long long)loss->bytes, name[loss->stream], BYTES_ARG(loss->reason));
 }
 
 /* --tail has reached the end: print the last lines, or read again from further back if too few were
@@ -311,8 +310,7 @@ static void report_delay(struct follower *f, const struct rpc_response *response
 	    (f->status.unknown || f->options->quiet))
 		return;
 	f->delay_reported = true;
-	fprintf(stderr, "witan: cannot fetch the output: %.*s; waiting for it\n",
-		BYTES_ARG(response->error));
+	fail(EXIT_OK, "cannot fetch the output: %.*s; waiting for it", BYTES_ARG(response->error));
 }
 
 /* Returns true if the next request should wait a moment. */
@@ -362,8 +360,7 @@ static void handle_response(struct follower *f, uint64_t request_id,
 			return;
 		}
 		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)
-			fprintf(stderr, "witan: waiting for the director: %.*s\n",
-				BYTES_ARG(response->error));
+			fail(EXIT_OK, "waiting for the director: %.*s", BYTES_ARG(response->error));
 		f->director_lost = true;
 		*back_off = true;
 		return;
@@ -435,7 +432,7 @@ static int report_refusal(struct follower *f)
 	if (f->refusal == OUTPUT_NO_SUCH_STEP)
 		return fail(EXIT_USAGE, "the job has no step `%s`", f->options->step);
 	if (f->refusal == OUTPUT_NO_SUCH_ATTEMPT) {
-		fprintf(stderr, "witan: the job has no attempt %u\n", f->options->attempt);
+		fail(EXIT_OK, "the job has no attempt %u", f->options->attempt);
 		f->output_lost = true;
 	}
 	return EXIT_OK;
@@ -514,26 +511,6 @@ int follow_exit_code(const struct follow_result *result)
 		       : EXIT_RUN_FAILED;
 }
 
-/* If a multi-step job has no reason of its own, name the step that failed. */
-static void describe_failed_step(const struct follower *f, char reason[JOB_REASON_MAX])
-{
-	char name[NAME_MAX_LEN + 1];
-
-	for (uint32_t i = 0; i < f->status.step_count && f->status.step_count > 1 && !reason[0];
-	     i++) {
-		struct step_result result = step_results_at(f->status.step_results, i);
-
-		if (f->status.is_gang && result.exit_code == f->status.exit_code &&
-		    result.state == STEP_FAILED)
-			snprintf(reason, JOB_REASON_MAX, "task %u ended with code %d", i,
-				 result.exit_code);
-		else if (result.state == STEP_FAILED && !f->status.is_gang)
-			snprintf(reason, JOB_REASON_MAX, "step %u%s%s ended with code %d", i + 1,
-				 job_status_step_name(&f->status, i, name)[0] ? ", " : "", name,
-				 result.exit_code);
-	}
-}
-
 static void follower_fini(struct follower *f)
 {
 	job_output_fini(&f->reader);
@@ -572,9 +549,14 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 	*out = (struct follow_result){
 		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
 		.code = all->status.exit_code,
+		.signal = all->status.signal,
 		.is_array = all->status.is_array};
-	memcpy(out->reason, all->status.reason, sizeof(out->reason));
-	describe_failed_step(all, out->reason);
+	if (all->has_status)
+		out->failure = job_status_failure(&all->status);
+	/* A multi-step job without a reason of its own names the step that failed. */
+	const bool names_step = all->status.step_count > 1 && !all->status.reason[0];
+
+	memcpy(out->reason, names_step ? out->failure.s : all->status.reason, sizeof(out->reason));
 	for (struct follower *f = all; f < all + count; f++) {
 		out->stdout_closed |= f->printer.closed;
 		out->output_lost |= f->output_lost;

@@ -37,12 +37,13 @@ struct follow_options {
 
 struct follow_result {
 	enum job_state state;
-	int32_t code;
-	char reason[JOB_REASON_MAX];
-	bool stdout_closed; /* following stopped; the job may still be running */
-	bool output_lost;   /* some output was unavailable */
-	bool output_cut;    /* the worker dropped some, at max_output or on a full disk */
-	bool is_array;      /* no output was printed; see cli/job/array_follow.h */
+	int32_t code, signal;
+	char reason[JOB_REASON_MAX]; /* empty if a single command ended by itself */
+	struct failure_text failure; /* empty unless the job has ended without success */
+	bool stdout_closed;          /* following stopped; the job may still be running */
+	bool output_lost;            /* some output was unavailable */
+	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
+	bool is_array;               /* no output was printed; see cli/job/array_follow.h */
 };
 
 /* The job's exit code, or EXIT_RUN_FAILED if that would be 0 although the job did not succeed or

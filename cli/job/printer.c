@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/base/fail.h"
+#include "cli/base/status_line.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
@@ -48,6 +50,12 @@ static void print_time(FILE *out, uint64_t wall_us)
 			(unsigned)(wall_us / 1000 % 1000));
 }
 
+static void put(FILE *out, struct bytes data)
+{
+	status_line_before_write(out, data);
+	fwrite(data.data, 1, data.len, out);
+}
+
 static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
 	FILE *out = stream == STREAM_OUT ? stdout : stderr;
@@ -58,21 +66,21 @@ static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, stru
 		size_t len = end == NULL ? data.len : (size_t)(end - data.data) + 1;
 
 		if (!p->mid_line[stream] && p->label)
-			fputs(p->label, out);
+			put(out, bytes_str(p->label));
 		if (!p->mid_line[stream] && p->timestamps)
 			print_time(out, wall_us);
-		fwrite(data.data, 1, len, out);
+		put(out, bytes_of(data.data, len));
 		p->mid_line[stream] = end == NULL;
 		data = bytes_of(data.data + len, data.len - len);
 	}
 	if (data.len > 0)
 		p->mid_line[stream] = data.data[data.len - 1] != '\n';
-	fwrite(data.data, 1, data.len, out);
+	put(out, data);
 	/* Like a local program, ignore a closed or full stderr, but stop on a broken pipe. */
 	if ((fflush(out) == 0 && !ferror(out)) || (out == stderr && errno != EPIPE))
 		return;
 	if (!p->closed && errno != 0 && errno != EPIPE)
-		perror("witan: stdout");
+		fail(EXIT_ERROR, "stdout: %s", strerror(errno));
 	p->closed = true;
 }
 
@@ -103,6 +111,7 @@ static void write_gap(struct printer *p, uint32_t stream, uint64_t bytes)
 	bool mid_line = p->mid_line[STREAM_OUT] || p->mid_line[STREAM_ERR];
 	uint32_t shift = bytes >= 10u << 20 ? 20 : bytes >= 10u << 10 ? 10 : 0;
 
+	status_line_before_write(stderr, BYTES("\n"));
 	fprintf(stderr, "%switan: … %llu %s of %s cut out here …\n", mid_line ? "\n" : "",
 		(unsigned long long)(bytes >> shift),
 		shift == 20   ? "MiB"

@@ -8,16 +8,21 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/pipeline.h"
+#include "cli/job/failed_elements.h"
+#include "cli/job/live_progress.h"
 #include "core/base/must.h"
 #include "sched/api/jobs.h"
 
 #define LONG_POLL_MS    20000u
 #define ELEMENT_POLL_MS 250u
+#define SUMMARIES_MAX   5u /* of failed arrays */
 
 struct awaited_job {
 	struct job_wait_request request;
 	enum job_state state;
 	int code;
+	struct id failed_array; /* id_none unless the job is one */
+	struct failure_text failure;
 	/* An element has no record until it starts. Requests for it then alternate with short waits
 	 * for its array. */
 	bool polls_array, array_ended;
@@ -41,9 +46,12 @@ static int report_result(const struct job_status *status)
 
 	if (job_status_succeeded(status))
 		return EXIT_OK;
+	const bool code_says_all =
+		!status->reason[0] && status->signal == 0 && status->step_count == 1;
+
 	return fail(code, "job %.8s %s with code %d%s%s", id_text(status->job).s,
-		    job_state_name(status->state), code, status->reason[0] ? ": " : "",
-		    status->reason);
+		    job_state_name(status->state), code, code_says_all ? "" : ": ",
+		    code_says_all ? "" : job_status_failure(status).s);
 }
 
 static bool handle_status(void *context, uint32_t item, const struct rpc_response *response)
@@ -76,15 +84,18 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 		return false;
 	job->state = status.state;
 	job->code = report_result(&status);
+	job->failure = job_status_failure(&status);
+	if (status.is_array && status.state == JOB_FAILED)
+		job->failed_array = status.job;
 	return true;
 }
 
 static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
 {
-	static const char *const columns[] = {"ID", "STATE", "CODE", NULL};
+	static const char *const columns[] = {"ID", "STATE", "CODE", "REASON", NULL};
 	struct listing_builder listing;
 
-	listing_init(&listing, columns, (size_t)count * 128);
+	listing_init(&listing, columns, (size_t)count * (128 + JOB_REASON_MAX));
 	for (uint32_t i = 0; i < count; i++) {
 		listing_text(&listing, jobs[i].request.prefix);
 		if (jobs[i].state == JOB_NONE)
@@ -92,8 +103,24 @@ static int print_results(const struct awaited_job *jobs, uint32_t count, enum ou
 		else
 			listing_text(&listing, job_state_name(jobs[i].state));
 		listing_u64(&listing, (uint64_t)jobs[i].code);
+		if (jobs[i].failure.s[0])
+			listing_text(&listing, jobs[i].failure.s);
+		else
+			listing_nil(&listing);
 	}
 	return render_builder(&listing, format, false);
+}
+
+static void report_failed_arrays(struct client *c, const struct awaited_job *jobs, uint32_t count)
+{
+	uint32_t failed = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (!id_is_none(jobs[i].failed_array) && failed++ < SUMMARIES_MAX)
+			failed_elements_report(c, jobs[i].failed_array);
+	if (failed > SUMMARIES_MAX)
+		fail(EXIT_OK, "%u more arrays failed; `witan job wait ID` summarizes each",
+		     failed - SUMMARIES_MAX);
 }
 
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
@@ -115,8 +142,12 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 						     .wait_ms = LONG_POLL_MS};
 		snprintf(request->prefix, sizeof(request->prefix), "%s", jobs[i]);
 	}
+	struct live_progress *progress = live_progress_open(c, jobs, count);
 	int code = pipeline_run(&pipeline, c);
 
+	live_progress_close(progress);
+	if (code == EXIT_OK)
+		report_failed_arrays(c, awaited, count);
 	if (code != EXIT_OK)
 		fail(code, "stopped waiting for the jobs: %s", c->error);
 	else if (format != FORMAT_TABLE)

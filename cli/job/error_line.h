@@ -1,0 +1,15 @@
+/* Picks the line of a job's stderr that says what went wrong. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+
+struct error_line {
+	char s[200];
+};
+
+/* The first line that is not indented and has one of the words error, exception, fatal or panic,
+ * or else the first that is not blank, or else "". If `is_cut`, the text may begin within a line.
+ * The result is safe to print: colours are dropped, and other control characters replaced. */
+struct error_line error_line_find(struct bytes text, bool is_cut);

@@ -1,0 +1,17 @@
+/* The failed elements of an array: which they are, and a summary for the user. */
+#pragma once
+
+#include "cli/client/local.h"
+
+struct failed_elements {
+	uint32_t *indexes; /* ascending; of those that are still in the history */
+	uint32_t count;
+	uint32_t total; /* including those that have left the history */
+	bool has_upload;
+};
+
+/* Returns the exit code, with c->error set on failure. The caller frees out->indexes. */
+MUST_USE int failed_elements_fetch(struct client *c, struct id array, struct failed_elements *out);
+/* Print on stderr the causes, some elements of each, and the commands to read and to retry them.
+ * Prints nothing if no element has failed. */
+void failed_elements_report(struct client *c, struct id array);
