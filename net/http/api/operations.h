@@ -53,7 +53,7 @@ extern const struct api_operation api_store_status, api_confirm_loss, api_store_
 extern const struct api_operation api_job_submit, api_job_plan, api_service_run;
 extern const struct api_operation api_calendar_run;
 /* usage.c */
-extern const struct api_operation api_usage_list, api_load_list;
+extern const struct api_operation api_usage_list, api_load_list, api_activity_list;
 /* reboots.c */
 extern const struct api_operation api_reboot_list, api_reboot_start, api_reboot_cancel,
 	api_reboot_resume;

@@ -75,6 +75,7 @@ const struct api_route api_routes[] = {
 	{"GET", "/v1/usage", "cluster", &api_usage_list},
 	{"GET", "/v1/audit", "cluster", &api_audit_list},
 
+	{"GET", "/v1/activity", "workers", &api_activity_list},
 	{"GET", "/v1/load", "workers", &api_load_list},
 	{"GET", "/v1/drains", "workers", &api_drain_list},
 	{"GET", "/v1/workers", "workers", &api_worker_list},

@@ -4,7 +4,9 @@
 #include "net/http/api/operations.h"
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
+#include "sched/api/activity_columns.h"
 #include "sched/job/array.h"
+#include "sched/job/attempt_history.h"
 
 static API_SCHEMA(query_schema, NULL, &page_schema,
 		  FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",
@@ -62,5 +64,23 @@ const struct api_operation api_load_list = {
 	.rpc = RPC_WORKER_LOAD,
 	.query = &page_schema,
 	.response = &load_schema,
+	.is_list = true,
+};
+
+static API_SCHEMA(activity_query_schema, NULL, &page_schema,
+		  FIELD("since", TIME, "Leave out the attempts that ended before this time"));
+
+static API_LISTING_SCHEMA(activity_schema, "Activity", NULL, ACTIVITY_COLUMNS, &activity_view);
+
+const struct api_operation api_activity_list = {
+	.id = "listActivity",
+	.summary = "List the reservations and attempts on all workers",
+	.description =
+		"Reservations come first, then running attempts, then ended ones, both by the "
+		"newest job. An attempt that ends between two pages may appear twice.",
+	.handler = page_list,
+	.rpc = RPC_ACTIVITY,
+	.query = &activity_query_schema,
+	.response = &activity_schema,
 	.is_list = true,
 };

@@ -34,6 +34,7 @@ static rpc_handler *const handlers[] = {
 	[RPC_SESSION_OPEN] = rpc_handle_session_open,
 
 	[RPC_WORKERS] = rpc_list_workers,
+	[RPC_ACTIVITY] = rpc_list_activity,
 	[RPC_DRAINS] = rpc_list_drains,
 	[RPC_WORKER_LOAD] = rpc_list_worker_load,
 	[RPC_WORKER_ADMIN] = rpc_handle_worker_admin,

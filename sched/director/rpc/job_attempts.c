@@ -4,7 +4,6 @@
 #include "sched/api/usage.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/job_rows.h"
-#include "sched/job/attempt_history.h"
 
 struct attempt_row {
 	const struct director *d;
@@ -50,30 +49,43 @@ static struct past_attempt latest_attempt(const struct job *job, uint64_t starte
 				     .started_us = started_us ? started_us : job->assigned_us};
 }
 
+uint32_t job_attempts_ended(const struct job *job, struct past_attempt out[ATTEMPT_HISTORY_MAX])
+{
+	const uint32_t count = attempt_history_list(job->history, out);
+
+	if (count > 0 || !job_succeeded(job) || job->started_us == 0)
+		return count;
+	out[0] = latest_attempt(job, job->started_us);
+	out[0].ended_us = job_ended_us(job);
+	return 1;
+}
+
+bool job_attempts_running(const struct job_entry *entry, const struct job *job,
+			  struct past_attempt *out)
+{
+	const bool has_parallel_steps = !entry->parent && entry->next_step;
+	struct job step = *job;
+
+	if (has_parallel_steps || entry->delivery == DELIVERY_PREASSIGNED ||
+	    (entry->parent && !parallel_select_step(&step, entry->step)) ||
+	    !job_state_is_assigned(step.state))
+		return false;
+	*out = latest_attempt(&step, entry->worker ? entry->started_us : 0);
+	return true;
+}
+
 void job_attempts_listing(const struct director *d, const struct rpc_request *request,
 			  const struct job_entry *entry, const struct job *job,
 			  struct listing_builder *listing)
 {
 	struct past_attempt past[ATTEMPT_HISTORY_MAX];
-	uint32_t count = attempt_history_list(job->history, past);
+	const uint32_t count = job_attempts_ended(job, past);
+	struct attempt_row running = {.d = d};
 
-	if (count == 0 && job_succeeded(job) && job->started_us != 0) {
-		past[count++] = latest_attempt(job, job->started_us);
-		past[0].ended_us = job_ended_us(job);
-	}
 	listing_init_view(listing, &attempt_view, request, FRAME_MAX / 2);
 	for (uint32_t i = 0; i < count; i++)
 		listing_add_row(listing, attempt_cell, &(struct attempt_row){d, past[i]});
-	for (entry = entry->next_step ? entry->next_step : entry; entry; entry = entry->next_step) {
-		struct job step = *job;
-
-		if (entry->delivery == DELIVERY_PREASSIGNED ||
-		    (entry->parent && !parallel_select_step(&step, entry->step)) ||
-		    !job_state_is_assigned(step.state))
-			continue;
-		const struct attempt_row row = {
-			d, latest_attempt(&step, entry->worker ? entry->started_us : 0)};
-
-		listing_add_row(listing, attempt_cell, &row);
-	}
+	for (; entry; entry = entry->next_step)
+		if (job_attempts_running(entry, job, &running.attempt))
+			listing_add_row(listing, attempt_cell, &running);
 }

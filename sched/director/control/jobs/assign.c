@@ -98,22 +98,34 @@ static void read_preview_hints(const void *context, const struct job_entry *entr
 	plan_request_read_spec_hints(entry, preview->spec, out);
 }
 
+static void make_preview(struct director *d, const struct preview_context *context,
+			 struct snapshot *snapshot, struct queue_plan *plan)
+{
+	struct plan_request request = plan_request_of(d);
+
+	(void)observe_workers(d);
+	request.repeats_plan = planner_can_repeat(&d->assign.planner, &d->jobs.fair_queue);
+	request.read_hints = read_preview_hints;
+	request.context = context;
+	planner_preview(&d->assign.planner, &request, d->now_us, snapshot, plan);
+}
+
+void assign_preview_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan)
+{
+	make_preview(d, &(struct preview_context){.d = d}, snapshot, plan);
+}
+
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
 		    struct job_preview *out)
 {
 	const struct preview_context context = {d, entry, spec};
-	struct plan_request request = plan_request_of(d);
 	struct snapshot snapshot;
 	struct queue_plan plan;
 
 	*out = (struct job_preview){0};
 	if (!failover_may_assign(d))
 		return;
-	(void)observe_workers(d);
-	request.repeats_plan = planner_can_repeat(&d->assign.planner, &d->jobs.fair_queue);
-	request.read_hints = read_preview_hints;
-	request.context = &context;
-	planner_preview(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
+	make_preview(d, &context, &snapshot, &plan);
 	for (uint32_t i = 0; i < plan.reservation_count; i++)
 		out->has_reservation |= plan.reservations[i].job == entry;
 	for (uint32_t i = 0; i < plan.start_count && out->worker_count == 0; i++) {

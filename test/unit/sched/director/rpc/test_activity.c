@@ -1,0 +1,146 @@
+/* The listing of reservations and attempts on all workers. */
+#include <time.h>
+
+#include "core/proto/listing_query.h"
+#include "core/proto/table.h"
+#include "test/unit/sched/director_queue.h"
+
+#define TEXT_MAX 8192u
+
+static const struct heard_answer *ask_for_page(struct world *w, const struct listing_query *query)
+{
+	struct buffer body;
+
+	buffer_init(&body, FRAME_MAX);
+	const enum err err = listing_query_encode(RPC_ACTIVITY, (struct bytes){0}, query, &body);
+
+	return answer_of(w, ask(w, RPC_ACTIVITY, CAROL, err, &body));
+}
+
+static long seconds_of(struct listing_cell time)
+{
+	char text[64];
+	struct tm fields = {0};
+
+	snprintf(text, sizeof(text), "%.*s", BYTES_ARG(time.text));
+	assert_non_null(strptime(text, "%FT%T", &fields));
+	return timegm(&fields);
+}
+
+/* Such as "running fit w0 60m", where the last word is the cause, or else the length. */
+static void describe_row(const struct table *table, uint32_t row, char out[TEXT_MAX])
+{
+	const struct listing_cell cause = table_get(table, row, "CAUSE");
+	const struct listing_cell end = table_get(table, row, "END");
+
+	text_append(out, TEXT_MAX, "%s%.*s %.*s %.*s", out[0] ? ", " : "",
+		    BYTES_ARG(table_get(table, row, "STATE").text),
+		    BYTES_ARG(table_get(table, row, "NAME").text),
+		    BYTES_ARG(table_get(table, row, "WORKER").text));
+	if (cause.kind != CELL_NIL)
+		text_append(out, TEXT_MAX, " %.*s", BYTES_ARG(cause.text));
+	else if (end.kind != CELL_NIL)
+		text_append(out, TEXT_MAX, " %ldm",
+			    (seconds_of(end) - seconds_of(table_get(table, row, "START"))) / 60);
+}
+
+static void describe(struct world *w, struct listing_query query, char out[TEXT_MAX])
+{
+	out[0] = '\0';
+	do {
+		const struct heard_answer *answer = ask_for_page(w, &query);
+		AUTO_TABLE table = {0};
+
+		assert_int_equal(answer->code, EXIT_OK);
+		assert_int_equal(table_decode(bytes_of(answer->body, answer->len), &table), OK);
+		assert_in_range(table.row_count, 0, query.limit);
+		for (uint32_t row = 0; row < table.row_count; row++)
+			describe_row(&table, row, out);
+		snprintf(query.cursor, sizeof(query.cursor), "%.*s", BYTES_ARG(table.next));
+	} while (query.cursor[0]);
+}
+
+/* Every page size must give the same rows. */
+static void expect_since(struct world *w, uint64_t since_us, const char *expected)
+{
+	char text[TEXT_MAX];
+
+	for (uint32_t limit = 1; limit <= 4; limit++) {
+		describe(w, (struct listing_query){.limit = limit, .since_us = since_us}, text);
+		assert_string_equal(text, expected);
+	}
+}
+
+static void finish(struct world *w, const struct job_entry *job, int32_t code)
+{
+	fake_report(w, &w->worker[0], job_entry_attempt(job), REPORT_STARTED, 0);
+	world_pass(w, SECOND);
+	report_exit(w, job, code);
+	world_pass(w, SECOND);
+}
+
+static void reservations_precede_running_and_ended_attempts(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+
+	expect_since(w, 0, "");
+	finish(w, SUBMIT(ALICE, .name = "good"), 0);
+	finish(w, SUBMIT(ALICE, .name = "bad"), 3);
+	SUBMIT(ALICE, .name = "endless");
+	SUBMIT(BOB, .name = "long", .timeout_ms = HOUR_MS);
+	SUBMIT(CAROL, .name = "next", .timeout_ms = 5 * MINUTE_MS);
+	expect_since(w, 0,
+		     "reserved next w0 5m, running long w0 60m, running endless w0, "
+		     "ended bad w0 exit_code, ended good w0 succeeded");
+}
+
+static void multi_node_job_has_a_row_on_each_worker(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+
+	SUBMIT(ALICE, .name = "first", .nodes = 2, .timeout_ms = HOUR_MS);
+	SUBMIT(BOB, .name = "second", .nodes = 2, .timeout_ms = MINUTE_MS);
+	expect_since(w, 0,
+		     "reserved second w0 1m, reserved second w1 1m, "
+		     "running first w0 60m, running first w1 60m");
+}
+
+static void since_selects_by_the_end_of_each_attempt(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+	const struct job_entry *old = SUBMIT(ALICE, .name = "old");
+	const struct job_entry *retried = SUBMIT(ALICE, .name = "retried");
+
+	finish(w, retried, 1);
+	const uint64_t since_us = w->director[w->leader]->wall_us;
+
+	act_good(w, retried->id, JOB_ACTION_RETRY, "");
+	finish(w, retried, 0);
+	expect_since(w, since_us, "running old w0, ended retried w0 succeeded");
+	finish(w, old, 0);
+	expect_since(w, since_us, "ended retried w0 succeeded, ended old w0 succeeded");
+	expect_since(
+		w, 0,
+		"ended retried w0 exit_code, ended retried w0 succeeded, ended old w0 succeeded");
+}
+
+static void cursor_of_the_wrong_length_is_refused(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	struct listing_query query = {0};
+
+	snprintf(query.cursor, sizeof(query.cursor), "%02x01", RPC_ACTIVITY);
+	assert_int_equal(ask_for_page(w, &query)->code, EXIT_USAGE);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(reservations_precede_running_and_ended_attempts),
+		trace_test(multi_node_job_has_a_row_on_each_worker),
+		trace_test(since_selects_by_the_end_of_each_attempt),
+		trace_test(cursor_of_the_wrong_length_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
