@@ -234,7 +234,7 @@ await test('a stopped worker is not failing, and its lost output is explained', 
 }, /404/);
 
 const PAGES = ['/', '/jobs', `/jobs/${stranded}`, '/run', '/services', '/services/two', '/calendar',
-  '/calendar/often', '/workers', '/workers/w1', '/members', '/audit', '/director'];
+  '/calendar/often', '/workers', '/workers/w1', '/members', '/audit', '/director', '/activity'];
 
 /** @type {(problem: string) => Promise<void>} */
 async function seeOnEveryPage(problem) {

@@ -9,6 +9,7 @@ import { mount } from './lib/render.js';
 import { currentRoute, href } from './lib/router.js';
 import { session, startSession, takeLinkToken } from './lib/session.js';
 import { restoreTheme } from './lib/theme.js';
+import { activityPage } from './pages/activity.js';
 import { auditPage } from './pages/audit.js';
 import { calendarEntryPage } from './pages/calendar-entry.js';
 import { calendarPage } from './pages/calendar.js';
@@ -35,6 +36,7 @@ import { workersPage } from './pages/workers.js';
 /** @type {Record<string, ((route: Route) => View) | undefined>} */
 const PAGES = {
   '/': overviewPage,
+  '/activity': activityPage,
   '/jobs': jobsPage,
   '/jobs/ID': jobPage,
   '/run': runPage,

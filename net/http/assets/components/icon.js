@@ -6,6 +6,7 @@ const circle = (x, y, r) => `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r}
 
 const PATHS = {
   overview: 'M4 4h6v9H4zM14 4h6v4h-6zM14 12h6v8h-6zM4 17h6v3H4z',
+  activity: 'M4 4v16M8 7h7M11 12h9M8 17h6',
   jobs: 'M3 5h18v14H3zM7 9l3 3-3 3M13 15h4',
   services: 'M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9',
   calendar: 'M4 6h16v14H4zM4 11h16M8 3v5M16 3v5',

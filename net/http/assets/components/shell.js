@@ -51,7 +51,7 @@ function sidebar(route) {
   return h('nav', { class: menuOpen ? 'sidebar open' : 'sidebar', 'aria-label': 'Main' },
     h('div', {},
       brand(),
-      link('overview', ''),
+      link('overview', ''), link('activity'),
       h('p', { class: 'nav-group' }, 'Workload'),
       link('jobs'), link('services'), link('calendar'), link('usage'), link('limits'),
       h('p', { class: 'nav-group' }, 'Cluster'),

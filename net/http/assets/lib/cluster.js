@@ -67,6 +67,12 @@ import { live } from './live.js';
  *   detail: string?}} AuditRecord
  * @typedef {{attempt: number, step: number, worker: string?, worker_id: string?, started_at: string?,
  *   duration_ms: number?, cause: string?, exit_code: number?}} Attempt
+ * @typedef {{state: 'reserved' | 'running' | 'ended', job_id: string, name: string, array_index: number?,
+ *   owner: string, worker_id: string, attempt: number?, step: number?, start_at: string, end_at: string?,
+ *   cause: string?}} Activity
+ * @typedef {{id: string?, state: string, changed_at: string?, reason: string?}} Drain
+ * @typedef {{name: string, start_at: string, end_at: string, reason: string?, all: boolean,
+ *   workers: string[]?}} MaintenanceWindow
  * @typedef {{id: string, cpu_percent: number?, memory_percent: number?}} Load
  * @typedef {{day: string?, days: number, owner: string?, worker: string?, jobs: number, attempts: number,
  *   wait_ms: number, run_ms: number, reserved_cpu_ms: number, used_cpu_ms: number,
@@ -144,6 +150,15 @@ export const calendarEntry = (name) => live(['calendar', name]);
 export const audit = (query) => live(['audit'], { query });
 /** @type {(id: string) => Resource<List<Attempt>>} */
 export const attempts = (id) => live(['jobs', id, 'attempts']);
+/** @type {() => Resource<List<AuditRecord>>} */
+export const wholeAudit = () => live(['audit'], { query: { limit: 1000 }, allPages: true, intervalMs: 5000 });
+/** @type {(since: string) => Resource<List<Activity>>} */
+export const activity = (since) =>
+  live(['activity'], { query: { since }, allPages: true, itemsMax: 50_000, intervalMs: 5000 });
+/** @type {() => Resource<List<Drain>>} */
+export const drains = () => live(['drains'], { allPages: true, intervalMs: 5000 });
+/** @type {() => Resource<List<MaintenanceWindow>>} */
+export const windows = () => live(['windows'], { allPages: true, intervalMs: 5000 });
 /** @type {() => Resource<List<Load>>} */
 export const load = () => live(['load'], { allPages: true, intervalMs: 5000 });
 /** @type {(by: string, query: Query) => Resource<List<Usage>>} Each request reads all rows of the period. */

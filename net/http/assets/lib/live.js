@@ -21,6 +21,7 @@ const LANE_WIDTH = { page: 3, status: 1 };
  * @property {Query} [query] may change; the previous result stays until the new one arrives
  * @property {string} [name] tells apart the resources of one page that have the same path
  * @property {boolean} [allPages] follow the cursors of a list to its end
+ * @property {number} [itemsMax] but stop at this many; `next_cursor` then tells whether there are more
  * @property {number} [intervalMs]
  * @property {keyof typeof LANE_WIDTH} [lane]
  * @property {(data: any) => void} [onData]
@@ -79,9 +80,10 @@ export class Resource {
   async fetch(signal) {
     const data = await get(this.url, signal);
     if (!this.options.allPages) return data;
-    for (let page = data; page.next_cursor;) {
-      page = await get(withQuery(this.path, { ...this.query, cursor: page.next_cursor }), signal);
+    while (data.next_cursor && data.items.length < (this.options.itemsMax ?? Infinity)) {
+      const page = await get(withQuery(this.path, { ...this.query, cursor: data.next_cursor }), signal);
       data.items.push(...page.items);
+      data.next_cursor = page.next_cursor;
     }
     this.intervalMs = Math.max(this.options.intervalMs ?? INTERVAL_MS, data.items.length * INTERVAL_PER_ITEM_MS);
     return data;

@@ -32,6 +32,20 @@ export function retain(key, create) {
   return state;
 }
 
+/**
+ * Return the previous render's result while all of `inputs` are identical.
+ * @template T
+ * @param {string} key
+ * @param {unknown[]} inputs
+ * @param {() => T} compute
+ * @returns {T}
+ */
+export function memo(key, inputs, compute) {
+  const state = retain(key, () => ({ inputs, result: compute() }));
+  if (inputs.some((input, index) => input !== state.inputs[index])) Object.assign(state, { inputs, result: compute() });
+  return state.result;
+}
+
 function releaseUnused() {
   for (const [key, entry] of retained) {
     if (!entry.used) {
