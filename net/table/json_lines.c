@@ -91,6 +91,8 @@ static bool read_line(struct bytes line, struct input_table *table)
 	json_auto_t *object = json_loadb((const char *)line.data, line.len,
 					 JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, &error);
 
+	if (!object && json_error_code(&error) == json_error_null_character)
+		return input_table_fail(table, "a value contains a NUL byte");
 	if (!object)
 		return input_table_fail(table, "%s; each line must be one whole JSON object",
 					error.text);

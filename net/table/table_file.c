@@ -1,6 +1,8 @@
 /* Checks the encoding of a table file, and chooses its parser. */
 #include "net/table/table_file.h"
 
+#include <string.h>
+
 #include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 #include "core/base/text_file.h"
@@ -36,7 +38,12 @@ static bool read_text(struct bytes text, struct input_table *table)
 	    bytes_has_prefix(bytes_trim(start, " \t\n"), BYTES("{")))
 		return input_table_fail(table, "this is a JSON array; write one object on each "
 					       "line, as `jq -c '.[]'` does");
-	return table_read_csv(text, table);
+	if (table_read_csv(text, table))
+		return true;
+	if (memmem(text.data, text.len, "\n{\"", 3))
+		return input_table_fail(table, "this looks like JSON Lines, but the first line is "
+					       "not an object; delete it");
+	return false;
 }
 
 bool table_file_read(struct buffer *content, struct input_table *table)

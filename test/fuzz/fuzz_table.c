@@ -1,0 +1,84 @@
+/* Table files, lists, stored rows, and the response of witan-fetch. */
+#include "core/base/must.h"
+#include "net/table/table_file.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct job_spec example_spec(struct buffer *command)
+{
+	static const char *const argv[] = {"echo", "{a}", "{b}{a}${a}"};
+
+	must_ok(string_array_encode(argv, 3, command));
+	return (struct job_spec){.command = buffer_bytes(command)};
+}
+
+/* The director must accept and run every row that a client has accepted. */
+static void check_rows(struct input_table *table)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct job_spec spec = example_spec(&command);
+	AUTO_ROW_STORAGE storage = {0};
+	struct columns values;
+	uint32_t count = 0;
+
+	must(input_table_attach(table, &spec) && !job_spec_validate(&spec));
+	for (struct bytes rest = buffer_bytes(&table->rows); rest.len > 0; count++) {
+		struct job_spec element = spec;
+
+		must(!columns_apply_row(&element, bytes_split(rest, '\n', &rest), &storage));
+		element.lines.count = 0;
+		columns_of_element(&element, &values);
+		must(values.count > 0);
+	}
+	must(count == table->lines.count);
+}
+
+static void check_file(struct bytes input)
+{
+	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
+	AUTO_BUFFER response = BUFFER_INIT(TABLE_RESPONSE_MAX);
+	struct input_table table, decoded;
+
+	input_table_init(&table);
+	input_table_init(&decoded);
+	must_ok(buffer_append(&content, input));
+	const bool is_valid = table_file_read(&content, &table);
+
+	must(is_valid == !table.error[0]);
+	must_ok(input_table_encode(&table, &response));
+	must(input_table_decode(buffer_bytes(&response), &decoded) == is_valid);
+	if (is_valid)
+		check_rows(&decoded);
+	input_table_fini(&table);
+	input_table_fini(&decoded);
+}
+
+static void check_stored_row(struct bytes input)
+{
+	static const char *const names[] = {"a", "b"};
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER columns = BUFFER_INIT(JOB_TEXT_MAX);
+	struct job_spec spec = example_spec(&command);
+	AUTO_ROW_STORAGE storage = {0};
+
+	must_ok(string_array_encode(names, 2, &columns));
+	spec.columns = buffer_bytes(&columns);
+	(void)columns_apply_row(&spec, input, &storage);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes input = bytes_of(data, size);
+	struct input_table table;
+
+	check_file(input);
+	check_stored_row(input);
+	input_table_init(&table);
+	if (input_table_combine_list(&table, input))
+		check_rows(&table);
+	input_table_fini(&table);
+	input_table_init(&table);
+	(void)!input_table_decode(input, &table);
+	input_table_fini(&table);
+	return 0;
+}

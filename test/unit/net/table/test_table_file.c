@@ -1,0 +1,260 @@
+/* Table files and lists, and the commands that their rows give. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/rng.h"
+#include "net/table/table_file.h"
+
+static struct input_table table;
+
+static int end_test(void **state)
+{
+	(void)state;
+	input_table_fini(&table);
+	return 0;
+}
+
+static bool read_table(struct bytes text)
+{
+	AUTO_BUFFER content = BUFFER_INIT(LINES_SIZE_MAX);
+
+	input_table_fini(&table);
+	input_table_init(&table);
+	buffer_must_append(&content, text);
+	return table_file_read(&content, &table);
+}
+
+static void expect_bytes(struct bytes actual, struct bytes expected)
+{
+	if (!bytes_equal(actual, expected))
+		fail_msg("`%.*s` is not `%.*s`", BYTES_ARG(actual), BYTES_ARG(expected));
+}
+
+static void expect_rows(const char *file, const char *rows)
+{
+	if (!read_table(bytes_str(file)))
+		fail_msg("%s: %s", file, table.error);
+	expect_bytes(buffer_bytes(&table.rows), bytes_str(rows));
+}
+
+static void expect_error(const char *file, const char *message)
+{
+	if (read_table(bytes_str(file)) || !strstr(table.error, message))
+		fail_msg("%s: `%s` lacks `%s`", file, table.error, message);
+}
+
+static void expect_warning(const char *file, const char *message)
+{
+	assert_true(read_table(bytes_str(file)));
+	buffer_must_append(&table.warnings, bytes_of("", 1));
+	assert_non_null(strstr((const char *)table.warnings.data, message));
+}
+
+static void spreadsheets_give_the_rows_of_a_clean_file(void **state)
+{
+	static const char *const files[] = {
+		"a,b\n1,x y\n2,\n",
+		("\xef\xbb\xbf"
+		 "a,b\r\n1,x y\r\n2,"),
+		"a;b\r1;x y\r2;\r",
+		"sep=|\na|b\n1|x y\n2|\n",
+		"\n\t\na\tb\t\n1\tx y\t\n\t\t\n2\t\t\n",
+		",,,\n,a,,b\n,1,,x y\n,2,,\n,,,\n",
+		"\"a\" , \"b\"\n  \n 1 , x y \n\"2\",\"\"\n",
+		"{\"a\": 1, \"b\": \"x y\"}\n\n{\"b\": null, \"a\": \"2\"}",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
+		expect_rows(files[i], "1\tx y\t\n2\t\t\n");
+		expect_bytes(buffer_bytes(&table.names), BYTES("\x92\xa1\x61\xa1\x62"));
+		assert_int_equal(table.warnings.len, 0);
+	}
+	expect_rows("size\tname\n3.5\"\tdisk\n", "3.5\"\tdisk\t\n");
+}
+
+static void json_values_keep_their_spelling(void **state)
+{
+	(void)state;
+	expect_rows("{\"a\":1.10,\"b\" : 123456789012345678901 ,\"c\":[1, \"}\"],\"d\":true}",
+		    "1.10\t123456789012345678901\t[1, \"}\"]\ttrue\t\n");
+}
+
+static void refusals_name_the_cause(void **state)
+{
+	(void)state;
+	expect_error("Report,\na,b\n1,2\n", "line 2: column 2 has a value, but no name in line 1");
+	expect_error("Report\na;b\n1;2\n", "no title above it");
+	expect_error("0.1,a.dat\n0.2,b.dat\n", "`0.1` is a value, not a name");
+	expect_error("a,b\n\"1\n\",2\n3\n", "line 4: it has 1 of the 2 cells");
+	expect_error("a,b\n1,2\n\"3,4\n5,6\n", "line 3: a double quote is not closed");
+	expect_error("a,b\n1,2\na,b\n", "line 3: it repeats the column names");
+	expect_error("a b,a-b\n1,2\n", "would both be $COLUMN_a_b");
+	expect_error("a\nM\xfcller\n", "line 2 is not UTF-8");
+	expect_error("PK\x03\x04", "workbook");
+	expect_error("a,b\n", "no rows");
+	expect_error("[\n {\"a\": 1}\n]", "JSON array");
+	expect_error("# inputs\n{\"a\": 1, \"b\": 2}\n", "the first line is not an object");
+	expect_error("{\"a\": 1}\n{\"b\": 1}\n", "line 2: the first line has no `b`");
+	expect_error("{\"a\": 1, \"b\": 1}\n{\"b\": 1}\n", "line 2: `a` is missing");
+}
+
+static void doubtful_rows_run_with_a_warning(void **state)
+{
+	(void)state;
+	expect_warning("a;b\nx;0,5\n", "line 2: `0,5` is passed as written");
+	expect_warning("a,b\n,kg\nx,1\ny,2\n", "line 2 is the only one without a number for `b`");
+	expect_warning("a,b\nx,1\nTotal,1\n", "line 3 looks like a total");
+}
+
+static void lists_combine_with_the_last_changing_fastest(void **state)
+{
+	(void)state;
+	expect_rows("a\nx\ny\n", "x\t\ny\t\n");
+	assert_true(input_table_combine_list(&table, BYTES("b=1, k=2")));
+	expect_bytes(buffer_bytes(&table.rows), BYTES("x\t1\t\nx\tk=2\t\ny\t1\t\ny\tk=2\t\n"));
+	assert_int_equal(table.lines.count, 4);
+	assert_false(input_table_combine_list(&table, BYTES("b=3")));
+	assert_false(input_table_combine_list(&table, BYTES("c=1,,2")));
+	assert_false(input_table_combine_list(&table, BYTES("c=\"1,2\"")));
+	assert_false(input_table_combine_list(&table, BYTES("c=")));
+}
+
+/* The result borrows from `command` and the table. */
+static struct job_spec spec_for(const char *const *argv, struct buffer *command)
+{
+	uint32_t count = 0;
+
+	while (argv[count])
+		count++;
+	buffer_clear(command);
+	assert_int_equal(string_array_encode(argv, count, command), OK);
+	return (struct job_spec){.command = buffer_bytes(command)};
+}
+
+static bool is_accepted(const char *const *argv)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct job_spec spec = spec_for(argv, &command);
+
+	return input_table_attach(&table, &spec) && !job_spec_validate(&spec);
+}
+
+#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void a_script_cannot_contain_a_column(void **state)
+{
+	(void)state;
+	expect_rows("a\nx\n", "x\t\n");
+	assert_false(is_accepted(ARGV("/bin/sh", "-euc", "echo {a}")));
+	assert_false(is_accepted(ARGV("env", "bash", "-eo", "pipefail", "-c", "--", "x '{a}'")));
+	assert_false(is_accepted(ARGV("python3.12", "-u", "-c", "print({a})")));
+	assert_true(is_accepted(ARGV("sh", "-c", "echo \"$1\" ${a} {b}", "sh", "{a}")));
+	assert_true(is_accepted(ARGV("python3", "fit.py", "-c", "{a}")));
+	assert_true(is_accepted(ARGV("grep", "-c", "{a}")));
+}
+
+static void a_row_that_cannot_run_is_refused_at_submission(void **state)
+{
+	AUTO_BUFFER file = BUFFER_INIT(LINES_SIZE_MAX);
+
+	(void)state;
+	buffer_must_append(&file, BYTES("a\nx\n"));
+	for (int i = 0; i < 15000; i++)
+		buffer_must_append(&file, BYTES("y"));
+	assert_true(read_table(buffer_bytes(&file)));
+	assert_true(is_accepted(ARGV("echo", "{a}{a}{a}{a}")));
+	assert_false(is_accepted(ARGV("echo", "{a}{a}{a}{a}{a}")));
+	assert_non_null(strstr(table.error, "row 2"));
+}
+
+static void append_random_cell(struct rng *rng, char value[64], struct buffer *file)
+{
+	static const char *const pieces[] = {"{a}", "{b}", "\"",   ",", ";", "\t", "\n", " ",
+					     "\\",  "\\n", "$(x)", "'", "=", "é",  "*"};
+
+	value[0] = '\0';
+	buffer_must_append(file, BYTES("\""));
+	for (uint64_t left = rng_below(rng, 8); left > 0; left--) {
+		const char *piece = pieces[rng_below(rng, sizeof(pieces) / sizeof(*pieces))];
+
+		snprintf(value + strlen(value), 64 - strlen(value), "%s", piece);
+		buffer_must_append(file, *piece == '"' ? BYTES("\"\"") : bytes_str(piece));
+	}
+	buffer_must_append(file, BYTES("\""));
+}
+
+static void any_value_reaches_its_argument_and_variable_unchanged(void **state)
+{
+	AUTO_BUFFER file = BUFFER_INIT(LINES_SIZE_MAX);
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER expected = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_ROW_STORAGE storage = {0};
+	char a[64], b[64], joined[160];
+	struct columns values;
+	struct rng rng;
+
+	(void)state;
+	rng_init(&rng, 1);
+	for (int round = 0; round < 2000; round++) {
+		const struct bytes delimiter = bytes_of(&",;\t"[round % 3], 1);
+
+		buffer_clear(&file);
+		buffer_must_append(&file, BYTES("a"));
+		buffer_must_append(&file, delimiter);
+		buffer_must_append(&file, BYTES("b"));
+		buffer_must_append(&file, delimiter);
+		buffer_must_append(&file, BYTES("n\n"));
+		append_random_cell(&rng, a, &file);
+		buffer_must_append(&file, delimiter);
+		append_random_cell(&rng, b, &file);
+		buffer_must_append(&file, delimiter);
+		buffer_must_append(&file, BYTES("1\n"));
+		assert_true(read_table(buffer_bytes(&file)));
+		struct job_spec spec = spec_for(ARGV("x", "{a}", "{{b}}{c}${a}{a}"), &command);
+
+		assert_true(input_table_attach(&table, &spec));
+		assert_null(columns_apply_row(&spec, bytes_before(buffer_bytes(&table.rows), '\n'),
+					      &storage));
+		snprintf(joined, sizeof(joined), "{%s}{c}${a}%s", b, a);
+		expect_bytes(spec.command, spec_for(ARGV("x", a, joined), &expected).command);
+		spec.lines.count = 0;
+		columns_of_element(&spec, &values);
+		assert_int_equal(values.count, 3);
+		expect_bytes(values.values[0], bytes_str(a));
+		expect_bytes(values.values[1], bytes_str(b));
+	}
+}
+
+static void a_table_needs_schema_version_8(void **state)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct job_spec spec = spec_for(ARGV("true"), &command);
+
+	(void)state;
+	expect_rows("a\nx\n", "x\t\n");
+	assert_true(input_table_attach(&table, &spec));
+	assert_int_equal(job_spec_schema_version(&spec), 8);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(spreadsheets_give_the_rows_of_a_clean_file),
+		cmocka_unit_test(json_values_keep_their_spelling),
+		cmocka_unit_test(refusals_name_the_cause),
+		cmocka_unit_test(doubtful_rows_run_with_a_warning),
+		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
+		cmocka_unit_test(a_script_cannot_contain_a_column),
+		cmocka_unit_test(a_row_that_cannot_run_is_refused_at_submission),
+		cmocka_unit_test(any_value_reaches_its_argument_and_variable_unchanged),
+		cmocka_unit_test(a_table_needs_schema_version_8),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, end_test);
+}
