@@ -6,69 +6,12 @@
 #include <string.h>
 
 #include "cli/base/settings.h"
+#include "cli/base/usage_errors.h"
 #include "cli/client/target.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/help.h"
-#include "core/base/must.h"
-#include "core/base/suggest.h"
-
-#define COMMANDS_MAX 64u
-
-/* --- unknown commands --- */
-
-/* For names that users know from Slurm and other tools, or that are subcommands here. */
-static const char *equivalent_command(const char *name)
-{
-	static const char *const equivalents[][2] = {
-		{"cancel", "job cancel ID"},
-		{"stop", "job stop ID"},
-		{"abort", "job abort ID"},
-		{"resume", "job resume ID"},
-		{"retry", "job retry ID"},
-		{"skip", "job skip ID"},
-		{"archive", "job archive ID"},
-		{"kill", "job cancel ID"},
-		{"scancel", "job cancel ID"},
-		{"ps", "jobs"},
-		{"squeue", "jobs"},
-		{"sacct", "jobs --all"},
-		{"sbatch", "submit"},
-		{"srun", "run"},
-		{"parallel", "run --array"},
-		{"sinfo", "workers"},
-		{"drain", "node drain NODE"},
-		{"disable", "node disable NODE"},
-		{"enable", "node enable NODE"},
-		{"cron", "calendar"},
-	};
-
-	for (size_t i = 0; i < sizeof(equivalents) / sizeof(*equivalents); i++)
-		if (!strcmp(equivalents[i][0], name))
-			return equivalents[i][1];
-	return NULL;
-}
-
-static int fail_unknown_command(const char *name)
-{
-	const char *names[COMMANDS_MAX + 1] = {0};
-	const char *equivalent = equivalent_command(name);
-	size_t count = 0;
-
-	if (equivalent)
-		return fail(EXIT_USAGE, "unknown command `%s`; use `witan %s`", name, equivalent);
-
-	for (const struct command_topic *topic = command_topics; topic->title; topic++)
-		for (size_t i = 0; topic->commands[i]; i++) {
-			must(count < COMMANDS_MAX);
-			names[count++] = topic->commands[i]->name;
-		}
-	const char *suggestion = suggest_closest(name, names);
-	if (suggestion)
-		return fail(EXIT_USAGE, "unknown command `%s`; did you mean `%s`?", name,
-			    suggestion);
-	return fail(EXIT_USAGE, "unknown command `%s`; see `witan help`", name);
-}
+#include "cli/job/command_warnings.h"
 
 /* --- help --- */
 
@@ -104,7 +47,7 @@ static int run_help(struct command_context *ctx)
 	}
 	const struct command *root = command_find(command_topics, ctx->argv[0]);
 	return root ? print_help(root, ctx->argc - 1, ctx->argv + 1)
-		    : fail_unknown_command(ctx->argv[0]);
+		    : usage_fail_command(command_topics, ctx->argv[0]);
 }
 
 static const struct command help_command = {
@@ -173,6 +116,21 @@ static int fail_local_only(const struct command *root, const struct command *com
 		    command_path(root, command).s, target->origin);
 }
 
+static int run_command_line(struct command_context *ctx)
+{
+	const struct command_line *line = ctx->line;
+	const bool submits_job =
+		line->command->takes_job_command && option_is_known(line, "--upload");
+
+	if (submits_job)
+		command_warn_of_syntax(line);
+	const int code = line->command->run(ctx);
+
+	if (submits_job && (code != EXIT_OK || line->command == &submit_command))
+		command_warn_of_local_file(line);
+	return code;
+}
+
 static int parse_and_run(const struct command *root, struct target *target, int argc, char **argv)
 {
 	static struct config config; /* too large for the stack */
@@ -209,7 +167,11 @@ static int parse_and_run(const struct command *root, struct target *target, int 
 	else if (code == EXIT_OK && client.remote && line.command->scope == SCOPE_LOCAL)
 		code = fail_local_only(line.root, line.command, target);
 	else if (code == EXIT_OK)
-		code = line.command->run(&ctx);
+		code = run_command_line(&ctx);
+	if (code != EXIT_OK)
+		usage_advise_on_values(&line);
+	if (code == EXIT_CONFIG && !skips_settings)
+		settings_advise_if_missing(&config, root);
 	client_close(&client);
 	options_fini(&line);
 	free(rest.words);
@@ -240,7 +202,7 @@ int dispatch_run(int argc, char **argv)
 
 	const struct command *root = command_find(command_topics, name);
 	if (!root)
-		return fail_unknown_command(name);
+		return usage_fail_command(command_topics, name);
 	if (has_help_flag(root, argc, argv))
 		return print_help(root, argc, argv);
 	if (root->settings == SETTINGS_NONE)

@@ -5,6 +5,7 @@
 #include "core/proto/rpc.h"
 
 #define FIX_SCHEDULERS_RUN_JOBS "sudo witan config set --in_process_worker=yes"
+#define FIX_REACH_DEV           "paste its `export` lines and leave out sudo"
 
 /* Ends the message when access to the socket or the configuration is denied. `witan doctor` shows
  * it separately, as the remedy. */

@@ -15,3 +15,4 @@ MUST_USE enum err file_write(const char *path, struct bytes text, mode_t mode, g
 /* Like `mkdir -p`. Every directory that is created gets `mode`. */
 MUST_USE enum err directory_create(const char *path, mode_t mode);
 bool file_exists(const char *path);
+bool file_is_regular(const char *path);

@@ -6,11 +6,9 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/usage_errors.h"
 #include "core/base/must.h"
-#include "core/base/suggest.h"
-
-/* Candidates for a "did you mean" suggestion; more than any command has. */
-#define SUGGESTIONS_MAX 128u
+#include "core/base/text.h"
 
 const struct command_option connection_options[] = {
 	{.name = "--socket",
@@ -103,6 +101,14 @@ bool option_is_pair(const char *value)
 	return value[0] != '=' && strchr(value, '=');
 }
 
+bool option_is_job_source(const char *word)
+{
+	const char *suffix = strrchr(word, '.');
+
+	return text_has_prefix(word, SERVICE_PREFIX) || !strcmp(word, "-") ||
+	       (suffix && suffix != word && !strcmp(suffix, ".job"));
+}
+
 static bool has_verbatim_argument(const struct command *command)
 {
 	for (const struct command_argument *argument = command->arguments; argument->name;
@@ -126,6 +132,14 @@ static const struct command_option *match_option(const struct command_line *line
 	if (line->root->settings == SETTINGS_CLIENT && option_matches(&no_wait, word, value))
 		return has_verbatim_argument(line->command) ? &no_wait_in_place : &no_wait;
 	return NULL;
+}
+
+bool option_is_known(const struct command_line *line, const char *name)
+{
+	const char *value;
+
+	return match_option(line, name, &value) ||
+	       (line->root->settings == SETTINGS_CLIENT && connection_option_find(name, &value));
 }
 
 /* --- values that look like options --- */
@@ -183,78 +197,6 @@ void options_attach_values(const struct command_topic *topics, int *argc, char *
 				i++;
 		}
 	}
-}
-
-/* --- errors --- */
-
-static int fail_usage(const struct command_line *line, const char *problem, const char *word)
-{
-	return fail(EXIT_USAGE, "%s `%s`; see `witan help %s`", problem, word,
-		    command_path(line->root, line->command).s);
-}
-
-static int fail_missing_separator(const struct command_line *line, const char *word)
-{
-	return fail(EXIT_USAGE,
-		    "unexpected `%s`; put -- before the job's command, and see `witan help %s`",
-		    word, command_path(line->root, line->command).s);
-}
-
-/* The closest option that the command accepts, without its dashes; NULL if none is close. */
-static const char *suggest_option(const struct command_line *line, const char *word)
-{
-	const char *names[SUGGESTIONS_MAX + SETTING_COUNT + 1] = {"help"};
-	const struct command_option *option;
-	size_t count = 1;
-
-	for (size_t i = 0;
-	     count < SUGGESTIONS_MAX && (option = command_option_at(line->command, i)); i++)
-		if (!option->hidden)
-			names[count++] = option->name + 2;
-	if (line->root->settings == SETTINGS_CLIENT)
-		for (option = connection_options; option->name; option++)
-			names[count++] = option->name + 2;
-	else
-		for (enum setting_id id = 0; id < SETTING_COUNT; id++)
-			names[count++] = config_setting(id)->name;
-
-	word += strspn(word, "-");
-	char *name = must_strndup(word, strcspn(word, "="));
-	const char *suggestion = suggest_closest(name, names);
-	/* It may be an abbreviation rather than a typo. */
-	for (size_t i = 0; !suggestion && strlen(name) > 1 && i < count; i++)
-		if (!strncmp(names[i], name, strlen(name)))
-			suggestion = names[i];
-	free(name);
-	return suggestion;
-}
-
-static int fail_unknown_option(const struct command_line *line, const char *word)
-{
-	const char *suggestion = option_is_help(word) ? NULL : suggest_option(line, word);
-
-	if (suggestion)
-		return fail(EXIT_USAGE, "unknown option `%s`; did you mean `--%s`?", word,
-			    suggestion);
-	if (line->command->takes_job_command && line->argument_count > 0)
-		return fail_missing_separator(line, word);
-	return fail_usage(line, "unknown option", word);
-}
-
-static int fail_unknown_subcommand(const struct command_line *line, const char *word)
-{
-	const struct command *subcommands = line->root->subcommands;
-	const char *names[SUGGESTIONS_MAX + 1] = {0};
-
-	if (word[0] == '-')
-		return fail_unknown_option(line, word);
-	for (size_t i = 0; i < SUGGESTIONS_MAX && subcommands[i].name; i++)
-		names[i] = subcommands[i].name;
-	const char *suggestion = suggest_closest(word, names);
-	if (suggestion)
-		return fail(EXIT_USAGE, "unknown subcommand `%s`; did you mean `witan %s %s`?",
-			    word, line->root->name, suggestion);
-	return fail_usage(line, "unknown subcommand", word);
 }
 
 /* --- parsing --- */
@@ -319,12 +261,10 @@ static int take_subcommand(struct parser *p)
 	struct command_line *line = p->line;
 
 	if (p->word_count == 0)
-		return line->root->run ? EXIT_OK
-				       : fail(EXIT_USAGE, "missing subcommand; see `witan help %s`",
-					      line->root->name);
+		return line->root->run ? EXIT_OK : usage_fail_subcommand(line, NULL);
 	const struct command *sub = command_find_subcommand(line->root, p->words[0]);
 	if (!sub)
-		return fail_unknown_subcommand(line, p->words[0]);
+		return usage_fail_subcommand(line, p->words[0]);
 	line->command = sub;
 	if (sub->same_as)
 		line->root = line->command = sub->same_as;
@@ -349,9 +289,7 @@ static int add_argument(struct command_line *line, const char *word)
 	const struct command_argument *argument = next_argument(line);
 
 	if (!argument)
-		return line->command->takes_job_command
-			       ? fail_missing_separator(line, word)
-			       : fail_usage(line, "unexpected argument", word);
+		return usage_fail_argument(line, word);
 	if (argument->max_len && strlen(word) > argument->max_len)
 		return fail(EXIT_USAGE, "%s is longer than %zu bytes", argument->name,
 			    argument->max_len);
@@ -386,7 +324,7 @@ static int take_remaining_words(struct parser *p, char *const *argv_end)
 			line->wants_help = true;
 			break;
 		} else if (strcmp(word, "--") != 0) {
-			code = fail_unknown_option(line, word);
+			code = usage_fail_option(line, word);
 		} else if (line->command->takes_job_command) {
 			/* Nothing after `--` has been removed, so this is the tail of argv. */
 			line->job_argc = (uint32_t)(p->word_count - i - 1);
@@ -422,10 +360,10 @@ static int check_required(const struct command_line *line)
 
 	for (uint32_t i = 0; arguments[i].name; i++)
 		if (i >= line->argument_count && !arguments[i].optional)
-			return fail_usage(line, "missing argument", arguments[i].name);
+			return usage_fail_missing_argument(line, &arguments[i]);
 	for (size_t i = 0; (option = command_option_at(line->command, i)); i++)
 		if (option->required && !option_is_set(line, option->name))
-			return fail_usage(line, "missing option", option->name);
+			return usage_fail_missing_option(line, option);
 	return EXIT_OK;
 }
 
@@ -436,7 +374,8 @@ static struct parser parser_start(const struct command *root, int argc, char *co
 	const size_t capacity = (size_t)argc + 1;
 	struct parser p = {.line = line, .word_count = argc};
 
-	*line = (struct command_line){.root = root, .command = root};
+	*line = (struct command_line){
+		.root = root, .command = root, .words = argv, .word_count = argc};
 	line->options = must_calloc(capacity, sizeof(*line->options));
 	line->arguments = must_calloc(capacity, sizeof(*line->arguments));
 	p.words = must_calloc(capacity, sizeof(*p.words));

@@ -18,6 +18,8 @@ struct option_use {
 struct command_line {
 	const struct command *root;    /* the top-level command */
 	const struct command *command; /* the subcommand, or else `root` */
+	char *const *words;            /* all that were parsed */
+	int word_count;
 	struct option_use *options;
 	uint32_t option_count;
 	const char **arguments; /* NULL-terminated */
@@ -27,7 +29,8 @@ struct command_line {
 	bool wants_help; /* if set, the rest is incomplete and unchecked */
 };
 
-#define LABEL_HINT "to choose workers by label, use --on"
+#define SERVICE_PREFIX "service:"
+#define LABEL_HINT     "to choose workers by label, use --on"
 #define NO_WAIT_OPTION                                                                             \
 	{                                                                                          \
 		.name = "--no-wait",                                                               \
@@ -75,6 +78,10 @@ uint32_t option_choice_bits(const struct option_use *use);
 
 /* Whether `word` is this option. *value is set to the value within `word`, or to NULL. */
 bool option_matches(const struct command_option *option, const char *word, const char **value);
+/* Whether the command has an option of this name, given or not. */
+bool option_is_known(const struct command_line *line, const char *name);
 bool option_is_help(const char *word);
 /* Whether `value` has the form NAME=VALUE, with a name that is not empty. */
 bool option_is_pair(const char *value);
+/* Whether `word` can be a JOB argument: FILE.job, `-` or service:NAME. */
+bool option_is_job_source(const char *word);

@@ -193,3 +193,16 @@ bool settings_reload(struct config *c, const struct command *command, int argc, 
 	free(rest.words);
 	return code == EXIT_OK && config_check(c, error) == OK;
 }
+
+void settings_advise_if_missing(const struct config *c, const struct command *command)
+{
+	if (command->settings == SETTINGS_CLIENT || starts_node(command) || c->path[0])
+		return;
+	if (c->origin[SETTING_socket] > ORIGIN_FILE &&
+	    c->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
+		fail(EXIT_CONFIG,
+		     "this command needs the node's files, and only its socket is known; "
+		     "export WITAN_CONFIG too, as `witan dev` prints it");
+	else if (c->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
+		fail(EXIT_CONFIG, "for a cluster of `witan dev`, " FIX_REACH_DEV);
+}

@@ -21,3 +21,5 @@ int settings_load(struct config *c, const struct command *command, int argc, cha
  * with a message in `error`. */
 bool settings_reload(struct config *c, const struct command *command, int argc, char **argv,
 		     char error[CONFIG_ERROR_MAX]);
+/* After `command` has failed with EXIT_CONFIG: if it found no node's files, say how to name them. */
+void settings_advise_if_missing(const struct config *c, const struct command *command);

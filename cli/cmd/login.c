@@ -67,7 +67,8 @@ static int establish_trust(struct client *c, struct remote_config *login)
 	if (code == EXIT_OK)
 		return code;
 	if (code != EXIT_CONFIG || login->ca_file[0])
-		return fail(code, "%s", c->error);
+		return fail(code, "%s; `witan certificate` on a scheduler shows its address",
+			    c->error);
 	if (login->fingerprint[0])
 		return fail(
 			code,

@@ -12,7 +12,9 @@ bool constraint_option_check(const char *value)
 	if (is_certified_constraint(bytes_str(value)))
 		return true;
 	if (!option_is_pair(value)) {
-		fail(EXIT_USAGE, "--on takes LABEL=VALUE, not `%s`", value);
+		fail(EXIT_USAGE,
+		     "--on takes LABEL=VALUE, not `%s`; for a node's name, write `--on node=%s`",
+		     value, value);
 		return false;
 	}
 	if (is_certified_constraint(bytes_of(value, strcspn(value, "="))))

@@ -7,9 +7,11 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/base/options.h"
 #include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
+#include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/proto/rpc.h"
 #include "sched/api/command_job.h"
@@ -17,19 +19,14 @@
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
-static const char service_prefix[] = "service:", file_suffix[] = ".job";
-
 bool source_from_argument(struct job_source *source, const char *word)
 {
-	size_t len = strlen(word), suffix_len = strlen(file_suffix);
-
-	if (!strncmp(word, service_prefix, strlen(service_prefix)))
-		source->service = word + strlen(service_prefix);
-	else if (!strcmp(word, "-") ||
-		 (len > suffix_len && !strcmp(word + len - suffix_len, file_suffix)))
-		source->file = word;
-	else
+	if (!option_is_job_source(word))
 		return false;
+	if (text_has_prefix(word, SERVICE_PREFIX))
+		source->service = word + strlen(SERVICE_PREFIX);
+	else
+		source->file = word;
 	return true;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/usage_errors.h"
 #include "cli/job/constraint_option.h"
 #include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
@@ -166,7 +167,7 @@ static const struct command_option own_options[] = {
 	 .max_count = IMAGE_MOUNTS_MAX},
 	{.name = "--on",
 	 .value = "LABEL=VALUE",
-	 .help = "Run only on workers with this label",
+	 .help = "Run only on workers with this label; node=NAME selects one worker",
 	 .max_count = ARGV_MAX,
 	 .set = add_constraint},
 	{.name = "--mail-type",
@@ -328,8 +329,7 @@ static int read_source(const struct command_line *line, struct job_source *sourc
 			    argument);
 	/* Without `--`, the options of a job's command would be taken for witan's. */
 	if (argument && !source_from_argument(source, argument))
-		return fail(EXIT_USAGE, "put -- before the job's command: witan %s -- %s",
-			    line->root->name, argument);
+		return usage_fail_argument(line, argument);
 	/* --file can override a job file that precedes it, and nothing else. */
 	if (argument && file && (source->service || file->arguments_before == 0))
 		return fail(EXIT_USAGE, "--file and `%s` cannot be combined", argument);

@@ -2,6 +2,7 @@
 #include "core/base/suggest.h"
 
 #include <ctype.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -9,7 +10,9 @@
 
 #include "core/base/must.h"
 
-#define WORD_MAX 40u /* longer words get no suggestion */
+#define WORD_MAX   40u /* longer words get no suggestion */
+#define LONG_WORD  9u
+#define SHORT_WORD 4u
 
 static char normalize(char c)
 {
@@ -68,4 +71,20 @@ const char *suggest_closest(const char *word, const char *const *candidates)
 		}
 	}
 	return best;
+}
+
+const char *suggest_correction(const char *word, const char *const *candidates)
+{
+	const char *best = suggest_closest(word, candidates);
+	const size_t len = strlen(word);
+
+	if (!best)
+		return NULL;
+	const uint32_t edits = edit_distance(word, len, best, strlen(best));
+	const bool has_same_start = normalize(word[0]) == normalize(best[0]) ||
+				    (len > 1 && normalize(word[1]) == normalize(best[0]));
+
+	if (edits > (len >= LONG_WORD ? 2 : 1))
+		return NULL;
+	return has_same_start || len > SHORT_WORD ? best : NULL;
 }

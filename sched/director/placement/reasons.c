@@ -367,6 +367,8 @@ static void append_unsuitable(const struct placement_requirements *req,
 	} else {
 		append(text, "no eligible worker can enforce the job's limits (needs cgroup "
 			     "delegation; see job_cgroup)");
+		if (req->required_capabilities & ~incapable->capabilities & EXEC_CAP_CPU)
+			append(text, "; use --reserve-cpu instead of --cpu to run without a limit");
 	}
 }
 

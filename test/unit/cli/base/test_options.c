@@ -199,7 +199,7 @@ static void typos_and_abbreviations_get_a_suggestion(void **state)
 	assert_rejected("run -name a", "did you mean `--name`?");
 	assert_rejected("run --sokcet=/a", "did you mean `--socket`?");
 	assert_rejected("list --sedes=a", "did you mean `--seeds`?");
-	assert_rejected("list --colour", "unknown option `--colour`; see `witan help other`");
+	assert_rejected("list --colour", "unknown option `--colour`; it takes `--force`");
 	assert_rejected("run --xyzzy", "see `witan help thing run`");
 	assert_rejected("shwo", "did you mean `witan thing show`?");
 }

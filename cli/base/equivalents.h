@@ -1,0 +1,38 @@
+/* What to type instead of the commands, options and values of Slurm, Docker, kubectl, GNU parallel
+ * and other tools. They are never accepted: the tables only supply the advice in error messages. */
+#pragma once
+
+#include "cli/base/options.h"
+
+enum equivalent_kind {
+	EQUIVALENT_COMMAND,
+	EQUIVALENT_SUBCOMMAND,
+	EQUIVALENT_OPTION,
+	EQUIVALENT_ARGUMENT, /* one more than the command takes */
+	EQUIVALENT_VALUE,    /* written --OPTION=VALUE or ARGUMENT=VALUE; matches no valid value */
+	EQUIVALENT_KIND_COUNT,
+};
+
+/* The first row that applies wins. A row applies only to commands that have every option that its
+ * advice quotes as `--name`. */
+struct equivalent {
+	const char *commands; /* such as "logs|job show"; NULL for any */
+	const char *words;    /* fnmatch() patterns, separated by spaces */
+	const char *advice;   /* %v stands for the word, or for the value */
+};
+
+/* Each ends with a zero row. */
+extern const struct equivalent *const equivalents[EQUIVALENT_KIND_COUNT];
+
+#define PARALLEL_ADVICE                                                                            \
+	"list the inputs as `--each NAME=a,b,c` before the command, and write {NAME} in it"
+
+struct advice {
+	char s[512]; /* empty if there is none */
+};
+
+/* `line` is NULL for EQUIVALENT_COMMAND. */
+struct advice equivalent_find(enum equivalent_kind kind, const struct command_line *line,
+			      const char *word);
+/* The subcommand of `root` that means the same as `word`, such as `list` for `ls`, or NULL. */
+const char *equivalent_subcommand(const struct command *root, const char *word);
