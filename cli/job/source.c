@@ -11,11 +11,13 @@
 #include "cli/job/env_list.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/job/limit_flags.h"
+#include "cli/job/table_input.h"
 #include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/proto/rpc.h"
 #include "sched/api/command_job.h"
 #include "sched/api/services.h"
+#include "sched/job/columns.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
@@ -146,15 +148,35 @@ static int read_secrets(const struct job_source *source, const struct job_file *
 	return code;
 }
 
-static int read_lines(const struct job_source *source, struct job_file *file, struct line_file *out)
-{
-	const char *slash = strrchr(source->file, '/'), *name = file->each_line;
-	const bool is_relative = slash && name[0] != '/' && strcmp(name, "-") != 0;
-	char path[PATH_MAX + sizeof(file->each_line)];
+struct input_path {
+	char s[2 * PATH_MAX];
+};
 
-	snprintf(path, sizeof(path), "%.*s%s", is_relative ? (int)(slash - source->file + 1) : 0,
-		 source->file, name);
-	return line_file_read(out, path, &file->submit.spec);
+/* That of each_line or each_row, or "". A relative one starts at the job file's directory. */
+static struct input_path input_path(const struct job_source *source, const struct job_file *file)
+{
+	const char *name = file->each_line[0] ? file->each_line : file->each_row;
+	const char *slash = strrchr(source->file, '/');
+	const bool is_relative = slash && name[0] && name[0] != '/' && strcmp(name, "-") != 0;
+	struct input_path path;
+
+	snprintf(path.s, sizeof(path.s), "%.*s%s",
+		 is_relative ? (int)(slash - source->file + 1) : 0, source->file, name);
+	return path;
+}
+
+/* Read the job file's lines or table, if it has any. */
+static int read_inputs(const struct job_source *source, struct job_file *file,
+		       struct line_file *out)
+{
+	const struct input_path path = input_path(source, file);
+
+	if (file->each_line[0])
+		return line_file_read(out, path.s, &file->submit.spec);
+	if (!file->each_row[0] && file->each.len == 0)
+		return EXIT_OK;
+	return table_input_read(out, path.s[0] ? path.s : NULL, buffer_bytes(&file->each),
+				&file->submit.spec);
 }
 
 static int encode_with_local_files(const struct job_source *source, struct job_file *file,
@@ -168,8 +190,8 @@ static int encode_with_local_files(const struct job_source *source, struct job_f
 		file->submit.spec.exec_options.secrets = buffer_bytes(&encoded);
 	else if (code == EXIT_OK)
 		code = fail(EXIT_USAGE, "the secrets are longer than %u KiB", JOB_TEXT_MAX >> 10);
-	if (code == EXIT_OK && file->each_line[0])
-		code = read_lines(source, file, &out->line_file);
+	if (code == EXIT_OK)
+		code = read_inputs(source, file, &out->line_file);
 	if (code == EXIT_OK)
 		code = env_list_check(&file->submit.spec);
 	if (code == EXIT_OK)
@@ -228,6 +250,21 @@ int source_encode_service_submit(const struct job_source *source, const char *ke
 	return code;
 }
 
+/* A table file may be written later, and a parameter in its path may have a placeholder. */
+static int check_table(const struct job_source *source, const struct job_file *file)
+{
+	if (file->each_line[0] || (file->each_row[0] && !file_exists(input_path(source, file).s)))
+		return EXIT_OK;
+	struct job_file copy = *file;
+	struct line_file table = {0};
+	const int code = read_inputs(source, &copy, &table);
+	const char *problem = code == EXIT_OK ? columns_check_spec(&copy.submit.spec) : NULL;
+
+	buffer_fini(&table.text);
+	buffer_fini(&table.columns);
+	return problem ? fail(EXIT_USAGE, "%s: %s", display_name(source), problem) : code;
+}
+
 int source_check(const struct job_source *source)
 {
 	AUTO_BUFFER text = BUFFER_INIT(2 * (size_t)JOB_SIZE_MAX);
@@ -237,6 +274,8 @@ int source_check(const struct job_source *source)
 
 	if (code == EXIT_OK) {
 		code = env_list_check(&file.submit.spec);
+		if (code == EXIT_OK)
+			code = check_table(source, &file);
 		if (code == EXIT_OK)
 			printf("%s is good: steps=%u parameters=%u\n", display_name(source),
 			       job_spec_step_count(&file.submit.spec), file.parameters.count);

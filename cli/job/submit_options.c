@@ -11,10 +11,13 @@
 #include "cli/job/limit_flags.h"
 #include "cli/job/parse_time.h"
 #include "cli/job/source.h"
+#include "cli/job/table_input.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "core/os/clock.h"
+#include "sched/job/columns.h"
 #include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
@@ -195,6 +198,15 @@ static const struct command_option own_options[] = {
 	 .help = "Run once for each line of FILE (- for stdin) that is not blank, passed in "
 		 "$WITAN_LINE",
 	 .kind = VALUE_FILE},
+	{.name = "--each-row",
+	 .value = "FILE",
+	 .help = "Run once for each row of a CSV, TSV or JSON Lines file (- for stdin). A column "
+		 "replaces {NAME} in arguments, and is in $COLUMN_NAME",
+	 .kind = VALUE_FILE},
+	{.name = "--each",
+	 .value = "NAME=A,B",
+	 .help = "Run once for each value, as with --each-row. Repeat it for every combination",
+	 .max_count = COLUMNS_MAX},
 	{0},
 };
 
@@ -428,10 +440,22 @@ static int encode_image(const struct command_line *line, struct job_builder *job
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
 }
 
+static int read_table(const struct command_line *line, struct job_spec *spec, struct line_file *out)
+{
+	AUTO_BUFFER lists = BUFFER_INIT(LINES_SIZE_MAX); /* more than a command line holds */
+	const char *values[COLUMNS_MAX];
+	const uint32_t count = option_values(line, "--each", values);
+
+	for (uint32_t i = 0; i < count; i++)
+		buffer_must_append(&lists, bytes_of(values[i], strlen(values[i]) + 1));
+	return table_input_read(out, option_value(line, "--each-row"), buffer_bytes(&lists), spec);
+}
+
 static int encode_command(const struct command_line *line, struct job_builder *job,
 			  struct submission *out)
 {
 	const char *each_line = option_value(line, "--each-line");
+	const bool has_table = option_is_set(line, "--each-row") || option_is_set(line, "--each");
 	struct job_spec *spec = spec_of(job);
 
 	if (line->job_argc == 0 && !option_is_set(line, "--image"))
@@ -439,14 +463,19 @@ static int encode_command(const struct command_line *line, struct job_builder *j
 			    line->root->name);
 	if (job->source.parameter_count)
 		return fail(EXIT_USAGE, "--set requires a job file or service");
-	if (spec->array.max_parallel && !spec->array.step && !each_line)
-		return fail(EXIT_USAGE, "--max-parallel requires --array or --each-line");
+	if (spec->array.max_parallel && !spec->array.step && !each_line && !has_table)
+		return fail(EXIT_USAGE,
+			    "--max-parallel requires --array, --each-line, --each-row or --each");
+	if (each_line && has_table)
+		return fail(EXIT_USAGE, "--each-line cannot be combined with --each-row or --each");
 	int code = encode_image(line, job);
 
 	if (code == EXIT_OK)
 		code = encode_lists(line, job);
 	if (code == EXIT_OK && each_line)
 		code = line_file_read(&out->line_file, each_line, spec);
+	if (code == EXIT_OK && has_table)
+		code = read_table(line, spec, &out->line_file);
 	if (code == EXIT_OK)
 		code = env_list_check(spec);
 	return code == EXIT_OK ? submission_encode(out, &job->request) : code;
