@@ -123,7 +123,8 @@ class Client:
         stdout, stderr = output["stdout"], output["stderr"]
         if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
-        result = Result(job, status["succeeded"], status["exit_code"], status["reason"], stdout, stderr)
+        reason = status.get("failure") or status["reason"]
+        result = Result(job, status["succeeded"], status["exit_code"], reason, stdout, stderr)
         if losses:
             raise IncompleteOutputError("; ".join(dict.fromkeys(losses)), result)
         return result
