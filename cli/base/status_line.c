@@ -99,7 +99,9 @@ void status_line_erase(void)
 
 void status_line_before_write(FILE *stream, struct bytes data)
 {
-	if (!line.is_enabled || data.len == 0 || (stream == stdout && !line.stdout_is_terminal))
+	const bool is_terminal = stream == stderr || (stream == stdout && line.stdout_is_terminal);
+
+	if (!line.is_enabled || data.len == 0 || !is_terminal)
 		return;
 	status_line_erase();
 	line.is_mid_line = data.data[data.len - 1] != '\n';

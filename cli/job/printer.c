@@ -58,7 +58,8 @@ static void put(FILE *out, struct bytes data)
 
 static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, struct bytes data)
 {
-	FILE *out = stream == STREAM_OUT ? stdout : stderr;
+	FILE *standard = stream == STREAM_OUT ? stdout : stderr;
+	FILE *out = p->files[stream] ? p->files[stream] : standard;
 
 	errno = 0;
 	while ((p->timestamps || p->label) && data.len > 0) {
@@ -80,7 +81,8 @@ static void write_now(struct printer *p, uint32_t stream, uint64_t wall_us, stru
 	if ((fflush(out) == 0 && !ferror(out)) || (out == stderr && errno != EPIPE))
 		return;
 	if (!p->closed && errno != 0 && errno != EPIPE)
-		fail(EXIT_ERROR, "stdout: %s", strerror(errno));
+		fail(EXIT_ERROR, "%s: %s", stream == STREAM_OUT ? "stdout" : "stderr",
+		     strerror(errno));
 	p->closed = true;
 }
 

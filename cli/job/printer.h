@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "core/base/bytes.h"
 #include "sched/proto/output_index.h"
@@ -14,7 +15,8 @@
 
 struct printer {
 	bool timestamps;
-	const char *label; /* starts every line; may be NULL */
+	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
+	const char *label;         /* starts every line; may be NULL */
 	bool mid_line[STREAM_COUNT];
 	bool whole_lines; /* keep an unfinished line back, because other printers are active */
 	struct buffer unfinished[STREAM_COUNT];
