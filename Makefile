@@ -335,6 +335,7 @@ bench-jobs:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-jobs
 	@rm -rf build/bench-jobs
 	build/release/bench-jobs build/release/witan build/bench-jobs $(ROUNDS)
+	test/bench/parallel build/release/witan || [ $$? = 77 ]
 	test/bench/nomad build/release/witan || [ $$? = 77 ]
 	test/bench/slurm build/release/witan || [ $$? = 77 ]
 	test/bench/executor build/release/witan || [ $$? = 77 ]

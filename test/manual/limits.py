@@ -53,7 +53,8 @@ LIMITS = {
         "Named resources": "JOB_RESOURCES_MAX, WORKER_RESOURCES_MAX, RESOURCE_DEVICES_MAX",
         "Array index": "ARRAY_INDEX_MAX",
         "Entries of an index list": "ARRAY_RUNS_MAX",
-        "`--each-line`": "LINES_SIZE_MAX, LINE_LENGTH_MAX",
+        "`--each-line`, `--each-row` and `--each`": "LINES_SIZE_MAX, LINE_LENGTH_MAX",
+        "Columns of a table": "COLUMNS_MAX, COLUMN_NAME_MAX",
         "Running elements of an array whose job exceeds 64 KiB":
             "ACTIVE_SPEC_BYTES_MAX, ACTIVE_SPEC_BYTES_MAX / JOB_SIZE_MAX + 1",
         "Elements of an array that are cancelled before their start": "EARLY_CANCELS_MAX",
