@@ -20,7 +20,7 @@ GLIBC = {"ld-linux-x86-64.so.2", "libc.so.6", "libdl.so.2", "libm.so.6", "libpth
          "libresolv.so.2", "libutil.so.1"}
 # The source package and the licence of each library that make-sdk takes from Debian.
 FROM_DEBIAN = {"libarchive.so.13": ("libarchive", "BSD-2-Clause"), "libcurl.so.4": ("curl", "curl"),
-               "libinih.so.1": ("libinih", "BSD-3-Clause")}
+               "libcsv.so.3": ("libcsv", "LGPL-2.1-or-later"), "libinih.so.1": ("libinih", "BSD-3-Clause")}
 # conda-forge's record of these contradicts their own headers and licence files.
 CORRECTED_LICENCES = {"libidn2": "GPL-2.0-or-later OR LGPL-3.0-or-later", "p11-kit": "BSD-3-Clause"}
 INTRODUCTION = """\
@@ -40,6 +40,7 @@ SOURCES_INTRODUCTION = """
 
 `{}` has the source of each library under the LGPL, with the recipe and patches
 that built it. Get it where you got this archive or RPM; whoever passes those on must supply it too.
+The source of libcsv is in `licenses/libcsv` instead.
 
 | Package | Origin of the source | SHA-256 |
 |---|---|---|
@@ -116,7 +117,8 @@ def find_sources(libraries: dict[str, Package]) -> list[sources.Source]:
     """Those that a distributor must supply."""
     found = []
     for name, package in sorted({package.name: package for package in libraries.values()}.items()):
-        if "GPL" in package.licence:
+        includes_source = any(package.licence_files.glob("*.dsc"))
+        if "GPL" in package.licence and not includes_source:
             if package.recipe is None:
                 sys.exit(f"{name} is under the {package.licence}, but has no recipe that names its source")
             found += sources.read_recipe(name, package.recipe)
