@@ -105,16 +105,14 @@ static bool reload(void *context, uint64_t wall_us)
 	return is_valid; /* even without a change, the health check runs again */
 }
 
-static void check_config(void *context, struct host_status *status)
+static bool check_config(void *context, char error[CONFIG_ERROR_MAX])
 {
 	const struct command_context *ctx = ((const struct agent *)context)->ctx;
 	struct config *loaded = must_malloc(sizeof(*loaded));
+	const bool is_valid = settings_reload(loaded, ctx->line->root, ctx->argc, ctx->argv, error);
 
-	if (settings_reload(loaded, ctx->line->root, ctx->argc, ctx->argv, status->config_error)) {
-		status->config_error[0] = '\0';
-		status->file_names_database = host_config_names_database(loaded);
-	}
 	free(loaded);
+	return is_valid;
 }
 
 /* Keep keys out of core dumps and, if RLIMIT_MEMLOCK allows, out of swap. */

@@ -20,13 +20,4 @@ struct host_status {
 	bool lacks_descriptors; /* this and the next: lately */
 	bool drops_log_entries;
 	char config_error[CONFIG_ERROR_MAX]; /* why the files would not load now; else "" */
-	bool file_names_database; /* of an edited file; see host_config_names_database() */
 };
-
-/* Whether any setting of etcd or DynamoDB is given, whatever `store` is. */
-static inline bool host_config_names_database(const struct config *config)
-{
-	return config->etcd_hosts[0] != '\0' || config->dynamodb_region[0] != '\0' ||
-	       config->dynamodb_endpoint[0] != '\0' ||
-	       config->origin[SETTING_dynamodb_table] != ORIGIN_DEFAULT;
-}

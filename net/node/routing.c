@@ -252,14 +252,7 @@ void routing_hold_request(struct node *n, const struct event *event,
 	router_hold(n->router, event, question, &view, n->effects);
 }
 
-/* A migration begins by adding the database's settings to the file, without a restart. */
-static bool prepares_migration(const struct node *n)
-{
-	return host_config_names_database(n->config) || (n->host && n->host->file_names_database);
-}
-
-/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. Only a migration
- * is sure to complete such a removal, so it otherwise fails like any change without a director. */
+/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. */
 static bool answer_pending_removal(struct node *n, const struct event *event,
 				   const struct rpc_request *request)
 {
@@ -268,7 +261,6 @@ static bool answer_pending_removal(struct node *n, const struct event *event,
 
 	/* Only a director verifies a relayed token. */
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
-	    !prepares_migration(n) ||
 	    worker_admin_request_decode(request->arguments, &args) != OK ||
 	    args.action != WORKER_ACTION_REMOVE ||
 	    !embedded_remove_stopped(n->embedded, args.node, n->effects))

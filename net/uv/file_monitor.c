@@ -59,8 +59,9 @@ static void apply(struct file_monitor *monitor, const struct measurement *measur
 	monitor->measurement = NULL;
 	monitor->config_stamp = measurement->config_stamp;
 	status->disk = measurement->disk;
-	if (options->check_config && (has_changed || status->config_error[0] != '\0'))
-		options->check_config(options->log_context, status);
+	if (options->check_config && (has_changed || status->config_error[0] != '\0') &&
+	    options->check_config(options->log_context, status->config_error))
+		status->config_error[0] = '\0';
 }
 
 static void finish(struct blocking_task *task, bool cancelled)

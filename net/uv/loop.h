@@ -10,7 +10,6 @@
 
 #include "core/base/addr.h"
 #include "core/machine/log.h"
-#include "net/node/host_status.h"
 #include "net/node/node.h"
 
 /* The state machine to run: the node, or a substitute in tests. See net/node/node.h for the
@@ -52,9 +51,9 @@ struct loop_options {
 	/* Called with `log_context` each second; may be NULL. `missing_s` counts the calls since `addr`
 	 * left the machine. Returns true if the node should restart at another address. */
 	bool (*check_address)(void *context, uint32_t missing_s);
-	/* Called with `log_context` when the configuration file has changed; may be NULL. Sets the
-	 * members of `status` that describe the file. */
-	void (*check_config)(void *context, struct host_status *status);
+	/* Called with `log_context` when the configuration file has changed; may be NULL. Returns false,
+	 * with the reason in `error`, if a reload would be refused. */
+	bool (*check_config)(void *context, char error[CONFIG_ERROR_MAX]);
 	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
 };
 
