@@ -17,7 +17,6 @@
 #include "core/proto/rpc.h"
 #include "sched/api/command_job.h"
 #include "sched/api/services.h"
-#include "sched/job/columns.h"
 #include "sched/job/job_file.h"
 #include "sched/job/service.h"
 
@@ -258,7 +257,7 @@ static int check_table(const struct job_source *source, const struct job_file *f
 	struct job_file copy = *file;
 	struct line_file table = {0};
 	const int code = read_inputs(source, &copy, &table);
-	const char *problem = code == EXIT_OK ? columns_check_spec(&copy.submit.spec) : NULL;
+	const char *problem = code == EXIT_OK ? job_spec_validate(&copy.submit.spec) : NULL;
 
 	buffer_fini(&table.text);
 	buffer_fini(&table.columns);

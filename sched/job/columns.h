@@ -55,8 +55,11 @@ struct script_finder {
 /* Call it for each argument of a command. Returns whether this one is a script. */
 bool script_finder_next(struct script_finder *finder, struct bytes argument);
 
-/* Returns NULL, or why the spec cannot have its columns. */
-const char *columns_check_spec(const struct job_spec *spec);
+/* Whether a script in the encoded `command` has the placeholder of a column. */
+bool columns_appear_in_script(const struct columns *columns, struct bytes command);
+
+/* Returns NULL, or why a job with the encoded `env` cannot have these columns. */
+const char *columns_check(const struct columns *columns, struct bytes env);
 
 /* Owns what an element's spec borrows. Starts zeroed. */
 struct row_storage {

@@ -695,6 +695,22 @@ static const char *check_checkpoint(const struct job_spec *spec)
 			: "checkpoint must be a path inside the job's directory, such as state/";
 }
 
+static const char *check_columns(const struct job_spec *spec)
+{
+	struct columns columns;
+
+	if (spec->columns.len == 0)
+		return NULL;
+	if (spec->lines.count == 0)
+		return "the job has columns, but no rows";
+	columns_read(spec->columns, &columns);
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		if (columns_appear_in_script(&columns, job_spec_step(spec, i).command))
+			return "{NAME} in a script would run a column's value as code; read the "
+			       "variable instead, as in \"$" COLUMN_VARIABLE_PREFIX "NAME\"";
+	return columns_check(&columns, spec->env);
+}
+
 const char *job_spec_validate(const struct job_spec *spec)
 {
 	uint32_t count = job_spec_step_count(spec);
@@ -705,7 +721,7 @@ const char *job_spec_validate(const struct job_spec *spec)
 	if (!problem)
 		problem = check_checkpoint(spec);
 	if (!problem)
-		problem = columns_check_spec(spec);
+		problem = check_columns(spec);
 	if (problem)
 		return problem;
 	for (uint32_t i = 0; i < count; i++) {
