@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "core/base/grow.h"
+#include "core/os/cache_directory.h"
 #include "core/os/fd.h"
 #include "sched/archive/chunker.h"
 #include "sched/proto/blob_parts.h"
@@ -63,36 +64,6 @@ void upload_index_fini(struct upload_index *index)
 	*index = (struct upload_index){0};
 }
 
-/* Under sudo, HOME can be another user's. Root must neither trust nor create anything there. */
-static bool enter_own_directory(char path[PATH_MAX], const char *name)
-{
-	const size_t len = strlen(path);
-	struct stat st;
-
-	if (snprintf(path + len, PATH_MAX - len, "%s", name) >= (int)(PATH_MAX - len))
-		return false;
-	if (name[0])
-		(void)mkdir(path, 0700);
-	return stat(path, &st) == 0 && st.st_uid == geteuid();
-}
-
-static bool find_cache_directory(char out[PATH_MAX])
-{
-	const char *base = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
-
-	if (base && base[0] == '/') {
-		out[0] = '\0';
-		if (!enter_own_directory(out, base))
-			return false;
-	} else {
-		snprintf(out, PATH_MAX, "%s", home ? home : "");
-		if (out[0] != '/' || !enter_own_directory(out, "") ||
-		    !enter_own_directory(out, "/.cache"))
-			return false;
-	}
-	return enter_own_directory(out, "/witan") && enter_own_directory(out, "/uploads");
-}
-
 void upload_index_path(char *const *paths, char out[PATH_MAX])
 {
 	crypto_generichash_state hash;
@@ -108,7 +79,7 @@ void upload_index_path(char *const *paths, char out[PATH_MAX])
 	for (; *paths; paths++)
 		crypto_generichash_update(&hash, (const uint8_t *)*paths, strlen(*paths) + 1);
 	crypto_generichash_final(&hash, key.b, sizeof(key.b));
-	const size_t len = find_cache_directory(out) ? strlen(out) : 0;
+	const size_t len = cache_directory_find("uploads", out) ? strlen(out) : 0;
 
 	if (len == 0 ||
 	    snprintf(out + len, PATH_MAX - len, "/%s", id_text(key).s) >= (int)(PATH_MAX - len))
