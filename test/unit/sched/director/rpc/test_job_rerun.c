@@ -1,0 +1,112 @@
+/* A retry that replaces a job's upload. */
+#include "sched/api/job_rerun.h"
+#include "sched/director/control/context.h"
+#include "test/unit/sched/director_queue.h"
+
+#define OLD_SIZE 100u
+#define NEW_SIZE 200u
+#define UPLOAD   .exec_options.files.upload = {.size = OLD_SIZE, .uid = ALICE}
+
+static struct world *world_with_file_worker(void **state)
+{
+	struct world *w = empty_world(state);
+
+	w->worker[0].can_hold = EXEC_CAP_FILES;
+	add_worker(w, 0, 2, 2);
+	return w;
+}
+
+static const struct heard_answer *rerun(struct world *w, uint32_t uid, struct id job)
+{
+	struct job_rerun_request request = {.upload = {.size = NEW_SIZE, .uid = uid}};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	id_format(job, request.prefix);
+	return answer_of(
+		w, ask(w, RPC_JOB_RERUN, uid, job_rerun_request_encode(&request, &body), &body));
+}
+
+static uint64_t upload_size(struct world *w, struct id id)
+{
+	struct job job;
+
+	assert_int_equal(txn_read_job(w->director[w->leader], find_job(w, id), &job), OK);
+	return job.spec.exec_options.files.upload.size;
+}
+
+static void expect_refusal(struct world *w, uint32_t uid, struct id job, const char *why)
+{
+	const struct heard_answer *answer = rerun(w, uid, job);
+
+	assert_int_not_equal(answer->code, EXIT_OK);
+	if (!strstr(answer->why, why))
+		fail_msg("refused with: %s", answer->why);
+	assert_int_not_equal(upload_size(w, job), NEW_SIZE);
+}
+
+static void only_failed_elements_run_with_the_new_upload(void **state)
+{
+	struct world *w = world_with_file_worker(state);
+	const struct id array =
+		SUBMIT(ALICE, UPLOAD, .array = {.first = 1, .last = 2, .step = 1})->id;
+	const struct id good = job_array_element_id(array, 1), bad = job_array_element_id(array, 2);
+
+	report_exit(w, find_job(w, good), 0);
+	report_exit(w, find_job(w, bad), 1);
+	expect_refusal(w, ALICE, bad, "name the whole array");
+	assert_int_equal(rerun(w, ALICE, array)->code, EXIT_OK);
+	assert_true(find_job(w, good)->ended);
+	assert_int_equal(find_job(w, bad)->state, JOB_EXECUTING);
+	assert_int_equal(upload_size(w, bad), NEW_SIZE);
+}
+
+static void only_the_owner_of_a_failed_job_replaces_its_upload(void **state)
+{
+	struct world *w = world_with_file_worker(state);
+	const struct job_entry *job = SUBMIT(ALICE, UPLOAD);
+
+	expect_refusal(w, ALICE, job->id, "has not ended");
+	report_exit(w, job, 1);
+	expect_refusal(w, BOB, job->id, "only its owner");
+	expect_refusal(w, 0, job->id, "only its owner");
+	assert_int_equal(rerun(w, ALICE, job->id)->code, EXIT_OK);
+	assert_int_equal(upload_size(w, job->id), NEW_SIZE);
+}
+
+static void jobs_without_an_upload_of_their_own_are_refused(void **state)
+{
+	struct world *w = world_with_file_worker(state);
+	const struct job_entry *plain = SUBMIT(ALICE, .name = "plain");
+	const struct job_entry *run = SUBMIT(ALICE, UPLOAD, .service = "build");
+
+	report_exit(w, plain, 1);
+	report_exit(w, run, 1);
+	expect_refusal(w, ALICE, plain->id, "no upload");
+	expect_refusal(w, ALICE, run->id, "its service");
+}
+
+static void rerun_is_refused_until_every_node_is_upgraded(void **state)
+{
+	struct world *w = *state = world_open(100);
+
+	w->level = SCHEMA_RERUNS - 1;
+	w->worker[0].can_hold = EXEC_CAP_FILES;
+	world_lead(w, 1);
+	add_worker(w, 0, 2, 2);
+	const struct job_entry *job = SUBMIT(ALICE, UPLOAD);
+
+	report_exit(w, job, 1);
+	expect_refusal(w, ALICE, job->id, "0.5.0");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(only_failed_elements_run_with_the_new_upload),
+		trace_test(only_the_owner_of_a_failed_job_replaces_its_upload),
+		trace_test(jobs_without_an_upload_of_their_own_are_refused),
+		trace_test(rerun_is_refused_until_every_node_is_upgraded),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
