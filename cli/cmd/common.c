@@ -5,6 +5,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/listing.h"
+#include "cli/job/gather.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
 #include "cli/session/terminal_job.h"
@@ -105,12 +106,16 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 	if (code == EXIT_OK && !id_is_none(ctx->terminal))
 		code = terminal_job_apply(ctx->line, ctx->terminal, &submission);
 	if (code == EXIT_OK)
+		code = gather_check_submission(ctx->line, &submission);
+	if (code == EXIT_OK)
 		code = command_connect(ctx);
 	if (code == EXIT_OK)
 		code = file_options_apply(ctx->line, &submission.uploads, ctx->client,
 					  submission.method, &submission.request, has_results);
 	if (code == EXIT_OK)
 		code = submission_send(&submission, ctx->client, job);
+	if (code == EXIT_OK)
+		file_options_save_origin(ctx->line, &submission.uploads, *job);
 	if (code == EXIT_OK && id_is_none(ctx->terminal))
 		standard_input_warn_if_unread(ctx->line);
 	const char *input = option_value(ctx->line, "--input");

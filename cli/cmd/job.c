@@ -8,9 +8,11 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/job_filter.h"
+#include "cli/cmd/job_rerun.h"
 #include "cli/cmd/job_session.h"
 #include "cli/job/bulk_action.h"
 #include "cli/job/download.h"
+#include "cli/job/gather.h"
 #include "cli/job/limit_flags.h"
 #include "cli/job/set_warning.h"
 #include "cli/job/upload.h"
@@ -154,11 +156,20 @@ static int run_upload(struct command_context *ctx)
 static int run_fetch(struct command_context *ctx)
 {
 	const char *directory = option_value(ctx->line, "--to");
-	const int code = command_connect(ctx);
+	const char *job = ctx->line->arguments[0];
+	const bool gathers = option_is_set(ctx->line, "--results");
 
-	return code != EXIT_OK ? code
-			       : download_results(ctx->client, ctx->line->arguments[0],
-						  directory ? directory : ".");
+	if (directory && gathers)
+		return fail(EXIT_USAGE, "--to merges the elements' files and --results keeps them "
+					"apart; choose one");
+	int code = gather_check_options(ctx->line);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	return gathers ? gather_results(ctx->line, ctx->client, job)
+		       : download_results(ctx->client, job, directory ? directory : ".");
 }
 
 /* Continues after a failure, and returns the exit code of the first. */
@@ -188,6 +199,8 @@ static const struct command_option fetch_options[] = {
 	 .value = "DIRECTORY",
 	 .help = "Where to put the files (default: the current directory)",
 	 .kind = VALUE_FILE},
+	RESULTS_OPTION,
+	RESULTS_BY_OPTION,
 	{0},
 };
 
@@ -291,6 +304,16 @@ static int run_action(struct command_context *ctx)
 			result = code;
 	}
 	return result;
+}
+
+static int run_retry(struct command_context *ctx)
+{
+	const struct command_line *line = ctx->line;
+	const int code = run_action(ctx);
+
+	if (code == EXIT_OK && !option_is_set(line, "--dry-run"))
+		job_rerun_mention(ctx->client, line->arguments, line->argument_count);
+	return code;
 }
 
 static int run_skip(struct command_context *ctx)
@@ -460,11 +483,13 @@ static const struct command subcommands[] = {
 		.summary = "Download the result files of an ended job",
 		.description = "Copies the paths that the job was given with --download, and "
 			       "replaces local files of the same names. For an array, the files of "
-			       "all elements are merged. After a complete download by the job's "
-			       "owner, the cluster need not keep them.",
+			       "all elements are merged, unless you use --results. After a "
+			       "complete download by the job's owner, the cluster need not keep "
+			       "them.",
 		.arguments = {JOB_ARGUMENT(VALUE_JOB)},
 		.options = {fetch_options},
-		.examples = {"witan job fetch 3ce67dc0 --to results"},
+		.examples = {"witan job fetch 3ce67dc0 --to results",
+			     "witan job fetch 3ce67dc0 --results out --results-by sample"},
 		.run = run_fetch,
 	},
 	{
@@ -554,11 +579,31 @@ static const struct command subcommands[] = {
 		.summary = "Run failed or aborted jobs again",
 		.description = "Starts at the step that failed, or at the first step if the "
 			       "working directory was lost with its worker. For an array, retries "
-			       "the failed elements.",
+			       "the failed elements. The job keeps the files that were uploaded "
+			       "with it; see `witan job rerun`.",
 		SELECTS_JOBS,
 		.examples = {"witan job retry 3ce67dc0", "witan job retry --failed --since 2h"},
-		.run = run_action,
+		.run = run_retry,
 		.action = JOB_ACTION_RETRY,
+	},
+	{
+		.name = "rerun",
+		.summary = "Run a failed job or an array's failed elements with the current files",
+		.description =
+			"Uploads the job's paths again, from the directory that it was submitted "
+			"in, and retries it under the same id. The command and the values stay the "
+			"same. If the files have changed, it starts at the first step. Waits and "
+			"exits like `witan job wait`. With --results, completes that directory.",
+		.arguments =
+			{{.name = "ID",
+			  .help = "Job id or a prefix of it (default: the job of the --results "
+				  "directory)",
+			  .kind = VALUE_JOB,
+			  .max_len = JOB_REF_LEN,
+			  .optional = true}},
+		.options = {job_rerun_options},
+		.examples = {"witan job rerun 3ce67dc0", "witan job rerun --results out"},
+		.run = job_rerun_run,
 	},
 	{
 		.name = "requeue",

@@ -9,6 +9,7 @@
 #include "cli/job/array_follow.h"
 #include "cli/job/download.h"
 #include "cli/job/failed_elements.h"
+#include "cli/job/gather.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
 #include "cli/session/attach.h"
@@ -42,9 +43,18 @@ static void report_failure(const struct follow_result *result)
 		fail(EXIT_OK, "job %s: %s", job_state_name(result->state), result->failure.s);
 }
 
-static int follow_to_end(struct client *c, struct id job, bool has_results, bool report_progress,
-			 bool label_ranks)
+static int fetch_results(struct command_context *ctx, struct id job, bool has_results)
 {
+	if (option_is_set(ctx->line, "--results"))
+		return gather_results(ctx->line, ctx->client, id_text(job).s);
+	return has_results ? download_results(ctx->client, id_text(job).s, ".") : EXIT_OK;
+}
+
+static int follow_to_end(struct command_context *ctx, struct id job, bool has_results,
+			 bool report_progress, bool label_ranks)
+{
+	struct client *c = ctx->client;
+	const char *directory = option_value(ctx->line, "--results");
 	const struct follow_options options = {.job = job,
 					       .until_end = true,
 					       .report_progress = report_progress,
@@ -75,24 +85,24 @@ static int follow_to_end(struct client *c, struct id job, bool has_results, bool
 		fprintf(stderr, "witan: the output is incomplete; raise --max-output, or write it "
 				"to a file and use --download\n");
 	code = follow_exit_code(&result);
-	const bool downloads =
-		has_results && !result.stdout_closed && result.state != JOB_CANCELLED;
-	const int download_code = downloads ? download_results(c, id_text(job).s, ".") : EXIT_OK;
+	const bool downloads = !result.stdout_closed && result.state != JOB_CANCELLED;
+	const int download_code = downloads ? fetch_results(ctx, job, has_results) : EXIT_OK;
 
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
 		failed_elements_report(c, job);
 	if (download_code == EXIT_OK || code != EXIT_OK)
 		return code;
 	return fail(EXIT_RUN_FAILED,
-		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s` "
+		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s%s%s` "
 		    "tries again",
-		    id_text(job).s);
+		    id_text(job).s, directory ? " --results " : "", directory ? directory : "");
 }
 
 /* Nobody else can connect to the terminal, so the job is of no use without us. */
-static int follow_terminal(struct client *c, struct id job, struct session_address *address,
-			   bool has_results)
+static int follow_terminal(struct command_context *ctx, struct id job,
+			   struct session_address *address, bool has_results)
 {
+	struct client *c = ctx->client;
 	bool ended = false;
 
 	c->interrupted = prompt_catch_interrupts();
@@ -114,7 +124,7 @@ static int follow_terminal(struct client *c, struct id job, struct session_addre
 		fprintf(stderr, "\nwitan: hung up job %.8s\n", id_text(job).s);
 	return end == ATTACH_LEFT || end == ATTACH_FAILED
 		       ? code
-		       : follow_to_end(c, job, has_results, false, false);
+		       : follow_to_end(ctx, job, has_results, false, false);
 }
 
 static int run_job(struct command_context *ctx)
@@ -134,9 +144,9 @@ static int run_job(struct command_context *ctx)
 		ctx->terminal = session_id_of(address.key.public_key);
 	code = command_submit(ctx, &job, &has_results);
 	if (code == EXIT_OK && on_terminal)
-		return follow_terminal(ctx->client, job, &address, has_results);
+		return follow_terminal(ctx, job, &address, has_results);
 	if (code == EXIT_OK) {
-		code = follow_to_end(ctx->client, job, has_results, isatty(STDERR_FILENO),
+		code = follow_to_end(ctx, job, has_results, isatty(STDERR_FILENO),
 				     option_is_set(ctx->line, "--label"));
 		standard_input_warn_if_unread(ctx->line); /* a slow writer may have caught up */
 		return code;
@@ -145,7 +155,8 @@ static int run_job(struct command_context *ctx)
 	return code == EXIT_ERROR ? EXIT_RUN_FAILED : code;
 }
 
-static const struct command_option run_options[] = {LABEL_OPTION, {0}};
+static const struct command_option run_options[] = {
+	LABEL_OPTION, RESULTS_OPTION, RESULTS_BY_OPTION, {0}};
 
 const struct command run_command = {
 	.name = "run",

@@ -122,6 +122,18 @@ static void write_name(FILE *out, struct bytes name)
 		putc(isalnum(name.data[i]) ? tolower(name.data[i]) : '_', out);
 }
 
+void csv_write_row(FILE *out, const struct listing_cell *cells, uint32_t count, bool is_first)
+{
+	if (is_first)
+		fputs(BYTE_ORDER_MARK, out);
+	for (uint32_t i = 0; i < count; i++) {
+		if (i > 0)
+			putc(',', out);
+		write_cell(out, &cells[i]);
+	}
+	fputs("\r\n", out);
+}
+
 void csv_write_table(FILE *out, const struct table *table, bool is_first)
 {
 	if (is_first)

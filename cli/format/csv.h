@@ -11,3 +11,5 @@
 /* Write the rows. `is_first` adds a byte order mark, without which Excel does not assume UTF-8, and
  * the header. */
 void csv_write_table(FILE *out, const struct table *table, bool is_first);
+/* One line of a table whose header is users' text. `is_first` adds the byte order mark. */
+void csv_write_row(FILE *out, const struct listing_cell *cells, uint32_t count, bool is_first);

@@ -11,6 +11,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/client/arguments.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "core/base/id_map.h"
@@ -35,9 +36,10 @@ struct downloader {
 	struct buffer patterns; /* NUL-terminated */
 	struct files_child unpacker;
 	struct transfer_meter meter;
-	struct id_map unreachable; /* workers not to wait for again */
-	int64_t failing_since_ms;  /* 0 after progress */
-	uint64_t submitted_us;     /* on this machine's clock; 0 if it is unknown */
+	struct element_download *element; /* NULL unless it is one of a series */
+	struct id_map *unreachable;       /* workers not to wait for again */
+	int64_t failing_since_ms;         /* 0 after progress */
+	uint64_t submitted_us;            /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	uint32_t released; /* archives that the owner has given up, and that are gone */
 	bool is_single;    /* there is one archive, so its size is the total */
@@ -75,8 +77,8 @@ static bool start_unpacker(struct downloader *d, const struct results_reader *re
 				 '\0', d->submitted_us);
 
 	return buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
-	       files_child_start(&d->unpacker, "unpack", d->directory, buffer_bytes(&d->patterns),
-				 STDIN_FILENO);
+	       files_child_start(&d->unpacker, d->element ? "unpack-unsynced" : "unpack",
+				 d->directory, buffer_bytes(&d->patterns), STDIN_FILENO);
 }
 
 static bool write_stream(struct downloader *d, struct bytes data)
@@ -269,10 +271,19 @@ static bool count_absent(struct downloader *d, const struct results_reader *read
 	return true;
 }
 
-static int report_failure(struct downloader *d, const struct results_reader *reader, int code)
+static void report_message(struct downloader *d, const char *message)
 {
 	transfer_meter_end(&d->meter, NULL);
-	return fail(code, "%s", results_reader_failure(reader, bytes_str(d->c->error)).s);
+	if (!d->element)
+		fail(EXIT_OK, "%s", message);
+	else if (d->element->series->report_count++ < REPORTS_MAX)
+		fail(EXIT_OK, "%s: %s", d->directory, message);
+}
+
+static int report_failure(struct downloader *d, const struct results_reader *reader, int code)
+{
+	report_message(d, results_reader_failure(reader, bytes_str(d->c->error)).s);
+	return code;
 }
 
 /* An archive that is missing as a whole is counted, and the download continues. */
@@ -280,9 +291,9 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
 	struct result_source *source = &reader->source;
 
-	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE)
+	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE)
 		locate_again(d, source);
-	if (id_map_find(&d->unreachable, source->worker) != ID_MAP_NONE) {
+	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE) {
 		const int code = client_fail(d->c, EXIT_UNAVAILABLE, "it does not answer");
 
 		if (count_absent(d, reader, code) && d->missing == 1)
@@ -302,7 +313,7 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 	if (code == EXIT_OK || !d->c->error[0])
 		return code;
 	if (client_is_retryable(code) && (!gives_up || code == EXIT_TIMEOUT))
-		(void)!id_map_add(&d->unreachable, source->worker, 0);
+		(void)!id_map_add(d->unreachable, source->worker, 0);
 	if (reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0)
 		return report_failure(d, reader, code);
 	if (count_absent(d, reader, code) && d->missing <= REPORTS_MAX)
@@ -325,13 +336,15 @@ static void report_loss(void *context, const struct result_loss *loss)
 
 	if (loss->kind == LOSS_LINK && exists_locally(d, loss->path))
 		return;
+	if (loss->kind == LOSS_UNMATCHED && d->element && !d->element->has_succeeded)
+		return;
 	snprintf(message, sizeof(message), "%s%s%s",
 		 loss->kind == LOSS_UNMATCHED ? "" : "warning: ", loss->message,
 		 loss->kind == LOSS_REPLACED && d->is_array
-			 ? "; `witan job fetch ID.INDEX --to DIRECTORY` gets one element's files"
+			 ? "; `--results DIRECTORY` gives each element its own directory"
 			 : "");
 	text_sanitize(message, false);
-	fprintf(stderr, "witan: %s\n", message);
+	report_message(d, message);
 	d->has_unmatched_pattern = d->has_unmatched_pattern || loss->kind == LOSS_UNMATCHED;
 	if (loss->kind == LOSS_REPLACED || loss->kind == LOSS_UNCHECKED)
 		d->may_lack_versions = true;
@@ -404,7 +417,7 @@ static bool finish_unpacking(struct downloader *d)
 	if (!files_child_finish(&d->unpacker))
 		return false;
 	result_losses_finish(d->losses);
-	return !d->has_unmatched_pattern;
+	return !d->has_unmatched_pattern || d->element;
 }
 
 static int copy_all(struct downloader *d, const char *job)
@@ -427,6 +440,8 @@ static int copy_all(struct downloader *d, const char *job)
 	const bool has_archives = d->unpacker.pid != 0;
 	const bool is_unpacked = finish_unpacking(d);
 
+	if (d->element)
+		return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 	if (page.forgotten > 0)
 		return fail(EXIT_ERROR,
 			    "the files of %u elements are missing: they have left the job history",
@@ -444,49 +459,120 @@ static int copy_all(struct downloader *d, const char *job)
 	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 }
 
-/* The files are here, so a failure only warns. */
-static void confirm(struct downloader *d)
+static void warn_unconfirmed(const char *job, const char *advice)
 {
-	if (d->may_lack_versions) {
-		fail(EXIT_OK,
-		     "warning: this copy may lack some files, so the results are not confirmed, "
-		     "and stay in the quota. Fetch an array's elements singly, as ID.INDEX; once "
-		     "you have what you need, `witan job delete-results %.8s` deletes the rest",
-		     d->confirmation.prefix);
-		return;
-	}
-	buffer_clear(&d->arguments);
-	must_ok(results_release_request_encode(&d->confirmation, &d->arguments));
-	if (client_call(d->c, RPC_RESULTS_CONFIRM, id_none, buffer_bytes(&d->arguments),
-			CONFIRM_TIMEOUT_MS, NULL) != EXIT_OK)
+	fail(EXIT_OK,
+	     "warning: this copy may lack some files, so the results are not confirmed, and stay "
+	     "in "
+	     "the quota. %sOnce you have what you need, `witan job delete-results %.8s` deletes "
+	     "the rest",
+	     advice, job);
+}
+
+/* The files are here, so a failure only warns. */
+static void confirm(struct client *c, const struct results_release_request *confirmation)
+{
+	if (client_call(c, RPC_RESULTS_CONFIRM, id_none,
+			ARGUMENTS(results_release_request_encode, confirmation), CONFIRM_TIMEOUT_MS,
+			NULL) != EXIT_OK)
 		fail(EXIT_OK,
 		     "warning: the cluster keeps the results, as if they were not downloaded: %s",
-		     d->c->error);
+		     c->error);
+}
+
+static int download(struct downloader *d, const char *job)
+{
+	d->meter = transfer_meter_start("downloading", 0);
+	buffer_init(&d->patterns, DOWNLOAD_TEXT_MAX + 1 + RANGE_TEXT_MAX);
+	buffer_init(&d->arguments, FILE_MESSAGE_MAX);
+	for (size_t i = 0; i <= SINGLE_SLOT; i++)
+		buffer_init(&d->reads[i].response, FRAME_MAX);
+	const int code = copy_all(d, job);
+
+	files_child_abandon(&d->unpacker); /* it has finished, unless `code` is a failure */
+	transfer_meter_end(&d->meter, code == EXIT_OK && !d->element ? "downloaded" : NULL);
+	for (size_t i = 0; i <= SINGLE_SLOT; i++)
+		buffer_fini(&d->reads[i].response);
+	result_losses_close(d->losses);
+	buffer_fini(&d->arguments);
+	buffer_fini(&d->patterns);
+	return code;
 }
 
 int download_results(struct client *c, const char *job, const char *directory)
 {
-	struct downloader d = {
-		.c = c, .directory = directory, .meter = transfer_meter_start("downloading", 0)};
+	struct id_map unreachable;
+	struct downloader d = {.c = c, .directory = directory, .unreachable = &unreachable};
+	char advice[128] = "";
 
-	buffer_init(&d.patterns, DOWNLOAD_TEXT_MAX + 1 + RANGE_TEXT_MAX);
-	buffer_init(&d.arguments, FILE_MESSAGE_MAX);
-	id_map_init(&d.unreachable, WORKER_TABLE_MAX);
-	for (size_t i = 0; i <= SINGLE_SLOT; i++)
-		buffer_init(&d.reads[i].response, FRAME_MAX);
+	id_map_init(&unreachable, WORKER_TABLE_MAX);
 	c->interrupted = prompt_catch_interrupts();
-	int code = copy_all(&d, job);
+	const int code = download(&d, job);
 
 	c->interrupted = NULL;
-	files_child_abandon(&d.unpacker); /* it has finished, unless `code` is a failure */
-	transfer_meter_end(&d.meter, code == EXIT_OK ? "downloaded" : NULL);
-	if (code == EXIT_OK && d.confirmation.receipt != 0)
-		confirm(&d);
-	for (size_t i = 0; i <= SINGLE_SLOT; i++)
-		buffer_fini(&d.reads[i].response);
-	result_losses_close(d.losses);
-	id_map_fini(&d.unreachable);
-	buffer_fini(&d.arguments);
-	buffer_fini(&d.patterns);
+	id_map_fini(&unreachable);
+	if (code != EXIT_OK || d.confirmation.receipt == 0)
+		return code;
+	if (d.is_array)
+		snprintf(advice, sizeof(advice),
+			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
+			 d.confirmation.prefix);
+	if (d.may_lack_versions)
+		warn_unconfirmed(d.confirmation.prefix, advice);
+	else
+		confirm(c, &d.confirmation);
+	return EXIT_OK;
+}
+
+/* --- Element by element --- */
+
+int download_series_begin(struct download_series *series, struct client *c, struct id job)
+{
+	struct results_request request = {.confirms = true};
+	struct results_page page;
+	struct bytes body;
+
+	*series = (struct download_series){.c = c};
+	id_map_init(&series->unreachable, WORKER_TABLE_MAX);
+	id_format(job, request.prefix);
+	const int code = client_call_or_fail(c, RPC_JOB_RESULTS,
+					     ARGUMENTS(results_request_encode, &request), &body);
+
+	if (code != EXIT_OK)
+		return code;
+	if (results_page_decode(body, &page) != OK)
+		return fail_bad_response();
+	id_format(job, series->confirmation.prefix);
+	series->confirmation.receipt = page.receipt;
+	series->has_files = page.download.len > 0;
+	return EXIT_OK;
+}
+
+int download_element(struct element_download *element)
+{
+	struct download_series *series = element->series;
+	struct downloader d = {.c = series->c,
+			       .directory = element->directory,
+			       .element = element,
+			       .unreachable = &series->unreachable};
+	const int code = series->has_files ? download(&d, id_text(element->job).s) : EXIT_OK;
+
+	element->lacks_path = d.has_unmatched_pattern;
+	series->may_lack_versions = series->may_lack_versions || d.may_lack_versions;
 	return code;
+}
+
+void download_series_confirm(const struct download_series *series)
+{
+	if (!series->has_files || series->confirmation.receipt == 0)
+		return;
+	if (series->may_lack_versions)
+		warn_unconfirmed(series->confirmation.prefix, "");
+	else
+		confirm(series->c, &series->confirmation);
+}
+
+void download_series_fini(struct download_series *series)
+{
+	id_map_fini(&series->unreachable);
 }

@@ -8,48 +8,66 @@
 #include "cli/base/fail.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/upload.h"
+#include "core/base/bytes_ops.h"
 #include "sched/job/job_file.h"
 #include "sched/job/stored_upload.h"
 #include "sched/proto/job_inputs.h"
 
-static int send_listed(const struct job_file_uploads *listed, struct client *c, bool rereads,
-		       struct blob_id *out)
+static void read_listed(const struct job_file_uploads *listed, struct upload_origin *out)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s", listed->job_file);
 	/* A pipe such as /dev/stdin has no directory of its own. */
-	return upload_paths(c,
-			    strncmp(path, "/dev/fd/", 8) != 0 && strcmp(path, "/dev/stdin") != 0
-				    ? dirname(path)
-				    : ".",
-			    buffer_bytes(&listed->paths), rereads, out);
+	if (strncmp(path, "/dev/fd/", 8) != 0 && strcmp(path, "/dev/stdin") != 0)
+		snprintf(out->directory, sizeof(out->directory), "%s", dirname(path));
+	buffer_must_append(&out->paths, buffer_bytes(&listed->paths));
 }
 
-static int send_paths(const struct command_line *line, struct client *c, bool rereads,
-		      struct blob_id *out)
+int file_options_read_origin(const struct command_line *line, const struct job_file_uploads *listed,
+			     struct upload_origin *out)
 {
-	AUTO_BUFFER paths = BUFFER_INIT(FRAME_MAX);
-	int code = EXIT_OK;
-
-	for (uint32_t i = 0; i < line->option_count && code == EXIT_OK; i++) {
+	*out = (struct upload_origin){.directory = ".", .paths = BUFFER_INIT(FRAME_MAX)};
+	if (listed && listed->paths.len > 0) {
+		read_listed(listed, out);
+		return EXIT_OK;
+	}
+	for (uint32_t i = 0; i < line->option_count; i++) {
 		const struct option_use *use = &line->options[i];
 
 		if (!strcmp(use->option->name, "--upload") &&
-		    buffer_append(&paths, bytes_of(use->value, strlen(use->value) + 1)) != OK)
-			code = fail(EXIT_USAGE,
+		    buffer_append(&out->paths, bytes_of(use->value, strlen(use->value) + 1)) != OK)
+			return fail(EXIT_USAGE,
 				    "the --upload paths exceed %u KiB; name their directory",
 				    FRAME_MAX >> 10);
 	}
-	if (code == EXIT_OK && paths.len > 0)
-		code = upload_paths(c, ".", buffer_bytes(&paths), rereads, out);
-	return code;
+	return EXIT_OK;
+}
+
+static int send_upload(const struct command_line *line, const struct job_file_uploads *listed,
+		       struct client *c, struct blob_id *out)
+{
+	AUTO_UPLOAD_ORIGIN origin = {0};
+	const int code = file_options_read_origin(line, listed, &origin);
+
+	if (code != EXIT_OK || origin.paths.len == 0)
+		return code;
+	return upload_paths(c, origin.directory, buffer_bytes(&origin.paths),
+			    option_is_set(line, "--reread"), out);
+}
+
+void file_options_save_origin(const struct command_line *line,
+			      const struct job_file_uploads *listed, struct id job)
+{
+	AUTO_UPLOAD_ORIGIN origin = {0};
+
+	if (file_options_read_origin(line, listed, &origin) == EXIT_OK && origin.paths.len > 0)
+		upload_origin_save(&origin, job);
 }
 
 int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
 			    struct client *c, struct job_files *files)
 {
-	const bool rereads = option_is_set(line, "--reread");
 	struct blob_id input = {0};
 	int fd = -1;
 	int code = option_is_set(line, "--stdin") ? standard_input_save(line, c, &fd, &input)
@@ -57,8 +75,7 @@ int file_options_send_input(const struct command_line *line, const struct job_fi
 
 	if (code != EXIT_OK)
 		return code;
-	code = listed && listed->paths.len > 0 ? send_listed(listed, c, rereads, &files->upload)
-					       : send_paths(line, c, rereads, &files->upload);
+	code = send_upload(line, listed, c, &files->upload);
 	if (fd < 0)
 		return code;
 	if (code == EXIT_OK && input.size > 0) {
@@ -196,7 +213,6 @@ int file_options_store_uploads(const struct command_line *line, struct client *c
 {
 	const struct job_file_options options = {
 		.path = job_file, .validate_only = true, .stores_uploads = true};
-	const bool rereads = option_is_set(line, "--reread");
 	char error[JOB_FILE_ERROR_MAX];
 	struct blob_id id = {0};
 	struct job_file file;
@@ -205,7 +221,7 @@ int file_options_store_uploads(const struct command_line *line, struct client *c
 	if (job_file_parse(buffer_bytes(text), &options, &file, error) != OK)
 		return fail(EXIT_USAGE, "%s", error);
 	if (file.uploads.len > 0)
-		code = send_listed(&(struct job_file_uploads){job_file, file.uploads}, c, rereads,
+		code = send_upload(line, &(struct job_file_uploads){job_file, file.uploads}, c,
 				   &id);
 	job_file_fini(&file);
 	return code == EXIT_OK && id.size > 0 ? add_upload_id(text, &id) : code;

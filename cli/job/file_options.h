@@ -4,6 +4,7 @@
 
 #include "cli/base/options.h"
 #include "cli/client/local.h"
+#include "cli/job/upload_origin.h"
 #include "sched/job/spec.h"
 
 #define UPLOAD_OPTION                                                                              \
@@ -46,7 +47,14 @@ struct job_file_uploads {
 	struct buffer paths;  /* NUL-terminated strings */
 };
 
-/* Apply --upload and --stdin. `listed` may be NULL. */
+/* What a job file or else --upload names; the paths may be empty. Here and below, `listed` may be
+ * NULL. Call upload_origin_fini() in either case. */
+int file_options_read_origin(const struct command_line *line, const struct job_file_uploads *listed,
+			     struct upload_origin *out);
+/* Remember that for a job that has been submitted. */
+void file_options_save_origin(const struct command_line *line,
+			      const struct job_file_uploads *listed, struct id job);
+/* Apply --upload and --stdin. */
 int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
 			    struct client *c, struct job_files *files);
 /* Apply all the options to an encoded request, and tell whether the job has result files. */

@@ -498,6 +498,7 @@ static void follower_init(struct follower *f, struct client *c,
 		.since_us = options->since_us};
 	printer_init(&f->printer, options->timestamps, options->tail);
 	f->printer.label = options->label;
+	memcpy(f->printer.files, options->files, sizeof(options->files));
 	buffer_init(&f->status_body, FRAME_MAX);
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <signal.h>
+#include <stdio.h>
 
 #include "cli/client/local.h"
 #include "sched/api/jobs.h"
@@ -22,6 +23,7 @@ struct follow_options {
 	bool skip_stream[STREAM_COUNT];
 	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
 	bool timestamps;
+	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
 	const char *label; /* starts every line; may be NULL */
 	bool tail;         /* start with the last tail_lines lines */
 	uint64_t tail_lines;

@@ -8,6 +8,7 @@
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
+ *     witan-files unpack-unsynced ...          the same, for a caller that syncs many at once
  *
  * START and END are the offsets of the entries that the job left as they were uploaded. SUBMITTED
  * is the job's submission time, in microseconds. */
@@ -56,7 +57,7 @@ static bool unpack(int argc, char **argv)
 	if (!destination_open(&destination, argv[2], argc == 7 ? strtoull(argv[6], NULL, 10) : 0))
 		return false;
 	const bool ok = extract_results(STDIN_FILENO, &destination, bytes_str(argv[3]), unchanged);
-	const bool is_synced = destination_sync(&destination);
+	const bool is_synced = strcmp(argv[1], "unpack") != 0 || destination_sync(&destination);
 
 	destination_close(&destination);
 	return ok && is_synced;
@@ -90,7 +91,8 @@ int main(int argc, char **argv)
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;
-	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)
+	if ((argc == 4 || argc == 7) &&
+	    (strcmp(argv[1], "unpack") == 0 || strcmp(argv[1], "unpack-unsynced") == 0))
 		return unpack(argc, argv) ? EXIT_OK : EXIT_ERROR;
 	report(FILES_HELPER " is started by witan; see `witan help run`");
 	return EXIT_USAGE;

@@ -1,0 +1,199 @@
+/* Uploads a job's files again, retries it with them, waits for it and gathers its results. */
+#include "cli/cmd/job_rerun.h"
+
+#include <unistd.h>
+
+#include "cli/client/arguments.h"
+#include "cli/cmd/common.h"
+#include "cli/job/file_options.h"
+#include "cli/job/gather.h"
+#include "cli/job/results_directory.h"
+#include "cli/job/upload.h"
+#include "cli/job/wait.h"
+#include "sched/api/column_reader.h"
+#include "sched/api/job_columns.h"
+#include "sched/api/job_rerun.h"
+#include "sched/api/jobs.h"
+
+#define REQUEST_TIMEOUT_MS 10000
+
+const struct command_option job_rerun_options[] = {
+	{.name = "--upload",
+	 .value = "PATH",
+	 .help = "Upload this instead of the paths that the job was submitted with",
+	 .max_count = UNLIMITED,
+	 .kind = VALUE_FILE},
+	REREAD_OPTION,
+	RESULTS_OPTION,
+	RESULTS_BY_OPTION,
+	{0},
+};
+
+struct job_facts {
+	struct id id, array;
+	bool has_ended, has_succeeded;
+	bool has_upload, has_downloads;
+};
+
+/* Leaves the message in the client's `error`. */
+static int read_facts(struct client *c, const char *job, struct job_facts *out)
+{
+	AUTO_TABLE table = {0};
+	struct bytes body;
+	const int code = client_call(c, RPC_JOB, id_none, ARGUMENTS(job_request_encode, job),
+				     REQUEST_TIMEOUT_MS, &body);
+
+	if (code != EXIT_OK)
+		return code;
+	if (table_decode(body, &table) != OK)
+		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+	const struct listing_cell succeeded =
+		column_read(&table, 0, &job_columns[JOB_COLUMN_SUCCEEDED]);
+
+	*out = (struct job_facts){
+		.id = column_read_id(&table, 0, &job_columns[JOB_COLUMN_ID]),
+		.array = column_read_id(&table, 0, &job_columns[JOB_COLUMN_ARRAY_ID]),
+		.has_ended = succeeded.kind != CELL_NIL,
+		.has_succeeded = succeeded.number != 0,
+		.has_upload = column_read(&table, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number,
+		.has_downloads =
+			column_read(&table, 0, &job_columns[JOB_COLUMN_DOWNLOAD]).text.len};
+	return EXIT_OK;
+}
+
+void job_rerun_mention(struct client *c, const char *const *jobs, uint32_t count)
+{
+	struct job_facts job = {0};
+
+	if (count == 0)
+		fail(EXIT_OK, "a retry uses a job's stored files, not the current ones; `witan job "
+			      "rerun ID` uploads those");
+	for (uint32_t i = 0; i < count && !job.has_upload; i++)
+		if (read_facts(c, jobs[i], &job) != EXIT_OK)
+			return;
+	if (job.has_upload)
+		fail(EXIT_OK,
+		     "the retry uses the stored files, not the current ones; if it fails again, "
+		     "`witan job rerun %.8s` uploads those",
+		     id_text(id_is_none(job.array) ? job.id : job.array).s);
+}
+
+/* The director checks the same, but only after the upload. */
+static int check_job(const struct command_line *line, const struct job_facts *job)
+{
+	const struct id_text id = id_text(job->id);
+
+	if (!id_is_none(job->array))
+		return fail(EXIT_USAGE,
+			    "the elements of an array share their files; `witan job rerun %.8s` "
+			    "runs all that failed",
+			    id_text(job->array).s);
+	if (!job->has_ended)
+		return fail(EXIT_ERROR,
+			    "job %.8s has not ended; `witan job wait %.8s` waits for it", id.s,
+			    id.s);
+	if (job->has_succeeded)
+		return fail(EXIT_ERROR,
+			    "job %.8s has succeeded, so there is nothing to run again; `witan job "
+			    "fetch %.8s --results DIRECTORY` gets its results",
+			    id.s, id.s);
+	if (!job->has_upload && option_is_set(line, "--upload"))
+		return fail(EXIT_USAGE,
+			    "job %.8s has no upload to replace; submit it again with --upload",
+			    id.s);
+	return EXIT_OK;
+}
+
+static int send_rerun(struct client *c, const struct job_rerun_request *request)
+{
+	const int code =
+		client_call(c, RPC_JOB_RERUN, id_none, ARGUMENTS(job_rerun_request_encode, request),
+			    REQUEST_TIMEOUT_MS, NULL);
+
+	if (code == EXIT_USAGE)
+		return fail(code, "%s; a rerun needs every node to run 0.5.0 or later", c->error);
+	return code == EXIT_OK ? code : fail(code, "%s", c->error);
+}
+
+static int retry_with_upload(const struct command_line *line, struct client *c, struct id job)
+{
+	AUTO_UPLOAD_ORIGIN origin = {0};
+	struct job_rerun_request request = {0};
+	int code = file_options_read_origin(line, NULL, &origin);
+
+	if (code != EXIT_OK)
+		return code;
+	if (origin.paths.len == 0 && !upload_origin_load(job, &origin))
+		return fail(EXIT_USAGE,
+			    "this machine has no record of what job %.8s uploaded; name the files "
+			    "with --upload PATH",
+			    id_text(job).s);
+	if (isatty(STDERR_FILENO))
+		fail(EXIT_OK, "running again with the files in %s", origin.directory);
+	id_format(job, request.prefix);
+	code = upload_paths(c, origin.directory, buffer_bytes(&origin.paths),
+			    option_is_set(line, "--reread"), &request.upload);
+	if (code == EXIT_OK)
+		code = send_rerun(c, &request);
+	if (code == EXIT_OK)
+		upload_origin_save(&origin, job);
+	return code;
+}
+
+/* Without an upload, the job finds its files on the workers, as they are now. */
+static int retry(const struct command_line *line, struct client *c, const struct job_facts *job)
+{
+	if (job->has_upload)
+		return retry_with_upload(line, c, job->id);
+	return client_call_or_fail(
+		c, RPC_JOB_ACTION,
+		ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id_text(job->id).s), NULL);
+}
+
+static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)
+{
+	const struct id_text id = id_text(job->id);
+	const int code = wait_for_jobs(ctx->client, (const char *[]){id.s}, 1, 0, ctx->format);
+
+	if (!option_is_set(ctx->line, "--results")) {
+		if (code == EXIT_OK && job->has_downloads)
+			fail(EXIT_OK, "`witan job fetch %.8s` downloads the results", id.s);
+		return code;
+	}
+	const int gathered = gather_results(ctx->line, ctx->client, id.s);
+
+	return code == EXIT_OK && gathered != EXIT_OK ? EXIT_RUN_FAILED : code;
+}
+
+static int find_job(struct command_context *ctx, struct job_facts *out)
+{
+	const char *argument = ctx->line->arguments[0];
+	const char *directory = option_value(ctx->line, "--results");
+	struct id job = id_none;
+
+	if (!argument && !directory)
+		return fail(EXIT_USAGE,
+			    "missing argument `ID`; `witan jobs --failed` lists the ids");
+	int code = argument ? EXIT_OK : results_directory_find_job(directory, &job);
+
+	if (code == EXIT_OK)
+		code = command_connect(ctx);
+	if (code != EXIT_OK)
+		return code;
+	code = read_facts(ctx->client, argument ? argument : id_text(job).s, out);
+	return code == EXIT_OK ? code : fail(code, "%s", ctx->client->error);
+}
+
+int job_rerun_run(struct command_context *ctx)
+{
+	struct job_facts job = {0};
+	int code = find_job(ctx, &job);
+
+	if (code == EXIT_OK)
+		code = check_job(ctx->line, &job);
+	if (code == EXIT_OK)
+		code = gather_check_job(ctx->line, ctx->client, id_text(job.id).s);
+	if (code == EXIT_OK)
+		code = retry(ctx->line, ctx->client, &job);
+	return code == EXIT_OK ? wait_and_gather(ctx, &job) : code;
+}

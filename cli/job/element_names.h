@@ -1,0 +1,26 @@
+/* Names the directories of an array's elements after their values.
+ *
+ * Whatever the values are, each name is one path component that is not hidden, needs no quotes in a
+ * shell, and differs from the others in more than the case of its ASCII letters. */
+#pragma once
+
+#include "core/base/bytes.h"
+#include "core/base/id_map.h"
+
+#define ELEMENT_VALUE_MAX 100u
+/* Adds `~INDEX`. */
+#define ELEMENT_NAME_MAX (ELEMENT_VALUE_MAX + 11u)
+
+struct element_names {
+	struct id_map taken;
+};
+
+void element_names_init(struct element_names *names);
+void element_names_fini(struct element_names *names);
+/* Returns false if the name was taken already. */
+bool element_names_reserve(struct element_names *names, const char *name);
+/* Choose a name and reserve it. Call at most once for an index. */
+void element_names_choose(struct element_names *names, struct bytes value, uint32_t index,
+			  char out[ELEMENT_NAME_MAX + 1]);
+/* For a name that was read from a file: whether it stays within its directory, and is not hidden. */
+bool element_name_is_safe(const char *name);

@@ -1,0 +1,31 @@
+/* `--results`: copies each element's files and output to its own directory, and writes a table of
+ * them all. A job that is no array counts as the element 1. Functions print their errors and return
+ * the exit code. */
+#pragma once
+
+#include "cli/base/options.h"
+#include "cli/client/local.h"
+#include "cli/job/submission.h"
+#include "sched/job/columns.h"
+
+#define RESULTS_OPTION                                                                             \
+	{                                                                                          \
+		.name = "--results", .value = "DIRECTORY",                                         \
+		.help = "Give each element a directory in this one, with its files and output, "   \
+			"and list them all in results.csv",                                        \
+		.kind = VALUE_FILE                                                                 \
+	}
+#define RESULTS_BY_OPTION                                                                          \
+	{                                                                                          \
+		.name = "--results-by", .value = "COLUMN",                                         \
+		.help = "Name those directories by this column (default: by index)",               \
+		.max_len = COLUMN_NAME_MAX                                                         \
+	}
+
+int gather_check_options(const struct command_line *line);
+/* These two also fail as gather_results() would for the directory or the column, so that a mistake
+ * shows before the job runs. */
+int gather_check_submission(const struct command_line *line, const struct submission *submission);
+int gather_check_job(const struct command_line *line, struct client *c, const char *job);
+/* The job must have ended. Leaves alone the elements that the directory already has. */
+int gather_results(const struct command_line *line, struct client *c, const char *job);

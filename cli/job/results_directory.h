@@ -1,0 +1,43 @@
+/* The directory of `--results`, which belongs to one job.
+ *
+ *     results.csv          a row for each element
+ *     NAME/                an element's files, and its `stdout` and `stderr`
+ *     .replaced/NAME.N/    what NAME held before its element ran again; nothing is deleted
+ *     .witan-results       the index (results_index.h)
+ *     .witanignore         keeps all of this out of an upload of a parent directory
+ *
+ * Functions print their errors and return the exit code. */
+#pragma once
+
+#include <stdio.h>
+
+#include "cli/job/results_index.h"
+
+#define RESULTS_TABLE "results.csv"
+
+struct results_directory {
+	const char *path;
+	int fd; /* locked */
+	struct results_header header;
+	struct bytes entries;  /* as they were when it was opened */
+	struct buffer content; /* of the index, which both borrow from */
+};
+
+/* Whether results_directory_open() would accept the arguments. Changes nothing. `job` is id_none for
+ * one that is about to be submitted. */
+int results_directory_check(const char *path, struct id job, const char *named_by);
+int results_directory_find_job(const char *path, struct id *out);
+/* The directory must be new, empty or this job's. A `named_by` of NULL keeps its names. Call
+ * results_directory_close() in either case. */
+int results_directory_open(struct results_directory *d, const char *path, struct id job,
+			   const char *named_by);
+void results_directory_close(struct results_directory *d);
+
+bool results_directory_has(const struct results_directory *d, const char *name);
+/* Create an element's empty directory. */
+int results_directory_add(const struct results_directory *d, const char *name);
+/* Create the file for a stream in it, under another name if the job has left one of that name. */
+int results_directory_create_output(const struct results_directory *d, const char *name,
+				    const char *stream, FILE **out);
+/* Make the elements' directories durable, and then write the index and the table. */
+int results_directory_save(const struct results_directory *d, struct bytes entries);

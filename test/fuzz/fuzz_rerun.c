@@ -1,0 +1,35 @@
+/* What `witan job rerun` reads and sends: a results directory's index, the record of an upload's
+ * paths, and the request. */
+#include "cli/job/results_index.h"
+#include "cli/job/upload_origin.h"
+#include "core/base/must.h"
+#include "sched/api/job_rerun.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes input = bytes_of(data, size);
+	AUTO_UPLOAD_ORIGIN origin = {.paths = BUFFER_INIT(FRAME_MAX)};
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
+	char name[ELEMENT_NAME_MAX + 1];
+	struct job_rerun_request request;
+	struct element_names names;
+	struct results_header header;
+	struct results_entry entry;
+	struct bytes entries;
+
+	if (job_rerun_request_decode(input, &request) == OK)
+		must(request.upload.size > 0 && job_rerun_request_encode(&request, &out) == OK);
+	if (upload_origin_decode(input, &origin))
+		must(origin.directory[0] == '/' && origin.paths.data[origin.paths.len - 1] == '\0');
+	if (results_index_read(input, &header, &entries))
+		while (entries.len > 0)
+			must(results_index_next(&entries, &entry) &&
+			     element_name_is_safe(entry.name));
+	element_names_init(&names);
+	element_names_choose(&names, input, 1, name);
+	must(element_name_is_safe(name));
+	element_names_fini(&names);
+	return 0;
+}
