@@ -397,6 +397,7 @@ $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol request script strings values)
 $(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/retry)
+$(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,element_names results_index upload_origin)
 $(B)/fuzz_problem_tracker: $(B)/cli/watcher/problem_tracker.o
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
