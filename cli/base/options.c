@@ -218,7 +218,8 @@ static int add_option(struct parser *p, const struct command_option *option, con
 
 	if (value && !option->value)
 		return fail(EXIT_USAGE, "%s does not take a value%s", option->name,
-			    strcmp(option->name, "--label") == 0 ? "; " LABEL_HINT : "");
+			    strcmp(option->name, "--label") == 0 ? "; " LABEL_HINT
+								 : "; write it alone");
 	if (!value && option->value && *i + 1 == p->word_count)
 		return fail(EXIT_USAGE, "%s needs a value: %s %s", option->name, option->name,
 			    option->value);

@@ -118,17 +118,33 @@ int usage_fail_command(const struct command_topic *topics, const char *word)
 		    advice.s[0] ? advice.s : "`witan help` lists the commands");
 }
 
+static struct name_list list_subcommands(const struct command *root)
+{
+	struct name_list subcommands = {0};
+
+	for (const struct command *sub = root->subcommands; sub->name; sub++)
+		add_name(&subcommands, sub->name);
+	return subcommands;
+}
+
+static void append_subcommands(struct advice *advice, const struct command *root)
+{
+	const struct name_list subcommands = list_subcommands(root);
+
+	ADVISE(*advice, "start with ");
+	append_names(advice, "", &subcommands);
+	ADVISE(*advice, ", and see `witan help %s`", root->name);
+}
+
 int usage_fail_subcommand(const struct command_line *line, const char *word)
 {
 	const struct command *root = line->root;
-	struct name_list subcommands = {0};
+	const struct name_list subcommands = list_subcommands(root);
 	struct advice advice = {""};
 	char prefix[WORD_MAX];
 
 	if (word && word[0] == '-')
 		return usage_fail_option(line, word);
-	for (const struct command *sub = root->subcommands; sub->name; sub++)
-		add_name(&subcommands, sub->name);
 	snprintf(prefix, sizeof(prefix), "witan %s ", root->name);
 	if (word)
 		advice = equivalent_find(EQUIVALENT_SUBCOMMAND, line, word);
@@ -136,11 +152,8 @@ int usage_fail_subcommand(const struct command_line *line, const char *word)
 		ADVISE(advice, "use `%s%s`", prefix, equivalent_subcommand(root, word));
 	if (word && !advice.s[0])
 		advice = suggest(word, prefix, &subcommands);
-	if (!advice.s[0]) {
-		ADVISE(advice, "use ");
-		append_names(&advice, "", &subcommands);
-		ADVISE(advice, ", and see `witan help %s`", root->name);
-	}
+	if (!advice.s[0])
+		append_subcommands(&advice, root);
 	return word ? fail(EXIT_USAGE, "unknown subcommand `%s`; %s", word, advice.s)
 		    : fail(EXIT_USAGE, "missing subcommand; %s", advice.s);
 }
@@ -196,7 +209,29 @@ static struct advice advise_on_extra_value(const struct option_use *use, const c
 	return advice;
 }
 
-/* `word` is a file in or below the current directory, in the place of a job's command. */
+static bool has_suffix(const char *word, const char *suffix)
+{
+	const char *dot = strrchr(word, '.');
+
+	return dot && !strcmp(dot, suffix);
+}
+
+static bool names_script(const char *word)
+{
+	if (word[0] == '/' || strchr(word, ' '))
+		return false;
+	return file_is_regular(word) || text_has_prefix(word, "./") || has_suffix(word, ".sh") ||
+	       has_suffix(word, ".py");
+}
+
+/* What to write before `word` to run it in the job's directory. */
+static const char *script_prefix(const char *word)
+{
+	if (access(word, X_OK) == 0 || text_has_prefix(word, "./"))
+		return strchr(word, '/') ? "" : "./";
+	return has_suffix(word, ".py") ? "python3 " : "sh ";
+}
+
 static struct advice advise_on_script(const struct command_line *line, const char *word)
 {
 	const struct command_text path = path_of(line);
@@ -210,13 +245,11 @@ static struct advice advise_on_script(const struct command_line *line, const cha
 		       "otherwise ",
 		       word);
 	ADVISE(advice, "send the file and put -- before the job's command: ");
-	if (access(word, X_OK) == 0)
-		ADVISE(advice, "`witan %s --upload %s -- %s%s`", path.s, word,
-		       strchr(word, '/') ? "" : "./", word);
-	else
-		ADVISE(advice, "`witan %s --upload %s -- INTERPRETER %s`", path.s, word, word);
-	if (access(word, X_OK) != 0 && option_is_known(line, "--file"))
-		ADVISE(advice, "; for a job file, use `--file %s`", word);
+	ADVISE(advice, "`witan %s --upload %s -- %s%s`", path.s, word, script_prefix(word), word);
+	if (text.len > 0 && memmem(text.data, text.len, "[job]", strlen("[job]")) &&
+	    option_is_known(line, "--file"))
+		snprintf(advice.s, sizeof(advice.s),
+			 "for a job file not named *.job, use `--file %.200s`", word);
 	return advice;
 }
 
@@ -228,7 +261,7 @@ static struct advice advise_on_separator(const struct command_line *line, const 
 	const bool is_one_word = !strchr(word, ' ');
 	struct advice advice = {""};
 
-	if (option_is_known(line, "--upload") && word[0] != '/' && file_is_regular(word))
+	if (option_is_known(line, "--upload") && names_script(word))
 		return advise_on_script(line, word);
 	ADVISE(advice, "put -- before the job's command: `witan %s", path_of(line).s);
 	if (line->command->arguments[0].name && !line->command->arguments[0].optional)
@@ -240,8 +273,6 @@ static struct advice advise_on_separator(const struct command_line *line, const 
 		ADVISE(advice, "; instead of :::, " PARALLEL_ADVICE);
 	else if (lacks_image && is_one_word && !is_local_program(word))
 		ADVISE(advice, "; for a container image, write `--image %.100s -- COMMAND`", word);
-	else if (!strcmp(line->root->name, "exec") && !is_local_program(word))
-		ADVISE(advice, "; %s", equivalent_find(EQUIVALENT_ARGUMENT, line, word).s);
 	return advice;
 }
 
@@ -257,7 +288,10 @@ static void append_options(struct advice *advice, const struct command_line *lin
 	if (options.count > 0 && options.count <= LISTED_OPTIONS_MAX) {
 		ADVISE(*advice, "it takes ");
 		append_names(advice, "", &options);
-		ADVISE(*advice, "; ");
+		ADVISE(*advice, "%s; ",
+		       line->root->settings == SETTINGS_CLIENT
+			       ? ""
+			       : ", and any setting as --NAME=VALUE");
 	}
 	ADVISE(*advice, "see `witan help %s`", path_of(line).s);
 }
@@ -273,11 +307,12 @@ static struct advice advise_on_argument(const struct command_line *line, const c
 		ADVISE(advice, "quote the schedule, as in `--cron '0 3 * * *'`");
 		return advice;
 	}
-	if (line->command->takes_job_command && !has_word(line, "--"))
+	advice = equivalent_find(EQUIVALENT_ARGUMENT, line, word);
+	if (line->command->takes_job_command && !has_word(line, "--") &&
+	    (!advice.s[0] || is_local_program(word) || has_suffix(word, ".sh")))
 		return advise_on_separator(line, word);
 	if (before && before->option->value && before->option->max_count)
 		return advise_on_extra_value(before, word);
-	advice = equivalent_find(EQUIVALENT_ARGUMENT, line, word);
 	if (advice.s[0])
 		return advice;
 	if (before)
@@ -372,9 +407,14 @@ static struct advice advise_on_option(const struct command_line *line, const cha
 		advice = suggest(name + strspn(name, "-"), "--", &options);
 	if (!advice.s[0] && name[1] && name[1] != '-') { /* with a value or more letters: -j4 */
 		name[2] = '\0';
-		advice = equivalent_find(EQUIVALENT_OPTION, line, name);
+		if (option_is_known(line, name) && word[2])
+			ADVISE(advice, "write %s as a word of its own", name);
+		else
+			advice = equivalent_find(EQUIVALENT_OPTION, line, name);
 	}
-	if (!advice.s[0])
+	if (!advice.s[0] && line->command->subcommands)
+		append_subcommands(&advice, line->root);
+	else if (!advice.s[0])
 		append_options(&advice, line);
 	return advice;
 }

@@ -114,11 +114,13 @@ void command_warn_of_local_file(const struct command_line *line)
 
 		if (word[0] == '/' || !file_is_regular(word))
 			continue;
+		const bool needs_dot = i == 0 && !strchr(word, '/'); /* or it is sought in PATH */
+
 		fail(EXIT_OK,
 		     "warning: `%s` is a file here, but the job starts in an empty directory; to "
 		     "send "
-		     "it, add `--upload %s`",
-		     word, word);
+		     "it, add `--upload %s`%s",
+		     word, word, needs_dot ? ", and put ./ before its name in the command" : "");
 		return;
 	}
 }
