@@ -63,13 +63,14 @@ int client_open(struct client *c, const struct config *config)
 						"/run/witan/member.sock", "/run/witan/worker.sock"};
 	char configured[CONFIG_SOCKET_MAX + 1];
 	const char *tried = configured;
+	const bool is_default = config->origin[SETTING_socket] == ORIGIN_DEFAULT &&
+				config->origin[SETTING_data_dir] == ORIGIN_DEFAULT;
 
 	*c = (struct client){.fd = -1, .next_request_id = 1};
 	init_buffers(c);
 	config_socket(config, configured);
 	c->fd = connect_to(configured);
-	if (config->origin[SETTING_socket] == ORIGIN_DEFAULT &&
-	    config->origin[SETTING_data_dir] == ORIGIN_DEFAULT)
+	if (is_default)
 		for (size_t i = 0;
 		     c->fd < 0 && errno != EACCES && i < sizeof(installed) / sizeof(*installed);
 		     i++)
@@ -83,8 +84,9 @@ int client_open(struct client *c, const struct config *config)
 			 fix_permission_denied());
 		return c->error_code = EXIT_DENIED;
 	}
-	snprintf(c->error, sizeof(c->error), "cannot connect to the node at %s: %s; is it running?",
-		 tried, strerror(errno));
+	snprintf(c->error, sizeof(c->error),
+		 "cannot connect to the node at %s: %s; is it running?%s", tried, strerror(errno),
+		 is_default ? " For `witan dev`, " FIX_REACH_DEV : "");
 	return c->error_code = EXIT_UNAVAILABLE;
 }
 
