@@ -78,6 +78,9 @@ uint32_t option_choice_bits(const struct option_use *use);
 
 /* Whether `word` is this option. *value is set to the value within `word`, or to NULL. */
 bool option_matches(const struct command_option *option, const char *word, const char **value);
+/* The option of the command that `word` is, or NULL. Sets *value like option_matches(). */
+const struct command_option *option_lookup(const struct command_line *line, const char *word,
+					   const char **value);
 /* Whether the command has an option of this name, given or not. */
 bool option_is_known(const struct command_line *line, const char *name);
 bool option_is_help(const char *word);

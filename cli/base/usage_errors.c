@@ -194,6 +194,11 @@ static const struct option_use *option_before(const struct command_line *line, u
 	return NULL;
 }
 
+static bool is_another_value(const struct option_use *use, const char *word)
+{
+	return use->option->max_count && option_is_pair(use->value) == option_is_pair(word);
+}
+
 static struct advice advise_on_extra_value(const struct option_use *use, const char *word)
 {
 	const char *name = use->option->name;
@@ -201,7 +206,9 @@ static struct advice advise_on_extra_value(const struct option_use *use, const c
 
 	if (!use->option->value)
 		ADVISE(advice, "%s takes no value", name);
-	else if (use->option->max_count)
+	else if (!strcmp(name, "--each"))
+		ADVISE(advice, "join the values with commas, as in `--each seed=1,2,3`");
+	else if (is_another_value(use, word))
 		ADVISE(advice, "%s takes one value, so repeat it: `%s %.100s %s %.100s`", name,
 		       name, use->value, name, word);
 	else
@@ -311,7 +318,7 @@ static struct advice advise_on_argument(const struct command_line *line, const c
 	if (line->command->takes_job_command && !has_word(line, "--") &&
 	    (!advice.s[0] || is_local_program(word) || has_suffix(word, ".sh")))
 		return advise_on_separator(line, word);
-	if (before && before->option->value && before->option->max_count)
+	if (before && is_another_value(before, word))
 		return advise_on_extra_value(before, word);
 	if (advice.s[0])
 		return advice;
