@@ -222,7 +222,7 @@ static int run_wait(struct command_context *ctx)
 	if (code != EXIT_OK)
 		return code;
 	return wait_for_jobs(ctx->client, ctx->line->arguments, ctx->line->argument_count,
-			     timeout_ms, ctx->format);
+			     timeout_ms, ctx->format, true);
 }
 
 /* --- actions --- */
@@ -512,7 +512,8 @@ static const struct command subcommands[] = {
 		.summary = "Wait for jobs to end, and exit with their exit code",
 		.description =
 			"Waits for all of them. Exits with the code of the first in the list that "
-			"did not succeed, or with 125 if that job has none or does not exist.",
+			"did not succeed, or with 125 if that job has none or does not exist. "
+			"Shows progress on a terminal, and summarizes the failures of an array.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,
 			       .kind = VALUE_JOB,

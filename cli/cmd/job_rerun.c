@@ -5,6 +5,7 @@
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/common.h"
+#include "cli/job/failed_elements.h"
 #include "cli/job/file_options.h"
 #include "cli/job/gather.h"
 #include "cli/job/results_directory.h"
@@ -153,15 +154,15 @@ static int retry(const struct command_line *line, struct client *c, const struct
 static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)
 {
 	const struct id_text id = id_text(job->id);
-	const int code = wait_for_jobs(ctx->client, (const char *[]){id.s}, 1, 0, ctx->format);
+	const char *results = option_value(ctx->line, "--results");
+	const int code =
+		wait_for_jobs(ctx->client, (const char *[]){id.s}, 1, 0, ctx->format, false);
+	const int gathered = results ? gather_results(ctx->line, ctx->client, id.s) : EXIT_OK;
 
-	if (!option_is_set(ctx->line, "--results")) {
-		if (code == EXIT_OK && job->has_downloads)
-			fail(EXIT_OK, "`witan job fetch %.8s` downloads the results", id.s);
-		return code;
-	}
-	const int gathered = gather_results(ctx->line, ctx->client, id.s);
-
+	if (!results && code == EXIT_OK && job->has_downloads)
+		fail(EXIT_OK, "`witan job fetch %.8s` downloads the results", id.s);
+	if (code == EXIT_RUN_FAILED) /* as for every failed array */
+		failed_elements_report(ctx->client, job->id, results);
 	return code == EXIT_OK && gathered != EXIT_OK ? EXIT_RUN_FAILED : code;
 }
 

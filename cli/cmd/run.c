@@ -89,7 +89,7 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 	const int download_code = downloads ? fetch_results(ctx, job, has_results) : EXIT_OK;
 
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
-		failed_elements_report(c, job);
+		failed_elements_report(c, job, directory);
 	if (download_code == EXIT_OK || code != EXIT_OK)
 		return code;
 	return fail(EXIT_RUN_FAILED,

@@ -183,7 +183,46 @@ static void print_groups(struct client *c, struct id array, const struct failed_
 	free(collector.failures);
 }
 
-void failed_elements_report(struct client *c, struct id array)
+/* So that the command can be pasted into a shell. */
+static void print_word(const char *word)
+{
+	static const char plain[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+,-./:=@_";
+	char *clean = must_strndup(word, strlen(word));
+	const char *quote = word[strspn(word, plain)] != '\0' ? "'" : "";
+
+	text_sanitize(clean, false);
+	fputs(quote, stderr);
+	for (const char *at = clean; *at; at++)
+		if (*at == '\'')
+			fputs("'\\''", stderr);
+		else
+			fputc(*at, stderr);
+	fputs(quote, stderr);
+	free(clean);
+}
+
+/* Only `job rerun` completes a directory of results. */
+static void print_commands(struct id array, bool has_upload, const char *results)
+{
+	const struct id_text id = id_text(array);
+
+	fprintf(stderr, "witan: to read their output: witan logs --failed %.8s\n", id.s);
+	if (has_upload || !results)
+		fprintf(stderr, "witan: to run them again%s: witan job retry %.8s\n",
+			has_upload ? " with the stored files" : "", id.s);
+	if (!has_upload && !results)
+		return;
+	fprintf(stderr, "witan: to run them again%s: witan job rerun %.8s",
+		has_upload ? " with your current files" : "", id.s);
+	if (results) {
+		fputs(" --results ", stderr);
+		print_word(results);
+	}
+	fputc('\n', stderr);
+}
+
+void failed_elements_report(struct client *c, struct id array, const char *results)
 {
 	const struct id_text id = id_text(array);
 	struct failed_elements failed;
@@ -196,9 +235,7 @@ void failed_elements_report(struct client *c, struct id array)
 	if (failed.total > 0) {
 		fprintf(stderr, "witan: the failures of job %.8s:\n", id.s);
 		print_groups(c, array, &failed);
-		fprintf(stderr, "witan: to read their output: witan logs --failed %.8s\n", id.s);
-		fprintf(stderr, "witan: to run them again%s: witan job retry %.8s\n",
-			failed.has_upload ? " with the stored files" : "", id.s);
+		print_commands(array, failed.has_upload, results);
 	}
 	free(failed.indexes);
 }

@@ -117,14 +117,14 @@ static void report_failed_arrays(struct client *c, const struct awaited_job *job
 
 	for (uint32_t i = 0; i < count; i++)
 		if (!id_is_none(jobs[i].failed_array) && failed++ < SUMMARIES_MAX)
-			failed_elements_report(c, jobs[i].failed_array);
+			failed_elements_report(c, jobs[i].failed_array, NULL);
 	if (failed > SUMMARIES_MAX)
 		fail(EXIT_OK, "%u more arrays failed; `witan job wait ID` summarizes each",
 		     failed - SUMMARIES_MAX);
 }
 
 int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uint64_t timeout_ms,
-		  enum output_format format)
+		  enum output_format format, bool summarize_arrays)
 {
 	struct awaited_job *awaited = must_calloc(count, sizeof(*awaited));
 	const struct pipeline pipeline = {
@@ -146,7 +146,7 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 	int code = pipeline_run(&pipeline, c);
 
 	live_progress_close(progress);
-	if (code == EXIT_OK)
+	if (code == EXIT_OK && summarize_arrays)
 		report_failed_arrays(c, awaited, count);
 	if (code != EXIT_OK)
 		fail(code, "stopped waiting for the jobs: %s", c->error);
