@@ -64,6 +64,15 @@ static struct sweep_counts read_array_counts(const struct table *job)
 	return counts;
 }
 
+/* An archived job is `done` either way, and the oldest directors say no more. */
+static bool has_succeeded(const struct table *job, enum job_state state)
+{
+	const struct listing_cell cell = column_read(job, 0, &job_columns[JOB_COLUMN_SUCCEEDED]);
+
+	return cell.kind == CELL_NIL ? state == JOB_DONE || state == JOB_EXECUTED
+				     : cell.number != 0;
+}
+
 static struct sweep_counts read_counts(const struct table *job)
 {
 	const enum job_state state = read_state(job);
@@ -74,7 +83,7 @@ static struct sweep_counts read_counts(const struct table *job)
 		return (struct sweep_counts){.running = 1};
 	if (!job_state_is_ended(state))
 		return (struct sweep_counts){.waiting = 1};
-	if (read_number(job, JOB_COLUMN_SUCCEEDED))
+	if (has_succeeded(job, state))
 		return (struct sweep_counts){.done = 1};
 	if (state == JOB_CANCELLED)
 		return (struct sweep_counts){.cancelled = 1};
