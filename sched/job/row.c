@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-static const char special[] = "\t\n\\", escaped[] = "tn\\";
+static const char special[] = {'\t', '\n', '\\'}, escaped[] = {'t', 'n', '\\'};
 
 enum err row_append_value(struct buffer *text, struct bytes value)
 {
 	enum err err = OK;
 
 	for (size_t i = 0; i < value.len && err == OK; i++) {
-		const char *found = memchr(special, value.data[i], strlen(special));
+		const char *found = memchr(special, value.data[i], sizeof(special));
 
 		if (found) {
 			const char pair[] = {'\\', escaped[found - special]};
@@ -35,7 +35,7 @@ static bool unescape(struct bytes text, uint8_t *out, struct bytes *value)
 		}
 		i++;
 		const char *found =
-			i < text.len ? memchr(escaped, text.data[i], strlen(escaped)) : NULL;
+			i < text.len ? memchr(escaped, text.data[i], sizeof(escaped)) : NULL;
 
 		if (!found)
 			return false;

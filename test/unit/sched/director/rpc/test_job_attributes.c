@@ -128,6 +128,8 @@ static void every_compound_attribute_is_shown(void **state)
 						  {"stdin", "6 bytes"},
 						  {"array", "1-3"},
 						  {"each_line", "3 lines"},
+						  {"each_row", ""},
+						  {"each", ""},
 						  {"download", "a b"},
 						  {"input", "n3:out"},
 						  {"after", "n1"},
@@ -147,6 +149,16 @@ static void every_compound_attribute_is_shown(void **state)
 		else if (!job_attribute_is_scalar(a))
 			fail_msg("show `%s` in add_compound(), and add it to this test", a->name);
 	}
+}
+
+static void a_table_is_shown_as_rows(void **state)
+{
+	struct job job = job_with_everything();
+
+	(void)state;
+	job.spec.columns = BYTES("\221\241a");
+	assert_string_equal(shown(&job, "each_row", false), "3 rows");
+	assert_string_equal(shown(&job, "each_line", false), "");
 }
 
 static void others_see_nothing_private(void **state)
@@ -196,6 +208,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(scalars_are_shown_as_a_job_file_takes_them),
 		cmocka_unit_test(every_compound_attribute_is_shown),
+		cmocka_unit_test(a_table_is_shown_as_rows),
 		cmocka_unit_test(others_see_nothing_private),
 		cmocka_unit_test(a_long_list_is_shortened),
 		cmocka_unit_test(with_an_older_director_the_state_gives_the_actions),
