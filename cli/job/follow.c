@@ -58,6 +58,7 @@ struct follower {
 	uint64_t tail_bytes; /* how far before the end reading started */
 	bool output_lost;    /* some output was unavailable */
 	bool output_cut;
+	bool worker_is_silent;
 	bool delay_reported; /* of the current series of failed requests */
 	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
 	bool director_lost;
@@ -135,6 +136,7 @@ static void on_loss(void *context, const struct output_loss *loss)
 	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
 	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
 		f->output_lost = true;
+	f->worker_is_silent = f->worker_is_silent || f->delay_reported;
 	if (loss->stream == STREAM_COUNT)
 		fail(EXIT_OK, "… output unavailable: %.*s …", BYTES_ARG(loss->reason));
 	else
@@ -562,6 +564,7 @@ static int run_followers(struct follower *all, uint32_t count, struct follow_res
 		out->stdout_closed |= f->printer.closed;
 		out->output_lost |= f->output_lost;
 		out->output_cut |= f->output_cut;
+		out->worker_is_silent |= f->worker_is_silent;
 		follower_fini(f);
 	}
 	return code;

@@ -24,8 +24,8 @@ struct follow_options {
 	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
 	bool timestamps;
 	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
-	const char *label; /* starts every line; may be NULL */
-	bool tail;         /* start with the last tail_lines lines */
+	const char *label;         /* starts every line; may be NULL */
+	bool tail;                 /* start with the last tail_lines lines */
 	uint64_t tail_lines;
 	uint64_t since_us;                  /* skip output before this wall-clock time */
 	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
@@ -44,6 +44,7 @@ struct follow_result {
 	struct failure_text failure; /* empty unless the job has ended without success */
 	bool stdout_closed;          /* following stopped; the job may still be running */
 	bool output_lost;            /* some output was unavailable */
+	bool worker_is_silent;       /* that was after waiting for its worker in vain */
 	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
 	bool is_array;               /* no output was printed; see cli/job/array_follow.h */
 };

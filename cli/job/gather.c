@@ -76,6 +76,11 @@ static struct listing_cell detail_cell(const struct detail *detail, enum job_col
 	return column_read(&detail->table, 0, &job_columns[column]);
 }
 
+static struct id detail_id(const struct detail *detail, enum job_column column)
+{
+	return column_read_id(&detail->table, 0, &job_columns[column]);
+}
+
 static int read_element(const struct gatherer *g, uint32_t index, struct detail *out)
 {
 	char name[JOB_REF_LEN + 2];
@@ -95,7 +100,7 @@ static int read_job(struct gatherer *g, const char *job)
 	const struct listing_cell own_index = detail_cell(&detail, JOB_COLUMN_ARRAY_INDEX);
 	const uint32_t index = own_index.kind == CELL_NIL ? 1 : (uint32_t)own_index.number;
 
-	g->job = column_read_id(&detail.table, 0, &job_columns[JOB_COLUMN_ID]);
+	g->job = detail_id(&detail, JOB_COLUMN_ID);
 	g->is_array = indexes.len > 0;
 	g->range = (struct job_array){.first = index, .last = index, .step = 1};
 	if (g->is_array && job_array_parse_list(indexes, &g->range_storage, &g->range))
@@ -197,8 +202,8 @@ int gather_check_job(const struct command_line *line, struct client *c, const ch
 
 /* --- One element --- */
 
-static int follow_into(struct gatherer *g, struct follow_options *options, const char *name,
-		       bool *is_complete)
+static int follow_into(struct gatherer *g, const struct follow_options *options, struct id worker,
+		       const char *name, bool *is_complete)
 {
 	struct follow_result result;
 	const int code = follow_job(g->c, options, &result);
@@ -214,22 +219,40 @@ static int follow_into(struct gatherer *g, struct follow_options *options, const
 	if (result.output_cut)
 		fail(EXIT_OK, "warning: the output in %s/%s has a gap; raise --max-output",
 		     g->directory.path, name);
+	if (result.worker_is_silent)
+		(void)!id_map_add(&g->downloads.unreachable, worker, 0);
 	*is_complete = !result.output_lost;
 	return EXIT_OK;
 }
 
-static int store_output(struct gatherer *g, struct id element, const char *name, bool *is_complete)
+/* The director has all of a short output. */
+static bool output_needs_worker(const struct detail *detail)
+{
+	return detail_cell(detail, JOB_COLUMN_STEP_COUNT).number > 1 ||
+	       detail_cell(detail, JOB_COLUMN_STDOUT_BYTES).number > OUTPUT_TAIL_MAX ||
+	       detail_cell(detail, JOB_COLUMN_STDERR_BYTES).number > OUTPUT_TAIL_MAX;
+}
+
+/* Waits for an unreachable worker once, and not for each of its elements. */
+static int store_output(struct gatherer *g, const struct detail *detail, const char *name,
+			bool *is_complete)
 {
 	static const char *const streams[STREAM_COUNT] = {"stdout", "stderr"};
-	struct follow_options options = {
-		.job = element, .quiet = true, .step = "", .interrupted = g->c->interrupted};
+	struct follow_options options = {.job = detail_id(detail, JOB_COLUMN_ID),
+					 .quiet = true,
+					 .step = "",
+					 .interrupted = g->c->interrupted};
+	const struct id worker = detail_id(detail, JOB_COLUMN_WORKER_ID);
 	int code = EXIT_OK;
 
+	if (id_map_find(&g->downloads.unreachable, worker) != ID_MAP_NONE &&
+	    output_needs_worker(detail))
+		return EXIT_OK;
 	for (uint32_t i = 0; i < STREAM_COUNT && code == EXIT_OK; i++)
 		code = results_directory_create_output(&g->directory, name, streams[i],
 						       &options.files[i]);
 	if (code == EXIT_OK)
-		code = follow_into(g, &options, name, is_complete);
+		code = follow_into(g, &options, worker, name, is_complete);
 	for (uint32_t i = 0; i < STREAM_COUNT; i++)
 		if (options.files[i] && fclose(options.files[i]) != 0 && code == EXIT_OK)
 			code = fail(EXIT_ERROR, "cannot write %s/%s/%s: %s", g->directory.path,
@@ -244,7 +267,7 @@ static int store_element(struct gatherer *g, const struct detail *detail,
 	char path[PATH_MAX + ELEMENT_NAME_MAX];
 	struct element_download download = {
 		.series = &g->downloads,
-		.job = column_read_id(&detail->table, 0, &job_columns[JOB_COLUMN_ID]),
+		.job = detail_id(detail, JOB_COLUMN_ID),
 		.directory = path,
 		.has_succeeded = detail_cell(detail, JOB_COLUMN_SUCCEEDED).number};
 	bool has_output = false;
@@ -259,7 +282,7 @@ static int store_element(struct gatherer *g, const struct detail *detail,
 
 	if (files_code == EXIT_INTERRUPTED || files_code == EXIT_DENIED || g->c->fd < 0)
 		return files_code;
-	code = store_output(g, download.job, entry->name, &has_output);
+	code = store_output(g, detail, entry->name, &has_output);
 	if (code != EXIT_OK)
 		return code;
 	g->lacking_path += download.lacks_path;
@@ -376,8 +399,8 @@ static int report_gaps(const struct gatherer *g)
 			    g->forgotten, total, g->directory.path);
 	if (g->incomplete > 0)
 		code = fail(EXIT_ERROR,
-			    "files or output of %u of %u elements are missing; `witan job fetch "
-			    "%.8s --results %s` tries those again",
+			    "files or output of %u of %u elements are missing; if their worker is "
+			    "down, run `witan job fetch %.8s --results %s` once it is back",
 			    g->incomplete, total, id_text(g->job).s, g->directory.path);
 	/* As in a merged download, a path that no element has is an error. */
 	if (g->lacking_path > 0 && g->lacking_path == g->succeeded)
