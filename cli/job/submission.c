@@ -9,11 +9,14 @@
 #include "cli/base/prompt.h"
 #include "cli/client/failover.h"
 #include "cli/format/director_row.h"
+#include "cli/format/listing_reader.h"
 #include "cli/job/idempotency_key.h"
 #include "core/base/must.h"
+#include "core/proto/node_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/job/launch.h"
 #include "sched/proto/reserved_variables.h"
+#include "sched/state/schema_version.h"
 
 #define RETRY_MS 100
 /* The status request could delay a submission, so an ordinary failover goes without it. */
@@ -70,6 +73,29 @@ static bool database_stays_down(struct client *c, int64_t *since_ms)
 	return monotonic_ms() - *since_ms >= DATABASE_WAIT_MS;
 }
 
+/* Such a director takes a job with a table for malformed. Keeps the client's error. */
+static bool has_scheduler_without_tables(struct client *c)
+{
+	char error[sizeof(c->error)];
+	struct bytes status;
+	bool is_old = false;
+
+	memcpy(error, c->error, sizeof(error));
+	const int code = client_try(c, RPC_DIRECTOR_STATUS, id_none, RPC_NO_ARGUMENTS,
+				    STATUS_TIMEOUT_MS, &status);
+	memcpy(c->error, error, sizeof(error));
+	struct table table = table_decode_or_empty(code == EXIT_OK ? status : BYTES(""));
+
+	for (uint32_t row = 0; row < table.row_count; row++) {
+		const struct listing_cell level =
+			column_read(&table, row, &director_columns[DIRECTOR_MEMBER_SCHEMA_VERSION]);
+
+		is_old |= level.kind == CELL_U64 && level.number < SCHEMA_TABLES;
+	}
+	table_fini(&table);
+	return is_old;
+}
+
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
 	int64_t down_since_ms = 0;
@@ -93,6 +119,11 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 				    "cannot store the lines: %s; upgrade the local node and the "
 				    "schedulers",
 				    c->error);
+		if (code == EXIT_USAGE && submission->line_file.columns.len > 0 &&
+		    has_scheduler_without_tables(c))
+			return fail(code,
+				    "--each-row and --each need 0.5.0 or later on every node; "
+				    "`witan director -o wide` shows a LEVEL below 8");
 		if (!disconnected && code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			return fail(code, "%s", c->error);
 		if (c->wait == WAIT_DECLINED)
