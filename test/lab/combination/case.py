@@ -36,7 +36,8 @@ class Case:
             folder.mkdir()
             folder.chmod(0o777)
         files = {"sign": "submitted", "directory/sign": "chosen", "payload": job["upload"], "secret": job["secret"],
-                 "stdin": job["stdin_id"], "lines": "\n\n".join(LINES)}
+                 "stdin": job["stdin_id"], "lines": "\n\n".join(LINES),
+                 "rows": "\r\n".join(["text", *LINES])}
         if job["upload"] and job["overlay"]:
             files["payload"] += "\n" * 200_000  # a small upload would be copied
         for name, text in files.items():

@@ -59,6 +59,8 @@ ATTRIBUTES = {
     "stdin_id": [None, "typed"],
     "array": [None, "1-2"],
     "each_line": [None, True],
+    "each_row": [None, True],
+    "each": [None, "text=one,two words"],
     "max_parallel": [None, 1],
     "max_failures": [None, 1],
     "kind": [None, "control"],

@@ -50,7 +50,7 @@ if [ -e /in-image ]; then
 	: >"/root.${folder##*/}"
 	cd /job || exit 99
 fi
-say "argument=$3 env=$GREETING line=$WITAN_LINE"
+say "argument=$3 env=$GREETING line=$WITAN_LINE${COLUMN_text-}"
 say "gpus=${CUDA_VISIBLE_DEVICES:+yes} licences=$WITAN_RESOURCE_LICENCE"
 say "tasks=${SLURM_NTASKS:-${SLURM_JOB_NUM_NODES:-${WORLD_SIZE:-1}}}"
 read -r text

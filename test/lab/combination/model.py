@@ -53,7 +53,14 @@ class Times:
 
 
 def is_array(job):
-    return bool(job["array"] or job["each_line"])
+    return bool(job["array"] or job["each_line"] or job["each_row"] or job["each"])
+
+
+def element_text(job, index):
+    """Its line, or the value of its one column."""
+    if job["each"]:
+        return job["each"].removeprefix("text=").split(",")[index - 1]
+    return LINES[index - 1] if job["each_line"] or job["each_row"] else ""
 
 
 def runs_one_element(job):
@@ -131,7 +138,7 @@ def stdout(job, index, attempt):
     tasks = (job["nodes"] or 1) * (job["tasks_per_node"] or 1)
     directory = "chosen" if job["directory"] else "submitted" if job["route"] == "sbatch" else ""
     has_gpus = job["gpus"] or (job["route"] == "sbatch" and job["exclusive"])
-    lines += [f"argument=a 'b' * env={text('env')} line={LINES[index - 1] if job['each_line'] else ''}",
+    lines += [f"argument=a 'b' * env={text('env')} line={element_text(job, index)}",
               f"gpus={'yes' if has_gpus else ''} licences={text('resources')}",
               f"tasks={tasks}",
               f"stdin={text('stdin_id')}",

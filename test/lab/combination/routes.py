@@ -43,7 +43,7 @@ def attribute_values(case):
               "directory": f"{case.folder}/directory", "image": f"oci-archive:{IMAGE}",
               "mount": f"{SHARED}/mounted:/mnt/file:ro", "group": job["account"],
               "stdout_file": f"{case.folder}/stdout.%j", "stderr_file": f"{case.folder}/stderr.%j",
-              "warn_before": case.times.warn_before, "upload": "payload", "each_line": "lines"}
+              "warn_before": case.times.warn_before, "upload": "payload", "each_line": "lines", "each_row": "rows"}
     if job["upload_id"]:
         values["upload_id"] = store(case, oci_images.tar({"payload": f"{job['upload_id']}\n".encode()}))
     if job["not_before"]:
@@ -88,8 +88,10 @@ def as_fields(case, values):
                 value = int(100 * value)
             case "mount" | "download" | "input" | "after" | "after_ok":
                 value = [value]
-            case "each_line":
+            case "each_line" | "each_row":
                 value = (case.folder / value).read_text()
+            case "each":
+                value = [{"name": "text", "values": value.removeprefix("text=").split(",")}]
             case "stdin_id":
                 value = store(case, value.encode())
             case _ if name in DURATIONS:
@@ -162,6 +164,10 @@ def by_python(case, values):
     keywords = {name: values.pop(name) for name in ("download", "cpu", "memory", "gpus", "timeout") if name in values}
     if "upload" in values:
         keywords["upload"] = case.folder / values.pop("upload")
+    if "each_row" in values:
+        keywords["each_row"] = case.folder / values.pop("each_row")
+    if "each" in values:
+        keywords["each"] = {"text": values.pop("each").removeprefix("text=").split(",")}
     if "stdin_id" in values:
         keywords["stdin"] = values.pop("stdin_id")
     with witan_cluster.Client(case.site.addresses, token=case.api.token, ca_fingerprint=case.site.fingerprint,

@@ -45,7 +45,10 @@ IMPOSSIBLE = [
 REFUSED = [
     *(Rule("directory", directory=SET, **{name: SET}) for name in ("upload", "upload_id", "input", "checkpoint")),
     *(Rule("image", image=None, **{name: SET}) for name in ("entrypoint", "mount", "workdir", "image_user", "pull")),
-    *(Rule("array", array=None, each_line=None, **{name: SET}) for name in ("max_parallel", "max_failures")),
+    *(Rule("array", array=None, each_line=None, each_row=None, each=None, **{name: SET})
+      for name in ("max_parallel", "max_failures")),
+    *(Rule("each.line", each_line=SET, **{name: SET}) for name in ("each_row", "each")),
+    Rule("two columns", each_row=SET, each=SET),
     *(Rule("node", nodes=SET, **{name: SET}) for name in ("steps", "checkpoint")),
     *(Rule("node", tasks_per_node=SET, route=NOT_SBATCH, **{name: SET}) for name in ("steps", "checkpoint")),
     Rule("steps", checkpoint=SET, steps=SET),
