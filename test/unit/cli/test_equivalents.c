@@ -19,16 +19,20 @@ static void check_quoted_command(char *quote, const char *advice)
 	struct command_line line = {
 		.root = command_find(command_topics, strtok_r(quote, " ", &rest))};
 
-	if (!line.root)
+	if (!line.root) {
 		fail_msg("no such command: %s", advice);
+		return;
+	}
 	line.command = line.root;
 	for (char *word; (word = strtok_r(NULL, " ", &rest)) && strcmp(word, "--") != 0;) {
 		if (line.command->subcommands)
 			line.command = command_find_subcommand(line.root, word);
 		else if (word[0] == '-' && !strstr(word, "%v") && !option_is_known(&line, word))
 			fail_msg("no option %s: %s", word, advice);
-		if (!line.command)
+		if (!line.command) {
 			fail_msg("no subcommand %s: %s", word, advice);
+			return;
+		}
 	}
 }
 
