@@ -277,8 +277,9 @@ static int run_action_by_filter(struct command_context *ctx, enum job_action act
 			    job_action_name(action));
 	if (!pages.query.states)
 		pages.query.states = job_action_default_states(action);
-	pages.arguments =
-		ARGUMENTS(job_list_request_encode, &(struct job_list_request){.all = true});
+	pages.arguments = ARGUMENTS(
+		job_list_request_encode,
+		&(struct job_list_request){.all = true, .all_elements = true, .for_action = true});
 	return option_is_set(ctx->line, "--dry-run")
 		       ? command_show_pages(ctx, &pages, 0)
 		       : bulk_action_apply(ctx->client, &pages, action, ctx->format);

@@ -84,6 +84,7 @@ static int run_jobs(struct command_context *ctx)
 	const struct job_list_request request = {.all = option_is_set(ctx->line, "--all"),
 						 .failed_only =
 							 option_is_set(ctx->line, "--failed"),
+						 .all_elements = true,
 						 .limit = JOB_LISTING_ROWS_MAX};
 	const bool is_single_table =
 		output_format_is_table(ctx->format) && !option_is_set(ctx->line, "--watch");

@@ -81,9 +81,16 @@ static void read_state(struct row row, struct slurm_job *job)
 			job->state = by_state[i].state;
 			job->reason = by_state[i].reason;
 		}
-	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0;
+	job->is_held = strcmp(state, job_state_name(JOB_STOPPED)) == 0 ||
+		       strstr(text(row, JOB_COLUMN_REASON), REASON_ARRAY_STOPPED);
+	if (job->is_held)
+		job->reason = by_state[JOB_STOPPED].reason;
 	if (!job->is_held && end_text_is_unmet_dependency(text(row, JOB_COLUMN_REASON)))
 		job->reason = "DependencyNeverSatisfied";
+	if (job->state == SLURM_PENDING && strstr(text(row, JOB_COLUMN_REASON), REASON_ARRAY_FULL))
+		job->reason = "JobArrayTaskLimit";
+	if (strstr(text(row, JOB_COLUMN_REASON), REASON_ARRAY_FOLLOWS))
+		job->reason = "Dependency";
 	if (strstr(text(row, JOB_COLUMN_REASON), WINDOW_WAIT_REASON))
 		job->reason = "ReqNodeNotAvail, Reserved for maintenance";
 	if (number(row, JOB_COLUMN_PAUSED))
@@ -358,14 +365,13 @@ static void fold_indexes(struct words *parts, const struct job_array *range, uin
 	}
 }
 
-/* The indexes from `first` on that are not cancelled. */
-static const char *folded_text(const struct job_array *range, const struct job_array *cancelled,
+/* The indexes from `first` on that have no row of their own. */
+static const char *folded_text(const struct job_array *range, const struct job_array *listed,
 			       uint32_t first)
 {
 	struct words parts = {0};
 
-	for (uint32_t gap = cancelled->first; gap <= cancelled->last;
-	     gap = job_array_next(cancelled, gap)) {
+	for (uint32_t gap = listed->first; gap <= listed->last; gap = job_array_next(listed, gap)) {
 		if (gap > first)
 			fold_indexes(&parts, range, first, gap - range->step);
 		first = MAX(first, job_array_next(range, gap));
@@ -376,9 +382,40 @@ static const char *folded_text(const struct job_array *range, const struct job_a
 			    range->max_parallel ? slurm_printf("%%%u", range->max_parallel) : "");
 }
 
-/* Elements start in order, so these are the last ones, without those that were cancelled early. */
+/* Under aftercorr, the rest of an array can be cancelled while other elements go on. */
+static bool is_cancelled(uint32_t array_number, uint32_t index)
+{
+	const char *reference = slurm_printf("n%u.%u", array_number, index);
+	AUTO_TABLE detail = {0};
+
+	if (!slurm_read_table(RPC_JOB, ARGUMENTS(job_request_encode, reference), &detail))
+		return false;
+	return strstr(text((struct row){&detail, 0}, JOB_COLUMN_REASON),
+		      END_TEXT_PREREQUISITE_ELEMENT);
+}
+
+/* The indexes from `first` on that have a row in `elements`, as an index list. */
+static const char *listed_text(const struct table *elements, uint32_t first)
+{
+	struct words runs = {0};
+
+	for (struct row row = {elements, 0}; row.index < elements->row_count;) {
+		const uint32_t high = (uint32_t)number(row, JOB_COLUMN_ARRAY_INDEX);
+		uint32_t low = high;
+
+		/* The newest comes first. */
+		while (++row.index < elements->row_count &&
+		       number(row, JOB_COLUMN_ARRAY_INDEX) + 1 == low)
+			low--;
+		if (high >= first)
+			words_add(&runs, slurm_printf("%u-%u", low, high));
+	}
+	return words_join(&runs, ",");
+}
+
+/* The elements from `first` on, without those that have rows of their own. */
 static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
-			  const struct job_array *range, const struct job_array *cancelled,
+			  const struct job_array *range, const struct job_array *listed,
 			  uint32_t first, const uint32_t *only)
 {
 	rest.is_unstarted = true;
@@ -390,7 +427,7 @@ static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
 		return;
 	if (!only && !jobs->unfolds) {
 		rest.is_folded = true;
-		rest.indexes = folded_text(range, cancelled, first);
+		rest.indexes = folded_text(range, listed, first);
 		add_if_wanted(jobs, &rest);
 		return;
 	}
@@ -403,7 +440,7 @@ static void add_unstarted(struct slurm_jobs *jobs, struct slurm_job rest,
 		rest.indexes = slurm_decimal(index);
 		if (index != first)
 			rest.expected_start_us = 0; /* only the next element is planned */
-		if (!job_array_contains(cancelled, index))
+		if (!job_array_contains(listed, index))
 			add_if_wanted(jobs, &rest);
 	}
 }
@@ -425,9 +462,8 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 				 number(row, JOB_COLUMN_ARRAY_SUCCEEDED) +
 				 number(row, JOB_COLUMN_ARRAY_FAILED);
 	struct pages pages = {.method = RPC_JOBS, .query.since_us = array.submitted_us};
-	AUTO_BUFFER storage = {0}, cancelled_storage = {0};
-	struct job_array cancelled = {.first = 1, .last = 0, .step = 1}; /* none */
-	struct words never_ran = {0};
+	AUTO_BUFFER storage = {0}, listed_storage = {0};
+	struct job_array listed = {.first = 1, .last = 0, .step = 1}; /* none */
 	const struct job_array range = read_indexes(row, &array, &storage);
 	AUTO_TABLE elements = {0};
 	uint32_t first;
@@ -441,25 +477,22 @@ static void add_array(struct slurm_jobs *jobs, struct row row, struct slurm_job 
 		ARGUMENTS(job_list_request_encode, &(struct job_list_request){.all = true});
 	slurm_read_pages(&pages, &elements);
 	for (struct row element = {&elements, 0}; element.index < elements.row_count;
-	     element.index++) {
-		const uint32_t index = (uint32_t)number(element, JOB_COLUMN_ARRAY_INDEX);
-
-		if (number(element, JOB_COLUMN_ATTEMPT) == 0)
-			words_add(&never_ran, slurm_decimal(index));
-		else
-			first = MAX(first, job_array_next(&range, index));
-		if (!only || index == *only)
+	     element.index++)
+		if (!only || number(element, JOB_COLUMN_ARRAY_INDEX) == *only)
 			add_element(jobs, element, array.number);
-	}
-	(void)job_array_parse_list(bytes_str(words_join(&never_ran, ",")), &cancelled_storage,
-				   &cancelled);
-	while (job_array_contains(&cancelled, first))
+	(void)job_array_parse_list(bytes_str(listed_text(&elements, first)), &listed_storage,
+				   &listed);
+	while (job_array_contains(&listed, first))
 		first = job_array_next(&range, first);
 	array.array_number = array.number;
 	jobs->last_array = array.number;
 	jobs->first_unstarted = first;
-	if (first <= range.last)
-		add_unstarted(jobs, array, &range, &cancelled, first, only);
+	if (first > range.last)
+		return;
+	if (array.state < SLURM_COMPLETING && number(row, JOB_COLUMN_ARRAY_CANCELLED) > 0 &&
+	    is_cancelled(array.number, first))
+		array.state = SLURM_CANCELLED;
+	add_unstarted(jobs, array, &range, &listed, first, only);
 }
 
 /* --- Queries --- */
@@ -523,7 +556,7 @@ static bool is_owned(const struct slurm_jobs *jobs, struct row row)
 	return !jobs->users && !jobs->only_own;
 }
 
-/* `squeue --array` shows the number that an element will have, but the director knows that number
+/* `squeue --array` shows the number that an element will have, but an older director knows it
  * only once the element has started. Returns the element's `ARRAY_INDEX`, or NULL. */
 static const char *find_unstarted_element(uint32_t wanted)
 {

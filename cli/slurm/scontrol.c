@@ -91,8 +91,6 @@ static int change_job(const char *verb, const char *id, const char *limit)
 		return slurm_fail("Invalid job id specified: %s", id);
 	const bool has_unstarted = jobs.count > 0 && jobs.items[jobs.count - 1]->is_unstarted;
 
-	if (has_unstarted && !jobs.items[jobs.count - 1]->is_folded)
-		return slurm_fail("cannot %s %s before it starts; name its whole array", verb, id);
 	if (!strcmp(verb, "release") && jobs.last_array && !has_unstarted)
 		code = act_on(verb, id); /* no row stands for the array, which may still be held */
 	else if (jobs.count == 0)

@@ -123,9 +123,6 @@ static const char *set_start(struct builder *b)
 			"singleton";
 	if (has_aftercorr && list.count > DEPENDENCY_SHORT_LIST_MAX)
 		error = "--dependency: with aftercorr, it names at most 64 jobs";
-	if (has_aftercorr && !error)
-		slurm_warn(b->options,
-			   "with aftercorr, no element starts before that whole array has ended");
 	for (uint32_t i = 0; i < list.count; i++)
 		list.items[i].is_alternative = needs_one;
 	if (!error && dependencies_encode(list.items, list.count, &b->buffers[DEPENDENCIES]) != OK)

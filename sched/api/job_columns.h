@@ -173,6 +173,8 @@
 	  API("attributes", "Those that are set, for display, as a job file names them"))          \
 	X(JOB_COLUMN_ACTIONS, TEXTS, "ACTIONS", IN_DETAIL(IN_JSON) | TYPED_ONLY,                   \
 	  API("actions", "What the caller can do to it now, such as cancel or retry"))             \
+	X(JOB_COLUMN_ARRAY_CANCELLED, NUMBER, "ARRAY CANCELLED", IN_BOTH(IN_JSON) | TYPED_ONLY,    \
+	  API("cancelled", "Cancelled", .parent = "array"))                                        \
 	X(JOB_COLUMN_ARRAY_NEXT, NUMBER, "ARRAY NEXT INDEX", IN_BOTH(IN_CLIENT), NO_API)           \
 	X(JOB_COLUMN_GANG_NODES, NUMBER, "GANG NODES", IN_BOTH(IN_CLIENT), NO_API)                 \
 	X(JOB_COLUMN_TASK_CPU, NUMBER, "TASK CPU PERCENT", IN_BOTH(IN_CLIENT), NO_API)             \

@@ -167,7 +167,7 @@ static void roll_back(struct director *d, struct pending_batch *batch)
 		struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
 		if (array) { /* it may have passed over an element whose cancellation has now failed */
-			array->next_index = array->progress.next_index;
+			array_state_rewind(array);
 			dependency_index_mark_dirty(&d->jobs.dependencies, array->job);
 		}
 		admission_drop_pending(d, entry->id);

@@ -275,21 +275,55 @@ bool job_array_at(const struct job_array *array, uint32_t position, uint32_t *in
 	return *index <= array->last;
 }
 
+#define MIX_FIRST  UINT64_C(0xbf58476d1ce4e5b9)
+#define MIX_SECOND UINT64_C(0x94d049bb133111eb)
+#define MIX_INDEX  UINT64_C(0x9e3779b97f4a7c15)
+/* Their inverses modulo 2^64. */
+#define UNMIX_FIRST  UINT64_C(0x96de1b173f119089)
+#define UNMIX_SECOND UINT64_C(0x319642b2d24d8ec3)
+#define UNMIX_INDEX  UINT64_C(0xf1de83e19937733d)
+
 /* The splitmix64 finalizer, a bijection. */
 static uint64_t mix(uint64_t x)
 {
-	x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
-	x = (x ^ (x >> 27)) * 0x94d049bb133111ebu;
+	x = (x ^ (x >> 30)) * MIX_FIRST;
+	x = (x ^ (x >> 27)) * MIX_SECOND;
 	return x ^ (x >> 31);
+}
+
+static uint64_t unmix(uint64_t x)
+{
+	x = (x ^ (x >> 31) ^ (x >> 62)) * UNMIX_SECOND;
+	x = (x ^ (x >> 27) ^ (x >> 54)) * UNMIX_FIRST;
+	return x ^ (x >> 30) ^ (x >> 60);
 }
 
 struct id job_array_element_id(struct id array, uint32_t index)
 {
 	uint8_t bytes[16];
 
-	put_u64(bytes, mix(get_u64(array.b) + index * UINT64_C(0x9e3779b97f4a7c15)));
+	put_u64(bytes, mix(get_u64(array.b) + index * MIX_INDEX));
 	put_u64(bytes + 8, mix(get_u64(array.b + 8) ^ index));
 	return id_from_random(bytes);
+}
+
+bool job_array_element_index(struct id array, const struct job_array *range, struct id element,
+			     uint32_t *index)
+{
+	struct id mixed = element;
+
+	/* The UUID's version has replaced four bits. */
+	for (uint8_t lost = 0; lost < 16; lost++) {
+		mixed.b[6] = (uint8_t)(lost << 4 | (element.b[6] & 0x0f));
+		const uint64_t found = (unmix(get_u64(mixed.b)) - get_u64(array.b)) * UNMIX_INDEX;
+
+		if (found <= range->last && job_array_contains(range, (uint32_t)found) &&
+		    id_equal(job_array_element_id(array, (uint32_t)found), element)) {
+			*index = (uint32_t)found;
+			return true;
+		}
+	}
+	return false;
 }
 
 void job_array_encode(struct pack *p, const struct job_array *array)

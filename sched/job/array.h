@@ -1,8 +1,8 @@
 /* Job arrays: one job run many times with different indexes, as in `--array 1-1000`.
  *
  * An array is one record, however many elements it has. Each element is a job whose id is derived
- * from the array's id and its index. Its record is created when it starts and deleted when the
- * history is full; after that it is only counted in the array's progress. */
+ * from the array's id and its index. Its record is created when it starts or is changed, and
+ * deleted when the history is full; after that it is only counted in the array's progress. */
 #pragma once
 
 #include <stdbool.h>
@@ -30,11 +30,17 @@ struct job_array {
 
 /* The part of an array's record that tracks its elements. */
 struct array_progress {
-	/* All lower indexes have started. From here on, only those with a record have. */
+	/* All lower indexes have or had a record. */
 	uint32_t next_index;
 	uint32_t succeeded, failed; /* counts of elements whose records were deleted */
 	uint64_t retried_us;        /* elements that failed before this time run again */
 	bool cancelled;             /* start no more elements and cancel the active ones */
+
+	/* These need SCHEMA_ELEMENTS. */
+	uint32_t cancelled_count; /* how many of `failed` were cancelled */
+	uint64_t started_us;      /* of the first element; stored before its record is deleted */
+	bool follows;             /* its remaining dependencies hold back single elements */
+	bool rest_cancelled;      /* the elements without a record can never meet those */
 };
 
 /* Parse `1-1000`, `0-30:10` (0, 10, 20 and 30) or a single number. Fails with ERR_USAGE. */
@@ -60,11 +66,19 @@ uint32_t job_array_next(const struct job_array *array, uint32_t index);
 uint32_t job_array_position(const struct job_array *array, uint32_t index);
 bool job_array_at(const struct job_array *array, uint32_t position, uint32_t *index);
 struct id job_array_element_id(struct id array, uint32_t index);
+/* The reverse. Returns false unless `element` is the id of one of the indexes in `range`. */
+bool job_array_element_index(struct id array, const struct job_array *range, struct id element,
+			     uint32_t *index);
 void job_array_encode(struct pack *p, const struct job_array *array);
 struct job_array job_array_decode(struct unpack *u);
 
-/* For each array. The history cannot drop their records until the array has ended. */
-#define EARLY_CANCELS_MAX 1000u
+/* For each array, the records of elements that were changed or cancelled before their start. */
+#define EARLY_CANCELS_MAX 100000u
+
+/* Why an element waits. squeue recognizes these. */
+#define REASON_ARRAY_FULL    "the array runs only "
+#define REASON_ARRAY_FOLLOWS "waits for the corresponding elements of another array"
+#define REASON_ARRAY_STOPPED "its array is stopped: witan job resume "
 
 /* Variables added to an element's environment: WITAN_INDEX and WITAN_ARRAY, the array's id. */
 #define ARRAY_ENV_COUNT 2u

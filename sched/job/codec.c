@@ -79,6 +79,9 @@ static enum err check_job(struct job *job)
 		return ERR_MALFORMED;
 	if (job_is_array(job) && (job_is_element(job) || is_assigned))
 		return ERR_MALFORMED;
+	if (job->awaits_turn &&
+	    (!job_is_element(job) || (job->state != JOB_PENDING && job->state != JOB_STOPPED)))
+		return ERR_MALFORMED;
 	if (is_assigned && job->parallel_steps.len == 0 &&
 	    (job->attempt == 0 || id_is_none(job->worker)))
 		return ERR_MALFORMED;
@@ -161,7 +164,12 @@ CODEC_TABLE(job, job,
 			  FIELD_U64(results.deleted_us)),
 	    FIELDS_IF_SET(FIELD_U32(results.released_count)),
 	    FIELDS_IF_SET(FIELD_BOOL(fits_workers)),
-	    FIELDS_IF_SET(FIELD_U64(real_end_us)));
+	    FIELDS_IF_SET(FIELD_U64(real_end_us)),
+	    FIELDS_IF_SET(FIELD_BOOL(awaits_turn), FIELD_BOOL(has_own_settings)),
+	    FIELDS_IF_SET(FIELD_U32(progress.cancelled_count),
+			  FIELD_U64(progress.started_us),
+			  FIELD_BOOL(progress.follows),
+			  FIELD_BOOL(progress.rest_cancelled)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

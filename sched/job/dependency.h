@@ -21,7 +21,7 @@ enum dependency_condition {
 	DEPENDENCY_SUCCEEDED,
 	DEPENDENCY_FAILED, /* ended without success */
 	DEPENDENCY_STARTED,
-	/* As DEPENDENCY_SUCCEEDED, but between arrays a failure cancels only the same index. */
+	/* As DEPENDENCY_SUCCEEDED, but between arrays it holds index by index. */
 	DEPENDENCY_CORRESPONDING,
 	/* The owner's earlier jobs of the same name have ended. The director names one at a time.
 	 * Only the last of a list, because each costs a search. */

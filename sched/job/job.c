@@ -30,7 +30,7 @@ bool job_succeeded(const struct job *job)
 
 bool job_must_wait(const struct job *job)
 {
-	return job->spec.dependencies.len > 0 ||
+	return job->awaits_turn || (job->spec.dependencies.len > 0 && !job->progress.follows) ||
 	       job_inputs_are_pending(&job->spec.exec_options.files.inputs);
 }
 
@@ -64,6 +64,7 @@ static void end_job(struct job *job, enum job_state to, const char *reason, uint
 {
 	job_transition(job, to);
 	must(job_state_is_ended(to));
+	job->awaits_turn = false;
 	job->ended_us = stamp_us;
 	set_reason(job, reason);
 }
@@ -685,6 +686,18 @@ const char *job_action_check(enum job_action action, enum job_state state)
 	return verdicts[state][action];
 }
 
+bool job_is_being_preempted(const struct job *job)
+{
+	return job->state == JOB_ABORTING && job->preempted;
+}
+
+enum job_state job_state_for_actions(const struct job *job)
+{
+	if (!job_is_being_preempted(job))
+		return job->state;
+	return job->requeue ? JOB_EXECUTING : JOB_STOPPING;
+}
+
 void job_stop(struct job *job)
 {
 	if (job->state == JOB_EXECUTING) {
@@ -729,6 +742,11 @@ void job_retry(struct job *job)
 	job->ended_us = 0;
 	job->results_kept_until_us = 0;
 	set_reason(job, "retried");
+	/* An array can fail while it waits, if all its elements are cancelled. */
+	if (job_is_array(job) && (job_must_wait(job) || job->due_us)) {
+		job_stop(job);
+		job_resume(job);
+	}
 }
 
 void job_archive(struct job *job)

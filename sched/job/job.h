@@ -122,13 +122,16 @@ struct job {
 	struct array_progress progress; /* arrays only */
 	struct id array_id;             /* parent of an array element, otherwise id_none */
 	uint32_t array_index;
+	/* Of an element; see sched/director/control/jobs/elements.h. They need SCHEMA_ELEMENTS. */
+	bool awaits_turn;      /* it is pending or stopped, and only its array can start it */
+	bool has_own_settings; /* its priority and timeout no longer follow its array's */
 };
 
 /* An array never runs itself; its elements do. See sched/job/array.h. */
 bool job_is_array(const struct job *job);
 bool job_is_element(const struct job *job);
 bool job_succeeded(const struct job *job);
-/* Whether it has dependencies that are not met, or inputs that are not ready. */
+/* Whether it has dependencies that are not met or inputs that are not ready, or awaits its turn. */
 bool job_must_wait(const struct job *job);
 struct attempt job_attempt(const struct job *job);
 /* When the last attempt that has ended began, also if it was lost and so left no result. */
@@ -208,6 +211,10 @@ const char *job_action_name(enum job_action action);
 /* Returns NULL if the action is allowed, "" if it would change nothing, otherwise an error
  * message. */
 const char *job_action_check(enum job_action action, enum job_state state);
+
+bool job_is_being_preempted(const struct job *job);
+/* A preemption is not the user's doing, so a job takes the same actions as it did before. */
+enum job_state job_state_for_actions(const struct job *job);
 
 /* These require that job_action_check returned NULL. */
 void job_stop(struct job *job);

@@ -125,7 +125,9 @@ static void list_matching(struct api_call *call, struct bytes body)
 		return;
 	if (!query.states)
 		query.states = job_action_default_states(bulk->action);
-	enum err err = job_list_request_encode(&(struct job_list_request){.all = true}, &request);
+	enum err err = job_list_request_encode(
+		&(struct job_list_request){.all = true, .all_elements = true, .for_action = true},
+		&request);
 
 	if (err == OK)
 		err = listing_query_encode(RPC_JOBS, buffer_bytes(&request), &query,

@@ -75,7 +75,7 @@ struct listing_query jobs_filter_query(const struct api_call *call)
 
 static void list_jobs(struct api_call *call)
 {
-	const struct job_list_request request = {.all = true};
+	const struct job_list_request request = {.all = true, .all_elements = true};
 
 	page_request(call, job_list_request_encode(&request, api_arguments(call)),
 		     jobs_filter_query(call), api_respond_result);

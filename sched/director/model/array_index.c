@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
@@ -60,6 +61,9 @@ static struct array_state *create_array(struct id job)
 
 	array->job = job;
 	buffer_init(&array->runs, ARRAY_RUNS_SIZE_MAX);
+	TAILQ_INIT(&array->ready.entries);
+	TAILQ_INIT(&array->changed.entries);
+	TAILQ_INIT(&array->blocked.entries);
 	TAILQ_INIT(&array->active.entries);
 	TAILQ_INIT(&array->to_retry.entries);
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
@@ -110,8 +114,8 @@ void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 {
 	struct array_state *array = index->slots[slot];
 
-	if (array->entry || array->active.count || array->to_retry.count ||
-	    array->ended[ELEMENT_SUCCEEDED].count || array->ended[ELEMENT_FAILED].count)
+	if (array->entry || array->active.count || array_state_count_waiting_records(array) ||
+	    array_state_count_ended_records(array))
 		return;
 	clear_dirty(index, array);
 	(void)id_map_remove(&index->by_id, array->job);
@@ -122,17 +126,38 @@ void array_index_remove_if_unused(struct array_index *index, uint32_t slot)
 
 /* --- element lists --- */
 
-struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
-				      uint64_t ended_us)
+enum element_wait element_wait_of(const struct job *job)
 {
-	if (!job_state_is_ended(state))
+	if (!job->awaits_turn)
+		return ELEMENT_NOT_WAITING;
+	if (job->state == JOB_STOPPED || job->spec.dependencies.len > 0)
+		return ELEMENT_BLOCKED;
+	if (job->attempt == 0 && (job->has_own_settings || job->step_results.len > 0))
+		return ELEMENT_CHANGED;
+	return ELEMENT_READY;
+}
+
+struct job_list *array_state_list_for(struct array_state *array, struct element_status status)
+{
+	if (status.wait == ELEMENT_READY)
+		return status.attempt > 0 ? &array->to_retry : &array->ready;
+	if (status.wait != ELEMENT_NOT_WAITING)
+		return status.wait == ELEMENT_CHANGED ? &array->changed : &array->blocked;
+	if (!job_state_is_ended(status.state))
 		return &array->active;
-	if (state == JOB_DONE)
+	if (status.state == JOB_DONE)
 		return &array->ended[ELEMENT_SUCCEEDED];
-	if (state != JOB_CANCELLED && ended_us < array->progress.retried_us &&
-	    !array->progress.cancelled)
+	if (status.state == JOB_CANCELLED)
+		return &array->ended[status.attempt > 0 ? ELEMENT_FAILED : ELEMENT_UNSTARTED];
+	if (status.ended_us < array->progress.retried_us && !array->progress.cancelled)
 		return &array->to_retry;
 	return &array->ended[ELEMENT_FAILED];
+}
+
+void array_state_rewind(struct array_state *array)
+{
+	array->next_index = array->progress.next_index;
+	array->cleared_index = 0;
 }
 
 static struct array_history *history_of(struct array_index *index, const struct array_state *array,
@@ -207,6 +232,9 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	if (job->spec.lines.count > 0)
 		array->lines = lines_storage_id(job->spec.lines.hash, job->uid, job->owner);
 	array->progress = job->progress;
+	array->follows = job->progress.follows && job->spec.dependencies.len > 0;
+	if (job->progress.started_us > 0)
+		array->started_us = job->progress.started_us;
 	array->max_failures = job->spec.max_failures;
 	array->results.confirmed_us = job->results.confirmed_us;
 	array->results.deleted_us = job->results.deleted_us;
@@ -214,36 +242,82 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 		array->next_index = array->progress.next_index;
 }
 
-uint32_t array_state_count_cancelled_early(const struct array_state *array)
+uint32_t array_state_count_waiting_records(const struct array_state *array)
 {
-	const struct job_entry *entry;
+	return array->ready.count + array->changed.count + array->blocked.count +
+	       array->to_retry.count;
+}
+
+uint32_t array_state_count_ended_records(const struct array_state *array)
+{
 	uint32_t count = 0;
 
-	TAILQ_FOREACH (entry, &array->ended[ELEMENT_FAILED].entries, link)
-		count += entry->state == JOB_CANCELLED && entry->attempt == 0;
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		count += array->ended[outcome].count;
 	return count;
+}
+
+bool array_state_has_started(const struct array_state *array)
+{
+	const struct job_entry *entry;
+
+	if (array->progress.succeeded > 0 || array->progress.started_us > 0 ||
+	    array->progress.failed > array->progress.cancelled_count || array->to_retry.count > 0 ||
+	    array->ended[ELEMENT_SUCCEEDED].count + array->ended[ELEMENT_FAILED].count > 0)
+		return true;
+	TAILQ_FOREACH (entry, &array->active.entries, link)
+		if (entry->attempt > 0)
+			return true;
+	return false;
 }
 
 /* Elements that have left the history are never retried, so they count only before a retry. */
 bool array_state_has_failed(const struct array_state *array)
 {
-	const uint32_t pruned = array->progress.retried_us == 0 ? array->progress.failed : 0;
-	const uint32_t failed = array->ended[ELEMENT_FAILED].count + pruned;
+	const struct array_progress *progress = &array->progress;
+	const uint32_t pruned =
+		progress->retried_us == 0 ? progress->failed - progress->cancelled_count : 0;
 
-	if (array->max_failures == 0 || failed < array->max_failures)
-		return false;
-	return failed - array_state_count_cancelled_early(array) >= array->max_failures;
+	return array->max_failures > 0 &&
+	       array->ended[ELEMENT_FAILED].count + pruned >= array->max_failures;
+}
+
+/* The elements that have never had a record, and are not cancelled. It is too low while a pruning
+ * batch is pending. */
+static uint32_t count_derived(const struct array_state *array)
+{
+	const uint32_t total = job_array_count(&array->range);
+	const uint32_t recorded = array->active.count + array->progress.succeeded +
+				  array->progress.failed + array_state_count_ended_records(array) +
+				  array_state_count_waiting_records(array);
+
+	return array->progress.rest_cancelled || recorded > total ? 0 : total - recorded;
+}
+
+static uint32_t count_startable_derived(const struct array_state *array)
+{
+	const struct job_array *range = &array->range;
+
+	if (array->next_index > range->last || array->progress.rest_cancelled)
+		return 0;
+	if (array->follows && array->next_index >= array->cleared_index)
+		return 0;
+	const uint32_t count = MAX(count_derived(array), 1);
+
+	if (!array->follows || array->cleared_index > range->last)
+		return count;
+	return MIN(count, job_array_position(range, array->cleared_index) -
+				  job_array_position(range, array->next_index));
 }
 
 uint32_t array_state_count_startable(const struct array_state *array)
 {
 	if (array->progress.cancelled)
 		return 0;
-	if (array->next_index > array->range.last || array_state_has_failed(array))
+	if (array_state_has_failed(array))
 		return array->to_retry.count;
-	const uint32_t remaining = array_state_count_remaining(array);
-
-	return remaining > 0 ? remaining : 1;
+	return array->to_retry.count + array->ready.count + array->changed.count +
+	       count_startable_derived(array);
 }
 
 uint32_t array_state_parallel_max(const struct array_state *array)
@@ -267,10 +341,7 @@ bool array_state_can_start(const struct array_state *array)
 
 uint32_t array_state_count_remaining(const struct array_state *array)
 {
-	uint32_t total = job_array_count(&array->range);
-	uint32_t started = array->active.count + array->progress.succeeded +
-			   array->progress.failed + array->ended[ELEMENT_SUCCEEDED].count +
-			   array->ended[ELEMENT_FAILED].count;
-
-	return array->progress.cancelled || started > total ? 0 : total - started;
+	if (array->progress.cancelled)
+		return 0;
+	return count_derived(array) + array_state_count_waiting_records(array);
 }

@@ -1,4 +1,4 @@
-/* The part of the job index that tracks each array's elements: active, ended and next to start.
+/* The part of the job index that tracks each array's elements: waiting, active and ended.
  *
  * An element has an ordinary job_entry, but is linked into its array's lists. Records of ended
  * elements are kept while the history has space. Failures have a separate history so that successes
@@ -26,7 +26,28 @@ struct job_list {
 	uint32_t count;
 };
 
-enum element_outcome { ELEMENT_SUCCEEDED, ELEMENT_FAILED, ELEMENT_OUTCOME_COUNT };
+enum element_outcome {
+	ELEMENT_SUCCEEDED,
+	ELEMENT_FAILED,    /* or aborted, or cancelled after its start */
+	ELEMENT_UNSTARTED, /* cancelled before its start */
+	ELEMENT_OUTCOME_COUNT
+};
+
+/* How an element with a record awaits its turn. */
+enum element_wait {
+	ELEMENT_NOT_WAITING,
+	ELEMENT_READY,   /* it starts when its array is served */
+	ELEMENT_CHANGED, /* it cannot take a place that was planned for its array */
+	ELEMENT_BLOCKED, /* it is stopped, or has dependencies */
+};
+
+/* What decides the list of an element. */
+struct element_status {
+	enum job_state state;
+	enum element_wait wait;
+	uint32_t attempt;
+	uint64_t ended_us;
+};
 
 struct array_state {
 	struct id job;
@@ -39,8 +60,12 @@ struct array_state {
 	size_t spec_size;               /* every element has a copy of the spec */
 	bool keeps_elements;            /* its successes are in the `kept` history */
 	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
-	uint32_t next_index;            /* lowest index that may not have started */
-	uint32_t pending_writes;        /* elements with an uncommitted change */
+	uint32_t next_index;            /* lowest index that may not have a record */
+	/* While it `follows`, only elements below this index may start without a record. */
+	uint32_t cleared_index;
+	bool follows;            /* see sched/director/control/jobs/corresponding.h */
+	uint64_t started_us;     /* the earliest assignment of an element */
+	uint32_t pending_writes; /* elements with an uncommitted change */
 	/* Start no element until pending_writes is 0. Set, for example, when an element was queued
 	 * instead of assigned. */
 	bool paused;
@@ -48,9 +73,9 @@ struct array_state {
 	/* The batch that prunes ended elements. Unlike other writes to the array's record, it does
 	 * not block new elements. */
 	uint64_t prune_token;
-	struct job_list active, to_retry,
-		/* `to_retry` holds the failed elements that an operator has retried. */
-		ended[ELEMENT_OUTCOME_COUNT];
+	struct job_list ready, changed, blocked; /* by enum element_wait */
+	struct job_list to_retry;                /* those that are ready, and have run before */
+	struct job_list active, ended[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) dirty_link;
 	bool dirty;
@@ -83,9 +108,10 @@ void array_index_mark_dirty(struct array_index *index, struct array_state *array
 /* Returns NULL if no array is dirty. */
 struct array_state *array_index_pop_dirty(struct array_index *index);
 
-/* The list for an element with this state and end time. */
-struct job_list *array_state_list_for(struct array_state *array, enum job_state state,
-				      uint64_t ended_us);
+enum element_wait element_wait_of(const struct job *job);
+struct job_list *array_state_list_for(struct array_state *array, struct element_status status);
+/* Call when the creation of an element was rolled back. */
+void array_state_rewind(struct array_state *array);
 /* Update the totals after an element was added to (+1) or removed from (-1) `list`. */
 void array_index_list_changed(struct array_index *index, struct array_state *array,
 			      const struct job_list *list, int32_t delta);
@@ -93,13 +119,16 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
  * caller must first empty `to_retry` and the list of failed elements. */
 void array_state_update(struct array_index *index, struct array_state *array,
 			const struct job *job);
-/* How many of the failed elements in the history were cancelled before they started. */
-uint32_t array_state_count_cancelled_early(const struct array_state *array);
+/* Elements with a record that have yet to start, or to start again. */
+uint32_t array_state_count_waiting_records(const struct array_state *array);
+uint32_t array_state_count_ended_records(const struct array_state *array);
+/* Whether any element has ever been assigned. */
+bool array_state_has_started(const struct array_state *array);
 /* Elements that have yet to start, or to start again. */
 uint32_t array_state_count_remaining(const struct array_state *array);
 /* True once `max_failures` elements have failed since the last retry. */
 bool array_state_has_failed(const struct array_state *array);
-/* Those of them that it will start, unless more fail. */
+/* The remaining elements for which nothing but their turn is missing. */
 uint32_t array_state_count_startable(const struct array_state *array);
 /* How many elements may be active at once, or 0 for any number. */
 uint32_t array_state_parallel_max(const struct array_state *array);

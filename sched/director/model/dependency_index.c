@@ -43,6 +43,7 @@ static void add_edge(struct dependency_index *index, struct dependent *dependent
 		*prerequisite = (struct prerequisite){.job = job};
 		TAILQ_INIT(&prerequisite->edges);
 		tree_insert(&index->prerequisites, prerequisite);
+		LIST_INSERT_HEAD(&index->prerequisite_list, prerequisite, link);
 	}
 	*edge = (struct dependency_edge){
 		.dependent = dependent, .prerequisite = prerequisite, .condition = condition};
@@ -57,6 +58,7 @@ static void remove_edge(struct dependency_index *index, struct dependency_edge *
 	if (!TAILQ_EMPTY(&prerequisite->edges))
 		return;
 	tdelete(prerequisite, &index->prerequisites, id_compare);
+	LIST_REMOVE(prerequisite, link);
 	free(prerequisite);
 }
 
@@ -137,6 +139,21 @@ void dependency_index_mark_dependents(struct dependency_index *index, struct id 
 	TAILQ_FOREACH (edge, &prerequisite->edges, link)
 		if (edge->condition == condition)
 			mark_dirty(index, edge->dependent);
+}
+
+void dependency_index_mark_elements(struct dependency_index *index, struct id array,
+				    const struct job_array *range)
+{
+	const struct prerequisite *prerequisite;
+	const struct dependency_edge *edge;
+	uint32_t element;
+
+	LIST_FOREACH (prerequisite, &index->prerequisite_list, link) {
+		if (!job_array_element_index(array, range, prerequisite->job, &element))
+			continue;
+		TAILQ_FOREACH (edge, &prerequisite->edges, link)
+			mark_dirty(index, edge->dependent);
+	}
 }
 
 void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count)

@@ -36,11 +36,13 @@ struct dependent {
 struct prerequisite {
 	struct id job;
 	TAILQ_HEAD(, dependency_edge) edges;
+	LIST_ENTRY(prerequisite) link;
 };
 
 struct dependency_index {
 	void *dependents;    /* tsearch tree by job id */
 	void *prerequisites; /* tsearch tree by job id */
+	LIST_HEAD(, prerequisite) prerequisite_list;
 	TAILQ_HEAD(, dependent) dirty;
 	uint32_t count;
 };
@@ -57,6 +59,9 @@ void dependency_index_job_ended(struct dependency_index *index, struct id job);
 /* Mark the jobs dirty that have this condition on `job`, whatever else they wait for. */
 void dependency_index_mark_dependents(struct dependency_index *index, struct id job,
 				      enum dependency_condition condition);
+/* Mark the jobs dirty that depend on an element of this array. Visits every prerequisite. */
+void dependency_index_mark_elements(struct dependency_index *index, struct id array,
+				    const struct job_array *range);
 /* Let only the `count`th prerequisite that ends from now on, or a failure, make `job` dirty. */
 void dependency_index_await(struct dependency_index *index, struct id job, uint32_t count);
 /* Queue a dependent again, for example because it could not be evaluated yet. */

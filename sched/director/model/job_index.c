@@ -97,6 +97,9 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	struct array_state *array = index->arrays.slots[entry->array_slot];
 	if (entry->results_keep_s > array->results.keep_s)
 		array->results.keep_s = entry->results_keep_s;
+	if (job->assigned_us > 0 &&
+	    (array->started_us == 0 || job->assigned_us < array->started_us))
+		array->started_us = job->assigned_us;
 	if (!job_is_array(job))
 		return;
 	array->entry = entry;
@@ -220,6 +223,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	update_queued_count(index, entry, job->state);
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
+	entry->element_wait = element_wait_of(job);
 	entry->on_lost = (uint8_t)job->spec.on_lost;
 	entry->priority = (uint8_t)job->spec.priority;
 	entry->name_hash = job_name_hash(job->spec.name) % 128;
@@ -330,9 +334,10 @@ static bool changes_list(struct job_index *index, const struct job_entry *entry,
 			 const struct job *job)
 {
 	struct array_state *array = job_index_parent_array(index, entry);
+	const struct element_status status = {job->state, element_wait_of(job), job->attempt,
+					      job->ended_us};
 
-	return array ? array_state_list_for(array, job->state, job->ended_us) !=
-			       job_links_list_of(index, entry)
+	return array ? array_state_list_for(array, status) != job_links_list_of(index, entry)
 		     : job_state_is_ended(job->state) != entry->ended;
 }
 
@@ -382,6 +387,7 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 static bool awaits_commit_to_change(const struct job_entry *entry)
 {
 	return job_entry_queued_step(entry)->state == JOB_QUEUED ||
+	       entry->element_wait != ELEMENT_NOT_WAITING ||
 	       (entry->flow && entry->flow->job_class->size.preemptible);
 }
 
@@ -415,11 +421,11 @@ static void unlink_from_array(struct job_index *index, struct job_entry *entry)
 
 	if (array->entry == entry) {
 		array->entry = NULL;
+		job_index_mark_element_dependents(index, array);
 	} else {
 		array->pending_writes -= (entry->pending_token != 0);
 		if (!entry->ended)
-			/* The element's creation was rolled back, so its index is free again. */
-			array->next_index = array->progress.next_index;
+			array_state_rewind(array);
 		job_links_update_parent_array(index, entry);
 		array_index_mark_dirty(&index->arrays, array);
 	}
@@ -522,6 +528,23 @@ bool job_index_next_element(const struct job_index *index, struct array_state *a
 		array->next_index = job_array_next(&array->range, array->next_index);
 	*element = array->next_index;
 	return array->next_index <= array->range.last;
+}
+
+void job_index_clear_elements(struct job_index *index, struct array_state *array, uint32_t below)
+{
+	if (array->cleared_index == below)
+		return;
+	array->cleared_index = below;
+	index->fair_queue.version++;
+	job_links_update(index, array->entry);
+}
+
+void job_index_mark_element_dependents(struct job_index *index, const struct array_state *array)
+{
+	if (array->next_index > array->range.last)
+		return;
+	dependency_index_mark_elements(&index->dependencies, array->job, &array->range);
+	dependency_index_mark_elements(&index->inputs, array->job, &array->range);
 }
 
 static void clear_acknowledged(struct job_entry *entry)

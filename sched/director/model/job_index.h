@@ -93,8 +93,9 @@ struct job_entry {
 	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
-	bool counts_as_queued; /* in its owner's `queued` */
-	uint32_t array_slot;   /* in the array index, for arrays and elements; otherwise 0 */
+	unsigned element_wait : 2; /* enum element_wait */
+	bool counts_as_queued;     /* in its owner's `queued` */
+	uint32_t array_slot;       /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 static inline uint32_t job_name_hash(const char *name)
@@ -172,9 +173,13 @@ void job_index_requeue_array(struct job_index *index, struct array_state *array,
 /* Move the queue positions that lie after `wall_us` to just before it, in their order, so that new
  * jobs queue behind them. Returns a stamp that is not below `wall_us` or any position. */
 uint64_t job_index_rewind(struct job_index *index, uint64_t wall_us);
-/* Find the lowest index that has not started. Returns false if there is none. */
+/* Find the lowest index that has never had a record. Returns false if there is none. */
 bool job_index_next_element(const struct job_index *index, struct array_state *array,
 			    uint32_t *element);
+/* Set `cleared_index`. */
+void job_index_clear_elements(struct job_index *index, struct array_state *array, uint32_t below);
+/* Call when the elements without a record are cancelled or gone, for the jobs that wait for them. */
+void job_index_mark_element_dependents(struct job_index *index, const struct array_state *array);
 /* Call on becoming director: no worker has confirmed an attempt to it yet. */
 void job_index_clear_acknowledged(struct job_index *index);
 /* Set its capacity, and count that for the jobs which hold the whole worker. */

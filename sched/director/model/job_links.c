@@ -28,7 +28,9 @@ struct job_list *job_links_list_of(struct job_index *index, const struct job_ent
 	struct array_state *array = job_index_parent_array(index, entry);
 
 	if (array)
-		return array_state_list_for(array, entry->state, entry->ended_us);
+		return array_state_list_for(
+			array, (struct element_status){entry->state, entry->element_wait,
+						       entry->attempt, entry->ended_us});
 	return job_state_is_ended(entry->state) ? &index->ended : &index->active;
 }
 

@@ -21,7 +21,7 @@ struct job_gauges job_stats_gauges(const struct job_index *jobs)
 			continue;
 		active = active - 1 + array_state_count_remaining(array);
 		if (array->entry->state == JOB_QUEUED)
-			gauges.queued = gauges.queued - 1 + array_state_count_remaining(array);
+			gauges.queued = gauges.queued - 1 + array_state_count_startable(array);
 	}
 	/* `running` counts each parallel step, so the difference can be too low. */
 	gauges.waiting =

@@ -14,7 +14,7 @@ static uint64_t count_jobs(const struct job_index *index, const struct job_flow 
 	TAILQ_FOREACH (node, &flow->jobs, link) {
 		const struct array_state *array =
 			job_index_as_array(index, (const struct job_entry *)node);
-		uint64_t jobs = array ? array_state_count_remaining(array) : 1;
+		uint64_t jobs = array ? array_state_count_startable(array) : 1;
 
 		if (array && array->range.max_parallel > 0)
 			jobs = min_u64(jobs, array->range.max_parallel - array->active.count);

@@ -269,6 +269,23 @@ static void describe_full_array(const struct director *d, const struct job_entry
 	append_expected_start(result, start_us, out, size);
 }
 
+/* For an element that awaits its turn, or an array that has no element to start now. */
+static void describe_turn(const struct director *d, const struct job_entry *entry,
+			  const struct job *job, char *out, size_t size)
+{
+	char reason[REASON_TEXT_MAX];
+	uint64_t start_us;
+	const enum forecast_result result = wait_reason_forecast(d, entry, &start_us);
+
+	snprintf(out, size, "it is queued");
+	if (job_is_element(job))
+		text_append(out, size, ", and waits for its turn in array %.8s",
+			    id_text(job->array_id).s);
+	text_append(out, size, ": %s", wait_reason_queued(d, entry, reason));
+	if (start_us)
+		append_expected_start(result, start_us, out, size);
+}
+
 static void describe_pending(const char *reason, char *out, size_t size)
 {
 	snprintf(out, size, text_has_prefix(reason, "waits ") ? "it %s" : "it is pending: %s",
@@ -285,6 +302,9 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 	if (job->state == JOB_QUEUED && array && array->active.count > 0 &&
 	    !array_state_can_start(array))
 		describe_full_array(d, entry, array, out, size);
+	else if (job->state == JOB_QUEUED &&
+		 (array ? !entry->queue_node.linked : elements_awaits_array(d, entry)))
+		describe_turn(d, entry, job, out, size);
 	else if (job->state == JOB_QUEUED && job_index_in_stopped_array(&d->jobs, entry))
 		snprintf(out, size, "%s", wait_reason_queued(d, entry, reason));
 	else if (job->state == JOB_QUEUED)
@@ -330,17 +350,16 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	const char *const columns[] = {worker_columns[CANDIDATE_ANSWER].name, NULL};
 	struct listing_builder listing;
 	struct placement_requirements requirements;
-	struct job job;
+	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	struct job_entry *entry = job_lookup(d, prefix, reply);
-	if (!entry)
+	if (!job_lookup_view(d, prefix, &view, reply))
 		return;
-	if (txn_read_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply);
-		return;
-	}
+	job_view_present(d, &view);
+	const struct job_entry *entry = view.entry;
+	const struct job job = view.job;
+
 	if (job.state == JOB_QUEUED && !planner_may_preview(&d->assign.planner, d->now_us)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_BUSY);
 		return;
@@ -348,6 +367,8 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
+	if (job.state == JOB_QUEUED && elements_awaits_array(d, entry))
+		entry = job_index_parent_array(&d->jobs, entry)->entry;
 	const struct job_entry *waiting = job_entry_queued_step(entry);
 	if (waiting->state == JOB_QUEUED && waiting->flow && !waiting->pinned &&
 	    !job_index_in_stopped_array(&d->jobs, waiting)) {

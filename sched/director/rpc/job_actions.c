@@ -38,10 +38,25 @@ static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
 	txn_audit(d, batch, reply, what, text);
 }
 
-static void commit_action(struct director *d, struct job_entry *entry, const struct job *job,
+/* `entry` is the stand-in of a derived element if the index lacks the job. */
+static struct pending_batch *stage_change(struct director *d, const struct job_entry *entry,
+					  const struct job *job)
+{
+	struct array_state *elements = job_index_parent_array(&d->jobs, entry);
+	struct job_entry *recorded = job_index_find(&d->jobs, job->id);
+	struct job element = *job;
+
+	if (elements && elements->entry && elements->entry->state == JOB_FAILED && entry->ended &&
+	    (!job_state_is_ended(job->state) || job_succeeded(job)))
+		arrays_reopen(d, elements->entry);
+	return recorded ? txn_stage_job(d, recorded, job)
+			: arrays_stage_new_element(d, elements, &element);
+}
+
+static void commit_action(struct director *d, const struct job_entry *entry, const struct job *job,
 			  const char *action, const struct reply_target *reply)
 {
-	struct pending_batch *batch = txn_stage_job(d, entry, job);
+	struct pending_batch *batch = stage_change(d, entry, job);
 
 	reply_ok_on_commit(batch, reply);
 	txn_end_attempts_on_commit(batch, entry);
@@ -88,7 +103,7 @@ static bool repeat_cancel(struct director *d, const struct job_entry *entry, str
 }
 
 /* Only sets a flag. arrays_turn() then cancels the elements, on this director or the next. */
-static void cancel_array(struct director *d, struct job_entry *entry, struct job *job,
+static void cancel_array(struct director *d, const struct job_entry *entry, struct job *job,
 			 const struct reply_target *reply)
 {
 	must(job_is_array(job));
@@ -100,7 +115,7 @@ static void cancel_array(struct director *d, struct job_entry *entry, struct job
 	commit_action(d, entry, job, "cancel", reply);
 }
 
-static void run_cancel(struct director *d, struct job_entry *entry, struct job *job,
+static void run_cancel(struct director *d, const struct job_entry *entry, struct job *job,
 		       const struct reply_target *reply)
 {
 	char reason[JOB_REASON_MAX];
@@ -124,35 +139,6 @@ static void run_cancel(struct director *d, struct job_entry *entry, struct job *
 	if (!already_cancelling)
 		steps_cancel_job(d, job, reason);
 	commit_action(d, entry, job, "cancel", reply);
-}
-
-static void cancel_unstarted(struct director *d, struct job_entry *entry, uint32_t index,
-			     const struct reply_target *reply)
-{
-	struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	char reason[JOB_REASON_MAX];
-	struct job array;
-
-	if (!authorize_read_own_job(d, entry, &array, reply))
-		return;
-	if (entry->ended) {
-		reply_conflict(d, reply, "the array has already ended");
-	} else if (!schema_upgrade_reached(d, SCHEMA_PLANNING)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
-	} else if (!arrays_may_cancel_element(d, elements)) {
-		reply_refuse(d, reply, EXIT_ERROR,
-			     "too many elements are cancelled in advance; stop or cancel the whole "
-			     "array");
-	} else {
-		snprintf(reason, sizeof(reason), "cancelled by %s",
-			 principal_text(reply->caller.uid, reply->caller.name).s);
-		struct pending_batch *batch =
-			arrays_cancel_element(d, elements, &array, index, reason);
-
-		reply_ok_on_commit(batch, reply);
-		array.id = job_array_element_id(array.id, index); /* the log names the element */
-		audit_if_not_owner(d, batch, &array, "cancel", reply);
-	}
 }
 
 /* --- Other actions. Functions that return a string return NULL or an error message. --- */
@@ -205,24 +191,31 @@ static const char *check_array_action(const struct director *d, const struct job
 		return NULL;
 	const struct array_counts counts = arrays_count_elements(d, entry, job);
 
-	if (counts.succeeded +
-		    array_state_count_cancelled_early(job_index_as_array(&d->jobs, entry)) ==
-	    counts.total)
-		return "cancelled elements are not retried, and no other has failed; submit their "
-		       "indexes again";
+	if (counts.failed + counts.waiting == 0)
+		return "no element has failed; retry a cancelled one as ID.INDEX";
 	return NULL;
 }
 
+/* An element can run again for as long as its array can. */
 static const char *check_element_action(const struct director *d, const struct job_entry *entry,
 					enum job_action action)
 {
 	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
 
-	if (elements && entry->ended &&
-	    (action == JOB_ACTION_ARCHIVE || !elements->entry || elements->entry->ended))
+	if (!elements || !entry->ended)
+		return NULL;
+	if (action == JOB_ACTION_ARCHIVE || !elements->entry)
 		return "cannot apply this action to an ended array element; apply it to the whole "
 		       "array";
+	if (elements->progress.cancelled ||
+	    (elements->entry->ended && elements->entry->state != JOB_FAILED))
+		return "its array was cancelled or archived; submit the element's index again";
 	return NULL;
+}
+
+static bool is_cancelled_element(const struct job *job)
+{
+	return job->state == JOB_CANCELLED && job_is_element(job);
 }
 
 static const char *check_gang_action(const struct job *job, enum job_action action)
@@ -232,19 +225,6 @@ static const char *check_gang_action(const struct job *job, enum job_action acti
 	if (action != JOB_ACTION_ABORT && is_running_gang(job))
 		return "a running multi-node job can only be aborted, requeued or cancelled";
 	return NULL;
-}
-
-static bool is_being_preempted(const struct job *job)
-{
-	return job->state == JOB_ABORTING && job->preempted;
-}
-
-/* A preemption is not the user's doing, so a job takes the same actions as it did before. */
-static enum job_state state_for_actions(const struct job *job)
-{
-	if (!is_being_preempted(job))
-		return job->state;
-	return job->requeue ? JOB_EXECUTING : JOB_STOPPING;
 }
 
 /* An empty message means that the action is already in effect. That cannot be confirmed while the
@@ -257,9 +237,17 @@ static const char *check_action(const struct director *d, const struct job_entry
 
 	if (reason)
 		return reason;
-	if (action == JOB_ACTION_ABORT && state_for_actions(job) == JOB_ABORTING && job->requeue)
+	if (action == JOB_ACTION_RETRY && is_cancelled_element(job))
+		return schema_upgrade_reached(d, SCHEMA_ELEMENTS)
+			       ? check_element_action(d, entry, action)
+			       : ERROR_ACTION_NEEDS_UPGRADE;
+	if (action == JOB_ACTION_RESUME && entry->state == JOB_PENDING &&
+	    job_index_in_stopped_array(&d->jobs, entry))
+		return "its array is stopped; resume the whole array";
+	if (action == JOB_ACTION_ABORT && job_state_for_actions(job) == JOB_ABORTING &&
+	    job->requeue)
 		return "the job is being requeued; use `witan job cancel` instead";
-	reason = job_action_check(action, state_for_actions(job));
+	reason = job_action_check(action, job_state_for_actions(job));
 	if ((!reason || !reason[0]) && wait_reason_unreachable(d, entry, text))
 		return text;
 	if (!reason)
@@ -304,10 +292,12 @@ static void apply_during_preemption(struct job *job, enum job_action action)
 	}
 }
 
-static const char *apply_action(struct director *d, struct job *job,
+static const char *apply_action(struct director *d, struct job_view *view,
 				const struct job_action_request *args)
 {
-	if (is_being_preempted(job) && args->action != JOB_ACTION_SKIP) {
+	struct job *job = &view->job;
+
+	if (job_is_being_preempted(job) && args->action != JOB_ACTION_SKIP) {
 		apply_during_preemption(job, args->action);
 		return NULL;
 	}
@@ -318,7 +308,10 @@ static const char *apply_action(struct director *d, struct job *job,
 	if (args->action == JOB_ACTION_SKIP)
 		return skip_step(d, job, args->step);
 	if (args->action == JOB_ACTION_RETRY) {
-		steps_retry_job(d, job);
+		if (job_is_element(job) && job_state_is_ended(job->state))
+			elements_retry(d, view);
+		else
+			steps_retry_job(d, job);
 		return NULL;
 	}
 	if (job->parallel_steps.len > 0) {
@@ -327,6 +320,10 @@ static const char *apply_action(struct director *d, struct job *job,
 	}
 	switch (args->action) {
 	case JOB_ACTION_STOP:
+		/* It must not keep its share of --max-parallel. */
+		if (job_is_element(job) && job->state == JOB_QUEUED &&
+		    schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+			job->awaits_turn = true;
 		job_stop(job);
 		break;
 	case JOB_ACTION_ABORT:
@@ -369,9 +366,11 @@ static bool refuse_while_awaited(struct director *d, const struct job_entry *ent
 	return true;
 }
 
-static void run_action(struct director *d, struct job_entry *entry, struct job *job,
+static void run_action(struct director *d, struct job_view *view,
 		       const struct job_action_request *args, const struct reply_target *reply)
 {
+	const struct job_entry *entry = view->entry;
+	struct job *job = &view->job;
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_action(d, entry, job, args->action, text);
 
@@ -382,7 +381,7 @@ static void run_action(struct director *d, struct job_entry *entry, struct job *
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
 		return;
 	if (!reason)
-		reason = apply_action(d, job, args);
+		reason = apply_action(d, view, args);
 	if (reason) {
 		reply_conflict(d, reply, reason);
 		return;
@@ -393,17 +392,20 @@ static void run_action(struct director *d, struct job_entry *entry, struct job *
 void job_actions_retry(struct director *d, struct job_entry *entry, struct job *job,
 		       const struct reply_target *reply)
 {
-	run_action(d, entry, job, &(struct job_action_request){.action = JOB_ACTION_RETRY}, reply);
+	AUTO_JOB_VIEW view = {.job = *job, .entry = entry};
+
+	run_action(d, &view, &(struct job_action_request){.action = JOB_ACTION_RETRY}, reply);
 }
 
-static void run_requeue(struct director *d, struct job_entry *entry, struct job *job,
-			const struct reply_target *reply)
+static void run_requeue(struct director *d, struct job_view *view, const struct reply_target *reply)
 {
+	const struct job_entry *entry = view->entry;
+	struct job *job = &view->job;
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_requeue(d, entry, job, text);
 
 	if (reason && !reason[0]) {
-		run_action(d, entry, job, &(struct job_action_request){.action = JOB_ACTION_RETRY},
+		run_action(d, view, &(struct job_action_request){.action = JOB_ACTION_RETRY},
 			   reply);
 		return;
 	}
@@ -496,7 +498,7 @@ static const char *check_set(const struct director *d, const struct job_entry *e
 	if (reason && reason[0] && !may_retry && !is_being_stopped)
 		return reason; /* it has ended, or is being cancelled */
 	if (may_retry && check_element_action(d, entry, JOB_ACTION_RETRY))
-		return "this element cannot be retried on its own; change the whole array instead";
+		return check_element_action(d, entry, JOB_ACTION_RETRY);
 	if (!job_is_array(job))
 		return args->all_elements ? "the job is not an array, so it has no elements" : NULL;
 	if (job->progress.cancelled && !may_retry)
@@ -563,14 +565,16 @@ static bool refuse_set(struct director *d, const struct job_entry *entry, const 
 	return reason != NULL;
 }
 
-static struct pending_batch *stage_set(struct director *d, struct job_entry *entry,
+static struct pending_batch *stage_set(struct director *d, const struct job_entry *entry,
 				       const struct job *job, const struct job_set_request *args,
 				       const struct reply_target *reply)
 {
-	const struct job changed = changed_job(job, args);
+	struct job changed = changed_job(job, args);
 	char text[REASON_TEXT_MAX];
 
-	struct pending_batch *batch = txn_stage_job(d, entry, &changed);
+	changed.has_own_settings =
+		job_is_element(job) && schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+	struct pending_batch *batch = stage_change(d, entry, &changed);
 
 	audit_if_not_owner(d, batch, job, "set", reply);
 	if (is_extension(job, args)) {
@@ -604,13 +608,14 @@ static bool has_affected_attempt(const struct job_entry *entry, const struct job
 }
 
 /* Even an unchanged timeout is confirmed, because the request may repeat one that was not. */
-static void run_set(struct director *d, struct job_entry *entry, const struct job *job,
+static void run_set(struct director *d, const struct job_entry *entry, const struct job *job,
 		    const struct job_set_request *args, const struct reply_target *reply)
 {
 	if (refuse_set(d, entry, job, args, reply))
 		return;
 	if (args->timeout_ms > 0 && has_affected_attempt(entry, &job->spec))
-		timeout_changes_begin(d, entry, job->spec.timeout_ms, args, reply);
+		timeout_changes_begin(d, job_index_find(&d->jobs, job->id), job->spec.timeout_ms,
+				      args, reply);
 	else
 		reply_ok_on_commit(stage_set(d, entry, job, args, reply), reply);
 }
@@ -656,37 +661,98 @@ bool job_actions_allow_skip(const struct director *d, const struct job_entry *en
 
 /* --- Requests --- */
 
-static void run_deferred(struct director *d, struct job_entry *entry,
-			 const struct job_action_request *args, const struct reply_target *reply)
+/* Requeue and set leave `action` at zero, which is JOB_ACTION_CANCEL. */
+static bool is_cancel(const struct job_action_request *args)
 {
-	/* Requeue and set leave `action` at zero, which is JOB_ACTION_CANCEL. */
-	const bool is_cancel =
-		args->action == JOB_ACTION_CANCEL && !args->requeue && !args->set.prefix[0];
-	struct job job;
-
-	must(job_entry_is_committed(entry));
-	if (!authorize_read_own_job(d, entry, &job, reply))
-		return;
-	if (!is_cancel && refuse_while_awaited(d, entry, reply))
-		return;
-	if (args->requeue)
-		run_requeue(d, entry, &job, reply);
-	else if (args->set.prefix[0])
-		run_set(d, entry, &job, &args->set, reply);
-	else if (is_cancel)
-		run_cancel(d, entry, &job, reply);
-	else
-		run_action(d, entry, &job, args, reply);
+	return args->action == JOB_ACTION_CANCEL && !args->requeue && !args->set.prefix[0];
 }
 
-/* `entry` is NULL if the lookup has failed and responded. */
-static void run_or_defer(struct director *d, struct job_entry *entry,
+/* Returns true if it has refused to give the element a record. */
+static bool refuse_new_record(struct director *d, const struct job_view *view,
+			      const struct job_action_request *args,
+			      const struct reply_target *reply)
+{
+	if (!schema_upgrade_reached(d, is_cancel(args) ? SCHEMA_PLANNING : SCHEMA_ELEMENTS))
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
+	else if (!arrays_has_room_for_record(d, job_index_parent_array(&d->jobs, view->entry)))
+		reply_refuse(
+			d, reply, EXIT_ERROR,
+			"too many elements are changed or cancelled in advance; change, stop or "
+			"cancel the whole array");
+	else
+		return false;
+	return true;
+}
+
+/* Make the record agree with what users see of an element that awaits its array. */
+static void follow_array(struct director *d, struct job_view *view)
+{
+	struct job *job = &view->job, array;
+
+	if (!elements_awaits_array(d, view->entry) || !schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+		return;
+	must_ok(txn_read_job(d, job_index_parent_array(&d->jobs, view->entry)->entry, &array));
+	if (view->entry->ended || (job->attempt == 0 && !job->has_own_settings)) {
+		job->spec.priority = array.spec.priority;
+		job->spec.timeout_ms = array.spec.timeout_ms;
+	}
+	if (view->entry->ended)
+		elements_retry(d, view);
+}
+
+static void run_request(struct director *d, struct job_view *view,
+			const struct job_action_request *args, const struct reply_target *reply)
+{
+	if (!authorize_own_job(d, &view->job, reply))
+		return;
+	if (job_view_is_derived(view) && refuse_new_record(d, view, args, reply))
+		return;
+	if (!is_cancel(args) && refuse_while_awaited(d, view->entry, reply))
+		return;
+	follow_array(d, view);
+	if (args->requeue)
+		run_requeue(d, view, reply);
+	else if (args->set.prefix[0])
+		run_set(d, view->entry, &view->job, &args->set, reply);
+	else if (is_cancel(args))
+		run_cancel(d, view->entry, &view->job, reply);
+	else
+		run_action(d, view, args, reply);
+}
+
+/* A change of an element that is not active depends on its array's record, and may change it. */
+static bool is_settled(const struct director *d, const struct job_view *view)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, view->entry);
+	const bool is_active = !view->entry->ended && !view->job.awaits_turn;
+
+	return job_view_is_committed(d, view) &&
+	       (!array || !array->entry || is_active || job_entry_is_committed(array->entry));
+}
+
+/* Returns false if the request has to wait for a commit. */
+static bool try_request(struct director *d, struct id job, const struct job_action_request *args,
+			const struct reply_target *reply)
+{
+	AUTO_JOB_VIEW view = {0};
+
+	if (!job_view_find(d, job, &view))
+		reply_job_gone(d, reply);
+	else if (is_settled(d, &view))
+		run_request(d, &view, args, reply);
+	else
+		return false;
+	return true;
+}
+
+static void run_or_defer(struct director *d, const char *reference,
 			 const struct job_action_request *args, const struct reply_target *reply)
 {
-	if (entry && job_entry_is_committed(entry))
-		run_deferred(d, entry, args, reply);
-	else if (entry)
-		deferred_actions_add(d, entry, args, reply);
+	AUTO_JOB_VIEW view = {0};
+
+	if (job_lookup_view(d, reference, &view, reply) &&
+	    !try_request(d, view.job.id, args, reply))
+		deferred_actions_add(d, view.job.id, args, reply);
 }
 
 /* For the methods whose only argument is the job. */
@@ -695,16 +761,9 @@ static void handle_job_request(struct director *d, const struct rpc_request *req
 			       const struct reply_target *reply)
 {
 	char prefix[JOB_REF_LEN + 1];
-	uint32_t unstarted = NO_ELEMENT;
-	struct job_entry *entry;
 
-	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
-		return;
-	entry = job_lookup_or_array(d, prefix, args->requeue ? NULL : &unstarted, reply);
-	if (unstarted != NO_ELEMENT)
-		cancel_unstarted(d, entry, unstarted, reply);
-	else
-		run_or_defer(d, entry, args, reply);
+	if (DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
+		run_or_defer(d, prefix, args, reply);
 }
 
 void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request,
@@ -738,7 +797,7 @@ void rpc_handle_job_action(struct director *d, const struct rpc_request *request
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 		return;
 	}
-	run_or_defer(d, job_lookup(d, args.prefix, reply), &args, reply);
+	run_or_defer(d, args.prefix, &args, reply);
 }
 
 void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
@@ -753,12 +812,12 @@ void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
 	else if (!schema_upgrade_reached(d, SCHEMA_PLANNING))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 	else
-		run_or_defer(d, job_lookup(d, args.set.prefix, reply), &args, reply);
+		run_or_defer(d, args.set.prefix, &args, reply);
 }
 
 void rpc_job_actions_run_deferred(struct director *d)
 {
-	deferred_actions_run(d, run_deferred);
+	deferred_actions_run(d, try_request);
 	timeout_changes_run(d, commit_confirmed_set);
 }
 

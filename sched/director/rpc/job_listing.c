@@ -5,6 +5,7 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 
@@ -22,11 +23,22 @@ struct job_key {
 	struct id id;
 };
 
+/* A listing of all elements has two parts: those that had a record when it began, newest first, and
+ * then the others by index. So each appears once, even if it starts in between. */
+struct element_key {
+	uint64_t began_us;    /* the stamp then; big-endian like the rest */
+	uint32_t first_index; /* the array's lowest index without a record then */
+	uint32_t position;    /* 0 in the first part, then the index plus 1 */
+	struct job_key job;   /* in the first part */
+};
+
 struct scan {
 	struct director *d;
 	struct listing_page *page;
 	const struct job_entry *array;
 	uint32_t states;
+	bool for_action, has_all_elements;
+	struct element_key key; /* only `job` is used without has_all_elements */
 	size_t cost;
 };
 
@@ -64,7 +76,8 @@ static bool may_match(const struct scan *scan, const struct job_entry *entry)
 		return false;
 	/* In these cases the entry's state may differ from the one that users see. */
 	if (entry->pending_token || job_entry_is_preassigned(entry) ||
-	    job_index_as_array(index, entry))
+	    job_index_as_array(index, entry) || elements_awaits_array(scan->d, entry) ||
+	    (scan->for_action && entry->state == JOB_ABORTING))
 		return true;
 	return scan->states & 1u << entry->state;
 }
@@ -118,61 +131,164 @@ static bool matches_results(struct scan *scan, const struct job_entry *entry)
 	return false;
 }
 
-/* Returns true, with the record in `job`, if it passes the filters. */
-static bool read_if_matching(struct scan *scan, const struct job_entry *entry, struct job *job)
+static bool matches_state(const struct scan *scan, const struct job_view *view)
+{
+	return (scan->states & 1u << job_rows_state(scan->d, view->entry, &view->job)) ||
+	       (scan->for_action && job_is_being_preempted(&view->job) &&
+		(scan->states & 1u << job_state_for_actions(&view->job)));
+}
+
+static bool matches(struct scan *scan, struct job_view *view)
 {
 	const struct listing_query *query = &scan->page->query;
+	const struct job *job = &view->job;
 
-	if (!may_match(scan, entry) ||
-	    (query->uses_result_quota && !matches_results(scan, entry)) ||
-	    txn_read_job(scan->d, entry, job) != OK)
-		return false;
+	job_view_present(scan->d, view);
 	scan->cost += RECORD_COST + job_spec_size(&job->spec) / BYTES_PER_COST;
-	return (scan->states & 1u << job_rows_state(scan->d, entry, job)) &&
+	return matches_state(scan, view) &&
 	       (!query->name[0] || strcmp(query->name, job->spec.name) == 0) &&
 	       (!query->kind[0] || strcmp(query->kind, job->spec.kind) == 0) &&
 	       rpc_page_matches_owner(scan->d->map, query, job->uid, job->owner, job->account) &&
-	       (!query->worker[0] || matches_worker(scan, entry, job)) &&
+	       (!query->worker[0] || matches_worker(scan, view->entry, job)) &&
 	       (!query->search[0] || matches_search(scan->d, job, query->search));
 }
 
-static void examine(struct scan *scan, const struct job_entry *entry)
+/* Returns true, with the job in `view`, if it passes the filters. */
+static bool read_if_matching(struct scan *scan, const struct job_entry *entry,
+			     struct job_view *view)
 {
-	const struct job_key key =
-		invert((struct job_key){htobe64(entry->submitted_us), entry->id});
-	struct job job;
+	if (!may_match(scan, entry) ||
+	    (scan->page->query.uses_result_quota && !matches_results(scan, entry)) ||
+	    !job_view_read(scan->d, entry, NO_ELEMENT, view))
+		return false;
+	return (scan->has_all_elements || !job_view_is_derived(view)) && matches(scan, view);
+}
 
-	if (scan->cost++ >= PAGE_BUDGET)
+/* `view` is NULL for a job that does not match. */
+static void offer(struct scan *scan, const struct job_view *view)
+{
+	const struct bytes key = scan->has_all_elements
+					 ? bytes_of(&scan->key, sizeof(scan->key))
+					 : bytes_of(&scan->key.job, sizeof(scan->key.job));
+
+	if (!view)
+		listing_page_skip(scan->page, key);
+	else if (listing_page_offer(scan->page, key))
+		job_rows_add(scan->d, &scan->page->listing, view->entry, &view->job, NULL);
+}
+
+/* Ends the page once its budget is spent. */
+static bool may_continue(struct scan *scan)
+{
+	if (!listing_page_has_ended(scan->page) && scan->cost++ >= PAGE_BUDGET)
 		listing_page_end(scan->page);
-	else if (!read_if_matching(scan, entry, &job))
-		listing_page_skip(scan->page, bytes_of(&key, sizeof(key)));
-	else if (listing_page_offer(scan->page, bytes_of(&key, sizeof(key))))
-		job_rows_add(scan->d, &scan->page->listing, entry, &job, NULL);
+	return !listing_page_has_ended(scan->page);
+}
+
+static void scan_records(struct scan *scan)
+{
+	const struct listing_query *query = &scan->page->query;
+	const struct job_order *order = &scan->d->jobs.order;
+	const uint32_t oldest = job_order_rank(order, query->since_us, id_none);
+	struct job_key after = invert(scan->key.job);
+	AUTO_JOB_VIEW view = {0};
+
+	if (query->until_us && query->until_us <= be64toh(after.submitted_us))
+		after = (struct job_key){htobe64(query->until_us), id_none};
+	for (uint32_t i = job_order_rank(order, be64toh(after.submitted_us), after.id); i > oldest;
+	     i--) {
+		const struct job_entry *entry = order->slots[i - 1].entry;
+
+		if (!entry)
+			continue;
+		if (!may_continue(scan))
+			return;
+		scan->key.job = invert((struct job_key){htobe64(entry->submitted_us), entry->id});
+		offer(scan, read_if_matching(scan, entry, &view) ? &view : NULL);
+	}
+}
+
+/* Whether elements without a record can match. They differ only in what a search finds, and in
+ * being pending or queued while they follow another array. */
+static bool may_match_derived(struct scan *scan, struct array_state *array)
+{
+	const struct listing_query *query = &scan->page->query;
+	const uint32_t either = 1u << JOB_PENDING | 1u << JOB_QUEUED;
+	AUTO_JOB_VIEW view = {0};
+	uint32_t index;
+
+	if (!job_index_next_element(&scan->d->jobs, array, &index) || query->worker[0] ||
+	    query->uses_result_quota ||
+	    !listing_query_matches_time(query, scan->array->submitted_us))
+		return false;
+	if (query->search[0] || (array->follows && (scan->states & either)))
+		return true;
+	return job_view_read(scan->d, scan->array, index, &view) && matches(scan, &view);
+}
+
+static void scan_indexes(struct scan *scan, struct array_state *array)
+{
+	const bool has_derived = may_match_derived(scan, array);
+	const uint32_t last = be32toh(scan->key.position) - 1;
+	uint32_t index = scan->key.position ? last : be32toh(scan->key.first_index);
+	AUTO_JOB_VIEW view = {0};
+
+	if (!job_array_contains(&array->range, index))
+		return;
+	if (scan->key.position)
+		index = job_array_next(&array->range, index);
+	for (; index <= array->range.last && (has_derived || index < array->next_index) &&
+	       may_continue(scan);
+	     index = job_array_next(&array->range, index)) {
+		const struct job_entry *entry =
+			job_index_find(&scan->d->jobs, job_array_element_id(array->job, index));
+		bool is_match;
+
+		if (entry)
+			is_match = entry->submitted_us > be64toh(scan->key.began_us) &&
+				   listing_query_matches_time(&scan->page->query,
+							      entry->submitted_us) &&
+				   read_if_matching(scan, entry, &view);
+		else
+			is_match = has_derived && index >= array->progress.next_index &&
+				   job_view_read(scan->d, scan->array, index, &view) &&
+				   matches(scan, &view);
+		scan->key.position = htobe32(index + 1);
+		offer(scan, is_match ? &view : NULL);
+	}
 }
 
 bool job_listing_fill_page(struct director *d, struct listing_page *page,
 			   const struct job_list_request *args, const struct job_entry *array)
 {
 	const struct listing_query *query = &page->query;
-	const struct job_order *order = &d->jobs.order;
 	const struct bytes cursor = listing_page_key(page);
+	struct array_state *elements = array ? job_index_as_array(&d->jobs, array) : NULL;
+	/* An older director may have begun the listing. */
 	struct scan scan = {.d = d,
 			    .page = page,
 			    .array = array,
-			    .states = query->states ? query->states : default_states(args, query)};
-	struct job_key after = {0};
+			    .states = query->states ? query->states : default_states(args, query),
+			    .for_action = args->for_action,
+			    .has_all_elements = elements && args->all_elements &&
+						cursor.len != sizeof(struct job_key)};
+	uint32_t first;
 
-	if (cursor.len != 0 && cursor.len != sizeof(after))
+	if (cursor.len == sizeof(scan.key.job)) {
+		memcpy(&scan.key.job, cursor.data, cursor.len);
+	} else if (cursor.len == sizeof(scan.key) && scan.has_all_elements) {
+		memcpy(&scan.key, cursor.data, cursor.len);
+	} else if (cursor.len != 0) {
 		return false;
-	memcpy(&after, cursor.data, cursor.len);
-	after = invert(after);
-	if (query->until_us && query->until_us <= be64toh(after.submitted_us))
-		after = (struct job_key){htobe64(query->until_us), id_none};
-	const uint32_t oldest = job_order_rank(order, query->since_us, id_none);
-	for (uint32_t i = job_order_rank(order, be64toh(after.submitted_us), after.id);
-	     i > oldest && !listing_page_has_ended(page); i--)
-		if (order->slots[i - 1].entry)
-			examine(&scan, order->slots[i - 1].entry);
+	} else if (scan.has_all_elements) {
+		(void)job_index_next_element(&d->jobs, elements, &first);
+		scan.key.first_index = htobe32(first);
+		scan.key.began_us = htobe64(d->txn.stamp_us);
+	}
+	if (scan.key.position == 0)
+		scan_records(&scan);
+	if (scan.has_all_elements)
+		scan_indexes(&scan, elements);
 	return true;
 }
 

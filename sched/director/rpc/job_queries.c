@@ -59,18 +59,16 @@ void rpc_handle_job_show(struct director *d, const struct rpc_request *request,
 {
 	char prefix[JOB_REF_LEN + 1];
 	struct listing_builder listing;
-	struct job job;
+	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_request_decode, prefix))
 		return;
-	const struct job_entry *entry = job_lookup(d, prefix, reply);
+	if (!job_lookup_view(d, prefix, &view, reply))
+		return;
+	job_view_present(d, &view);
+	const struct job_entry *entry = view.entry;
+	const struct job job = view.job;
 
-	if (!entry)
-		return;
-	if (txn_read_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply);
-		return;
-	}
 	if (request->method == RPC_JOB_ATTEMPTS) {
 		job_attempts_listing(d, request, entry, &job, &listing);
 	} else if (request->method == RPC_JOB_STEPS) {
@@ -90,10 +88,18 @@ void rpc_handle_job_wait(struct director *d, const struct rpc_request *request,
 			 const struct reply_target *reply)
 {
 	struct job_wait_request args;
+	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_wait_request_decode, &args))
 		return;
-	struct job_entry *entry = job_lookup(d, args.prefix, reply);
-	if (entry)
-		job_watch_add(d, entry, &args, reply);
+	/* Clients that follow an array's output ask without a cursor, and take an element that is
+	 * found for one that will have output. */
+	if (args.cursor == 0) {
+		const struct job_entry *entry = job_lookup(d, args.prefix, reply);
+
+		if (entry)
+			job_watch_add(d, entry->id, &args, reply);
+	} else if (job_lookup_view(d, args.prefix, &view, reply)) {
+		job_watch_add(d, view.job.id, &args, reply);
+	}
 }

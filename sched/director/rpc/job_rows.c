@@ -148,10 +148,11 @@ enum job_state job_rows_state(const struct director *d, const struct job_entry *
 		return job_entry_is_preassigned(entry) ? JOB_QUEUED : job->state;
 	if (!job_state_is_ended(job->state) && job->progress.cancelled)
 		return JOB_CANCELLING;
-	struct array_counts counts = arrays_count_elements(d, entry, job);
-	counts.total -= array_state_count_cancelled_early(job_index_as_array(&d->jobs, entry));
-	return job->state == JOB_QUEUED && counts.waiting < counts.total ? JOB_EXECUTING
-									 : job->state;
+	const struct array_counts counts = arrays_count_elements(d, entry, job);
+
+	return job->state == JOB_QUEUED && counts.running + counts.succeeded + counts.failed > 0
+		       ? JOB_EXECUTING
+		       : job->state;
 }
 
 static struct listing_cell state_name(struct buffer *scratch, const struct job_row *row)
@@ -185,8 +186,14 @@ static struct listing_cell reason_text(struct buffer *scratch, const struct job_
 	const struct job *job = row->job;
 	char reason[REASON_TEXT_MAX];
 
-	if (job->state == JOB_QUEUED && row->counts.running > 0)
-		return cell_text(scratch, arrays_progress_text(d, entry, job, reason));
+	if (job->state == JOB_QUEUED && row->counts.running > 0) {
+		const struct array_state *array = job_index_as_array(&d->jobs, entry);
+		const bool follows = array->follows && row->counts.waiting > 0 &&
+				     array_state_count_startable(array) == 0;
+
+		cell_text(scratch, arrays_progress_text(d, entry, job, reason));
+		return cell_text(scratch, follows ? "; " REASON_ARRAY_FOLLOWS : "");
+	}
 	if (job->state == JOB_QUEUED) {
 		cell_text(scratch, job->reason);
 		return cell_append(scratch, "; ", bytes_str(wait_reason_queued(d, entry, reason)));
@@ -227,10 +234,16 @@ static uint64_t attempt_start_us(const struct job_entry *entry)
 
 /* The record has the start time only once the attempt has ended. Tasks and parallel steps start
  * their job with the first of them. */
-static uint64_t start_time_us(const struct job_entry *entry, const struct job *job)
+static uint64_t start_time_us(const struct director *d, const struct job_entry *entry,
+			      const struct job *job)
 {
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 	uint64_t first_us = 0;
 
+	if (array) /* without that level, the time would change as elements leave the history */
+		return schema_upgrade_reached(d, SCHEMA_ELEMENTS) && array_state_has_started(array)
+			       ? array->started_us
+			       : 0;
 	if (job_state_is_ended(job->state))
 		return job_started_us(job);
 	if (!entry->next_step || job->parallel_steps.len == 0)
@@ -316,14 +329,14 @@ static struct failed_indexes find_failed(const struct director *d, const struct 
 		return failed;
 	const struct job_entry *element = job_list_first(&array->ended[ELEMENT_FAILED]);
 	for (; element && failed.count < FAILED_INDEXES_MAX; element = job_list_next(element)) {
-		if (txn_read_job(d, element, &job) != OK)
+		if (element->state == JOB_CANCELLED || txn_read_job(d, element, &job) != OK)
 			continue;
 		GROW(failed.items, failed.capacity, failed.count + 1, 64);
 		failed.items[failed.count++] = job.array_index;
 	}
 	if (failed.count > 1)
 		qsort(failed.items, failed.count, sizeof(*failed.items), compare_u32);
-	failed.has_more = element || array->progress.failed > 0;
+	failed.has_more = element || array->progress.failed > array->progress.cancelled_count;
 	return failed;
 }
 
@@ -475,7 +488,7 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_SUBMITTED:
 		return cell_time(job->submitted_us);
 	case JOB_COLUMN_STARTED:
-		return cell_time(start_time_us(row->entry, job));
+		return cell_time(start_time_us(row->d, row->entry, job));
 	case JOB_COLUMN_ENDED:
 		return cell_time(job_ended_us(job));
 	case JOB_COLUMN_ARRAY:
@@ -502,6 +515,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return array_number(job, row->counts.succeeded);
 	case JOB_COLUMN_ARRAY_FAILED:
 		return array_number(job, row->counts.failed);
+	case JOB_COLUMN_ARRAY_CANCELLED:
+		return array_number(job, row->counts.cancelled);
 	case JOB_COLUMN_LINE:
 		return job_is_element(job) && job_spec_line(spec).len > 0
 			       ? cell_bytes(scratch, job_spec_line(spec))

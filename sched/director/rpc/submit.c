@@ -24,20 +24,18 @@ static bool resolve_dependencies(struct director *d, struct job_spec *spec, stru
 	struct job_dependency dependency;
 
 	while (dependencies_next(&reader, &dependency)) {
-		const bool is_singleton = dependency.condition == DEPENDENCY_SINGLETON;
-		const struct job_entry *entry =
-			is_singleton ? dependencies_find_same_name(
-					       d, owner_of_caller(d->map, &reply->caller),
-					       spec->name, UINT32_MAX)
-				     : job_lookup(d, dependency.job, reply);
+		AUTO_JOB_VIEW view = {0};
 
-		if (!entry && is_singleton)
-			continue;
-		if (!entry) {
+		if (dependency.condition == DEPENDENCY_SINGLETON) {
+			view.entry = dependencies_find_same_name(
+				d, owner_of_caller(d->map, &reply->caller), spec->name, UINT32_MAX);
+			if (!view.entry)
+				continue;
+		} else if (!job_lookup_prerequisite(d, dependency.job, &view, reply)) {
 			dependency_list_fini(&list);
 			return false;
 		}
-		id_format(entry->id, dependency.job);
+		id_format(view.entry->id, dependency.job);
 		dependency_list_append(&list, &dependency);
 	}
 	enum err err = dependencies_encode(list.items, list.count, encoded);

@@ -56,17 +56,19 @@ bool submit_inputs_resolve(struct director *d, struct job_spec *spec, struct buf
 	struct bytes rest = files->inputs.text;
 	char error[REASON_TEXT_MAX] = "";
 	uint64_t count = 0;
-	struct job job;
 
 	if (submit_inputs_check_replicate(spec))
 		snprintf(error, sizeof(error), "%s", submit_inputs_check_replicate(spec));
 	for (struct job_input input; !error[0] && job_inputs_next(&rest, &input);) {
-		const struct job_entry *entry = job_lookup(d, input.job, reply);
+		AUTO_JOB_VIEW view = {0};
 
-		if (!entry || !authorize_read_own_job(d, entry, &job, reply))
+		if (!job_lookup_prerequisite(d, input.job, &view, reply) ||
+		    !authorize_own_job(d, &view.job, reply))
 			return false;
-		const char *problem = has_deleted_results(d, entry) ? "has had its results deleted"
-								    : check_producer(&job);
+		const struct job job = view.job;
+		const char *problem = has_deleted_results(d, view.entry)
+					      ? "has had its results deleted"
+					      : check_producer(&job);
 
 		count += job_is_array(&job) ? job_array_count(&job.spec.array) : 1;
 		if (problem)

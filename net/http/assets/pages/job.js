@@ -66,16 +66,17 @@ function stepTable(job, steps) {
 }
 
 /** @type {(job: JobDetail, array: JobArray) => View} */
-function elements(job, { total, succeeded, failed, running, waiting }) {
+function elements(job, { total, succeeded, failed, running, waiting, cancelled }) {
   /** @type {(tone: string, value: number, text: string) => View} */
   const count = (tone, value, text) => h('span', { class: `dot ${tone}` }, `${number(value)} ${text}`);
   const tools = [
     count('ok', succeeded, 'succeeded'), count('bad', failed, 'failed'),
     count('info', running, 'running'), count('neutral', waiting, 'waiting'),
+    !!cancelled && count('neutral', cancelled, 'cancelled'),
   ];
   const { state, cursor } = currentRoute().query;
   const list = cluster.jobs({ array: job.id, state: stateFilter(state), limit: PAGE_SIZE, cursor });
-  const empty = emptyState('No matching elements', 'An element is listed once it has started.');
+  const empty = emptyState('No matching elements', 'Ended elements leave the history after a while.');
   return card({ title: 'Elements', tools },
     cardBody(meter(total, { ok: succeeded, bad: failed, info: running })),
     tabs('State', 'state', { All: '', Running: 'running', Failed: 'failed' }),

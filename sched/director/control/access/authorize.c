@@ -73,11 +73,17 @@ const char *authorize_worker_action(const struct reply_target *reply, enum worke
 bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
 			    const struct reply_target *reply)
 {
-	if (txn_read_job(d, entry, job) != OK)
-		reply_job_gone(d, reply);
-	else if (owner_allows_job(d->map, job, &reply->caller))
+	if (txn_read_job(d, entry, job) == OK)
+		return authorize_own_job(d, job, reply);
+	reply_job_gone(d, reply);
+	return false;
+}
+
+bool authorize_own_job(struct director *d, const struct job *job, const struct reply_target *reply)
+{
+	if (owner_allows_job(d->map, job, &reply->caller))
 		return true;
-	else if (reply->caller.is_job && job->spec.user[0])
+	if (reply->caller.is_job && job->spec.user[0])
 		reply_refuse(d, reply, EXIT_DENIED,
 			     "a job's token has no rights over a job with --user");
 	else

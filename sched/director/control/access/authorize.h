@@ -64,3 +64,5 @@ const char *authorize_worker_action(const struct reply_target *reply, enum worke
  * the job is gone or the caller may not manage it. */
 bool authorize_read_own_job(struct director *d, const struct job_entry *entry, struct job *job,
 			    const struct reply_target *reply);
+/* The same for a job that has been read. */
+bool authorize_own_job(struct director *d, const struct job *job, const struct reply_target *reply);

@@ -6,9 +6,11 @@
 #include <sys/param.h>
 
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/jobs/steps.h"
-#include "sched/job/launch.h"
+#include "sched/director/model/attempt_state.h"
 #include "sched/job/state_key.h"
 
 /* Records deleted per batch: about 2 ms of work, and more than a full window of batches can end. */
@@ -22,19 +24,6 @@ _Static_assert(JOB_SIZE_MAX + LINE_LENGTH_MAX + STEP_RESULTS_SIZE_MAX + PARALLEL
 	       "the largest element must fit a record");
 
 /* --- Starting elements --- */
-
-/* The array's environment, after WITAN_LINE if there is a line, WITAN_ARRAY and WITAN_INDEX. */
-static struct bytes element_environment(const struct job *array, uint32_t index, struct bytes line,
-					struct buffer *scratch)
-{
-	struct launch_variables added = {.count = 0};
-
-	if (line.len > 0)
-		launch_add(&added, LINE_VARIABLE "%.*s", BYTES_ARG(line));
-	launch_add(&added, "WITAN_ARRAY=%s", id_text(array->id).s);
-	launch_add(&added, "WITAN_INDEX=%" PRIu32, index);
-	return launch_environment(array, &added, scratch);
-}
 
 /* An element that starts with parallel steps or returns to its workdir cannot simply take
  * the worker. It is queued itself, in the array's place, and the array pauses until that commits. */
@@ -53,84 +42,126 @@ static struct pending_batch *start_or_queue(struct director *d, struct array_sta
 	return txn_stage_job(d, entry, job);
 }
 
-static struct pending_batch *retry_element(struct director *d, struct array_state *elements,
-					   const struct job *array, struct element_place place)
+/* Passes over elements that a request is changing. */
+static struct job_entry *first_committed(const struct job_list *list)
 {
-	struct job_entry *entry = job_list_first(&elements->to_retry);
-	AUTO_BUFFER command = BUFFER_INIT(JOB_RECORD_MAX);
-	struct job job;
+	struct job_entry *entry = job_list_first(list);
 
-	/* Pass over elements that an operator action is changing. */
 	while (entry && !job_entry_is_committed(entry))
 		entry = job_list_next(entry);
+	return entry;
+}
+
+/* The changed element with the highest priority, if that has to go before all others. */
+static struct job_entry *find_changed(const struct array_state *elements)
+{
+	const bool has_others = array_state_count_startable(elements) > elements->changed.count;
+	struct job_entry *best = NULL;
+
+	if (array_state_has_failed(elements))
+		return NULL;
+	for (struct job_entry *entry = job_list_first(&elements->changed); entry;
+	     entry = job_list_next(entry))
+		if (job_entry_is_committed(entry) && (!best || entry->priority > best->priority))
+			best = entry;
+	return best && (!has_others || best->priority >= elements->entry->priority) ? best : NULL;
+}
+
+static void end_wait(struct job *job)
+{
+	job->awaits_turn = false;
+	job->spec.dependencies = (struct bytes){0};
+	job_transition(job, JOB_QUEUED);
+}
+
+static bool has_same_settings(const struct job_spec *a, const struct job_spec *b)
+{
+	return a->timeout_ms == b->timeout_ms && a->priority == b->priority;
+}
+
+static void copy_settings(struct job_spec *to, const struct job_spec *from)
+{
+	to->timeout_ms = from->timeout_ms;
+	to->priority = from->priority;
+}
+
+/* Start an element that has a record, and awaits its turn or a retry of the whole array. */
+static struct pending_batch *start_recorded(struct director *d, struct array_state *elements,
+					    struct job_entry *entry, const struct job *array,
+					    struct element_place place)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_JOB_VIEW derived = {0};
+	struct job job;
+
 	if (!entry) {
-		elements->paused = true;
+		elements->paused = elements->pending_writes > 0;
 		return NULL;
 	}
 	must_ok(txn_read_job(d, entry, &job));
-	steps_replace_upload(d, &job, &array->spec.exec_options.files.upload);
-	steps_retry_job(d, &job);
-	/* It was placed with these, which `job set` may have changed. */
-	job.spec.timeout_ms = array->spec.timeout_ms;
-	job.spec.priority = array->spec.priority;
+	if (job.attempt == 0 && job.awaits_turn) {
+		/* The array may have got its inputs or its image's digest since. */
+		elements_derive(d, elements, array, job.array_index, &derived);
+		if (job.has_own_settings)
+			copy_settings(&derived.job.spec, &job.spec);
+		job.spec = derived.job.spec;
+	}
+	if (job.awaits_turn) {
+		end_wait(&job);
+	} else {
+		steps_replace_upload(d, &job, &array->spec.exec_options.files.upload);
+		steps_retry_job(d, &job);
+		copy_settings(&job.spec, &array->spec);
+	}
 	job_layouts_apply(&job, job_spec_task_count(&array->spec), &command);
+	/* The place was planned with the array's settings. */
+	if (!has_same_settings(&job.spec, &array->spec) || entry->element_wait == ELEMENT_CHANGED)
+		place = (struct element_place){0};
 	return start_or_queue(d, elements, entry, place, &job);
 }
 
-/* With a `cancel_reason`, the element needs no place. */
-static struct pending_batch *create_element(struct director *d, struct array_state *elements,
-					    const struct job *array, uint32_t index,
-					    struct element_place place, const char *cancel_reason)
+static struct pending_batch *start_derived(struct director *d, struct array_state *elements,
+					   const struct job *array, uint32_t index,
+					   struct element_place place)
 {
-	struct job job = {.id = job_array_element_id(array->id, index),
-			  .uid = array->uid,
-			  .submitted_us = txn_stamp(d),
-			  .spec = array->spec,
-			  .array_id = array->id,
-			  .array_index = index};
-	struct pending_batch *batch;
-	AUTO_BUFFER env = BUFFER_INIT(JOB_RECORD_MAX);
-	struct bytes line = {0};
-	const bool lacks_line =
-		array->spec.lines.count > 0 && !line_records_find(d, elements->lines, index, &line);
+	AUTO_JOB_VIEW view = {0};
 
-	memcpy(job.owner, array->owner, sizeof(job.owner));
-	memcpy(job.account, array->account, sizeof(job.account));
-	if (schema_upgrade_reached(d, SCHEMA_USAGE))
-		job.ready_us = array->ready_us ? array->ready_us : array->submitted_us;
-	job.spec.env = element_environment(array, index, line, &env);
-	job.spec.array = (struct job_array){0};
-	job.spec.lines = (struct job_lines){0};
-	job.spec.not_before_us = 0;
-	job.spec.dependencies = (struct bytes){0};
-	job.spec.keep = false;
-	job.spec.max_failures = 0;
-	job.state = JOB_QUEUED;
-	struct job_entry *entry = job_index_update(&d->jobs, &job);
+	elements_derive(d, elements, array, index, &view);
+	if (job_state_is_ended(view.job.state))
+		return arrays_stage_new_element(d, elements, &view.job);
+	end_wait(&view.job);
+	view.job.submitted_us = txn_stamp(d);
+	return start_or_queue(d, elements, job_index_update(&d->jobs, &view.job), place, &view.job);
+}
 
-	if (lacks_line)
-		cancel_reason = "its line is missing from the cluster state";
-	if (cancel_reason) {
-		job_cancel(&job, cancel_reason, txn_stamp(d));
-		batch = txn_stage_job(d, entry, &job);
-	} else {
-		batch = start_or_queue(d, elements, entry, place, &job);
-	}
-	return batch;
+static bool next_derived(struct director *d, struct array_state *elements, uint32_t *index)
+{
+	return job_index_next_element(&d->jobs, elements, index) &&
+	       !elements->progress.rest_cancelled &&
+	       (!elements->follows || *index < elements->cleared_index);
 }
 
 struct pending_batch *arrays_start_element(struct director *d, struct job_entry *entry,
 					   struct element_place place, const struct job *array)
 {
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	struct pending_batch *batch = NULL;
+	struct pending_batch *batch;
 	uint32_t index;
 
 	must(elements);
-	if (elements->to_retry.count > 0)
-		batch = retry_element(d, elements, array, place);
-	else if (job_index_next_element(&d->jobs, elements, &index))
-		batch = create_element(d, elements, array, index, place, NULL);
+	const bool has_derived = next_derived(d, elements, &index);
+	struct job_entry *changed = find_changed(elements);
+
+	if (changed)
+		batch = start_recorded(d, elements, changed, array, place);
+	else if (elements->to_retry.count > 0)
+		batch = start_recorded(d, elements, first_committed(&elements->to_retry), array,
+				       place);
+	else if (has_derived && !first_committed(&elements->ready))
+		batch = start_derived(d, elements, array, index, place);
+	else
+		batch = start_recorded(d, elements, first_committed(&elements->ready), array,
+				       place);
 	/* After its last element, an array must not reserve or preempt for a further one. */
 	(void)job_index_next_element(&d->jobs, elements, &index);
 	job_index_requeue_array(&d->jobs, elements, txn_stamp(d));
@@ -143,7 +174,7 @@ bool arrays_queues_elements(const struct director *d, const struct array_state *
 {
 	struct job array;
 
-	if (elements->paused)
+	if (elements->paused || find_changed(elements))
 		return true;
 	must_ok(txn_read_job(d, elements->entry, &array));
 	if (elements->to_retry.count > 0)
@@ -151,52 +182,94 @@ bool arrays_queues_elements(const struct director *d, const struct array_state *
 	return job_in_parallel_block(&array);
 }
 
-bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements)
+/* --- Elements that do not start --- */
+
+/* The history cannot drop these records while their array has yet to reach them. */
+bool arrays_has_room_for_record(const struct director *d, const struct array_state *elements)
 {
-	return array_state_count_cancelled_early(elements) < EARLY_CANCELS_MAX &&
-	       d->jobs.arrays.history[ELEMENT_FAILED].spec_bytes <= d->config.state_max / 4;
+	const uint64_t count = (uint64_t)elements->ready.count + elements->changed.count +
+			       elements->blocked.count + elements->ended[ELEMENT_UNSTARTED].count;
+
+	return count < EARLY_CANCELS_MAX &&
+	       count * elements->spec_size <= d->config.state_max / 4 &&
+	       kv_size(d->map) <= d->config.state_max / 4 * 3;
 }
 
-struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
-					    const struct job *array, uint32_t index,
-					    const char *reason)
+struct pending_batch *arrays_stage_new_element(struct director *d, struct array_state *elements,
+					       struct job *element)
 {
-	struct pending_batch *batch =
-		create_element(d, elements, array, index, (struct element_place){0}, reason);
+	uint32_t index;
 
-	(void)job_index_next_element(&d->jobs, elements, &index); /* it may have been the last */
+	if (job_state_is_ended(element->state))
+		element->spec.dependencies = (struct bytes){0};
+	struct pending_batch *batch = txn_stage_job(d, elements_add_entry(d, element), element);
+
+	(void)job_index_next_element(&d->jobs, elements, &index); /* it may have been the next */
 	return batch;
 }
 
-/* --- The array as a whole --- */
-
 /* Elements with an uncommitted change are left for a later turn. */
-static void cancel_elements(struct director *d, const struct array_state *elements)
+static void cancel_list(struct director *d, const struct job_list *list)
 {
-	for (struct job_entry *entry = job_list_first(&elements->active), *next; entry;
-	     entry = next) {
+	for (struct job_entry *entry = job_list_first(list), *next; entry; entry = next) {
 		struct job job;
 
 		next = job_list_next(entry);
-		if (entry->state == JOB_CANCELLING || !job_entry_is_committed(entry) ||
-		    txn_read_job(d, entry, &job) != OK)
+		if (entry->element_wait != ELEMENT_NOT_WAITING && !txn_has_capacity(d))
+			break;
+		if (entry->state == JOB_CANCELLING || entry->ended ||
+		    !job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 			continue;
 		steps_cancel_job(d, &job, "its array was cancelled");
 		txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
 	}
 }
 
+static void cancel_elements(struct director *d, struct array_state *elements)
+{
+	const struct job_list *const lists[] = {&elements->active, &elements->to_retry,
+						&elements->ready, &elements->changed,
+						&elements->blocked};
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		cancel_list(d, lists[i]);
+	if (!txn_has_capacity(d))
+		array_index_mark_dirty(&d->jobs.arrays, elements);
+}
+
+/* --- The array as a whole --- */
+
+/* Of a job with tasks or parallel steps, the state is that of the furthest. */
+static bool is_running(const struct job_entry *entry)
+{
+	return job_state_is_assigned(entry->state) && !job_entry_is_preassigned(entry);
+}
+
 struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
 					  const struct job *array)
 {
 	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	struct array_counts counts = {.total = job_array_count(&array->spec.array)};
+	const struct array_progress *pruned = &array->progress;
+	struct array_counts counts = {.total = job_array_count(&array->spec.array),
+				      .failed = pruned->failed - pruned->cancelled_count};
+	const struct job_entry *element;
 
 	must(elements);
-	counts.running = elements->active.count;
-	counts.succeeded = array->progress.succeeded + elements->ended[ELEMENT_SUCCEEDED].count;
-	counts.failed = array->progress.failed + elements->ended[ELEMENT_FAILED].count;
-	counts.waiting = counts.total - counts.succeeded - counts.failed - counts.running;
+	TAILQ_FOREACH (element, &elements->active.entries, link)
+		counts.running += is_running(element);
+	TAILQ_FOREACH (element, &elements->ended[ELEMENT_FAILED].entries, link)
+		counts.failed += element->state != JOB_CANCELLED;
+	counts.succeeded = pruned->succeeded + elements->ended[ELEMENT_SUCCEEDED].count;
+	const uint32_t ended =
+		pruned->succeeded + pruned->failed + array_state_count_ended_records(elements);
+
+	if (elements_are_cancelled(array))
+		counts.waiting = elements->active.count - counts.running +
+				 array_state_count_waiting_records(elements);
+	else
+		counts.waiting = counts.total - ended - counts.running;
+	counts.cancelled =
+		counts.total - counts.waiting - counts.running - counts.succeeded - counts.failed;
 	return counts;
 }
 
@@ -208,7 +281,21 @@ const char *arrays_progress_text(const struct director *d, const struct job_entr
 	snprintf(out, REASON_TEXT_MAX,
 		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
 		 counts.waiting, counts.running, counts.succeeded, counts.failed);
+	if (counts.cancelled > 0)
+		text_append(out, REASON_TEXT_MAX, ", %" PRIu32 " cancelled", counts.cancelled);
 	return out;
+}
+
+static void describe_failure(struct array_counts counts, char reason[JOB_REASON_MAX])
+{
+	snprintf(reason, JOB_REASON_MAX, "%" PRIu32 " of %" PRIu32 " %s",
+		 counts.failed ? counts.failed : counts.cancelled, counts.total,
+		 counts.failed ? "failed" : "cancelled");
+	if (counts.failed > 0 && counts.cancelled > 0)
+		text_append(reason, JOB_REASON_MAX, ", %" PRIu32 " cancelled", counts.cancelled);
+	if (counts.waiting > 0)
+		text_append(reason, JOB_REASON_MAX, "; max_failures kept %" PRIu32 " from starting",
+			    counts.waiting);
 }
 
 static void finish_array(struct director *d, struct job_entry *entry, struct job *job)
@@ -218,28 +305,71 @@ static void finish_array(struct director *d, struct job_entry *entry, struct job
 
 	if (job->progress.cancelled) {
 		job_cancel(job, "cancelled", txn_stamp(d));
-	} else if (counts.failed == 0) {
+	} else if (counts.succeeded == counts.total) {
 		job_complete_array(job, txn_stamp(d));
-	} else if (counts.waiting > 0) {
-		snprintf(reason, sizeof(reason),
-			 "%" PRIu32 " of %" PRIu32 " failed; max_failures kept %" PRIu32
-			 " from starting",
-			 counts.failed, counts.total, counts.waiting);
-		job_fail(job, reason, txn_stamp(d));
 	} else {
-		snprintf(reason, sizeof(reason), "%" PRIu32 " of %" PRIu32 " failed", counts.failed,
-			 counts.total);
+		if (!job_can_transition(job->state, JOB_FAILED))
+			job_stop(job); /* every element was cancelled while it waited */
+		describe_failure(counts, reason);
 		job_fail(job, reason, txn_stamp(d));
 	}
 	(void)txn_stage_job(d, entry, job);
+}
+
+void arrays_reopen(struct director *d, struct job_entry *entry)
+{
+	struct job array;
+
+	must_ok(txn_read_job(d, entry, &array));
+	job_retry(&array);
+	(void)txn_stage_job(d, entry, &array);
 }
 
 void arrays_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
 
-	if (elements)
-		array_index_mark_dirty(&d->jobs.arrays, elements);
+	if (!elements)
+		return;
+	array_index_mark_dirty(&d->jobs.arrays, elements);
+	if (entry->ended || elements->progress.cancelled || elements->progress.rest_cancelled)
+		job_index_mark_element_dependents(&d->jobs, elements);
+}
+
+/* Whether it will start no more elements. A stopped array that has run waits to be resumed. */
+static bool is_exhausted(struct director *d, struct array_state *elements)
+{
+	uint32_t index;
+	const bool has_derived = job_index_next_element(&d->jobs, elements, &index) &&
+				 !elements->progress.rest_cancelled;
+
+	if (elements->progress.cancelled)
+		return array_state_count_waiting_records(elements) == 0;
+	if (elements->entry->state == JOB_STOPPED && array_state_has_started(elements))
+		return false;
+	if (array_state_has_failed(elements))
+		return elements->to_retry.count == 0;
+	return !has_derived && array_state_count_waiting_records(elements) == 0;
+}
+
+static void examine_array(struct director *d, struct array_state *elements, struct job *array)
+{
+	struct job_entry *entry = elements->entry;
+
+	if (array->progress.cancelled || (entry->ended && entry->state != JOB_FAILED))
+		cancel_elements(d, elements);
+	if (entry->ended)
+		return;
+	if (is_exhausted(d, elements) && elements->active.count + elements->pending_writes == 0) {
+		finish_array(d, entry, array);
+	} else if (array_state_count_startable(elements) == 0) {
+		job_index_requeue_array(&d->jobs, elements,
+					elements->served_us); /* out of the queue */
+	} else if (job_index_may_start(&d->jobs, entry) && find_changed(elements)) {
+		/* It needs no turn of its array, whose priority may be too low to get one. */
+		(void)start_recorded(d, elements, find_changed(elements), array,
+				     (struct element_place){0});
+	}
 }
 
 void arrays_turn(struct director *d)
@@ -248,22 +378,11 @@ void arrays_turn(struct director *d)
 
 	while (txn_has_capacity(d) && (elements = array_index_pop_dirty(&d->jobs.arrays))) {
 		struct job_entry *entry = elements->entry;
-		struct job job;
-		uint32_t index;
+		struct job array;
 
-		if (!entry || !job_entry_is_committed(entry) || entry->ended ||
-		    txn_read_job(d, entry, &job) != OK)
-			continue; /* its next commit marks it dirty again */
-		if (elements->progress.cancelled)
-			cancel_elements(d, elements);
-		else if (entry->state != JOB_QUEUED || elements->to_retry.count > 0 ||
-			 (!array_state_has_failed(elements) &&
-			  job_index_next_element(&d->jobs, elements, &index)))
-			continue;
-		if (elements->active.count == 0 && elements->pending_writes == 0)
-			finish_array(d, entry, &job);
-		else
-			job_index_requeue_array(&d->jobs, elements, elements->served_us);
+		/* Otherwise its next commit marks it dirty again. */
+		if (entry && job_entry_is_committed(entry) && txn_read_job(d, entry, &array) == OK)
+			examine_array(d, elements, &array);
 	}
 }
 
@@ -282,39 +401,78 @@ uint32_t arrays_first_uncommitted(const struct director *d, const struct array_s
 	return next;
 }
 
-/* Without its record, an element from next_index on would start again, and one that was cancelled
- * early would count as started and failed. */
-static bool needs_record(const struct job *array, const struct job *element)
+/* Without its record, an element from next_index on would start again. Below SCHEMA_ELEMENTS, one
+ * that was cancelled before its start would count towards max_failures. */
+static bool needs_record(const struct director *d, const struct job *array,
+			 const struct job_entry *entry)
 {
-	if (element->array_index >= array->progress.next_index)
+	uint32_t index;
+
+	if (!job_array_element_index(array->id, &array->spec.array, entry->id, &index) ||
+	    index >= array->progress.next_index)
 		return true;
-	return element->attempt == 0 && !job_state_is_ended(array->state);
+	return entry->attempt == 0 && !job_state_is_ended(array->state) &&
+	       !schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+}
+
+static bool may_prune(const struct director *d, const struct job *array,
+		      const struct job_entry *entry, bool is_purge)
+{
+	return job_entry_is_committed(entry) && (is_purge || !needs_record(d, array, entry)) &&
+	       !dependency_index_has_dependents(&d->jobs.dependencies, entry->id) &&
+	       !inputs_retain_job(d, entry);
+}
+
+static void count_pruned(const struct director *d, const struct array_state *elements,
+			 const struct job_entry *entry, struct job *array)
+{
+	struct array_progress *progress = &array->progress;
+
+	progress->succeeded += entry->state == JOB_DONE;
+	progress->failed += entry->state != JOB_DONE;
+	array->results.released_count += results_are_released(d, entry);
+	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+		return;
+	progress->cancelled_count += entry->state == JOB_CANCELLED;
+	if (entry->attempt > 0 && progress->started_us == 0)
+		progress->started_us = elements->started_us;
 }
 
 /* Prune up to `max` of the oldest elements with this outcome. Returns NULL if none can go. */
 static struct pending_batch *prune_elements(struct director *d, struct array_state *elements,
 					    enum element_outcome kind, uint32_t max, bool is_purge)
 {
+	struct job_list *list = &elements->ended[kind];
 	struct job_entry *pruned[PRUNE_BATCH_MAX];
-	uint32_t count = 0;
-	struct job array, job;
+	uint32_t count = 0, skips_left = MIN(list->count, SWEEP_PER_TURN);
+	bool skips_index = false;
+	struct job array;
 
 	if (!elements->entry || !job_entry_is_committed(elements->entry) ||
 	    txn_read_job(d, elements->entry, &array) != OK)
 		return NULL;
 	array.progress.next_index = arrays_first_uncommitted(d, elements);
-	for (struct job_entry *entry = job_list_first(&elements->ended[kind]);
-	     entry && count < max && !results_await_owner(d, entry); entry = job_list_next(entry))
-		if (job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
-		    (is_purge || !needs_record(&array, &job)) && !inputs_retain_job(d, entry))
+	for (struct job_entry *entry = job_list_first(list), *next;
+	     entry && count < MIN(max, list->count) && !results_await_owner(d, entry);
+	     entry = next) {
+		next = job_list_next(entry);
+		if (may_prune(d, &array, entry, is_purge)) {
 			pruned[count++] = entry;
+			skips_index = skips_index || needs_record(d, &array, entry);
+		} else if (kind == ELEMENT_UNSTARTED) {
+			/* Many may have to stay, so the next sweep begins with others. */
+			TAILQ_REMOVE(&list->entries, entry, link);
+			TAILQ_INSERT_TAIL(&list->entries, entry, link);
+			if (--skips_left == 0)
+				break;
+		}
+	}
 	if (count == 0)
 		return NULL;
-	if (is_purge && array_state_count_cancelled_early(elements) > 0)
-		array.progress.cancelled = true; /* or a last-minute retry would run them */
-	*(kind == ELEMENT_SUCCEEDED ? &array.progress.succeeded : &array.progress.failed) += count;
+	if (skips_index)
+		array.progress.cancelled = true; /* or a last-minute retry would run them again */
 	for (uint32_t i = 0; i < count; i++)
-		array.results.released_count += results_are_released(d, pruned[i]);
+		count_pruned(d, elements, pruned[i], &array);
 	struct pending_batch *batch = txn_stage_job(d, elements->entry, &array);
 
 	elements->prune_token = batch->token;
@@ -360,15 +518,13 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 
 		if (results_await_owner(d, oldest))
 			continue;
-		while (oldest->attempt == 0 && job_list_next(oldest)) /* see needs_record() */
-			oldest = job_list_next(oldest);
 		const bool expired =
 			oldest->ended_us + rule.keep_us < clock_step_expiry_us(&d->wall_clock.step);
 		const uint32_t count =
 			expired ? PRUNE_BATCH_MAX
 				: excess_elements(d, history, elements, rule.max_count);
 
-		if (count > 0 && (kind == ELEMENT_FAILED ||
+		if (count > 0 && (kind != ELEMENT_SUCCEEDED ||
 				  !dependency_index_has_dependents(&d->jobs.inputs, elements->job)))
 			batch = prune_elements(d, elements, kind, count, false);
 	}
@@ -392,10 +548,11 @@ bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t
 	struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	struct pending_batch *batch = NULL;
 
-	if (!elements || elements->active.count + elements->to_retry.count +
-					 elements->ended[ELEMENT_SUCCEEDED].count +
-					 elements->ended[ELEMENT_FAILED].count ==
-				 0)
+	if (!elements)
+		return true;
+	if (elements->active.count + array_state_count_waiting_records(elements) > 0)
+		cancel_elements(d, elements);
+	else if (array_state_count_ended_records(elements) == 0)
 		return true;
 	for (enum element_outcome kind = ELEMENT_SUCCEEDED; kind < ELEMENT_OUTCOME_COUNT && !batch;
 	     kind++)

@@ -1,12 +1,13 @@
 /* Job arrays: starting elements, ending the array, and pruning element records.
  *
  * An array waits in the queue like any job. Each time it is served, one record creates and
- * assigns its next element; the array's own record does not change. An element has started
- * exactly if its record exists or its index is below the array's next_index, so it starts once
- * even across failovers. Pruning deletes the records of ended elements and adds them to the
- * array's counters in the same batch.
+ * assigns its next element; the array's own record does not change. An element is created only if
+ * it has no record and its index is not below the array's next_index, so it starts once even across
+ * failovers. Pruning deletes the records of ended elements and adds them to the array's counters
+ * in the same batch.
  *
- * An element that is cancelled before its turn gets its record then, and so is passed over. */
+ * Elements that await their turn with a record (elements.h) go before those without, unless their
+ * priority is lower. */
 #pragma once
 
 #include <stdbool.h>
@@ -28,10 +29,11 @@ struct retention_rule {
 
 struct array_counts {
 	uint32_t total;
-	uint32_t waiting;
+	uint32_t waiting; /* neither running nor ended */
 	uint32_t running;
 	uint32_t succeeded;
-	uint32_t failed;
+	uint32_t failed; /* or aborted */
+	uint32_t cancelled;
 };
 
 /* With neither, the element is queued as a job of its own. */
@@ -47,12 +49,13 @@ struct pending_batch *arrays_start_element(struct director *d, struct job_entry 
  * paused for one that was. */
 bool arrays_queues_elements(const struct director *d, const struct array_state *elements);
 
-/* Whether the history has room for a further element that is cancelled before its turn. */
-bool arrays_may_cancel_element(const struct director *d, const struct array_state *elements);
-/* Create the element as cancelled. It must not have started. */
-struct pending_batch *arrays_cancel_element(struct director *d, struct array_state *elements,
-					    const struct job *array, uint32_t index,
-					    const char *reason);
+/* Whether a further element may get a record before its start. */
+bool arrays_has_room_for_record(const struct director *d, const struct array_state *elements);
+/* Stage the first record of a derived element, which does not start with it. */
+struct pending_batch *arrays_stage_new_element(struct director *d, struct array_state *elements,
+					       struct job *element);
+/* Let a failed array continue, without retrying its failed elements. */
+void arrays_reopen(struct director *d, struct job_entry *entry);
 
 /* Count elements by state, including pruned ones. `entry` must be an array. */
 struct array_counts arrays_count_elements(const struct director *d, const struct job_entry *entry,
@@ -76,5 +79,5 @@ uint64_t arrays_sweep(struct director *d, const struct retention_rule rules[ELEM
 /* Prepare to delete a job. Returns true if it has no element records. Otherwise prunes some if
  * it can, and then sets `token` to that batch. */
 bool arrays_purge_elements(struct director *d, struct job_entry *entry, uint64_t *token);
-/* Every element below the returned index has started, according to the applied state. */
+/* Every element below the returned index has or had a record, according to the applied state. */
 uint32_t arrays_first_uncommitted(const struct director *d, const struct array_state *elements);

@@ -9,8 +9,8 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 
-void deferred_actions_add(struct director *d, const struct job_entry *entry,
-			  const struct job_action_request *args, const struct reply_target *reply)
+void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
+			  const struct reply_target *reply)
 {
 	if (d->deferred_actions.count == DEFERRED_REQUESTS_MAX) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
@@ -20,7 +20,7 @@ void deferred_actions_add(struct director *d, const struct job_entry *entry,
 	GROW(d->deferred_actions.items, d->deferred_actions.capacity, d->deferred_actions.count + 1,
 	     16);
 	d->deferred_actions.items[d->deferred_actions.count++] =
-		(struct deferred_action){.job = entry->id, .args = *args, .reply = *reply};
+		(struct deferred_action){.job = job, .args = *args, .reply = *reply};
 }
 
 void deferred_actions_run(struct director *d, job_action_fn *run)
@@ -29,13 +29,8 @@ void deferred_actions_run(struct director *d, job_action_fn *run)
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct deferred_action deferred = d->deferred_actions.items[i];
-		struct job_entry *entry = job_index_find(&d->jobs, deferred.job);
 
-		if (!entry)
-			reply_job_gone(d, &deferred.reply);
-		else if (job_entry_is_committed(entry))
-			run(d, entry, &deferred.args, &deferred.reply);
-		else
+		if (!run(d, deferred.job, &deferred.args, &deferred.reply))
 			d->deferred_actions.items[kept++] = deferred;
 	}
 	must(d->deferred_actions.count == count);

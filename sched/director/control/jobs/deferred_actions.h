@@ -21,15 +21,16 @@ struct deferred_actions {
 	uint32_t capacity;
 };
 
-/* Performs an action on a committed job and sees to the response. Must not defer an action. */
-typedef void job_action_fn(struct director *d, struct job_entry *entry,
-			   const struct job_action_request *args, const struct reply_target *reply);
+/* Performs an action and sees to the response, or returns false if it still has to wait. Must not
+ * defer an action. */
+typedef bool job_action_fn(struct director *d, struct id job, const struct job_action_request *args,
+			   const struct reply_target *reply);
 
 /* Queue an action, or refuse it with a retryable error if the queue is full. */
-void deferred_actions_add(struct director *d, const struct job_entry *entry,
-			  const struct job_action_request *args, const struct reply_target *reply);
+void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
+			  const struct reply_target *reply);
 
-/* Call `run` for each action whose job is now committed, and refuse those whose job is gone. */
+/* Call `run` for each action, in order. */
 void deferred_actions_run(struct director *d, job_action_fn *run);
 
 /* Tell all waiting clients to retry with the next director. */

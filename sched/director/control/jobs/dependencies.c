@@ -5,12 +5,11 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/corresponding.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/job/dependency.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/slurm_job.h"
-
-enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
 
 /* Unlike times of submission, numbers keep their order when a clock is corrected. */
 const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,
@@ -45,46 +44,65 @@ static bool would_stay_pending_in_slurm(const struct job *job)
 	       !slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=yes"));
 }
 
-/* Writes `reason` only for PREREQUISITE_FAILED. */
-static enum prerequisite_status check_prerequisite(const struct director *d,
-						   const struct job *dependent,
-						   const struct job_dependency *dependency,
-						   char reason[JOB_REASON_MAX])
+bool dependencies_keep_pending(const struct job *job)
 {
-	struct job job;
+	return slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=no"));
+}
+
+static bool needs_result(enum dependency_condition condition)
+{
+	return condition == DEPENDENCY_SUCCEEDED || condition == DEPENDENCY_CORRESPONDING ||
+	       condition == DEPENDENCY_FAILED;
+}
+
+/* For a prerequisite that has ended. */
+static enum prerequisite_status check_result(const struct job *dependent,
+					     enum dependency_condition condition,
+					     const struct job *job, char reason[JOB_REASON_MAX])
+{
+	if (condition != DEPENDENCY_SINGLETON && is_slurm_command(dependent->spec.command) &&
+	    would_stay_pending_in_slurm(job)) {
+		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran",
+			 job_name_text(job).s);
+		return PREREQUISITE_FAILED;
+	}
+	if (!needs_result(condition) || job_succeeded(job) != (condition == DEPENDENCY_FAILED))
+		return PREREQUISITE_MET;
+	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s %s", job_name_text(job).s,
+		 job_succeeded(job)            ? "did not fail"
+		 : job->state == JOB_FAILED    ? "failed"
+		 : job->state == JOB_ABORTED   ? "was aborted"
+		 : job->state == JOB_CANCELLED ? "was cancelled"
+					       : "did not succeed");
+	return PREREQUISITE_FAILED;
+}
+
+enum prerequisite_status dependencies_check(const struct director *d, const struct job *dependent,
+					    const struct job_dependency *dependency,
+					    char reason[JOB_REASON_MAX])
+{
+	AUTO_JOB_VIEW view = {0};
 	struct id id;
 
 	must_ok(id_parse(dependency->job, &id));
-	struct job_entry *entry = job_index_find(&d->jobs, id);
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+
 	if (entry && !job_entry_is_committed(entry))
 		return PREREQUISITE_PENDING;
-	if (entry &&
-	    !(dependency->condition == DEPENDENCY_STARTED ? has_started(entry) : entry->ended))
-		return PREREQUISITE_PENDING;
-	if (entry && entry->ended && dependency->condition != DEPENDENCY_SINGLETON &&
-	    is_slurm_command(dependent->spec.command) && txn_read_job(d, entry, &job) == OK &&
-	    would_stay_pending_in_slurm(&job)) {
-		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%.8s never ran",
-			 dependency->job);
-		return PREREQUISITE_FAILED;
+	if (entry && !entry->ended)
+		return dependency->condition == DEPENDENCY_STARTED && has_started(entry)
+			       ? PREREQUISITE_MET
+			       : PREREQUISITE_PENDING;
+	if (job_view_find(d, id, &view)) {
+		job_view_present(d, &view);
+		if (!job_view_is_committed(d, &view) || !job_state_is_ended(view.job.state))
+			return PREREQUISITE_PENDING;
+		return check_result(dependent, dependency->condition, &view.job, reason);
 	}
-	if (dependency->condition != DEPENDENCY_SUCCEEDED &&
-	    dependency->condition != DEPENDENCY_CORRESPONDING &&
-	    dependency->condition != DEPENDENCY_FAILED)
+	if (!needs_result(dependency->condition))
 		return PREREQUISITE_MET;
-	if (!entry || txn_read_job(d, entry, &job) != OK) {
-		snprintf(reason, JOB_REASON_MAX,
-			 END_TEXT_PREREQUISITE_GONE "%.8s is no longer available", dependency->job);
-		return PREREQUISITE_FAILED;
-	}
-	if (job_succeeded(&job) != (dependency->condition == DEPENDENCY_FAILED))
-		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%.8s %s", dependency->job,
-		 job_succeeded(&job)          ? "did not fail"
-		 : job.state == JOB_FAILED    ? "failed"
-		 : job.state == JOB_ABORTED   ? "was aborted"
-		 : job.state == JOB_CANCELLED ? "was cancelled"
-					      : "did not succeed");
+	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE_GONE "%.8s is no longer available",
+		 dependency->job);
 	return PREREQUISITE_FAILED;
 }
 
@@ -102,7 +120,7 @@ static bool alternatives_are_pending(const struct director *d, const struct job 
 		if (!dependency.is_alternative)
 			continue;
 		const enum prerequisite_status status =
-			check_prerequisite(d, job, &dependency, failure);
+			dependencies_check(d, job, &dependency, failure);
 
 		if (status == PREREQUISITE_MET)
 			return false;
@@ -111,62 +129,6 @@ static bool alternatives_are_pending(const struct director *d, const struct job 
 	if (!is_pending)
 		memcpy(reason, failure, JOB_REASON_MAX);
 	return is_pending;
-}
-
-/* NULL unless the prerequisite is an array with all these indexes, whose other elements succeeded. */
-static const struct job_list *failed_elements(const struct director *d,
-					      const struct job_dependency *dependency,
-					      const struct job_array *indexes)
-{
-	struct id id;
-
-	must_ok(id_parse(dependency->job, &id));
-	const struct job_entry *entry = job_index_find(&d->jobs, id);
-	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
-
-	if (!array || array->ended[ELEMENT_FAILED].count > EARLY_CANCELS_MAX)
-		return NULL;
-	const struct job_list *failed = &array->ended[ELEMENT_FAILED];
-	const uint32_t succeeded =
-		array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count;
-
-	if (succeeded + failed->count != job_array_count(&array->range))
-		return NULL;
-	for (uint32_t i = indexes->first; i <= indexes->last; i = job_array_next(indexes, i))
-		if (!job_array_contains(&array->range, i))
-			return NULL;
-	return failed;
-}
-
-/* Cancel the job's elements that have the index of a failed one. That must commit before the job
- * is released. PREREQUISITE_FAILED means that only the whole job can be cancelled. */
-static enum prerequisite_status cancel_corresponding(struct director *d,
-						     const struct job_entry *entry,
-						     const struct job *job,
-						     const struct job_dependency *dependency)
-{
-	struct array_state *elements = job_index_as_array(&d->jobs, entry);
-	const struct job_list *failed =
-		elements ? failed_elements(d, dependency, &elements->range) : NULL;
-	struct job other;
-
-	if (!failed)
-		return PREREQUISITE_FAILED;
-	for (const struct job_entry *e = job_list_first(failed); e; e = job_list_next(e)) {
-		if (txn_read_job(d, e, &other) != OK)
-			return PREREQUISITE_FAILED;
-		if (!job_array_contains(&elements->range, other.array_index) ||
-		    job_index_find(&d->jobs, job_array_element_id(job->id, other.array_index)))
-			continue;
-		if (!arrays_may_cancel_element(d, elements))
-			return PREREQUISITE_FAILED;
-		(void)arrays_cancel_element(d, elements, job, other.array_index,
-					    END_TEXT_PREREQUISITE_ELEMENT
-					    "of this index did not succeed");
-		if (!txn_has_capacity(d))
-			break;
-	}
-	return elements->pending_writes > 0 ? PREREQUISITE_PENDING : PREREQUISITE_MET;
 }
 
 static void stage_remaining(struct director *d, struct job_entry *entry, struct job *job,
@@ -185,13 +147,45 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 static void stage_unmet(struct director *d, struct job_entry *entry, struct job *job,
 			const char reason[JOB_REASON_MAX])
 {
-	if (!slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=no")))
+	if (!dependencies_keep_pending(job))
 		job_cancel(job, reason, txn_stamp(d));
 	else if (job->state == JOB_PENDING)
 		memcpy(job->reason, reason, JOB_REASON_MAX);
 	else
 		return;
 	(void)txn_stage_job(d, entry, job);
+}
+
+/* Below SCHEMA_ELEMENTS the other arrays have ended, and the job waits until its elements are
+ * cancelled. */
+static void release_after_arrays(struct director *d, struct job_entry *entry, struct job *job)
+{
+	const char reason[JOB_REASON_MAX] = END_TEXT_PREREQUISITE_ELEMENT "did not succeed";
+	const enum corresponding_result result =
+		corresponding_advance(d, job_index_as_array(&d->jobs, entry), job);
+
+	if (result == CORRESPONDING_DONE)
+		stage_remaining(d, entry, job, &(struct dependency_list){0});
+	else if (result == CORRESPONDING_REST_FAILED)
+		stage_unmet(d, entry, job, reason);
+}
+
+/* For an array whose dependencies all apply to single elements. */
+static void follow_arrays(struct director *d, struct job_entry *entry, struct job *job,
+			  const struct dependency_list *remaining)
+{
+	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS)) {
+		release_after_arrays(d, entry, job);
+	} else if (!job->progress.follows) {
+		job->progress.follows = true;
+		stage_remaining(d, entry, job, remaining);
+	} else if (!elements_are_cancelled(job) &&
+		   corresponding_advance(d, job_index_as_array(&d->jobs, entry), job) ==
+			   CORRESPONDING_REST_FAILED &&
+		   !dependencies_keep_pending(job)) {
+		job->progress.rest_cancelled = true;
+		(void)txn_stage_job(d, entry, job);
+	}
 }
 
 /* Remove the prerequisites that are met. Release the job if none remain; give it up if one
@@ -201,7 +195,8 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 	struct dependency_list remaining = {0};
 	struct job_dependency dependency;
 	char reason[JOB_REASON_MAX] = "";
-	bool is_changed = false, was_costly = false;
+	bool is_changed = false;
+	uint32_t followed = 0;
 	struct job job;
 
 	must_ok(txn_read_job(d, entry, &job)); /* the entry was built from this record */
@@ -219,14 +214,12 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 		enum prerequisite_status status =
 			dependency.is_alternative
 				? PREREQUISITE_PENDING
-				: check_prerequisite(d, &job, &dependency, reason);
+				: dependencies_check(d, &job, &dependency, reason);
 
-		if (status == PREREQUISITE_FAILED &&
-		    dependency.condition == DEPENDENCY_CORRESPONDING) {
-			status = cancel_corresponding(d, entry, &job, &dependency);
-			was_costly = true;
-			if (status != PREREQUISITE_FAILED)
-				reason[0] = '\0';
+		if (status != PREREQUISITE_MET && corresponding_applies(d, &job, &dependency)) {
+			status = PREREQUISITE_PENDING;
+			reason[0] = '\0';
+			followed++;
 		}
 		if (status != PREREQUISITE_PENDING) {
 			if (dependency.condition != DEPENDENCY_SINGLETON)
@@ -245,12 +238,14 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 		stage_unmet(d, entry, &job, reason);
 	} else if (is_changed || remaining.count <= rewrite_at) {
 		stage_remaining(d, entry, &job, &remaining);
+	} else if (followed == remaining.count) {
+		follow_arrays(d, entry, &job, &remaining);
 	} else {
 		dependency_index_await(&d->jobs.dependencies, entry->id,
 				       remaining.count - rewrite_at);
 	}
 	dependency_list_fini(&remaining);
-	return was_costly;
+	return followed > 0;
 }
 
 void dependencies_job_committed(struct director *d, const struct job_entry *entry)
@@ -259,7 +254,12 @@ void dependencies_job_committed(struct director *d, const struct job_entry *entr
 	const struct array_state *parent = job_index_parent_array(&d->jobs, entry);
 	struct job job;
 
-	dependency_index_mark_dirty(index, parent ? parent->job : entry->id);
+	dependency_index_mark_dirty(index, entry->id);
+	if (parent)
+		dependency_index_mark_dirty(index, parent->job);
+	if (parent || job_index_as_array(&d->jobs, entry))
+		dependency_index_mark_dependents(index, parent ? parent->job : entry->id,
+						 DEPENDENCY_CORRESPONDING);
 	if (has_started(entry))
 		dependency_index_mark_dependents(index, entry->id, DEPENDENCY_STARTED);
 	if (!entry->ended || !dependency_index_has_dependents(index, entry->id))

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/job/input_list.h"
 #include "sched/job/launch.h"
 #include "sched/proto/reserved_variables.h"
@@ -21,28 +22,30 @@ enum input_status { INPUT_READY, INPUT_RUNNING, INPUT_FAILED, INPUT_GONE };
 static enum input_status check_input(const struct director *d, const struct job_input *input,
 				     char reason[JOB_REASON_MAX])
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, job_input_id(input));
-	struct job job;
+	AUTO_JOB_VIEW view = {0};
+	const struct job *job = &view.job;
 
-	if (!entry || txn_read_job(d, entry, &job) != OK) {
+	if (!job_view_find(d, job_input_id(input), &view)) {
 		snprintf(reason, JOB_REASON_MAX, "input job %.8s has expired from the history",
 			 input->job);
 		return INPUT_GONE;
 	}
-	if (!entry->ended || !job_entry_is_committed(entry)) {
-		snprintf(reason, JOB_REASON_MAX, "waits for input job %.8s", input->job);
+	job_view_present(d, &view);
+	const struct job_name_text name = job_name_text(job);
+
+	if (!job_state_is_ended(job->state) || !job_view_is_committed(d, &view)) {
+		snprintf(reason, JOB_REASON_MAX, "waits for input job %s", name.s);
 		return INPUT_RUNNING;
 	}
-	if (job_succeeded(&job))
+	if (job_succeeded(job))
 		return INPUT_READY;
-	if (job.state == JOB_FAILED || job.state == JOB_ABORTED) {
-		snprintf(reason, JOB_REASON_MAX,
-			 "input job %.8s %s; `witan job retry %.8s` continues", input->job,
-			 job.state == JOB_FAILED ? "failed" : "was aborted", input->job);
+	if (job->state == JOB_FAILED || job->state == JOB_ABORTED) {
+		snprintf(reason, JOB_REASON_MAX, "input job %s %s; `witan job retry %s` continues",
+			 name.s, job->state == JOB_FAILED ? "failed" : "was aborted", name.s);
 		return INPUT_FAILED;
 	}
-	snprintf(reason, JOB_REASON_MAX, "input job %.8s %s", input->job,
-		 job.state == JOB_CANCELLED ? "was cancelled" : "was archived without succeeding");
+	snprintf(reason, JOB_REASON_MAX, "input job %s %s", name.s,
+		 job->state == JOB_CANCELLED ? "was cancelled" : "was archived without succeeding");
 	return INPUT_GONE;
 }
 

@@ -71,25 +71,13 @@ static bool is_requeued(const struct director *d, const struct job_entry *entry,
 	return entry->state == JOB_ABORTING || last_attempt_was_interrupted(job);
 }
 
-/* The array's first index that was not cancelled before its start. */
-static uint32_t first_to_run(const struct director *d, const struct array_state *array)
-{
-	for (uint32_t index = array->range.first;; index = job_array_next(&array->range, index)) {
-		const struct job_entry *entry =
-			job_index_find(&d->jobs, job_array_element_id(array->job, index));
-
-		if (!entry || !entry->ended || entry->attempt > 0)
-			return index;
-	}
-}
-
 static bool starts_array(const struct director *d, const struct job_entry *entry,
 			 const struct job *element)
 {
 	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
 	return array && array->entry && entry->attempt == 0 && element->attempt > 0 &&
-	       element->array_index == first_to_run(d, array);
+	       !array_state_has_started(array);
 }
 
 static bool starts(const struct job_entry *entry, const struct job *job)
@@ -145,7 +133,7 @@ bool job_events_allow_preassign(const struct director *d, const struct job_entry
 		return true;
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
-	return array && array->next_index > first_to_run(d, array);
+	return array && array_state_has_started(array);
 }
 
 /* --- Describing --- */
@@ -219,7 +207,8 @@ static void describe_elements(const struct array_state *array, struct job_event 
 	if (event->type == JOB_EVENT_START || event->type == JOB_EVENT_REQUEUE)
 		return;
 	event->array_succeeded = array->progress.succeeded + array->ended[ELEMENT_SUCCEEDED].count;
-	event->array_failed = array->progress.failed + array->ended[ELEMENT_FAILED].count;
+	event->array_failed = array->progress.failed + array->ended[ELEMENT_FAILED].count +
+			      array->ended[ELEMENT_UNSTARTED].count;
 }
 
 /* An interrupted job has an exit code only if a worker reported its end. */

@@ -11,6 +11,9 @@
 #include "sched/job/state_key.h"
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"
+#define ERROR_NO_JOB            "no job %.36s; `witan jobs --all` lists the ids"
+/* Ids that are computed to resolve a short one, which takes a few milliseconds. */
+#define DERIVED_SEARCH_MAX 100000u
 
 /* The leading hex digits of an id. The rest of `lowest` is zero. */
 struct id_prefix {
@@ -117,7 +120,7 @@ static const char *why_element_is_missing(const struct array_state *array, bool 
 	return array->entry->ended ? "did not start before the array ended" : "has not started yet";
 }
 
-/* Resolve ID.INDEX. An element can be found only while it has a record. */
+/* Resolve ID.INDEX. */
 static struct job_entry *find_element(struct director *d, const char *name, const char *dot,
 				      uint32_t *unstarted, const struct reply_target *reply)
 {
@@ -157,19 +160,50 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	return NULL;
 }
 
+static struct job_entry *find_by_index(struct director *d, const struct array_state *array,
+				       uint32_t index, uint32_t *unstarted,
+				       const struct reply_target *reply)
+{
+	char element[JOB_REF_LEN + 2];
+
+	snprintf(element, sizeof(element), "%s.%u", id_text(array->job).s, index);
+	return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
+}
+
+/* An element without a record. Part of an id does not reveal its index, so that takes a search. */
+static const struct array_state *match_derived(const struct director *d,
+					       const struct id_prefix *prefix, uint32_t *index)
+{
+	uint32_t left = prefix->matches_elements ? DERIVED_SEARCH_MAX : 0;
+
+	if (prefix->digits == 32)
+		return elements_find(d, prefix->lowest, index);
+	for (uint32_t slot = 1; slot < d->jobs.arrays.capacity && left > 0; slot++) {
+		const struct array_state *array = d->jobs.arrays.slots[slot];
+
+		if (!array || !array->entry)
+			continue;
+		*index = array->next_index;
+		for (uint32_t tried = 0;
+		     *index <= array->range.last && tried < HISTORY_MAX && left > 0;
+		     tried++, left--) {
+			if (id_has_prefix(job_array_element_id(array->job, *index), prefix))
+				return array;
+			*index = job_array_next(&array->range, *index);
+		}
+	}
+	return NULL;
+}
+
 static struct job_entry *find_by_number(struct director *d, const char *text, uint32_t number,
 					uint32_t *unstarted, const struct reply_target *reply)
 {
 	const struct numbered_job found = match_number(d, number);
-	char element[JOB_REF_LEN + 2];
 
-	if (found.array) {
-		snprintf(element, sizeof(element), "%s.%u", id_text(found.array->job).s,
-			 found.index);
-		return find_element(d, element, element + ID_TEXT_LEN, unstarted, reply);
-	}
+	if (found.array)
+		return find_by_index(d, found.array, found.index, unstarted, reply);
 	if (!found.entry)
-		reply_not_found(d, reply, "no job %.36s", text);
+		reply_not_found(d, reply, ERROR_NO_JOB, text);
 	return found.entry;
 }
 
@@ -188,7 +222,7 @@ static struct job_entry *find_by_prefix(struct director *d, const char *text,
 	struct job_entry *entry = matches->count ? job_index_find(&d->jobs, matches->ids[0]) : NULL;
 
 	if (!entry)
-		reply_not_found(d, reply, "no job %.36s", text);
+		reply_not_found(d, reply, ERROR_NO_JOB, text);
 	return entry;
 }
 
@@ -261,10 +295,42 @@ struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint
 	const struct prefix_matches matches = match_prefix(d, &prefix);
 	/* File names such as slurm-%4j.out pad numbers with zeros. */
 	const bool is_number = text_to_u32(text + strspn(text, "0"), &number) == OK;
+	uint32_t index;
+	const struct array_state *array =
+		matches.count == 0 ? match_derived(d, &prefix, &index) : NULL;
 
+	if (array)
+		return find_by_index(d, array, index, unstarted, reply);
 	if (is_number && matches.count == 0)
 		return find_by_number(d, text, number, unstarted, reply);
 	if (is_number && prefix.digits < SHORT_ID_LEN)
 		return find_by_digits(d, text, number, &matches, reply);
 	return find_by_prefix(d, text, &matches, reply);
+}
+
+static bool read_view(struct director *d, const struct job_entry *entry, uint32_t index,
+		      struct job_view *view, const struct reply_target *reply)
+{
+	if (entry && job_view_read(d, entry, index, view))
+		return true;
+	if (entry)
+		reply_job_gone(d, reply);
+	return false;
+}
+
+bool job_lookup_view(struct director *d, const char *text, struct job_view *view,
+		     const struct reply_target *reply)
+{
+	uint32_t index = NO_ELEMENT;
+	const struct job_entry *entry = job_lookup_or_array(d, text, &index, reply);
+
+	return read_view(d, entry, index, view, reply);
+}
+
+bool job_lookup_prerequisite(struct director *d, const char *text, struct job_view *view,
+			     const struct reply_target *reply)
+{
+	if (schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+		return job_lookup_view(d, text, view, reply);
+	return read_view(d, job_lookup(d, text, reply), NO_ELEMENT, view, reply);
 }

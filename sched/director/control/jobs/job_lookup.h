@@ -11,6 +11,7 @@
 
 #include <stdint.h>
 
+#include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
@@ -22,9 +23,13 @@ struct director;
 struct job_entry *job_lookup(struct director *d, const char *text,
 			     const struct reply_target *reply);
 
-#define NO_ELEMENT UINT32_MAX
-
-/* The same, but for an element that has not started, return its array and set `unstarted` to its
+/* The same, but for an element without a record, return its array and set `unstarted` to its
  * index. Otherwise that is left unchanged. With NULL, this is job_lookup(). */
 struct job_entry *job_lookup_or_array(struct director *d, const char *text, uint32_t *unstarted,
 				      const struct reply_target *reply);
+/* Find and read any job. On false, the caller must not respond. */
+bool job_lookup_view(struct director *d, const char *text, struct job_view *view,
+		     const struct reply_target *reply);
+/* The same for a job that another is to wait for, which an older director must find as well. */
+bool job_lookup_prerequisite(struct director *d, const char *text, struct job_view *view,
+			     const struct reply_target *reply);

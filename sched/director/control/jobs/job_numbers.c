@@ -78,12 +78,12 @@ uint32_t job_numbers_of(const struct director *d, const struct job *job)
 		return 0;
 	if (!job_is_element(job))
 		return job_number_from_id(numbering.salt, job->id);
-	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
-	const struct array_state *array = entry ? job_index_parent_array(&d->jobs, entry) : NULL;
+	const struct job_entry *entry = job_index_find(&d->jobs, job->array_id);
+	const struct array_state *array = entry ? job_index_as_array(&d->jobs, entry) : NULL;
 
-	return array && array->entry ? job_number_from_id(numbering.salt, job->array_id) + 1 +
-					       job_array_position(&array->range, job->array_index)
-				     : 0;
+	return array ? job_number_from_id(numbering.salt, job->array_id) + 1 +
+			       job_array_position(&array->range, job->array_index)
+		     : 0;
 }
 
 const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,

@@ -5,12 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/reply.h"
+
+/* What users see of a waiting element changes with its array, whose commits do not wake it. */
+#define WAITING_ELEMENT_POLL_MS 1000u
 
 void job_watch_init(struct director *d)
 {
@@ -24,15 +29,15 @@ void job_watch_fini(struct director *d)
 
 /* A pre-assigned job appears queued until it is sent, and while it is being withdrawn. Its attempt
  * may still move to another worker, and a client would wait for output on the wrong one. */
-static enum err read_visible_job(const struct director *d, const struct job_entry *entry,
-				 struct job *job)
+static bool read_visible_job(const struct director *d, struct id id, struct job_view *view)
 {
-	enum err err = txn_read_job(d, entry, job);
-
-	if (err == OK && job->state == JOB_EXECUTING &&
-	    (entry->delivery == DELIVERY_PREASSIGNED || entry->attempt < job->attempt))
-		job_withdraw(job);
-	return err;
+	if (!job_view_find(d, id, view))
+		return false;
+	if (view->job.state == JOB_EXECUTING && (view->entry->delivery == DELIVERY_PREASSIGNED ||
+						 view->entry->attempt < view->job.attempt))
+		job_withdraw(&view->job);
+	job_view_present(d, view);
+	return true;
 }
 
 static uint64_t current_cursor(const struct director *d, const struct job_entry *entry,
@@ -76,17 +81,14 @@ static void set_reason(struct job_status *status, struct id job, const char *rea
 	memcpy(status->reason + len, advice, (size_t)advice_len + 1);
 }
 
-static void send_status(struct director *d, const struct job_entry *entry,
+static void send_status(struct director *d, const struct job_view *view,
 			const struct reply_target *reply)
 {
+	const struct job_entry *entry = view->entry;
+	const struct job job = view->job;
 	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
 	char text[REASON_TEXT_MAX];
-	struct job job;
 
-	if (read_visible_job(d, entry, &job) != OK) {
-		reply_job_gone(d, reply);
-		return;
-	}
 	status.state = job.state;
 	status.worker = job.worker;
 	status.step = job.step;
@@ -133,20 +135,36 @@ static void refuse_at_limit(struct director *d, const struct reply_target *reply
 	reply_refuse(d, reply, EXIT_NO_DIRECTOR, error);
 }
 
-void job_watch_add(struct director *d, const struct job_entry *entry,
-		   const struct job_wait_request *args, const struct reply_target *reply)
+/* A client that follows output would wait for ever for an element that its failed array holds. */
+static bool is_hidden(const struct director *d, const struct job_view *view, uint64_t cursor)
 {
-	uint64_t wait_ms = args->wait_ms < LONG_POLL_MAX_MS ? args->wait_ms : LONG_POLL_MAX_MS;
-	struct waiter waiter = {.job = entry->id,
+	return cursor != JOB_CURSOR_UNTIL_ENDED && elements_awaits_array(d, view->entry) &&
+	       job_index_parent_array(&d->jobs, view->entry)->entry->ended;
+}
+
+void job_watch_add(struct director *d, struct id job, const struct job_wait_request *args,
+		   const struct reply_target *reply)
+{
+	AUTO_JOB_VIEW view = {0};
+
+	if (!read_visible_job(d, job, &view)) {
+		reply_job_gone(d, reply);
+		return;
+	}
+	const uint64_t wait_ms = min_u64(args->wait_ms, elements_awaits_array(d, view.entry)
+								? WAITING_ELEMENT_POLL_MS
+								: LONG_POLL_MAX_MS);
+	struct waiter waiter = {.job = job,
 				.reply = *reply,
 				.cursor = args->cursor,
 				.deadline_us = d->now_us + wait_ms * 1000};
-	struct job job;
 
-	if (read_visible_job(d, entry, &job) != OK)
-		reply_job_gone(d, reply);
-	else if (wait_ms == 0 || job_cursor_changed(current_cursor(d, entry, &job), args->cursor))
-		send_status(d, entry, reply);
+	if (is_hidden(d, &view, args->cursor))
+		reply_not_found(d, reply, "element %s did not start before the array ended",
+				job_name_text(&view.job).s);
+	else if (wait_ms == 0 ||
+		 job_cursor_changed(current_cursor(d, view.entry, &view.job), args->cursor))
+		send_status(d, &view, reply);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
 		refuse_at_limit(d, reply);
 }
@@ -154,19 +172,21 @@ void job_watch_add(struct director *d, const struct job_entry *entry,
 void job_watch_notify(struct director *d, const struct job_entry *entry)
 {
 	struct waiter *waiter;
-	struct job job;
 
 	entry = entry->parent ? entry->parent : entry;
-	if (!waiters_has(&d->job_watch.waiters, entry->id) ||
-	    read_visible_job(d, entry, &job) != OK)
+	if (!waiters_has(&d->job_watch.waiters, entry->id))
 		return;
-	const uint64_t cursor = current_cursor(d, entry, &job);
+	AUTO_JOB_VIEW view = {0};
+
+	if (!read_visible_job(d, entry->id, &view))
+		return;
+	const uint64_t cursor = current_cursor(d, view.entry, &view.job);
 
 	for (uint32_t i = 0; i < WAITER_BATCH; i++) {
 		waiter = waiters_take_changed(&d->job_watch.waiters, entry->id, cursor);
 		if (!waiter)
 			return;
-		send_status(d, entry, &waiter->reply);
+		send_status(d, &view, &waiter->reply);
 		free(waiter);
 	}
 	waiters_expire_changed(&d->job_watch.waiters, entry->id, cursor, d->now_us);
@@ -177,10 +197,10 @@ void job_watch_turn(struct director *d)
 	struct waiter *waiter;
 
 	while ((waiter = waiters_take_expired(&d->job_watch.waiters, d->now_us))) {
-		const struct job_entry *entry = job_index_find(&d->jobs, waiter->job);
+		AUTO_JOB_VIEW view = {0};
 
-		if (entry)
-			send_status(d, entry, &waiter->reply);
+		if (read_visible_job(d, waiter->job, &view))
+			send_status(d, &view, &waiter->reply);
 		else
 			reply_job_gone(d, &waiter->reply);
 		free(waiter);

@@ -23,8 +23,8 @@ void job_watch_fini(struct director *d);
 
 /* Send the job's status now if it has changed or the client does not want to wait; otherwise
  * hold the request. */
-void job_watch_add(struct director *d, const struct job_entry *entry,
-		   const struct job_wait_request *args, const struct reply_target *reply);
+void job_watch_add(struct director *d, struct id job, const struct job_wait_request *args,
+		   const struct reply_target *reply);
 
 /* Respond to the job's waiters whose cursor is out of date. `entry` may be a parallel step. */
 void job_watch_notify(struct director *d, const struct job_entry *entry);

@@ -100,14 +100,27 @@ bool line_records_find(const struct director *d, struct id list, uint32_t number
 	return false;
 }
 
-/* An element that is retried has its line in its own record. */
+/* An element that has failed has its line in its own record. Others are derived when they start. */
+static bool may_derive_elements(const struct array_state *array)
+{
+	const struct job_entry *element;
+
+	if (array->entry->state != JOB_FAILED)
+		return !array->entry->ended;
+	TAILQ_FOREACH (element, &array->ended[ELEMENT_FAILED].entries, link)
+		if (element->state == JOB_CANCELLED)
+			return true;
+	return array_state_count_remaining(array) > 0 || array->progress.rest_cancelled ||
+	       array->ended[ELEMENT_UNSTARTED].count > 0;
+}
+
 static bool is_needed(const struct director *d, struct id list)
 {
 	for (uint32_t i = 1; i < d->jobs.arrays.capacity; i++) {
 		const struct array_state *array = d->jobs.arrays.slots[i];
 
 		if (array && array->entry && id_equal(array->lines, list) &&
-		    (!array->entry->ended || !job_entry_is_committed(array->entry)))
+		    (may_derive_elements(array) || !job_entry_is_committed(array->entry)))
 			return true;
 	}
 	return false;

@@ -249,7 +249,8 @@ static void add_array(const struct director *d, const struct array_state *array,
 		      const struct worker_entry *worker, struct result_usage *usage)
 {
 	const struct job_list *const lists[] = {&array->ended[ELEMENT_SUCCEEDED],
-						&array->ended[ELEMENT_FAILED], &array->to_retry};
+						&array->ended[ELEMENT_FAILED],
+						&array->ended[ELEMENT_UNSTARTED], &array->to_retry};
 
 	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
 		for (const struct job_entry *entry = job_list_first(lists[i]); entry;

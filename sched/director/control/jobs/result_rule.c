@@ -6,7 +6,7 @@
 
 uint32_t results_element_count(const struct array_state *array)
 {
-	return array->ended[ELEMENT_SUCCEEDED].count + array->ended[ELEMENT_FAILED].count;
+	return array_state_count_ended_records(array);
 }
 
 enum results_fate results_fate(const struct director *d, const struct job_entry *entry)

@@ -124,7 +124,8 @@ static void sweep_history(struct director *d)
 	const struct retention_rule by_age = {UINT32_MAX, SECOND_US * d->config.history_keep_s};
 	const struct retention_rule for_elements[ELEMENT_OUTCOME_COUNT] = {
 		[ELEMENT_SUCCEEDED] = success_rule(d, d->config.elements_max),
-		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max)};
+		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max),
+		[ELEMENT_UNSTARTED] = failure_rule(d, d->config.elements_max)};
 
 	sweep_class(d, HISTORY_PURGING, (struct retention_rule){0}, SWEEP_PER_TURN);
 	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max), SWEEP_PER_TURN);

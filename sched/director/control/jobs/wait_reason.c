@@ -9,6 +9,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/model/role_monitor.h"
@@ -110,9 +111,39 @@ static const struct window *find_holding_window(const struct director *d,
 	return worker ? window_find_obstacle(&d->workers, worker, entry->flow) : NULL;
 }
 
+/* NULL unless the array's own rules keep it from starting an element. */
+static const char *array_reason(const struct array_state *array, char out[REASON_TEXT_MAX])
+{
+	const uint32_t parallel_max = array_state_parallel_max(array);
+
+	if (array_state_count_remaining(array) == 0)
+		return NULL;
+	if (array_state_count_startable(array) > 0) {
+		if (parallel_max == 0 || array->active.count < parallel_max)
+			return NULL;
+		snprintf(out, REASON_TEXT_MAX, REASON_ARRAY_FULL "%" PRIu32 " at a time",
+			 parallel_max);
+	} else if (array_state_has_failed(array)) {
+		snprintf(out, REASON_TEXT_MAX, "the array has reached its --max-failures");
+	} else if (array->follows) {
+		snprintf(out, REASON_TEXT_MAX, REASON_ARRAY_FOLLOWS);
+	} else {
+		snprintf(out, REASON_TEXT_MAX,
+			 "its remaining elements are stopped or pending: witan jobs --array %.8s",
+			 id_text(array->job).s);
+	}
+	return out;
+}
+
 const char *wait_reason_queued(const struct director *d, const struct job_entry *entry,
 			       char out[REASON_TEXT_MAX])
 {
+	if (elements_awaits_array(d, entry))
+		entry = job_index_parent_array(&d->jobs, entry)->entry;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (array && array_reason(array, out))
+		return out;
 	entry = job_entry_queued_step(entry);
 	if (!entry->flow) {
 		snprintf(out, REASON_TEXT_MAX, "the job is ending");
@@ -121,7 +152,7 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 	if (job_index_in_stopped_array(&d->jobs, entry)) {
 		const struct job_entry *element = entry->parent ? entry->parent : entry;
 
-		snprintf(out, REASON_TEXT_MAX, "its array is stopped: witan job resume %.8s",
+		snprintf(out, REASON_TEXT_MAX, REASON_ARRAY_STOPPED "%.8s",
 			 id_text(job_index_parent_array(&d->jobs, element)->job).s);
 		return out;
 	}
@@ -152,7 +183,8 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 				char out[REASON_TEXT_MAX])
 {
 	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
-	uint32_t count = 0;
+	uint32_t count = 0, index;
+	AUTO_JOB_VIEW view = {0};
 	const struct job_entry *entry;
 	struct job_dependency first, next;
 	struct id id;
@@ -167,13 +199,21 @@ const char *wait_reason_pending(const struct director *d, const struct job *job,
 	}
 	first = dependencies_at(job->spec.dependencies, 0);
 	while (dependencies_next(&reader, &next)) { /* a long list includes some that are met */
-		entry = id_parse(next.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
-		if (entry && !entry->ended && count++ == 0)
+		if (id_parse(next.job, &id) != OK)
+			continue;
+		entry = job_index_find(&d->jobs, id);
+		if ((entry ? !entry->ended : elements_find(d, id, &index) != NULL) && count++ == 0)
 			first = next;
 	}
-	entry = id_parse(first.job, &id) == OK ? job_index_find(&d->jobs, id) : NULL;
-	size_t len = (size_t)snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (%s)", first.job,
-				      entry ? job_state_name(entry->state) : "gone");
+	if (id_parse(first.job, &id) == OK && job_view_find(d, id, &view)) {
+		job_view_present(d, &view);
+		snprintf(out, REASON_TEXT_MAX, "waits for job %s (%s)", job_name_text(&view.job).s,
+			 job_state_name(view.job.state));
+	} else {
+		snprintf(out, REASON_TEXT_MAX, "waits for job %.8s (gone)", first.job);
+	}
+	const size_t len = strlen(out);
+
 	if (count > 1)
 		snprintf(out + len, REASON_TEXT_MAX - len, " %s %u more",
 			 first.is_alternative ? "or any of" : "and", count - 1);
@@ -220,8 +260,12 @@ enum forecast_result wait_reason_forecast(const struct director *d, const struct
 {
 	struct wait_reason_cache *cache = d->wait_reason_cache;
 	const uint64_t version = d->jobs.fair_queue.version + d->workers.version;
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
 
 	*start_us = 0;
+	if (array && array->entry && entry->element_wait == ELEMENT_READY &&
+	    id_equal(entry->id, job_array_element_id(array->job, array->next_index)))
+		entry = array->entry; /* only the next element is planned */
 	if (entry->state != JOB_QUEUED || !entry->flow || !failover_may_assign(d) ||
 	    job_index_in_stopped_array(&d->jobs, entry))
 		return FORECAST_NONE;

@@ -200,8 +200,6 @@ static void those_that_failed_are_tried_again_together(void **state)
 	n = look(w, array);
 	assert_int_equal(n.state, JOB_FAILED);
 	assert_string_equal(n.reason, "5 of 60 failed");
-	assert_int_equal(act(w, job_array_element_id(array, 5), JOB_ACTION_RETRY)->code,
-			 EXIT_ERROR);
 	assert_int_equal(act(w, array, JOB_ACTION_RETRY)->code, EXIT_OK);
 	assert_int_equal(look(w, array).state, JOB_QUEUED);
 	assert_int_equal(run_out(w, array, 0, 0), 5);
@@ -385,8 +383,7 @@ static void an_element_is_named_by_its_index(void **state)
 	assert_int_equal(answer_of(w, by_prefix(w, RPC_JOB, name))->code, EXIT_OK);
 	snprintf(name, sizeof(name), "%.8s.2", id_text(array).s);
 	a = answer_of(w, by_prefix(w, RPC_JOB, name));
-	assert_int_equal(a->code, EXIT_ERROR);
-	assert_non_null(strstr(a->why, "has not started yet"));
+	assert_int_equal(a->code, EXIT_OK);
 	snprintf(name, sizeof(name), "%.8s.4", id_text(array).s);
 	assert_non_null(strstr(answer_of(w, by_prefix(w, RPC_JOB, name))->why, "its range is 1-3"));
 	snprintf(name, sizeof(name), "%.8s.1", id_text(job).s);

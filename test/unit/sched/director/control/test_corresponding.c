@@ -48,11 +48,9 @@ static struct id begin_cancellation(struct world *w)
 	const struct id first = submit_array(w, NULL), second = submit_array(w, &first);
 
 	connect_worker(w, "w1");
-	finish_element(w, first, 1, 1);
-	finish_element(w, first, 2, 0);
 	advance(w, SECOND);
 	w->store = STORE_SLOW;
-	finish_element(w, first, 3, 0);
+	finish_element(w, first, 1, 1);
 	for (int i = 0;
 	     !job_index_find(&w->director[w->leader]->jobs, job_array_element_id(second, 1)); i++) {
 		assert_true(i < 10);
@@ -64,9 +62,13 @@ static struct id begin_cancellation(struct world *w)
 
 static void expect_other_elements_to_run(struct world *w, struct id array)
 {
-	finish_element(w, array, 2, 0);
-	finish_element(w, array, 3, 0);
-	state_is(w, array, JOB_FAILED, "1 of 3 failed");
+	const struct fake *worker = &w->worker[0];
+
+	for (advance(w, SECOND); worker->count > 0; advance(w, SECOND)) {
+		assert_false(id_equal(worker->held[0].attempt.job, job_array_element_id(array, 1)));
+		end_job(w, 0, worker->held[0].attempt.job, 0);
+	}
+	state_is(w, array, JOB_FAILED, "1 of 3 cancelled");
 }
 
 static void cancellation_is_repeated_after_a_rollback(void **state)

@@ -1,4 +1,4 @@
-/* Only a director that still leads may say that an array element does not exist. */
+/* Only a director that still leads may say that an array element has not started. */
 #include "test/unit/sched/director_trace.h"
 
 /* There are no workers, so no element starts. */
@@ -18,10 +18,12 @@ static struct id submit_array(struct world *w)
 
 static struct heard_answer *ask_about_element(struct world *w, struct id array)
 {
-	char name[JOB_REF_LEN + 1];
+	struct job_wait_request request = {0}; /* as from a client that follows the output */
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
 
-	snprintf(name, sizeof(name), "%s.1", id_text(array).s);
-	return answer_of(w, by_prefix(w, RPC_JOB_EXPLAIN, name));
+	snprintf(request.prefix, sizeof(request.prefix), "%s.1", id_text(array).s);
+	return answer_of(w,
+			 ask(w, RPC_JOB_WAIT, 0, job_wait_request_encode(&request, &body), &body));
 }
 
 static struct heard_answer *ask_about_new_element(struct world *w)

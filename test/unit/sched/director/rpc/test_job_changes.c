@@ -50,7 +50,7 @@ static void cancelled_element_outlasts_history_and_director(void **state)
 	connect_worker(w, "w1");
 	finish_element(w, array, 1);
 	finish_element(w, array, 3);
-	state_is(w, array, JOB_FAILED, "1 of 3 failed");
+	state_is(w, array, JOB_FAILED, "1 of 3 cancelled");
 }
 
 static void element_runs_if_its_cancellation_is_rolled_back(void **state)
@@ -120,10 +120,12 @@ static void early_cancellations_are_limited(void **state)
 {
 	struct world *w = empty_world(state);
 	const struct id array = submit_array(w, 2000);
+	uint32_t index = 2;
 
-	for (uint32_t index = 1; index <= 1000; index++)
-		assert_int_equal(cancel_element(w, array, index), EXIT_OK);
-	assert_int_equal(cancel_element(w, array, 1001), EXIT_ERROR);
+	w->director[w->leader]->config.state_max = 256 << 10;
+	while (cancel_element(w, array, index) == EXIT_OK)
+		index++;
+	assert_in_range(index, 100, 1999);
 }
 
 static void expect_timeout_refused(struct world *w, const char *reason)

@@ -1,0 +1,159 @@
+/* Arrays that follow other arrays index by index. */
+#include "sched/director/control/jobs/corresponding.h"
+
+#include "core/base/must.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/dependencies.h"
+#include "sched/director/control/jobs/elements.h"
+#include "sched/proto/slurm_job.h"
+
+#define INDEXES_PER_TURN 2048u
+/* With this many elements ready to start, an array gains nothing by passing over one that waits.
+ * If it did, an array that gets no room would end up with a record for every element. */
+#define READY_ELEMENTS_MAX 1024u
+
+static const struct array_state *find_array(const struct director *d,
+					    const struct job_dependency *dependency)
+{
+	struct id id;
+
+	must_ok(id_parse(dependency->job, &id));
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+
+	return entry ? job_index_as_array(&d->jobs, entry) : NULL;
+}
+
+bool corresponding_applies(const struct director *d, const struct job *job,
+			   const struct job_dependency *dependency)
+{
+	if (dependency->condition != DEPENDENCY_CORRESPONDING || !job_is_array(job))
+		return false;
+	if (job->progress.follows)
+		return true;
+	const struct array_state *other = find_array(d, dependency);
+
+	if (!other)
+		return false;
+	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS) &&
+	    !(other->entry->ended && job_entry_is_committed(other->entry)))
+		return false;
+	return array_state_count_ended_records(other) + other->progress.succeeded +
+		       other->progress.failed >
+	       0;
+}
+
+/* How the other arrays stand from an index on. From best to worst. */
+enum outlook { OUTLOOK_REACHED, OUTLOOK_UNREACHED, OUTLOOK_HOPELESS };
+
+static enum outlook outlook_of(const struct director *d, const struct job_dependency *dependency,
+			       uint32_t index)
+{
+	const struct array_state *other = find_array(d, dependency);
+	struct job job;
+
+	if (!other || txn_read_job(d, other->entry, &job) != OK)
+		return OUTLOOK_HOPELESS;
+	if (job_succeeded(&job) || (index < other->next_index && index <= other->range.last) ||
+	    job_index_find(&d->jobs, job_array_element_id(other->job, index)))
+		return OUTLOOK_REACHED;
+	if (elements_are_cancelled(&job) || (job.state == JOB_FAILED && index > other->range.last))
+		return OUTLOOK_HOPELESS;
+	return OUTLOOK_UNREACHED;
+}
+
+static enum outlook worst_outlook(const struct director *d, const struct job *array, uint32_t index)
+{
+	struct dependency_reader reader = dependencies_read(array->spec.dependencies);
+	enum outlook worst = OUTLOOK_REACHED;
+
+	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
+		const enum outlook outlook = outlook_of(d, &dependency, index);
+
+		worst = outlook > worst ? outlook : worst;
+	}
+	return worst;
+}
+
+static enum prerequisite_status check_element(const struct director *d, const struct job *array,
+					      uint32_t index, char reason[JOB_REASON_MAX])
+{
+	enum prerequisite_status worst = PREREQUISITE_MET;
+	struct dependency_list list = {0};
+
+	elements_list_prerequisites(d, array, index, &list);
+	for (uint32_t i = 0; i < list.count && worst != PREREQUISITE_FAILED; i++) {
+		const enum prerequisite_status status =
+			dependencies_check(d, array, &list.items[i], reason);
+
+		worst = status == PREREQUISITE_MET ? worst : status;
+	}
+	dependency_list_fini(&list);
+	return worst;
+}
+
+enum step { STEP_PASSED, STEP_BLOCKED, STEP_REST_FAILED };
+
+static enum step decide_element(struct director *d, struct array_state *elements,
+				const struct job *array, uint32_t index)
+{
+	const bool has_records = schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+	char reason[JOB_REASON_MAX];
+	AUTO_JOB_VIEW view = {0};
+
+	if (job_index_find(&d->jobs, job_array_element_id(array->id, index)))
+		return STEP_PASSED;
+	const enum prerequisite_status status = check_element(d, array, index, reason);
+
+	if (status == PREREQUISITE_MET)
+		return STEP_PASSED;
+	const enum outlook outlook = worst_outlook(d, array, index);
+	const bool cancels =
+		status == PREREQUISITE_FAILED && !(has_records && dependencies_keep_pending(array));
+
+	if (outlook == OUTLOOK_HOPELESS ||
+	    (!has_records && !(cancels && arrays_has_room_for_record(d, elements))))
+		return STEP_REST_FAILED;
+	if (!cancels && (outlook == OUTLOOK_UNREACHED || !arrays_has_room_for_record(d, elements) ||
+			 array_state_count_startable(elements) >= READY_ELEMENTS_MAX))
+		return STEP_BLOCKED;
+	elements_derive(d, elements, array, index, &view);
+	if (cancels && !job_state_is_ended(view.job.state))
+		job_cancel(&view.job, reason, txn_stamp(d));
+	(void)arrays_stage_new_element(d, elements, &view.job);
+	return STEP_PASSED;
+}
+
+/* Whether an element without a record has been found ready, and has yet to start. */
+static bool has_cleared_element(struct director *d, struct array_state *elements)
+{
+	uint32_t next;
+
+	return job_index_next_element(&d->jobs, elements, &next) && next < elements->cleared_index;
+}
+
+enum corresponding_result corresponding_advance(struct director *d, struct array_state *elements,
+						const struct job *array)
+{
+	enum step step = STEP_PASSED;
+	uint32_t index;
+
+	(void)job_index_next_element(&d->jobs, elements, &index);
+	if (index < elements->cleared_index)
+		index = elements->cleared_index;
+	for (uint32_t left = INDEXES_PER_TURN; index <= elements->range.last; left--) {
+		if (left == 0 || !txn_has_capacity(d)) {
+			dependency_index_mark_dirty(&d->jobs.dependencies, array->id);
+			break;
+		}
+		step = decide_element(d, elements, array, index);
+		if (step != STEP_PASSED)
+			break;
+		index = job_array_next(&elements->range, index);
+	}
+	job_index_clear_elements(&d->jobs, elements, index);
+	if (step == STEP_REST_FAILED && !(elements->follows && has_cleared_element(d, elements)))
+		return CORRESPONDING_REST_FAILED;
+	return index > elements->range.last && elements->pending_writes == 0 ? CORRESPONDING_DONE
+									     : CORRESPONDING_WAITS;
+}
