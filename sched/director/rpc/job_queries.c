@@ -1,4 +1,5 @@
 /* Request handlers that list, show and wait for jobs. */
+#include "core/base/must.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
@@ -10,12 +11,26 @@
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 
+/* The elements of a table are told apart by their values. The page must be empty. */
+static void show_values(const struct director *d, struct listing_page *page,
+			const struct rpc_request *request, const struct job_entry *array)
+{
+	struct job job;
+
+	if (txn_read_job(d, array, &job) != OK || job.spec.columns.len == 0)
+		return;
+	listing_fini(&page->listing);
+	const char *error = listing_page_init(page, request, &job_list_with_values_view);
+	must(!error);
+}
+
 /* Returns false if the request has been refused. */
 static bool fill_page(struct director *d, struct listing_page *page,
-		      const struct job_list_request *args, const struct reply_target *reply)
+		      const struct rpc_request *request, const struct job_list_request *args,
+		      const struct reply_target *reply)
 {
 	const struct job_entry *array = NULL;
-	const char *error;
+	const char *error = NULL;
 
 	if (strlen(page->query.array) > JOB_REF_LEN)
 		error = "the array filter is not a job id";
@@ -23,10 +38,12 @@ static bool fill_page(struct director *d, struct listing_page *page,
 		return false;
 	else if (array && !job_index_as_array(&d->jobs, array))
 		error = "cannot list the job's elements: it is not an array";
-	else if (!job_listing_fill_page(d, page, args, array))
-		error = "invalid cursor: it has the wrong length";
-	else
+	else if (array)
+		show_values(d, page, request, array);
+	if (!error && job_listing_fill_page(d, page, args, array))
 		return true;
+	if (!error)
+		error = "invalid cursor: it has the wrong length";
 	reply_refuse(d, reply, EXIT_USAGE, error);
 	return false;
 }
@@ -47,7 +64,7 @@ void rpc_handle_job_list(struct director *d, const struct rpc_request *request,
 		return;
 	if (!page.has_query) {
 		job_listing_fill_overview(d, &page.listing, &args);
-	} else if (!fill_page(d, &page, &args, reply)) {
+	} else if (!fill_page(d, &page, request, &args, reply)) {
 		listing_fini(&page.listing);
 		return;
 	}
