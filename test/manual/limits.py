@@ -57,7 +57,7 @@ LIMITS = {
         "Columns of a table": "COLUMNS_MAX, COLUMN_NAME_MAX",
         "Running elements of an array whose job exceeds 64 KiB":
             "ACTIVE_SPEC_BYTES_MAX, ACTIVE_SPEC_BYTES_MAX / JOB_SIZE_MAX + 1",
-        "Elements of an array that are cancelled before their start": "EARLY_CANCELS_MAX",
+        "Elements of an array that are changed or cancelled before their start": "EARLY_CANCELS_MAX",
     },
     ("limits.md", "Retention"): {
         "Attempts of a job": "ATTEMPT_HISTORY_MAX",
