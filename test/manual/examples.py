@@ -50,9 +50,9 @@ def main(build_dir):
         text = page.read_text()
         if commands := re.findall(r"^    \$ (.*)$", text, re.M):
             # Not under build/: the path of a Unix socket is limited to 107 bytes.
-            with tempfile.TemporaryDirectory() as directory:
+            with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryDirectory() as cache:
                 os.chmod(directory, 0o755)
-                run_page(text, commands, Path(directory), env)
+                run_page(text, commands, Path(directory), {**env, "XDG_CACHE_HOME": cache})
             count += len(commands)
     assert count > 0
     print(f"ran {count} examples")
