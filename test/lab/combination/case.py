@@ -95,7 +95,7 @@ class Case:
         return [1, 2] if model.is_array(self.job) else [0]
 
     def record(self, index=0):
-        """It is empty for an element that has not started."""
+        """It is empty if the job is not found."""
         response = self.api.request("GET", self.path(index))
         return response.data if response.status == 200 else {}
 
@@ -129,7 +129,8 @@ class Case:
 
     def resume(self):
         for index in self.indexes:
-            if self.record(index).get("state") == "stopped":
+            record = self.record(index)
+            if record.get("state") == "stopped" and not (record.get("reason") or "").startswith("its array"):
                 (self.markers / f"resumed.{index}").touch()
                 self.act("resume", index)
 

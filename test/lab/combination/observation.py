@@ -307,7 +307,7 @@ def check_kept_directory(case):
 
 def check_ended(case, usage_before):
     outcomes = model.predict(case.job, case.times)
-    if model.may_skip_second_element(case.job) and not case.record(2):
+    if model.may_skip_second_element(case.job) and not case.record(2).get("attempt"):
         outcomes.pop(2, None)
     record = case.record()
     for name, value in model.record(case.job, case.times).items():

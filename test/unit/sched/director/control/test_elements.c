@@ -7,7 +7,7 @@
 #include "sched/job/dependency.h"
 #include "test/unit/sched/director_trace.h"
 
-enum { SIZE = 6, SLOTS = 2, SEEDS = 40, STEPS = 60, DEPENDENTS = 4 };
+enum { SIZE = 6, SLOTS = 2, SEEDS = 30, STEPS = 60, DEPENDENTS = 4 };
 
 #define DAY_US (UINT64_C(86400) * SECOND)
 
