@@ -280,6 +280,39 @@ static const char *check_requeue(const struct director *d, const struct job_entr
 	return job->state == JOB_ABORTING ? NULL : job_action_check(JOB_ACTION_ABORT, job->state);
 }
 
+/* For an element that has ended. */
+static void retry_element(struct director *d, struct job_view *view)
+{
+	const struct job_entry *entry = view->entry;
+	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
+	const struct job old = view->job;
+	struct job *job = &view->job, array;
+
+	must_ok(txn_read_job(d, elements->entry, &array));
+	if (old.state != JOB_CANCELLED) {
+		steps_replace_upload(d, job, &array.spec.exec_options.files.upload);
+		steps_retry_job(d, job);
+		/* Parallel steps have states of their own, so they cannot await a turn. */
+		job->awaits_turn = job->parallel_steps.len == 0 && job->attempt > 0 &&
+				   schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+		job->state = job->awaits_turn ? JOB_PENDING : job->state;
+		return;
+	}
+	/* A cancelled job has given up its secrets and its workdir, so it starts over. */
+	array.progress.rest_cancelled = false;
+	elements_derive(d, elements, &array, old.array_index, view);
+	view->entry = entry;
+	job->submitted_us = old.submitted_us;
+	job->attempt = old.attempt;
+	job->history = old.history;
+	job->usage = old.usage;
+	job->has_own_settings = old.has_own_settings;
+	if (old.has_own_settings) {
+		job->spec.priority = old.spec.priority;
+		job->spec.timeout_ms = old.spec.timeout_ms;
+	}
+}
+
 /* The attempt is already being terminated. The action decides only what follows it. */
 static void apply_during_preemption(struct job *job, enum job_action action)
 {
@@ -309,7 +342,7 @@ static const char *apply_action(struct director *d, struct job_view *view,
 		return skip_step(d, job, args->step);
 	if (args->action == JOB_ACTION_RETRY) {
 		if (job_is_element(job) && job_state_is_ended(job->state))
-			elements_retry(d, view);
+			retry_element(d, view);
 		else
 			steps_retry_job(d, job);
 		return NULL;
@@ -697,7 +730,7 @@ static void follow_array(struct director *d, struct job_view *view)
 		job->spec.timeout_ms = array.spec.timeout_ms;
 	}
 	if (view->entry->ended)
-		elements_retry(d, view);
+		retry_element(d, view);
 }
 
 static void run_request(struct director *d, struct job_view *view,

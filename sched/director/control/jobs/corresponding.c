@@ -4,9 +4,8 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/dependencies.h"
 #include "sched/director/control/jobs/elements.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/director/control/jobs/prerequisite.h"
 
 #define INDEXES_PER_TURN 2048u
 /* With this many elements ready to start, an array gains nothing by passing over one that waits.
@@ -84,7 +83,7 @@ static enum prerequisite_status check_element(const struct director *d, const st
 	elements_list_prerequisites(d, array, index, &list);
 	for (uint32_t i = 0; i < list.count && worst != PREREQUISITE_FAILED; i++) {
 		const enum prerequisite_status status =
-			dependencies_check(d, array, &list.items[i], reason);
+			prerequisite_check(d, array, &list.items[i], reason);
 
 		worst = status == PREREQUISITE_MET ? worst : status;
 	}
@@ -108,8 +107,8 @@ static enum step decide_element(struct director *d, struct array_state *elements
 	if (status == PREREQUISITE_MET)
 		return STEP_PASSED;
 	const enum outlook outlook = worst_outlook(d, array, index);
-	const bool cancels =
-		status == PREREQUISITE_FAILED && !(has_records && dependencies_keep_pending(array));
+	const bool cancels = status == PREREQUISITE_FAILED &&
+			     !(has_records && prerequisite_failure_keeps_pending(array));
 
 	if (outlook == OUTLOOK_HOPELESS ||
 	    (!has_records && !(cancels && arrays_has_room_for_record(d, elements))))

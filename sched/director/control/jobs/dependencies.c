@@ -7,9 +7,9 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/corresponding.h"
 #include "sched/director/control/jobs/elements.h"
+#include "sched/director/control/jobs/prerequisite.h"
 #include "sched/job/dependency.h"
 #include "sched/proto/end_reason.h"
-#include "sched/proto/slurm_job.h"
 
 /* Unlike times of submission, numbers keep their order when a clock is corrected. */
 const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,
@@ -36,76 +36,6 @@ static bool has_started(const struct job_entry *entry)
 	return entry->ended || job_state_is_assigned(entry->state);
 }
 
-/* Slurm would keep such a job pending for ever, so its end here meets no condition of a Slurm job.
- * With --kill-on-invalid-dep=yes, Slurm cancels it too, and that counts like any other cancel. */
-static bool would_stay_pending_in_slurm(const struct job *job)
-{
-	return end_text_is_unmet_dependency(job->reason) &&
-	       !slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=yes"));
-}
-
-bool dependencies_keep_pending(const struct job *job)
-{
-	return slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=no"));
-}
-
-static bool needs_result(enum dependency_condition condition)
-{
-	return condition == DEPENDENCY_SUCCEEDED || condition == DEPENDENCY_CORRESPONDING ||
-	       condition == DEPENDENCY_FAILED;
-}
-
-/* For a prerequisite that has ended. */
-static enum prerequisite_status check_result(const struct job *dependent,
-					     enum dependency_condition condition,
-					     const struct job *job, char reason[JOB_REASON_MAX])
-{
-	if (condition != DEPENDENCY_SINGLETON && is_slurm_command(dependent->spec.command) &&
-	    would_stay_pending_in_slurm(job)) {
-		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran",
-			 job_name_text(job).s);
-		return PREREQUISITE_FAILED;
-	}
-	if (!needs_result(condition) || job_succeeded(job) != (condition == DEPENDENCY_FAILED))
-		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s %s", job_name_text(job).s,
-		 job_succeeded(job)            ? "did not fail"
-		 : job->state == JOB_FAILED    ? "failed"
-		 : job->state == JOB_ABORTED   ? "was aborted"
-		 : job->state == JOB_CANCELLED ? "was cancelled"
-					       : "did not succeed");
-	return PREREQUISITE_FAILED;
-}
-
-enum prerequisite_status dependencies_check(const struct director *d, const struct job *dependent,
-					    const struct job_dependency *dependency,
-					    char reason[JOB_REASON_MAX])
-{
-	AUTO_JOB_VIEW view = {0};
-	struct id id;
-
-	must_ok(id_parse(dependency->job, &id));
-	const struct job_entry *entry = job_index_find(&d->jobs, id);
-
-	if (entry && !job_entry_is_committed(entry))
-		return PREREQUISITE_PENDING;
-	if (entry && !entry->ended)
-		return dependency->condition == DEPENDENCY_STARTED && has_started(entry)
-			       ? PREREQUISITE_MET
-			       : PREREQUISITE_PENDING;
-	if (job_view_find(d, id, &view)) {
-		job_view_present(d, &view);
-		if (!job_view_is_committed(d, &view) || !job_state_is_ended(view.job.state))
-			return PREREQUISITE_PENDING;
-		return check_result(dependent, dependency->condition, &view.job, reason);
-	}
-	if (!needs_result(dependency->condition))
-		return PREREQUISITE_MET;
-	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE_GONE "%.8s is no longer available",
-		 dependency->job);
-	return PREREQUISITE_FAILED;
-}
-
 /* Of the alternatives together. Writes `reason` only if there are some, and all have failed. */
 static bool alternatives_are_pending(const struct director *d, const struct job *job,
 				     char reason[JOB_REASON_MAX])
@@ -120,7 +50,7 @@ static bool alternatives_are_pending(const struct director *d, const struct job 
 		if (!dependency.is_alternative)
 			continue;
 		const enum prerequisite_status status =
-			dependencies_check(d, job, &dependency, failure);
+			prerequisite_check(d, job, &dependency, failure);
 
 		if (status == PREREQUISITE_MET)
 			return false;
@@ -147,7 +77,7 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 static void stage_unmet(struct director *d, struct job_entry *entry, struct job *job,
 			const char reason[JOB_REASON_MAX])
 {
-	if (!dependencies_keep_pending(job))
+	if (!prerequisite_failure_keeps_pending(job))
 		job_cancel(job, reason, txn_stamp(d));
 	else if (job->state == JOB_PENDING)
 		memcpy(job->reason, reason, JOB_REASON_MAX);
@@ -182,7 +112,7 @@ static void follow_arrays(struct director *d, struct job_entry *entry, struct jo
 	} else if (!elements_are_cancelled(job) &&
 		   corresponding_advance(d, job_index_as_array(&d->jobs, entry), job) ==
 			   CORRESPONDING_REST_FAILED &&
-		   !dependencies_keep_pending(job)) {
+		   !prerequisite_failure_keeps_pending(job)) {
 		job->progress.rest_cancelled = true;
 		(void)txn_stage_job(d, entry, job);
 	}
@@ -214,7 +144,7 @@ static bool evaluate_dependent(struct director *d, struct job_entry *entry)
 		enum prerequisite_status status =
 			dependency.is_alternative
 				? PREREQUISITE_PENDING
-				: dependencies_check(d, &job, &dependency, reason);
+				: prerequisite_check(d, &job, &dependency, reason);
 
 		if (status != PREREQUISITE_MET && corresponding_applies(d, &job, &dependency)) {
 			status = PREREQUISITE_PENDING;

@@ -12,15 +12,6 @@
 
 struct director;
 
-enum prerequisite_status { PREREQUISITE_PENDING, PREREQUISITE_MET, PREREQUISITE_FAILED };
-
-/* Writes `reason` only for PREREQUISITE_FAILED. */
-enum prerequisite_status dependencies_check(const struct director *d, const struct job *dependent,
-					    const struct job_dependency *dependency,
-					    char reason[JOB_REASON_MAX]);
-/* Whether the job has asked to stay pending if it can no longer meet its dependencies. */
-bool dependencies_keep_pending(const struct job *job);
-
 /* An active job with this owner and name, and a number below the given one; or NULL. */
 const struct job_entry *dependencies_find_same_name(const struct director *d, struct owner owner,
 						    const char *name, uint32_t below);

@@ -6,7 +6,6 @@
 
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/steps.h"
 #include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
 
@@ -178,38 +177,6 @@ static bool read_array(const struct director *d, const struct array_state *eleme
 		       struct job *array)
 {
 	return elements && elements->entry && txn_read_job(d, elements->entry, array) == OK;
-}
-
-void elements_retry(struct director *d, struct job_view *view)
-{
-	const struct job_entry *entry = view->entry;
-	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
-	const struct job old = view->job;
-	struct job *job = &view->job, array;
-
-	must(read_array(d, elements, &array));
-	if (old.state != JOB_CANCELLED) {
-		steps_replace_upload(d, job, &array.spec.exec_options.files.upload);
-		steps_retry_job(d, job);
-		/* Parallel steps have states of their own, so they cannot await a turn. */
-		job->awaits_turn = job->parallel_steps.len == 0 && job->attempt > 0 &&
-				   schema_upgrade_reached(d, SCHEMA_ELEMENTS);
-		job->state = job->awaits_turn ? JOB_PENDING : job->state;
-		return;
-	}
-	/* A cancelled job has given up its secrets and its workdir, so it starts over. */
-	array.progress.rest_cancelled = false;
-	elements_derive(d, elements, &array, old.array_index, view);
-	view->entry = entry;
-	job->submitted_us = old.submitted_us;
-	job->attempt = old.attempt;
-	job->history = old.history;
-	job->usage = old.usage;
-	job->has_own_settings = old.has_own_settings;
-	if (old.has_own_settings) {
-		job->spec.priority = old.spec.priority;
-		job->spec.timeout_ms = old.spec.timeout_ms;
-	}
 }
 
 /* --- Views --- */

@@ -64,9 +64,6 @@ bool elements_awaits_array(const struct director *d, const struct job_entry *ent
 /* Whether the elements without a record will never start. */
 bool elements_are_cancelled(const struct job *array);
 
-/* Retry an element that has ended, which `view` holds. Its array must be readable. */
-void elements_retry(struct director *d, struct job_view *view);
-
 /* A short id, or ID.INDEX for an element. */
 struct job_name_text {
 	char s[SHORT_ID_LEN + 12];
