@@ -153,8 +153,10 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	snprintf(reason, sizeof(reason), "%s: %.100s",
 		 was_lost ? "the attempt was lost" : "a worker refused it",
 		 report->reason[0] ? report->reason : "no reason");
-	/* An older director would restart a multi-node job even if another task then starts. */
-	job.was_given_back = !was_lost && report->code == REFUSAL_WORKER_FAULT &&
+	/* A task that is being stopped may never have reached its worker. An older director would
+	 * restart a multi-node job even if another task then starts. */
+	job.was_given_back = !was_lost &&
+			     (report->code == REFUSAL_WORKER_FAULT || job.state != JOB_EXECUTING) &&
 			     schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS);
 	if (was_lost)
 		job_count_loss(&job, d->config.max_lost_attempts);
