@@ -112,7 +112,7 @@ struct job {
 	bool restart_pending;
 	bool is_step_view;   /* set by parallel_view_step; never stored */
 	bool was_drained;    /* not stored: job_mark_drained() has just ended its attempt */
-	bool was_given_back; /* not stored: a worker has just refused it for a fault of its own */
+	bool was_given_back; /* not stored: just refused for a fault of the worker, or during a stop */
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
 	bool orders_steps; /* not stored: the next step result is to have `last_attempt` */
 	bool ended_first;  /* not stored: this task's command ended before the job was stopped */
