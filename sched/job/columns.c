@@ -6,6 +6,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "sched/job/script_finder.h"
 
 /* --- Names --- */
 
@@ -139,47 +140,6 @@ bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *na
 	return false;
 }
 
-/* The option after which `program` takes a script, or 0. */
-static char script_option(struct bytes program)
-{
-	static const struct {
-		const char *name;
-		char option;
-	} interpreters[] = {{"sh", 'c'},   {"ash", 'c'},   {"bash", 'c'},   {"dash", 'c'},
-			    {"ksh", 'c'},  {"zsh", 'c'},   {"csh", 'c'},    {"tcsh", 'c'},
-			    {"fish", 'c'}, {"perl", 'e'},  {"python", 'c'}, {"ruby", 'e'},
-			    {"node", 'e'}, {"julia", 'e'}, {"Rscript", 'e'}};
-
-	while (program.len > 0 && memchr(program.data, '/', program.len))
-		(void)bytes_split(program, '/', &program);
-	while (program.len > 0 && strchr("0123456789.", program.data[program.len - 1]))
-		program.len--; /* as in python3.12 */
-	for (size_t i = 0; i < sizeof(interpreters) / sizeof(*interpreters); i++)
-		if (bytes_equal(program, bytes_str(interpreters[i].name)))
-			return interpreters[i].option;
-	return 0;
-}
-
-bool script_finder_next(struct script_finder *finder, struct bytes argument)
-{
-	if (finder->takes_value) {
-		finder->takes_value = false;
-		return false;
-	}
-	if (finder->option && argument.len > 1 && strchr("-+", argument.data[0]) &&
-	    !memchr(argument.data, ' ', argument.len)) {
-		if (argument.data[1] == '-')
-			return false;
-		finder->has_option |= memchr(argument.data, finder->option, argument.len) != NULL;
-		finder->takes_value = argument.data[argument.len - 1] == 'o'; /* -euo pipefail */
-		return false;
-	}
-	const bool is_script = finder->has_option;
-
-	*finder = (struct script_finder){.option = is_script ? 0 : script_option(argument)};
-	return is_script;
-}
-
 static bool names_a_column(struct bytes argument, const struct columns *columns)
 {
 	for (struct bytes before, name; placeholder_next(&argument, &before, &name);)
@@ -188,9 +148,10 @@ static bool names_a_column(struct bytes argument, const struct columns *columns)
 	return false;
 }
 
-bool columns_appear_in_script(const struct columns *columns, struct bytes command)
+bool columns_appear_in_script(const struct columns *columns, const char *entrypoint,
+			      struct bytes command)
 {
-	struct script_finder finder = {0};
+	struct script_finder finder = script_finder_start(entrypoint);
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {

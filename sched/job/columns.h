@@ -45,18 +45,10 @@ bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *na
 /* The position of the column with this name, or the count. */
 uint32_t columns_find(const struct columns *columns, struct bytes name);
 
-/* Finds the arguments that are code, like the script in `sh -c SCRIPT`. Starts zeroed. */
-struct script_finder {
-	char option;      /* that precedes the script of the last interpreter seen, or 0 */
-	bool has_option;  /* so the next operand is the script */
-	bool takes_value; /* the last argument was an option such as -o */
-};
-
-/* Call it for each argument of a command. Returns whether this one is a script. */
-bool script_finder_next(struct script_finder *finder, struct bytes argument);
-
-/* Whether a script in the encoded `command` has the placeholder of a column. */
-bool columns_appear_in_script(const struct columns *columns, struct bytes command);
+/* Whether a script in the encoded `command` has the placeholder of a column. `entrypoint` is that
+ * of the job's image, or "". */
+bool columns_appear_in_script(const struct columns *columns, const char *entrypoint,
+			      struct bytes command);
 
 /* Returns NULL, or why a job with the encoded `env` cannot have these columns. */
 const char *columns_check(const struct columns *columns, struct bytes env);

@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "sched/job/row.h"
+#include "sched/job/script_finder.h"
 
 #define EXCERPT_MAX     60u
 #define RESPONSE_FIELDS 5u
@@ -197,10 +198,10 @@ static bool looks_like_name(struct bytes name, const struct columns *columns)
 	return true;
 }
 
-static bool find_unknown_name(struct bytes command, const struct columns *columns,
-			      struct bytes *name)
+static bool find_unknown_name(const char *entrypoint, struct bytes command,
+			      const struct columns *columns, struct bytes *name)
 {
-	struct script_finder finder = {0};
+	struct script_finder finder = script_finder_start(entrypoint);
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
@@ -226,7 +227,8 @@ static void warn_of_unknown_name(struct input_table *table, const struct job_spe
 	for (uint32_t i = 0; i < columns.count; i++)
 		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
 	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
-		if (!find_unknown_name(job_spec_step(spec, i).command, &columns, &name))
+		if (!find_unknown_name(spec->exec_options.image.entrypoint,
+				       job_spec_step(spec, i).command, &columns, &name))
 			continue;
 		input_table_warn(table,
 				 "{%.*s} is not a column, so it is passed as written; the columns "

@@ -705,7 +705,8 @@ static const char *check_columns(const struct job_spec *spec)
 		return "the job has columns, but no rows";
 	columns_read(spec->columns, &columns);
 	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		if (columns_appear_in_script(&columns, job_spec_step(spec, i).command))
+		if (columns_appear_in_script(&columns, spec->exec_options.image.entrypoint,
+					     job_spec_step(spec, i).command))
 			return "{NAME} in a script would run a column's value as code; read the "
 			       "variable instead, as in \"$" COLUMN_VARIABLE_PREFIX "NAME\"";
 	return columns_check(&columns, spec->env);

@@ -159,6 +159,40 @@ static void a_script_cannot_contain_a_column(void **state)
 	assert_true(is_accepted(ARGV("grep", "-c", "{a}")));
 }
 
+static void scripts_are_found_among_other_options(void **state)
+{
+	(void)state;
+	expect_rows("a\nx\n", "x\t\n");
+	assert_false(is_accepted(ARGV("python3", "-W", "ignore", "-c", "print({a})")));
+	assert_false(is_accepted(ARGV("python3", "-cimport os; print({a})")));
+	assert_false(is_accepted(ARGV("bash", "-O", "extglob", "-c", "echo {a}")));
+	assert_false(is_accepted(ARGV("bash", "-ceo", "pipefail", "echo {a}")));
+	assert_false(is_accepted(ARGV("perl", "-I", "lib", "-E", "say {a}")));
+	assert_false(is_accepted(ARGV("Rscript", "-e", "library(x)", "-e", "fit({a})")));
+	assert_false(is_accepted(ARGV("node", "--eval", "f({a})")));
+	assert_false(is_accepted(ARGV("julia", "-t", "4", "--eval=f({a})")));
+	assert_true(is_accepted(ARGV("python3", "-cprint(1)", "{a}")));
+	assert_true(is_accepted(ARGV("python3", "-m", "fit", "-c", "{a}")));
+	assert_true(is_accepted(ARGV("python3", "-c", "main()", "-c", "{a}")));
+	assert_true(is_accepted(ARGV("perl", "-Mfeature=say", "{a}")));
+	assert_true(is_accepted(ARGV("perl", "-ne", "print", "{a}")));
+}
+
+static void the_entrypoint_of_an_image_can_take_a_script(void **state)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct job_spec spec = spec_for(ARGV("-c", "echo {a}"), &command);
+
+	(void)state;
+	expect_rows("a\nx\n", "x\t\n");
+	spec.exec_options.image = (struct job_image){.reference = "debian", .entrypoint = "grep"};
+	assert_true(input_table_attach(&table, &spec));
+	assert_null(job_spec_validate(&spec));
+	spec.exec_options.image =
+		(struct job_image){.reference = "debian", .entrypoint = "/bin/sh"};
+	assert_non_null(job_spec_validate(&spec));
+}
+
 static void a_row_that_cannot_run_is_refused_at_submission(void **state)
 {
 	AUTO_BUFFER file = BUFFER_INIT(LINES_SIZE_MAX);
@@ -251,6 +285,8 @@ int main(void)
 		cmocka_unit_test(doubtful_rows_run_with_a_warning),
 		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
 		cmocka_unit_test(a_script_cannot_contain_a_column),
+		cmocka_unit_test(scripts_are_found_among_other_options),
+		cmocka_unit_test(the_entrypoint_of_an_image_can_take_a_script),
 		cmocka_unit_test(a_row_that_cannot_run_is_refused_at_submission),
 		cmocka_unit_test(any_value_reaches_its_argument_and_variable_unchanged),
 		cmocka_unit_test(a_table_needs_schema_version_8),
