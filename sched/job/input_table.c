@@ -17,6 +17,8 @@
 
 #define EXCERPT_MAX     60u
 #define RESPONSE_FIELDS 5u
+/* The total size of the elements that one submission builds in order to check their rows. */
+#define CHECKED_SIZE_MAX (64u << 20)
 
 void input_table_init(struct input_table *table)
 {
@@ -239,17 +241,19 @@ static void warn_of_unknown_name(struct input_table *table, const struct job_spe
 }
 
 /* Trying a million rows would take seconds, so this skips those that cannot fail: a row that has
- * no empty value, and would fit even if each placeholder took all of it. */
+ * no empty value, and would fit even if each placeholder took all of it. A small request
+ * can still describe terabytes of elements, so the work is bounded. The director cancels the
+ * element of a bad row that was not tried, with the same reason. */
 static bool check_rows(struct input_table *table, const struct job_spec *spec)
 {
 	const struct bytes commands = spec->steps.len > 0 ? spec->steps : spec->command;
 	struct bytes rest = buffer_bytes(&table->rows);
 	AUTO_ROW_STORAGE storage = {0};
-	size_t placeholders = 0;
+	size_t placeholders = 0, checked_size = 0;
 
 	for (size_t i = 0; i < commands.len; i++)
 		placeholders += commands.data[i] == '{';
-	for (uint32_t number = 1; rest.len > 0; number++) {
+	for (uint32_t number = 1; rest.len > 0 && checked_size < CHECKED_SIZE_MAX; number++) {
 		const struct bytes row = bytes_split(rest, '\n', &rest);
 		const bool has_empty = row.data[0] == '\t' || memmem(row.data, row.len, "\t\t", 2);
 
@@ -260,6 +264,7 @@ static bool check_rows(struct input_table *table, const struct job_spec *spec)
 
 		if (problem)
 			return input_table_fail(table, "row %u: %s", number, problem);
+		checked_size += job_spec_size(spec) + job_spec_size(&element);
 	}
 	return true;
 }
