@@ -125,8 +125,10 @@ static int run_command_line(struct command_context *ctx)
 	if (submits_job)
 		command_warn_of_syntax(line);
 	const int code = line->command->run(ctx);
+	const bool was_refused =
+		code == EXIT_USAGE || code == EXIT_UNAVAILABLE || code == EXIT_DENIED;
 
-	if (submits_job && (code != EXIT_OK || line->command == &submit_command))
+	if (submits_job && !was_refused && (code != EXIT_OK || line->command == &submit_command))
 		command_warn_of_local_file(line);
 	return code;
 }

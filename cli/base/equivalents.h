@@ -25,7 +25,8 @@ struct equivalent {
 extern const struct equivalent *const equivalents[EQUIVALENT_KIND_COUNT];
 
 #define PARALLEL_ADVICE                                                                            \
-	"list the inputs as `--each NAME=a,b,c` before the command, and write {NAME} in it"
+	"list the inputs as `--each NAME=a,b,c` before the command, and write {NAME} in it; "      \
+	"`--upload .` sends the files that they name"
 
 struct advice {
 	char s[512]; /* empty if there is none */

@@ -6,6 +6,7 @@
 
 #define FIX_SCHEDULERS_RUN_JOBS "sudo witan config set --in_process_worker=yes"
 #define FIX_REACH_DEV           "paste its `export` lines and leave out sudo"
+#define FIX_LOCAL_PATH          "give a path on this machine, or - for standard input"
 
 /* Ends the message when access to the socket or the configuration is denied. `witan doctor` shows
  * it separately, as the remedy. */

@@ -206,6 +206,9 @@ static struct advice advise_on_extra_value(const struct option_use *use, const c
 
 	if (!use->option->value)
 		ADVISE(advice, "%s takes no value", name);
+	else if (!strcmp(name, "--each") && !option_is_pair(use->value))
+		ADVISE(advice, "join the name and its values with =, as in `--each %.64s=%.100s`",
+		       use->value, word);
 	else if (!strcmp(name, "--each"))
 		ADVISE(advice, "join the values with commas, as in `--each seed=1,2,3`");
 	else if (is_another_value(use, word))

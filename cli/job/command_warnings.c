@@ -2,14 +2,19 @@
 #include "cli/job/command_warnings.h"
 
 #include <fnmatch.h>
+#include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/base/equivalents.h"
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 
 #define USE_SHELL "no shell is involved, so write `-- sh -c 'COMMAND'`"
+#define NOT_UPLOADED                                                                               \
+	"warning: `%s` is a file here, but the job starts in an empty directory; to send it, "
 
 static bool is_one_of(const char *word, const char *const *patterns)
 {
@@ -29,7 +34,7 @@ static bool is_plain_array(const struct command_line *line)
 
 static void warn_of_program(const char *program)
 {
-	if (MATCHES(program, "/*", "./*"))
+	if (MATCHES(program, "/*", "./*") || file_is_regular(program))
 		return;
 	if (MATCHES(program, "*[ |;<>]*"))
 		fail(EXIT_OK, "warning: `%.100s` is taken as one program's name; " USE_SHELL,
@@ -41,20 +46,72 @@ static void warn_of_program(const char *program)
 		fail(EXIT_OK, "warning: `%s` is a shell's command; " USE_SHELL, program);
 }
 
-/* Returns whether it warned. */
-static bool warn_of_argument(const struct command_line *line, const char *word)
+static const char *base_name(const char *program)
 {
-	if (MATCHES(word, ":::", "::::", ":::+"))
-		fail(EXIT_OK, "warning: `%s` is passed on as it is; " PARALLEL_ADVICE, word);
-	else if (is_plain_array(line) && MATCHES(word, "*{}*", "*{[.#/1-9]}*", "*{/.}*"))
+	const char *slash = strrchr(program, '/');
+
+	return slash ? slash + 1 : program;
+}
+
+/* Programs for which operators and placeholders are ordinary arguments. */
+static bool interprets_arguments(const char *program)
+{
+	return MATCHES(base_name(program), "find", "xargs", "parallel", "ssh", "expr", "test",
+		       "[[]", "awk", "tr", "cut", "grep", "sed", "jq");
+}
+
+static bool is_shell(const char *program)
+{
+	return MATCHES(base_name(program), "sh", "bash", "dash", "zsh", "ksh", "csh", "tcsh");
+}
+
+/* Whether `word` has a placeholder of GNU parallel or Slurm where a name, or a part of one, starts.
+ * Elsewhere, as in ${1} or a{3}, the same characters belong to another language. */
+static bool has_placeholder(const char *word)
+{
+	if (MATCHES(word, "+*", "*find *", "*xargs *", "*parallel *")) /* + starts date's format */
+		return false;
+	for (const char *at = word; *at; at++)
+		if ((at == word || strchr(" /_-", at[-1])) &&
+		    MATCHES(at, "{}*", "{[.#/1-9]}*", "{/.}*", "%a", "%a[./]*"))
+			return true;
+	return false;
+}
+
+static bool reads_witan_variable(const struct command_line *line)
+{
+	for (uint32_t i = 0; i < line->job_argc; i++)
+		if (strstr(line->job_argv[i], "WITAN_"))
+			return true;
+	return false;
+}
+
+/* For an array that seems not to know its element. Returns whether it warned. */
+static bool warn_of_placeholder(const char *word)
+{
+	if (has_placeholder(word))
 		fail(EXIT_OK,
 		     "warning: only a column's {NAME} is replaced in `%.100s`; use --each or "
 		     "--each-row for columns, or `sh -c` with $WITAN_LINE or $WITAN_INDEX",
 		     word);
-	else if (is_plain_array(line) &&
-		 MATCHES(word, "*$SLURM_ARRAY_TASK_ID*", "*$JOB_COMPLETION_INDEX*"))
+	else if (MATCHES(word, "*[${]SLURM_ARRAY_TASK_ID*", "*[${]JOB_COMPLETION_INDEX*"))
 		fail(EXIT_OK, "warning: the index is in $WITAN_INDEX; use `sh -c` to expand it");
-	else if (MATCHES(word, "|", "&&", "||", ">", ">>", "2>&1", "$WITAN_*"))
+	else
+		return false;
+	return true;
+}
+
+/* For a word that no shell will read. Returns whether it warned. */
+static bool warn_of_operator(const struct command_line *line, uint32_t position)
+{
+	const char *word = line->job_argv[position];
+	const bool may_be_value = line->job_argv[position - 1][0] == '-'; /* sort -t '|' */
+	const bool is_operator = !may_be_value && position + 1 < line->job_argc &&
+				 MATCHES(word, "|", "&&", "||", ">", ">>");
+
+	if (MATCHES(word, ":::", "::::", ":::+"))
+		fail(EXIT_OK, "warning: `%s` is passed on as it is; " PARALLEL_ADVICE, word);
+	else if (is_operator || MATCHES(word, "2>&1", "$WITAN_*"))
 		fail(EXIT_OK, "warning: `%.100s` is passed on as it is; " USE_SHELL, word);
 	else
 		return false;
@@ -69,8 +126,8 @@ static void warn_of_options(const struct command_line *line)
 	if (array && text_to_u32(array, &index) == OK && index > 1)
 		fail(EXIT_OK,
 		     "warning: --array %u runs only the element with that index; for %u elements, "
-		     "use `--array 1-%u`",
-		     index, index, index);
+		     "use `--array 1-%u`, and for that one `--array %u-%u`",
+		     index, index, index, index, index);
 	for (uint32_t i = 0; i < line->option_count; i++) {
 		const struct option_use *use = &line->options[i];
 
@@ -81,46 +138,96 @@ static void warn_of_options(const struct command_line *line)
 	}
 }
 
-/* Programs for which such words are ordinary arguments. */
-static bool interprets_arguments(const char *program)
-{
-	const char *slash = strrchr(program, '/');
-
-	return MATCHES(slash ? slash + 1 : program, "find", "xargs", "parallel", "ssh", "expr",
-		       "awk", "tr", "cut", "grep");
-}
-
 void command_warn_of_syntax(const struct command_line *line)
 {
+	const bool has_entry_point = option_is_set(line, "--image"); /* it may take any words */
+	const bool may_lack_index = is_plain_array(line) && !reads_witan_variable(line);
+	bool may_have_shell = has_entry_point;
+
 	warn_of_options(line);
-	if (line->job_argc == 0)
-		return;
-	if (!option_is_set(line, "--image")) /* its entry point may take any words */
+	if (line->job_argc > 0 && !has_entry_point)
 		warn_of_program(line->job_argv[0]);
-	if (interprets_arguments(line->job_argv[0]))
-		return;
-	for (uint32_t i = 1; i < line->job_argc; i++)
-		if (warn_of_argument(line, line->job_argv[i]))
+	for (uint32_t i = 1; i < line->job_argc; i++) {
+		const char *previous = line->job_argv[i - 1];
+
+		if (interprets_arguments(previous))
 			return;
+		may_have_shell = may_have_shell || is_shell(previous);
+		if (may_lack_index && warn_of_placeholder(line->job_argv[i]))
+			return;
+		if (!may_have_shell && warn_of_operator(line, i))
+			return;
+	}
+}
+
+/* Whether the job has files other than those that it writes. */
+static bool has_files(const struct command_line *line)
+{
+	return option_is_set(line, "--upload") || option_is_set(line, "--directory") ||
+	       option_is_set(line, "--workdir") || option_is_set(line, "--input");
+}
+
+/* An earlier run of the same command may have left its result here. */
+static bool is_written_by_job(const struct command_line *line, const char *path)
+{
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+
+		if (MATCHES(use->option->name, "--download", "--checkpoint") &&
+		    fnmatch(use->value, path, FNM_LEADING_DIR) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool needs_upload(const struct command_line *line, const char *word)
+{
+	return word[0] != '/' && file_is_regular(word) && !is_written_by_job(line, word);
+}
+
+static void warn_of_listed_files(const struct command_line *line)
+{
+	char path[PATH_MAX];
+
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+
+		if (strcmp(use->option->name, "--each") != 0 || !option_is_pair(use->value))
+			continue;
+		struct bytes rest = bytes_str(strchr(use->value, '=') + 1);
+
+		if (bytes_to_string(bytes_split(rest, ',', &rest), path, sizeof(path)) &&
+		    needs_upload(line, path)) {
+			fail(EXIT_OK, NOT_UPLOADED "add `--upload .`", path);
+			return;
+		}
+	}
+}
+
+/* What else keeps the file `program` from running once it is uploaded. */
+static const char *program_advice(const char *program)
+{
+	const bool is_executable = access(program, X_OK) == 0;
+
+	if (strchr(program, '/'))
+		return is_executable ? "" : ", after `chmod +x` on it";
+	return is_executable
+		       ? ", and put ./ before its name in the command"
+		       : ", after `chmod +x` on it, and put ./ before its name in the command";
 }
 
 void command_warn_of_local_file(const struct command_line *line)
 {
-	if (option_is_set(line, "--upload") || option_is_set(line, "--directory") ||
-	    option_is_set(line, "--workdir"))
+	if (has_files(line))
 		return;
 	for (uint32_t i = 0; i < line->job_argc; i++) {
 		const char *word = line->job_argv[i];
 
-		if (word[0] == '/' || !file_is_regular(word))
-			continue;
-		const bool needs_dot = i == 0 && !strchr(word, '/'); /* or it is sought in PATH */
-
-		fail(EXIT_OK,
-		     "warning: `%s` is a file here, but the job starts in an empty directory; to "
-		     "send "
-		     "it, add `--upload %s`%s",
-		     word, word, needs_dot ? ", and put ./ before its name in the command" : "");
-		return;
+		if (needs_upload(line, word)) {
+			fail(EXIT_OK, NOT_UPLOADED "add `--upload %s`%s", word, word,
+			     i == 0 ? program_advice(word) : "");
+			return;
+		}
 	}
+	warn_of_listed_files(line);
 }

@@ -20,7 +20,8 @@ int line_file_read(struct line_file *file, const char *path, struct job_spec *sp
 			    "%s is larger than the limit of %u MiB for a list of lines; split it",
 			    name, LINES_SIZE_MAX >> 20);
 	if (err != OK)
-		return fail(EXIT_USAGE, "cannot read the lines of `%s`: %s", name, err_text(err));
+		return fail(EXIT_USAGE, "cannot read the lines of `%s`: %s%s", name, err_text(err),
+			    err == ERR_NOT_FOUND ? "; " FIX_LOCAL_PATH : "");
 	if (!lines_prepare(&file->text, &file->lines, error))
 		return fail(EXIT_USAGE, "%s: %s", name, error);
 	job_spec_set_lines(spec, file->lines);

@@ -74,7 +74,8 @@ static int read_file(const char *path, struct input_table *table)
 			    "%s is larger than the limit of %u MiB for a table; split it", name,
 			    LINES_SIZE_MAX >> 20);
 	if (err != OK)
-		return fail(EXIT_USAGE, "cannot read the table `%s`: %s", name, err_text(err));
+		return fail(EXIT_USAGE, "cannot read the table `%s`: %s%s", name, err_text(err),
+			    err == ERR_NOT_FOUND ? "; " FIX_LOCAL_PATH : "");
 	const int code = run_helper(buffer_bytes(&content), &response);
 
 	if (code != EXIT_OK)
