@@ -302,8 +302,9 @@ static void check_ended(struct sim *s, const struct job *was, const struct job *
 		    is->attempt == was->attempt && is->ended_us == was->ended_us &&
 		    id_equal(is->worker, was->worker);
 
-	/* An element does not wait: its array does. */
-	bool again = is->state == JOB_QUEUED || (job_is_element(is) && is->state == JOB_EXECUTING);
+	/* An element waits for its turn in its array. */
+	bool again = is->state == JOB_QUEUED || is->awaits_turn ||
+		     (job_is_element(is) && is->state == JOB_EXECUTING);
 
 	if (again)
 		begun_by_hand(s->truth, is->id);
