@@ -97,6 +97,8 @@
 	  IN_JSON | IN_DETAIL(IN_TABLE) | TYPED_ONLY,                                              \
 	  API("start_is_estimate",                                                                 \
 	      "False if only timeouts determine the expected start; null without one"))            \
+	X(JOB_COLUMN_FAILURE, TEXT, "FAILURE", IN_WIDE | IN_DETAIL(IN_TABLE) | TYPED_ONLY,         \
+	  API("failure", "How it ended, unless it succeeded; for display"))                        \
 	X(JOB_COLUMN_SIGNAL, NUMBER, "SIGNAL", IN_DETAIL(IN_TABLE),                                \
 	  API("signal", "The signal that ended it"))                                               \
 	X(JOB_COLUMN_ON_LOST, TEXT, "ON LOST", IN_DETAIL(IN_TABLE),                                \

@@ -204,7 +204,7 @@ static struct listing_cell reason_text(struct buffer *scratch, const struct job_
 		return cell_text(scratch, wait_reason_unreachable(d, entry, reason));
 	if (job_entry_is_preassigned(entry))
 		return cell_text(scratch, "assigned; waiting for a free slot on the worker");
-	return cell_text(scratch, job_shown_reason(job).s);
+	return cell_text(scratch, job->reason);
 }
 
 /* `2/3 build`, or `2-3/5` for parallel steps. */
@@ -534,6 +534,10 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_END_CAUSE:
 		return job_state_is_ended(job->state)
 			       ? cell_text(scratch, end_cause_names[job_end_cause(job)])
+			       : cell_nil();
+	case JOB_COLUMN_FAILURE:
+		return job_state_is_ended(job->state) && !job_succeeded(job)
+			       ? cell_text(scratch, job_shown_reason(job).s)
 			       : cell_nil();
 	case JOB_COLUMN_SIGNAL:
 		return cell_if(job->signal > 0, cell_number((uint64_t)job->signal));

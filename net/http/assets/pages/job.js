@@ -25,8 +25,9 @@ import { mayManage } from '../lib/session.js';
 /** @param {JobDetail} job */
 function reasonView(job) {
   if (!WAITING.includes(displayState(job))) {
-    return job.reason && !job.array &&
-      notice(FAILED.includes(job.state) ? 'bad' : 'info', capitalize(job.reason));
+    const text = job.failure ?? job.reason;
+    return text && !job.array &&
+      notice(FAILED.includes(job.state) ? 'bad' : 'info', capitalize(text));
   }
   return card({ title: 'Why is it waiting?' }, loaded(cluster.explanation(job.id), (why) => [
     cardBody(notice('info', capitalize(why.summary))),
