@@ -136,7 +136,8 @@ static struct job_entry *find_element(struct director *d, const char *name, cons
 	id_format(entry->id, array); /* the first characters of a number would name another job */
 	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
 	if (!elements) {
-		snprintf(reason, sizeof(reason), "job %.8s is not an array", array);
+		snprintf(reason, sizeof(reason), "job %.8s is not an array; leave out .%.9s", array,
+			 dot + 1);
 	} else if (text_to_u32(dot + 1, &index) != OK ||
 		   !job_array_contains(&elements->range, index)) {
 		snprintf(reason, sizeof(reason), "array %.8s has no element %.9s; its range is %s",
