@@ -105,6 +105,28 @@ static void multi_node_job_has_a_row_on_each_worker(void **state)
 		     "running first w0 60m, running first w1 60m");
 }
 
+static void ended_tasks_and_elements_have_rows_but_their_parents_do_not(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 1);
+	const struct job_entry *gang = SUBMIT(ALICE, .name = "gang", .nodes = 2);
+
+	for (const struct job_entry *task = gang->next_step; task; task = task->next_step)
+		end_attempt(w, job_entry_attempt(task), 0);
+	world_pass(w, SECOND);
+	SUBMIT(BOB, .name = "sweep", .constraints = ON_W0, .timeout_ms = HOUR_MS,
+	       .array = {.last = 1, .step = 1});
+	expect_since(w, 0,
+		     "reserved sweep w0 60m, running sweep w0 60m, "
+		     "ended gang w0 succeeded, ended gang w1 succeeded");
+	for (int element = 0; element < 2; element++) {
+		end_attempt(w, w->worker[0].ordered, 0);
+		world_pass(w, SECOND);
+	}
+	expect_since(w, 0,
+		     "ended sweep w0 succeeded, ended sweep w0 succeeded, "
+		     "ended gang w0 succeeded, ended gang w1 succeeded");
+}
+
 static void since_selects_by_the_end_of_each_attempt(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 2);
@@ -138,6 +160,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(reservations_precede_running_and_ended_attempts),
 		trace_test(multi_node_job_has_a_row_on_each_worker),
+		trace_test(ended_tasks_and_elements_have_rows_but_their_parents_do_not),
 		trace_test(since_selects_by_the_end_of_each_attempt),
 		trace_test(cursor_of_the_wrong_length_is_refused),
 	};
