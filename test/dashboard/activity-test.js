@@ -79,13 +79,27 @@ await test('the past and the future of each worker are drawn', async () => {
   await ui.visit('/activity');
   for (const shape of ['.allowed', '.reserved', '.failed']) await seeShape('w1', shape);
   for (const shape of ['.down', '.drained', '.window']) await seeShape('w2', shape);
-  const text = await until('the audit log', async () => (await readRows(2)).match(/.*secret fan.*/s)?.[0]);
-  for (const expected of [/sweep \[7\]\nroot on w1\nSucceeded after/, /broken\nroot on w1\nFailed after/,
-    /alice on w1\nRunning since .*\nTimes out at/, /endless\n.*\n.*\nNo timeout/, /next\n.*\nReserved for 3m 0s from/,
-    /Drained: w2\nsecret fan\nFrom .*\nUntil/, /Down: w2/, /Window power: w2/]) assert.match(text, expected);
-  assert.equal(text.split(MARKUP).length - 1, 3);
+  // The audit log and the timeline's failure may arrive while the keys move through the rows.
+  await until('the details', async () => {
+    const text = await readRows(2);
+    for (const expected of [/sweep \[7\]\nroot on w1\nSucceeded after/, /broken\nroot on w1\nFailed after/,
+      /alice on w1\nRunning since .*\nTimes out at/, /endless\n.*\n.*\nNo timeout/, /next\n.*\nReserved for 3m 0s from/,
+      /Drained: w2\nsecret fan\nFrom .*\nUntil/, /Down: w2/, /Window power: w2/]) assert.match(text, expected);
+    assert.equal(text.split(MARKUP).length - 1, 3);
+    return true;
+  });
   assert.equal(await page.locator('main').locator('img, b').count(), 0);
   await checkLooks('small');
+});
+
+await test('the keyboard\'s selection stays when the pointer leaves another row', async () => {
+  await rowOf('w2').locator('svg').hover();
+  await chart.focus();
+  await press('Escape');
+  await press('ArrowDown');
+  await page.mouse.move(0, 0);
+  await nextFrames(page);
+  assert.match(await details.innerText(), / on w1/);
 });
 
 await test('a click opens the job, which has its owner\'s colour', async () => {
@@ -96,6 +110,7 @@ await test('a click opens the job, which has its owner\'s colour', async () => {
   assert.notEqual(await key('root'), await key('alice'));
   await bar.click({ force: true });
   await page.waitForURL(`**/jobs/${running}`);
+  await page.mouse.move(0, 0);
 });
 
 await test('a viewer gets the chart without the audit log, and opens a job with Enter', async () => {
@@ -158,7 +173,10 @@ await test('1,000 workers are grouped, and a group opens to its workers', async 
   await rowOf('node64').waitFor();
   assert.equal(await chart.getByRole('link').first().textContent(), 'node33');
   if (process.env.DASHBOARD_PICTURES) await page.screenshot({ path: `${lab.base}/group.png` });
+  await ui.field('Search workers').fill('node4');
+  await ui.see('10 workers.');
   await ui.follow('All workers');
+  await ui.see('111 workers.');
   await ui.field('Search workers').fill('node777');
   await ui.see('1 worker.');
 });

@@ -169,7 +169,8 @@ function rowView(state, row, selected, gridXs, nowX) {
       class: selected && selected.link && 'pointing',
       'aria-hidden': 'true',
       onpointermove: (/** @type {PointerEvent} */ event) => select(state, row, targetAt(row, event)),
-      onpointerleave: () => select(state),
+      // Scrolling also makes a resting pointer leave, while the keyboard selects in another row.
+      onpointerleave: () => state.cursor?.row === row.key && select(state),
       onclick: (/** @type {MouseEvent} */ event) => {
         select(state, row, targetAt(row, event));
         follow(targetAt(row, event));

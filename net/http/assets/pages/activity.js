@@ -1,6 +1,6 @@
 // The workers against time: what ran on them, what runs, and what is planned.
 import { activityChart } from '../components/activity-chart.js';
-import { choiceFilter, filterBar, search, textFilter } from '../components/filters.js';
+import { byName, choiceFilter, filterBar, search, textFilter } from '../components/filters.js';
 import { runLink } from '../components/job-table.js';
 import { card, emptyState, loaded, pageHeader } from '../components/layout.js';
 import { notice } from '../components/status.js';
@@ -45,10 +45,10 @@ function chosenTracks(workers, activity, { q, from, to }) {
       windows: windows?.items ?? [],
       audit: audit?.items ?? [],
     }, cluster.now());
-    const tracks = search(makeTracks(workers, activity, outagesOf), ({ name }) => [name]);
+    const tracks = makeTracks(workers, activity, outagesOf).sort(byName);
     const first = tracks.findIndex(({ id }) => id === from);
     const last = tracks.findIndex(({ id }) => id === to);
-    return tracks.slice(Math.max(0, first), last < 0 ? tracks.length : last + 1);
+    return search(tracks.slice(Math.max(0, first), last < 0 ? tracks.length : last + 1), ({ name }) => [name]);
   });
 }
 
