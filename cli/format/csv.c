@@ -13,6 +13,8 @@
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define LETTERS         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+/* Beyond this many characters, spreadsheets round a number or give it an exponent. */
+#define PLAIN_NUMBER_MAX 11u
 
 /* Such as `mar1` and `Dec-2026`. */
 static bool looks_like_date(const char *text)
@@ -122,6 +124,28 @@ static void write_name(FILE *out, struct bytes name)
 		putc(isalnum(name.data[i]) ? tolower(name.data[i]) : '_', out);
 }
 
+static size_t skip_digits(struct bytes text, size_t position)
+{
+	while (position < text.len && isdigit(text.data[position]))
+		position++;
+	return position;
+}
+
+/* Whether a spreadsheet saves the number as it was written, unlike `007`, `1.10` and `1e5`. */
+static bool is_plain_number(struct bytes text)
+{
+	const size_t start = text.len > 0 && text.data[0] == '-';
+	const size_t point = skip_digits(text, start);
+
+	if (point == start || text.len - start > PLAIN_NUMBER_MAX ||
+	    (text.data[start] == '0' && point > start + 1))
+		return false;
+	if (point == text.len)
+		return !bytes_equal(text, BYTES("-0"));
+	return text.data[point] == '.' && point + 1 < text.len &&
+	       skip_digits(text, point + 1) == text.len && text.data[text.len - 1] != '0';
+}
+
 void csv_write_row(FILE *out, const struct listing_cell *cells, uint32_t count, bool is_first)
 {
 	if (is_first)
@@ -129,7 +153,10 @@ void csv_write_row(FILE *out, const struct listing_cell *cells, uint32_t count, 
 	for (uint32_t i = 0; i < count; i++) {
 		if (i > 0)
 			putc(',', out);
-		write_cell(out, &cells[i]);
+		if (cells[i].kind == CELL_TEXT && is_plain_number(cells[i].text))
+			fwrite(cells[i].text.data, 1, cells[i].text.len, out);
+		else
+			write_cell(out, &cells[i]);
 	}
 	fputs("\r\n", out);
 }

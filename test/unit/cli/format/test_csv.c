@@ -69,12 +69,41 @@ static void values_are_bare_and_follow_one_header(void **state)
 		    false, "1970-01-02\r\n");
 }
 
+static void expect_value(const char *value, bool is_bare)
+{
+	const struct listing_cell cell = {.kind = CELL_TEXT, .text = bytes_str(value)};
+	char expected[100], *text;
+	size_t len;
+	FILE *out = open_memstream(&text, &len);
+
+	csv_write_row(out, &cell, 1, false);
+	assert_int_equal(fclose(out), 0);
+	snprintf(expected, sizeof(expected), is_bare ? "%s\r\n" : "\"'%s\"\r\n", value);
+	assert_string_equal(text, expected);
+	free(text);
+}
+
+static void only_values_that_a_spreadsheet_keeps_are_numbers(void **state)
+{
+	static const char *const kept[] = {"0", "-3", "100", "0.1", "-0.05", "-12345678901"};
+	static const char *const changed[] = {
+		"007", "-01", "-0",  "1.10", "1.0", "1.",    ".5",           "+1",
+		"-",   "1e5", "1,5", "-1+1", "1 ",  "1.2.3", "123456789012", "0.0000000001"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
+		expect_value(kept[i], true);
+	for (size_t i = 0; i < sizeof(changed) / sizeof(*changed); i++)
+		expect_value(changed[i], false);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(formulas_numbers_and_dates_get_an_apostrophe),
 		cmocka_unit_test(other_text_is_only_quoted),
 		cmocka_unit_test(values_are_bare_and_follow_one_header),
+		cmocka_unit_test(only_values_that_a_spreadsheet_keeps_are_numbers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
