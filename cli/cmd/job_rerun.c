@@ -32,7 +32,7 @@ const struct command_option job_rerun_options[] = {
 
 struct job_facts {
 	struct id id, array;
-	bool has_ended, has_succeeded;
+	bool has_ended, has_succeeded, is_cancelled;
 	bool has_upload, has_downloads;
 };
 
@@ -50,12 +50,14 @@ static int read_facts(struct client *c, const char *job, struct job_facts *out)
 		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
 	const struct listing_cell succeeded =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_SUCCEEDED]);
+	const struct bytes state = column_read(&table, 0, &job_columns[JOB_COLUMN_STATE]).text;
 
 	*out = (struct job_facts){
 		.id = column_read_id(&table, 0, &job_columns[JOB_COLUMN_ID]),
 		.array = column_read_id(&table, 0, &job_columns[JOB_COLUMN_ARRAY_ID]),
 		.has_ended = succeeded.kind != CELL_NIL,
 		.has_succeeded = succeeded.number != 0,
+		.is_cancelled = bytes_equal(state, bytes_str(job_state_name(JOB_CANCELLED))),
 		.has_upload = column_read(&table, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number,
 		.has_downloads =
 			column_read(&table, 0, &job_columns[JOB_COLUMN_DOWNLOAD]).text.len};
@@ -98,6 +100,9 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 			    "job %.8s has succeeded, so there is nothing to run again; `witan job "
 			    "fetch %.8s --results DIRECTORY` gets its results",
 			    id.s, id.s);
+	if (job->is_cancelled)
+		return fail(EXIT_ERROR, "job %.8s was cancelled, which is final; submit it again",
+			    id.s);
 	if (!job->has_upload && option_is_set(line, "--upload"))
 		return fail(EXIT_USAGE,
 			    "job %.8s has no upload to replace; submit it again with --upload",

@@ -39,7 +39,7 @@ struct gatherer {
 	struct element_names names;
 	struct download_series downloads;
 
-	uint32_t forgotten;  /* elements that neither the cluster nor the directory has */
+	uint32_t forgotten;  /* elements that left the history before they were stored */
 	uint32_t incomplete; /* elements of which files or output are missing */
 	uint32_t succeeded;
 	uint32_t lacking_path; /* of those, the ones that left no file for a --download path */
@@ -280,12 +280,13 @@ static int store_element(struct gatherer *g, const struct detail *detail,
 		return code;
 	const int files_code = download_element(&download);
 
-	if (files_code == EXIT_INTERRUPTED || files_code == EXIT_DENIED || g->c->fd < 0)
+	if (files_code == EXIT_INTERRUPTED || files_code == EXIT_DENIED ||
+	    (files_code != EXIT_OK && g->c->fd < 0))
 		return files_code;
 	code = store_output(g, detail, entry->name, &has_output);
 	if (code != EXIT_OK)
 		return code;
-	g->lacking_path += download.lacks_path;
+	entry->lacks_path = download.lacks_path;
 	if (files_code == EXIT_OK && has_output)
 		entry->stored_attempt = (uint32_t)detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
 	else if (g->incomplete++ == 0)
@@ -341,6 +342,13 @@ static struct results_entry take_earlier(struct gatherer *g, uint32_t index)
 	return entry;
 }
 
+/* An element that never ran has a line, but no directory. */
+static bool is_stored(const struct gatherer *g, const struct results_entry *entry)
+{
+	return entry->line.len > 0 &&
+	       (entry->stored_attempt > 0 || !results_directory_has(&g->directory, entry->name));
+}
+
 static int gather_element(struct gatherer *g, uint32_t index)
 {
 	AUTO_DETAIL detail = {0};
@@ -353,9 +361,10 @@ static int gather_element(struct gatherer *g, uint32_t index)
 	struct results_entry entry = take_earlier(g, index);
 
 	code = is_forgotten ? EXIT_OK : update_entry(g, &detail, &entry, &line);
-	if (entry.line.len == 0)
+	if (is_forgotten && !is_stored(g, &entry))
 		g->forgotten++;
-	else if (results_index_add_entry(&g->entries, &entry) != OK)
+	g->lacking_path += !is_forgotten && entry.lacks_path;
+	if (entry.line.len > 0 && results_index_add_entry(&g->entries, &entry) != OK)
 		return fail(EXIT_ERROR, "the table of results is too large");
 	return code;
 }
@@ -395,7 +404,8 @@ static int report_gaps(const struct gatherer *g)
 
 	if (g->forgotten > 0)
 		code = fail(EXIT_ERROR,
-			    "%u of %u elements are not in %s: they have left the job history",
+			    "%u of %u elements are missing or incomplete in %s: they have left the "
+			    "job history",
 			    g->forgotten, total, g->directory.path);
 	if (g->incomplete > 0)
 		code = fail(EXIT_ERROR,

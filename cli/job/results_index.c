@@ -9,7 +9,7 @@
 CODEC_TABLE(results_header, results_header, FIELD_VERSION(FORMAT_VERSION), FIELD_ID(job),
 	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
-	    FIELD_U32(stored_attempt), FIELD_BIN(line, RESULTS_INDEX_MAX));
+	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX));
 
 static enum err add_record(struct buffer *out, const struct codec_field *table, const void *record)
 {

@@ -24,6 +24,7 @@ struct results_entry {
 	uint32_t index;
 	char name[ELEMENT_NAME_MAX + 1]; /* of its directory */
 	uint32_t stored_attempt;         /* whose files and output are all there; 0 for none */
+	bool lacks_path;                 /* it succeeded, but left no file for a --download path */
 	struct bytes line;               /* in the table */
 };
 
