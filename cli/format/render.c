@@ -16,7 +16,6 @@
 #include "core/proto/node_columns.h"
 #include "core/proto/rpc.h"
 #include "sched/api/job_columns.h"
-#include "sched/job/job_state.h"
 
 #define CELL_TEXT_MAX 1024u
 #define COLUMN_GAP    2u
@@ -182,29 +181,13 @@ static uint32_t utf8_length(const char *text)
 	return count;
 }
 
-static bool job_has_failed(const struct table *jobs, uint32_t row)
+/* A table of jobs shows FAILURE once a row has one. Returns that column, or column_count. */
+static uint32_t find_failure_column(const struct table *table)
 {
-	const struct bytes state = column_read(jobs, row, &job_columns[JOB_COLUMN_STATE]).text;
-	const struct listing_cell succeeded =
-		column_read(jobs, row, &job_columns[JOB_COLUMN_SUCCEEDED]);
+	const uint32_t column = table_find_column(table, job_columns[JOB_COLUMN_FAILURE].name);
 
-	if (bytes_equal(state, bytes_str(job_state_name(JOB_DONE)))) /* perhaps archived */
-		return succeeded.kind == CELL_BOOL && !succeeded.number;
-	return bytes_equal(state, bytes_str(job_state_name(JOB_FAILED))) ||
-	       bytes_equal(state, bytes_str(job_state_name(JOB_ABORTED)));
-}
-
-/* A table of jobs that leaves out their reasons still shows those of the failed ones, as FAILURE.
- * Returns that column, or column_count. */
-static uint32_t find_failure_column(const struct table *table, bool wide)
-{
-	const uint32_t column = table_find_column(table, job_columns[JOB_COLUMN_REASON].name);
-
-	if (wide || column == table->column_count || !table->wide_only[column] ||
-	    !table_has_column(table, job_columns[JOB_COLUMN_EXIT_CODE].name))
-		return table->column_count;
-	for (uint32_t row = 0; row < table->row_count; row++)
-		if (job_has_failed(table, row))
+	for (uint32_t row = 0; column < table->column_count && row < table->row_count; row++)
+		if (table_cell(table, row, column)->kind == CELL_TEXT)
 			return column;
 	return table->column_count;
 }
@@ -222,10 +205,6 @@ static void format_cell(const struct layout *layout, uint32_t row, uint32_t colu
 {
 	const struct table *table = layout->table;
 
-	if (column == layout->failure_column && (row == 0 || !job_has_failed(table, row - 1))) {
-		snprintf(text, CELL_TEXT_MAX, "%s", row == 0 ? "FAILURE" : "-");
-		return;
-	}
 	if (row > 0) {
 		table_display_text(table, row - 1, column, text, CELL_TEXT_MAX);
 		if (layout->id_lengths[column] && strlen(text) == ID_TEXT_LEN)
@@ -322,7 +301,7 @@ static void print_columns(const struct table *table, uint32_t first, bool wide)
 	struct layout layout = {.table = table,
 				.first_column = first,
 				.wide = wide,
-				.failure_column = find_failure_column(table, wide),
+				.failure_column = find_failure_column(table),
 				.terminal_width = terminal_columns()};
 
 	if (measure_columns(&layout) > layout.terminal_width && layout.terminal_width) {

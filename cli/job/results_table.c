@@ -114,11 +114,13 @@ void results_table_row(const struct table *job, uint32_t index, const char *dire
 {
 	const struct listing_cell started = read_cell(job, JOB_COLUMN_STARTED);
 	const struct listing_cell ended = read_cell(job, JOB_COLUMN_ENDED);
+	const struct listing_cell reason = read_cell(job, JOB_COLUMN_REASON);
+	const struct listing_cell failure = read_cell(job, JOB_COLUMN_FAILURE);
 	const struct listing_cell own[OWN_COUNT] = {{.kind = CELL_U64, .number = index},
 						    directory_cell(directory),
 						    read_cell(job, JOB_COLUMN_STATE),
 						    read_cell(job, JOB_COLUMN_EXIT_CODE),
-						    read_cell(job, JOB_COLUMN_REASON),
+						    failure.kind == CELL_NIL ? reason : failure,
 						    read_cell(job, JOB_COLUMN_WORKER),
 						    read_cell(job, JOB_COLUMN_ATTEMPT),
 						    started,

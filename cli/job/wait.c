@@ -92,7 +92,7 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 
 static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
 {
-	static const char *const columns[] = {"ID", "STATE", "CODE", "REASON", NULL};
+	static const char *const columns[] = {"ID", "STATE", "CODE", "FAILURE", NULL};
 	struct listing_builder listing;
 
 	listing_init(&listing, columns, (size_t)count * (128 + JOB_REASON_MAX));

@@ -22,12 +22,13 @@ export function runLink() {
 }
 
 /** @param {Job} job */
-function progress({ array, reason, step, step_count: stepCount, ended_at: ended }) {
+function progress({ array, failure, reason, step, step_count: stepCount, ended_at: ended }) {
   if (array) {
     return h('span', { class: 'usage' }, `${number(array.succeeded)} of ${number(array.total)} succeeded`,
       meter(array.total, { ok: array.succeeded, bad: array.failed, info: array.running }));
   }
-  return reason ?? (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));
+  return failure ?? reason ??
+    (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));
 }
 
 /** @param {Job} job */

@@ -40,7 +40,7 @@ import { live } from './live.js';
  *   exit_code: number?, started_at: string?, ended_at: string?, name: string?}} Execution
  * @typedef {Execution & {step: number, options: string?, skippable: boolean?}} Step
  * @typedef {{state: string, succeeded: boolean?, unreachable: boolean}} Outcome
- * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?,
+ * @typedef {Execution & Outcome & {id: string, worker_id: string?, reason: string?, failure: string?,
  *   user: string?, uid: number, priority: number, step: number?, step_count: number,
  *   submitted_at: string, array: JobArray?, array_id: string?, array_index: number?,
  *   kind: string?, line: string?, number: number?, account: string?}} Job
