@@ -46,7 +46,7 @@ FEATURES = {
     "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https password-keys remote", "", "net/http"),
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
-    "Monitoring and errors": ("monitoring", "absent-schedulers advice descriptor-shortage doctor* health *problem* "
+    "Monitoring and errors": ("monitoring", "advice descriptor-shortage doctor* health *problem* "
                               "prometheus stuck wrong", "", "cli/doctor"),
     "Installation and settings": ("installation", "agent-cluster agent-roles config-* dev dist-scripts hosts "
                                   "reload",

@@ -603,9 +603,8 @@ bool worker_entry_is_listed(const struct worker_entry *worker)
 {
 	/* An operator has to see the admin state in order to undo it. */
 	bool has_admin_state = worker_entry_is_disabled(worker) || worker_entry_is_draining(worker);
-	/* A former director has never told its successor of its slots. */
-	const bool is_away = worker->is_working_scheduler && !worker_entry_is_attached(worker) &&
-			     (worker->role_is_held || !worker_entry_is_live(worker));
+	const bool is_away = worker->is_working_scheduler && worker->role_is_held &&
+			     !worker_entry_is_attached(worker);
 
 	return (worker->registered || worker_entry_is_attached(worker)) &&
 	       (!worker->is_scheduler || worker->slots > 0 || worker_entry_job_count(worker) > 0 ||
