@@ -31,6 +31,7 @@ FEATURES = {
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* moved-warning new-timeout queue scarce-room scheduling",
                                        "", "sched/api"),
+    "Sweeps": ("sweeps", "array-elements sweep-* tables", "", ""),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),
@@ -46,10 +47,10 @@ FEATURES = {
     "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https password-keys remote", "", "net/http"),
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
-    "Monitoring and errors": ("monitoring", "advice descriptor-shortage doctor* health *problem* "
+    "Monitoring and errors": ("monitoring", "advice descriptor-shortage doctor* health mistakes *problem* "
                               "prometheus stuck wrong", "", "cli/doctor"),
     "Installation and settings": ("installation", "agent-cluster agent-roles config-* dev dist-scripts hosts "
-                                  "reload",
+                                  "readme-dev reload",
                                   "agent dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),
 }
