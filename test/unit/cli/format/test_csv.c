@@ -69,7 +69,7 @@ static void values_are_bare_and_follow_one_header(void **state)
 		    false, "1970-01-02\r\n");
 }
 
-static void expect_value(const char *value, bool is_bare)
+static void expect_input(const char *value, bool is_bare)
 {
 	const struct listing_cell cell = {.kind = CELL_TEXT, .text = bytes_str(value)};
 	char expected[100], *text;
@@ -92,9 +92,9 @@ static void only_values_that_a_spreadsheet_keeps_are_numbers(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++)
-		expect_value(kept[i], true);
+		expect_input(kept[i], true);
 	for (size_t i = 0; i < sizeof(changed) / sizeof(*changed); i++)
-		expect_value(changed[i], false);
+		expect_input(changed[i], false);
 }
 
 int main(void)
