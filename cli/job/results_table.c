@@ -6,7 +6,6 @@
 #include "cli/format/csv.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 
@@ -98,17 +97,6 @@ static struct listing_cell seconds_between(struct listing_cell start, struct lis
 	return (struct listing_cell){.kind = CELL_DECIMAL, .number = elapsed_us / 1000 * 1000};
 }
 
-/* A name that is a plain number needs no apostrophe, so scripts can use it as it is. */
-static struct listing_cell directory_cell(const char *directory)
-{
-	uint32_t number;
-
-	if (strspn(directory, "0123456789") == strlen(directory) &&
-	    (directory[0] != '0' || !directory[1]) && text_to_u32(directory, &number) == OK)
-		return (struct listing_cell){.kind = CELL_U64, .number = number};
-	return text_cell(bytes_str(directory));
-}
-
 void results_table_row(const struct table *job, uint32_t index, const char *directory,
 		       const struct columns *inputs, struct buffer *out)
 {
@@ -117,7 +105,7 @@ void results_table_row(const struct table *job, uint32_t index, const char *dire
 	const struct listing_cell reason = read_cell(job, JOB_COLUMN_REASON);
 	const struct listing_cell failure = read_cell(job, JOB_COLUMN_FAILURE);
 	const struct listing_cell own[OWN_COUNT] = {{.kind = CELL_U64, .number = index},
-						    directory_cell(directory),
+						    text_cell(bytes_str(directory)),
 						    read_cell(job, JOB_COLUMN_STATE),
 						    read_cell(job, JOB_COLUMN_EXIT_CODE),
 						    failure.kind == CELL_NIL ? reason : failure,
