@@ -58,12 +58,17 @@ int failed_elements_fetch(struct client *c, struct id array, struct failed_eleme
 	*out = (struct failed_elements){0};
 	if (code != EXIT_OK)
 		return code;
-	struct listing_cell list = column_read(&job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]);
+	struct listing_cell list = column_read(&job, 0, &job_columns[JOB_COLUMN_ERRORED_INDEXES]);
+	enum job_column total = JOB_COLUMN_ARRAY_ERRORED;
 
+	if (list.kind != CELL_LIST) { /* an older director does not tell cancelled ones apart */
+		list = column_read(&job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]);
+		total = JOB_COLUMN_ARRAY_FAILED;
+	}
 	if (list.kind != CELL_LIST)
 		return client_fail(c, EXIT_ERROR,
 				   "the director is too old to list the failed elements");
-	out->total = (uint32_t)column_read(&job, 0, &job_columns[JOB_COLUMN_ARRAY_FAILED]).number;
+	out->total = (uint32_t)column_read(&job, 0, &job_columns[total]).number;
 	out->has_upload = column_read(&job, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number > 0;
 	out->indexes =
 		must_calloc(list.text.len + 1, sizeof(*out->indexes)); /* a byte or more each */

@@ -56,6 +56,10 @@ static struct sweep_counts read_array_counts(const struct table *job)
 				      .waiting = read_number(job, JOB_COLUMN_ARRAY_WAITING)};
 	const uint64_t total = read_number(job, JOB_COLUMN_ARRAY_TOTAL);
 
+	if (read_number(job, JOB_COLUMN_ARRAY_CANCELLED) > 0) { /* an older director does not say */
+		counts.failed = read_number(job, JOB_COLUMN_ARRAY_ERRORED);
+		counts.waiting = read_number(job, JOB_COLUMN_ARRAY_REMAINING);
+	}
 	if (job_state_is_ended(read_state(job)))
 		counts.waiting = 0; /* those will never start */
 	const uint64_t counted = counts.done + counts.failed + counts.running + counts.waiting;

@@ -177,6 +177,12 @@
 	  API("actions", "What the caller can do to it now, such as cancel or retry"))             \
 	X(JOB_COLUMN_ARRAY_CANCELLED, NUMBER, "ARRAY CANCELLED", IN_BOTH(IN_JSON) | TYPED_ONLY,    \
 	  API("cancelled", "Cancelled", .parent = "array"))                                        \
+	X(JOB_COLUMN_ARRAY_ERRORED, NUMBER, "ARRAY ERRORED", IN_BOTH(IN_JSON) | TYPED_ONLY,        \
+	  API("errored", "Failed, and not cancelled", .parent = "array"))                          \
+	X(JOB_COLUMN_ARRAY_REMAINING, NUMBER, "ARRAY REMAINING", IN_BOTH(IN_JSON) | TYPED_ONLY,    \
+	  API("remaining", "Waiting, and not cancelled", .parent = "array"))                       \
+	X(JOB_COLUMN_ERRORED_INDEXES, NUMBERS, "ERRORED INDEXES", IN_DETAIL(IN_JSON) | TYPED_ONLY, \
+	  API("errored_indexes", "The failed elements that were not cancelled"))                   \
 	X(JOB_COLUMN_ARRAY_NEXT, NUMBER, "ARRAY NEXT INDEX", IN_BOTH(IN_CLIENT), NO_API)           \
 	X(JOB_COLUMN_GANG_NODES, NUMBER, "GANG NODES", IN_BOTH(IN_CLIENT), NO_API)                 \
 	X(JOB_COLUMN_TASK_CPU, NUMBER, "TASK CPU PERCENT", IN_BOTH(IN_CLIENT), NO_API)             \

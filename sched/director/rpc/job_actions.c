@@ -192,7 +192,8 @@ static const char *check_array_action(const struct director *d, const struct job
 	const struct array_counts counts = arrays_count_elements(d, entry, job);
 
 	if (counts.failed + counts.waiting == 0)
-		return "no element has failed; retry a cancelled one as ID.INDEX";
+		return "cancelled elements are not retried, and no other has failed; submit their "
+		       "indexes again, or retry one as ID.INDEX";
 	return NULL;
 }
 

@@ -319,24 +319,36 @@ static int compare_u32(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static struct failed_indexes find_failed(const struct director *d, const struct job_entry *entry)
+static void add_failed(struct failed_indexes *failed, const struct array_state *array,
+		       enum element_outcome outcome, bool with_cancelled)
+{
+	const struct job_entry *element = job_list_first(&array->ended[outcome]);
+	uint32_t index;
+
+	for (; element && failed->count < FAILED_INDEXES_MAX; element = job_list_next(element)) {
+		if ((element->state == JOB_CANCELLED && !with_cancelled) ||
+		    !job_array_element_index(array->job, &array->range, element->id, &index))
+			continue;
+		GROW(failed->items, failed->capacity, failed->count + 1, 64);
+		failed->items[failed->count++] = index;
+	}
+	failed->has_more = failed->has_more || element;
+}
+
+static struct failed_indexes find_failed(const struct director *d, const struct job_entry *entry,
+					 bool with_cancelled)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 	struct failed_indexes failed = {0};
-	struct job job;
 
 	if (!array)
 		return failed;
-	const struct job_entry *element = job_list_first(&array->ended[ELEMENT_FAILED]);
-	for (; element && failed.count < FAILED_INDEXES_MAX; element = job_list_next(element)) {
-		if (element->state == JOB_CANCELLED || txn_read_job(d, element, &job) != OK)
-			continue;
-		GROW(failed.items, failed.capacity, failed.count + 1, 64);
-		failed.items[failed.count++] = job.array_index;
-	}
+	failed.has_more = array->progress.failed > 0 || array->progress.rest_cancelled;
+	add_failed(&failed, array, ELEMENT_FAILED, with_cancelled);
+	if (with_cancelled)
+		add_failed(&failed, array, ELEMENT_UNSTARTED, true);
 	if (failed.count > 1)
 		qsort(failed.items, failed.count, sizeof(*failed.items), compare_u32);
-	failed.has_more = element || array->progress.failed > array->progress.cancelled_count;
 	return failed;
 }
 
@@ -346,6 +358,17 @@ static struct listing_cell failed_list(struct buffer *scratch, const struct fail
 
 	for (uint32_t i = 0; i < failed->count; i++)
 		cell_list_add_number(scratch, &list, failed->items[i]);
+	return list;
+}
+
+static struct listing_cell errored_list(struct buffer *scratch, const struct job_row *row)
+{
+	if (!job_is_array(row->job))
+		return cell_nil();
+	const struct failed_indexes errored = find_failed(row->d, row->entry, false);
+	const struct listing_cell list = failed_list(scratch, &errored);
+
+	free(errored.items);
 	return list;
 }
 
@@ -508,12 +531,16 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_ARRAY_TOTAL:
 		return array_number(job, row->counts.total);
 	case JOB_COLUMN_ARRAY_WAITING:
+		return array_number(job, row->counts.waiting + row->counts.unreached);
+	case JOB_COLUMN_ARRAY_REMAINING:
 		return array_number(job, row->counts.waiting);
 	case JOB_COLUMN_ARRAY_RUNNING:
 		return array_number(job, row->counts.running);
 	case JOB_COLUMN_ARRAY_SUCCEEDED:
 		return array_number(job, row->counts.succeeded);
 	case JOB_COLUMN_ARRAY_FAILED:
+		return array_number(job, array_counts_unsuccessful(row->counts));
+	case JOB_COLUMN_ARRAY_ERRORED:
 		return array_number(job, row->counts.failed);
 	case JOB_COLUMN_ARRAY_CANCELLED:
 		return array_number(job, row->counts.cancelled);
@@ -606,6 +633,8 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 		return cell_if(has_usage, cell_number(job->usage.cpu_us / 1000));
 	case JOB_COLUMN_PEAK_MEMORY:
 		return cell_optional_number(job->usage.peak_memory);
+	case JOB_COLUMN_ERRORED_INDEXES:
+		return errored_list(scratch, row);
 	case JOB_COLUMN_FAILED_INDEXES:
 		return failed_list(scratch, &row->failed);
 	case JOB_COLUMN_IMAGE:
@@ -658,7 +687,7 @@ void job_rows_add(const struct director *d, struct listing_builder *listing,
 	if (job_is_array(job))
 		row.counts = arrays_count_elements(d, entry, job);
 	if (listing->view->is_detail)
-		row.failed = find_failed(d, entry);
+		row.failed = find_failed(d, entry, true);
 	listing_add_row(listing, job_cell, &row);
 	free(row.failed.items);
 }

@@ -35,7 +35,7 @@ import { live } from './live.js';
  *   members: Replica[]}} Director
  * @typedef {{first: number, last: number, step: number, max_parallel: number?, total: number,
  *   waiting: number, running: number, succeeded: number, failed: number,
- *   cancelled: number?}} JobArray
+ *   cancelled: number?, errored: number?, remaining: number?}} JobArray
  * @typedef {{state: string, command: string[]?, worker: string?, attempt: number?,
  *   exit_code: number?, started_at: string?, ended_at: string?, name: string?}} Execution
  * @typedef {Execution & {step: number, options: string?, skippable: boolean?}} Step

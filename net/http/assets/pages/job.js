@@ -67,7 +67,10 @@ function stepTable(job, steps) {
 }
 
 /** @type {(job: JobDetail, array: JobArray) => View} */
-function elements(job, { total, succeeded, failed, running, waiting, cancelled }) {
+function elements(job, array) {
+  const { total, succeeded, running, cancelled } = array;
+  const failed = array.errored ?? array.failed;
+  const waiting = array.remaining ?? array.waiting;
   /** @type {(tone: string, value: number, text: string) => View} */
   const count = (tone, value, text) => h('span', { class: `dot ${tone}` }, `${number(value)} ${text}`);
   const tools = [

@@ -270,6 +270,8 @@ struct array_counts arrays_count_elements(const struct director *d, const struct
 		counts.waiting = counts.total - ended - counts.running;
 	counts.cancelled =
 		counts.total - counts.waiting - counts.running - counts.succeeded - counts.failed;
+	if (!array->progress.rest_cancelled)
+		counts.unreached = counts.total - ended - counts.running - counts.waiting;
 	return counts;
 }
 
@@ -280,19 +282,20 @@ const char *arrays_progress_text(const struct director *d, const struct job_entr
 
 	snprintf(out, REASON_TEXT_MAX,
 		 "%" PRIu32 " wait, %" PRIu32 " run, %" PRIu32 " done, %" PRIu32 " failed",
-		 counts.waiting, counts.running, counts.succeeded, counts.failed);
-	if (counts.cancelled > 0)
-		text_append(out, REASON_TEXT_MAX, ", %" PRIu32 " cancelled", counts.cancelled);
+		 counts.waiting, counts.running, counts.succeeded,
+		 array_counts_unsuccessful(counts));
+	if (counts.cancelled > counts.unreached)
+		text_append(out, REASON_TEXT_MAX, " (%" PRIu32 " cancelled)",
+			    counts.cancelled - counts.unreached);
+	if (counts.unreached > 0)
+		text_append(out, REASON_TEXT_MAX, ", %" PRIu32 " never started", counts.unreached);
 	return out;
 }
 
 static void describe_failure(struct array_counts counts, char reason[JOB_REASON_MAX])
 {
-	snprintf(reason, JOB_REASON_MAX, "%" PRIu32 " of %" PRIu32 " %s",
-		 counts.failed ? counts.failed : counts.cancelled, counts.total,
-		 counts.failed ? "failed" : "cancelled");
-	if (counts.failed > 0 && counts.cancelled > 0)
-		text_append(reason, JOB_REASON_MAX, ", %" PRIu32 " cancelled", counts.cancelled);
+	snprintf(reason, JOB_REASON_MAX, "%" PRIu32 " of %" PRIu32 " failed",
+		 array_counts_unsuccessful(counts), counts.total);
 	if (counts.waiting > 0)
 		text_append(reason, JOB_REASON_MAX, "; max_failures kept %" PRIu32 " from starting",
 			    counts.waiting);

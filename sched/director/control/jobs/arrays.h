@@ -34,7 +34,14 @@ struct array_counts {
 	uint32_t succeeded;
 	uint32_t failed; /* or aborted */
 	uint32_t cancelled;
+	uint32_t unreached; /* of `cancelled`: those that had no record when their array ended */
 };
+
+/* What users get as "failed": it includes cancelled elements, other than the unreached ones. */
+static inline uint32_t array_counts_unsuccessful(struct array_counts counts)
+{
+	return counts.failed + counts.cancelled - counts.unreached;
+}
 
 /* With neither, the element is queued as a job of its own. */
 struct element_place {

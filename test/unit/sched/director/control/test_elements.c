@@ -438,13 +438,15 @@ static void check_slow_listing(struct model *m, struct array *array)
 static void check_counts(struct model *m, const struct array *array)
 {
 	static const enum job_column columns[] = {
-		JOB_COLUMN_ARRAY_WAITING, JOB_COLUMN_ARRAY_RUNNING, JOB_COLUMN_ARRAY_SUCCEEDED,
-		JOB_COLUMN_ARRAY_FAILED, JOB_COLUMN_ARRAY_CANCELLED};
+		JOB_COLUMN_ARRAY_REMAINING, JOB_COLUMN_ARRAY_RUNNING, JOB_COLUMN_ARRAY_SUCCEEDED,
+		JOB_COLUMN_ARRAY_ERRORED, JOB_COLUMN_ARRAY_CANCELLED};
 	AUTO_TABLE table = {0};
 
 	show(m->w, id_text(array->id).s, &table);
 	for (enum phase phase = 0; phase < PHASE_COUNT; phase++)
 		assert_int_equal(number_in(&table, 0, columns[phase]), count_phase(array, phase));
+	assert_int_equal(number_in(&table, 0, JOB_COLUMN_ARRAY_FAILED),
+			 count_phase(array, FAILED) + count_phase(array, CANCELLED));
 	assert_int_equal(job_state_is_ended(state_in(&table, 0)), array->has_ended);
 	if (array->has_ended)
 		assert_int_equal(state_in(&table, 0),
@@ -530,7 +532,8 @@ static void reading_and_depending_create_no_records(void **state)
 	(void)cancel(w, array);
 	state_is(w, dependent, JOB_CANCELLED, ".999999 was cancelled");
 	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_CANCELLED), 1000000);
-	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_WAITING), 0);
+	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_REMAINING), 0);
+	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_WAITING), 1000000);
 	assert_int_equal(entry_count(w), 2);
 }
 
@@ -547,7 +550,7 @@ static void rest_of_a_follower_is_cancelled_without_records(void **state)
 	advance(w, SECOND);
 	assert_int_equal(state_of(w, element_reference(second, 999999).s), JOB_CANCELLED);
 	end_job(w, 0, job_array_element_id(second, 0), 0);
-	state_is(w, second, JOB_FAILED, "999999 of 1000000 cancelled");
+	state_is(w, second, JOB_FAILED, "999999 of 1000000 failed");
 	assert_true(entry_count(w) < 10);
 }
 
@@ -562,7 +565,7 @@ static void array_ends_when_all_elements_are_cancelled_before_its_time(void **st
 		assert_int_equal(
 			request_action(w, element_reference(array, i).s, JOB_ACTION_CANCEL),
 			EXIT_OK);
-	state_is(w, array, JOB_FAILED, "2 of 2 cancelled");
+	state_is(w, array, JOB_FAILED, "2 of 2 failed");
 	assert_int_equal(request_action(w, element_reference(array, 1).s, JOB_ACTION_RETRY),
 			 EXIT_OK);
 	assert_int_equal(state_of(w, element_reference(array, 1).s), JOB_SCHEDULED);
@@ -586,7 +589,8 @@ static void counts_and_start_time_outlast_the_history(void **state)
 	world_fail_over(w);
 	assert_true(entry_count(w) < 10);
 	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_CANCELLED), 1498);
-	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_FAILED), 0);
+	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_ERRORED), 0);
+	assert_int_equal(count_of(w, array, JOB_COLUMN_ARRAY_FAILED), 1498);
 	assert_true(started_us > 0);
 	assert_int_equal(count_of(w, array, JOB_COLUMN_STARTED), started_us);
 }
@@ -639,7 +643,7 @@ static void older_cluster_shows_and_cancels_but_stores_nothing_new(void **state)
 	state_is(w, second, JOB_PENDING, "");
 	end_job(w, 0, job_array_element_id(first, 1), 0);
 	end_job(w, 0, job_array_element_id(second, 1), 0);
-	state_is(w, second, JOB_FAILED, "1 of 2 cancelled");
+	state_is(w, second, JOB_FAILED, "1 of 2 failed");
 }
 
 int main(void)
