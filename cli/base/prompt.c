@@ -85,6 +85,16 @@ volatile sig_atomic_t *prompt_catch_interrupts(void)
 	return &interrupted;
 }
 
+void prompt_release_interrupts(void)
+{
+	const struct sigaction action = {.sa_handler = SIG_DFL};
+
+	sigaction(SIGINT, &action, NULL);
+	sigaction(SIGTERM, &action, NULL);
+	if (interrupted)
+		raise(interrupted);
+}
+
 bool prompt_cancel(const char *question)
 {
 	char reply[16] = "";

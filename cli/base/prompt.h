@@ -17,6 +17,8 @@ int prompt_secret(const char *label, char *out, size_t size);
 
 /* Catch SIGINT and SIGTERM from now on. Returns the flag that receives the signal number. */
 volatile sig_atomic_t *prompt_catch_interrupts(void);
+/* Lets those signals end the process again, including one that was caught meanwhile. */
+void prompt_release_interrupts(void);
 /* After an interrupt, clear the flag and ask whether to cancel. A second Ctrl-C means no. Returns
  * true without asking after SIGTERM, or if stdin is not a terminal. */
 bool prompt_cancel(const char *question);

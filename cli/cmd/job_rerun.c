@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "cli/base/prompt.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/common.h"
 #include "cli/job/failed_elements.h"
@@ -85,6 +86,7 @@ void job_rerun_mention(struct client *c, const char *const *jobs, uint32_t count
 static int check_job(const struct command_line *line, const struct job_facts *job)
 {
 	const struct id_text id = id_text(job->id);
+	const char *results = option_value(line, "--results");
 
 	if (!id_is_none(job->array))
 		return fail(EXIT_USAGE,
@@ -98,8 +100,8 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 	if (job->has_succeeded)
 		return fail(EXIT_ERROR,
 			    "job %.8s has succeeded, so there is nothing to run again; `witan job "
-			    "fetch %.8s --results DIRECTORY` gets its results",
-			    id.s, id.s);
+			    "fetch %.8s --results %s` gets its results",
+			    id.s, id.s, results ? results : "DIRECTORY");
 	if (job->is_cancelled)
 		return fail(EXIT_ERROR, "job %.8s was cancelled, which is final; submit it again",
 			    id.s);
@@ -143,6 +145,8 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 		code = send_rerun(c, &request);
 	if (code == EXIT_OK)
 		upload_origin_save(&origin, job);
+	if (code == EXIT_OK)
+		prompt_release_interrupts(); /* the upload caught them, and the wait does not check */
 	return code;
 }
 

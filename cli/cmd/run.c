@@ -69,8 +69,11 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 
 	if (code == EXIT_OK && result.is_array)
 		code = follow_array(c, &options, &result);
-	if (code == EXIT_INTERRUPTED)
-		return handle_interrupt(c, job, *options.interrupted);
+	if (code == EXIT_INTERRUPTED) {
+		code = handle_interrupt(c, job, *options.interrupted);
+		gather_mention(ctx->line, job);
+		return code;
+	}
 	if (code != EXIT_OK)
 		return fail(code, "%s; check the job with `witan job show %s`", c->error,
 			    id_text(job).s);
@@ -88,10 +91,17 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 	const bool downloads = !result.stdout_closed && result.state != JOB_CANCELLED;
 	const int download_code = downloads ? fetch_results(ctx, job, has_results) : EXIT_OK;
 
+	if (!downloads)
+		gather_mention(ctx->line, job);
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
 		failed_elements_report(c, job, directory);
 	if (download_code == EXIT_OK || code != EXIT_OK)
 		return code;
+	if (directory && download_code == EXIT_USAGE) /* it was taken while the job ran */
+		return fail(EXIT_RUN_FAILED,
+			    "the job succeeded; `witan job fetch %.8s --results DIRECTORY` gathers "
+			    "its results in a new directory",
+			    id_text(job).s);
 	return fail(EXIT_RUN_FAILED,
 		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s%s%s` "
 		    "tries again",

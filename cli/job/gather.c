@@ -438,6 +438,19 @@ static int gather(struct gatherer *g, const struct command_line *line)
 	return code;
 }
 
+void gather_mention(const struct command_line *line, struct id job)
+{
+	const char *directory = option_value(line, "--results");
+	const char *named_by = option_value(line, "--results-by");
+
+	if (directory)
+		fail(EXIT_OK,
+		     "once the job has ended, `witan job fetch %.8s --results %s%s%s` gathers its "
+		     "results",
+		     id_text(job).s, directory, named_by ? " --results-by " : "",
+		     named_by ? named_by : "");
+}
+
 int gather_results(const struct command_line *line, struct client *c, const char *job)
 {
 	struct gatherer g = {.c = c,

@@ -27,5 +27,7 @@ int gather_check_options(const struct command_line *line);
  * shows before the job runs. */
 int gather_check_submission(const struct command_line *line, const struct submission *submission);
 int gather_check_job(const struct command_line *line, struct client *c, const char *job);
+/* For a command that ends without gathering: says how to do it later, if --results was given. */
+void gather_mention(const struct command_line *line, struct id job);
 /* The job must have ended. Leaves alone the elements that the directory already has. */
 int gather_results(const struct command_line *line, struct client *c, const char *job);
