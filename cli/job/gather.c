@@ -306,6 +306,13 @@ static void choose_name(struct gatherer *g, const struct columns *inputs,
 		snprintf(entry->name, sizeof(entry->name), "%u", entry->index);
 }
 
+/* The array ended before this element could run again, and its output cannot be followed. */
+static bool is_held_back(const struct gatherer *g, const struct detail *detail)
+{
+	return g->is_array && bytes_equal(detail_cell(detail, JOB_COLUMN_STATE).text,
+					  bytes_str(job_state_name(JOB_STOPPED)));
+}
+
 /* Sets the entry's line, which then borrows from `line`, even if it fails. */
 static int update_entry(struct gatherer *g, const struct detail *detail,
 			struct results_entry *entry, struct buffer *line)
@@ -327,7 +334,12 @@ static int update_entry(struct gatherer *g, const struct detail *detail,
 	if (attempt == 0 ||
 	    (attempt == entry->stored_attempt && results_directory_has(&g->directory, entry->name)))
 		return EXIT_OK;
-	return store_element(g, detail, entry);
+	if (!is_held_back(g, detail))
+		return store_element(g, detail, entry);
+	if (g->incomplete++ == 0)
+		fail(EXIT_OK, "element %u waits to run again, so %s/%s is not updated",
+		     entry->index, g->directory.path, entry->name);
+	return EXIT_OK;
 }
 
 /* An entry without a line is new. */
