@@ -110,8 +110,8 @@ struct job {
 	/* The workdir is lost: restart the job once no step is assigned. Encoded as part of
 	 * parallel_steps. */
 	bool restart_pending;
-	bool is_step_view;   /* set by parallel_view_step; never stored */
-	bool was_drained;    /* not stored: job_mark_drained() has just ended its attempt */
+	bool is_step_view; /* set by parallel_view_step; never stored */
+	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
 	bool was_given_back; /* not stored: just refused for a fault of the worker, or during a stop */
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
 	bool orders_steps; /* not stored: the next step result is to have `last_attempt` */
