@@ -19,7 +19,6 @@
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit_inputs.h"
 #include "sched/director/rpc/worker_listing.h"
-#include "sched/job/failure_text.h"
 #include "sched/job/launch.h"
 
 /* Room to name one parallel step with its worker, and to count the rest. */
@@ -335,8 +334,8 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 "it has %s%s%s: see `witan logs` and `witan job show`; `witan job retry` "
 			 "runs it again",
 			 job->state == JOB_FAILED ? "failed" : "been aborted",
-			 job->state == JOB_FAILED ? ", " : "",
-			 job->state == JOB_FAILED ? job_shown_reason(job).s : "");
+			 job->state == JOB_FAILED && job->reason[0] ? ", " : "",
+			 job->state == JOB_FAILED ? job->reason : "");
 	else if (job->state == JOB_STOPPED && strstr(job->reason, "stopped: ") == job->reason)
 		snprintf(out, size, "it is %s", job->reason);
 	else
