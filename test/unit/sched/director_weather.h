@@ -136,6 +136,8 @@ static void a_person_acts(struct walk *k)
 		return;
 	one = &k->job[below(k, k->count)];
 	if (one->elements > 0 && !one_in(k, 3)) {
+		/* These reopen a failed array. */
+		one->asked |= what == JOB_ACTION_RETRY || what == JOB_ACTION_SKIP;
 		act(k->w, job_array_element_id(one->id, 1 + below(k, one->elements)), what, "");
 		return;
 	}
