@@ -68,4 +68,15 @@ await test('the page says what became of the checkpoint', async () => {
   await ui.see('attempt 2 saved none', '.facts');
 });
 
+await test('the form runs a table with each combination', async () => {
+  await ui.visit('/run');
+  await page.getByText('More options').click();
+  await ui.field('Command').fill('test "$COLUMN_size" = "x y" && test "$COLUMN_seed" -le 3');
+  await ui.field('Run for each row').fill('size\tcolour\nx y\tred\nx y\tblue\n');
+  await ui.field('Run for each combination').fill('seed=1,2,3');
+  await ui.click('Run job');
+  await ui.seeState('Succeeded');
+  assert.equal((await get(`v1/jobs/${page.url().split('/').pop()}`)).array.succeeded, 6);
+});
+
 await finish();

@@ -62,6 +62,11 @@ function optionsOf(schemas, name, prefix = '') {
 /** @type {(fields: object) => Record<string, any>} Omit the fields that were left empty. */
 const given = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
 
+/** @type {(text: string) => {name: string, values: string[]}[]} */
+const parseLists = (text) => lines(text)
+  .flatMap((line) => Object.entries(parsePairs('each', [line], 'line', 'NAME=A,B')))
+  .map(([name, list]) => ({ name, values: list.split(',') }));
+
 /** @type {(options: Option[], values: Values) => Promise<void>} */
 async function submit(options, values) {
   const { files } = /** @type {HTMLInputElement} */ (document.getElementById('field-files'));
@@ -70,6 +75,8 @@ async function submit(options, values) {
     name: values.name,
     constraints: values.constraints && words(values.constraints),
     each_line: values.each_line,
+    each_row: values.each_row,
+    each: values.each && parseLists(values.each),
     resources: given({ gpu: values.gpus, ...parsePairs('resources', words(values.resources), 'resource', 'NAME=N') }),
     download: words(values.download),
   });
@@ -100,6 +107,9 @@ function runForm({ components }) {
         field('Other resources', input('resources'), 'Such as licence=1'),
         options.map(({ view }) => view)),
       field('Run for each line', textarea('each_line'), 'One run per line, which it finds in $WITAN_LINE'),
+      field('Run for each row', textarea('each_row'),
+        'A table with a header, such as cells pasted from a spreadsheet. A run finds its values in $COLUMN_name'),
+      field('Run for each combination', textarea('each'), 'One NAME=A,B,C per line'),
       field('Standard input', textarea('stdin')))));
 }
 
