@@ -5,7 +5,7 @@
 #include "core/proto/rpc.h"
 
 #define FIX_SCHEDULERS_RUN_JOBS "sudo witan config set --in_process_worker=yes"
-#define FIX_REACH_DEV           "paste its `export` lines and leave out sudo"
+#define FIX_REACH_DEV           "paste its `export` lines and run this as the same user"
 #define FIX_LOCAL_PATH          "give a path on this machine, or - for standard input"
 
 /* Ends the message when access to the socket or the configuration is denied. `witan doctor` shows
