@@ -560,9 +560,9 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 		   struct reservation *out)
 {
 	bool has_estimates = false;
-
-	from_ms = limits_earliest(t, flow, from_ms);
-	const uint32_t count = from_ms == NEVER_MS ? 0 : list_candidates(t, flow, from_ms);
+	const int64_t limits_ms = limits_earliest(t, flow, from_ms);
+	/* Not from limits_ms, at which the busy workers would look like the idle ones. */
+	const uint32_t count = limits_ms == NEVER_MS ? 0 : list_candidates(t, flow, from_ms);
 
 	out->start_ms = NEVER_MS;
 	if (count < flow->nodes)
@@ -570,7 +570,9 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 	choose_candidates(t, flow->nodes, find_common_start(t, flow, count, from_ms), out);
 	for (uint32_t i = 0; i < flow->nodes; i++)
 		has_estimates |= t->workers[out->workers[i]].has_estimates;
-	if (has_estimates && out->start_ms < out->soon_ms) {
+	const bool waits_for_limit = limits_ms > from_ms && out->start_ms == limits_ms;
+
+	if (has_estimates && !waits_for_limit && out->start_ms < out->soon_ms) {
 		const int64_t start_ms =
 			find_start_on_emptiest(t, flow, count, from_ms, out->soon_ms);
 

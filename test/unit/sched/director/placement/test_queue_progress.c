@@ -51,6 +51,43 @@ static void array_continues_when_an_element_is_cancelled_in_backoff(void **state
 	assert_non_null(find_job(w, job_array_element_id(array, 2)));
 }
 
+/* The array's next element can have the room of its running one. Each round uses five turns of the
+ * rotation, so that one runs on either worker. */
+static void expect_start_beside_limited_array(struct world *w, uint64_t timeout_ms)
+{
+	for (uint32_t round = 0; round < 4; round++) {
+		const struct job_entry *earlier = SUBMIT(ALICE, .timeout_ms = timeout_ms);
+
+		advance(w, 10 * SECOND);
+		report_exit(w, earlier, 0);
+		const struct id array =
+			SUBMIT(ALICE, .timeout_ms = timeout_ms,
+			       .array = {.first = 1, .last = 2, .step = 1, .max_parallel = 1})
+				->id;
+
+		advance(w, 9 * SECOND);
+		const struct job_entry *longer = SUBMIT(BOB, .timeout_ms = 2 * timeout_ms);
+
+		assert_int_equal(longer->state, JOB_EXECUTING);
+		advance(w, SECOND);
+		report_exit(w, find_job(w, job_array_element_id(array, 1)), 0);
+		advance(w, 10 * SECOND);
+		report_exit(w, find_job(w, job_array_element_id(array, 2)), 0);
+		report_exit(w, longer, 0);
+		report_exit(w, SUBMIT(CAROL, .timeout_ms = HOUR_MS), 0);
+	}
+}
+
+static void job_that_waits_for_a_limit_keeps_no_other_worker_idle(void **state)
+{
+	expect_start_beside_limited_array(world_with_workers(state, 2, 1), HOUR_MS);
+}
+
+static void estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle(void **state)
+{
+	expect_start_beside_limited_array(world_with_workers(state, 2, 1), 0);
+}
+
 /* Its second step can run only on the worker of the first. */
 static struct job_entry *job_paused_after_one_step(struct world *w)
 {
@@ -237,6 +274,8 @@ int main(void)
 		trace_test(one_owner_cannot_use_up_the_work_of_a_plan),
 		trace_test(one_owner_cannot_use_up_the_checks_of_constraints),
 		trace_test(explanations_take_a_bounded_share_of_the_time),
+		trace_test(job_that_waits_for_a_limit_keeps_no_other_worker_idle),
+		trace_test(estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
