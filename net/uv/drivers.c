@@ -57,6 +57,7 @@ static int open_udp(struct drivers *d, enum listener_kind listener, struct addr 
 		if (rc != EADDRINUSE || waited_ms >= UDP_WAIT_MS)
 			return rc;
 		uv_sleep(UDP_RETRY_MS);
+		uv_update_time(&d->loop); /* or timers would count from before the wait */
 	}
 }
 
