@@ -1,5 +1,5 @@
 /* Request handlers for operator actions on a job: cancel, stop, abort, resume, retry, skip,
- * archive, requeue and set. */
+ * archive and requeue. A request to set takes the same path, and ends in job_set.c. */
 #include "sched/director/rpc/job_actions.h"
 
 #include <stdio.h>
@@ -16,51 +16,21 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/worker_command.h"
+#include "sched/director/rpc/job_change.h"
+#include "sched/director/rpc/job_set.h"
 #include "sched/job/gang.h"
-#include "sched/job/launch.h"
-#include "sched/proto/slurm_job.h"
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
 
-static void audit_if_not_owner(struct director *d, struct pending_batch *batch,
-			       const struct job *job, const char *action,
-			       const struct reply_target *reply)
-{
-	const struct owner owner = OWNER_OF(d->map, job);
-	char what[AUDIT_ACTION_MAX], text[AUDIT_TEXT_MAX];
-
-	if (owner_is_caller(&owner, &reply->caller))
-		return;
-	snprintf(what, sizeof(what), "job %s", action);
-	snprintf(text, sizeof(text), "%s of %s", id_text(job->id).s,
-		 principal_text(job->uid, job->owner).s);
-	txn_audit(d, batch, reply, what, text);
-}
-
-/* `entry` is the stand-in of a derived element if the index lacks the job. */
-static struct pending_batch *stage_change(struct director *d, const struct job_entry *entry,
-					  const struct job *job)
-{
-	struct array_state *elements = job_index_parent_array(&d->jobs, entry);
-	struct job_entry *recorded = job_index_find(&d->jobs, job->id);
-	struct job element = *job;
-
-	if (elements && elements->entry && elements->entry->state == JOB_FAILED && entry->ended &&
-	    (!job_state_is_ended(job->state) || job_succeeded(job)))
-		arrays_reopen(d, elements->entry);
-	return recorded ? txn_stage_job(d, recorded, job)
-			: arrays_stage_new_element(d, elements, &element);
-}
-
 static void commit_action(struct director *d, const struct job_entry *entry, const struct job *job,
 			  const char *action, const struct reply_target *reply)
 {
-	struct pending_batch *batch = stage_change(d, entry, job);
+	struct pending_batch *batch = job_change_stage(d, entry, job);
 
 	reply_ok_on_commit(batch, reply);
 	txn_end_attempts_on_commit(batch, entry);
-	audit_if_not_owner(d, batch, job, action, reply);
+	job_change_audit(d, batch, job, action, reply);
 }
 
 static bool is_running_gang(const struct job *job)
@@ -197,23 +167,6 @@ static const char *check_array_action(const struct director *d, const struct job
 	return NULL;
 }
 
-/* An element can run again for as long as its array can. */
-static const char *check_element_action(const struct director *d, const struct job_entry *entry,
-					enum job_action action)
-{
-	const struct array_state *elements = job_index_parent_array(&d->jobs, entry);
-
-	if (!elements || !entry->ended)
-		return NULL;
-	if (action == JOB_ACTION_ARCHIVE || !elements->entry)
-		return "cannot apply this action to an ended array element; apply it to the whole "
-		       "array";
-	if (elements->progress.cancelled ||
-	    (elements->entry->ended && elements->entry->state != JOB_FAILED))
-		return "its array was cancelled or archived; submit the element's index again";
-	return NULL;
-}
-
 static bool is_cancelled_element(const struct job *job)
 {
 	return job->state == JOB_CANCELLED && job_is_element(job);
@@ -240,7 +193,7 @@ static const char *check_action(const struct director *d, const struct job_entry
 		return reason;
 	if (action == JOB_ACTION_RETRY && is_cancelled_element(job))
 		return schema_upgrade_reached(d, SCHEMA_ELEMENTS)
-			       ? check_element_action(d, entry, action)
+			       ? job_change_check_element(d, entry, action)
 			       : ERROR_ACTION_NEEDS_UPGRADE;
 	if (action == JOB_ACTION_RESUME && entry->state == JOB_PENDING &&
 	    job_index_in_stopped_array(&d->jobs, entry))
@@ -252,7 +205,7 @@ static const char *check_action(const struct director *d, const struct job_entry
 	if ((!reason || !reason[0]) && wait_reason_unreachable(d, entry, text))
 		return text;
 	if (!reason)
-		reason = check_element_action(d, entry, action);
+		reason = job_change_check_element(d, entry, action);
 	return reason ? reason : check_gang_action(job, action);
 }
 
@@ -456,204 +409,6 @@ static void run_requeue(struct director *d, struct job_view *view, const struct 
 	commit_action(d, entry, job, "requeue", reply);
 }
 
-/* --- Changing the priority or timeout --- */
-
-static bool has_slurm_signal(const struct job_spec *spec)
-{
-	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
-
-	return is_slurm_command(command) &&
-	       memmem(command.data, command.len, option.data, option.len);
-}
-
-/* A worker that cannot confirm a timeout neither moves a warning nor says that it is too late. */
-static const char *check_older_worker(const struct director *d, const struct job_entry *step,
-				      const struct job_spec *spec)
-{
-	if (!(step->worker->capabilities & EXEC_CAP_SET_TIMEOUT))
-		return "the job runs under an older agent or keeper, which cannot change its "
-		       "timeout";
-	if (spec->warn_before_ms > 0 || has_slurm_signal(spec))
-		return "the job runs under an older agent or keeper, which cannot move its warning";
-	if (job_entry_has_timed_out(step, spec, d->wall_us))
-		return "the job has reached its timeout, and is being stopped";
-	return NULL;
-}
-
-/* Why the running attempt of `step` cannot take the new timeout, or NULL. */
-static const char *check_attempt_timeout(const struct director *d, const struct job_entry *step,
-					 const struct job_spec *old, const struct job_spec *changed)
-{
-	const bool has_warning = job_spec_warn_after_ms(old, step->step) > 0;
-
-	if (changed->timeout_ms == old->timeout_ms)
-		return NULL;
-	if (!(step->worker->capabilities & EXEC_CAP_CONFIRM_TIMEOUT))
-		return check_older_worker(d, step, old);
-	if (!has_warning && job_spec_warn_after_ms(changed, step->step) > 0)
-		return "the running step would need a warning, but its timeout has been too short "
-		       "for --warn-before";
-	return NULL;
-}
-
-/* Why a new timeout would not take effect, or NULL. `job` has the old one. */
-static const char *check_timeout(const struct director *d, const struct job_entry *entry,
-				 const struct job *job, const struct job_spec *changed,
-				 char text[REASON_TEXT_MAX])
-{
-	const struct job_spec *spec = &job->spec;
-
-	for (const struct job_entry *step = entry; step; step = step->next_step) {
-		if (!timeout_changes_affect(step, spec))
-			continue;
-		if (wait_reason_unreachable(d, entry, text))
-			return text;
-		const char *reason = check_attempt_timeout(d, step, spec, changed);
-
-		if (reason)
-			return reason;
-	}
-	if (changed->timeout_ms == spec->timeout_ms)
-		return NULL;
-	for (uint32_t i = job->step; i < job_spec_step_count(spec); i++)
-		if (job_spec_step(spec, i).timeout_ms == 0)
-			return launch_check_spec(changed);
-	return "each remaining step of the job has its own timeout, which cannot be changed";
-}
-
-static const char *check_set(const struct director *d, const struct job_entry *entry,
-			     const struct job *job, const struct job_set_request *args)
-{
-	const bool may_retry = job->state == JOB_FAILED || job->state == JOB_ABORTED;
-	/* It may run again, as after a preemption. */
-	const bool is_being_stopped = job->state == JOB_FAILING || job->state == JOB_ABORTING;
-	const char *reason = job_action_check(JOB_ACTION_STOP, job->state);
-
-	if (reason && reason[0] && !may_retry && !is_being_stopped)
-		return reason; /* it has ended, or is being cancelled */
-	if (may_retry && check_element_action(d, entry, JOB_ACTION_RETRY))
-		return check_element_action(d, entry, JOB_ACTION_RETRY);
-	if (!job_is_array(job))
-		return args->all_elements ? "the job is not an array, so it has no elements" : NULL;
-	if (job->progress.cancelled && !may_retry)
-		return "the array is being cancelled";
-	if (!may_retry && !args->all_elements && arrays_count_elements(d, entry, job).waiting == 0)
-		return "the array has no new elements left to start; use --all-elements, or name "
-		       "one element as ID.INDEX";
-	return NULL;
-}
-
-static struct job changed_job(const struct job *job, const struct job_set_request *args)
-{
-	struct job changed = *job;
-
-	if (args->has_priority)
-		changed.spec.priority = args->priority;
-	if (args->timeout_ms > 0)
-		changed.spec.timeout_ms = args->timeout_ms;
-	return changed;
-}
-
-static bool is_extension(const struct job *job, const struct job_set_request *args)
-{
-	return job_state_is_assigned(job->state) && job->state != JOB_ABORTING &&
-	       job->spec.timeout_ms > 0 && args->timeout_ms > job->spec.timeout_ms;
-}
-
-static const char *check_windows(const struct director *d, const struct job_entry *entry,
-				 const struct job *changed, char text[REASON_TEXT_MAX])
-{
-	const struct window *window =
-		windows_find_reached(d, entry, job_size_duration_us(&changed->spec, changed->step));
-
-	if (!window)
-		return NULL;
-	snprintf(text, REASON_TEXT_MAX,
-		 "the job would run into maintenance window %s at %.20s; give it less time, or "
-		 "move the window",
-		 window->name, text_time(window->record.start_us).s);
-	return text;
-}
-
-/* Returns true if it has refused the change. */
-static bool refuse_set(struct director *d, const struct job_entry *entry, const struct job *job,
-		       const struct job_set_request *args, const struct reply_target *reply)
-{
-	const struct job changed = changed_job(job, args);
-	const char *reason = check_set(d, entry, job, args);
-	char text[REASON_TEXT_MAX];
-
-	if (!reason && args->timeout_ms > 0)
-		reason = check_timeout(d, entry, job, &changed.spec, text);
-	if (!reason && is_extension(job, args))
-		reason = check_windows(d, entry, &changed, text);
-	if (reason) {
-		reply_conflict(d, reply, reason);
-		return true;
-	}
-	reason = limit_checks_change(d, job, &changed.spec, &reply->caller, text);
-	if (!reason && is_extension(job, args))
-		reason = authorize_job_extension(&reply->caller);
-	if (reason)
-		reply_refuse(d, reply, EXIT_DENIED, reason);
-	return reason != NULL;
-}
-
-static struct pending_batch *stage_set(struct director *d, const struct job_entry *entry,
-				       const struct job *job, const struct job_set_request *args,
-				       const struct reply_target *reply)
-{
-	struct job changed = changed_job(job, args);
-	char text[REASON_TEXT_MAX];
-
-	changed.has_own_settings =
-		job_is_element(job) && schema_upgrade_reached(d, SCHEMA_ELEMENTS);
-	struct pending_batch *batch = stage_change(d, entry, &changed);
-
-	audit_if_not_owner(d, batch, job, "set", reply);
-	if (is_extension(job, args)) {
-		snprintf(text, sizeof(text), "%s from %s to %s", id_text(job->id).s,
-			 limit_text(LIMIT_UNIT_MS, job->spec.timeout_ms).s,
-			 limit_text(LIMIT_UNIT_MS, args->timeout_ms).s);
-		txn_audit(d, batch, reply, "job extend", text);
-	}
-	return batch;
-}
-
-/* The job may have changed while its workers confirmed the timeout. */
-static struct pending_batch *commit_confirmed_set(struct director *d, struct job_entry *entry,
-						  const struct job_set_request *args,
-						  const struct reply_target *reply)
-{
-	struct job job;
-
-	if (!authorize_read_own_job(d, entry, &job, reply) ||
-	    refuse_set(d, entry, &job, args, reply))
-		return NULL;
-	return stage_set(d, entry, &job, args, reply);
-}
-
-static bool has_affected_attempt(const struct job_entry *entry, const struct job_spec *spec)
-{
-	for (; entry; entry = entry->next_step)
-		if (timeout_changes_affect(entry, spec))
-			return true;
-	return false;
-}
-
-/* Even an unchanged timeout is confirmed, because the request may repeat one that was not. */
-static void run_set(struct director *d, const struct job_entry *entry, const struct job *job,
-		    const struct job_set_request *args, const struct reply_target *reply)
-{
-	if (refuse_set(d, entry, job, args, reply))
-		return;
-	if (args->timeout_ms > 0 && has_affected_attempt(entry, &job->spec))
-		timeout_changes_begin(d, job_index_find(&d->jobs, job->id), job->spec.timeout_ms,
-				      args, reply);
-	else
-		reply_ok_on_commit(stage_set(d, entry, job, args, reply), reply);
-}
-
 /* --- What a caller can do --- */
 
 static bool is_possible(const struct director *d, const struct job_entry *entry,
@@ -747,7 +502,7 @@ static void run_request(struct director *d, struct job_view *view,
 	if (args->requeue)
 		run_requeue(d, view, reply);
 	else if (args->set.prefix[0])
-		run_set(d, view->entry, &view->job, &args->set, reply);
+		job_set_run(d, view->entry, &view->job, &args->set, reply);
 	else if (is_cancel(args))
 		run_cancel(d, view->entry, &view->job, reply);
 	else
@@ -852,10 +607,10 @@ void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
 void rpc_job_actions_run_deferred(struct director *d)
 {
 	deferred_actions_run(d, try_request);
-	timeout_changes_run(d, commit_confirmed_set);
+	job_set_commit_confirmed(d);
 }
 
 void rpc_job_actions_turn(struct director *d)
 {
-	timeout_changes_run(d, commit_confirmed_set);
+	job_set_commit_confirmed(d);
 }
