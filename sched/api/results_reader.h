@@ -95,6 +95,13 @@ struct results_chunk {
 void results_request_chunk(const struct peer *to, enum link_purpose purpose, uint64_t request_id,
 			   struct results_chunk chunk, struct outbox *outbox);
 
+/* For an archive that its worker lacks. If false, there never was one, and so nothing to confirm. */
+static inline bool results_reader_may_have_saved(const struct results_reader *reader)
+{
+	return reader->source.succeeded || reader->source.may_have_saved ||
+	       reader->damaged_count > 0;
+}
+
 /* Whether an unreachable worker is not worth waiting for: a removed one, or that of a lost attempt,
  * may never return. */
 static inline bool results_reader_gives_up(const struct results_reader *reader)

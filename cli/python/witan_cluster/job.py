@@ -18,7 +18,7 @@ from .transport import Transport, with_query
 
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
-HARMLESS_LOSSES = ("incomplete", "not_run", "released", "dangling_link")
+HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link")
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -107,7 +107,7 @@ class Job:
         """The caller has the results, so a failure only warns."""
         if not receipt:
             return
-        if any(loss["kind"] not in HARMLESS_LOSSES for loss in losses):
+        if any(loss["kind"] not in HARMLESS_LOSSES and not loss.get("never_saved") for loss in losses):
             warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and stay "
                           "in the quota. Fetch an array's elements singly; once you have what you need, "
                           "delete_results() deletes the rest", stacklevel=3)

@@ -177,10 +177,16 @@ static void fail_source(struct api_call *call, struct bytes why, bool is_out_of_
 	if (!is_released) {
 		const bool is_lost =
 			was_saved || source->has_saved || (is_out_of_reach && !source->was_lost);
+		const bool never_saved =
+			!is_out_of_reach && !results_reader_may_have_saved(&r->reader);
+		const size_t position = json_array_size(r->warnings);
 
 		record_loss(r, is_lost ? LOSS_LOST : LOSS_MISSING, &text, status);
-		if (is_lost || is_out_of_reach || source->may_have_saved)
+		if (!never_saved)
 			r->must_not_confirm = true;
+		else if (json_array_size(r->warnings) > position)
+			json_object_set_new(json_array_get(r->warnings, position), "never_saved",
+					    json_true());
 	} else if (r->losses) {
 		result_losses_add_released(r->losses, 1);
 	}
@@ -395,7 +401,9 @@ static API_SCHEMA(
 	query_schema, NULL, NULL,
 	FIELD("warnings", BOOL,
 	      "If the results lack something, end the archive with " REPORT_NAME
-	      ", whose owner is `" REPORT_OWNER "`: a list of {kind, path, message}"),
+	      ", whose owner is `" REPORT_OWNER
+	      "`: a list of {kind, path, message}. One of kind `missing` has never_saved if there "
+	      "is nothing of it to confirm"),
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
 	FIELD("confirm", BOOL,
