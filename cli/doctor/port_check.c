@@ -6,14 +6,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/client/arguments.h"
 #include "cli/setup/ports.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 #include "core/proto/node_rpc.h"
 #include "net/os/sockaddr.h"
+#include "net/os/udp_port.h"
 #include "net/transport/seal.h"
 
 #define REQUEST_TIMEOUT_MS 4000 /* per request or connection; above a node's dial timeout */
@@ -47,7 +48,7 @@ static bool await_peer_result(struct remote *remote, struct port_check *result)
 
 /* Sends and receives probes on the gossip port when no local node is running. */
 struct prober {
-	int fd;
+	int fd, announcement_fd;
 	enum view view;
 	struct addr peer_addr;
 	struct id peer_id;
@@ -56,8 +57,8 @@ struct prober {
 
 static void prober_close(struct prober *prober)
 {
-	if (prober->fd >= 0)
-		close(prober->fd);
+	fd_close(prober->fd);
+	fd_close(prober->announcement_fd);
 	seal_fini(&prober->seal);
 	free(prober);
 }
@@ -103,7 +104,7 @@ static struct prober *prober_open(const struct port_check_local *local,
 				  struct id peer_id, enum view view)
 {
 	struct prober *prober = must_calloc(1, sizeof(*prober));
-	union sockaddr_any any;
+	const struct addr addr = result->local_addr;
 	uint8_t random[32];
 
 	prober->view = view;
@@ -112,11 +113,11 @@ static struct prober *prober_open(const struct port_check_local *local,
 	randombytes_buf(random, sizeof(random));
 	seal_init(&prober->seal, local->ring, local_id, 1, random);
 	prober->seal.scheduler_keyring = local->scheduler_ring;
-	socklen_t len = sockaddr_from_addr(result->local_addr, &any);
-	prober->fd = socket(any.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	/* A starting node takes the TCP port first, and then waits for this one. */
-	if (prober->fd >= 0 && port_is_free(SOCK_STREAM, result->local_addr) &&
-	    bind(prober->fd, &any.any, len) == 0)
+	prober->fd =
+		socket(addr.family == ADDR_V6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	prober->announcement_fd = udp_port_announce_probe(addr);
+	if (prober->fd >= 0 && prober->announcement_fd >= 0 && port_is_free(SOCK_STREAM, addr) &&
+	    udp_port_bind_probe(prober->fd, addr))
 		return prober;
 	prober_close(prober);
 	return NULL;
@@ -147,6 +148,11 @@ static void check_udp_directly(const struct port_check_local *local, struct remo
 	}
 	prober_close(prober);
 	result->udp_outbound_ok = await_peer_result(remote, result);
+	/* The peer's probes may have gone to that node. */
+	if (!port_is_free(SOCK_STREAM, result->local_addr)) {
+		result->udp_checked = false;
+		snprintf(result->error, sizeof(result->error), "a node started during the check");
+	}
 }
 
 static void check_udp_via_node(const struct port_check_local *local, struct remote *remote,

@@ -2,7 +2,7 @@
  *
  * For UDP, both ends send probes and report whether they received the other's
  * (net/rpc/udp_check.h). A running local node does this for our end. Otherwise this module binds
- * the node's port itself. */
+ * the node's port itself, which does not keep a node from starting (net/os/udp_port.c). */
 #pragma once
 
 #include "cli/client/local.h"

@@ -1,4 +1,4 @@
-/* Tests whether ports are free by binding them. */
+/* Tests whether ports are free, in ways that cannot keep a node from starting. */
 #include "cli/setup/ports.h"
 
 #include <errno.h>
@@ -9,22 +9,27 @@
 #include "core/os/fd.h"
 #include "core/proto/view.h"
 #include "net/os/sockaddr.h"
+#include "net/os/udp_port.h"
 
 #define EPHEMERAL_PORT_MIN 32768u /* Linux's default */
 
-bool port_is_free(int type, struct addr addr)
+/* With SO_REUSEADDR, which the node also sets, only a listener is in the way. */
+static bool is_tcp_port_free(struct addr addr)
 {
 	union sockaddr_any sockaddr;
 	socklen_t len = sockaddr_from_addr(addr, &sockaddr);
 	int one = 1;
-	AUTO_FD fd = socket(sockaddr.any.sa_family, type | SOCK_CLOEXEC, 0);
+	AUTO_FD fd = socket(sockaddr.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return false;
-	/* Like the node, ignore connections in TIME_WAIT. */
-	if (type == SOCK_STREAM)
-		(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
 	return bind(fd, &sockaddr.any, len) == 0;
+}
+
+bool port_is_free(int type, struct addr addr)
+{
+	return type == SOCK_STREAM ? is_tcp_port_free(addr) : !udp_port_is_bound(addr);
 }
 
 static bool is_free_on_loopback(int type, uint32_t port)
@@ -64,7 +69,6 @@ static uint16_t find_free(uint16_t from, uint32_t view_count)
 {
 	for (uint32_t port = from; port + view_count * VIEW_PORT_STEP < EPHEMERAL_PORT_MIN;
 	     port++) {
-		/* Reserve first: a test could take the port just as its owner binds it. */
 		const int reservation = reserve(port);
 
 		if (reservation < 0 && errno == EADDRINUSE)

@@ -15,8 +15,6 @@
 #include "net/uv/external_file.h"
 
 #define CLOSE_TIMEOUT_MS 3000u /* enough for a slow disk sync and for flushing the streams */
-#define UDP_WAIT_MS      3000u /* twice as long as `witan doctor` keeps a port */
-#define UDP_RETRY_MS     20u
 
 static const char *const port_descriptions[] = {
 	[LISTENER_SCHEDULERS] = "gossip of schedulers",
@@ -43,31 +41,17 @@ static enum err bind_error(enum listener_kind listener, struct addr addr, int er
 	return errnum == EADDRINUSE ? ERR_EXISTS : ERR_REFUSED;
 }
 
-/* `witan doctor` and `witan join` probe from this port while no node runs. They begin no further
- * probe once the TCP port is taken. */
-static int open_udp(struct drivers *d, enum listener_kind listener, struct addr addr)
-{
-	const enum view view = listener == LISTENER_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
-
-	for (uint32_t waited_ms = 0;; waited_ms += UDP_RETRY_MS) {
-		const int rc =
-			udp_open(&d->udp[view], &d->loop, listener, &addr, &d->recv_batch, d->sink);
-
-		d->has_udp[view] = rc == 0;
-		if (rc != EADDRINUSE || waited_ms >= UDP_WAIT_MS)
-			return rc;
-		uv_sleep(UDP_RETRY_MS);
-		uv_update_time(&d->loop); /* or timers would count from before the wait */
-	}
-}
-
 static enum err open_port(struct drivers *d, enum listener_kind listener, struct addr addr,
 			  char error[DRIVERS_ERROR_MAX])
 {
 	int rc = streams_listen(d->streams, listener, &addr);
 
-	if (rc == 0 && listener != LISTENER_RPC)
-		rc = open_udp(d, listener, addr);
+	if (rc == 0 && listener != LISTENER_RPC) {
+		enum view view = listener == LISTENER_SCHEDULERS ? VIEW_SCHEDULERS : VIEW_ALL;
+
+		rc = udp_open(&d->udp[view], &d->loop, listener, &addr, &d->recv_batch, d->sink);
+		d->has_udp[view] = rc == 0;
+	}
 	return rc == 0 ? OK : bind_error(listener, addr, rc, error);
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"
+#include "net/os/udp_port.h"
 
 /* Large enough to absorb a burst, such as a thousand members joining, while the loop is busy. */
 #define SOCKET_BUFFER_SIZE (1 << 20)
@@ -105,7 +106,7 @@ static int udp_bind(struct addr *addr)
 		(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_size, sizeof buffer_size);
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_size, sizeof buffer_size);
-	if (bind(fd, &sa.any, len) == 0 && getsockname(fd, &sa.any, &len) == 0) {
+	if (udp_port_bind(fd, *addr) && getsockname(fd, &sa.any, &len) == 0) {
 		*addr = addr_with_port(*addr, sockaddr_to_addr(&sa.any).port);
 		return fd;
 	}
