@@ -41,8 +41,11 @@ struct downloader {
 	int64_t failing_since_ms;         /* 0 after progress */
 	uint64_t submitted_us;            /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
-	uint32_t released; /* archives that the owner has given up, and that are gone */
-	bool is_single;    /* there is one archive, so its size is the total */
+	uint32_t never_saved;  /* of those; they have nothing to confirm */
+	bool has_lost_archive; /* its worker lacks one that was saved, or may have been */
+	bool is_complete;      /* everything that was saved has been stored */
+	uint32_t released;     /* archives that the owner has given up, and that are gone */
+	bool is_single;        /* there is one archive, so its size is the total */
 	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
@@ -214,8 +217,10 @@ static int read_archive(struct downloader *d, struct results_reader *reader)
 		}
 		if (code != EXIT_OK)
 			return code;
-		if (results_reader_take(reader, body, &entries) != OK)
+		if (results_reader_take(reader, body, &entries) != OK) {
+			d->was_not_found = true;
 			return client_fail(d->c, EXIT_ERROR, RESULTS_NOT_SAVED);
+		}
 		if (reader->damaged_count > 0) { /* the window came from the same copy */
 			forget_reads(d);
 			requested = 0;
@@ -268,6 +273,10 @@ static bool count_absent(struct downloader *d, const struct results_reader *read
 		return false;
 	}
 	d->missing++;
+	if (d->was_not_found && results_reader_may_have_saved(reader))
+		d->has_lost_archive = true;
+	else if (d->was_not_found)
+		d->never_saved++;
 	return true;
 }
 
@@ -291,6 +300,7 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 {
 	struct result_source *source = &reader->source;
 
+	d->was_not_found = false;
 	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE)
 		locate_again(d, source);
 	if (id_map_find(d->unreachable, source->worker) != ID_MAP_NONE) {
@@ -417,7 +427,7 @@ static bool finish_unpacking(struct downloader *d)
 	if (!files_child_finish(&d->unpacker))
 		return false;
 	result_losses_finish(d->losses);
-	return !d->has_unmatched_pattern || d->element;
+	return true;
 }
 
 static int copy_all(struct downloader *d, const char *job)
@@ -440,6 +450,7 @@ static int copy_all(struct downloader *d, const char *job)
 	const bool has_archives = d->unpacker.pid != 0;
 	const bool is_unpacked = finish_unpacking(d);
 
+	d->is_complete = is_unpacked && d->missing == d->never_saved && page.forgotten == 0;
 	if (d->element)
 		return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
 	if (page.forgotten > 0)
@@ -456,7 +467,7 @@ static int copy_all(struct downloader *d, const char *job)
 	if (d->missing == 0 && !has_archives)
 		return fail(EXIT_ERROR, "there are no files to download: the job did not run, or "
 					"ended while it waited to run again");
-	return d->missing == 0 && is_unpacked ? EXIT_OK : EXIT_ERROR;
+	return d->missing == 0 && is_unpacked && !d->has_unmatched_pattern ? EXIT_OK : EXIT_ERROR;
 }
 
 static void warn_unconfirmed(const char *job, const char *advice)
@@ -511,17 +522,17 @@ int download_results(struct client *c, const char *job, const char *directory)
 
 	c->interrupted = NULL;
 	id_map_fini(&unreachable);
-	if (code != EXIT_OK || d.confirmation.receipt == 0)
+	if (d.confirmation.receipt == 0)
 		return code;
-	if (d.is_array)
+	if (d.is_array && d.may_lack_versions)
 		snprintf(advice, sizeof(advice),
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
 			 d.confirmation.prefix);
-	if (d.may_lack_versions)
-		warn_unconfirmed(d.confirmation.prefix, advice);
-	else
+	if (d.is_complete && !d.may_lack_versions)
 		confirm(c, &d.confirmation);
-	return EXIT_OK;
+	else if (d.is_complete || d.has_lost_archive) /* another try would not help */
+		warn_unconfirmed(d.confirmation.prefix, advice);
+	return code;
 }
 
 /* --- Element by element --- */
@@ -557,6 +568,7 @@ int download_element(struct element_download *element)
 			       .unreachable = &series->unreachable};
 	const int code = series->has_files ? download(&d, id_text(element->job).s) : EXIT_OK;
 
+	element->is_complete = !series->has_files || d.is_complete;
 	element->lacks_path = d.has_unmatched_pattern;
 	series->may_lack_versions = series->may_lack_versions || d.may_lack_versions;
 	return code;

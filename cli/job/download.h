@@ -26,6 +26,7 @@ struct element_download {
 	const char *directory;
 	bool has_succeeded; /* otherwise it need not have left a file for every path */
 	bool lacks_path;    /* set if it succeeded, and left none for one */
+	bool is_complete;   /* set if all that it saved is stored, even if that is nothing */
 };
 
 /* Fails unless the job has ended. Call download_series_fini() in either case. */

@@ -41,6 +41,7 @@ struct gatherer {
 
 	uint32_t forgotten;  /* elements that left the history before they were stored */
 	uint32_t incomplete; /* elements of which files or output are missing */
+	uint32_t unsaved;    /* elements that saved no files, and lack nothing else */
 	uint32_t succeeded;
 	uint32_t lacking_path; /* of those, the ones that left no file for a --download path */
 };
@@ -289,6 +290,8 @@ static int store_element(struct gatherer *g, const struct detail *detail,
 	entry->lacks_path = download.lacks_path;
 	if (files_code == EXIT_OK && has_output)
 		entry->stored_attempt = (uint32_t)detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
+	else if (download.is_complete && has_output)
+		g->unsaved++;
 	else if (g->incomplete++ == 0)
 		fail(EXIT_OK, "%s is incomplete", path);
 	return EXIT_OK;
@@ -424,6 +427,11 @@ static int report_gaps(const struct gatherer *g)
 			    "files or output of %u of %u elements are missing; if their worker is "
 			    "down, run `witan job fetch %.8s --results %s` once it is back",
 			    g->incomplete, total, id_text(g->job).s, g->directory.path);
+	if (g->unsaved > 0)
+		code = fail(EXIT_ERROR,
+			    "%u of %u elements could not save their files; `witan job rerun %.8s "
+			    "--results %s` runs them again",
+			    g->unsaved, total, id_text(g->job).s, g->directory.path);
 	/* As in a merged download, a path that no element has is an error. */
 	if (g->lacking_path > 0 && g->lacking_path == g->succeeded)
 		code = fail(EXIT_ERROR, "no element left a file for every --download path");
@@ -440,10 +448,10 @@ static int gather(struct gatherer *g, const struct command_line *line)
 
 	if (code == EXIT_OK)
 		code = gather_elements(g);
+	if (code == EXIT_OK && g->forgotten == 0 && g->incomplete == 0)
+		download_series_confirm(&g->downloads);
 	if (code == EXIT_OK)
 		code = report_gaps(g);
-	if (code == EXIT_OK)
-		download_series_confirm(&g->downloads);
 	if (code == EXIT_OK && isatty(STDERR_FILENO))
 		fail(EXIT_OK, "the results are listed in %s/" RESULTS_TABLE, g->directory.path);
 	results_directory_close(&g->directory);
