@@ -25,8 +25,11 @@ void array_index_init(struct array_index *index)
 
 static void free_array(struct array_state *array)
 {
-	if (array)
-		buffer_fini(&array->runs);
+	if (!array)
+		return;
+	buffer_fini(&array->runs);
+	index_stack_reset(&array->out_of_turn);
+	free(array->last_changed);
 	free(array);
 }
 
@@ -154,8 +157,58 @@ struct job_list *array_state_list_for(struct array_state *array, struct element_
 	return &array->ended[ELEMENT_FAILED];
 }
 
+#define PRIORITY_COUNT (UINT8_MAX + 1u)
+
+static void link_changed(struct array_state *array, struct job_entry *entry)
+{
+	struct job_entry *previous = NULL;
+
+	if (!array->last_changed)
+		array->last_changed = must_calloc(PRIORITY_COUNT, sizeof(struct job_entry *));
+	for (uint32_t priority = entry->priority; priority < PRIORITY_COUNT && !previous;
+	     priority++)
+		previous = array->last_changed[priority];
+	if (previous)
+		TAILQ_INSERT_AFTER(&array->changed.entries, previous, entry, link);
+	else
+		TAILQ_INSERT_HEAD(&array->changed.entries, entry, link);
+	array->last_changed[entry->priority] = entry;
+}
+
+void array_state_link(struct array_state *array, struct job_list *list, struct job_entry *entry)
+{
+	if (list == &array->changed)
+		link_changed(array, entry);
+	else
+		TAILQ_INSERT_TAIL(&list->entries, entry, link);
+}
+
+void array_state_unlink(struct array_state *array, struct job_list *list, struct job_entry *entry)
+{
+	if (list == &array->changed && array->last_changed[entry->priority] == entry) {
+		struct job_entry *previous = TAILQ_PREV(entry, job_entry_list, link);
+
+		array->last_changed[entry->priority] =
+			previous && previous->priority == entry->priority ? previous : NULL;
+	}
+	TAILQ_REMOVE(&list->entries, entry, link);
+}
+
+void index_stack_push(struct index_stack *stack, uint32_t index)
+{
+	GROW(stack->items, stack->capacity, stack->count + 1, 16);
+	stack->items[stack->count++] = index;
+}
+
+void index_stack_reset(struct index_stack *stack)
+{
+	free(stack->items);
+	*stack = (struct index_stack){0};
+}
+
 void array_state_rewind(struct array_state *array)
 {
+	index_stack_reset(&array->out_of_turn);
 	array->next_index = array->progress.next_index;
 	array->cleared_index = 0;
 }

@@ -49,6 +49,13 @@ struct element_status {
 	uint64_t ended_us;
 };
 
+/* Indexes for which a followed array has a record out of turn. In no order, and some may repeat. */
+struct index_stack {
+	uint32_t *items;
+	uint32_t count, capacity;
+	bool is_current; /* otherwise it is empty, and is filled from the records when it is needed */
+};
+
 struct array_state {
 	struct id job;
 	struct job_entry *entry; /* the array's own; NULL until its record is loaded */
@@ -61,9 +68,11 @@ struct array_state {
 	bool keeps_elements;            /* its successes are in the `kept` history */
 	struct job_results results;     /* from the record; `keep_s` is its elements' longest */
 	uint32_t next_index;            /* lowest index that may not have a record */
+	uint32_t highest_index;         /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */
 	uint32_t cleared_index;
-	bool follows;            /* see sched/director/control/jobs/corresponding.h */
+	bool follows; /* see sched/director/control/jobs/corresponding.h */
+	struct index_stack out_of_turn;
 	uint64_t started_us;     /* the earliest assignment of an element */
 	uint32_t pending_writes; /* elements with an uncommitted change */
 	/* Start no element until pending_writes is 0. Set, for example, when an element was queued
@@ -74,7 +83,10 @@ struct array_state {
 	 * not block new elements. */
 	uint64_t prune_token;
 	struct job_list ready, changed, blocked; /* by enum element_wait */
-	struct job_list to_retry;                /* those that are ready, and have run before */
+	/* `changed` is in order of falling priority. This has its last entry for each priority, and
+	 * is allocated with the first. */
+	struct job_entry **last_changed;
+	struct job_list to_retry; /* those that are ready, and have run before */
 	struct job_list active, ended[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) dirty_link;
@@ -110,6 +122,11 @@ struct array_state *array_index_pop_dirty(struct array_index *index);
 
 enum element_wait element_wait_of(const struct job *job);
 struct job_list *array_state_list_for(struct array_state *array, struct element_status status);
+/* Link and unlink an element. Its priority must not change while it is in `changed`. */
+void array_state_link(struct array_state *array, struct job_list *list, struct job_entry *entry);
+void array_state_unlink(struct array_state *array, struct job_list *list, struct job_entry *entry);
+void index_stack_push(struct index_stack *stack, uint32_t index);
+void index_stack_reset(struct index_stack *stack);
 /* Call when the creation of an element was rolled back. */
 void array_state_rewind(struct array_state *array);
 /* Update the totals after an element was added to (+1) or removed from (-1) `list`. */

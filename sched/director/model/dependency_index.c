@@ -141,6 +141,14 @@ void dependency_index_mark_dependents(struct dependency_index *index, struct id 
 			mark_dirty(index, edge->dependent);
 }
 
+const struct dependency_edge *dependency_index_first_edge(const struct dependency_index *index,
+							  struct id job)
+{
+	const struct prerequisite *prerequisite = tree_find(&index->prerequisites, job);
+
+	return prerequisite ? TAILQ_FIRST(&prerequisite->edges) : NULL;
+}
+
 void dependency_index_mark_elements(struct dependency_index *index, struct id array,
 				    const struct job_array *range)
 {

@@ -67,6 +67,9 @@ void dependency_index_await(struct dependency_index *index, struct id job, uint3
 /* Queue a dependent again, for example because it could not be evaluated yet. */
 void dependency_index_mark_dirty(struct dependency_index *index, struct id job);
 bool dependency_index_has_dependents(const struct dependency_index *index, struct id job);
+/* The first of the edges to `job`, or NULL. */
+const struct dependency_edge *dependency_index_first_edge(const struct dependency_index *index,
+							  struct id job);
 /* Returns false if no job is dirty. */
 bool dependency_index_pop_dirty(struct dependency_index *index, struct id *job);
 

@@ -100,6 +100,8 @@ static void link_to_array(struct job_index *index, struct job_entry *entry, cons
 	if (job->assigned_us > 0 &&
 	    (array->started_us == 0 || job->assigned_us < array->started_us))
 		array->started_us = job->assigned_us;
+	if (job->array_index > array->highest_index)
+		array->highest_index = job->array_index;
 	if (!job_is_array(job))
 		return;
 	array->entry = entry;
@@ -329,7 +331,7 @@ static void update_dependencies(struct job_index *index, const struct job *job)
 	dependency_index_job_ended(&index->inputs, job->id);
 }
 
-/* True if applying `job` moves the entry to another job_list. */
+/* True if applying `job` moves the entry to another job_list, or within a sorted one. */
 static bool changes_list(struct job_index *index, const struct job_entry *entry,
 			 const struct job *job)
 {
@@ -337,8 +339,34 @@ static bool changes_list(struct job_index *index, const struct job_entry *entry,
 	const struct element_status status = {job->state, element_wait_of(job), job->attempt,
 					      job->ended_us};
 
+	if (entry->element_wait == ELEMENT_CHANGED && entry->priority != job->spec.priority)
+		return true;
 	return array ? array_state_list_for(array, status) != job_links_list_of(index, entry)
 		     : job_state_is_ended(job->state) != entry->ended;
+}
+
+/* Call for an element's first record. The arrays that follow its array find those in turn
+ * themselves. */
+static void tell_followers(struct job_index *index, const struct array_state *array,
+			   uint32_t element)
+{
+	if (element <= array->next_index)
+		return;
+	for (const struct dependency_edge *edge =
+		     dependency_index_first_edge(&index->dependencies, array->job);
+	     edge; edge = TAILQ_NEXT(edge, link)) {
+		if (edge->condition != DEPENDENCY_CORRESPONDING)
+			continue;
+		const struct job_entry *entry = job_index_find(index, edge->dependent->job);
+		struct array_state *follower = entry ? job_index_as_array(index, entry) : NULL;
+
+		if (!follower || !follower->out_of_turn.is_current)
+			continue;
+		if (follower->out_of_turn.count < index->count)
+			index_stack_push(&follower->out_of_turn, element);
+		else /* the records are now the shorter list */
+			index_stack_reset(&follower->out_of_turn);
+	}
 }
 
 /* After an array was stopped or resumed. */
@@ -352,6 +380,7 @@ static void update_element_links(struct job_index *index, const struct array_sta
 struct job_entry *job_index_update(struct job_index *index, const struct job *job)
 {
 	struct job_entry *entry = job_index_find(index, job->id);
+	const bool is_new = !entry;
 	const bool was_stopped = entry && entry->state == JOB_STOPPED;
 	bool same_list = entry && !changes_list(index, entry, job);
 	bool same_order = entry && entry->submitted_us == job->submitted_us;
@@ -380,6 +409,8 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 	if (job_is_array(job) && was_stopped != (job->state == JOB_STOPPED))
 		update_element_links(index, job_index_as_array(index, entry));
 	update_dependencies(index, job);
+	if (is_new && job_is_element(job))
+		tell_followers(index, job_index_parent_array(index, entry), job->array_index);
 	return entry;
 }
 

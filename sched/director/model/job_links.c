@@ -39,10 +39,13 @@ void job_links_add_to_list(struct job_index *index, struct job_entry *entry)
 	struct job_list *list = job_links_list_of(index, entry);
 	struct array_state *array = job_index_parent_array(index, entry);
 
-	TAILQ_INSERT_TAIL(&list->entries, entry, link);
 	list->count++;
-	if (array)
-		array_index_list_changed(&index->arrays, array, list, 1);
+	if (!array) {
+		TAILQ_INSERT_TAIL(&list->entries, entry, link);
+		return;
+	}
+	array_state_link(array, list, entry);
+	array_index_list_changed(&index->arrays, array, list, 1);
 }
 
 void job_links_remove_from_list(struct job_index *index, struct job_entry *entry)
@@ -51,10 +54,12 @@ void job_links_remove_from_list(struct job_index *index, struct job_entry *entry
 	struct array_state *array = job_index_parent_array(index, entry);
 
 	must(list->count > 0);
-	TAILQ_REMOVE(&list->entries, entry, link);
 	list->count--;
-	if (!array)
+	if (!array) {
+		TAILQ_REMOVE(&list->entries, entry, link);
 		return;
+	}
+	array_state_unlink(array, list, entry);
 	array_index_list_changed(&index->arrays, array, list, -1);
 	if (list == &array->active) /* that makes room within its max_parallel */
 		index->fair_queue.version++;

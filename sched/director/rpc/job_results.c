@@ -31,10 +31,11 @@ static void add_job(const struct director *d, struct results_page *page, const s
 static void add_elements(struct director *d, struct results_page *page, const struct job *array,
 			 uint32_t cursor, bool confirms)
 {
-	const bool is_unclaimed =
-		results_fate(d, job_index_find(&d->jobs, array->id)) == RESULTS_UNCLAIMED;
+	const struct job_entry *array_entry = job_index_find(&d->jobs, array->id);
+	const uint32_t highest_index = job_index_as_array(&d->jobs, array_entry)->highest_index;
+	const bool is_unclaimed = results_fate(d, array_entry) == RESULTS_UNCLAIMED;
 	const struct job_array *range = &array->spec.array;
-	uint32_t index = job_array_contains(range, cursor) ? cursor : range->first, found = 0;
+	uint32_t index = job_array_contains(range, cursor) ? cursor : range->first;
 	struct job element;
 
 	for (uint32_t n = 0; n < INDEXES_PER_PAGE && index <= range->last &&
@@ -51,7 +52,6 @@ static void add_elements(struct director *d, struct results_page *page, const st
 			add_job(d, page, &element, confirms);
 		for (uint32_t i = earlier_count; i < page->count; i++)
 			page->sources[i].was_confirmed = is_unclaimed && fate == RESULTS_CONFIRMED;
-		found += entry != NULL;
 		if (is_pruned || is_deleted)
 			page->released++;
 		else if (page->count == earlier_count)
@@ -59,7 +59,7 @@ static void add_elements(struct director *d, struct results_page *page, const st
 		index = job_array_next(range, index);
 	}
 	/* The rest of a cancelled array never started. */
-	if (index <= range->last && (found > 0 || index <= array->progress.next_index))
+	if (index <= range->last && (index <= highest_index || index <= array->progress.next_index))
 		page->cursor = index;
 	else if (index <= range->last)
 		page->not_run += job_array_count(range) - job_array_position(range, index);

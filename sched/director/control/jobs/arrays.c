@@ -56,14 +56,10 @@ static struct job_entry *first_committed(const struct job_list *list)
 static struct job_entry *find_changed(const struct array_state *elements)
 {
 	const bool has_others = array_state_count_startable(elements) > elements->changed.count;
-	struct job_entry *best = NULL;
+	struct job_entry *best = first_committed(&elements->changed);
 
 	if (array_state_has_failed(elements))
 		return NULL;
-	for (struct job_entry *entry = job_list_first(&elements->changed); entry;
-	     entry = job_list_next(entry))
-		if (job_entry_is_committed(entry) && (!best || entry->priority > best->priority))
-			best = entry;
 	return best && (!has_others || best->priority >= elements->entry->priority) ? best : NULL;
 }
 

@@ -12,8 +12,8 @@
  * If it did, an array that gets no room would end up with a record for every element. */
 #define READY_ELEMENTS_MAX 1024u
 
-static const struct array_state *find_array(const struct director *d,
-					    const struct job_dependency *dependency)
+static struct array_state *find_array(const struct director *d,
+				      const struct job_dependency *dependency)
 {
 	struct id id;
 
@@ -48,12 +48,14 @@ enum outlook { OUTLOOK_REACHED, OUTLOOK_UNREACHED, OUTLOOK_HOPELESS };
 static enum outlook outlook_of(const struct director *d, const struct job_dependency *dependency,
 			       uint32_t index)
 {
-	const struct array_state *other = find_array(d, dependency);
+	struct array_state *other = find_array(d, dependency);
 	struct job job;
+	uint32_t next;
 
 	if (!other || txn_read_job(d, other->entry, &job) != OK)
 		return OUTLOOK_HOPELESS;
-	if (job_succeeded(&job) || (index < other->next_index && index <= other->range.last) ||
+	(void)job_index_next_element(&d->jobs, other, &next);
+	if (job_succeeded(&job) || (index < next && index <= other->range.last) ||
 	    job_index_find(&d->jobs, job_array_element_id(other->job, index)))
 		return OUTLOOK_REACHED;
 	if (elements_are_cancelled(&job) || (job.state == JOB_FAILED && index > other->range.last))
@@ -91,6 +93,97 @@ static enum prerequisite_status check_element(const struct director *d, const st
 	return worst;
 }
 
+/* `reason` is NULL unless the element is cancelled. */
+static void add_record(struct director *d, struct array_state *elements, const struct job *array,
+		       uint32_t index, const char *reason)
+{
+	AUTO_JOB_VIEW view = {0};
+
+	elements_derive(d, elements, array, index, &view);
+	if (reason && !job_state_is_ended(view.job.state))
+		job_cancel(&view.job, reason, txn_stamp(d));
+	(void)arrays_stage_new_element(d, elements, &view.job);
+}
+
+/* --- Elements out of turn --- */
+
+static void list_records_from(const struct array_state *other, uint32_t first,
+			      struct index_stack *out)
+{
+	const struct job_list *const lists[] = {&other->ready,
+						&other->changed,
+						&other->blocked,
+						&other->to_retry,
+						&other->active,
+						&other->ended[ELEMENT_SUCCEEDED],
+						&other->ended[ELEMENT_FAILED],
+						&other->ended[ELEMENT_UNSTARTED]};
+	const struct job_entry *entry;
+	uint32_t index;
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		TAILQ_FOREACH (entry, &lists[i]->entries, link)
+			if (job_array_element_index(other->job, &other->range, entry->id, &index) &&
+			    index >= first)
+				index_stack_push(out, index);
+}
+
+/* The job index keeps the list current from then on. */
+static void list_out_of_turn(const struct director *d, struct array_state *elements,
+			     const struct job *array)
+{
+	struct dependency_reader reader = dependencies_read(array->spec.dependencies);
+
+	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
+		const struct array_state *other = find_array(d, &dependency);
+
+		if (other && other->highest_index > other->next_index)
+			list_records_from(other, other->next_index, &elements->out_of_turn);
+	}
+	elements->out_of_turn.is_current = true;
+}
+
+static void decide_out_of_turn(struct director *d, struct array_state *elements,
+			       const struct job *array, uint32_t index)
+{
+	char reason[JOB_REASON_MAX];
+
+	if (index < elements->cleared_index || !job_array_contains(&elements->range, index) ||
+	    job_index_find(&d->jobs, job_array_element_id(array->id, index)))
+		return;
+	const bool cancels = check_element(d, array, index, reason) == PREREQUISITE_FAILED &&
+			     !prerequisite_failure_keeps_pending(array);
+
+	add_record(d, elements, array, index, cancels ? reason : NULL);
+}
+
+/* Returns false if some are left for a later evaluation. If there is no room for records, and no
+ * start will make any, they are decided in the order of the indexes like all others. */
+static bool advance_out_of_turn(struct director *d, struct array_state *elements,
+				const struct job *array)
+{
+	struct index_stack *stack = &elements->out_of_turn;
+
+	if (!stack->is_current)
+		list_out_of_turn(d, elements, array);
+	for (uint32_t left = INDEXES_PER_TURN; stack->count > 0; left--) {
+		const uint32_t startable = array_state_count_startable(elements);
+
+		if (startable >= READY_ELEMENTS_MAX)
+			return false;
+		if (!arrays_has_room_for_record(d, elements))
+			return startable == 0;
+		if (left == 0 || !txn_has_capacity(d)) {
+			dependency_index_mark_dirty(&d->jobs.dependencies, array->id);
+			return false;
+		}
+		decide_out_of_turn(d, elements, array, stack->items[--stack->count]);
+	}
+	return true;
+}
+
+/* --- Elements in turn --- */
+
 enum step { STEP_PASSED, STEP_BLOCKED, STEP_REST_FAILED };
 
 static enum step decide_element(struct director *d, struct array_state *elements,
@@ -98,7 +191,6 @@ static enum step decide_element(struct director *d, struct array_state *elements
 {
 	const bool has_records = schema_upgrade_reached(d, SCHEMA_ELEMENTS);
 	char reason[JOB_REASON_MAX];
-	AUTO_JOB_VIEW view = {0};
 
 	if (job_index_find(&d->jobs, job_array_element_id(array->id, index)))
 		return STEP_PASSED;
@@ -116,10 +208,7 @@ static enum step decide_element(struct director *d, struct array_state *elements
 	if (!cancels && (outlook == OUTLOOK_UNREACHED || !arrays_has_room_for_record(d, elements) ||
 			 array_state_count_startable(elements) >= READY_ELEMENTS_MAX))
 		return STEP_BLOCKED;
-	elements_derive(d, elements, array, index, &view);
-	if (cancels && !job_state_is_ended(view.job.state))
-		job_cancel(&view.job, reason, txn_stamp(d));
-	(void)arrays_stage_new_element(d, elements, &view.job);
+	add_record(d, elements, array, index, cancels ? reason : NULL);
 	return STEP_PASSED;
 }
 
@@ -151,7 +240,11 @@ enum corresponding_result corresponding_advance(struct director *d, struct array
 		index = job_array_next(&elements->range, index);
 	}
 	job_index_clear_elements(&d->jobs, elements, index);
-	if (step == STEP_REST_FAILED && !(elements->follows && has_cleared_element(d, elements)))
+	if (step != STEP_PASSED && elements->follows &&
+	    (!advance_out_of_turn(d, elements, array) || has_cleared_element(d, elements) ||
+	     elements->pending_writes > 0))
+		return CORRESPONDING_WAITS;
+	if (step == STEP_REST_FAILED)
 		return CORRESPONDING_REST_FAILED;
 	return index > elements->range.last && elements->pending_writes == 0 ? CORRESPONDING_DONE
 									     : CORRESPONDING_WAITS;

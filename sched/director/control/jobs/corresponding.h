@@ -5,7 +5,10 @@
  * goes through the indexes in order, as far as the other array has records. An element whose
  * prerequisites have succeeded may start like any other. One whose prerequisite has failed is
  * cancelled. One that has to wait gets a record with ordinary dependencies, so that those after it
- * can pass. How far the director has come is not stored. */
+ * can pass. How far the director has come is not stored.
+ *
+ * Beyond that point, the other array has records only for elements that are out of turn, such as one
+ * whose priority was raised. The element with such an index gets a record too. */
 #pragma once
 
 #include <stdbool.h>

@@ -164,7 +164,6 @@ enum phase { WAITS, RUNS, DONE, FAILED, CANCELLED, PHASE_COUNT };
 struct element {
 	enum phase phase;
 	bool is_stopped;
-	bool is_touched; /* it has started, or a request has changed it */
 	uint32_t priority;
 };
 
@@ -206,15 +205,6 @@ static bool is_blocked(const struct model *m, const struct array *array, uint32_
 	return array == &m->arrays[1] && m->arrays[0].elements[i].phase != DONE;
 }
 
-/* The second array takes notice of the first in the order of the indexes. */
-static bool is_reached(const struct model *m, const struct array *array, uint32_t i)
-{
-	for (uint32_t k = 0; k < i && array == &m->arrays[1]; k++)
-		if (!m->arrays[0].elements[k].is_touched)
-			return false;
-	return true;
-}
-
 static bool may_start(const struct model *m, const struct array *array, uint32_t i)
 {
 	const struct element *element = &array->elements[i];
@@ -251,7 +241,6 @@ static void act_on_element(struct model *m, struct array *array, uint32_t i, enu
 		array->has_ended = false;
 	}
 	element->is_stopped = action == JOB_ACTION_STOP;
-	element->is_touched |= action == JOB_ACTION_CANCEL || action == JOB_ACTION_STOP;
 }
 
 static void act_on_array(struct model *m, struct array *array)
@@ -269,7 +258,7 @@ static void act_on_array(struct model *m, struct array *array)
 	array->has_ended = !has_failed;
 	for (struct element *element = array->elements; element < array->elements + SIZE; element++)
 		if (element->phase == FAILED)
-			*element = (struct element){.phase = WAITS, .is_touched = true};
+			*element = (struct element){.phase = WAITS};
 }
 
 static void add_dependent(struct model *m, struct array *array, uint32_t i)
@@ -318,7 +307,6 @@ static void take_step(struct model *m)
 		add_dependent(m, array, i);
 	} else if (choice == 8 && element->phase == WAITS) {
 		element->priority = (uint32_t)rng_below(&m->rng, 3);
-		element->is_touched = true;
 		assert_int_equal(
 			set_priority(w, element_reference(array->id, i).s, element->priority),
 			EXIT_OK);
@@ -350,17 +338,13 @@ static void follow_director(struct model *m, struct array *array)
 		if (runs && element->phase != RUNS) {
 			assert_true(may_start(m, array, i));
 			element->phase = RUNS;
-			element->is_touched = true;
 		}
 		assert_int_equal(runs, element->phase == RUNS);
 		if (element->phase != WAITS || !is_blocked(m, array, i) ||
 		    m->arrays[0].elements[i].phase < FAILED)
 			continue;
-		if (is_reached(m, array, i) ||
-		    state_of(m->w, element_reference(array->id, i).s) == JOB_CANCELLED) {
-			element->phase = CANCELLED;
-			element->is_stopped = false;
-		}
+		element->phase = CANCELLED;
+		element->is_stopped = false;
 	}
 	assert_true(array->parallel == 0 || count_phase(array, RUNS) <= array->parallel);
 	if (count_phase(array, WAITS) + count_phase(array, RUNS) > 0)
@@ -380,7 +364,7 @@ static void check_progress(const struct model *m, const struct array *array)
 	    (array->parallel > 0 && running == array->parallel))
 		return;
 	for (uint32_t i = 0; i < SIZE; i++)
-		assert_false(may_start(m, array, i) && is_reached(m, array, i));
+		assert_false(may_start(m, array, i));
 }
 
 static enum job_state expected_state(const struct model *m, const struct array *array, uint32_t i)
@@ -554,6 +538,85 @@ static void rest_of_a_follower_is_cancelled_without_records(void **state)
 	assert_true(entry_count(w) < 10);
 }
 
+/* Leaves `early` done and element 1 running, with nothing started between them. */
+static void run_out_of_turn(struct world *w, struct id array, uint32_t early)
+{
+	assert_int_equal(set_priority(w, element_reference(array, early).s, 9), EXIT_OK);
+	assert_int_equal(request_action(w, element_reference(array, 0).s, JOB_ACTION_CANCEL),
+			 EXIT_OK);
+	world_connect(w, 0);
+	end_job(w, 0, job_array_element_id(array, early), 0);
+	advance(w, SECOND);
+	assert_true(is_running(w, job_array_element_id(array, 1)));
+}
+
+static void follower_starts_an_element_that_succeeded_out_of_turn(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct id first = submit_array(w, 1000000, 1, NULL);
+	const struct id second = submit_array(w, 1000000, 0, &first);
+	const struct id third = submit_array(w, 1000000, 0, &second);
+
+	run_out_of_turn(w, first, 900000);
+	assert_true(is_running(w, job_array_element_id(second, 900000)));
+	end_job(w, 0, job_array_element_id(second, 900000), 0);
+	advance(w, SECOND);
+	assert_true(is_running(w, job_array_element_id(third, 900000)));
+	assert_true(entry_count(w) < 20);
+}
+
+static void element_that_succeeded_out_of_turn_outlasts_a_cancelled_array(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct id first = submit_array(w, 1000000, 1, NULL);
+
+	run_out_of_turn(w, first, 5);
+	(void)cancel(w, first);
+	const struct id second = submit_array(w, 1000000, 0, &first);
+
+	advance(w, SECOND);
+	advance(w, SECOND);
+	assert_true(is_running(w, job_array_element_id(second, 5)));
+	assert_int_equal(state_of(w, element_reference(second, 4).s), JOB_CANCELLED);
+	assert_true(entry_count(w) < 20);
+}
+
+/* The order is what lets a start find the next one without a search. */
+static void changed_elements_stay_in_order_of_priority(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct job_spec spec = {.array = {0, 39, 1, 0, {0}},
+				      .not_before_us = w->wall_us + DAY_US};
+	const struct id array = submit_spec(w, spec, NULL, 0);
+	struct rng rng;
+
+	rng_init(&rng, 1);
+	for (int step = 0; step < 300; step++) {
+		const struct reference element =
+			element_reference(array, (uint32_t)rng_below(&rng, 39));
+		const struct job_index *jobs = &w->director[w->leader]->jobs;
+		const struct array_state *elements =
+			job_index_as_array(jobs, job_index_find(jobs, array));
+		const struct job_entry *entry;
+		uint32_t previous = JOB_PRIORITY_MAX, count = 0;
+
+		if (step % 5 == 0)
+			(void)request_action(w, element.s,
+					     step % 10 ? JOB_ACTION_RESUME : JOB_ACTION_STOP);
+		else
+			assert_int_equal(
+				set_priority(w, element.s, (uint32_t)rng_below(&rng, 5) * 25),
+				EXIT_OK);
+		TAILQ_FOREACH (entry, &elements->changed.entries, link) {
+			assert_true(entry->priority <= previous);
+			previous = entry->priority;
+			count++;
+		}
+		assert_int_equal(count, elements->changed.count);
+		assert_true(step == 0 || count > 0);
+	}
+}
+
 static void array_ends_when_all_elements_are_cancelled_before_its_time(void **state)
 {
 	struct world *w = empty_world(state);
@@ -652,6 +715,9 @@ int main(void)
 		trace_test(elements_behave_like_single_jobs),
 		trace_test(reading_and_depending_create_no_records),
 		trace_test(rest_of_a_follower_is_cancelled_without_records),
+		trace_test(follower_starts_an_element_that_succeeded_out_of_turn),
+		trace_test(element_that_succeeded_out_of_turn_outlasts_a_cancelled_array),
+		trace_test(changed_elements_stay_in_order_of_priority),
 		trace_test(array_ends_when_all_elements_are_cancelled_before_its_time),
 		trace_test(counts_and_start_time_outlast_the_history),
 		trace_test(changed_element_goes_before_a_job_that_outranks_its_array),
