@@ -6,7 +6,6 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/job/script_finder.h"
 
 /* --- Names --- */
 
@@ -140,25 +139,60 @@ bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *na
 	return false;
 }
 
-static bool names_a_column(struct bytes argument, const struct columns *columns)
+bool placeholder_is_plain_text(struct bytes text)
 {
-	for (struct bytes before, name; placeholder_next(&argument, &before, &name);)
-		if (columns_find(columns, name) < columns->count)
-			return true;
-	return false;
+	for (size_t i = 0; i < text.len; i++) {
+		const uint8_t c = text.data[i];
+
+		if (c < 0x80 && !isalnum(c) && !strchr(PLACEHOLDER_PUNCTUATION, c))
+			return false;
+	}
+	return true;
 }
 
-bool columns_appear_in_script(const struct columns *columns, const char *entrypoint,
-			      struct bytes command)
+/* `shell = yes`, the dashboard and Python pass a script in this way, even one of a single word. */
+static bool starts_shell_script(struct bytes program, struct bytes options)
 {
-	struct script_finder finder = script_finder_start(entrypoint);
-	struct unpack u;
+	while (program.len > 0 && memchr(program.data, '/', program.len))
+		(void)bytes_split(program, '/', &program);
+	return (bytes_equal(program, BYTES("sh")) || bytes_equal(program, BYTES("bash"))) &&
+	       options.len > 1 && options.data[0] == '-' && options.data[1] != '-' &&
+	       memchr(options.data, 'c', options.len);
+}
 
-	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
-		const struct bytes argument = unpack_text(&u, JOB_TEXT_MAX);
+static bool find_misplaced(const struct columns *columns, struct bytes argument, bool is_script,
+			   struct bytes *found)
+{
+	bool has_column = false, is_plain = !is_script;
 
-		if (script_finder_next(&finder, argument) && names_a_column(argument, columns))
-			return true;
+	for (struct bytes before, name; placeholder_next(&argument, &before, &name);) {
+		const bool is_column = columns_find(columns, name) < columns->count;
+
+		if (is_column && !has_column)
+			*found = name;
+		has_column = has_column || is_column;
+		is_plain = is_plain && is_column && placeholder_is_plain_text(before);
+	}
+	return has_column && !(is_plain && placeholder_is_plain_text(argument));
+}
+
+bool columns_find_misplaced(const struct columns *columns, const struct job_spec *spec,
+			    struct misplaced_column *out)
+{
+	for (uint32_t step = 0; step < job_spec_step_count(spec); step++) {
+		struct bytes program = {0};
+		struct bytes options = bytes_str(spec->exec_options.image.entrypoint);
+		struct unpack u;
+
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, step).command);
+		     left > 0; left--) {
+			out->argument = unpack_text(&u, JOB_TEXT_MAX);
+			if (find_misplaced(columns, out->argument,
+					   starts_shell_script(program, options), &out->name))
+				return true;
+			program = options;
+			options = out->argument;
+		}
 	}
 	return false;
 }

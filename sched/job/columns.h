@@ -12,6 +12,8 @@
 #define COLUMNS_MAX            256u
 #define COLUMN_NAME_MAX        128u
 #define COLUMN_VARIABLE_PREFIX "COLUMN_"
+/* That of paths, addresses and options. */
+#define PLACEHOLDER_PUNCTUATION "_-./=:,+@%"
 
 /* Borrows. `values` is used only for a row. */
 struct columns {
@@ -45,10 +47,19 @@ bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *na
 /* The position of the column with this name, or the count. */
 uint32_t columns_find(const struct columns *columns, struct bytes name);
 
-/* Whether a script in the encoded `command` has the placeholder of a column. `entrypoint` is that
- * of the job's image, or "". */
-bool columns_appear_in_script(const struct columns *columns, const char *entrypoint,
-			      struct bytes command);
+/* Whether `text` has only letters, digits and PLACEHOLDER_PUNCTUATION. */
+bool placeholder_is_plain_text(struct bytes text);
+
+struct misplaced_column {
+	struct bytes argument, name;
+};
+
+/* A column's placeholder may share its argument only with other columns and with plain text, and
+ * is never in the script of `sh -c`. Nearly all code needs spaces, quotes or brackets, so this
+ * keeps values out of it without knowing the program. Finds the first argument that breaks the
+ * rule. */
+bool columns_find_misplaced(const struct columns *columns, const struct job_spec *spec,
+			    struct misplaced_column *out);
 
 /* Returns NULL, or why a job with the encoded `env` cannot have these columns. */
 const char *columns_check(const struct columns *columns, struct bytes env);

@@ -13,7 +13,6 @@
 #include "core/base/text.h"
 #include "core/base/text_value.h"
 #include "sched/job/row.h"
-#include "sched/job/script_finder.h"
 
 #define EXCERPT_MAX     60u
 #define RESPONSE_FIELDS 5u
@@ -200,44 +199,67 @@ static bool looks_like_name(struct bytes name, const struct columns *columns)
 	return true;
 }
 
-static bool find_unknown_name(const char *entrypoint, struct bytes command,
-			      const struct columns *columns, struct bytes *name)
+/* Braces in an argument with other syntax are left to the program. */
+static bool has_unknown_name(struct bytes argument, const struct columns *columns,
+			     struct bytes *unknown)
 {
-	struct script_finder finder = script_finder_start(entrypoint);
+	bool is_found = false;
+
+	for (struct bytes before, name; placeholder_next(&argument, &before, &name);) {
+		if (!placeholder_is_plain_text(before))
+			return false;
+		if (!is_found && columns_find(columns, name) == columns->count &&
+		    looks_like_name(name, columns)) {
+			*unknown = name;
+			is_found = true;
+		}
+	}
+	return is_found && placeholder_is_plain_text(argument);
+}
+
+static bool find_unknown_name(const struct job_spec *spec, const struct columns *columns,
+			      struct bytes *name)
+{
 	struct unpack u;
 
-	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
-		struct bytes argument = unpack_text(&u, JOB_TEXT_MAX), before;
-
-		if (script_finder_next(&finder, argument))
-			continue;
-		while (placeholder_next(&argument, &before, name))
-			if (columns_find(columns, *name) == columns->count &&
-			    looks_like_name(*name, columns))
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (has_unknown_name(unpack_text(&u, JOB_TEXT_MAX), columns, name))
 				return true;
-	}
 	return false;
 }
 
-static void warn_of_unknown_name(struct input_table *table, const struct job_spec *spec)
+static bool check_placeholders(struct input_table *table, const struct job_spec *spec)
 {
 	char known[INPUT_TABLE_MESSAGE_MAX / 2] = "";
+	struct misplaced_column misplaced;
 	struct columns columns;
-	struct bytes name;
+	struct bytes unknown;
 
 	columns_read(spec->columns, &columns);
 	for (uint32_t i = 0; i < columns.count; i++)
 		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++) {
-		if (!find_unknown_name(spec->exec_options.image.entrypoint,
-				       job_spec_step(spec, i).command, &columns, &name))
-			continue;
-		input_table_warn(table,
-				 "{%.*s} is not a column, so it is passed as written; the columns "
-				 "are%s",
-				 BYTES_ARG(input_table_excerpt(name)), known);
-		return;
+	if (!columns_find_misplaced(&columns, spec, &misplaced)) {
+		if (find_unknown_name(spec, &columns, &unknown))
+			input_table_warn(table,
+					 "{%.*s} is not a column, so it is passed as written; the "
+					 "columns are%s",
+					 BYTES_ARG(input_table_excerpt(unknown)), known);
+		return true;
 	}
+	if (has_unknown_name(misplaced.argument, &columns, &unknown))
+		return input_table_fail(table, "{%.*s} is not a column; the columns are%s",
+					BYTES_ARG(input_table_excerpt(unknown)), known);
+	return input_table_fail(
+		table,
+		"{%.*s} in `%.*s` could run a value as code: a placeholder cannot be in a script, "
+		"or "
+		"beside spaces, quotes or brackets; give it an argument of its own, or write "
+		"\"$%s\" in a script for `sh -c`",
+		BYTES_ARG(input_table_excerpt(misplaced.name)),
+		BYTES_ARG(input_table_excerpt(misplaced.argument)),
+		column_variable(misplaced.name).s);
 }
 
 /* Trying a million rows would take seconds, so this skips those that cannot fail: a row that has
@@ -276,8 +298,7 @@ bool input_table_attach(struct input_table *table, struct job_spec *spec)
 			   table->rows.len, NULL, 0);
 	job_spec_set_lines(spec, table->lines);
 	spec->columns = buffer_bytes(&table->names);
-	warn_of_unknown_name(table, spec);
-	return check_rows(table, spec);
+	return check_placeholders(table, spec) && check_rows(table, spec);
 }
 
 /* --- The response of witan-fetch --- */

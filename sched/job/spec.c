@@ -697,6 +697,7 @@ static const char *check_checkpoint(const struct job_spec *spec)
 
 static const char *check_columns(const struct job_spec *spec)
 {
+	struct misplaced_column misplaced;
 	struct columns columns;
 
 	if (spec->columns.len == 0)
@@ -704,11 +705,11 @@ static const char *check_columns(const struct job_spec *spec)
 	if (spec->lines.count == 0)
 		return "the job has columns, but no rows";
 	columns_read(spec->columns, &columns);
-	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
-		if (columns_appear_in_script(&columns, spec->exec_options.image.entrypoint,
-					     job_spec_step(spec, i).command))
-			return "{NAME} in a script would run a column's value as code; read the "
-			       "variable instead, as in \"$" COLUMN_VARIABLE_PREFIX "NAME\"";
+	if (columns_find_misplaced(&columns, spec, &misplaced))
+		return "{NAME} in a script, or beside spaces, quotes or brackets, could run a "
+		       "value "
+		       "as code; read the variable instead, as in \"$" COLUMN_VARIABLE_PREFIX
+		       "NAME\"";
 	return columns_check(&columns, spec->env);
 }
 

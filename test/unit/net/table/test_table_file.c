@@ -1,4 +1,5 @@
 /* Table files and lists, and the commands that their rows give. */
+#include <regex.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/rng.h"
+#include "core/base/text.h"
 #include "net/table/table_file.h"
 
 static struct input_table table;
@@ -159,10 +161,10 @@ static void a_script_cannot_contain_a_column(void **state)
 	assert_true(is_accepted(ARGV("grep", "-c", "{a}")));
 }
 
-static void scripts_are_found_among_other_options(void **state)
+static void code_of_any_program_cannot_contain_a_column(void **state)
 {
 	(void)state;
-	expect_rows("a\nx\n", "x\t\n");
+	expect_rows("a,b c\nx,y\n", "x\ty\t\n");
 	assert_false(is_accepted(ARGV("python3", "-W", "ignore", "-c", "print({a})")));
 	assert_false(is_accepted(ARGV("python3", "-cimport os; print({a})")));
 	assert_false(is_accepted(ARGV("bash", "-O", "extglob", "-c", "echo {a}")));
@@ -171,6 +173,16 @@ static void scripts_are_found_among_other_options(void **state)
 	assert_false(is_accepted(ARGV("Rscript", "-e", "library(x)", "-e", "fit({a})")));
 	assert_false(is_accepted(ARGV("node", "--eval", "f({a})")));
 	assert_false(is_accepted(ARGV("julia", "-t", "4", "--eval=f({a})")));
+	assert_false(is_accepted(ARGV("ssh", "host", "fit {a}")));
+	assert_false(is_accepted(ARGV("su", "-c", "fit {a}")));
+	assert_false(is_accepted(ARGV("awk", "{x={a}}")));
+	assert_false(is_accepted(ARGV("sqlite3", "db", "select * from t where n={a}")));
+	assert_false(is_accepted(ARGV("/bin/sh", "-euc", "./{a}")));
+	assert_non_null(strstr(table.error, "\"$COLUMN_a\""));
+	assert_false(is_accepted(ARGV("cp", "{a}_{typo}")));
+	assert_non_null(strstr(table.error, "{typo} is not a column"));
+	assert_true(is_accepted(ARGV("fit", "out/{a}.txt", "--x={b c}", "s3://é/{a}-{a}")));
+	assert_true(is_accepted(ARGV("./fit.sh", "-c", "{a}")));
 	assert_true(is_accepted(ARGV("python3", "-cprint(1)", "{a}")));
 	assert_true(is_accepted(ARGV("python3", "-m", "fit", "-c", "{a}")));
 	assert_true(is_accepted(ARGV("python3", "-c", "main()", "-c", "{a}")));
@@ -178,10 +190,55 @@ static void scripts_are_found_among_other_options(void **state)
 	assert_true(is_accepted(ARGV("perl", "-ne", "print", "{a}")));
 }
 
+/* The rule as a regular expression, which shares no code with the check. */
+static void a_column_shares_its_argument_only_with_plain_text(void **state)
+{
+	static const char *const pieces[] = {"{a}", "{a}", "{b c}", "{z}", "{", "}", "$", "a", "/"};
+	regex_t has_column, is_plain;
+	unsigned refused = 0, replaced = 0;
+	struct rng rng;
+
+	(void)state;
+	assert_int_equal(regcomp(&has_column, "(^|[^$])[{](a|b c)[}]", REG_EXTENDED), 0);
+	assert_int_equal(
+		regcomp(&is_plain, "^([{](a|b c)[}]|[A-Za-z0-9_./=:,+@%-])*$", REG_EXTENDED), 0);
+	expect_rows("a,b c\nx,y\n", "x\ty\t\n");
+	rng_init(&rng, 1);
+	for (int round = 0; round < 20000; round++) {
+		char argument[64] = "";
+
+		for (uint64_t left = rng_below(&rng, 6); left > 0; left--) {
+			const char any[] = {(char)(1 + rng_below(&rng, 127)), '\0'};
+			const uint64_t choice = rng_below(&rng, 14);
+
+			text_append(argument, sizeof(argument), "%s",
+				    choice < sizeof(pieces) / sizeof(*pieces) ? pieces[choice]
+									      : any);
+		}
+		const bool is_replaced = regexec(&has_column, argument, 0, NULL, 0) == 0;
+		const bool is_allowed =
+			!is_replaced || regexec(&is_plain, argument, 0, NULL, 0) == 0;
+		AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+		struct job_spec spec = spec_for(ARGV("program", argument), &command);
+
+		/* The client and the director agree. */
+		if (input_table_attach(&table, &spec) != is_allowed ||
+		    !job_spec_validate(&spec) != is_allowed)
+			fail_msg("`%s` should be %s", argument,
+				 is_allowed ? "accepted" : "refused");
+		assert_int_equal(is_accepted(ARGV("sh", "-c", argument)), !is_replaced);
+		refused += !is_allowed;
+		replaced += is_allowed && is_replaced;
+	}
+	assert_true(refused > 1000 && replaced > 1000);
+	regfree(&has_column);
+	regfree(&is_plain);
+}
+
 static void the_entrypoint_of_an_image_can_take_a_script(void **state)
 {
 	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
-	struct job_spec spec = spec_for(ARGV("-c", "echo {a}"), &command);
+	struct job_spec spec = spec_for(ARGV("-c", "./{a}"), &command);
 
 	(void)state;
 	expect_rows("a\nx\n", "x\t\n");
@@ -250,13 +307,14 @@ static void any_value_reaches_its_argument_and_variable_unchanged(void **state)
 		buffer_must_append(&file, delimiter);
 		buffer_must_append(&file, BYTES("1\n"));
 		assert_true(read_table(buffer_bytes(&file)));
-		struct job_spec spec = spec_for(ARGV("x", "{a}", "{{b}}{c}${a}{a}"), &command);
+		struct job_spec spec = spec_for(ARGV("x", "{a}", "{b}/{a}", "{c}${a}"), &command);
 
 		assert_true(input_table_attach(&table, &spec));
 		assert_null(columns_apply_row(&spec, bytes_before(buffer_bytes(&table.rows), '\n'),
 					      &storage));
-		snprintf(joined, sizeof(joined), "{%s}{c}${a}%s", b, a);
-		expect_bytes(spec.command, spec_for(ARGV("x", a, joined), &expected).command);
+		snprintf(joined, sizeof(joined), "%s/%s", b, a);
+		expect_bytes(spec.command,
+			     spec_for(ARGV("x", a, joined, "{c}${a}"), &expected).command);
 		spec.lines.count = 0;
 		columns_of_element(&spec, &values);
 		assert_int_equal(values.count, 3);
@@ -285,7 +343,8 @@ int main(void)
 		cmocka_unit_test(doubtful_rows_run_with_a_warning),
 		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
 		cmocka_unit_test(a_script_cannot_contain_a_column),
-		cmocka_unit_test(scripts_are_found_among_other_options),
+		cmocka_unit_test(code_of_any_program_cannot_contain_a_column),
+		cmocka_unit_test(a_column_shares_its_argument_only_with_plain_text),
 		cmocka_unit_test(the_entrypoint_of_an_image_can_take_a_script),
 		cmocka_unit_test(a_row_that_cannot_run_is_refused_at_submission),
 		cmocka_unit_test(any_value_reaches_its_argument_and_variable_unchanged),
