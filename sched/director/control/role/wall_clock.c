@@ -95,6 +95,8 @@ static bool undoes_step_back(const struct director *d, const struct clock_step *
 	       clock_step_update(&before_back, d->now_us, d->wall_us) == 0;
 }
 
+/* An old batch that is replayed at the start can also agree, with a clock that is behind. Its
+ * correction is then suspect, which only delays the calendar and expiry. */
 void wall_clock_compare(struct director *d, uint64_t stamp_us)
 {
 	if (stamp_us < d->wall_us + CLOCK_STEP_MIN_US && d->wall_us < stamp_us + CLOCK_STEP_MIN_US)
