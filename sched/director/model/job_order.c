@@ -2,8 +2,10 @@
 #include "sched/director/model/job_order.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/director/model/job_index.h"
 
@@ -12,6 +14,7 @@
 void job_order_fini(struct job_order *order)
 {
 	free(order->slots);
+	free(order->block_active_us);
 	*order = (struct job_order){0};
 }
 
@@ -46,6 +49,19 @@ void job_order_add(struct job_order *order, const struct job_entry *entry)
 
 	GROW(order->slots, order->capacity, order->count + 1, CAPACITY_MIN);
 	INSERT_AT(order->slots, order->count, rank, slot);
+	order->block_count =
+		MIN(order->block_count, rank / JOB_ORDER_BLOCK); /* the rest has moved */
+}
+
+void job_order_note_change(struct job_order *order, const struct job_entry *entry)
+{
+	if (order->block_count == 0)
+		return;
+	const uint32_t block =
+		job_order_rank(order, entry->submitted_us, entry->id) / JOB_ORDER_BLOCK;
+
+	if (block < order->block_count)
+		order->block_active_us[block] = 0;
 }
 
 static void compact(struct job_order *order)
@@ -57,6 +73,7 @@ static void compact(struct job_order *order)
 			order->slots[kept++] = order->slots[i];
 	order->count = kept;
 	order->holes = 0;
+	order->block_count = 0;
 }
 
 void job_order_remove(struct job_order *order, const struct job_entry *entry)
@@ -64,6 +81,7 @@ void job_order_remove(struct job_order *order, const struct job_entry *entry)
 	const uint32_t rank = job_order_rank(order, entry->submitted_us, entry->id);
 
 	must(rank < order->count && order->slots[rank].entry == entry);
+	job_order_note_change(order, entry);
 	order->slots[rank].entry = NULL;
 	if (++order->holes > order->count / 2)
 		compact(order);
@@ -86,4 +104,30 @@ void job_order_load(struct job_order *order, struct job_entry *const *entries, u
 		order->slots[i] = (struct job_order_slot){entries[i]->submitted_us, entries[i]};
 	order->count = count;
 	qsort(order->slots, count, sizeof(*order->slots), compare_slots);
+}
+
+static uint64_t entry_active_us(const struct job_entry *entry)
+{
+	if (!entry || (entry->attempt == 0 && !entry->next_step))
+		return 0;
+	return entry->ended ? entry->ended_us : UINT64_MAX;
+}
+
+uint64_t job_order_block_active_us(struct job_order *order, uint32_t block, size_t *cost)
+{
+	must(block < order->count / JOB_ORDER_BLOCK);
+	GROW(order->block_active_us, order->block_capacity, block + 1, CAPACITY_MIN);
+	while (order->block_count <= block)
+		order->block_active_us[order->block_count++] = 0;
+	*cost += 1;
+	if (order->block_active_us[block] > 0)
+		return order->block_active_us[block];
+	const struct job_order_slot *slots = order->slots + (size_t)block * JOB_ORDER_BLOCK;
+	uint64_t active_us = 1;
+
+	for (uint32_t i = 0; i < JOB_ORDER_BLOCK; i++)
+		active_us = max_u64(active_us, entry_active_us(slots[i].entry));
+	*cost += JOB_ORDER_BLOCK;
+	order->block_active_us[block] = active_us;
+	return active_us;
 }

@@ -1,4 +1,5 @@
 /* Cursor paging of the director's listings. */
+#include "core/base/minmax.h"
 #include "core/proto/listing_query.h"
 #include "sched/director/model/job_index.h"
 #include "test/unit/sched/director_talk.h"
@@ -168,6 +169,54 @@ static void order_handles_equal_and_late_stamps(void **state)
 	job_order_fini(&order);
 }
 
+static void expect_block_times(struct job_order *order, uint32_t block)
+{
+	uint64_t expected_us = 1;
+	size_t cost = 0;
+
+	for (uint32_t i = 0; i < JOB_ORDER_BLOCK; i++) {
+		const struct job_entry *entry = order->slots[block * JOB_ORDER_BLOCK + i].entry;
+
+		if (entry && entry->attempt > 0)
+			expected_us =
+				max_u64(expected_us, entry->ended ? entry->ended_us : UINT64_MAX);
+	}
+	assert_int_equal(job_order_block_active_us(order, block, &cost), expected_us);
+	cost = 0;
+	assert_int_equal(job_order_block_active_us(order, block, &cost), expected_us);
+	assert_int_equal(cost, 1);
+}
+
+static void block_times_follow_every_change(void **state)
+{
+	static struct job_entry entries[512];
+	bool present[512] = {0};
+	struct job_order order = {0};
+	unsigned seed = 1;
+
+	(void)state;
+	for (uint32_t round = 0; round < 20000; round++) {
+		const uint32_t i = (uint32_t)rand_r(&seed) % 512;
+		const int choice = rand_r(&seed);
+		/* Phases without additions make the order compact itself. */
+		const bool is_shrinking = round / 1000 % 2;
+
+		entries[i] = (struct job_entry){.submitted_us = i,
+						.attempt = choice % 7 != 0,
+						.ended = choice % 101 != 0,
+						.ended_us = (uint64_t)rand_r(&seed)};
+		if (present[i] && choice % 3 == 0) {
+			job_order_note_change(&order, &entries[i]);
+		} else if (present[i] || !is_shrinking) {
+			(present[i] ? job_order_remove : job_order_add)(&order, &entries[i]);
+			present[i] = !present[i];
+		}
+		if (order.count >= JOB_ORDER_BLOCK)
+			expect_block_times(&order, round % (order.count / JOB_ORDER_BLOCK));
+	}
+	job_order_fini(&order);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -176,6 +225,7 @@ int main(void)
 		cmocka_unit_test(bad_cursor_is_refused),
 		cmocka_unit_test(workers_and_plans_continue_past_a_full_page),
 		cmocka_unit_test(order_handles_equal_and_late_stamps),
+		cmocka_unit_test(block_times_follow_every_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
