@@ -5,7 +5,7 @@ import { Driver } from './driver.js';
 import { control, createToken, finish, lab, rows, submit, until, witan } from './lab.js';
 
 const PAGES = ['/', '/jobs', '/run', '/services', '/calendar', '/workers', '/workers/w1', '/members', '/audit',
-  '/usage', '/limits', '/groups', '/users', '/tokens', '/invites', '/director', '/activity'];
+  '/usage', '/limits', '/groups', '/users', '/tokens', '/invites', '/activity', '/director'];
 
 const ui = await Driver.open();
 const { page, test } = ui;
