@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/base/text.h"
@@ -36,6 +37,13 @@ bool status_line_enable(void)
 	line.stdout_is_terminal = isatty(STDOUT_FILENO);
 	line.is_dumb = !type || strcmp(type, "dumb") == 0;
 	return line.is_enabled;
+}
+
+bool status_line_is_stdout_piped(void)
+{
+	struct stat out;
+
+	return fstat(STDOUT_FILENO, &out) == 0 && (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode));
 }
 
 /* The last column stays empty, because some terminals wrap as soon as it is written. */

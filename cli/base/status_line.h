@@ -12,6 +12,8 @@
 
 /* Returns false if stderr is no terminal. Without this call, the other functions do nothing. */
 bool status_line_enable(void);
+/* The reader of a pipe, such as tee or less, may write to the terminal at any time. */
+bool status_line_is_stdout_piped(void);
 /* The most bytes that the line can have now. */
 uint32_t status_line_width(void);
 /* Sanitizes and cuts the text. Does nothing in a background process, or if it could not put the

@@ -135,6 +135,8 @@ int pipeline_run(const struct pipeline *pipeline, struct client *c)
 	struct window w = {.pipeline = pipeline, .client = c, .answered_ms = monotonic_ms()};
 
 	while (w.finished < pipeline->item_count) {
+		if (client_is_interrupted(c))
+			return client_fail(c, EXIT_INTERRUPTED, "interrupted");
 		if (is_late(&w)) {
 			snprintf(c->error, sizeof(c->error), "timed out with %u of %u left",
 				 pipeline->item_count - w.finished, pipeline->item_count);

@@ -168,7 +168,7 @@ static int run_fetch(struct command_context *ctx)
 		code = command_connect(ctx);
 	if (code != EXIT_OK)
 		return code;
-	return gathers ? gather_results(ctx->line, ctx->client, job)
+	return gathers ? gather_results(ctx->line, ctx->client, job, NULL)
 		       : download_results(ctx->client, job, directory ? directory : ".");
 }
 
@@ -482,11 +482,13 @@ static const struct command subcommands[] = {
 	{
 		.name = "fetch",
 		.summary = "Download the result files of an ended job",
-		.description = "Copies the paths that the job was given with --download, and "
-			       "replaces local files of the same names. For an array, the files of "
-			       "all elements are merged, unless you use --results. After a "
-			       "complete download by the job's owner, the cluster need not keep "
-			       "them.",
+		.description =
+			"Copies the paths that the job was given with --download, and "
+			"replaces local files of the same names. For an array, the files of "
+			"all elements are merged, unless you use --results, which "
+			"also waits for the job, and stores each element when it ends. After a "
+			"complete download by the job's owner, the cluster need not keep "
+			"them.",
 		.arguments = {JOB_ARGUMENT(VALUE_JOB)},
 		.options = {fetch_options},
 		.examples = {"witan job fetch 3ce67dc0 --to results",

@@ -1,9 +1,10 @@
-/* Uploads a job's files again, retries it with them, waits for it and gathers its results. */
+/* Uploads a job's files again, retries it with them, and gathers its results while it waits. */
 #include "cli/cmd/job_rerun.h"
 
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/common.h"
 #include "cli/job/failed_elements.h"
@@ -101,7 +102,7 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 		return fail(EXIT_ERROR,
 			    "job %.8s has succeeded, so there is nothing to run again; `witan job "
 			    "fetch %.8s --results %s` gets its results",
-			    id.s, id.s, results ? results : "DIRECTORY");
+			    id.s, id.s, results ? shell_word(results).s : "DIRECTORY");
 	if (job->is_cancelled)
 		return fail(EXIT_ERROR, "job %.8s was cancelled, which is final; submit it again",
 			    id.s);
@@ -145,8 +146,6 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 		code = send_rerun(c, &request);
 	if (code == EXIT_OK)
 		upload_origin_save(&origin, job);
-	if (code == EXIT_OK)
-		prompt_release_interrupts(); /* the upload caught them, and the wait does not check */
 	return code;
 }
 
@@ -164,9 +163,13 @@ static int wait_and_gather(struct command_context *ctx, const struct job_facts *
 {
 	const struct id_text id = id_text(job->id);
 	const char *results = option_value(ctx->line, "--results");
+	const int gathered = results ? gather_results(ctx->line, ctx->client, id.s, NULL) : EXIT_OK;
+
+	if (gathered == EXIT_INTERRUPTED)
+		gather_mention(ctx->line, job->id);
+	prompt_release_interrupts(); /* the wait does not check for them */
 	const int code =
 		wait_for_jobs(ctx->client, (const char *[]){id.s}, 1, 0, ctx->format, false);
-	const int gathered = results ? gather_results(ctx->line, ctx->client, id.s) : EXIT_OK;
 
 	if (!results && code == EXIT_OK && job->has_downloads)
 		fail(EXIT_OK, "`witan job fetch %.8s` downloads the results", id.s);

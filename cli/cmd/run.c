@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/base/status_line.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -46,8 +47,48 @@ static void report_failure(const struct follow_result *result)
 static int fetch_results(struct command_context *ctx, struct id job, bool has_results)
 {
 	if (option_is_set(ctx->line, "--results"))
-		return gather_results(ctx->line, ctx->client, id_text(job).s);
+		return gather_results(ctx->line, ctx->client, id_text(job).s, NULL);
 	return has_results ? download_results(ctx->client, id_text(job).s, ".") : EXIT_OK;
+}
+
+/* Like follow_array(), but the output comes from the directory, where the history cannot take it
+ * away. If gathering stops, this still waits for the job. */
+static int gather_array(struct command_context *ctx, const struct follow_options *options,
+			struct follow_result *out, int *gather_code)
+{
+	struct gather_output output = {.label_ranks = options->label_ranks,
+				       .shows_progress = options->report_progress &&
+							 !status_line_is_stdout_piped()};
+	struct follow_options array = *options;
+
+	*gather_code = gather_results(ctx->line, ctx->client, id_text(options->job).s, &output);
+	if (output.is_closed) {
+		*out = (struct follow_result){.stdout_closed = true};
+		return EXIT_OK;
+	}
+	if (*options->interrupted)
+		return EXIT_INTERRUPTED;
+	array.wait_for_array = true;
+	const int code = follow_job(ctx->client, &array, out);
+
+	out->output_cut = output.is_cut;
+	return code;
+}
+
+static int report_incomplete(struct id job, const char *directory, int download_code)
+{
+	if (!directory)
+		return fail(EXIT_RUN_FAILED,
+			    "the job succeeded, but its download is incomplete; `witan job fetch "
+			    "%.8s` tries again",
+			    id_text(job).s);
+	if (download_code == EXIT_USAGE) /* it was taken after the submission */
+		return fail(EXIT_RUN_FAILED,
+			    "the job succeeded; `witan job fetch %.8s --results DIRECTORY` gathers "
+			    "its results in a new directory",
+			    id_text(job).s);
+	return fail(EXIT_RUN_FAILED, "job %.8s succeeded, but its results in %s are incomplete",
+		    id_text(job).s, directory);
 }
 
 static int follow_to_end(struct command_context *ctx, struct id job, bool has_results,
@@ -67,7 +108,12 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 	c->interrupted = options.interrupted;
 	int code = follow_job(c, &options, &result);
 
-	if (code == EXIT_OK && result.is_array)
+	const bool gathers_array = code == EXIT_OK && result.is_array && directory;
+	int download_code = EXIT_OK;
+
+	if (gathers_array)
+		code = gather_array(ctx, &options, &result, &download_code);
+	else if (code == EXIT_OK && result.is_array)
 		code = follow_array(c, &options, &result);
 	if (code == EXIT_INTERRUPTED) {
 		code = handle_interrupt(c, job, *options.interrupted);
@@ -89,23 +135,16 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 				"to a file and use --download\n");
 	code = follow_exit_code(&result);
 	const bool downloads = !result.stdout_closed && result.state != JOB_CANCELLED;
-	const int download_code = downloads ? fetch_results(ctx, job, has_results) : EXIT_OK;
 
-	if (!downloads)
+	if (downloads && !gathers_array)
+		download_code = fetch_results(ctx, job, has_results);
+	if (gathers_array ? result.stdout_closed : !downloads)
 		gather_mention(ctx->line, job);
 	if (result.is_array && result.state == JOB_FAILED && !result.stdout_closed)
 		failed_elements_report(c, job, directory);
 	if (download_code == EXIT_OK || code != EXIT_OK)
 		return code;
-	if (directory && download_code == EXIT_USAGE) /* it was taken while the job ran */
-		return fail(EXIT_RUN_FAILED,
-			    "the job succeeded; `witan job fetch %.8s --results DIRECTORY` gathers "
-			    "its results in a new directory",
-			    id_text(job).s);
-	return fail(EXIT_RUN_FAILED,
-		    "the job succeeded, but its download is incomplete; `witan job fetch %.8s%s%s` "
-		    "tries again",
-		    id_text(job).s, directory ? " --results " : "", directory ? directory : "");
+	return report_incomplete(job, directory, download_code);
 }
 
 /* Nobody else can connect to the terminal, so the job is of no use without us. */

@@ -33,19 +33,25 @@
 struct downloader {
 	struct client *c;
 	const char *directory;
-	struct buffer patterns; /* NUL-terminated */
-	struct files_child unpacker;
+	struct buffer patterns;      /* NUL-terminated */
+	struct files_child unpacker; /* unless there is a series */
+	int archive_fd;              /* to either unpacker, once has_archives is set */
+	bool has_archives;
 	struct transfer_meter meter;
-	struct element_download *element; /* NULL unless it is one of a series */
-	struct id_map *unreachable;       /* workers not to wait for again */
-	int64_t failing_since_ms;         /* 0 after progress */
-	uint64_t submitted_us;            /* on this machine's clock; 0 if it is unknown */
+	struct download_series *series; /* NULL for a merged download, like `element` */
+	struct element_download *element;
+	struct id_map *unreachable; /* workers not to wait for again */
+	int64_t failing_since_ms;   /* 0 after progress */
+	uint64_t submitted_us;      /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	uint32_t never_saved;  /* of those; they have nothing to confirm */
 	bool has_lost_archive; /* its worker lacks one that was saved, or may have been */
-	bool is_complete;      /* everything that was saved has been stored */
-	uint32_t released;     /* archives that the owner has given up, and that are gone */
-	bool is_single;        /* there is one archive, so its size is the total */
+	bool has_silent_worker;
+	bool has_no_room;
+	bool has_damage;
+	bool is_complete;  /* everything that was saved has been stored */
+	uint32_t released; /* archives that the owner has given up, and that are gone */
+	bool is_single;    /* there is one archive, so its size is the total */
 	bool is_array;
 	struct result_losses *losses;
 	bool has_unmatched_pattern;
@@ -71,6 +77,28 @@ static bool should_retry(struct downloader *d, int code)
 	       (d->c->fd >= 0 || client_reconnect(d->c, AGENT_RESTART_TIMEOUT_MS));
 }
 
+static bool begin_in_series(struct downloader *d, const struct results_reader *reader)
+{
+	struct unpack_request request = {.unchanged_start = reader->changed_size,
+					 .unchanged_end = reader->end - RESULTS_HEADER_SIZE};
+
+	snprintf(request.directory, sizeof(request.directory), "%s", d->directory);
+	d->has_archives =
+		series_unpacker_begin(&d->series->unpacker, buffer_bytes(&d->patterns), &request);
+	d->archive_fd = d->series->unpacker.archive_fd;
+	return d->has_archives;
+}
+
+/* Returns false if the unpacker has reported an error. */
+static bool end_in_series(struct downloader *d, bool is_abandoned)
+{
+	const enum unpack_result result =
+		series_unpacker_end(&d->series->unpacker, d->directory, is_abandoned);
+
+	d->has_no_room = d->has_no_room || result == UNPACK_NO_ROOM;
+	return result == UNPACK_DONE;
+}
+
 /* Only the first archive contributes unchanged files. */
 static bool start_unpacker(struct downloader *d, const struct results_reader *reader)
 {
@@ -79,15 +107,19 @@ static bool start_unpacker(struct downloader *d, const struct results_reader *re
 				 reader->changed_size, '\0', reader->end - RESULTS_HEADER_SIZE,
 				 '\0', d->submitted_us);
 
-	return buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
-	       files_child_start(&d->unpacker, d->element ? "unpack-unsynced" : "unpack",
-				 d->directory, buffer_bytes(&d->patterns), STDIN_FILENO);
+	if (d->series)
+		return begin_in_series(d, reader);
+	d->has_archives = buffer_append(&d->patterns, bytes_of(range, (size_t)len + 1)) == OK &&
+			  files_child_start(&d->unpacker, "unpack", d->directory,
+					    buffer_bytes(&d->patterns), STDIN_FILENO);
+	d->archive_fd = d->unpacker.fd;
+	return d->has_archives;
 }
 
 static bool write_stream(struct downloader *d, struct bytes data)
 {
 	while (data.len > 0) {
-		const ssize_t n = write(d->unpacker.fd, data.data, data.len);
+		const ssize_t n = write(d->archive_fd, data.data, data.len);
 
 		if (n < 0)
 			return false;
@@ -143,6 +175,11 @@ static int await_chunk(struct downloader *d, size_t slot, struct bytes *body)
 static int read_next(struct downloader *d, const struct results_reader *reader, uint64_t *requested,
 		     struct bytes *body)
 {
+	if (d->element && d->element->first_block.len > 0) {
+		*body = buffer_bytes(&d->element->first_block);
+		d->element->first_block.len = 0;
+		return EXIT_OK;
+	}
 	if (!results_reader_wants_block(reader)) {
 		buffer_clear(&d->arguments);
 		results_reader_encode(reader, &d->arguments);
@@ -165,14 +202,15 @@ static int read_next(struct downloader *d, const struct results_reader *reader, 
 
 static int deliver(struct downloader *d, const struct results_reader *reader, struct bytes entries)
 {
-	if (!d->unpacker.pid && !start_unpacker(d, reader))
+	if (!d->has_archives && !start_unpacker(d, reader))
 		return client_fail(d->c, EXIT_ERROR, "");
 	if (!write_stream(d, entries))
 		return client_fail(d->c, EXIT_ERROR, "");
 	results_reader_scan(reader, entries, d->losses);
 	d->failing_since_ms = 0;
 	d->meter.total = d->is_single ? reader->end : 0;
-	transfer_meter_add(&d->meter, entries.len);
+	if (!d->series) /* the status line shows the elements */
+		transfer_meter_add(&d->meter, entries.len);
 	return EXIT_OK;
 }
 
@@ -273,6 +311,8 @@ static bool count_absent(struct downloader *d, const struct results_reader *read
 		return false;
 	}
 	d->missing++;
+	d->has_damage = d->has_damage || reader->damaged_count > 0;
+	d->has_silent_worker = d->has_silent_worker || may_return;
 	if (d->was_not_found && results_reader_may_have_saved(reader))
 		d->has_lost_archive = true;
 	else if (d->was_not_found)
@@ -285,7 +325,7 @@ static void report_message(struct downloader *d, const char *message)
 	transfer_meter_end(&d->meter, NULL);
 	if (!d->element)
 		fail(EXIT_OK, "%s", message);
-	else if (d->element->series->report_count++ < REPORTS_MAX)
+	else if (d->series->report_count++ < REPORTS_MAX)
 		fail(EXIT_OK, "%s: %s", d->directory, message);
 }
 
@@ -326,7 +366,10 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 		(void)!id_map_add(d->unreachable, source->worker, 0);
 	if (reader->offset > 0 || code == EXIT_DENIED || d->c->fd < 0)
 		return report_failure(d, reader, code);
-	if (count_absent(d, reader, code) && d->missing <= REPORTS_MAX)
+	/* An element's outcome tells more precisely why there is no archive. */
+	const bool is_in_outcome = d->element && d->was_not_found && reader->damaged_count == 0;
+
+	if (count_absent(d, reader, code) && d->missing <= REPORTS_MAX && !is_in_outcome)
 		report_failure(d, reader, code);
 	return EXIT_OK;
 }
@@ -360,19 +403,34 @@ static void report_loss(void *context, const struct result_loss *loss)
 		d->may_lack_versions = true;
 }
 
-static int read_page(struct downloader *d, const struct results_request *request,
-		     struct results_page *page)
+static int request_page(struct downloader *d, const struct results_request *request,
+			struct bytes *body)
 {
-	struct bytes body;
-
+	if (d->element && d->element->page.len > 0) {
+		*body = buffer_bytes(&d->element->page);
+		d->element->page.len = 0;
+		return EXIT_OK;
+	}
 	buffer_clear(&d->arguments);
 	if (results_request_encode(request, &d->arguments) != OK)
 		return fail(EXIT_USAGE, "`%s` is not a job id", request->prefix);
 	const int code = client_call(d->c, RPC_JOB_RESULTS, id_none, buffer_bytes(&d->arguments),
-				     READ_TIMEOUT_MS, &body);
+				     READ_TIMEOUT_MS, body);
+
+	if (code == EXIT_OK || code == EXIT_INTERRUPTED)
+		return code;
+	d->has_lost_archive = d->element && d->c->error_kind == RPC_ERROR_NOT_FOUND;
+	return d->has_lost_archive ? code : fail(code, "%s", d->c->error);
+}
+
+static int read_page(struct downloader *d, const struct results_request *request,
+		     struct results_page *page)
+{
+	struct bytes body = {0};
+	const int code = request_page(d, request, &body);
 
 	if (code != EXIT_OK)
-		return fail(code, "%s", d->c->error);
+		return code;
 	buffer_clear(&d->patterns);
 	if (results_page_decode(body, page) != OK ||
 	    buffer_append(&d->patterns, page->download) != OK ||
@@ -406,7 +464,7 @@ static int copy_page(struct downloader *d, const struct results_page *page)
 	for (uint32_t i = 0; i < page->count; i++) {
 		struct results_reader reader;
 
-		results_reader_init(&reader, &page->sources[i], d->unpacker.pid != 0);
+		results_reader_init(&reader, &page->sources[i], d->has_archives);
 		const int code = copy_archive(d, &reader);
 
 		if (results_reader_is_done(&reader))
@@ -421,10 +479,10 @@ static int copy_page(struct downloader *d, const struct results_page *page)
 /* Returns false if it has reported an error. */
 static bool finish_unpacking(struct downloader *d)
 {
-	if (!d->unpacker.pid)
+	if (!d->has_archives)
 		return true;
 	(void)write_stream(d, results_trailer());
-	if (!files_child_finish(&d->unpacker))
+	if (d->series ? !end_in_series(d, false) : !files_child_finish(&d->unpacker))
 		return false;
 	result_losses_finish(d->losses);
 	return true;
@@ -447,7 +505,6 @@ static int copy_all(struct downloader *d, const char *job)
 		request.cursor = page.cursor;
 	} while (request.cursor != 0);
 	transfer_meter_end(&d->meter, NULL);
-	const bool has_archives = d->unpacker.pid != 0;
 	const bool is_unpacked = finish_unpacking(d);
 
 	d->is_complete = is_unpacked && d->missing == d->never_saved && page.forgotten == 0;
@@ -460,17 +517,17 @@ static int copy_all(struct downloader *d, const char *job)
 	if (d->missing > 1)
 		return fail(EXIT_ERROR, "the files of %u elements or steps are missing",
 			    d->missing);
-	if (d->missing == 0 && !has_archives && d->released > 0)
+	if (d->missing == 0 && !d->has_archives && d->released > 0)
 		return fail(
 			EXIT_ERROR,
 			"there are no files to download: they were fetched earlier, or deleted");
-	if (d->missing == 0 && !has_archives)
+	if (d->missing == 0 && !d->has_archives)
 		return fail(EXIT_ERROR, "there are no files to download: the job did not run, or "
 					"ended while it waited to run again");
 	return d->missing == 0 && is_unpacked && !d->has_unmatched_pattern ? EXIT_OK : EXIT_ERROR;
 }
 
-static void warn_unconfirmed(const char *job, const char *advice)
+void download_warn_unconfirmed(const char *job, const char *advice)
 {
 	fail(EXIT_OK,
 	     "warning: this copy may lack some files, so the results are not confirmed, and stay "
@@ -480,8 +537,7 @@ static void warn_unconfirmed(const char *job, const char *advice)
 	     advice, job);
 }
 
-/* The files are here, so a failure only warns. */
-static void confirm(struct client *c, const struct results_release_request *confirmation)
+void download_confirm(struct client *c, const struct results_release_request *confirmation)
 {
 	if (client_call(c, RPC_RESULTS_CONFIRM, id_none,
 			ARGUMENTS(results_release_request_encode, confirmation), CONFIRM_TIMEOUT_MS,
@@ -501,6 +557,8 @@ static int download(struct downloader *d, const char *job)
 	const int code = copy_all(d, job);
 
 	files_child_abandon(&d->unpacker); /* it has finished, unless `code` is a failure */
+	if (d->series)
+		(void)end_in_series(d, true);
 	transfer_meter_end(&d->meter, code == EXIT_OK && !d->element ? "downloaded" : NULL);
 	for (size_t i = 0; i <= SINGLE_SLOT; i++)
 		buffer_fini(&d->reads[i].response);
@@ -529,62 +587,86 @@ int download_results(struct client *c, const char *job, const char *directory)
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
 			 d.confirmation.prefix);
 	if (d.is_complete && !d.may_lack_versions)
-		confirm(c, &d.confirmation);
+		download_confirm(c, &d.confirmation);
 	else if (d.is_complete || d.has_lost_archive) /* another try would not help */
-		warn_unconfirmed(d.confirmation.prefix, advice);
+		download_warn_unconfirmed(d.confirmation.prefix, advice);
 	return code;
 }
 
 /* --- Element by element --- */
 
-int download_series_begin(struct download_series *series, struct client *c, struct id job)
+void download_series_init(struct download_series *series, struct client *c)
 {
-	struct results_request request = {.confirms = true};
-	struct results_page page;
-	struct bytes body;
-
 	*series = (struct download_series){.c = c};
 	id_map_init(&series->unreachable, WORKER_TABLE_MAX);
-	id_format(job, request.prefix);
-	const int code = client_call_or_fail(c, RPC_JOB_RESULTS,
-					     ARGUMENTS(results_request_encode, &request), &body);
-
-	if (code != EXIT_OK)
-		return code;
-	if (results_page_decode(body, &page) != OK)
-		return fail_bad_response();
-	id_format(job, series->confirmation.prefix);
-	series->confirmation.receipt = page.receipt;
-	series->has_files = page.download.len > 0;
-	return EXIT_OK;
-}
-
-int download_element(struct element_download *element)
-{
-	struct download_series *series = element->series;
-	struct downloader d = {.c = series->c,
-			       .directory = element->directory,
-			       .element = element,
-			       .unreachable = &series->unreachable};
-	const int code = series->has_files ? download(&d, id_text(element->job).s) : EXIT_OK;
-
-	element->is_complete = !series->has_files || d.is_complete;
-	element->lacks_path = d.has_unmatched_pattern;
-	series->may_lack_versions = series->may_lack_versions || d.may_lack_versions;
-	return code;
-}
-
-void download_series_confirm(const struct download_series *series)
-{
-	if (!series->has_files || series->confirmation.receipt == 0)
-		return;
-	if (series->may_lack_versions)
-		warn_unconfirmed(series->confirmation.prefix, "");
-	else
-		confirm(series->c, &series->confirmation);
 }
 
 void download_series_fini(struct download_series *series)
 {
+	series_unpacker_fini(&series->unpacker);
 	id_map_fini(&series->unreachable);
+}
+
+void download_prefetch_page(struct download_series *series, struct prefetch *prefetch,
+			    struct element_download *element)
+{
+	struct results_request request = {.confirms = true};
+
+	id_format(element->job, request.prefix);
+	prefetch_send(prefetch, series->c, RPC_JOB_RESULTS, id_none,
+		      ARGUMENTS(results_request_encode, &request), &element->page);
+}
+
+/* Not from a node that takes a read for a confirmation, because the block may never be stored. */
+void download_prefetch_block(struct download_series *series, struct prefetch *prefetch,
+			     struct element_download *element)
+{
+	AUTO_BUFFER arguments = BUFFER_INIT(FILE_MESSAGE_MAX);
+	struct results_page page;
+	struct results_reader reader;
+
+	if (results_page_decode(buffer_bytes(&element->page), &page) != OK || page.count != 1 ||
+	    !page.sources[0].keeps_promise ||
+	    id_map_find(&series->unreachable, page.sources[0].worker) != ID_MAP_NONE)
+		return;
+	results_reader_init(&reader, &page.sources[0], false);
+	results_reader_encode(&reader, &arguments);
+	prefetch_send(prefetch, series->c, RPC_OUTPUT, reader.source.worker,
+		      buffer_bytes(&arguments), &element->first_block);
+	results_reader_fini(&reader);
+}
+
+static enum download_outcome outcome_of(const struct downloader *d, int code)
+{
+	if (d->has_no_room)
+		return DOWNLOAD_NO_ROOM;
+	if (d->is_complete)
+		return d->never_saved > 0 ? DOWNLOAD_NEVER_SAVED : DOWNLOAD_STORED;
+	if (d->has_silent_worker || client_is_retryable(code))
+		return DOWNLOAD_UNREACHABLE;
+	return d->has_lost_archive && !d->has_damage ? DOWNLOAD_REMOVED : DOWNLOAD_FAILED;
+}
+
+int download_element(struct download_series *series, struct element_download *element)
+{
+	struct downloader d = {.c = series->c,
+			       .directory = element->directory,
+			       .series = series,
+			       .element = element,
+			       .unreachable = &series->unreachable};
+	const int code = download(&d, id_text(element->job).s);
+
+	element->outcome = outcome_of(&d, code);
+	element->lacks_path = d.has_unmatched_pattern;
+	element->may_lack_versions = d.may_lack_versions;
+	element->receipt = d.confirmation.receipt;
+	if (client_is_interrupted(d.c))
+		return EXIT_INTERRUPTED;
+	return code == EXIT_DENIED || d.c->fd < 0 ? code : EXIT_OK;
+}
+
+void element_download_fini(struct element_download *element)
+{
+	buffer_fini(&element->page);
+	buffer_fini(&element->first_block);
 }

@@ -1,7 +1,8 @@
 /* Copies the result files of an ended job or array from its workers. */
 #pragma once
 
-#include "cli/client/local.h"
+#include "cli/client/prefetch.h"
+#include "cli/job/series_unpacker.h"
 #include "core/base/id_map.h"
 #include "sched/api/files.h"
 
@@ -9,30 +10,49 @@
  * code. */
 int download_results(struct client *c, const char *job, const char *directory);
 
-/* Downloads of one element at a time, which are confirmed together. Functions print their errors and
- * return the exit code. The client must catch interrupts. */
+/* --- Element by element. The client must catch interrupts. --- */
+
 struct download_series {
 	struct client *c;
-	bool has_files; /* the job was given --download */
-	struct results_release_request confirmation;
+	struct series_unpacker unpacker;
 	struct id_map unreachable; /* workers not to wait for again */
 	uint32_t report_count;     /* only the first messages are printed */
-	bool may_lack_versions;
+};
+
+/* What has become of an element's files. */
+enum download_outcome {
+	DOWNLOAD_STORED,
+	DOWNLOAD_NEVER_SAVED, /* all that it did save is stored */
+	DOWNLOAD_REMOVED,     /* from the worker */
+	DOWNLOAD_UNREACHABLE,
+	DOWNLOAD_NO_ROOM, /* in the directory */
+	DOWNLOAD_FAILED,  /* for a reason that has been printed */
 };
 
 struct element_download {
-	struct download_series *series;
 	struct id job;
 	const char *directory;
 	bool has_succeeded; /* otherwise it need not have left a file for every path */
-	bool lacks_path;    /* set if it succeeded, and left none for one */
-	bool is_complete;   /* set if all that it saved is stored, even if that is nothing */
+	struct buffer page; /* responses that have been prefetched, or empty */
+	struct buffer first_block;
+
+	enum download_outcome outcome;
+	bool lacks_path; /* it succeeded, and left no file for a path */
+	bool may_lack_versions;
+	uint64_t receipt;
 };
 
-/* Fails unless the job has ended. Call download_series_fini() in either case. */
-int download_series_begin(struct download_series *series, struct client *c, struct id job);
-/* Does not sync the files. */
-int download_element(struct element_download *element);
-/* Call once the files of all elements are durable. */
-void download_series_confirm(const struct download_series *series);
+void download_series_init(struct download_series *series, struct client *c);
 void download_series_fini(struct download_series *series);
+/* Both are optional, and the second needs the response to the first. */
+void download_prefetch_page(struct download_series *series, struct prefetch *prefetch,
+			    struct element_download *element);
+void download_prefetch_block(struct download_series *series, struct prefetch *prefetch,
+			     struct element_download *element);
+/* Does not sync the files. Returns the exit code of a failure that any element would have. */
+int download_element(struct download_series *series, struct element_download *element);
+void element_download_fini(struct element_download *element);
+
+/* The files are here, so a failure only warns. */
+void download_confirm(struct client *c, const struct results_release_request *confirmation);
+void download_warn_unconfirmed(const char *job, const char *advice);

@@ -13,8 +13,6 @@
 #include "core/os/process.h"
 #include "sched/api/files.h"
 
-#define PIPE_BYTES (1 << 20)
-
 /* Returns an errno value. */
 static int spawn(struct files_child *child, const char **argv, int child_fd)
 {
@@ -29,7 +27,7 @@ static int spawn(struct files_child *child, const char **argv, int child_fd)
 	}
 	if (pipe2(fds, O_CLOEXEC) != 0)
 		return errno;
-	(void)fcntl(fds[0], F_SETPIPE_SZ, PIPE_BYTES);
+	(void)fcntl(fds[0], F_SETPIPE_SZ, FILES_PIPE_BYTES);
 	/* After Ctrl-C it finds the pipe closed, and removes a half-written file. */
 	const struct process_options options = {.argv = (char *const *)argv,
 						.fds = {{fds[child_fd], child_fd}},

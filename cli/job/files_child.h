@@ -7,6 +7,7 @@
 #include "core/base/bytes.h"
 
 #define FILES_CHILD_SOCKET (-1)
+#define FILES_PIPE_BYTES   (1 << 20)
 
 struct files_child {
 	pid_t pid; /* 0 if it is not running */

@@ -1,326 +1,208 @@
-/* Visits the elements in index order, beside the entries that the directory had, and builds its new
- * index. The results are confirmed only after that index is durable and has every element. */
+/* Gathers each element when it ends.
+ *
+ * While the job runs, a round reads its counts, and then visits the elements that have started until
+ * it has found as many ended ones. Once the job has ended, a last round visits them all, because any
+ * may have run again or be unreachable no longer.
+ *
+ * An element is confirmed only after its files and its entry in the index are durable. */
 #include "cli/job/gather.h"
 
-#include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
-#include "cli/job/download.h"
+#include "cli/client/failover.h"
+#include "cli/client/pipeline.h"
+#include "cli/job/element_store.h"
 #include "cli/job/element_values.h"
-#include "cli/job/follow.h"
-#include "cli/job/results_directory.h"
+#include "cli/job/live_progress.h"
 #include "cli/job/results_table.h"
-#include "core/base/bytes_ops.h"
-#include "sched/api/column_reader.h"
-#include "sched/api/job_columns.h"
+#include "core/base/backoff.h"
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/api/jobs.h"
 
 #define REQUEST_TIMEOUT_MS 10000
+/* Between rounds. It doubles while no element ends. */
+#define PAUSE_MIN_MS 50u
+#define PAUSE_MAX_MS 1000u
+/* A save syncs the file system and rewrites the table, so it waits this many times as long as the
+ * last one took. */
+#define SAVE_SPACING 4
 
-/* A job's detail, which outlasts further requests. */
-struct detail {
-	struct buffer body;
-	struct table table;
+struct element {
+	struct results_entry entry; /* its line is empty until it has a row */
+	struct buffer line;         /* unless the entry borrows that from the directory */
+	enum results_gap gap;
+	bool has_ended, has_succeeded;
+	bool is_stale; /* it has been seen waiting or running since its entry was made */
+	bool needs_confirmation;
 };
 
 struct gatherer {
 	struct client *c;
-	struct id job;
-	bool is_array;
-	struct job_array range;
-	struct buffer range_storage;
-
+	struct job_elements job;
+	struct gather_output *output; /* may be NULL */
 	struct results_directory directory;
-	struct bytes earlier;  /* the directory's entries that have not been visited */
-	struct buffer entries; /* the new ones */
 	struct buffer header_line;
 	struct element_names names;
-	struct download_series downloads;
+	struct element_store store;
 
-	uint32_t forgotten;  /* elements that left the history before they were stored */
-	uint32_t incomplete; /* elements of which files or output are missing */
-	uint32_t unsaved;    /* elements that saved no files, and lack nothing else */
-	uint32_t succeeded;
-	uint32_t lacking_path; /* of those, the ones that left no file for a --download path */
+	/* By position in the array, as far as rounds have come. */
+	struct element *elements;
+	uint32_t count, capacity;
+	struct bytes earlier; /* the directory's entries beyond those */
+	uint32_t ended_count;
+	uint32_t first_open; /* all before it have ended */
+	uint32_t printed_count;
+	bool is_last_round;
+
+	bool needs_save;
+	int64_t next_save_ms;
 };
 
-/* --- Reading jobs --- */
+/* The details of some elements, or of the job. */
+struct batch {
+	struct gatherer *g;
+	uint32_t count;
+	uint32_t positions[PREFETCH_MAX];
+	struct job_detail details[PREFETCH_MAX]; /* empty if the director has forgotten one */
+	int code;
+};
 
-static void detail_fini(struct detail *detail)
+/* Unlike client_call(), this waits for a director for as long as it takes. */
+static int run_pipeline(struct gatherer *g, const struct pipeline *pipeline)
 {
-	table_fini(&detail->table);
-	buffer_fini(&detail->body);
+	const int code = pipeline_run(pipeline, g->c);
+
+	failover_end(g->c);
+	return code == EXIT_OK || code == EXIT_INTERRUPTED ? code : fail(code, "%s", g->c->error);
 }
 
-#define AUTO_DETAIL __attribute__((cleanup(detail_fini))) struct detail
+/* --- Saving and confirming --- */
 
-/* Leaves the message in the client's `error`. */
-static int detail_read(struct client *c, const char *job, struct detail *out)
+struct confirmations {
+	const struct gatherer *g;
+	uint32_t *positions;
+	uint32_t count, capacity;
+};
+
+static enum err encode_confirmation(void *context, uint32_t item, struct buffer *arguments)
 {
-	struct bytes body;
-	const int code = client_call(c, RPC_JOB, id_none, ARGUMENTS(job_request_encode, job),
-				     REQUEST_TIMEOUT_MS, &body);
+	const struct confirmations *list = context;
+	const struct results_entry *entry = &list->g->elements[list->positions[item]].entry;
+	struct results_release_request request = {.receipt = entry->receipt};
 
-	if (code != EXIT_OK)
-		return code;
-	buffer_init(&out->body, body.len);
-	buffer_must_append(&out->body, body);
-	if (table_decode(buffer_bytes(&out->body), &out->table) != OK)
-		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	return EXIT_OK;
+	snprintf(request.prefix, sizeof(request.prefix), "%.*s", (int)JOB_REF_LEN,
+		 job_elements_reference(&list->g->job, entry->index).s);
+	return results_release_request_encode(&request, arguments);
 }
 
-static struct listing_cell detail_cell(const struct detail *detail, enum job_column column)
+/* An element that has run again or left the history needs none. */
+static bool ignore_response(void *context, uint32_t item, const struct rpc_response *response)
 {
-	return column_read(&detail->table, 0, &job_columns[column]);
+	(void)context;
+	(void)item;
+	(void)response;
+	return true;
 }
 
-static struct id detail_id(const struct detail *detail, enum job_column column)
+static int confirm_elements(struct gatherer *g)
 {
-	return column_read_id(&detail->table, 0, &job_columns[column]);
-}
+	struct confirmations list = {.g = g};
 
-static int read_element(const struct gatherer *g, uint32_t index, struct detail *out)
-{
-	char name[JOB_REF_LEN + 2];
-
-	snprintf(name, sizeof(name), g->is_array ? "%s.%u" : "%s", id_text(g->job).s, index);
-	return detail_read(g->c, name, out);
-}
-
-static int read_job(struct gatherer *g, const char *job)
-{
-	AUTO_DETAIL detail = {0};
-	const int code = detail_read(g->c, job, &detail);
-
-	if (code != EXIT_OK)
-		return fail(code, "%s", g->c->error);
-	const struct bytes indexes = detail_cell(&detail, JOB_COLUMN_ARRAY_INDEXES).text;
-	const struct listing_cell own_index = detail_cell(&detail, JOB_COLUMN_ARRAY_INDEX);
-	const uint32_t index = own_index.kind == CELL_NIL ? 1 : (uint32_t)own_index.number;
-
-	g->job = detail_id(&detail, JOB_COLUMN_ID);
-	g->is_array = indexes.len > 0;
-	g->range = (struct job_array){.first = index, .last = index, .step = 1};
-	if (g->is_array && job_array_parse_list(indexes, &g->range_storage, &g->range))
-		return fail_bad_response();
-	return EXIT_OK;
-}
-
-/* --- Checking the options --- */
-
-static int check_column(const struct columns *inputs, const char *named_by)
-{
-	AUTO_BUFFER list = BUFFER_INIT(SIZE_MAX);
-
-	if (!named_by || columns_find(inputs, bytes_str(named_by)) < inputs->count)
-		return EXIT_OK;
-	if (inputs->count == 0)
-		return fail(EXIT_USAGE, "--results-by needs the columns of --each-row, --each or "
-					"--each-line; leave it out to use the index");
-	for (uint32_t i = 0; i < inputs->count; i++) {
-		buffer_must_append(&list, i > 0 ? BYTES(", ") : BYTES(""));
-		buffer_must_append(&list, inputs->names[i]);
-	}
-	return fail(EXIT_USAGE, "--results-by: there is no column `%s`; the columns are %.*s",
-		    named_by, BYTES_ARG(buffer_bytes(&list)));
-}
-
-int gather_check_options(const struct command_line *line)
-{
-	if (option_is_set(line, "--results-by") && !option_is_set(line, "--results"))
-		return fail(EXIT_USAGE, "--results-by requires --results DIRECTORY");
-	return EXIT_OK;
-}
-
-int gather_check_submission(const struct command_line *line, const struct submission *submission)
-{
-	const char *path = option_value(line, "--results");
-	struct submit_request request;
-	struct columns inputs = {0};
-
-	if (!path)
-		return gather_check_options(line);
-	if (submission->method == RPC_SUBMIT &&
-	    submit_request_decode(buffer_bytes(&submission->request), &request) == OK) {
-		columns_read(request.spec.columns, &inputs);
-		if (inputs.count == 0 && request.spec.lines.count > 0)
-			inputs.names[inputs.count++] = BYTES("line");
-	}
-	const int code = check_column(&inputs, option_value(line, "--results-by"));
-
-	/* With --key, it may turn out to be the job that the directory has. */
-	if (code != EXIT_OK || submission->has_explicit_key)
-		return code;
-	return results_directory_check(path, id_none, NULL);
-}
-
-/* Any element that is still known has the names. */
-static int check_job_column(const struct gatherer *g, const char *named_by)
-{
-	struct columns inputs;
-
-	for (uint32_t i = g->range.first; named_by && i <= g->range.last;
-	     i = job_array_next(&g->range, i)) {
-		AUTO_DETAIL detail = {0};
-		const int code = read_element(g, i, &detail);
-
-		if (code != EXIT_OK && g->c->error_kind == RPC_ERROR_NOT_FOUND)
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (!g->elements[i].needs_confirmation)
 			continue;
-		if (code != EXIT_OK)
-			return fail(code, "%s", g->c->error);
-		element_values_read(&detail.table, 0, &inputs);
-		return check_column(&inputs, named_by);
+		g->elements[i].needs_confirmation = false;
+		GROW(list.positions, list.capacity, list.count + 1, 64);
+		list.positions[list.count++] = i;
 	}
-	return EXIT_OK;
-}
+	const int code = run_pipeline(g, &(struct pipeline){.method = RPC_RESULTS_CONFIRM,
+							    .item_count = list.count,
+							    .context = &list,
+							    .encode = encode_confirmation,
+							    .handle = ignore_response});
 
-static int check_job(struct gatherer *g, const struct command_line *line, const char *job)
-{
-	const char *named_by = option_value(line, "--results-by");
-	int code = read_job(g, job);
-
-	if (code == EXIT_OK)
-		code = check_job_column(g, named_by);
-	if (code == EXIT_OK)
-		code = results_directory_check(option_value(line, "--results"), g->job, named_by);
+	free(list.positions);
 	return code;
 }
 
-int gather_check_job(const struct command_line *line, struct client *c, const char *job)
+static int save(struct gatherer *g)
 {
-	struct gatherer g = {.c = c};
+	AUTO_BUFFER entries = BUFFER_INIT(RESULTS_INDEX_MAX);
+	const int64_t started_ms = monotonic_ms();
+	enum err err = OK;
 
-	if (!option_is_set(line, "--results"))
-		return gather_check_options(line);
-	const int code = check_job(&g, line, job);
+	for (uint32_t i = 0; i < g->count && err == OK; i++)
+		if (g->elements[i].entry.line.len > 0)
+			err = results_index_add_entry(&entries, &g->elements[i].entry);
+	if (err != OK || buffer_append(&entries, g->earlier) != OK)
+		return fail(EXIT_ERROR, "the table of results is too large");
+	const int code = results_directory_save(&g->directory, buffer_bytes(&entries));
 
-	buffer_fini(&g.range_storage);
+	g->needs_save = false;
+	g->next_save_ms = monotonic_ms() + SAVE_SPACING * (monotonic_ms() - started_ms);
 	return code;
+}
+
+/* The last round leaves its elements to one confirmation of the whole job. */
+static int save_if_due(struct gatherer *g)
+{
+	if (!g->needs_save || g->is_last_round || monotonic_ms() < g->next_save_ms)
+		return EXIT_OK;
+	const int code = save(g);
+
+	return code == EXIT_OK ? confirm_elements(g) : code;
 }
 
 /* --- One element --- */
 
-static int follow_into(struct gatherer *g, const struct follow_options *options, struct id worker,
-		       const char *name, bool *is_complete)
+static void add_element(struct gatherer *g)
 {
-	struct follow_result result;
-	const int code = follow_job(g->c, options, &result);
+	const uint32_t index =
+		g->count == 0
+			? g->job.range.first
+			: job_array_next(&g->job.range, g->elements[g->count - 1].entry.index);
+	struct bytes rest = g->earlier;
+	struct results_entry entry;
 
-	if (code == EXIT_INTERRUPTED)
-		return code;
-	if (code != EXIT_OK)
-		return fail(code, "cannot read the output for %s/%s: %s", g->directory.path, name,
-			    g->c->error);
-	if (result.stdout_closed)
-		return fail(EXIT_ERROR, "cannot write the output in %s/%s", g->directory.path,
-			    name);
-	if (result.output_cut)
-		fail(EXIT_OK, "warning: the output in %s/%s has a gap; raise --max-output",
-		     g->directory.path, name);
-	if (result.worker_is_silent)
-		(void)!id_map_add(&g->downloads.unreachable, worker, 0);
-	*is_complete = !result.output_lost;
-	return EXIT_OK;
+	if (results_index_next(&rest, &entry) && entry.index == index)
+		g->earlier = rest;
+	else
+		entry = (struct results_entry){.index = index};
+	GROW(g->elements, g->capacity, g->count + 1, 64);
+	g->elements[g->count++] = (struct element){.entry = entry, .line = BUFFER_INIT(SIZE_MAX)};
 }
 
-/* The director has all of a short output. */
-static bool output_needs_worker(const struct detail *detail)
-{
-	return detail_cell(detail, JOB_COLUMN_STEP_COUNT).number > 1 ||
-	       detail_cell(detail, JOB_COLUMN_STDOUT_BYTES).number > OUTPUT_TAIL_MAX ||
-	       detail_cell(detail, JOB_COLUMN_STDERR_BYTES).number > OUTPUT_TAIL_MAX;
-}
-
-/* Waits for an unreachable worker once, and not for each of its elements. */
-static int store_output(struct gatherer *g, const struct detail *detail, const char *name,
-			bool *is_complete)
-{
-	static const char *const streams[STREAM_COUNT] = {"stdout", "stderr"};
-	struct follow_options options = {.job = detail_id(detail, JOB_COLUMN_ID),
-					 .quiet = true,
-					 .step = "",
-					 .interrupted = g->c->interrupted};
-	const struct id worker = detail_id(detail, JOB_COLUMN_WORKER_ID);
-	int code = EXIT_OK;
-
-	if (id_map_find(&g->downloads.unreachable, worker) != ID_MAP_NONE &&
-	    output_needs_worker(detail))
-		return EXIT_OK;
-	for (uint32_t i = 0; i < STREAM_COUNT && code == EXIT_OK; i++)
-		code = results_directory_create_output(&g->directory, name, streams[i],
-						       &options.files[i]);
-	if (code == EXIT_OK)
-		code = follow_into(g, &options, worker, name, is_complete);
-	for (uint32_t i = 0; i < STREAM_COUNT; i++)
-		if (options.files[i] && fclose(options.files[i]) != 0 && code == EXIT_OK)
-			code = fail(EXIT_ERROR, "cannot write %s/%s/%s: %s", g->directory.path,
-				    name, streams[i], strerror(errno));
-	return code;
-}
-
-/* What is missing of one element is counted. Only a failure that would repeat is returned. */
-static int store_element(struct gatherer *g, const struct detail *detail,
-			 struct results_entry *entry)
-{
-	char path[PATH_MAX + ELEMENT_NAME_MAX];
-	struct element_download download = {
-		.series = &g->downloads,
-		.job = detail_id(detail, JOB_COLUMN_ID),
-		.directory = path,
-		.has_succeeded = detail_cell(detail, JOB_COLUMN_SUCCEEDED).number};
-	bool has_output = false;
-
-	snprintf(path, sizeof(path), "%s/%s", g->directory.path, entry->name);
-	entry->stored_attempt = 0;
-	int code = results_directory_add(&g->directory, entry->name);
-
-	if (code != EXIT_OK)
-		return code;
-	const int files_code = download_element(&download);
-
-	if (files_code == EXIT_INTERRUPTED || files_code == EXIT_DENIED ||
-	    (files_code != EXIT_OK && g->c->fd < 0))
-		return files_code;
-	code = store_output(g, detail, entry->name, &has_output);
-	if (code != EXIT_OK)
-		return code;
-	entry->lacks_path = download.lacks_path;
-	if (files_code == EXIT_OK && has_output)
-		entry->stored_attempt = (uint32_t)detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
-	else if (download.is_complete && has_output)
-		g->unsaved++;
-	else if (g->incomplete++ == 0)
-		fail(EXIT_OK, "%s is incomplete", path);
-	return EXIT_OK;
-}
-
-static void choose_name(struct gatherer *g, const struct columns *inputs,
+/* Elements are first visited in index order, so names do not depend on the order of their ends. */
+static void choose_name(struct gatherer *g, const struct job_detail *detail,
 			struct results_entry *entry)
 {
 	const char *named_by = g->directory.header.named_by;
-	const uint32_t column = columns_find(inputs, bytes_str(named_by));
+	struct columns inputs;
 
-	if (named_by[0] && column < inputs->count)
-		element_names_choose(&g->names, inputs->values[column], entry->index, entry->name);
+	element_values_read(&detail->table, 0, &inputs);
+	const uint32_t column = columns_find(&inputs, bytes_str(named_by));
+
+	if (named_by[0] && column < inputs.count)
+		element_names_choose(&g->names, inputs.values[column], entry->index, entry->name);
 	else
 		snprintf(entry->name, sizeof(entry->name), "%u", entry->index);
 }
 
-/* The array ended before this element could run again, and its output cannot be followed. */
-static bool is_held_back(const struct gatherer *g, const struct detail *detail)
+static uint64_t attempt_of(const struct job_detail *detail)
 {
-	return g->is_array && bytes_equal(detail_cell(detail, JOB_COLUMN_STATE).text,
-					  bytes_str(job_state_name(JOB_STOPPED)));
+	return job_detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
 }
 
-/* Sets the entry's line, which then borrows from `line`, even if it fails. */
-static int update_entry(struct gatherer *g, const struct detail *detail,
-			struct results_entry *entry, struct buffer *line)
+static void write_row(struct gatherer *g, const struct job_detail *detail, struct element *element)
 {
-	const uint64_t attempt = detail_cell(detail, JOB_COLUMN_ATTEMPT).number;
+	struct results_entry *entry = &element->entry;
 	struct columns inputs;
 
 	element_values_read(&detail->table, 0, &inputs);
@@ -328,63 +210,330 @@ static int update_entry(struct gatherer *g, const struct detail *detail,
 		results_table_header(&inputs, &g->header_line);
 		g->directory.header.line = buffer_bytes(&g->header_line);
 	}
-	if (!entry->name[0])
-		choose_name(g, &inputs, entry);
-	results_table_row(&detail->table, entry->index, attempt > 0 ? entry->name : "", &inputs,
-			  line);
-	entry->line = buffer_bytes(line);
-	g->succeeded += detail_cell(detail, JOB_COLUMN_SUCCEEDED).number != 0;
-	if (attempt == 0 ||
-	    (attempt == entry->stored_attempt && results_directory_has(&g->directory, entry->name)))
-		return EXIT_OK;
-	if (!is_held_back(g, detail))
-		return store_element(g, detail, entry);
-	if (g->incomplete++ == 0)
-		fail(EXIT_OK, "element %u waits to run again, so %s/%s is not updated",
-		     entry->index, g->directory.path, entry->name);
-	return EXIT_OK;
+	results_table_row(&detail->table, entry->index, attempt_of(detail) > 0 ? entry->name : "",
+			  &inputs, &element->line);
+	entry->line = buffer_bytes(&element->line);
+	element->has_succeeded = job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
+	g->needs_save = true;
 }
 
-/* An entry without a line is new. */
-static struct results_entry take_earlier(struct gatherer *g, uint32_t index)
+static void mark_ended(struct gatherer *g, struct element *element)
 {
-	struct bytes rest = g->earlier;
-	struct results_entry entry;
-
-	if (!results_index_next(&rest, &entry) || entry.index != index)
-		return (struct results_entry){.index = index};
-	g->earlier = rest;
-	return entry;
+	g->ended_count += !element->has_ended;
+	element->has_ended = true;
 }
 
-/* An element that never ran has a line, but no directory. */
-static bool is_stored(const struct gatherer *g, const struct results_entry *entry)
+/* An element that never ran has a row, but no directory. */
+static bool is_stored(const struct gatherer *g, const struct element *element)
 {
-	return entry->line.len > 0 &&
+	const struct results_entry *entry = &element->entry;
+
+	return entry->line.len > 0 && !element->is_stale &&
 	       (entry->stored_attempt > 0 || !results_directory_has(&g->directory, entry->name));
 }
 
-static int gather_element(struct gatherer *g, uint32_t index)
+static enum results_gap gap_of_stored(const struct results_entry *entry)
 {
-	AUTO_DETAIL detail = {0};
-	AUTO_BUFFER line = BUFFER_INIT(SIZE_MAX);
-	int code = read_element(g, index, &detail);
-	const bool is_forgotten = code != EXIT_OK && g->c->error_kind == RPC_ERROR_NOT_FOUND;
+	return entry->saved_nothing ? GAP_NEVER_SAVED : GAP_NONE;
+}
 
-	if (code != EXIT_OK && !is_forgotten)
-		return code == EXIT_INTERRUPTED ? code : fail(code, "%s", g->c->error);
-	struct results_entry entry = take_earlier(g, index);
+/* Returns whether its files and output have to be copied. */
+static bool visit_element(struct gatherer *g, const struct job_detail *detail,
+			  struct element *element)
+{
+	struct results_entry *entry = &element->entry;
 
-	code = is_forgotten ? EXIT_OK : update_entry(g, &detail, &entry, &line);
-	if (is_forgotten && !is_stored(g, &entry))
-		g->forgotten++;
-	g->lacking_path += !is_forgotten && entry.lacks_path;
-	if (entry.line.len > 0 && results_index_add_entry(&g->entries, &entry) != OK)
-		return fail(EXIT_ERROR, "the table of results is too large");
+	if (detail->body.len == 0) {
+		element->gap = is_stored(g, element) ? gap_of_stored(entry) : GAP_FORGOTTEN;
+		mark_ended(g, element);
+		return false;
+	}
+	if (!entry->name[0])
+		choose_name(g, detail, entry);
+	const bool has_ended = job_detail_has_ended(detail);
+	const uint64_t attempt = attempt_of(detail);
+
+	element->is_stale = !has_ended;
+	if (!has_ended && !g->is_last_round)
+		return false;
+	const bool is_current = attempt == 0 || (attempt == entry->stored_attempt &&
+						 results_directory_has(&g->directory, entry->name));
+
+	if (has_ended && !is_current)
+		return true;
+	element->gap = is_current ? gap_of_stored(entry) : GAP_HELD_BACK;
+	if (!element->has_ended) /* an earlier command may not have got that far */
+		element->needs_confirmation = is_current && entry->receipt != 0;
+	write_row(g, detail, element);
+	mark_ended(g, element);
+	return false;
+}
+
+/* --- A batch --- */
+
+static enum err encode_detail_request(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct batch *batch = context;
+	const struct gatherer *g = batch->g;
+	const uint32_t index = g->elements[batch->positions[item]].entry.index;
+
+	return job_request_encode(job_elements_reference(&g->job, index).s, arguments);
+}
+
+static bool handle_detail(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct batch *batch = context;
+
+	if (batch->code != EXIT_OK || response->kind == RPC_ERROR_NOT_FOUND)
+		return true;
+	if (response->code != EXIT_OK)
+		batch->code = fail(response->code, "%.*s", BYTES_ARG(response->error));
+	else if (job_detail_decode(response->body, &batch->details[item]) != OK)
+		batch->code = fail_bad_response();
+	return true;
+}
+
+static int read_details(struct batch *batch,
+			enum err (*encode)(void *context, uint32_t item, struct buffer *arguments))
+{
+	const int code = run_pipeline(batch->g, &(struct pipeline){.method = RPC_JOB,
+								   .item_count = batch->count,
+								   .context = batch,
+								   .encode = encode,
+								   .handle = handle_detail});
+
+	return code == EXIT_OK ? batch->code : code;
+}
+
+static void batch_fini(struct batch *batch)
+{
+	for (uint32_t i = 0; i < batch->count; i++)
+		job_detail_fini(&batch->details[i]);
+}
+
+#define AUTO_BATCH __attribute__((cleanup(batch_fini))) struct batch
+
+static int visit_batch(struct gatherer *g, struct batch *batch)
+{
+	struct element_copy copies[PREFETCH_MAX];
+	struct element *copied[PREFETCH_MAX];
+	uint32_t count = 0;
+	int code = read_details(batch, encode_detail_request);
+
+	for (uint32_t i = 0; code == EXIT_OK && i < batch->count; i++) {
+		struct element *element = &g->elements[batch->positions[i]];
+
+		if (!visit_element(g, &batch->details[i], element))
+			continue;
+		element->gap = GAP_COUNT; /* until the store has come to it */
+		copied[count] = element;
+		copies[count++] = (struct element_copy){.detail = &batch->details[i],
+							.entry = &element->entry,
+							.gap = &element->gap};
+	}
+	if (code == EXIT_OK)
+		code = element_store_copy(&g->store, copies, count);
+	for (uint32_t i = 0; i < count && copied[i]->gap != GAP_COUNT; i++) {
+		copied[i]->needs_confirmation = copied[i]->entry.receipt != 0;
+		write_row(g, copies[i].detail, copied[i]);
+		mark_ended(g, copied[i]);
+	}
+	return code;
+}
+
+/* Up to the position `end`. The last round may still get an unreachable element's output. */
+static int print_output(struct gatherer *g, uint32_t end)
+{
+	for (; g->output && g->printed_count < end; g->printed_count++) {
+		const struct element *element = &g->elements[g->printed_count];
+
+		if (!element->has_ended || (element->gap == GAP_UNREACHABLE && !g->is_last_round))
+			break;
+		if (client_is_interrupted(g->c))
+			return EXIT_INTERRUPTED;
+		if (element_store_print(&g->store, &element->entry))
+			continue;
+		g->output->is_closed = !client_is_interrupted(g->c);
+		return EXIT_INTERRUPTED;
+	}
+	return EXIT_OK;
+}
+
+/* --- Rounds --- */
+
+struct job_counts {
+	bool has_ended;
+	uint32_t started; /* the first so many elements have started, or never will */
+	uint32_t ended;
+};
+
+static enum err encode_job_request(void *context, uint32_t item, struct buffer *arguments)
+{
+	const struct batch *batch = context;
+
+	(void)item;
+	return job_request_encode(id_text(batch->g->job.job).s, arguments);
+}
+
+static int read_counts(struct gatherer *g, struct job_counts *out)
+{
+	AUTO_BATCH batch = {.g = g, .count = 1};
+	const struct job_detail *job = &batch.details[0];
+	const struct job_array *range = &g->job.range;
+	const int code = read_details(&batch, encode_job_request);
+
+	if (code != EXIT_OK)
+		return code;
+	if (job->body.len == 0)
+		return fail(EXIT_ERROR, "job %.8s has left the job history", id_text(g->job.job).s);
+	const struct listing_cell next = job_detail_cell(job, JOB_COLUMN_ARRAY_NEXT);
+	const uint64_t waiting = job_detail_cell(job, JOB_COLUMN_ARRAY_WAITING).number;
+
+	*out = (struct job_counts){
+		.has_ended = job_detail_has_ended(job),
+		.started = job_array_count(range),
+		.ended = (uint32_t)(job_detail_cell(job, JOB_COLUMN_ARRAY_SUCCEEDED).number +
+				    job_detail_cell(job, JOB_COLUMN_ARRAY_FAILED).number)};
+	if (next.kind == CELL_NIL) /* an older director */
+		out->started -= waiting < out->started ? (uint32_t)waiting : out->started;
+	else if (next.number <= range->last)
+		out->started = job_array_position(range, (uint32_t)next.number);
+	return EXIT_OK;
+}
+
+/* After a retry, any element that has ended may be running. */
+static void forget_ends(struct gatherer *g)
+{
+	for (uint32_t i = 0; i < g->count; i++)
+		g->elements[i].has_ended = false;
+	g->ended_count = g->first_open = 0;
+}
+
+/* The last round is to find `counts.ended` = UINT32_MAX elements, so it stops only at their end. */
+static int run_round(struct gatherer *g, struct job_counts counts)
+{
+	int code = EXIT_OK;
+
+	id_map_fini(&g->store.downloads.unreachable);
+	id_map_init(&g->store.downloads.unreachable, WORKER_TABLE_MAX);
+	while (g->first_open < g->count && g->elements[g->first_open].has_ended)
+		g->first_open++;
+	uint32_t position = g->is_last_round ? 0 : g->first_open;
+
+	while (code == EXIT_OK && position < counts.started && g->ended_count < counts.ended) {
+		AUTO_BATCH batch = {.g = g};
+
+		for (; position < counts.started && batch.count < PREFETCH_MAX; position++) {
+			if (position == g->count)
+				add_element(g);
+			if (g->is_last_round || !g->elements[position].has_ended)
+				batch.positions[batch.count++] = position;
+		}
+		code = visit_batch(g, &batch);
+		if (code == EXIT_OK)
+			code = save_if_due(g);
+		if (code == EXIT_OK)
+			code = print_output(g, g->is_last_round ? position : g->count);
+	}
+	return code;
+}
+
+/* Returns early if the job ends. Any failure shows again in the next round. */
+static void pause_for(struct gatherer *g, uint32_t pause_ms)
+{
+	struct job_wait_request request = {.cursor = JOB_CURSOR_UNTIL_ENDED, .wait_ms = pause_ms};
+
+	id_format(g->job.job, request.prefix);
+	if (client_try(g->c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
+		       REQUEST_TIMEOUT_MS, NULL) != EXIT_OK)
+		(void)usleep(PAUSE_MIN_MS * 1000);
+}
+
+static int follow_to_end(struct gatherer *g)
+{
+	struct job_counts counts = {0};
+	uint32_t pause_ms = 0;
+	int code = read_counts(g, &counts);
+
+	while (code == EXIT_OK && !counts.has_ended) {
+		if (counts.ended < g->ended_count)
+			forget_ends(g);
+		const uint32_t ended_before = g->ended_count;
+
+		code = run_round(g, counts);
+		if (code == EXIT_OK)
+			code = save_if_due(g);
+		if (code != EXIT_OK)
+			break;
+		pause_ms = backoff_next(g->ended_count > ended_before ? 0 : pause_ms, PAUSE_MIN_MS,
+					PAUSE_MAX_MS);
+		pause_for(g, pause_ms);
+		code = read_counts(g, &counts);
+	}
 	return code;
 }
 
 /* --- The whole job --- */
+
+/* Its receipt is 0 if the job has no results that this user can confirm. */
+static struct results_release_request read_confirmation(struct gatherer *g)
+{
+	struct results_request request = {.confirms = true};
+	struct results_release_request confirmation = {0};
+	struct results_page page;
+	struct bytes body;
+
+	id_format(g->job.job, request.prefix);
+	id_format(g->job.job, confirmation.prefix);
+	if (client_call(g->c, RPC_JOB_RESULTS, id_none, ARGUMENTS(results_request_encode, &request),
+			REQUEST_TIMEOUT_MS, &body) == EXIT_OK &&
+	    results_page_decode(body, &page) == OK && page.download.len > 0)
+		confirmation.receipt = page.receipt;
+	return confirmation;
+}
+
+/* The receipt is read first, so that it does not cover a retry during the last round. */
+static int gather_elements(struct gatherer *g, struct results_release_request *confirmation)
+{
+	const struct id_text id = id_text(g->job.job);
+	const char *const jobs[] = {id.s};
+	struct live_progress *progress =
+		!g->output || g->output->shows_progress ? live_progress_open(g->c, jobs, 1) : NULL;
+	int code = follow_to_end(g);
+
+	if (code == EXIT_OK) {
+		*confirmation = read_confirmation(g);
+		g->is_last_round = true;
+		code = run_round(g, (struct job_counts){.started = job_array_count(&g->job.range),
+							.ended = UINT32_MAX});
+	}
+	live_progress_close(progress);
+	return code;
+}
+
+static int finish(struct gatherer *g, const struct results_release_request *confirmation)
+{
+	struct results_gaps gaps = {0};
+	int code = EXIT_OK;
+
+	for (const struct element *e = g->elements; e < g->elements + g->count; e++)
+		results_gaps_add(&gaps, &e->entry, e->gap, e->has_succeeded);
+	/* For these, the cluster keeps nothing that the directory lacks. */
+	const uint32_t settled =
+		gaps.counts[GAP_NONE] + gaps.counts[GAP_NEVER_SAVED] + gaps.counts[GAP_FORGOTTEN];
+
+	if (settled == gaps.total && !g->store.may_lack_versions && confirmation->receipt != 0)
+		download_confirm(g->c, confirmation);
+	else
+		code = confirm_elements(g);
+	if (g->store.may_lack_versions)
+		download_warn_unconfirmed(confirmation->prefix, "");
+	if (code == EXIT_OK)
+		code = results_gaps_report(&gaps, g->job.job, g->directory.path);
+	if (code == EXIT_OK && isatty(STDERR_FILENO))
+		fail(EXIT_OK, "the results are listed in %s/" RESULTS_TABLE, g->directory.path);
+	return code;
+}
 
 static void reserve_names(struct gatherer *g)
 {
@@ -395,66 +544,30 @@ static void reserve_names(struct gatherer *g)
 		(void)element_names_reserve(&g->names, entry.name);
 }
 
-/* Saves what it has, even after a failure. */
-static int gather_elements(struct gatherer *g)
+static void report_stop(const struct gatherer *g)
 {
-	int code = EXIT_OK;
+	fail(EXIT_OK,
+	     "gathering has stopped; once the cause is fixed, `witan job fetch %.8s --results %s` "
+	     "continues",
+	     id_text(g->job.job).s, shell_word(g->directory.path).s);
+}
+
+/* Saves what it has, even after a failure or an interrupt. */
+static int gather(struct gatherer *g)
+{
+	struct results_release_request confirmation = {0};
 
 	g->earlier = g->directory.entries;
 	reserve_names(g);
-	for (uint32_t i = g->range.first; code == EXIT_OK && i <= g->range.last;
-	     i = job_array_next(&g->range, i))
-		code = client_is_interrupted(g->c) ? EXIT_INTERRUPTED : gather_element(g, i);
-	if (buffer_append(&g->entries, g->earlier) != OK)
-		return fail(EXIT_ERROR, "the table of results is too large");
-	const int saved = results_directory_save(&g->directory, buffer_bytes(&g->entries));
-
-	return code == EXIT_OK ? saved : code;
-}
-
-static int report_gaps(const struct gatherer *g)
-{
-	const uint32_t total = job_array_count(&g->range);
-	int code = EXIT_OK;
-
-	if (g->forgotten > 0)
-		code = fail(EXIT_ERROR,
-			    "%u of %u elements are missing or incomplete in %s: they have left the "
-			    "job history",
-			    g->forgotten, total, g->directory.path);
-	if (g->incomplete > 0)
-		code = fail(EXIT_ERROR,
-			    "files or output of %u of %u elements are missing; if their worker is "
-			    "down, run `witan job fetch %.8s --results %s` once it is back",
-			    g->incomplete, total, id_text(g->job).s, g->directory.path);
-	if (g->unsaved > 0)
-		code = fail(EXIT_ERROR,
-			    "%u of %u elements could not save their files; `witan job rerun %.8s "
-			    "--results %s` runs them again",
-			    g->unsaved, total, id_text(g->job).s, g->directory.path);
-	/* As in a merged download, a path that no element has is an error. */
-	if (g->lacking_path > 0 && g->lacking_path == g->succeeded)
-		code = fail(EXIT_ERROR, "no element left a file for every --download path");
-	else if (g->lacking_path > 0)
-		fail(EXIT_OK, "warning: %u of %u elements left no file for a --download path",
-		     g->lacking_path, total);
-	return code;
-}
-
-static int gather(struct gatherer *g, const struct command_line *line)
-{
-	int code = results_directory_open(&g->directory, option_value(line, "--results"), g->job,
-					  option_value(line, "--results-by"));
+	int code = gather_elements(g, &confirmation);
+	const int saved = g->needs_save ? save(g) : EXIT_OK;
 
 	if (code == EXIT_OK)
-		code = gather_elements(g);
-	if (code == EXIT_OK && g->forgotten == 0 && g->incomplete == 0)
-		download_series_confirm(&g->downloads);
+		code = saved;
 	if (code == EXIT_OK)
-		code = report_gaps(g);
-	if (code == EXIT_OK && isatty(STDERR_FILENO))
-		fail(EXIT_OK, "the results are listed in %s/" RESULTS_TABLE, g->directory.path);
-	results_directory_close(&g->directory);
+		return finish(g, &confirmation);
+	if (code != EXIT_INTERRUPTED && code != EXIT_DENIED)
+		report_stop(g);
 	return code;
 }
 
@@ -465,31 +578,49 @@ void gather_mention(const struct command_line *line, struct id job)
 
 	if (directory)
 		fail(EXIT_OK,
-		     "once the job has ended, `witan job fetch %.8s --results %s%s%s` gathers its "
-		     "results",
-		     id_text(job).s, directory, named_by ? " --results-by " : "",
-		     named_by ? named_by : "");
+		     "`witan job fetch %.8s --results %s%s%s` gathers the remaining results",
+		     id_text(job).s, shell_word(directory).s, named_by ? " --results-by " : "",
+		     named_by ? shell_word(named_by).s : "");
 }
 
-int gather_results(const struct command_line *line, struct client *c, const char *job)
+static void gatherer_fini(struct gatherer *g)
 {
-	struct gatherer g = {.c = c,
-			     .entries = BUFFER_INIT(RESULTS_INDEX_MAX),
-			     .header_line = BUFFER_INIT(SIZE_MAX)};
+	for (uint32_t i = 0; i < g->count; i++)
+		buffer_fini(&g->elements[i].line);
+	free(g->elements);
+	download_series_fini(&g->store.downloads);
+	results_directory_close(&g->directory);
+	element_names_fini(&g->names);
+	buffer_fini(&g->header_line);
+	buffer_fini(&g->job.range_storage);
+}
+
+int gather_results(const struct command_line *line, struct client *c, const char *job,
+		   struct gather_output *output)
+{
+	volatile sig_atomic_t *const callers_flag = c->interrupted;
+	struct gatherer g = {
+		.c = c,
+		.output = output,
+		.directory.fd = -1,
+		.header_line = BUFFER_INIT(SIZE_MAX),
+		.store = {.directory = &g.directory, .label_ranks = output && output->label_ranks}};
 
 	element_names_init(&g.names);
+	download_series_init(&g.store.downloads, c);
 	c->interrupted = prompt_catch_interrupts();
-	int code = check_job(&g, line, job);
+	int code = gather_check_job(line, c, job);
 
 	if (code == EXIT_OK)
-		code = download_series_begin(&g.downloads, c, g.job);
+		code = job_elements_read(c, job, &g.job);
 	if (code == EXIT_OK)
-		code = gather(&g, line);
-	c->interrupted = NULL;
-	download_series_fini(&g.downloads);
-	element_names_fini(&g.names);
-	buffer_fini(&g.header_line);
-	buffer_fini(&g.entries);
-	buffer_fini(&g.range_storage);
+		code = results_directory_open(&g.directory, option_value(line, "--results"),
+					      g.job.job, option_value(line, "--results-by"));
+	if (code == EXIT_OK)
+		code = gather(&g);
+	if (output)
+		output->is_cut = g.store.has_cut_output;
+	c->interrupted = callers_flag;
+	gatherer_fini(&g);
 	return code;
 }

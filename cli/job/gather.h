@@ -27,7 +27,18 @@ int gather_check_options(const struct command_line *line);
  * shows before the job runs. */
 int gather_check_submission(const struct command_line *line, const struct submission *submission);
 int gather_check_job(const struct command_line *line, struct client *c, const char *job);
-/* For a command that ends without gathering: says how to do it later, if --results was given. */
+/* For a command that ends before all is gathered: says how to do it later, if --results was given. */
 void gather_mention(const struct command_line *line, struct id job);
-/* The job must have ended. Leaves alone the elements that the directory already has. */
-int gather_results(const struct command_line *line, struct client *c, const char *job);
+
+/* For a command that passes the job's output on. */
+struct gather_output {
+	bool label_ranks, shows_progress;
+	/* Set by gather_results(). */
+	bool is_closed; /* stdout cannot be written, so gathering has stopped */
+	bool is_cut;    /* a worker has dropped some */
+};
+
+/* Stores each element when it ends, until the job has ended. Leaves alone those that the directory
+ * already has. Unless `output` is NULL, also prints their output in index order. */
+int gather_results(const struct command_line *line, struct client *c, const char *job,
+		   struct gather_output *output);

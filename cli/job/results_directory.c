@@ -10,6 +10,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/base/shell_word.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
 
@@ -116,11 +117,15 @@ static int read_index(struct results_directory *d)
 	return EXIT_OK;
 }
 
-/* Leaves the content empty if the directory has no job yet. */
+/* Locks the directory. Leaves the content empty if the directory has no job yet. */
 static int read_for_job(struct results_directory *d, struct id job, const char *named_by)
 {
 	if (faccessat(d->fd, ".", W_OK, AT_EACCESS) != 0)
 		return fail_on(d, "write to", "");
+	/* Not every network file system can lock. */
+	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		return fail(EXIT_ERROR,
+			    "another witan command is writing to %s; try again after it", d->path);
 	if (!has_visible_files(d->fd))
 		return EXIT_OK;
 	if (!exists(d->fd, INDEX_FILE))
@@ -133,7 +138,7 @@ static int read_for_job(struct results_directory *d, struct id job, const char *
 		return fail(EXIT_USAGE,
 			    "%s holds the results of job %.8s; give --results a new directory, or "
 			    "repair that job with `witan job rerun --results %s`",
-			    d->path, id_text(d->header.job).s, d->path);
+			    d->path, id_text(d->header.job).s, shell_word(d->path).s);
 	if (named_by && strcmp(named_by, d->header.named_by) != 0)
 		return fail(
 			EXIT_USAGE,
@@ -224,10 +229,6 @@ int results_directory_open(struct results_directory *d, const char *path, struct
 	}
 	if (d->fd < 0)
 		return fail_to_create(path);
-	/* Not every network file system can lock. */
-	if (flock(d->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-		return fail(EXIT_ERROR,
-			    "another witan command is writing to %s; try again after it", path);
 	const int code = read_for_job(d, job, named_by);
 
 	return code == EXIT_OK && d->content.len == 0 ? claim(d, job, named_by) : code;
@@ -271,17 +272,35 @@ int results_directory_add(const struct results_directory *d, const char *name)
 	return fd >= 0 ? EXIT_OK : fail_on(d, "create", name);
 }
 
+static void name_output(const char *stream, uint32_t number, char out[NUMBERED_NAME_SIZE])
+{
+	snprintf(out, NUMBERED_NAME_SIZE, number > 1 ? "%s~%u" : "%s", stream, number - 1);
+}
+
+int results_directory_open_output(const struct results_directory *d, const char *name,
+				  const char *stream, uint32_t number)
+{
+	AUTO_FD directory = directory_open(d->fd, name);
+	char file[NUMBERED_NAME_SIZE];
+
+	name_output(stream, number, file);
+	return directory < 0
+		       ? -1
+		       : openat(directory, file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
 int results_directory_create_output(const struct results_directory *d, const char *name,
-				    const char *stream, FILE **out)
+				    const char *stream, uint32_t *number, FILE **out)
 {
 	AUTO_FD directory = directory_open(d->fd, name);
 	char file[NUMBERED_NAME_SIZE];
 
 	if (directory < 0)
 		return fail_on(d, "open", name);
-	snprintf(file, sizeof(file), "%s", stream);
-	for (uint32_t number = 1; exists(directory, file); number++)
-		snprintf(file, sizeof(file), "%s~%u", stream, number);
+	*number = 0;
+	do
+		name_output(stream, ++*number, file);
+	while (exists(directory, file));
 	const int fd = create_file(directory, file);
 
 	*out = fd >= 0 ? fdopen(fd, "w") : NULL;

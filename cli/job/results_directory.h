@@ -36,8 +36,12 @@ void results_directory_close(struct results_directory *d);
 bool results_directory_has(const struct results_directory *d, const char *name);
 /* Create an element's empty directory. */
 int results_directory_add(const struct results_directory *d, const char *name);
-/* Create the file for a stream in it, under another name if the job has left one of that name. */
+/* Create the file for a stream in it, under another name if the job has left one of that name.
+ * `number` tells which, as in struct results_entry. */
 int results_directory_create_output(const struct results_directory *d, const char *name,
-				    const char *stream, FILE **out);
+				    const char *stream, uint32_t *number, FILE **out);
+/* Returns a descriptor to read that file, or -1. Prints nothing. */
+int results_directory_open_output(const struct results_directory *d, const char *name,
+				  const char *stream, uint32_t number);
 /* Make the elements' directories durable, and then write the index and the table. */
 int results_directory_save(const struct results_directory *d, struct bytes entries);

@@ -9,7 +9,8 @@
 CODEC_TABLE(results_header, results_header, FIELD_VERSION(FORMAT_VERSION), FIELD_ID(job),
 	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
-	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX));
+	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
+FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name), FIELD_BOOL(saved_nothing), FIELD_U64(receipt)));
 
 static enum err add_record(struct buffer *out, const struct codec_field *table, const void *record)
 {

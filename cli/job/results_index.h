@@ -26,6 +26,10 @@ struct results_entry {
 	uint32_t stored_attempt;         /* whose files and output are all there; 0 for none */
 	bool lacks_path;                 /* it succeeded, but left no file for a --download path */
 	struct bytes line;               /* in the table */
+	/* Which name the output has: 1 for `stdout`, 2 for `stdout~1`, and so on; 0 if it is absent. */
+	uint32_t stdout_name, stderr_name;
+	bool saved_nothing; /* that attempt left its worker no archive */
+	uint64_t receipt;   /* confirms that attempt; 0 if nothing may */
 };
 
 MUST_USE enum err results_index_add_header(struct buffer *index,

@@ -83,8 +83,16 @@ bool destination_open(struct destination *d, const char *directory, uint64_t sub
 	return true;
 }
 
+static bool has_seen_full_disk;
+
+bool destination_has_seen_full_disk(void)
+{
+	return has_seen_full_disk;
+}
+
 static bool failed(const struct target *t, const char *why)
 {
+	has_seen_full_disk = has_seen_full_disk || errno == ENOSPC || errno == EDQUOT;
 	return report("cannot unpack %s: %s", t->name, why);
 }
 

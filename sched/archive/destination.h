@@ -34,6 +34,8 @@ bool destination_write(struct destination *d, struct archive *in, struct archive
 /* Whether the CLI has given the download up, and has told the user why. It then sends SIGINT, which
  * is blocked here, before it closes the stream. */
 bool destination_is_abandoned(void);
+/* Whether this process has failed to write an entry for lack of room. */
+bool destination_has_seen_full_disk(void);
 /* Make all that was written durable. Until then the worker has the only safe copy. */
 bool destination_sync(struct destination *d);
 void destination_close(struct destination *d);

@@ -8,7 +8,7 @@
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
- *     witan-files unpack-unsynced ...          the same, for a caller that syncs many at once
+ *     witan-files unpack-series . PATTERNS     unpack many, each into its own directory
  *
  * START and END are the offsets of the entries that the job left as they were uploaded. SUBMITTED
  * is the job's submission time, in microseconds. */
@@ -24,7 +24,9 @@
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/prepare.h"
+#include "sched/archive/series.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/unpack_series.h"
 #include "sched/report/report.h"
 
 static bool enter(const char *directory)
@@ -41,6 +43,15 @@ static bool prepare(char **argv)
 	return enter(argv[2]) && prepare_upload(argv + 5, &options);
 }
 
+/* When the CLI ends, an unpacker finds the pipe closed and removes its temporary file. */
+static void ignore_signals(void)
+{
+	signal(SIGTERM, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+}
+
 static bool unpack(int argc, char **argv)
 {
 	struct stream_range unchanged = {0};
@@ -49,15 +60,11 @@ static bool unpack(int argc, char **argv)
 	if (argc == 7)
 		unchanged = (struct stream_range){strtoull(argv[4], NULL, 10),
 						  strtoull(argv[5], NULL, 10)};
-	/* When the CLI ends, this process finds the pipe closed and removes its temporary file. */
-	signal(SIGTERM, SIG_IGN);
-	signal(SIGHUP, SIG_IGN);
-	signal(SIGPIPE, SIG_IGN);
-	signal(SIGXFSZ, SIG_IGN);
+	ignore_signals();
 	if (!destination_open(&destination, argv[2], argc == 7 ? strtoull(argv[6], NULL, 10) : 0))
 		return false;
 	const bool ok = extract_results(STDIN_FILENO, &destination, bytes_str(argv[3]), unchanged);
-	const bool is_synced = strcmp(argv[1], "unpack") != 0 || destination_sync(&destination);
+	const bool is_synced = destination_sync(&destination);
 
 	destination_close(&destination);
 	return ok && is_synced;
@@ -91,9 +98,12 @@ int main(int argc, char **argv)
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;
-	if ((argc == 4 || argc == 7) &&
-	    (strcmp(argv[1], "unpack") == 0 || strcmp(argv[1], "unpack-unsynced") == 0))
+	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)
 		return unpack(argc, argv) ? EXIT_OK : EXIT_ERROR;
+	if (argc == 4 && strcmp(argv[1], UNPACK_SERIES_VERB) == 0) {
+		ignore_signals();
+		return series_unpack(bytes_str(argv[3])) ? EXIT_OK : EXIT_ERROR;
+	}
 	report(FILES_HELPER " is started by witan; see `witan help run`");
 	return EXIT_USAGE;
 }

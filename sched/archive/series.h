@@ -1,0 +1,9 @@
+/* Unpacks the results of many elements in one process (sched/proto/unpack_series.h). */
+#pragma once
+
+#include <stdbool.h>
+
+#include "core/base/bytes.h"
+
+/* Serves the requests on stdin until it is closed. `patterns` is as for extract_results(). */
+bool series_unpack(struct bytes patterns);
