@@ -47,7 +47,8 @@ static int run_help(struct command_context *ctx)
 	}
 	const struct command *root = command_find(command_topics, ctx->argv[0]);
 	return root ? print_help(root, ctx->argc - 1, ctx->argv + 1)
-		    : usage_fail_command(command_topics, ctx->argv[0]);
+		    : usage_fail_command(command_topics, ctx->argv[0],
+					 ctx->argc > 1 ? ctx->argv[1] : "");
 }
 
 static const struct command help_command = {
@@ -129,7 +130,7 @@ static int run_command_line(struct command_context *ctx)
 		code == EXIT_USAGE || code == EXIT_UNAVAILABLE || code == EXIT_DENIED;
 
 	if (submits_job && !was_refused && (code != EXIT_OK || line->command == &submit_command))
-		command_warn_of_local_file(line);
+		command_warn_of_local_file(line, ctx->unsent_input_file);
 	return code;
 }
 
@@ -204,7 +205,7 @@ int dispatch_run(int argc, char **argv)
 
 	const struct command *root = command_find(command_topics, name);
 	if (!root)
-		return usage_fail_command(command_topics, name);
+		return usage_fail_command(command_topics, name, argc > 0 ? argv[0] : "");
 	if (has_help_flag(root, argc, argv))
 		return print_help(root, argc, argv);
 	if (root->settings == SETTINGS_NONE)

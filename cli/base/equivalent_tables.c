@@ -25,7 +25,33 @@
 	"to write the output to a file on the worker, use `--stdout-file PATH`; otherwise `witan " \
 	"logs ID` prints it"
 
+#define ADD_A_CRON_JOB "use `witan calendar put NAME --cron SCHEDULE -- COMMAND`"
+#define PASS_A_SECRET  "a secret belongs to one job: use `witan run --secret NAME=FILE -- COMMAND`"
+
 static const struct equivalent commands[] = {
+	{NULL, "system/prune container/prune image/prune volume/prune",
+	 "jobs' directories and unused images are removed automatically; `witan job archive --all` "
+	 "puts ended jobs away"},
+	{NULL, "create/cronjob create/cj", ADD_A_CRON_JOB},
+	{NULL, "delete/cronjob delete/cj", "use `witan calendar remove NAME`"},
+	{NULL, "create/secret", PASS_A_SECRET},
+	{NULL, "create/configmap create/cm",
+	 "use `witan run --upload PATH -- COMMAND` for files, or `witan run --env NAME=VALUE -- "
+	 "COMMAND`"},
+	{NULL, "create/namespace create/ns",
+	 "there are no namespaces; `witan group set NAME` makes a group of workers"},
+	{NULL, "delete/node delete/no", "use `witan node remove NODE`"},
+	{NULL, "rollout/status", "use `witan job wait ID`, or `witan job show ID`"},
+	{NULL, "rollout/history", "use `witan job attempts ID`"},
+	{NULL, "container/stop container/kill container/rm compose/down compose/stop", END_A_JOB},
+	{NULL, "container/run", "use `witan run --image REFERENCE -- COMMAND`"},
+	{NULL, "container/logs container/exec compose/logs compose/exec", ATTACH_TO_A_JOB},
+	{NULL, "rename annotate",
+	 "a job keeps the name and kind that it was submitted with; use `witan submit --name NAME "
+	 "--kind KIND -- COMMAND`"},
+	{NULL, "scontrol/hold scontrol/suspend", HOLD_A_JOB},
+	{NULL, "scontrol/release scontrol/resume", RELEASE_A_JOB},
+	{NULL, "scontrol/requeue container/restart", RESTART_A_JOB},
 	{NULL, "sbatch qsub bsub",
 	 "use `witan submit --upload SCRIPT -- sh SCRIPT`; to have #SBATCH lines read, use sbatch "
 	 "from the package witan-slurm"},
@@ -46,7 +72,8 @@ static const struct equivalent commands[] = {
 	{NULL, "partition partitions queues",
 	 "use `witan group list`; groups of workers take the place of partitions"},
 	{NULL, "scontrol",
-	 "use `witan job show ID`, `witan job set ID` or `witan node drain NODE`; the package "
+	 "use `witan job show ID`, `witan job set ID`, `witan workers -o wide` or `witan node "
+	 "drain NODE`; the package "
 	 "witan-slurm has the Slurm command itself"},
 	{NULL, "sstat seff inspect describe show",
 	 "use `witan job show ID` for a job, or `witan workers -o wide` for workers"},
@@ -81,7 +108,7 @@ static const struct equivalent commands[] = {
 	 "use `witan run --each NAME=a,b,c -- COMMAND {NAME}`, or `witan run --each-row FILE -- "
 	 "COMMAND {COLUMN}`"},
 	{NULL, "cron crontab scrontab cronjob cronjobs schedule",
-	 "use `witan calendar put NAME --cron SCHEDULE -- COMMAND`, or `witan calendar list`"},
+	 ADD_A_CRON_JOB ", or `witan calendar list`"},
 	{NULL, "cordon taint", "use `witan node disable NODE`"},
 	{NULL, "uncordon undrain", "use `witan node enable NODE`"},
 	{NULL, "stats sdiag monitor", "use `witan top`"},
@@ -91,8 +118,7 @@ static const struct equivalent commands[] = {
 	 "use `witan init` on the first machine, and `witan join INVITE` on the others"},
 	{NULL, "context contexts auth",
 	 "use `witan whoami` to see where commands go, and `witan login` to change that"},
-	{NULL, "secret secrets",
-	 "a secret belongs to one job: use `witan run --secret NAME=FILE -- COMMAND`"},
+	{NULL, "secret secrets", PASS_A_SECRET},
 	{NULL, "volume volumes",
 	 "there are no volumes: use `witan run --upload PATH`, or `witan run --image REFERENCE "
 	 "--mount HOST:PATH`"},
@@ -156,7 +182,10 @@ static const struct equivalent options[] = {
 	 "use `--gpus N` for GPUs, or `--resource NAME=N` for other devices"},
 	{JOB_COMMANDS, "--licenses -L", "use `--resource NAME=N`"},
 	{JOB_COMMANDS, "--pids-limit", "use `--processes N`"},
-	{JOB_COMMANDS, "-N --nnodes", "use `--nodes N`"},
+	{JOB_COMMANDS, "-N",
+	 "use `--nodes N` for several workers; an element of a sweep takes one row, so put several "
+	 "inputs in the columns of `--each-row FILE`"},
+	{JOB_COMMANDS, "--nnodes", "use `--nodes N`"},
 	{JOB_COMMANDS, "--ntasks-per-node --nproc-per-node", "use `--tasks-per-node N`"},
 	{JOB_COMMANDS, "-n --ntasks -np --np",
 	 "use `--nodes N` with `--tasks-per-node N` for tasks that run together, or `--array 1-N` "
@@ -181,8 +210,8 @@ static const struct equivalent options[] = {
 	 "use `--on node=NAME` for one worker, or `--group NAME` for several; `witan workers` "
 	 "lists them"},
 	{JOB_COMMANDS, "-l",
-	 "use `--on LABEL=VALUE` to choose workers, or `--tag-output` to mark each line with its "
-	 "rank"},
+	 "use `--on LABEL=VALUE` to choose workers, `--kind KIND` to classify the job, or "
+	 "`--tag-output` to mark each line with its rank"},
 	{NULL, "-C --constraint -l --selector --node-selector --platform",
 	 "use `--on LABEL=VALUE`"},
 	{JOB_COMMANDS, "-x --exclude",
@@ -206,8 +235,7 @@ static const struct equivalent options[] = {
 	 "use `--after-ok ID`, or `--after ID` to start however that job ends"},
 	{JOB_COMMANDS, "-b --begin --start --start-time --delay",
 	 "use `--at TIME`, such as +10m or 14:30"},
-	{JOB_COMMANDS, "--schedule --cron",
-	 "use `witan calendar put NAME --cron SCHEDULE -- COMMAND`"},
+	{JOB_COMMANDS, "--schedule --cron", ADD_A_CRON_JOB},
 	{JOB_COMMANDS, "-H --hold",
 	 "submit it with `--at +1h`, and hold it with `witan job stop ID`"},
 	{JOB_COMMANDS, "-q",
@@ -311,9 +339,15 @@ static const struct equivalent options[] = {
 	 "leave it out: a job cannot change how the worker isolates it"},
 
 	/* Listings and actions */
+	{"job stop|job cancel", "-t",
+	 "leave it out: `witan job cancel ID` ends a job, and kills it if it ignores SIGTERM; "
+	 "instead of ids, `--state STATES` selects jobs"},
+	{"job stop", "--time --timeout --grace-period -s --signal",
+	 "`witan job stop` only pauses a job after its current step; use `witan job cancel ID` to "
+	 "end it, or `witan job signal ID SIGNAL`"},
 	{"job cancel", "-s --signal -9 -KILL -TERM",
 	 "use `witan job signal ID SIGNAL` to send a signal; `witan job cancel ID` ends the job"},
-	{"job cancel", "-f --force --grace-period --now",
+	{"job cancel", "-f --force --grace-period --now --time --timeout",
 	 "leave it out: `witan job cancel ID` kills a job that ignores SIGTERM"},
 	{"job signal", "-s --signal -[0-9]* -[A-Z][A-Z]*",
 	 "the signal is an argument without a dash, as in `witan job signal ID KILL`"},
@@ -330,6 +364,12 @@ static const struct equivalent options[] = {
 	{"jobs", "-p --partition --group --queue",
 	 "jobs are not listed by group: use `--worker NODE` with a member from `witan group show "
 	 "NAME`"},
+	{"jobs", "-l",
+	 "use `--output wide` for more columns; jobs have no labels, so select them with `--name "
+	 "NAME` or `--kind KIND`"},
+	{"workers", "-l",
+	 "use `--output wide` for more columns, or `witan members --on LABEL=VALUE` to select by "
+	 "label"},
 	{"jobs", "-f --filter --field-selector --selector --label",
 	 "use `--state STATES`, `--name NAME`, `--user USER` or `--worker NODE`"},
 	{"jobs", "-A --all-namespaces",
@@ -413,21 +453,28 @@ static const struct equivalent values[] = {
 	{NULL, "--timeout=*:* --timeout=[0-9]*-[0-9]*",
 	 "write a duration with units: 1:30:00 is `--timeout 1h30m`, and 2-00:00:00 is `--timeout "
 	 "2d`"},
+	{JOB_COMMANDS, "--timeout=unlimited --timeout=infinite --timeout=none",
+	 "for no time limit, leave out --timeout"},
 	{NULL, "--gpus=*[!0-9]*",
 	 "give a number, as in `--gpus 1`; to choose a model, label the workers and add `--on "
 	 "LABEL=VALUE`"},
 	{JOB_COMMANDS, "--nodes=*[!0-9]*",
 	 "give one number, as in `--nodes 2`, or use `--on node=NAME` for a worker by name"},
+	{JOB_COMMANDS, "--max-parallel=*% --max-parallel=[+-]*",
+	 "give a number of elements, as in `--max-parallel 4`; `witan workers` shows the slots"},
 	{JOB_COMMANDS, "--array=*..*", "write a range as `--array 1-10`"},
 	{JOB_COMMANDS, "--after=after*:* --after-ok=after*:*",
 	 "give only the id: `--after-ok ID` for afterok, or `--after ID` for afterany"},
+	{JOB_COMMANDS, "--after=*[0-9a-f]:* --after-ok=*[0-9a-f]:*",
+	 "repeat the option for each job id"},
 	{JOB_COMMANDS, "--at=now*", "write a delay as `--at +1h`"},
 	{JOB_COMMANDS, "--mount=type=* --mount=*source=* --mount=*src=*",
 	 "write `--mount HOST:PATH`; HOST is on the worker"},
 	{JOB_COMMANDS, "--mount=[!/]*",
 	 "HOST is an absolute path on the worker; to send local files, use `--upload PATH`"},
 	{JOB_COMMANDS, "--user=*:* --user=[0-9]*",
-	 "for a user of the image, use `--image-user %v`"},
+	 "--user takes the name of an account on the worker; with `--image`, use `--image-user "
+	 "%v`"},
 	{JOB_COMMANDS, "--pull=never --pull=missing --pull=IfNotPresent",
 	 "use `--pull if-reachable`; workers download only the layers that they lack"},
 	{JOB_COMMANDS, "--file=*.yaml --file=*.yml", "witan reads no YAML: " WRITE_A_JOB_FILE},
@@ -450,6 +497,8 @@ static const struct equivalent values[] = {
 	{"jobs", "--state=all", "use `--all`"},
 	{"logs", "--tail=all --tail=-1", "leave out --tail to print all lines"},
 	{NULL, "ID=*[0-9a-f]_[0-9]*", "an array element is written ID.INDEX, such as 3ce67dc0.4"},
+	{NULL, "ID=*[0-9a-f]_[[]*",
+	 "name each element as ID.INDEX, such as `3ce67dc0.1 3ce67dc0.2`"},
 	{NULL, "ID=*,*", "separate job ids with spaces"},
 	{"job *", "ID=all", "to select every job, use `--all`"},
 	{NULL, "ID=*/* ID=job ID=jobs ID=pod",

@@ -69,6 +69,15 @@ struct advice equivalent_find(enum equivalent_kind kind, const struct command_li
 	return (struct advice){""};
 }
 
+const char *equivalent_script_note(const struct command_line *line)
+{
+	const bool has_columns =
+		option_is_known(line, "--each") &&
+		(option_is_set(line, "--each") || option_is_set(line, "--each-row"));
+
+	return has_columns ? ", with \"$COLUMN_NAME\" in place of {NAME}" : "";
+}
+
 const char *equivalent_subcommand(const struct command *root, const char *word)
 {
 	static const struct {

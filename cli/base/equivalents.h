@@ -5,7 +5,7 @@
 #include "cli/base/options.h"
 
 enum equivalent_kind {
-	EQUIVALENT_COMMAND,
+	EQUIVALENT_COMMAND, /* also COMMAND/WORD, where the next word changes the meaning */
 	EQUIVALENT_SUBCOMMAND,
 	EQUIVALENT_OPTION,
 	EQUIVALENT_ARGUMENT, /* one more than the command takes */
@@ -28,6 +28,8 @@ extern const struct equivalent *const equivalents[EQUIVALENT_KIND_COUNT];
 	"list the inputs as `--each NAME=a,b,c` before the command, and write {NAME} in it; "      \
 	"`--upload .` sends the files that they name"
 
+#define PARALLEL_FILE_ADVICE "use `--each-line FILE -- sh -c 'COMMAND \"$WITAN_LINE\"'`"
+
 struct advice {
 	char s[512]; /* empty if there is none */
 };
@@ -35,5 +37,7 @@ struct advice {
 /* `line` is NULL for EQUIVALENT_COMMAND. */
 struct advice equivalent_find(enum equivalent_kind kind, const struct command_line *line,
 			      const char *word);
+/* What to append to the advice to use `sh -c`, whose script cannot have placeholders; or "". */
+const char *equivalent_script_note(const struct command_line *line);
 /* The subcommand of `root` that means the same as `word`, such as `list` for `ls`, or NULL. */
 const char *equivalent_subcommand(const struct command *root, const char *word);

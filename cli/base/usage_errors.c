@@ -2,6 +2,7 @@
  * of what the command does take. */
 #include "cli/base/usage_errors.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,11 +100,16 @@ static struct advice advise_parents(const struct command_topic *topics, const ch
 	return advice;
 }
 
-int usage_fail_command(const struct command_topic *topics, const char *word)
+int usage_fail_command(const struct command_topic *topics, const char *word, const char *next)
 {
-	struct advice advice = equivalent_find(EQUIVALENT_COMMAND, NULL, word);
 	struct name_list commands = {0};
+	char both[WORD_MAX];
 
+	snprintf(both, sizeof(both), "%s/%s", word, next);
+	struct advice advice = equivalent_find(EQUIVALENT_COMMAND, NULL, both);
+
+	if (!advice.s[0])
+		advice = equivalent_find(EQUIVALENT_COMMAND, NULL, word);
 	for (const struct command_topic *topic = topics; topic->title; topic++)
 		for (const struct command *const *root = topic->commands; *root; root++)
 			if (!(*root)->hidden)
@@ -278,8 +284,11 @@ static struct advice advise_on_separator(const struct command_line *line, const 
 		ADVISE(advice, " %s", line->command->arguments[0].name);
 	ADVISE(advice, is_one_word ? " [OPTIONS] -- %.100s ...`" : " [OPTIONS] -- sh -c '%.100s'`",
 	       word);
-	if (option_is_known(line, "--each-line") &&
-	    (has_word(line, ":::") || has_word(line, "::::")))
+	if (!is_one_word)
+		ADVISE(advice, "%s", equivalent_script_note(line));
+	if (option_is_known(line, "--each-line") && has_word(line, "::::"))
+		ADVISE(advice, "; instead of ::::, " PARALLEL_FILE_ADVICE);
+	else if (option_is_known(line, "--each-line") && has_word(line, ":::"))
 		ADVISE(advice, "; instead of :::, " PARALLEL_ADVICE);
 	else if (lacks_image && is_one_word && !is_local_program(word))
 		ADVISE(advice, "; for a container image, write `--image %.100s -- COMMAND`", word);
@@ -306,6 +315,21 @@ static void append_options(struct advice *advice, const struct command_line *lin
 	ADVISE(*advice, "see `witan help %s`", path_of(line).s);
 }
 
+/* For KEY=VALUE, as scontrol takes it, where the command has the option --key. */
+static struct advice advise_on_pair(const struct command_line *line, const char *word)
+{
+	const int key_len = (int)strcspn(word, "=");
+	struct advice advice = {""};
+	char name[WORD_MAX];
+
+	snprintf(name, sizeof(name), "--%.*s", key_len, word);
+	for (char *at = name; *at; at++)
+		*at = (char)tolower((unsigned char)*at);
+	if (option_is_pair(word) && option_is_known(line, name))
+		ADVISE(advice, "write it as an option: `%s %.100s`", name, word + key_len + 1);
+	return advice;
+}
+
 static struct advice advise_on_argument(const struct command_line *line, const char *word,
 					uint32_t position)
 {
@@ -323,6 +347,9 @@ static struct advice advise_on_argument(const struct command_line *line, const c
 		return advise_on_separator(line, word);
 	if (before && is_another_value(before, word))
 		return advise_on_extra_value(before, word);
+	if (advice.s[0])
+		return advice;
+	advice = advise_on_pair(line, word);
 	if (advice.s[0])
 		return advice;
 	if (before)
@@ -422,10 +449,12 @@ static struct advice advise_on_option(const struct command_line *line, const cha
 		else
 			advice = equivalent_find(EQUIVALENT_OPTION, line, name);
 	}
-	if (!advice.s[0] && line->command->subcommands)
+	if (!advice.s[0] && line->command->subcommands) {
 		append_subcommands(&advice, line->root);
-	else if (!advice.s[0])
+	} else if (!advice.s[0]) {
 		append_options(&advice, line);
+		ADVISE(advice, ", or leave it out");
+	}
 	return advice;
 }
 
@@ -463,7 +492,15 @@ void usage_advise_on_values(const struct command_line *line)
 
 	for (uint32_t i = 0; i < line->option_count; i++)
 		advise_on_value(line, line->options[i].option->name, line->options[i].value);
-	if (line->argument_count > 0 &&
-	    (first->kind == VALUE_JOB || first->kind == VALUE_ACTIVE_JOB))
-		advise_on_value(line, "ID", line->arguments[0]);
+	if (line->argument_count == 0)
+		return;
+	const char *word = line->arguments[0];
+	const bool is_job = first->kind == VALUE_JOB || first->kind == VALUE_ACTIVE_JOB;
+	const bool is_node = first->kind == VALUE_MEMBER || first->kind == VALUE_WORKER;
+
+	if ((is_job || is_node) && option_is_pair(word)) /* as in JobId=7 or NodeName=w1 */
+		fail(EXIT_USAGE, "write `%.64s` alone, without `%.*s=`", strchr(word, '=') + 1,
+		     (int)strcspn(word, "="), word);
+	else if (is_job)
+		advise_on_value(line, "ID", word);
 }

@@ -4,7 +4,8 @@
 
 #include "cli/base/options.h"
 
-int usage_fail_command(const struct command_topic *topics, const char *word);
+/* `next` is the word that follows, or "". */
+int usage_fail_command(const struct command_topic *topics, const char *word, const char *next);
 /* `word` is NULL if the subcommand is missing. */
 int usage_fail_subcommand(const struct command_line *line, const char *word);
 int usage_fail_option(const struct command_line *line, const char *word);

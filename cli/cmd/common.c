@@ -8,6 +8,7 @@
 #include "cli/job/gather.h"
 #include "cli/job/standard_input.h"
 #include "cli/job/submit_options.h"
+#include "cli/job/sweep_warnings.h"
 #include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/jobs.h"
@@ -103,6 +104,10 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 	struct submission submission;
 	int code = submit_options_encode(ctx->line, &submission);
 
+	if (code == EXIT_OK) {
+		sweep_warn(ctx->line, &submission.line_file);
+		sweep_find_unsent_file(ctx->line, &submission.line_file, ctx->unsent_input_file);
+	}
 	if (code == EXIT_OK && !id_is_none(ctx->terminal))
 		code = terminal_job_apply(ctx->line, ctx->terminal, &submission);
 	if (code == EXIT_OK)

@@ -1,6 +1,8 @@
 /* The context that every command runs in, and the options and helpers that commands share. */
 #pragma once
 
+#include <limits.h>
+
 #include "cli/base/fail.h"
 #include "cli/base/options.h"
 #include "cli/client/local.h"
@@ -21,6 +23,8 @@ struct command_context {
 	int config_code;
 	char config_error[CONFIG_ERROR_MAX];
 	struct id terminal; /* `run --pty`: the session of the job to submit */
+	char unsent_input_file
+		[PATH_MAX]; /* set by command_submit(); see cli/job/sweep_warnings.h */
 };
 
 extern const struct command_option output_options[];        /* -o */

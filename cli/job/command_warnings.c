@@ -2,14 +2,12 @@
 #include "cli/job/command_warnings.h"
 
 #include <fnmatch.h>
-#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/base/equivalents.h"
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/text.h"
 
 #define USE_SHELL "no shell is involved, so write `-- sh -c 'COMMAND'`"
@@ -32,18 +30,26 @@ static bool is_plain_array(const struct command_line *line)
 	return option_is_set(line, "--array") || option_is_set(line, "--each-line");
 }
 
-static void warn_of_program(const char *program)
+static void warn_of_program(const struct command_line *line)
 {
+	const char *program = line->job_argv[0];
+
 	if (MATCHES(program, "/*", "./*") || file_is_regular(program))
 		return;
 	if (MATCHES(program, "*[ |;<>]*"))
-		fail(EXIT_OK, "warning: `%.100s` is taken as one program's name; " USE_SHELL,
-		     program);
+		fail(EXIT_OK, "warning: `%.100s` is taken as one program's name; " USE_SHELL "%s",
+		     program, equivalent_script_note(line));
 	else if (option_is_pair(program))
 		fail(EXIT_OK, "warning: `%.100s` is taken as a program; use `--env %.100s`",
 		     program, program);
-	else if (MATCHES(program, "cd", "source", ".", "export", "module", "for", "ulimit"))
-		fail(EXIT_OK, "warning: `%s` is a shell's command; " USE_SHELL, program);
+	else if (MATCHES(program, "module", "source"))
+		fail(EXIT_OK,
+		     "warning: `%s` needs a shell with the worker's profile; write `-- bash -lc "
+		     "'%s ... && COMMAND'`",
+		     program, program);
+	else if (MATCHES(program, "cd", ".", "export", "for", "ulimit"))
+		fail(EXIT_OK, "warning: `%s` is a shell's command; " USE_SHELL "%s", program,
+		     equivalent_script_note(line));
 }
 
 static const char *base_name(const char *program)
@@ -109,10 +115,13 @@ static bool warn_of_operator(const struct command_line *line, uint32_t position)
 	const bool is_operator = !may_be_value && position + 1 < line->job_argc &&
 				 MATCHES(word, "|", "&&", "||", ">", ">>");
 
-	if (MATCHES(word, ":::", "::::", ":::+"))
+	if (MATCHES(word, "::::"))
+		fail(EXIT_OK, "warning: `%s` is passed on as it is; " PARALLEL_FILE_ADVICE, word);
+	else if (MATCHES(word, ":::", ":::+"))
 		fail(EXIT_OK, "warning: `%s` is passed on as it is; " PARALLEL_ADVICE, word);
 	else if (is_operator || MATCHES(word, "2>&1", "$WITAN_*"))
-		fail(EXIT_OK, "warning: `%.100s` is passed on as it is; " USE_SHELL, word);
+		fail(EXIT_OK, "warning: `%.100s` is passed on as it is; " USE_SHELL "%s", word,
+		     equivalent_script_note(line));
 	else
 		return false;
 	return true;
@@ -146,7 +155,7 @@ void command_warn_of_syntax(const struct command_line *line)
 
 	warn_of_options(line);
 	if (line->job_argc > 0 && !has_entry_point)
-		warn_of_program(line->job_argv[0]);
+		warn_of_program(line);
 	for (uint32_t i = 1; i < line->job_argc; i++) {
 		const char *previous = line->job_argv[i - 1];
 
@@ -160,11 +169,17 @@ void command_warn_of_syntax(const struct command_line *line)
 	}
 }
 
-/* Whether the job has files other than those that it writes. */
-static bool has_files(const struct command_line *line)
+static bool may_be_uploaded(const struct command_line *line, const char *path)
 {
-	return option_is_set(line, "--upload") || option_is_set(line, "--directory") ||
-	       option_is_set(line, "--workdir") || option_is_set(line, "--input");
+	for (uint32_t i = 0; i < line->option_count; i++) {
+		const struct option_use *use = &line->options[i];
+
+		if (!strcmp(use->option->name, "--upload") &&
+		    (!file_is_regular(use->value) ||
+		     !strcmp(base_name(use->value), base_name(path))))
+			return true;
+	}
+	return false;
 }
 
 /* An earlier run of the same command may have left its result here. */
@@ -180,28 +195,13 @@ static bool is_written_by_job(const struct command_line *line, const char *path)
 	return false;
 }
 
-static bool needs_upload(const struct command_line *line, const char *word)
+bool command_lacks_file(const struct command_line *line, const char *word)
 {
-	return word[0] != '/' && file_is_regular(word) && !is_written_by_job(line, word);
-}
-
-static void warn_of_listed_files(const struct command_line *line)
-{
-	char path[PATH_MAX];
-
-	for (uint32_t i = 0; i < line->option_count; i++) {
-		const struct option_use *use = &line->options[i];
-
-		if (strcmp(use->option->name, "--each") != 0 || !option_is_pair(use->value))
-			continue;
-		struct bytes rest = bytes_str(strchr(use->value, '=') + 1);
-
-		if (bytes_to_string(bytes_split(rest, ',', &rest), path, sizeof(path)) &&
-		    needs_upload(line, path)) {
-			fail(EXIT_OK, NOT_UPLOADED "add `--upload .`", path);
-			return;
-		}
-	}
+	if (option_is_set(line, "--directory") || option_is_set(line, "--workdir") ||
+	    option_is_set(line, "--input"))
+		return false;
+	return word[0] != '/' && file_is_regular(word) && !may_be_uploaded(line, word) &&
+	       !is_written_by_job(line, word);
 }
 
 /* What else keeps the file `program` from running once it is uploaded. */
@@ -216,18 +216,17 @@ static const char *program_advice(const char *program)
 		       : ", after `chmod +x` on it, and put ./ before its name in the command";
 }
 
-void command_warn_of_local_file(const struct command_line *line)
+void command_warn_of_local_file(const struct command_line *line, const char *input_file)
 {
-	if (has_files(line))
-		return;
 	for (uint32_t i = 0; i < line->job_argc; i++) {
 		const char *word = line->job_argv[i];
 
-		if (needs_upload(line, word)) {
+		if (command_lacks_file(line, word)) {
 			fail(EXIT_OK, NOT_UPLOADED "add `--upload %s`%s", word, word,
 			     i == 0 ? program_advice(word) : "");
 			return;
 		}
 	}
-	warn_of_listed_files(line);
+	if (input_file[0])
+		fail(EXIT_OK, NOT_UPLOADED "add `--upload .`", input_file);
 }

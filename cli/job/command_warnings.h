@@ -6,6 +6,8 @@
 
 /* For syntax that belongs to a shell, to GNU parallel or to Slurm. */
 void command_warn_of_syntax(const struct command_line *line);
-/* For a command that names a local file which the job does not get. The word may just as well name
- * an output, so `witan run` warns only once the job has failed. */
-void command_warn_of_local_file(const struct command_line *line);
+/* Whether `word` names a local file that the job does not get. */
+bool command_lacks_file(const struct command_line *line, const char *word);
+/* For a command that names such a file; or else for `input_file`, one that a sweep's inputs name, or
+ * "". The word may just as well name an output, so `witan run` warns only once the job has failed. */
+void command_warn_of_local_file(const struct command_line *line, const char *input_file);

@@ -337,7 +337,9 @@ static int read_source(const struct command_line *line, struct job_source *sourc
 	source->parameter_count = option_values(line, "--set", source->parameters);
 	if (argument && option_is_pair(argument) && line->job_argv &&
 	    option_is_set(line, "--label"))
-		return fail(EXIT_USAGE, "--label only tags the output; " LABEL_HINT " %s",
+		return fail(EXIT_USAGE,
+			    "--label only tags the output; " LABEL_HINT
+			    " %s; to classify the job, use `--kind KIND`",
 			    argument);
 	/* Without `--`, the options of a job's command would be taken for witan's. */
 	if (argument && !source_from_argument(source, argument))

@@ -188,13 +188,13 @@ bool input_table_combine_list(struct input_table *table, struct bytes list)
 
 /* --- Attaching --- */
 
-/* Unlike the braces of JSON or awk. The empty name and numbers are habits from GNU parallel. */
+/* Unlike the braces of JSON or awk. {}, {1}, {.} and {#} are habits from GNU parallel. */
 static bool looks_like_name(struct bytes name, const struct columns *columns)
 {
 	if (columns_find_variable(columns, name) < columns->count)
 		return true;
 	for (size_t i = 0; i < name.len; i++)
-		if (!isalnum(name.data[i]) && name.data[i] != '_' && name.data[i] < 0x80)
+		if (!isalnum(name.data[i]) && !strchr("_.#/%", name.data[i]) && name.data[i] < 0x80)
 			return false;
 	return true;
 }

@@ -114,11 +114,12 @@ const char *job_image_validate(const struct job_image *image)
 	struct image_reference reference;
 
 	if (!image->reference[0] && (image->user[0] || image->pull))
-		return "image_user and pull require an image";
+		return "image_user and pull require an image: name one, or leave them out";
 	if (!image->reference[0])
 		return image->entrypoint[0] || image->workdir[0] || image->mounts.len > 1
-			       ? "entrypoint, workdir and mount require an image; without one, "
-				 "`directory` sets the working directory"
+			       ? "entrypoint, workdir and mount require an image: name one, or "
+				 "leave them out; a job without one sees the worker's paths, and "
+				 "`directory` sets where it starts"
 			       : NULL;
 	if (image->workdir[0] && image->workdir[0] != '/')
 		return "the workdir is not an absolute path";

@@ -48,7 +48,8 @@ static void a_program_that_is_not_there_ends_with_127_and_says_so(void **state)
 	hear_until(w, KEEPER_EXITED);
 	assert_int_equal(w->heard.exited.code, 127);
 	assert_string_equal(w->heard.exited.reason,
-			    "could not be executed: No such file or directory");
+			    "could not be executed: No such file or directory; install it on the "
+			    "worker, use an --image that has it, or --upload it");
 	assert_string_equal(file_text(w, "err1", text),
 			    "witan: no-such-program: No such file or directory\n");
 }
