@@ -176,23 +176,19 @@ static bool find_misplaced(const struct columns *columns, struct bytes argument,
 	return has_column && !(is_plain && placeholder_is_plain_text(argument));
 }
 
-bool columns_find_misplaced(const struct columns *columns, const struct job_spec *spec,
-			    struct misplaced_column *out)
+bool columns_find_misplaced(const struct columns *columns, const char *entrypoint,
+			    struct bytes command, struct misplaced_column *out)
 {
-	for (uint32_t step = 0; step < job_spec_step_count(spec); step++) {
-		struct bytes program = {0};
-		struct bytes options = bytes_str(spec->exec_options.image.entrypoint);
-		struct unpack u;
+	struct bytes program = {0}, options = bytes_str(entrypoint);
+	struct unpack u;
 
-		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, step).command);
-		     left > 0; left--) {
-			out->argument = unpack_text(&u, JOB_TEXT_MAX);
-			if (find_misplaced(columns, out->argument,
-					   starts_shell_script(program, options), &out->name))
-				return true;
-			program = options;
-			options = out->argument;
-		}
+	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
+		out->argument = unpack_text(&u, JOB_TEXT_MAX);
+		if (find_misplaced(columns, out->argument, starts_shell_script(program, options),
+				   &out->name))
+			return true;
+		program = options;
+		options = out->argument;
 	}
 	return false;
 }

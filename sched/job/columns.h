@@ -56,10 +56,9 @@ struct misplaced_column {
 
 /* A column's placeholder may share its argument only with other columns and with plain text, and
  * is never in the script of `sh -c`. Nearly all code needs spaces, quotes or brackets, so this
- * keeps values out of it without knowing the program. Finds the first argument that breaks the
- * rule. */
-bool columns_find_misplaced(const struct columns *columns, const struct job_spec *spec,
-			    struct misplaced_column *out);
+ * keeps values out of it without knowing the program. Finds the first argument of the encoded `command` that breaks the rule. `entrypoint` is that of the job's image, or "". */
+bool columns_find_misplaced(const struct columns *columns, const char *entrypoint,
+			    struct bytes command, struct misplaced_column *out);
 
 /* Returns NULL, or why a job with the encoded `env` cannot have these columns. */
 const char *columns_check(const struct columns *columns, struct bytes env);

@@ -230,6 +230,16 @@ static bool find_unknown_name(const struct job_spec *spec, const struct columns 
 	return false;
 }
 
+static bool find_misplaced(const struct job_spec *spec, const struct columns *columns,
+			   struct misplaced_column *out)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		if (columns_find_misplaced(columns, spec->exec_options.image.entrypoint,
+					   job_spec_step(spec, i).command, out))
+			return true;
+	return false;
+}
+
 static bool check_placeholders(struct input_table *table, const struct job_spec *spec)
 {
 	char known[INPUT_TABLE_MESSAGE_MAX / 2] = "";
@@ -240,7 +250,7 @@ static bool check_placeholders(struct input_table *table, const struct job_spec 
 	columns_read(spec->columns, &columns);
 	for (uint32_t i = 0; i < columns.count; i++)
 		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
-	if (!columns_find_misplaced(&columns, spec, &misplaced)) {
+	if (!find_misplaced(spec, &columns, &misplaced)) {
 		if (find_unknown_name(spec, &columns, &unknown))
 			input_table_warn(table,
 					 "{%.*s} is not a column, so it is passed as written; the "

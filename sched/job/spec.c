@@ -705,11 +705,14 @@ static const char *check_columns(const struct job_spec *spec)
 	if (spec->lines.count == 0)
 		return "the job has columns, but no rows";
 	columns_read(spec->columns, &columns);
-	if (columns_find_misplaced(&columns, spec, &misplaced))
-		return "{NAME} in a script, or beside spaces, quotes or brackets, could run a "
-		       "value "
-		       "as code; read the variable instead, as in \"$" COLUMN_VARIABLE_PREFIX
-		       "NAME\"";
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		if (columns_find_misplaced(&columns, spec->exec_options.image.entrypoint,
+					   job_spec_step(spec, i).command, &misplaced))
+			return "{NAME} in a script, or beside spaces, quotes or brackets, could "
+			       "run a "
+			       "value "
+			       "as code; read the variable instead, as in "
+			       "\"$" COLUMN_VARIABLE_PREFIX "NAME\"";
 	return columns_check(&columns, spec->env);
 }
 
