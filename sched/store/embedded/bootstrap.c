@@ -15,6 +15,9 @@
  * accepted, and any of them can write its first entry. If the proposer fails, the others ask each
  * other.
  *
+ * A node that has had a replica becomes ACTIVE again only by invitation, because its store may
+ * still exist, or be restored.
+ *
  * PROPOSED and INVITED nodes have a WAL, and so a voter id and a store id, and reject other
  * proposals. An INVITED node still yields to an invitation from another store's leader. */
 #include "sched/store/embedded/bootstrap.h"
@@ -108,6 +111,8 @@ uint32_t bootstrap_size(const struct embedded_store *s)
 {
 	const uint32_t machines = embedded_expected_machines(s);
 
+	if (embedded_has_had_replica(s))
+		return 0;
 	return machines > 0 ? majority_of(machines) : s->cfg.bootstrap_expect;
 }
 
@@ -289,7 +294,7 @@ static bool select_initial_nodes(const struct embedded_store *s, struct id out[P
 static bool poll_expected(struct embedded_store *s, struct id nodes[PROPOSAL_NODES_MAX],
 			  struct outbox *outbox)
 {
-	uint32_t n = s->cfg.bootstrap_expect;
+	uint32_t n = bootstrap_size(s);
 	bool all_empty = true;
 
 	if (n == 0 || n > STORE_REPLICAS_MAX || !embedded_is_scheduler(s) ||
@@ -432,6 +437,12 @@ void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 	s->bootstrap.next_log_us = s->now_us + WAIT_LOG_INTERVAL_US;
 	if (bootstrap_is_stalled(s))
 		log_stalled(s, outbox);
+	else if (s->bootstrap.founded && embedded_is_empty(s) && !damage_is_present(s) &&
+		 embedded_set_aside_dir(s)[0] == '\0')
+		outbox_log(
+			outbox, LOG_LEVEL_INFO,
+			"waiting for a director: no store here; this node has had a replica, so it "
+			"creates no new store; if no scheduler has one left, restore a backup");
 	else if (embedded_expected_machines(s) == 0) /* otherwise majority_poll reports */
 		outbox_log(outbox, LOG_LEVEL_INFO, "waiting for a director: no store here");
 }
@@ -441,9 +452,7 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 	if (role_choice_is_changing(s))
 		return;
 	if (embedded_is_empty(s)) {
-		/* A replica is set aside only for a store that exists, whose leader will invite us. */
-		if (embedded_set_aside_dir(s)[0] == '\0')
-			try_begin_proposal(s, outbox);
+		try_begin_proposal(s, outbox);
 	} else if (embedded_has_proposal(s) && s->boot_synced) {
 		struct peer to = raft_peer(&s->raft, s->wal.proposal[0]);
 
@@ -454,17 +463,17 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-/* Keeps a node that could create a store from creating another after it loses store/. */
-static void write_marker(struct embedded_store *s, struct outbox *outbox)
+void bootstrap_write_marker(struct embedded_store *s, struct id store, struct outbox *outbox)
 {
-	if (s->bootstrap.founded || !(s->cfg.founder || s->cfg.automatic_role))
+	if (s->bootstrap.founded ||
+	    !(s->cfg.founder || s->cfg.automatic_role || s->cfg.bootstrap_expect > 0))
 		return;
-	const struct id_text text = id_text(s->wal.store);
+	const struct id_text text = id_text(store);
 
 	outbox_put(outbox, FOUNDED_MARKER_FILE, bytes_str(text.s), 0);
 	s->bootstrap.founded = true;
 	if (s->cfg.automatic_role)
-		s->bootstrap.marked_store = s->wal.store;
+		s->bootstrap.marked_store = store;
 }
 
 void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
@@ -475,10 +484,10 @@ void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 	/* A node that has become a worker keeps its acceptance in WORKER_MARKER_FILE. */
 	if (embedded_has_proposal(s) && s->cfg.automatic_role && !embedded_is_scheduler(s))
 		bootstrap_discard_wal(s, outbox);
-	if (embedded_is_empty(s) && s->cfg.founder && !s->bootstrap.founded)
+	if (embedded_is_empty(s) && s->cfg.founder && !embedded_has_had_replica(s))
 		bootstrap_alone(s);
 	if (!embedded_is_empty(s) && !embedded_is_blank(s) && s->boot_synced)
-		write_marker(s, outbox);
+		bootstrap_write_marker(s, s->wal.store, outbox);
 	if (s->bootstrap.withdraw_due && is_proposer(s))
 		withdraw_proposal(s, outbox);
 	if (embedded_has_proposal(s) && s->boot_synced)

@@ -55,12 +55,8 @@ enum err damage_handle(struct embedded_store *s, char error[200])
 	s->damage.generation = s->wal.generation.number > s->wal.mark.generation
 				       ? s->wal.generation.number
 				       : s->wal.mark.generation;
-	if (s->cfg.on_damage == DAMAGE_REJOIN) {
+	if (s->cfg.on_damage == DAMAGE_REJOIN)
 		quarantine_forget_replica(s);
-		s->cfg.founder = false;
-		s->cfg.bootstrap_expect = 0;
-		s->cfg.expected_machines = 0;
-	}
 	return OK;
 }
 
@@ -78,6 +74,7 @@ bool damage_handle_invitation(struct embedded_store *s, const struct raft_messag
 	if (!damage_is_present(s) || msg->kind != RAFT_HELLO || !msg->hello.is_leader)
 		return false;
 	if (can_replace_replica(s, msg)) {
+		bootstrap_write_marker(s, s->damage.store, outbox);
 		quarantine_move_files(s, s->damage.reason, outbox);
 		s->damage = (struct damage_state){0};
 	}

@@ -26,9 +26,16 @@ bool embedded_has_proposal(const struct embedded_store *s)
 	return embedded_is_blank(s) && s->wal.proposal_count > 0;
 }
 
+bool embedded_has_had_replica(const struct embedded_store *s)
+{
+	return s->bootstrap.founded || damage_is_present(s);
+}
+
 uint32_t embedded_expected_machines(const struct embedded_store *s)
 {
-	return embedded_is_scheduler(s) && !s->bootstrap.founded ? s->cfg.expected_machines : 0;
+	if (!embedded_is_scheduler(s) || embedded_has_had_replica(s))
+		return 0;
+	return s->cfg.expected_machines;
 }
 
 bool embedded_is_serving(const struct embedded_store *s)

@@ -1,0 +1,107 @@
+/* A scheduler that has had a replica never takes part in creating another store. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "test/unit/sched/settled.h"
+
+#define SCHEDULERS_MAX 3u
+
+static struct world *bootstrapped(uint32_t count)
+{
+	struct world *w = world_open(count, count, count);
+
+	w->base.bootstrap_expect = count;
+	start_all(w);
+	world_run(w, 10000 * MS);
+	story_commit(w, server(w), 10);
+	return w;
+}
+
+static void set_aside(struct world *w, uint32_t at)
+{
+	struct event wake = {.kind = EVENT_WAKE};
+
+	watch_forget(w, at);
+	quarantine_begin(w->node[at].store, "retired", w->outbox);
+	world_step(w, at, &wake);
+}
+
+static void restart(struct world *w, uint32_t at)
+{
+	world_kill(w, at);
+	world_up(w, at);
+}
+
+static void expect_no_store(struct world *w)
+{
+	world_run(w, 20000 * MS);
+	for (uint32_t i = 0; i < w->count; i++)
+		assert_int_equal(embedded_state(w->node[i].store), STORE_EMPTY);
+}
+
+/* Those that do not restart must not accept a proposal either. */
+static void retired_schedulers_wait_whichever_of_them_restart(void **state)
+{
+	(void)state;
+	for (uint32_t count = 1; count <= SCHEDULERS_MAX; count++) {
+		for (uint32_t restarts = 0; restarts < 1u << count; restarts++) {
+			struct world *w = bootstrapped(count);
+
+			for (uint32_t i = 0; i < count; i++)
+				set_aside(w, i);
+			world_run(w, 100 * MS);
+			for (uint32_t i = 0; i < count; i++)
+				if (restarts & 1u << i)
+					restart(w, i);
+			expect_no_store(w);
+			end(w);
+		}
+	}
+}
+
+/* Releases before 0.5.0 wrote no marker for bootstrap_expect. */
+static void scheduler_retired_as_it_starts_without_a_marker_waits(void **state)
+{
+	struct world *w = bootstrapped(1);
+	struct wfile *marker = shelf_find(&w->node[0].shelf, FOUNDED_MARKER_FILE, false);
+
+	(void)state;
+	world_kill(w, 0);
+	if (marker != NULL)
+		shelf_clear(marker);
+	world_up(w, 0);
+	set_aside(w, 0);
+	world_run(w, 1000 * MS);
+	restart(w, 0);
+	expect_no_store(w);
+	end(w);
+}
+
+static void schedulers_that_lost_their_replicas_wait_and_say_why(void **state)
+{
+	(void)state;
+	for (uint32_t count = 1; count <= SCHEDULERS_MAX; count++) {
+		struct world *w = bootstrapped(count);
+
+		for (uint32_t i = 0; i < count; i++)
+			world_wipe(w, i);
+		start_all(w);
+		expect_no_store(w);
+		assert_true(world_said(&w->node[0], "this node has had a replica"));
+		end(w);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(retired_schedulers_wait_whichever_of_them_restart),
+		cmocka_unit_test(scheduler_retired_as_it_starts_without_a_marker_waits),
+		cmocka_unit_test(schedulers_that_lost_their_replicas_wait_and_say_why),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
