@@ -15,7 +15,44 @@ static bool has_responded(const struct embedded_store *s, const struct raft_prog
 	return follower != NULL && follower->last_contact_us > s->raft.leader_since_us;
 }
 
-/* The leader judges by Raft responses in its term. Other nodes combine its reports with gossip. */
+static uint64_t no_quorum_after_us(const struct raft *r)
+{
+	return 3 * raft_election_max_us(r);
+}
+
+/* A leaderless voter keeps asking the others for votes, so it knows which of them answer. Other
+ * members rely on gossip. */
+static bool is_reachable(const struct embedded_store *s, const struct raft_member *member)
+{
+	const struct raft *r = &s->raft;
+	const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
+
+	if (peer == NULL)
+		return true;
+	if (!raft_is_voter(r))
+		return embedded_sees_alive(s, member->node);
+	return peer->timing.heard_us != 0 &&
+	       peer->timing.heard_us + no_quorum_after_us(r) > s->now_us;
+}
+
+static bool reaches_majority(const struct embedded_store *s)
+{
+	bool reachable[STORE_REPLICAS_MAX];
+
+	for (uint32_t i = 0; i < s->raft.voters.count; i++)
+		reachable[i] = is_reachable(s, &s->raft.voters.members[i]);
+	return voters_have_quorum(&s->raft.voters, reachable);
+}
+
+static bool has_lost_quorum(const struct embedded_store *s)
+{
+	return id_is_none(s->raft.leader) && s->leadership.lost_us != 0 &&
+	       s->leadership.lost_us + no_quorum_after_us(&s->raft) <= s->now_us &&
+	       !reaches_majority(s);
+}
+
+/* The leader judges by Raft responses in its term. Other nodes combine its reports with gossip.
+ * Without a quorum there are no reports, and gossip also sees a node that has lost its replica. */
 static bool is_up(const struct embedded_store *s, const struct raft_member *member)
 {
 	const struct raft_progress *follower = raft_find_progress_const(&s->raft, member->voter);
@@ -25,6 +62,8 @@ static bool is_up(const struct embedded_store *s, const struct raft_member *memb
 	if (raft_is_leader(&s->raft))
 		return has_responded(s, follower) && raft_is_healthy(&s->raft, member->voter);
 	if (follower != NULL && follower->timing.unhealthy)
+		return false;
+	if (member->votes && has_lost_quorum(s) && !is_reachable(s, member))
 		return false;
 	const struct known_node *known = known_nodes_find_const(&s->known_nodes, member->node);
 	return known != NULL && known_node_is_alive(known);
@@ -62,35 +101,6 @@ bool embedded_is_last_replica(const struct embedded_store *s)
 	return votes;
 }
 
-static uint64_t no_quorum_after_us(const struct raft *r)
-{
-	return 3 * raft_election_max_us(r);
-}
-
-/* A leaderless voter keeps asking the others for votes, so it knows which of them answer. Other
- * members rely on gossip. */
-static bool is_reachable(const struct embedded_store *s, const struct raft_member *member)
-{
-	const struct raft *r = &s->raft;
-	const struct raft_progress *peer = raft_find_progress_const(r, member->voter);
-
-	if (peer == NULL)
-		return true;
-	if (!raft_is_voter(r))
-		return embedded_sees_alive(s, member->node);
-	return peer->timing.heard_us != 0 &&
-	       peer->timing.heard_us + no_quorum_after_us(r) > s->now_us;
-}
-
-static bool reaches_majority(const struct embedded_store *s)
-{
-	bool reachable[STORE_REPLICAS_MAX];
-
-	for (uint32_t i = 0; i < s->raft.voters.count; i++)
-		reachable[i] = is_reachable(s, &s->raft.voters.members[i]);
-	return voters_have_quorum(&s->raft.voters, reachable);
-}
-
 enum store_state embedded_state(const struct embedded_store *s)
 {
 	const struct raft *r = &s->raft;
@@ -103,10 +113,7 @@ enum store_state embedded_state(const struct embedded_store *s)
 		return reaches_majority(s) ? STORE_NO_DIRECTOR : STORE_NO_QUORUM;
 	if (!id_is_none(s->leadership.last.leader.node_id))
 		return has_standby(s) ? STORE_COUPLED : STORE_UNCOUPLED;
-	if (id_is_none(r->leader) && s->leadership.lost_us != 0 &&
-	    s->leadership.lost_us + no_quorum_after_us(r) <= s->now_us && !reaches_majority(s))
-		return STORE_NO_QUORUM;
-	return STORE_NO_DIRECTOR;
+	return has_lost_quorum(s) ? STORE_NO_QUORUM : STORE_NO_DIRECTOR;
 }
 
 /* How many more voters make a majority of the new set or, if joint, of the old one. */

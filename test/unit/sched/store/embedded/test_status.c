@@ -48,11 +48,50 @@ static void leader_deposed_during_a_membership_fence_has_a_deadline(void **state
 	end(w);
 }
 
+/* Nodes from `first_lost` on restart without their replicas, so gossip never sees them fail. */
+static void expect_healthy_only_with_replica(uint32_t count, uint32_t first_lost)
+{
+	struct world *w = settled_at(21, count, count, 0);
+
+	for (uint32_t i = first_lost; i < count; i++)
+		world_wipe(w, i);
+	start_all(w);
+	world_run(w, 10000 * MS);
+	for (uint32_t i = 0; i < first_lost; i++) {
+		struct store_description description;
+		uint32_t healthy = 0;
+
+		store_describe(embedded_as_store(w->node[i].store), w->now, &description);
+		for (uint32_t j = 0; j < description.member_count; j++) {
+			const struct store_member *member = &description.members[j];
+			const struct embedded_store *node =
+				w->node[world_who(w, member->node)].store;
+
+			if (!member->votes)
+				continue;
+			assert_int_equal(member->healthy,
+					 id_equal(member->replica, node->wal.voter));
+			healthy += member->healthy;
+		}
+		assert_int_equal(description.quorum.healthy, healthy);
+	}
+	end(w);
+}
+
+static void running_voter_without_its_replica_is_not_healthy(void **state)
+{
+	(void)state;
+	expect_healthy_only_with_replica(2, 1);
+	expect_healthy_only_with_replica(3, 1);
+	expect_healthy_only_with_replica(3, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_leader_knows_progress_of_other_members),
 		cmocka_unit_test(leader_deposed_during_a_membership_fence_has_a_deadline),
+		cmocka_unit_test(running_voter_without_its_replica_is_not_healthy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
