@@ -2,10 +2,12 @@
 #include "sched/director/control/jobs/job_attempts.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
@@ -132,6 +134,20 @@ static const char *shortage_of(const struct job *job, const struct attempt_repor
 	return report->code == REFUSAL_WORKER_FAULT ? report->reason : "";
 }
 
+/* A failed prolog can end a multi-node job, so that reason names the worker to repair. */
+static void describe_refusal(const struct job_entry *entry, const struct attempt_report *report,
+			     bool was_lost, char reason[JOB_REASON_MAX])
+{
+	if (!was_lost && entry->worker && is_failed_prolog(report)) {
+		snprintf(reason, JOB_REASON_MAX, "the prolog failed on %s", entry->worker->name);
+		text_append(reason, JOB_REASON_MAX, "%s", report->reason + strlen(PROLOG_NAME));
+		return;
+	}
+	snprintf(reason, JOB_REASON_MAX, "%s: %.100s",
+		 was_lost ? "the attempt was lost" : "a worker refused it",
+		 report->reason[0] ? report->reason : "no reason");
+}
+
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer)
 {
@@ -150,9 +166,7 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		worker_entry_add_refused_owner(entry->worker, entry->flow->submitter->owner->key);
 		d->workers.version++;
 	}
-	snprintf(reason, sizeof(reason), "%s: %.100s",
-		 was_lost ? "the attempt was lost" : "a worker refused it",
-		 report->reason[0] ? report->reason : "no reason");
+	describe_refusal(entry, report, was_lost, reason);
 	/* A task that is being stopped may never have reached its worker. An older director would
 	 * restart a multi-node job even if another task then starts. */
 	job.was_given_back = !was_lost &&
