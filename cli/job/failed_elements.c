@@ -49,27 +49,10 @@ static int fetch_job(struct client *c, const char *job, struct table *out)
 	return code;
 }
 
-int failed_elements_fetch(struct client *c, struct id array, struct failed_elements *out)
+static void read_indexes(struct listing_cell list, struct failed_elements *out)
 {
-	AUTO_TABLE job = {0};
 	struct listing_cell index;
-	const int code = fetch_job(c, id_text(array).s, &job);
 
-	*out = (struct failed_elements){0};
-	if (code != EXIT_OK)
-		return code;
-	struct listing_cell list = column_read(&job, 0, &job_columns[JOB_COLUMN_ERRORED_INDEXES]);
-	enum job_column total = JOB_COLUMN_ARRAY_ERRORED;
-
-	if (list.kind != CELL_LIST) { /* an older director does not tell cancelled ones apart */
-		list = column_read(&job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]);
-		total = JOB_COLUMN_ARRAY_FAILED;
-	}
-	if (list.kind != CELL_LIST)
-		return client_fail(c, EXIT_ERROR,
-				   "the director is too old to list the failed elements");
-	out->total = (uint32_t)column_read(&job, 0, &job_columns[total]).number;
-	out->has_upload = column_read(&job, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number > 0;
 	out->indexes =
 		must_calloc(list.text.len + 1, sizeof(*out->indexes)); /* a byte or more each */
 	while (listing_list_next(&list, &index))
@@ -77,7 +60,50 @@ int failed_elements_fetch(struct client *c, struct id array, struct failed_eleme
 			out->indexes[out->count++] = (uint32_t)index.number;
 	if (out->total < out->count)
 		out->total = out->count;
+}
+
+static int read_failed(struct client *c, const struct table *job, struct failed_elements *out)
+{
+	struct listing_cell list = column_read(job, 0, &job_columns[JOB_COLUMN_ERRORED_INDEXES]);
+	enum job_column total = JOB_COLUMN_ARRAY_ERRORED;
+
+	if (list.kind != CELL_LIST) { /* an older director does not tell cancelled ones apart */
+		list = column_read(job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]);
+		total = JOB_COLUMN_ARRAY_FAILED;
+	}
+	if (list.kind != CELL_LIST)
+		return client_fail(c, EXIT_ERROR,
+				   "the director is too old to list the failed elements");
+	out->total = (uint32_t)column_read(job, 0, &job_columns[total]).number;
+	out->has_upload = column_read(job, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number > 0;
+	read_indexes(list, out);
 	return EXIT_OK;
+}
+
+int failed_elements_fetch(struct client *c, struct id array, struct failed_elements *out)
+{
+	AUTO_TABLE job = {0};
+	const int code = fetch_job(c, id_text(array).s, &job);
+
+	*out = (struct failed_elements){0};
+	return code == EXIT_OK ? read_failed(c, &job, out) : code;
+}
+
+/* The unsuccessful elements in the history that are not among `failed`. */
+static struct failed_elements read_cancelled(const struct table *job,
+					     const struct failed_elements *failed)
+{
+	struct failed_elements all = {0};
+	uint32_t count = 0;
+
+	read_indexes(column_read(job, 0, &job_columns[JOB_COLUMN_FAILED_INDEXES]), &all);
+	for (uint32_t i = 0, next = 0; i < all.count; i++) {
+		while (next < failed->count && failed->indexes[next] < all.indexes[i])
+			next++;
+		if (next == failed->count || failed->indexes[next] != all.indexes[i])
+			all.indexes[count++] = all.indexes[i];
+	}
+	return (struct failed_elements){.indexes = all.indexes, .count = count, .total = count};
 }
 
 /* --- The summary --- */
@@ -230,17 +256,25 @@ static void print_commands(struct id array, bool has_upload, const char *results
 void failed_elements_report(struct client *c, struct id array, const char *results)
 {
 	const struct id_text id = id_text(array);
-	struct failed_elements failed;
+	struct failed_elements failed = {0};
+	AUTO_TABLE job = {0};
 
-	if (failed_elements_fetch(c, array, &failed) != EXIT_OK) {
+	if (fetch_job(c, id.s, &job) != EXIT_OK || read_failed(c, &job, &failed) != EXIT_OK) {
 		fail(EXIT_OK, "cannot list the failed elements: %s; try `witan job show %.8s`",
 		     c->error, id.s);
 		return;
+	}
+	const struct failed_elements cancelled = read_cancelled(&job, &failed);
+
+	if (cancelled.count > 0) {
+		fprintf(stderr, "witan: the cancelled elements of job %.8s:\n", id.s);
+		print_groups(c, array, &cancelled);
 	}
 	if (failed.total > 0) {
 		fprintf(stderr, "witan: the failures of job %.8s:\n", id.s);
 		print_groups(c, array, &failed);
 		print_commands(array, failed.has_upload, results);
 	}
+	free(cancelled.indexes);
 	free(failed.indexes);
 }

@@ -13,5 +13,5 @@ struct failed_elements {
 /* Returns the exit code, with c->error set on failure. The caller frees out->indexes. */
 MUST_USE int failed_elements_fetch(struct client *c, struct id array, struct failed_elements *out);
 /* Print on stderr the causes, some elements of each, and the commands to read and to retry them.
- * Prints nothing if no element has failed. `results` is the directory of --results, or NULL. */
+ * Cancelled elements get only their causes. `results` is the directory of --results, or NULL. */
 void failed_elements_report(struct client *c, struct id array, const char *results);
