@@ -1,6 +1,7 @@
 /* Interactive prompts. */
 #include "cli/base/prompt.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <termios.h>
@@ -76,9 +77,19 @@ int prompt_secret(const char *label, char *out, size_t size)
 	return code;
 }
 
+static void on_request_to_stop(int signal_number, siginfo_t *info, void *context)
+{
+	static volatile sig_atomic_t last_signal;
+
+	(void)context;
+	if (info->si_code == SI_KERNEL || signal_number != last_signal)
+		interrupted = signal_number;
+	last_signal = signal_number;
+}
+
 volatile sig_atomic_t *prompt_catch_interrupts(void)
 {
-	struct sigaction action = {.sa_handler = on_interrupt};
+	struct sigaction action = {.sa_sigaction = on_request_to_stop, .sa_flags = SA_SIGINFO};
 
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
@@ -106,7 +117,10 @@ bool prompt_cancel(const char *question)
 	if (!from_keyboard || !isatty(STDIN_FILENO))
 		return true;
 	fprintf(stderr, "\nwitan: %s [y: cancel, n: keep running] ", question);
-	if (poll(&input, 1, -1) <= 0 || !fgets(reply, sizeof(reply), stdin))
+	while (poll(&input, 1, -1) < 0)
+		if (errno != EINTR || interrupted)
+			return false;
+	if (!fgets(reply, sizeof(reply), stdin))
 		return false;
 	return reply[0] == 'y' || reply[0] == 'Y';
 }

@@ -15,7 +15,9 @@ int prompt_line(const char *label, char *out, size_t size);
 /* The same, without echo. */
 int prompt_secret(const char *label, char *out, size_t size);
 
-/* Catch SIGINT and SIGTERM from now on. Returns the flag that receives the signal number. */
+/* Catch SIGINT and SIGTERM from now on. Returns the flag that receives the signal number.
+ * A repeated signal counts only if it is from the terminal: `timeout` and wrapper scripts pass one on
+ * several times, which must not interrupt the cancellation that it has started. */
 volatile sig_atomic_t *prompt_catch_interrupts(void);
 /* Lets those signals end the process again, including one that was caught meanwhile. */
 void prompt_release_interrupts(void);
