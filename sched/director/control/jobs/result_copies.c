@@ -641,8 +641,8 @@ static struct copy_tally tally_copies(const struct director *d, const struct job
 	struct copy_tally tally = {0};
 
 	tally_job(d, entry, &tally);
-	for (enum element_outcome kind = 0; array && kind < ELEMENT_OUTCOME_COUNT; kind++)
-		for (entry = job_list_first(&array->ended[kind]); entry;
+	for (uint32_t i = 0; array && i < RESULTS_ELEMENT_LISTS; i++)
+		for (entry = job_list_first(results_element_list(array, i)); entry;
 		     entry = job_list_next(entry))
 			tally_job(d, entry, &tally);
 	if (array) { /* elements that have left the history */

@@ -248,13 +248,9 @@ static void add_element(const struct director *d, const struct job_entry *entry,
 static void add_array(const struct director *d, const struct array_state *array,
 		      const struct worker_entry *worker, struct result_usage *usage)
 {
-	const struct job_list *const lists[] = {&array->ended[ELEMENT_SUCCEEDED],
-						&array->ended[ELEMENT_FAILED],
-						&array->ended[ELEMENT_UNSTARTED], &array->to_retry};
-
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		for (const struct job_entry *entry = job_list_first(lists[i]); entry;
-		     entry = job_list_next(entry))
+	for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+		for (const struct job_entry *entry = job_list_first(results_element_list(array, i));
+		     entry; entry = job_list_next(entry))
 			add_element(d, entry, worker, usage);
 }
 

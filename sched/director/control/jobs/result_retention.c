@@ -273,8 +273,8 @@ void result_retention_notify(struct director *d, struct id job)
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
 									     : CHECK_PROMISED);
 	} else {
-		for (enum element_outcome kind = 0; kind < ELEMENT_OUTCOME_COUNT; kind++)
-			for (entry = job_list_first(&array->ended[kind]); entry;
+		for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+			for (entry = job_list_first(results_element_list(array, i)); entry;
 			     entry = job_list_next(entry))
 				notify_job(d, entry);
 	}
@@ -443,8 +443,8 @@ static struct places find_places(const struct director *d, const struct job_entr
 
 	if (!array)
 		add_sources(d, entry, job, &places);
-	for (enum element_outcome kind = 0; array && kind < ELEMENT_OUTCOME_COUNT; kind++)
-		for (entry = job_list_first(&array->ended[kind]); entry;
+	for (uint32_t i = 0; array && i < RESULTS_ELEMENT_LISTS; i++)
+		for (entry = job_list_first(results_element_list(array, i)); entry;
 		     entry = job_list_next(entry))
 			add_element(d, entry, &places);
 	return places;

@@ -4,9 +4,14 @@
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 
+const struct job_list *results_element_list(const struct array_state *array, uint32_t position)
+{
+	return position < ELEMENT_OUTCOME_COUNT ? &array->ended[position] : &array->to_retry;
+}
+
 uint32_t results_element_count(const struct array_state *array)
 {
-	return array_state_count_ended_records(array);
+	return array_state_count_ended_records(array) + array->to_retry.count;
 }
 
 enum results_fate results_fate(const struct director *d, const struct job_entry *entry)

@@ -13,7 +13,10 @@
 
 struct director;
 
-/* The ended elements whose records remain. */
+/* The elements whose records remain, and that may have results: the ended ones, and those that keep
+ * theirs until a retry reaches them. */
+#define RESULTS_ELEMENT_LISTS (ELEMENT_OUTCOME_COUNT + 1u)
+const struct job_list *results_element_list(const struct array_state *array, uint32_t position);
 uint32_t results_element_count(const struct array_state *array);
 
 /* --- The rule, for a job, an element or an array --- */
