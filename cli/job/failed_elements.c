@@ -75,6 +75,9 @@ static int read_failed(struct client *c, const struct table *job, struct failed_
 		return client_fail(c, EXIT_ERROR,
 				   "the director is too old to list the failed elements");
 	out->total = (uint32_t)column_read(job, 0, &job_columns[total]).number;
+	out->cancelled =
+		(uint32_t)column_read(job, 0, &job_columns[JOB_COLUMN_ARRAY_FAILED]).number -
+		out->total;
 	out->has_upload = column_read(job, 0, &job_columns[JOB_COLUMN_UPLOAD_BYTES]).number > 0;
 	read_indexes(list, out);
 	return EXIT_OK;

@@ -6,7 +6,8 @@
 struct failed_elements {
 	uint32_t *indexes; /* ascending; of those that are still in the history */
 	uint32_t count;
-	uint32_t total; /* including those that have left the history */
+	uint32_t total;     /* including those that have left the history */
+	uint32_t cancelled; /* not among those */
 	bool has_upload;
 };
 
