@@ -73,7 +73,7 @@ static int read_options(const struct command_line *line, struct follow_options *
 /* Expand an id prefix or ID.INDEX to the full id. */
 static int resolve_job(struct client *c, const char *prefix, struct id *out, bool *is_array)
 {
-	struct job_wait_request request = {0};
+	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
 	struct job_status status;
 	struct bytes body;
 

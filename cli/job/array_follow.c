@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "cli/client/pipeline.h"
 #include "cli/job/live_progress.h"
 #include "cli/job/printer.h"
+#include "cli/job/started_elements.h"
 #include "core/base/limits.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
@@ -45,7 +47,7 @@ static int fetch_status(struct client *c, struct id array, const uint32_t *eleme
 			struct job_status *out)
 {
 	struct job_wait_request request = {.cursor = cursor,
-					   .wait_ms = cursor ? POLL_INTERVAL_MS : 0};
+					   .wait_ms = cursor && !element ? POLL_INTERVAL_MS : 0};
 	struct bytes body;
 	size_t len = strlen(id_format(array, request.prefix));
 
@@ -82,13 +84,13 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 	}
 }
 
-struct element_counts {
-	uint32_t waiting;
-	uint32_t reached; /* those before the first whose start has not been committed */
+struct reached {
+	uint32_t count;   /* the elements before the first that has never had a committed record */
+	bool is_complete; /* an old director starts no others, and may be unable to list them */
 };
 
 static int fetch_range(struct client *c, struct id array, struct buffer *storage,
-		       struct job_array *out, struct element_counts *counts)
+		       struct job_array *out, struct reached *reached)
 {
 	char name[ID_TEXT_LEN + 1];
 	AUTO_TABLE table = {0};
@@ -104,14 +106,48 @@ static int fetch_range(struct client *c, struct id array, struct buffer *storage
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_INDEXES]).text;
 	const struct listing_cell next =
 		column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_NEXT]);
-
-	counts->waiting =
+	const uint32_t waiting =
 		(uint32_t)column_read(&table, 0, &job_columns[JOB_COLUMN_ARRAY_WAITING]).number;
 	if (indexes.len == 0 || job_array_parse_list(indexes, storage, out))
 		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	counts->reached = next.kind != CELL_NIL && next.number <= out->last
-				  ? job_array_position(out, (uint32_t)next.number)
-				  : job_array_count(out) - counts->waiting;
+	reached->is_complete = next.kind == CELL_NIL;
+	reached->count = next.kind != CELL_NIL && next.number <= out->last
+				 ? job_array_position(out, (uint32_t)next.number)
+				 : job_array_count(out) - waiting;
+	return EXIT_OK;
+}
+
+/* Why an element was not found. */
+enum absence {
+	ABSENCE_PRUNED,    /* it has left the history */
+	ABSENCE_HELD,      /* its array has passed it, and has ended without starting it */
+	ABSENCE_UNREACHED, /* of the elements after it, only those out of turn have started */
+};
+
+/* Updates `reached` if the caller has waited for the element. */
+static int explain_absence(struct client *c, const struct follow_options *options,
+			   const struct job_array *range, uint32_t index, struct reached *reached,
+			   enum absence *out)
+{
+	const uint32_t position = job_array_position(range, index);
+	struct job_array current = {0};
+	AUTO_BUFFER storage = {0};
+	struct job_status status;
+
+	if (position >= reached->count && options->until_end) {
+		const int code = fetch_range(c, options->job, &storage, &current, reached);
+
+		if (code != EXIT_OK)
+			return code;
+	}
+	if (position >= reached->count)
+		*out = ABSENCE_UNREACHED;
+	else if (fetch_status(c, options->job, &index, JOB_CURSOR_UNTIL_ENDED, &status) ==
+			 EXIT_OK &&
+		 !job_state_is_ended(status.state))
+		*out = ABSENCE_HELD;
+	else
+		*out = ABSENCE_PRUNED;
 	return EXIT_OK;
 }
 
@@ -199,25 +235,71 @@ static int follow_element(struct client *c, const struct follow_options *options
 	return code == EXIT_OK ? follow_job(c, &element, out) : code;
 }
 
-/* Stops early, with output_lost set, at the first element that cannot be found. */
+static void add_result(struct follow_result *total, const struct follow_result *element)
+{
+	total->output_lost |= element->output_lost;
+	total->output_cut |= element->output_cut;
+	total->stdout_closed |= element->stdout_closed;
+}
+
+static int follow_out_of_turn(struct client *c, const struct follow_options *options,
+			      uint32_t after, struct follow_result *out)
+{
+	struct follow_options element = *options;
+	struct started_elements started;
+	int code = started_elements_fetch(c, options->job, after, &started);
+
+	element.report_progress = element.report_waiting = false;
+	for (uint32_t i = 0; code == EXIT_OK && i < started.count && !out->stdout_closed; i++) {
+		struct follow_result result;
+
+		element.job = job_array_element_id(options->job, started.indexes[i]);
+		code = follow_job(c, &element, &result);
+		add_result(out, &result);
+	}
+	free(started.indexes);
+	return code;
+}
+
+/* Returns EXIT_ERROR at the first element that has left the history. */
+static int follow_in_order(struct client *c, const struct follow_options *options,
+			   struct array_lookahead *ahead, struct reached reached,
+			   struct follow_result *out)
+{
+	const struct job_array *range = ahead->range;
+
+	for (uint32_t i = range->first; i <= range->last && !out->stdout_closed;
+	     i = job_array_next(range, i)) {
+		struct follow_result result = {0};
+		enum absence absence;
+		int code = follow_element(c, options, ahead, i, &result);
+
+		if (code == EXIT_OK) {
+			add_result(out, &result);
+			continue;
+		}
+		if (code == EXIT_ERROR)
+			code = explain_absence(c, options, range, i, &reached, &absence);
+		if (code != EXIT_OK)
+			return code;
+		if (absence == ABSENCE_PRUNED)
+			return EXIT_ERROR;
+		if (absence == ABSENCE_UNREACHED)
+			return reached.is_complete ? EXIT_OK
+						   : follow_out_of_turn(c, options, i, out);
+	}
+	return EXIT_OK;
+}
+
 static int follow_elements(struct client *c, const struct follow_options *options,
-			   const struct job_array *range, struct follow_result *out)
+			   const struct job_array *range, struct reached reached,
+			   struct follow_result *out)
 {
 	struct array_lookahead ahead = {.array = options->job, .range = range};
-	bool lost = false, cut = false;
-	int code = EXIT_OK;
+	const int code = follow_in_order(c, options, &ahead, reached, out);
 
-	for (uint32_t i = range->first; code == EXIT_OK && i <= range->last;
-	     i = job_array_next(range, i)) {
-		code = follow_element(c, options, &ahead, i, out);
-		lost = lost || (code == EXIT_OK && out->output_lost);
-		cut = cut || (code == EXIT_OK && out->output_cut);
-		if (code == EXIT_OK && out->stdout_closed)
-			break;
-	}
 	array_lookahead_fini(&ahead);
-	out->output_cut = cut;
-	out->output_lost = lost || code == EXIT_ERROR;
+	out->output_lost |= code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;
 }
 
@@ -236,8 +318,8 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 	struct follow_result elements = {0};
 	struct job_array range = {0};
 	AUTO_BUFFER indexes = {0};
-	struct element_counts counts = {0};
-	int code = fetch_range(c, options->job, &indexes, &range, &counts);
+	struct reached reached = {0};
+	int code = fetch_range(c, options->job, &indexes, &range, &reached);
 
 	parent.wait_for_array = true;
 	if (code == EXIT_OK && job_array_count(&range) > HISTORY_MAX && is_stdout_discarded())
@@ -245,17 +327,14 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 		     "the array is too large to stream its output; use `witan logs %s.INDEX`",
 		     id_text(options->job).s);
 	else if (code == EXIT_OK)
-		code = follow_elements(c, options, &range, &elements);
-	/* An array that ended at max_failures has elements that never had any output. */
-	if (code == EXIT_OK && elements.output_lost)
-		(void)fetch_range(c, options->job, &indexes, &range, &counts);
+		code = follow_elements(c, options, &range, reached, &elements);
 	if (code != EXIT_OK || elements.stdout_closed) {
 		*out = elements;
 		return code;
 	}
 	code = follow_job(c, &parent, out);
 	out->output_cut = elements.output_cut;
-	if (elements.output_lost && out->state != JOB_CANCELLED && counts.waiting == 0) {
+	if (elements.output_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
 		fail(EXIT_OK,
 		     "the output of some elements is no longer available; see `witan "
@@ -316,32 +395,57 @@ static int print_labelled(struct client *c, const struct follow_options *options
 	return follow_job(c, &element, out);
 }
 
+static int print_out_of_turn(struct client *c, const struct follow_options *options,
+			     const struct job_array *selected, uint32_t after,
+			     struct array_logs *out)
+{
+	struct follow_result result = {0};
+	struct started_elements started;
+	int code = started_elements_fetch(c, options->job, after, &started);
+
+	for (uint32_t i = 0; code == EXIT_OK && i < started.count && !result.stdout_closed; i++) {
+		if (!job_array_contains(selected, started.indexes[i]))
+			continue;
+		code = print_labelled(c, options, started.indexes[i], &result);
+		out->lost += code == EXIT_ERROR || result.output_lost;
+		if (code == EXIT_ERROR)
+			code = EXIT_OK;
+	}
+	free(started.indexes);
+	return code;
+}
+
 static int print_elements(struct client *c, const struct follow_options *options,
 			  const struct job_array *range, const struct job_array *selected,
-			  uint32_t started, struct array_logs *out)
+			  struct reached reached, struct array_logs *out)
 {
-	uint32_t next = range->first, position = 0; /* of index `i` in the whole array */
+	struct follow_result result = {0};
 
-	for (uint32_t i = selected->first, visited = 0; i <= selected->last;
-	     i = job_array_next(selected, i)) {
-		struct follow_result result = {0};
+	for (uint32_t i = selected->first, visited = 0;
+	     i <= selected->last && !result.stdout_closed; i = job_array_next(selected, i)) {
+		enum absence absence;
 
 		if (visited++ == ARRAY_LOGS_MAX) {
 			out->next_index = i;
 			break;
 		}
-		for (; next < i && next <= range->last; position++)
-			next = job_array_next(range, next);
 		if (!job_array_contains(range, i))
 			continue;
-		const int code = print_labelled(c, options, i, &result);
+		int code = print_labelled(c, options, i, &result);
 
-		if (code != EXIT_OK && code != EXIT_ERROR)
+		if (code == EXIT_OK) {
+			out->lost += result.output_lost;
+			continue;
+		}
+		if (code == EXIT_ERROR)
+			code = explain_absence(c, options, range, i, &reached, &absence);
+		if (code != EXIT_OK)
 			return code;
-		/* Elements start in order. One without a record has left the history, or has not started. */
-		if (result.stdout_closed || (code == EXIT_ERROR && position >= started))
-			break;
-		out->lost += code == EXIT_ERROR || result.output_lost;
+		if (absence == ABSENCE_UNREACHED)
+			return reached.is_complete
+				       ? EXIT_OK
+				       : print_out_of_turn(c, options, selected, i, out);
+		out->lost += absence == ABSENCE_PRUNED;
 	}
 	return EXIT_OK;
 }
@@ -351,13 +455,13 @@ int follow_array_logs(struct client *c, const struct follow_options *options,
 {
 	struct job_array range = {0};
 	AUTO_BUFFER indexes = {0};
-	struct element_counts counts = {0};
+	struct reached reached = {0};
 
 	*out = (struct array_logs){0};
-	int code = fetch_range(c, options->job, &indexes, &range, &counts);
+	int code = fetch_range(c, options->job, &indexes, &range, &reached);
 
 	if (code == EXIT_OK)
-		code = print_elements(c, options, &range, selected ? selected : &range,
-				      counts.reached, out);
+		code = print_elements(c, options, &range, selected ? selected : &range, reached,
+				      out);
 	return code;
 }

@@ -74,7 +74,7 @@ static uint64_t now_us(void)
 static void request_status(struct follower *f)
 {
 	struct job_wait_request request = {
-		.cursor = f->has_status ? f->status.cursor : 0,
+		.cursor = f->has_status ? f->status.cursor : JOB_CURSOR_NOW,
 		.wait_ms = f->options->until_end && f->has_status ? LONG_POLL_MS : 0};
 
 	id_format(f->options->job, request.prefix);

@@ -41,7 +41,7 @@ static int locate(struct client *c, const char *job, const char *step_name,
 	int code;
 
 	do
-		code = session_read_status(c, job, 0, &status);
+		code = session_read_status(c, job, JOB_CURSOR_NOW, &status);
 	while (client_is_retryable(code) && c->wait != WAIT_DECLINED && failover_wait(c, start_ms));
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);

@@ -92,7 +92,8 @@ MUST_USE enum err job_list_request_decode(struct bytes body, struct job_list_req
 struct job_wait_request {
 	char prefix[JOB_REF_LEN + 1];
 	/* The director responds once the job differs from this: the cursor of an earlier
-	 * job_status, an enum job_state, or JOB_CURSOR_UNTIL_ENDED. With 0 it responds at once. */
+	 * job_status, an enum job_state, JOB_CURSOR_UNTIL_ENDED or JOB_CURSOR_NOW.
+	 * With 0 it also responds at once, but finds no array element that lacks a record. */
 	uint64_t cursor;
 	uint32_t wait_ms;
 };
@@ -156,6 +157,8 @@ struct failure_text job_status_failure(const struct job_status *status);
 
 /* A cursor that ignores all changes until the job has ended. */
 #define JOB_CURSOR_UNTIL_ENDED 255u
+/* A cursor that differs from every job's. */
+#define JOB_CURSOR_NOW 254u
 /* Summarize everything whose change should wake a waiting client. */
 uint64_t job_cursor(const struct job *job, bool unknown, bool held);
 /* True if a client waiting with `cursor` should get a response. */

@@ -366,6 +366,7 @@ static void read_output(struct api_call *call)
 	const char *id = call->operation->events ? api_last_event_id(call) : "";
 
 	r->call = call;
+	r->wait.cursor = JOB_CURSOR_NOW;
 	r->selection = read_selection(call);
 	r->writer = (struct output_writer){.call = call, .merge = &r->output.merge};
 	buffer_init(&r->status_body, FRAME_MAX);

@@ -143,12 +143,12 @@ void rpc_handle_login_begin(struct director *d, const struct rpc_request *reques
 /* Returns false, having responded, unless the caller may read the job's output. */
 static bool check_output(struct director *d, struct id id, const struct reply_target *reply)
 {
-	struct job job;
+	AUTO_JOB_VIEW view = {0};
 
 	if (reply->caller.role == ACCESS_ADMIN)
 		return true; /* even if the job has left the history */
-	const struct job_entry *entry = job_lookup(d, id_text(id).s, reply);
-	return entry && authorize_read_own_job(d, entry, &job, reply);
+	return job_lookup_view(d, id_text(id).s, &view, reply) &&
+	       authorize_own_job(d, &view.job, reply);
 }
 
 void rpc_handle_authorize(struct director *d, const struct rpc_request *request,

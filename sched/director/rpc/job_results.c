@@ -101,21 +101,20 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 			    const struct reply_target *reply)
 {
 	struct results_request args;
-	struct job job;
+	AUTO_JOB_VIEW view = {0};
 
 	if (!DECODE_OR_REFUSE(d, request, reply, results_request_decode, &args))
 		return;
-	struct job_entry *entry = job_lookup(d, args.prefix, reply);
-
-	if (!entry || !authorize_read_own_job(d, entry, &job, reply))
+	if (!job_lookup_view(d, args.prefix, &view, reply) ||
+	    !authorize_own_job(d, &view.job, reply))
 		return;
-	if (!job_state_is_ended(job.state))
+	if (!job_state_is_ended(view.job.state))
 		reply_conflict(d, reply, ERROR_NOT_ENDED);
-	else if (results_fate(d, entry) == RESULTS_DELETED)
+	else if (results_fate(d, view.entry) == RESULTS_DELETED)
 		reply_not_found(d, reply, "the results of job %.8s were deleted",
-				id_text(job.id).s);
+				id_text(view.job.id).s);
 	else
-		send_page(d, &job, &args, reply);
+		send_page(d, &view.job, &args, reply);
 }
 
 /* --- Confirming and deleting --- */
