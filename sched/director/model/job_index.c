@@ -400,7 +400,9 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 	}
 	copy_from_record(index, entry, job);
 	update_step_entries(index, entry, job);
-	if (!same_order)
+	if (same_order)
+		job_order_note_change(&index->order, entry);
+	else
 		job_order_add(&index->order, entry);
 	if (!same_list)
 		job_links_add_to_list(index, entry);
