@@ -86,6 +86,7 @@ void director_close(struct director *d)
 	timeout_changes_fini(d);
 	read_fence_fini(d);
 	job_watch_fini(d);
+	reservations_fini(d);
 	result_copies_fini(d);
 	result_retention_fini(d);
 	wait_reason_fini(d);

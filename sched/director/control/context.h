@@ -25,6 +25,7 @@
 #include "sched/director/control/jobs/job_timers.h"
 #include "sched/director/control/jobs/job_watch.h"
 #include "sched/director/control/jobs/line_records.h"
+#include "sched/director/control/jobs/reservations.h"
 #include "sched/director/control/jobs/result_copies.h"
 #include "sched/director/control/jobs/result_quota.h"
 #include "sched/director/control/jobs/result_retention.h"
@@ -90,6 +91,7 @@ struct director {
 	struct admission_state admission;
 	struct announce_state announce;
 	struct assign_state assign;
+	struct reservations_state reservations;
 	struct backup_state backup;
 	struct job_attempts_state job_attempts;
 	struct calendar_runner_state calendar_runner;

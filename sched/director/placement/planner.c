@@ -10,6 +10,8 @@
 #define WORK_PER_US 5u
 /* And this gives previews half. Some submissions need one. */
 #define PREVIEW_WORK_PER_US 25u
+/* And this gives listings a fiftieth. */
+#define LISTING_WORK_PER_US 1u
 /* How far they may exceed that. */
 #define BURST_US      UINT64_C(500000)
 #define REVIEW_MIN_MS 1000
@@ -157,6 +159,21 @@ void planner_preview(struct planner *planner, const struct plan_request *request
 	planner->has_holds = true;
 	planner->previews_charged_us =
 		MAX(planner->previews_charged_us, now_us) + work / PREVIEW_WORK_PER_US;
+}
+
+bool planner_may_list(const struct planner *planner, uint64_t now_us)
+{
+	return planner->listings_charged_us <= now_us + BURST_US;
+}
+
+void planner_list(struct planner *planner, const struct plan_request *request, uint64_t now_us,
+		  struct snapshot *snapshot, struct queue_plan *plan)
+{
+	const uint64_t work = make_plan(request, true, snapshot, plan);
+
+	planner->has_holds = true;
+	planner->listings_charged_us =
+		MAX(planner->listings_charged_us, now_us) + work / LISTING_WORK_PER_US;
 }
 
 /* Only overdue jobs change a plan by themselves. Returns the time until they should, or 0. */

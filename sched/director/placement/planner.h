@@ -20,6 +20,7 @@ struct planner {
 	uint64_t review_us;              /* when that is out of date even without a change, or 0 */
 	uint64_t charged_us;             /* plans have used their share of the time until then */
 	uint64_t previews_charged_us;    /* likewise; they have a share of their own */
+	uint64_t listings_charged_us;    /* and so have the plans that are only listed */
 	uint64_t deadline_us;            /* when to call planner_is_due() again, or 0 */
 };
 
@@ -36,3 +37,7 @@ bool planner_may_preview(const struct planner *planner, uint64_t now_us);
 /* Make a plan with all its reservations, for an explanation. */
 void planner_preview(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		     struct snapshot *snapshot, struct queue_plan *plan);
+/* Likewise for a listing. Clients poll those, so they must not use the share of the previews. */
+bool planner_may_list(const struct planner *planner, uint64_t now_us);
+void planner_list(struct planner *planner, const struct plan_request *request, uint64_t now_us,
+		  struct snapshot *snapshot, struct queue_plan *plan);

@@ -1,4 +1,4 @@
-/* RPC_ACTIVITY: the reservations of a plan made now, and the attempts in the jobs' records. */
+/* RPC_ACTIVITY: the reservations of the plan, and the attempts in the jobs' records. */
 #include <endian.h>
 #include <string.h>
 #include <sys/param.h>
@@ -137,41 +137,37 @@ static bool read_job(struct scan *scan, const struct job_entry *entry, struct jo
 	return true;
 }
 
-static void add_reservation(struct scan *scan, const struct snapshot *snapshot,
-			    const struct queue_plan *plan,
-			    const struct plan_reservation *reservation)
+/* The list can be older than the job's start or end. */
+static bool is_waiting(const struct job_entry *entry)
 {
-	const struct job_entry *entry = reservation->job;
-	const uint64_t start_us = 1000 * (uint64_t)reservation->start_ms;
-	const uint64_t duration_ms = (uint64_t)snapshot->flows[reservation->flow].duration_ms;
+	return entry && !entry->ended && !entry->worker;
+}
+
+static void add_reservation(struct scan *scan, uint32_t position)
+{
+	const struct listed_reservation *reservation = &scan->d->reservations.items[position];
+	const struct job_entry *entry = job_index_find(&scan->d->jobs, reservation->job);
 	struct job job;
-	struct activity_row row = {.d = scan->d,
-				   .job = &job,
-				   .state = ACTIVITY_RESERVED,
-				   .attempt = {.started_us = start_us,
-					       .ended_us = end_after_us(start_us, duration_ms)}};
+	const struct activity_row row = {
+		.d = scan->d,
+		.job = &job,
+		.state = ACTIVITY_RESERVED,
+		.attempt = {.worker = reservation->worker,
+			    .started_us = reservation->start_us,
+			    .ended_us =
+				    end_after_us(reservation->start_us, reservation->duration_ms)}};
 
-	if (!read_job(scan, entry->parent ? entry->parent : entry, &job))
-		return;
-	for (uint32_t node = 0; node < reservation->nodes; node++) {
-		const uint32_t position = reservation->first_worker + node;
-
-		row.attempt.worker = snapshot->workers[plan->workers[position]].entry->id;
+	if (is_waiting(entry) && read_job(scan, entry, &job))
 		offer(scan, (struct activity_key){.position = htobe32(position)}, &row);
-	}
 }
 
 static void add_reservations(struct scan *scan)
 {
-	struct snapshot snapshot;
-	struct queue_plan plan;
+	const uint32_t count = scan->d->reservations.count;
 
-	assign_preview_plan(scan->d, &snapshot, &plan);
-	for (uint32_t i = 0; i < plan.reservation_count && !listing_page_has_ended(&scan->page);
-	     i++)
-		add_reservation(scan, &snapshot, &plan, &plan.reservations[i]);
-	plan_fini(&plan);
-	snapshot_fini(&snapshot);
+	for (uint32_t i = be32toh(scan->cursor.position);
+	     i < count && !listing_page_has_ended(&scan->page); i++)
+		add_reservation(scan, i);
 }
 
 static void add_running(struct scan *scan, const struct job_entry *entry)
@@ -197,14 +193,16 @@ static void add_running(struct scan *scan, const struct job_entry *entry)
 static void add_ended(struct scan *scan, const struct job_entry *entry)
 {
 	const uint64_t since_us = scan->page.query.since_us;
-	struct past_attempt past[ATTEMPT_HISTORY_MAX];
+	struct past_attempt past[ATTEMPT_HISTORY_MAX + STEPS_MAX];
 	struct job job;
 
 	if (entry->attempt == 0 || (entry->ended && entry->ended_us < since_us) ||
 	    !read_job(scan, entry, &job))
 		return;
-	const uint32_t count = job_attempts_ended(&job, past);
+	uint32_t count = job_attempts_ended(&job, past);
 
+	if (count == ATTEMPT_HISTORY_MAX)
+		count += job_attempts_dropped(&job, past, past + count);
 	for (uint32_t i = 0; i < count; i++)
 		if (past[i].ended_us >= since_us)
 			offer(scan, key_of(ACTIVITY_ENDED, entry, i),
@@ -224,12 +222,25 @@ static uint32_t count_remaining(const struct scan *scan, enum activity_state sta
 	return MIN(rank + 1, order->count);
 }
 
+/* Returns how many of the `remaining` slots are left after the blocks that have no rows. */
+static uint32_t skip_blocks(struct scan *scan, enum activity_state state, uint32_t remaining)
+{
+	const uint64_t since_us =
+		state == ACTIVITY_RUNNING ? UINT64_MAX : scan->page.query.since_us;
+
+	while (remaining > 0 && remaining % JOB_ORDER_BLOCK == 0 && scan->cost < PAGE_BUDGET &&
+	       job_order_block_active_us(&scan->d->jobs.order, remaining / JOB_ORDER_BLOCK - 1,
+					 &scan->cost) < since_us)
+		remaining -= JOB_ORDER_BLOCK;
+	return remaining;
+}
+
 static void add_attempts(struct scan *scan, enum activity_state state)
 {
 	struct listing_page *page = &scan->page;
 
-	for (uint32_t i = count_remaining(scan, state); i > 0 && !listing_page_has_ended(page);
-	     i--) {
+	for (uint32_t i = skip_blocks(scan, state, count_remaining(scan, state));
+	     i > 0 && !listing_page_has_ended(page); i = skip_blocks(scan, state, i - 1)) {
 		const struct job_entry *entry = scan->d->jobs.order.slots[i - 1].entry;
 
 		if (!entry)
@@ -249,13 +260,6 @@ static void add_attempts(struct scan *scan, enum activity_state state)
 	}
 }
 
-static void refuse(struct scan *scan, const struct reply_target *reply, uint8_t code,
-		   const char *reason)
-{
-	listing_fini(&scan->page.listing);
-	reply_refuse(scan->d, reply, code, reason);
-}
-
 void rpc_list_activity(struct director *d, const struct rpc_request *request,
 		       const struct reply_target *reply)
 {
@@ -266,20 +270,16 @@ void rpc_list_activity(struct director *d, const struct rpc_request *request,
 	const struct bytes cursor = listing_page_key(&scan.page);
 
 	if (cursor.len != 0 && cursor.len != sizeof(scan.cursor)) {
-		refuse(&scan, reply, EXIT_USAGE, "invalid cursor: it has the wrong length");
+		listing_fini(&scan.page.listing);
+		reply_refuse(d, reply, EXIT_USAGE, "invalid cursor: it has the wrong length");
 		return;
 	}
 	memcpy(&scan.cursor, cursor.data, cursor.len);
 	scan.page.row_limit = MIN(scan.page.row_limit, JOB_LISTING_ROWS_MAX);
-	if (scan.cursor.state == ACTIVITY_RESERVED && d->jobs.fair_queue.count > 0 &&
-	    failover_may_assign(d)) {
-		if (!planner_may_preview(&d->assign.planner, d->now_us)) {
-			refuse(&scan, reply, EXIT_NO_DIRECTOR,
-			       "the director is busy planning a long queue; try again");
-			return;
-		}
+	if (cursor.len == 0)
+		reservations_refresh(d);
+	if (scan.cursor.state == ACTIVITY_RESERVED)
 		add_reservations(&scan);
-	}
 	add_attempts(&scan, ACTIVITY_RUNNING);
 	add_attempts(&scan, ACTIVITY_ENDED);
 	reply_listing(d, reply, &scan.page.listing);

@@ -1,9 +1,11 @@
 /* The getter of the attempt columns. */
 #include "sched/director/rpc/job_attempts.h"
 
+#include "core/base/minmax.h"
 #include "sched/api/usage.h"
 #include "sched/director/control/context.h"
 #include "sched/director/rpc/job_rows.h"
+#include "sched/job/end_cause.h"
 
 struct attempt_row {
 	const struct director *d;
@@ -58,6 +60,70 @@ uint32_t job_attempts_ended(const struct job *job, struct past_attempt out[ATTEM
 	out[0] = latest_attempt(job, job->started_us);
 	out[0].ended_us = job_ended_us(job);
 	return 1;
+}
+
+/* A result has only an exit code, so the cause of a failure is taken from the job. */
+static enum attempt_cause cause_of_result(const struct job *job, const struct step_result *result)
+{
+	static const enum attempt_cause causes[] = {
+		[END_CAUSE_SUCCEEDED] = ATTEMPT_EXIT_CODE, /* the step was skipped afterwards */
+		[END_CAUSE_EXIT_CODE] = ATTEMPT_EXIT_CODE,
+		[END_CAUSE_SIGNAL] = ATTEMPT_SIGNAL,
+		[END_CAUSE_TIMEOUT] = ATTEMPT_TIMEOUT,
+		[END_CAUSE_OUT_OF_MEMORY] = ATTEMPT_OUT_OF_MEMORY,
+		[END_CAUSE_WORKER] = ATTEMPT_LOST,
+		[END_CAUSE_ELEMENTS] = ATTEMPT_EXIT_CODE,
+		[END_CAUSE_ABORTED] = ATTEMPT_ABORTED,
+		[END_CAUSE_CANCELLED] = ATTEMPT_CANCELLED,
+		[END_CAUSE_NONE] = ATTEMPT_EXIT_CODE};
+	const enum end_cause cause = job_end_cause(job);
+
+	if (result->state == STEP_SUCCEEDED)
+		return ATTEMPT_SUCCEEDED;
+	if (job_spec_is_gang(&job->spec) && cause != END_CAUSE_CANCELLED &&
+	    result->exit_code != job->exit_code)
+		return ATTEMPT_ABORTED; /* because another task failed */
+	return causes[cause];
+}
+
+static bool history_has(const struct past_attempt history[ATTEMPT_HISTORY_MAX], uint32_t step,
+			uint32_t number)
+{
+	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++)
+		if (history[i].step == step && history[i].number == number)
+			return true;
+	return false;
+}
+
+uint32_t job_attempts_dropped(const struct job *job,
+			      const struct past_attempt history[ATTEMPT_HISTORY_MAX],
+			      struct past_attempt out[STEPS_MAX])
+{
+	struct step_result results[STEPS_MAX];
+	const uint32_t result_count = step_results_list(job->step_results, results);
+	uint64_t last_end_us = 0;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++)
+		last_end_us = max_u64(last_end_us, history[i].ended_us);
+	for (uint32_t step = 0; step < result_count; step++) {
+		const struct step_result *result = &results[step];
+		/* The times of a result are by its worker's clock, which may be ahead. */
+		const uint64_t ended_us = min_u64(result->ended_us, last_end_us);
+		const uint64_t duration_us = result->ended_us - result->started_us;
+
+		if (result->started_us == 0 || duration_us >= ended_us ||
+		    history_has(history, step, result->attempt))
+			continue;
+		out[count++] = (struct past_attempt){.number = result->attempt,
+						     .step = step,
+						     .worker = result->worker,
+						     .started_us = ended_us - duration_us,
+						     .ended_us = ended_us,
+						     .cause = cause_of_result(job, result),
+						     .exit_code = result->exit_code};
+	}
+	return count;
 }
 
 bool job_attempts_running(const struct job_entry *entry, const struct job *job,

@@ -98,8 +98,8 @@ static void read_preview_hints(const void *context, const struct job_entry *entr
 	plan_request_read_spec_hints(entry, preview->spec, out);
 }
 
-static void make_preview(struct director *d, const struct preview_context *context,
-			 struct snapshot *snapshot, struct queue_plan *plan)
+static struct plan_request preview_request(struct director *d,
+					   const struct preview_context *context)
 {
 	struct plan_request request = plan_request_of(d);
 
@@ -107,12 +107,15 @@ static void make_preview(struct director *d, const struct preview_context *conte
 	request.repeats_plan = planner_can_repeat(&d->assign.planner, &d->jobs.fair_queue);
 	request.read_hints = read_preview_hints;
 	request.context = context;
-	planner_preview(&d->assign.planner, &request, d->now_us, snapshot, plan);
+	return request;
 }
 
-void assign_preview_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan)
+void assign_list_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan)
 {
-	make_preview(d, &(struct preview_context){.d = d}, snapshot, plan);
+	const struct preview_context context = {.d = d};
+	const struct plan_request request = preview_request(d, &context);
+
+	planner_list(&d->assign.planner, &request, d->now_us, snapshot, plan);
 }
 
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
@@ -125,7 +128,9 @@ void assign_preview(struct director *d, const struct job_entry *entry, const str
 	*out = (struct job_preview){0};
 	if (!failover_may_assign(d))
 		return;
-	make_preview(d, &context, &snapshot, &plan);
+	const struct plan_request request = preview_request(d, &context);
+
+	planner_preview(&d->assign.planner, &request, d->now_us, &snapshot, &plan);
 	for (uint32_t i = 0; i < plan.reservation_count; i++)
 		out->has_reservation |= plan.reservations[i].job == entry;
 	for (uint32_t i = 0; i < plan.start_count && out->worker_count == 0; i++) {

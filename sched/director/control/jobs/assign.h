@@ -28,8 +28,8 @@ struct job_preview {
 /* `spec` is that of a job that has no record, and otherwise NULL. */
 void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
 		    struct job_preview *out);
-/* The whole of such a plan, to be read and released by the caller. Only while jobs may be assigned. */
-void assign_preview_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan);
+/* The whole of such a plan, for a listing. The caller releases it. Only while jobs may be assigned. */
+void assign_list_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan);
 
 /* Stop a preemptible job like `job requeue`, unless it has an uncommitted change. */
 void assign_preempt(struct director *d, struct job_entry *entry);

@@ -146,6 +146,77 @@ static void since_selects_by_the_end_of_each_attempt(void **state)
 		"ended retried w0 exit_code, ended retried w0 succeeded, ended old w0 succeeded");
 }
 
+static uint32_t count_of(const char *text, const char *part)
+{
+	uint32_t count = 0;
+
+	for (; (text = strstr(text, part)); text++)
+		count++;
+	return count;
+}
+
+static void ended_job_has_more_tasks_than_its_history(void **state)
+{
+	struct world *w = world_with_workers(state, 3, 12);
+	const struct id id = SUBMIT(ALICE, .name = "wide", .nodes = 3, .tasks_per_node = 12)->id;
+	char text[TEXT_MAX];
+
+	end_attempt(w, (struct attempt){id, 0, 1}, 0);
+	world_pass(w, SECOND);
+	end_attempt(w, (struct attempt){id, 1, 1}, 7);
+	world_pass(w, SECOND);
+	assert_int_equal(find_job(w, id)->state, JOB_FAILED);
+	describe(w, (struct listing_query){.limit = 5}, text);
+	assert_int_equal(count_of(text, "succeeded"), 1);
+	assert_int_equal(count_of(text, "exit_code"), 1);
+	assert_int_equal(count_of(text, "aborted"), 34);
+	assert_int_equal(count_of(text, "ended wide w0"), 12);
+}
+
+static void old_element_that_runs_again_is_not_skipped(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct id array = SUBMIT(ALICE, .name = "sweep", .keep = true,
+				       .array = {.last = 3 * JOB_ORDER_BLOCK, .step = 1})
+					->id;
+
+	for (uint32_t index = 0; index <= 3 * JOB_ORDER_BLOCK; index++) {
+		end_attempt(w, w->worker[0].ordered, index == JOB_ORDER_BLOCK);
+		world_pump(w);
+	}
+	advance(w, 2 * SECOND);
+	const uint64_t since_us = w->wall_us;
+
+	expect_since(w, since_us, "");
+	act_good(w, job_array_element_id(array, JOB_ORDER_BLOCK), JOB_ACTION_RETRY, "");
+	advance(w, SECOND);
+	expect_since(w, since_us, "running sweep w0");
+	end_attempt(w, w->worker[0].ordered, 0);
+	advance(w, SECOND);
+	expect_since(w, since_us, "ended sweep w0 succeeded");
+}
+
+static void listings_and_explanations_have_separate_shares_of_time(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct planner *planner = &w->director[w->leader]->assign.planner;
+	const struct job_entry *first = SUBMIT(ALICE, .name = "first", .timeout_ms = HOUR_MS);
+	const struct job_entry *next = SUBMIT(BOB, .name = "next", .timeout_ms = MINUTE_MS);
+	const char *both = "reserved next w0 1m, running first w0 60m";
+
+	while (planner_may_list(planner, w->now_us))
+		expect_since(w, 0, both);
+	assert_int_equal(planner->previews_charged_us, 0);
+	expect_since(w, 0, both);
+	/* The list is out of date now. */
+	report_exit(w, first, 0);
+	SUBMIT(CAROL, .name = "last", .timeout_ms = 2 * MINUTE_MS);
+	assert_int_equal(next->state, JOB_EXECUTING);
+	expect_since(w, 0, "running next w0 1m, ended first w0 succeeded");
+	advance(w, SECOND);
+	expect_since(w, 0, "reserved last w0 2m, running next w0 1m, ended first w0 succeeded");
+}
+
 static void cursor_of_the_wrong_length_is_refused(void **state)
 {
 	struct world *w = world_with_workers(state, 1, 1);
@@ -162,6 +233,9 @@ int main(void)
 		trace_test(multi_node_job_has_a_row_on_each_worker),
 		trace_test(ended_tasks_and_elements_have_rows_but_their_parents_do_not),
 		trace_test(since_selects_by_the_end_of_each_attempt),
+		trace_test(ended_job_has_more_tasks_than_its_history),
+		trace_test(old_element_that_runs_again_is_not_skipped),
+		trace_test(listings_and_explanations_have_separate_shares_of_time),
 		trace_test(cursor_of_the_wrong_length_is_refused),
 	};
 
