@@ -73,6 +73,9 @@ await test('the form runs a table with each combination', async () => {
   await page.getByText('More options').click();
   await ui.field('Command').fill('test "$COLUMN_size" = "x y" && test "$COLUMN_seed" -le 3');
   await ui.field('Run for each row').fill('size\tcolour\nx y\tred\nx y\tblue\n');
+  await ui.field('Run for each combination').fill('seed=1,2,3,');
+  await ui.click('Run job');
+  await ui.see('has an empty value', '.field:has([name=each])');
   await ui.field('Run for each combination').fill('seed=1,2,3');
   await ui.click('Run job');
   await ui.seeState('Succeeded');

@@ -25,7 +25,7 @@ export function runLink() {
 function progress({ array, failure, reason, step, step_count: stepCount, ended_at: ended }) {
   if (array) {
     return h('span', { class: 'usage' }, `${number(array.succeeded)} of ${number(array.total)} succeeded`,
-      meter(array.total, { ok: array.succeeded, bad: array.failed, info: array.running }));
+      meter(array.total, { ok: array.succeeded, bad: array.errored ?? array.failed, info: array.running }));
   }
   return failure ?? reason ??
     (stepCount > 1 && (ended ? `${stepCount} steps` : `step ${step} of ${stepCount}`));

@@ -6,7 +6,7 @@ import { card, cardBody, emptyState, loaded, pageHeader, tabs } from '../compone
 import { toast } from '../components/toast.js';
 import { openapi } from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
-import { lines, parsePairs, words } from '../lib/fields.js';
+import { FieldError, lines, parsePairs, words } from '../lib/fields.js';
 import { attributeLabel } from '../lib/job.js';
 import { mayRun } from '../lib/session.js';
 import { upload, uploadFiles } from '../lib/upload.js';
@@ -62,10 +62,13 @@ function optionsOf(schemas, name, prefix = '') {
 /** @type {(fields: object) => Record<string, any>} Omit the fields that were left empty. */
 const given = (fields) => Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
 
-/** @type {(text: string) => {name: string, values: string[]}[]} */
-const parseLists = (text) => lines(text)
-  .flatMap((line) => Object.entries(parsePairs('each', [line], 'line', 'NAME=A,B')))
-  .map(([name, list]) => ({ name, values: list.split(',') }));
+/** @type {(line: string) => {name: string, values: string[]}} */
+function parseList(line) {
+  const [[name, list]] = Object.entries(parsePairs('each', [line], 'line', 'NAME=A,B'));
+  const values = list.split(',');
+  if (values.includes('')) throw new FieldError('each', `The line “${line}” has an empty value`);
+  return { name, values };
+}
 
 /** @type {(options: Option[], values: Values) => Promise<void>} */
 async function submit(options, values) {
@@ -76,7 +79,7 @@ async function submit(options, values) {
     constraints: values.constraints && words(values.constraints),
     each_line: values.each_line,
     each_row: values.each_row,
-    each: values.each && parseLists(values.each),
+    each: values.each.trim() && lines(values.each).map(parseList),
     resources: given({ gpu: values.gpus, ...parsePairs('resources', words(values.resources), 'resource', 'NAME=N') }),
     download: words(values.download),
   });
