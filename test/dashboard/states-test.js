@@ -107,7 +107,7 @@ const JOB_STATES = [
     ['Requeue', 'Abort', 'Cancel']],
   ['a failed element of a running array', 'Failed',
     () => firstElement(`[ $WITAN_INDEX = 2 ] && ${SLEEP}`, 'executing', 'failed'), ['Retry']],
-  ['a failed element of an ended array', 'Failed', () => firstElement('false', 'failed', 'failed'), []],
+  ['a failed element of an ended array', 'Failed', () => firstElement('false', 'failed', 'failed'), ['Retry']],
   ['aborting', 'Aborting', () => interrupted('abort'), ['Cancel']],
   ['cancelling', 'Cancelling', () => interrupted('cancel'), []],
 ];
@@ -234,9 +234,9 @@ await test('a stopped worker is not failing, and its lost output is explained', 
 }, /404/);
 
 const PAGES = ['/', '/jobs', `/jobs/${stranded}`, '/run', '/services', '/services/two', '/calendar',
-  '/calendar/often', '/workers', '/workers/w1', '/members', '/audit', '/director', '/activity'];
+  '/calendar/often', '/workers', '/workers/w1', '/members', '/audit', '/activity', '/director'];
 
-/** @type {(problem: string) => Promise<void>} */
+/** @type {(problem: string) => Promise<void>} Ends on the director's page. */
 async function seeOnEveryPage(problem) {
   for (const path of PAGES) {
     await page.goto(`${lab.url}/#${path}`);
