@@ -44,9 +44,19 @@ struct id job_detail_id(const struct job_detail *detail, enum job_column column)
 	return column_read_id(&detail->table, 0, &job_columns[column]);
 }
 
+enum job_state job_detail_state(const struct table *job)
+{
+	const struct bytes name = column_read(job, 0, &job_columns[JOB_COLUMN_STATE]).text;
+
+	for (enum job_state state = JOB_PENDING; state < JOB_STATE_COUNT; state++)
+		if (bytes_equal(name, bytes_str(job_state_name(state))))
+			return state;
+	return JOB_NONE;
+}
+
 bool job_detail_has_ended(const struct job_detail *detail)
 {
-	return job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).kind != CELL_NIL;
+	return job_state_is_ended(job_detail_state(&detail->table));
 }
 
 int job_elements_read(struct client *c, const char *job, struct job_elements *out)

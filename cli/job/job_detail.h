@@ -4,7 +4,7 @@
 #include "cli/client/local.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
-#include "sched/job/array.h"
+#include "sched/job/job.h"
 
 struct job_detail {
 	struct buffer body;
@@ -20,6 +20,7 @@ void job_detail_fini(struct job_detail *detail);
 
 struct listing_cell job_detail_cell(const struct job_detail *detail, enum job_column column);
 struct id job_detail_id(const struct job_detail *detail, enum job_column column);
+enum job_state job_detail_state(const struct table *job);
 bool job_detail_has_ended(const struct job_detail *detail);
 
 /* The elements of a job. One that is no array counts as one element. */

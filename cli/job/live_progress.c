@@ -6,6 +6,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/status_line.h"
+#include "cli/job/job_detail.h"
 #include "cli/job/progress.h"
 #include "cli/job/sweep_counts.h"
 #include "core/base/must.h"
@@ -38,16 +39,6 @@ static uint64_t read_number(const struct table *job, enum job_column column)
 	return column_read(job, 0, &job_columns[column]).number;
 }
 
-static enum job_state read_state(const struct table *job)
-{
-	const struct bytes name = column_read(job, 0, &job_columns[JOB_COLUMN_STATE]).text;
-
-	for (enum job_state state = JOB_PENDING; state < JOB_STATE_COUNT; state++)
-		if (bytes_equal(name, bytes_str(job_state_name(state))))
-			return state;
-	return JOB_NONE;
-}
-
 static struct sweep_counts read_array_counts(const struct table *job)
 {
 	struct sweep_counts counts = {.done = read_number(job, JOB_COLUMN_ARRAY_SUCCEEDED),
@@ -60,7 +51,7 @@ static struct sweep_counts read_array_counts(const struct table *job)
 		counts.failed = read_number(job, JOB_COLUMN_ARRAY_ERRORED);
 		counts.waiting = read_number(job, JOB_COLUMN_ARRAY_REMAINING);
 	}
-	if (job_state_is_ended(read_state(job)))
+	if (job_state_is_ended(job_detail_state(job)))
 		counts.waiting = 0; /* those will never start */
 	const uint64_t counted = counts.done + counts.failed + counts.running + counts.waiting;
 
@@ -79,7 +70,7 @@ static bool has_succeeded(const struct table *job, enum job_state state)
 
 static struct sweep_counts read_counts(const struct table *job)
 {
-	const enum job_state state = read_state(job);
+	const enum job_state state = job_detail_state(job);
 
 	if (read_number(job, JOB_COLUMN_ARRAY_TOTAL) > 0)
 		return read_array_counts(job);
