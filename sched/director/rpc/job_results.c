@@ -123,22 +123,27 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 static struct job_entry *find_ended(struct director *d, const char *prefix, struct job *job,
 				    const struct reply_target *reply)
 {
-	struct job_entry *entry = job_lookup(d, prefix, reply);
+	struct job_entry *entry = NULL;
+	AUTO_JOB_VIEW view = {0};
 
-	if (!entry || !authorize_read_own_job(d, entry, job, reply))
+	if (!job_lookup_view(d, prefix, &view, reply) || !authorize_own_job(d, &view.job, reply))
 		return NULL;
 	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
 		reply_conflict(
 			d, reply,
 			"this needs every node to run 0.5.0 or later; see `witan status -o wide`");
-	else if (!job_state_is_ended(job->state))
+	else if (!job_state_is_ended(view.job.state))
 		reply_conflict(d, reply, ERROR_NOT_ENDED);
-	else if (!job_entry_is_committed(entry) || !failover_may_commit(d))
+	else if (!job_view_is_committed(d, &view) || !failover_may_commit(d))
 		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
 			    d->outbox);
+	else if (job_view_is_derived(&view))
+		reply_ok(reply, d->outbox); /* it never ran, so it has no results */
 	else
-		return entry;
-	return NULL;
+		entry = job_index_find(&d->jobs, view.job.id);
+	if (entry)
+		*job = view.job;
+	return entry;
 }
 
 void rpc_handle_results_confirm(struct director *d, const struct rpc_request *request,
