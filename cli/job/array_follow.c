@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/status_line.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
 #include "cli/job/live_progress.h"
@@ -344,20 +345,12 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 	return code;
 }
 
-/* The reader of a pipe, such as tee or less, may write to the terminal at any time. */
-static bool is_stdout_piped(void)
-{
-	struct stat out;
-
-	return fstat(STDOUT_FILENO, &out) == 0 && (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode));
-}
-
 int follow_array(struct client *c, const struct follow_options *options, struct follow_result *out)
 {
 	const struct id_text id = id_text(options->job);
 	const char *const jobs[] = {id.s};
 	struct follow_options array = *options;
-	struct live_progress *progress = options->report_progress && !is_stdout_piped()
+	struct live_progress *progress = options->report_progress && !status_line_is_stdout_piped()
 						 ? live_progress_open(c, jobs, 1)
 						 : NULL;
 
