@@ -290,8 +290,14 @@ const char *arrays_progress_text(const struct director *d, const struct job_entr
 
 static void describe_failure(struct array_counts counts, char reason[JOB_REASON_MAX])
 {
-	snprintf(reason, JOB_REASON_MAX, "%" PRIu32 " of %" PRIu32 " failed",
-		 array_counts_unsuccessful(counts), counts.total);
+	const uint32_t cancelled = counts.cancelled - counts.unreached;
+	const bool only_cancelled = counts.failed == 0 && cancelled > 0;
+
+	snprintf(reason, JOB_REASON_MAX, "%" PRIu32 " of %" PRIu32 " %s",
+		 only_cancelled ? cancelled : counts.failed, counts.total,
+		 only_cancelled ? "cancelled" : "failed");
+	if (cancelled > 0 && !only_cancelled)
+		text_append(reason, JOB_REASON_MAX, ", %" PRIu32 " cancelled", cancelled);
 	if (counts.waiting > 0)
 		text_append(reason, JOB_REASON_MAX, "; max_failures kept %" PRIu32 " from starting",
 			    counts.waiting);

@@ -68,7 +68,7 @@ static void expect_other_elements_to_run(struct world *w, struct id array)
 		assert_false(id_equal(worker->held[0].attempt.job, job_array_element_id(array, 1)));
 		end_job(w, 0, worker->held[0].attempt.job, 0);
 	}
-	state_is(w, array, JOB_FAILED, "1 of 3 failed");
+	state_is(w, array, JOB_FAILED, "1 of 3 cancelled");
 }
 
 static void cancellation_is_repeated_after_a_rollback(void **state)

@@ -534,7 +534,7 @@ static void rest_of_a_follower_is_cancelled_without_records(void **state)
 	advance(w, SECOND);
 	assert_int_equal(state_of(w, element_reference(second, 999999).s), JOB_CANCELLED);
 	end_job(w, 0, job_array_element_id(second, 0), 0);
-	state_is(w, second, JOB_FAILED, "999999 of 1000000 failed");
+	state_is(w, second, JOB_FAILED, "999999 of 1000000 cancelled");
 	assert_true(entry_count(w) < 10);
 }
 
@@ -628,7 +628,7 @@ static void array_ends_when_all_elements_are_cancelled_before_its_time(void **st
 		assert_int_equal(
 			request_action(w, element_reference(array, i).s, JOB_ACTION_CANCEL),
 			EXIT_OK);
-	state_is(w, array, JOB_FAILED, "2 of 2 failed");
+	state_is(w, array, JOB_FAILED, "2 of 2 cancelled");
 	assert_int_equal(request_action(w, element_reference(array, 1).s, JOB_ACTION_RETRY),
 			 EXIT_OK);
 	assert_int_equal(state_of(w, element_reference(array, 1).s), JOB_SCHEDULED);
@@ -706,7 +706,7 @@ static void older_cluster_shows_and_cancels_but_stores_nothing_new(void **state)
 	state_is(w, second, JOB_PENDING, "");
 	end_job(w, 0, job_array_element_id(first, 1), 0);
 	end_job(w, 0, job_array_element_id(second, 1), 0);
-	state_is(w, second, JOB_FAILED, "1 of 2 failed");
+	state_is(w, second, JOB_FAILED, "1 of 2 cancelled");
 }
 
 int main(void)

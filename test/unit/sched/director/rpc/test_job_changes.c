@@ -50,7 +50,7 @@ static void cancelled_element_outlasts_history_and_director(void **state)
 	connect_worker(w, "w1");
 	finish_element(w, array, 1);
 	finish_element(w, array, 3);
-	state_is(w, array, JOB_FAILED, "1 of 3 failed");
+	state_is(w, array, JOB_FAILED, "1 of 3 cancelled");
 }
 
 static void element_runs_if_its_cancellation_is_rolled_back(void **state)
