@@ -59,7 +59,7 @@ struct gatherer {
 	uint32_t ended_count;
 	uint32_t first_open; /* all before it have ended */
 	uint32_t printed_count;
-	bool is_last_round;
+	bool is_last_round, is_cancelled;
 
 	bool needs_save;
 	int64_t next_save_ms;
@@ -389,6 +389,7 @@ static int read_counts(struct gatherer *g, struct job_counts *out)
 	const struct listing_cell next = job_detail_cell(job, JOB_COLUMN_ARRAY_NEXT);
 	const uint64_t waiting = job_detail_cell(job, JOB_COLUMN_ARRAY_WAITING).number;
 
+	g->is_cancelled = job_detail_state(&job->table) == JOB_CANCELLED;
 	*out = (struct job_counts){
 		.has_ended = job_detail_has_ended(job),
 		.started = job_array_count(range),
@@ -409,7 +410,7 @@ static void forget_ends(struct gatherer *g)
 	g->ended_count = g->first_open = 0;
 }
 
-/* The last round is to find `counts.ended` = UINT32_MAX elements, so it stops only at their end. */
+/* Stops once it knows of `counts.ended` ended elements, or has visited those that have started. */
 static int run_round(struct gatherer *g, struct job_counts counts)
 {
 	int code = EXIT_OK;
@@ -513,7 +514,7 @@ static int gather_elements(struct gatherer *g, struct results_release_request *c
 
 static int finish(struct gatherer *g, const struct results_release_request *confirmation)
 {
-	struct results_gaps gaps = {0};
+	struct results_gaps gaps = {.is_cancelled = g->is_cancelled};
 	int code = EXIT_OK;
 
 	for (const struct element *e = g->elements; e < g->elements + g->count; e++)

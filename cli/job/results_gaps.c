@@ -44,7 +44,10 @@ static void report_gap(const struct results_gaps *gaps, enum results_gap gap, st
 	snprintf(elements, sizeof(elements), "%u of %u elements (%s %u)", gaps->counts[gap],
 		 gaps->total, gaps->counts[gap] == 1 ? "index" : "first index",
 		 gaps->first_index[gap]);
-	if (text->verb)
+	if (gaps->is_cancelled && (gap == GAP_NEVER_SAVED || gap == GAP_HELD_BACK))
+		fail(EXIT_OK, "%s %s; the job was cancelled, so submit them again", elements,
+		     text->cause);
+	else if (text->verb)
 		fail(EXIT_OK, "%s %s; `witan job %s %.8s --results %s` %s", elements, text->cause,
 		     text->verb, id_text(job).s, shell_word(directory).s, text->advice);
 	else

@@ -14,8 +14,9 @@ enum results_gap {
 	GAP_COUNT,
 };
 
-/* Start with all members zero. */
+/* Start with all other members zero. */
 struct results_gaps {
+	bool is_cancelled; /* the job, so it cannot run again */
 	uint32_t total, succeeded;
 	uint32_t lacking_path; /* successes that left no file for a --download path */
 	uint32_t counts[GAP_COUNT];
