@@ -447,9 +447,11 @@ static int64_t worker_earliest(struct timeline *t, const struct plan_flow *flow,
 	return pool_earliest(t, &t->limits[flow->limits[SCOPE_OWNER]], flow, from_ms, amounts);
 }
 
-/* Returns their number. */
-static uint32_t list_candidates(struct timeline *t, const struct plan_flow *flow, int64_t from_ms)
+/* Returns their number. The search begins now however late the job can start, because by then the busy
+ * workers would look like the idle ones. */
+static uint32_t list_candidates(struct timeline *t, const struct plan_flow *flow)
 {
+	const int64_t from_ms = t->snapshot->now_ms + 1;
 	const uint64_t *eligible = flow->eligible->bits;
 	uint32_t count = 0;
 
@@ -508,6 +510,9 @@ static int64_t find_common_start(struct timeline *t, const struct plan_flow *flo
 				 int64_t start_ms)
 {
 	for (;;) {
+		for (struct candidate *c = t->candidates; c < t->candidates + count; c++)
+			if (c->start_ms <= start_ms)
+				c->start_ms = worker_earliest(t, flow, c->worker, start_ms);
 		sort_candidates(t, count, flow->nodes);
 		const int64_t next_ms =
 			limits_earliest(t, flow, t->candidates[flow->nodes - 1].start_ms);
@@ -515,9 +520,6 @@ static int64_t find_common_start(struct timeline *t, const struct plan_flow *flo
 		if (next_ms == start_ms || next_ms == NEVER_MS)
 			return next_ms;
 		start_ms = next_ms;
-		for (struct candidate *c = t->candidates; c < t->candidates + count; c++)
-			if (c->start_ms <= start_ms)
-				c->start_ms = worker_earliest(t, flow, c->worker, start_ms);
 	}
 }
 
@@ -560,9 +562,9 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 		   struct reservation *out)
 {
 	bool has_estimates = false;
-	const int64_t limits_ms = limits_earliest(t, flow, from_ms);
-	/* Not from limits_ms, at which the busy workers would look like the idle ones. */
-	const uint32_t count = limits_ms == NEVER_MS ? 0 : list_candidates(t, flow, from_ms);
+
+	from_ms = limits_earliest(t, flow, from_ms);
+	const uint32_t count = from_ms == NEVER_MS ? 0 : list_candidates(t, flow);
 
 	out->start_ms = NEVER_MS;
 	if (count < flow->nodes)
@@ -570,9 +572,8 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 	choose_candidates(t, flow->nodes, find_common_start(t, flow, count, from_ms), out);
 	for (uint32_t i = 0; i < flow->nodes; i++)
 		has_estimates |= t->workers[out->workers[i]].has_estimates;
-	const bool waits_for_limit = limits_ms > from_ms && out->start_ms == limits_ms;
-
-	if (has_estimates && !waits_for_limit && out->start_ms < out->soon_ms) {
+	/* Emptying a worker helps only a job whose start the workers put off. */
+	if (has_estimates && from_ms < out->start_ms && out->start_ms < out->soon_ms) {
 		const int64_t start_ms =
 			find_start_on_emptiest(t, flow, count, from_ms, out->soon_ms);
 

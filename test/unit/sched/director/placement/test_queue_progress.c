@@ -88,6 +88,33 @@ static void estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle(void
 	expect_start_beside_limited_array(world_with_workers(state, 2, 1), 0);
 }
 
+/* Both running elements end at once, and two more reserve for then. The earlier job has moved the
+ * rotation on, so that the first worker is the idle one. */
+static void expect_start_below_limited_array(struct world *w, uint64_t timeout_ms)
+{
+	const struct job_entry *earlier = SUBMIT(ALICE, .timeout_ms = timeout_ms);
+
+	advance(w, 10 * SECOND);
+	report_exit(w, earlier, 0);
+	SUBMIT(ALICE, .priority = 90, .timeout_ms = timeout_ms,
+	       .array = {.first = 1, .last = 4, .step = 1, .max_parallel = 2});
+	advance(w, 9 * SECOND);
+	const struct job_entry *lower = SUBMIT(BOB, .timeout_ms = 2 * HOUR_MS);
+
+	assert_int_equal(lower->state, JOB_EXECUTING);
+	assert_true(id_equal(lower->worker_id, w->worker[0].id));
+}
+
+static void second_job_that_waits_for_a_limit_keeps_no_other_worker_idle(void **state)
+{
+	expect_start_below_limited_array(world_with_workers(state, 3, 1), HOUR_MS);
+}
+
+static void second_estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle(void **state)
+{
+	expect_start_below_limited_array(world_with_workers(state, 3, 1), 0);
+}
+
 /* Its second step can run only on the worker of the first. */
 static struct job_entry *job_paused_after_one_step(struct world *w)
 {
@@ -276,6 +303,8 @@ int main(void)
 		trace_test(explanations_take_a_bounded_share_of_the_time),
 		trace_test(job_that_waits_for_a_limit_keeps_no_other_worker_idle),
 		trace_test(estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle),
+		trace_test(second_job_that_waits_for_a_limit_keeps_no_other_worker_idle),
+		trace_test(second_estimated_job_that_waits_for_a_limit_keeps_no_other_worker_idle),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
