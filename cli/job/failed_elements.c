@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
 #include "cli/job/element_values.h"
@@ -217,25 +218,6 @@ static void print_groups(struct client *c, struct id array, const struct failed_
 	free(collector.failures);
 }
 
-/* So that the command can be pasted into a shell. */
-static void print_word(const char *word)
-{
-	static const char plain[] =
-		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+,-./:=@_";
-	char *clean = must_strndup(word, strlen(word));
-	const char *quote = word[strspn(word, plain)] != '\0' ? "'" : "";
-
-	text_sanitize(clean, false);
-	fputs(quote, stderr);
-	for (const char *at = clean; *at; at++)
-		if (*at == '\'')
-			fputs("'\\''", stderr);
-		else
-			fputc(*at, stderr);
-	fputs(quote, stderr);
-	free(clean);
-}
-
 /* Only `job rerun` completes a directory of results. */
 static void print_commands(struct id array, bool has_upload, const char *results)
 {
@@ -249,10 +231,8 @@ static void print_commands(struct id array, bool has_upload, const char *results
 		return;
 	fprintf(stderr, "witan: to run them again%s: witan job rerun %.8s",
 		has_upload ? " with your current files" : "", id.s);
-	if (results) {
-		fputs(" --results ", stderr);
-		print_word(results);
-	}
+	if (results)
+		fprintf(stderr, " --results %s", shell_word(results).s);
 	fputc('\n', stderr);
 }
 
