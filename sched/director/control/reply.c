@@ -54,11 +54,19 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 	reply_refuse_as(d, reply, code, RPC_ERROR_OTHER, reason);
 }
 
+/* A handler cannot tell a level that is about to rise from one that an older node holds back. */
+static bool may_be_due_to_level(uint8_t code, enum rpc_error_kind kind)
+{
+	return code != EXIT_DENIED && kind != RPC_ERROR_NOT_FOUND;
+}
+
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	if (!d->serving || code == EXIT_NO_DIRECTOR || kind == RPC_ERROR_UNAUTHENTICATED)
+	if (may_be_due_to_level(code, kind) && schema_upgrade_is_under_way(d))
+		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_LEVEL_RISES, d->outbox);
+	else if (!d->serving || code == EXIT_NO_DIRECTOR || kind == RPC_ERROR_UNAUTHENTICATED)
 		reply_send(reply, code, kind, (struct bytes){0}, reason, d->outbox);
 	else if (d->read_fence.refusal_count == DEFERRED_REQUESTS_MAX)
 		reply_error(reply, EXIT_NO_DIRECTOR, "too many lookups are pending; try again",

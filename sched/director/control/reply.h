@@ -19,6 +19,7 @@ struct director;
 #define ERROR_NO_DIRECTOR       "no director is active; try again"
 #define ERROR_MALFORMED_REQUEST "cannot decode the request's arguments"
 #define ERROR_STATE_FULL        "the cluster state is full: try again in 60 s"
+#define ERROR_LEVEL_RISES       "the cluster is still raising its state level; try again"
 #define ERROR_JOB_GONE          "the job no longer exists"
 
 /* Report success with an empty body. */
@@ -40,7 +41,8 @@ void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 
 /* Like reply_error(), and count the request as `refused`. A final refusal waits for a fence, because
  * a deposed director does not know what its successor has done. Unknown credentials are refused at
- * once, even if the successor has issued them, so that strangers cannot cause fences. */
+ * once, even if the successor has issued them, so that strangers cannot cause fences. While the
+ * state level is about to rise, a refusal that it could change becomes ERROR_LEVEL_RISES. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason);
 

@@ -29,14 +29,32 @@ void schema_upgrade_set_announced(struct director *d, uint32_t version)
 	d->schema_upgrade.version.announced = version;
 }
 
+static bool awaits_reports(const struct director *d)
+{
+	return d->now_us < d->serving_since_us + UPGRADE_WAIT_US;
+}
+
+bool schema_upgrade_is_under_way(const struct director *d)
+{
+	const struct schema_version *version = &d->schema_upgrade.version;
+
+	if (!d->serving || version->committed >= version->supported || !failover_may_commit(d))
+		return false;
+	const bool schedulers_allow = version->announced == 0
+					      ? awaits_reports(d)
+					      : version->announced > version->committed;
+
+	return schedulers_allow &&
+	       worker_table_supports_schema(&d->workers, version->committed + 1, false);
+}
+
 void schema_upgrade_turn(struct director *d)
 {
 	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade.version);
 
 	/* An older worker that attaches after the wait may get no jobs until it is upgraded. */
 	while (!schema_upgrade_reached(d, target) &&
-	       !worker_table_supports_schema(&d->workers, target,
-					     d->now_us < d->serving_since_us + UPGRADE_WAIT_US))
+	       !worker_table_supports_schema(&d->workers, target, awaits_reports(d)))
 		target--;
 	if (schema_upgrade_reached(d, target))
 		return;

@@ -25,6 +25,10 @@ void schema_upgrade_set_committed(struct director *d, uint32_t version);
 /* Record the highest version that all voters and schedulers support; 0 if not all have reported. */
 void schema_upgrade_set_announced(struct director *d, uint32_t version);
 
+/* Whether the version is about to rise: no node is known to be too old for the next one, but the
+ * upgrade is not committed yet, or a new director still waits for some nodes to report. */
+bool schema_upgrade_is_under_way(const struct director *d);
+
 /* Stage an upgrade if the schedulers and workers allow one. */
 void schema_upgrade_turn(struct director *d);
 

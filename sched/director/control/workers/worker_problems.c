@@ -72,7 +72,8 @@ static void list_versions(const struct director *d, struct problem_list *list)
 		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
 			    "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
 			    different.count, different.example->name, different.example->version);
-	else if (d->serving && schema_version_read(d->map) < d->config.schema_version)
+	else if (d->serving && schema_version_read(d->map) < d->config.schema_version &&
+		 !schema_upgrade_is_under_way(d))
 		problem_add(
 			list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
 			"the state stays at level %u until an absent voter is upgraded or removed",
