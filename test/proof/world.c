@@ -387,7 +387,7 @@ bool world_start(struct world *w, uint32_t at, char why[200])
 		n->down_us = w->now;
 		return false;
 	}
-	n->damaged = damage_is_present(n->store);
+	n->damaged = embedded_is_damaged(n->store);
 	n->wake_us = w->now;
 	for (uint32_t i = 0; i < w->count; i++) {
 		if (i == at)

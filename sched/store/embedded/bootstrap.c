@@ -437,7 +437,7 @@ void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox)
 	s->bootstrap.next_log_us = s->now_us + WAIT_LOG_INTERVAL_US;
 	if (bootstrap_is_stalled(s))
 		log_stalled(s, outbox);
-	else if (s->bootstrap.founded && embedded_is_empty(s) && !damage_is_present(s) &&
+	else if (s->bootstrap.founded && embedded_is_empty(s) && !embedded_is_damaged(s) &&
 		 embedded_set_aside_dir(s)[0] == '\0')
 		outbox_log(
 			outbox, LOG_LEVEL_INFO,
@@ -463,19 +463,6 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox)
 	}
 }
 
-void bootstrap_write_marker(struct embedded_store *s, struct id store, struct outbox *outbox)
-{
-	if (s->bootstrap.founded ||
-	    !(s->cfg.founder || s->cfg.automatic_role || s->cfg.bootstrap_expect > 0))
-		return;
-	const struct id_text text = id_text(store);
-
-	outbox_put(outbox, FOUNDED_MARKER_FILE, bytes_str(text.s), 0);
-	s->bootstrap.founded = true;
-	if (s->cfg.automatic_role)
-		s->bootstrap.marked_store = store;
-}
-
 void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 {
 	/* Drop an invitation from an earlier boot that never brought any entries. */
@@ -487,7 +474,7 @@ void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 	if (embedded_is_empty(s) && s->cfg.founder && !embedded_has_had_replica(s))
 		bootstrap_alone(s);
 	if (!embedded_is_empty(s) && !embedded_is_blank(s) && s->boot_synced)
-		bootstrap_write_marker(s, s->wal.store, outbox);
+		embedded_write_founded_marker(s, s->wal.store, outbox);
 	if (s->bootstrap.withdraw_due && is_proposer(s))
 		withdraw_proposal(s, outbox);
 	if (embedded_has_proposal(s) && s->boot_synced)

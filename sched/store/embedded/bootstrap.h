@@ -31,9 +31,6 @@ void bootstrap_send_round(struct embedded_store *s, struct outbox *outbox);
 /* Log, at most once a minute, what a scheduler without a store is waiting for. */
 void bootstrap_log_waiting(struct embedded_store *s, struct outbox *outbox);
 
-/* Record that this node has had a replica of `store`, so that it never creates another. */
-void bootstrap_write_marker(struct embedded_store *s, struct id store, struct outbox *outbox);
-
 /* Create a blank WAL for `store`, with a new voter id. */
 void bootstrap_create_wal(struct embedded_store *s, struct id store);
 /* Delete a blank WAL, which makes the node empty again. */

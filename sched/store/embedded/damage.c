@@ -29,11 +29,6 @@ bool damage_has_peers(const struct embedded_store *s)
 	return s->raft.voters.count > 1;
 }
 
-bool damage_is_present(const struct embedded_store *s)
-{
-	return s->damage.reason[0] != '\0';
-}
-
 const char *embedded_damage(const struct embedded_store *s)
 {
 	return s->damage.reason;
@@ -71,10 +66,10 @@ static bool can_replace_replica(const struct embedded_store *s, const struct raf
 bool damage_handle_invitation(struct embedded_store *s, const struct raft_message *msg,
 			      struct outbox *outbox)
 {
-	if (!damage_is_present(s) || msg->kind != RAFT_HELLO || !msg->hello.is_leader)
+	if (!embedded_is_damaged(s) || msg->kind != RAFT_HELLO || !msg->hello.is_leader)
 		return false;
 	if (can_replace_replica(s, msg)) {
-		bootstrap_write_marker(s, s->damage.store, outbox);
+		embedded_write_founded_marker(s, s->damage.store, outbox);
 		quarantine_move_files(s, s->damage.reason, outbox);
 		s->damage = (struct damage_state){0};
 	}
@@ -102,5 +97,5 @@ void damage_turn(struct embedded_store *s, struct outbox *outbox)
 
 uint64_t damage_deadline_us(const struct embedded_store *s)
 {
-	return damage_is_present(s) ? s->damage.next_log_us : UINT64_MAX;
+	return embedded_is_damaged(s) ? s->damage.next_log_us : UINT64_MAX;
 }

@@ -14,7 +14,6 @@ struct damage_state {
 /* Apply the configured policy to a replica that was loaded as far as it is valid. `error` names the
  * damage. If the store must not open, adds advice to it and returns ERR_CORRUPT. */
 MUST_USE enum err damage_handle(struct embedded_store *s, char error[200]);
-bool damage_is_present(const struct embedded_store *s);
 /* Returns true if `msg` is a leader's invitation to a damaged replica, which it then consumes. */
 bool damage_handle_invitation(struct embedded_store *s, const struct raft_message *msg,
 			      struct outbox *outbox);

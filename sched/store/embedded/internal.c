@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/proto/node_info.h"
 
 bool embedded_is_scheduler(const struct embedded_store *s)
@@ -26,9 +27,27 @@ bool embedded_has_proposal(const struct embedded_store *s)
 	return embedded_is_blank(s) && s->wal.proposal_count > 0;
 }
 
+bool embedded_is_damaged(const struct embedded_store *s)
+{
+	return s->damage.reason[0] != '\0';
+}
+
 bool embedded_has_had_replica(const struct embedded_store *s)
 {
-	return s->bootstrap.founded || damage_is_present(s);
+	return s->bootstrap.founded || embedded_is_damaged(s);
+}
+
+void embedded_write_founded_marker(struct embedded_store *s, struct id store, struct outbox *outbox)
+{
+	if (s->bootstrap.founded ||
+	    !(s->cfg.founder || s->cfg.automatic_role || s->cfg.bootstrap_expect > 0))
+		return;
+	const struct id_text text = id_text(store);
+
+	outbox_put(outbox, FOUNDED_MARKER_FILE, bytes_str(text.s), 0);
+	s->bootstrap.founded = true;
+	if (s->cfg.automatic_role)
+		s->bootstrap.marked_store = store;
 }
 
 uint32_t embedded_expected_machines(const struct embedded_store *s)

@@ -95,8 +95,13 @@ bool embedded_is_empty(const struct embedded_store *s);
 bool embedded_is_blank(const struct embedded_store *s);
 /* True if the WAL is blank and holds a bootstrap proposal. */
 bool embedded_has_proposal(const struct embedded_store *s);
+/* True while a damaged replica waits to be replaced. */
+bool embedded_is_damaged(const struct embedded_store *s);
 /* True if this node must take no part in creating a store; see bootstrap.c. */
 bool embedded_has_had_replica(const struct embedded_store *s);
+/* Record that this node has had a replica of `store`, so that it never creates another. */
+void embedded_write_founded_marker(struct embedded_store *s, struct id store,
+				   struct outbox *outbox);
 /* The N of majority.c, or 0 if this node takes no part in such a founding. */
 uint32_t embedded_expected_machines(const struct embedded_store *s);
 /* True if this node is the director and has applied all entries of earlier terms. */

@@ -89,7 +89,7 @@ void quarantine_begin(struct embedded_store *s, const char *reason, struct outbo
 	if (s->raft.role != RAFT_FOLLOWER)
 		raft_step_down(&s->raft, raft_term(&s->raft), "state set aside");
 	commits_resolve_pending(s, outbox); /* fails them all, since we no longer lead */
-	bootstrap_write_marker(s, s->wal.store, outbox);
+	embedded_write_founded_marker(s, s->wal.store, outbox);
 	quarantine_forget_replica(s);
 	leadership_reset(s, outbox);
 	if (embedded_is_scheduler(s))
