@@ -3,6 +3,7 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -12,6 +13,18 @@
 #include "core/base/text.h"
 #include "sched/job/columns.h"
 
+/* Such as 1-5, 1..5 or {1..9..2}. A range ascends, unlike the month 2026-01. */
+static bool is_range(const char *text)
+{
+	char *end;
+
+	if (fnmatch("?([{])+([0-9])@(..|-)+([0-9])?(..+([0-9]))?([}])", text, FNM_EXTMATCH) != 0)
+		return false;
+	const unsigned long first = strtoul(text + strspn(text, "{"), &end, 10);
+
+	return *end == '.' || first < strtoul(end + 1, NULL, 10);
+}
+
 /* `list` is NAME=A,B,... */
 static void warn_of_unexpanded_list(const char *list)
 {
@@ -20,7 +33,7 @@ static void warn_of_unexpanded_list(const char *list)
 
 	if (strchr(values, ','))
 		return;
-	if (fnmatch("?([{])+([0-9])@(..|-)+([0-9])?(..+([0-9]))?([}])", values, FNM_EXTMATCH) == 0)
+	if (is_range(values))
 		fail(EXIT_OK,
 		     "warning: `%.100s` is one value; for a range, write `--each %.*s=$(seq -s, "
 		     "FIRST LAST)`",
@@ -33,15 +46,6 @@ static void warn_of_unexpanded_list(const char *list)
 		     "warning: --each %.*s has one value, as only commas separate them; for files "
 		     "or lines, write `(echo %.*s; ls PATTERN) | witan run --each-row - ...`",
 		     name_len, list, name_len, list);
-}
-
-static bool has_column(const char *word, const struct columns *columns)
-{
-	for (struct bytes rest = bytes_str(word), before, name;
-	     placeholder_next(&rest, &before, &name);)
-		if (columns_find(columns, name) < columns->count)
-			return true;
-	return false;
 }
 
 static void warn_of_column_in_option(const struct option_use *use)
@@ -102,7 +106,7 @@ void sweep_warn(const struct command_line *line, const struct line_file *inputs)
 			     "warning: only the last %s counts, so `%.100s` is not read; join the "
 			     "files, or use `--each NAME=A,B` for combinations",
 			     use->option->name, use->value);
-		else if (use->option->value && has_column(use->value, &columns))
+		else if (use->option->value && columns_appear_in(&columns, bytes_str(use->value)))
 			warn_of_column_in_option(use);
 	}
 	if (may_use_inputs(line))

@@ -139,6 +139,14 @@ bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *na
 	return false;
 }
 
+bool columns_appear_in(const struct columns *columns, struct bytes text)
+{
+	for (struct bytes before, name; placeholder_next(&text, &before, &name);)
+		if (columns_find(columns, name) < columns->count)
+			return true;
+	return false;
+}
+
 bool placeholder_is_plain_text(struct bytes text)
 {
 	for (size_t i = 0; i < text.len; i++) {
@@ -150,14 +158,33 @@ bool placeholder_is_plain_text(struct bytes text)
 	return true;
 }
 
-/* `shell = yes`, the dashboard and Python pass a script in this way, even one of a single word. */
-static bool starts_shell_script(struct bytes program, struct bytes options)
+static bool is_shell(struct bytes program)
 {
 	while (program.len > 0 && memchr(program.data, '/', program.len))
 		(void)bytes_split(program, '/', &program);
-	return (bytes_equal(program, BYTES("sh")) || bytes_equal(program, BYTES("bash"))) &&
-	       options.len > 1 && options.data[0] == '-' && options.data[1] != '-' &&
-	       memchr(options.data, 'c', options.len);
+	return bytes_equal(program, BYTES("sh")) || bytes_equal(program, BYTES("bash"));
+}
+
+/* Follows the options of sh or bash up to its first operand. */
+struct shell_options {
+	bool is_open, has_c, awaits_value;
+};
+
+/* True for the words from after -c to the script, which is code even if it is a single word. */
+static bool is_shell_script(struct shell_options *shell, struct bytes word)
+{
+	const bool is_option = word.len > 1 && (word.data[0] == '-' || word.data[0] == '+');
+	const bool is_script = shell->has_c;
+
+	if (shell->awaits_value) {
+		shell->awaits_value = false;
+	} else if (!shell->is_open || !is_option) {
+		*shell = (struct shell_options){.is_open = is_shell(word)};
+	} else if (word.data[1] != '-') {
+		shell->has_c = shell->has_c || memchr(word.data, 'c', word.len);
+		shell->awaits_value = tolower(word.data[word.len - 1]) == 'o'; /* -o pipefail */
+	}
+	return is_script;
 }
 
 static bool find_misplaced(const struct columns *columns, struct bytes argument, bool is_script,
@@ -179,16 +206,14 @@ static bool find_misplaced(const struct columns *columns, struct bytes argument,
 bool columns_find_misplaced(const struct columns *columns, const char *entrypoint,
 			    struct bytes command, struct misplaced_column *out)
 {
-	struct bytes program = {0}, options = bytes_str(entrypoint);
+	struct shell_options shell = {.is_open = is_shell(bytes_str(entrypoint))};
 	struct unpack u;
 
 	for (uint32_t left = unpack_init_array(&u, command); left > 0; left--) {
 		out->argument = unpack_text(&u, JOB_TEXT_MAX);
-		if (find_misplaced(columns, out->argument, starts_shell_script(program, options),
-				   &out->name))
+		out->is_script = is_shell_script(&shell, out->argument);
+		if (find_misplaced(columns, out->argument, out->is_script, &out->name))
 			return true;
-		program = options;
-		options = out->argument;
 	}
 	return false;
 }

@@ -46,17 +46,21 @@ void columns_of_element(const struct job_spec *spec, struct columns *out);
 bool placeholder_next(struct bytes *rest, struct bytes *before, struct bytes *name);
 /* The position of the column with this name, or the count. */
 uint32_t columns_find(const struct columns *columns, struct bytes name);
+/* Whether `text` has the placeholder of a column. */
+bool columns_appear_in(const struct columns *columns, struct bytes text);
 
 /* Whether `text` has only letters, digits and PLACEHOLDER_PUNCTUATION. */
 bool placeholder_is_plain_text(struct bytes text);
 
 struct misplaced_column {
 	struct bytes argument, name;
+	bool is_script; /* of `sh -c` */
 };
 
 /* A column's placeholder may share its argument only with other columns and with plain text, and
  * is never in the script of `sh -c`. Nearly all code needs spaces, quotes or brackets, so this
- * keeps values out of it without knowing the program. Finds the first argument of the encoded `command` that breaks the rule. `entrypoint` is that of the job's image, or "". */
+ * keeps values out of it without knowing the program. Finds the first argument of the encoded
+ * `command` that breaks the rule. `entrypoint` is that of the job's image, or "". */
 bool columns_find_misplaced(const struct columns *columns, const char *entrypoint,
 			    struct bytes command, struct misplaced_column *out);
 

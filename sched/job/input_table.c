@@ -188,11 +188,18 @@ bool input_table_combine_list(struct input_table *table, struct bytes list)
 
 /* --- Attaching --- */
 
-/* Unlike the braces of JSON or awk. {}, {1}, {.} and {#} are habits from GNU parallel. */
-static bool looks_like_name(struct bytes name, const struct columns *columns)
+/* Unlike the braces of JSON or awk. {}, {1}, {.} and {#} are habits from GNU parallel. But find and
+ * regular expressions use {} and {1} too, so those do not count in a job that uses a column. */
+static bool looks_like_name(struct bytes name, const struct columns *columns, bool uses_column)
 {
+	size_t digits = 0;
+
 	if (columns_find_variable(columns, name) < columns->count)
 		return true;
+	while (digits < name.len && isdigit(name.data[digits]))
+		digits++;
+	if (digits == name.len)
+		return !uses_column;
 	for (size_t i = 0; i < name.len; i++)
 		if (!isalnum(name.data[i]) && !strchr("_.#/%", name.data[i]) && name.data[i] < 0x80)
 			return false;
@@ -200,7 +207,7 @@ static bool looks_like_name(struct bytes name, const struct columns *columns)
 }
 
 /* Braces in an argument with other syntax are left to the program. */
-static bool has_unknown_name(struct bytes argument, const struct columns *columns,
+static bool has_unknown_name(struct bytes argument, const struct columns *columns, bool uses_column,
 			     struct bytes *unknown)
 {
 	bool is_found = false;
@@ -209,7 +216,7 @@ static bool has_unknown_name(struct bytes argument, const struct columns *column
 		if (!placeholder_is_plain_text(before))
 			return false;
 		if (!is_found && columns_find(columns, name) == columns->count &&
-		    looks_like_name(name, columns)) {
+		    looks_like_name(name, columns, uses_column)) {
 			*unknown = name;
 			is_found = true;
 		}
@@ -217,15 +224,29 @@ static bool has_unknown_name(struct bytes argument, const struct columns *column
 	return is_found && placeholder_is_plain_text(argument);
 }
 
-static bool find_unknown_name(const struct job_spec *spec, const struct columns *columns,
-			      struct bytes *name)
+static bool has_column_in_command(const struct job_spec *spec, const struct columns *columns)
 {
 	struct unpack u;
 
 	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
 		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
 		     left > 0; left--)
-			if (has_unknown_name(unpack_text(&u, JOB_TEXT_MAX), columns, name))
+			if (columns_appear_in(columns, unpack_text(&u, JOB_TEXT_MAX)))
+				return true;
+	return false;
+}
+
+static bool find_unknown_name(const struct job_spec *spec, const struct columns *columns,
+			      struct bytes *name)
+{
+	const bool uses_column = has_column_in_command(spec, columns);
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (has_unknown_name(unpack_text(&u, JOB_TEXT_MAX), columns, uses_column,
+					     name))
 				return true;
 	return false;
 }
@@ -238,6 +259,31 @@ static bool find_misplaced(const struct job_spec *spec, const struct columns *co
 					   job_spec_step(spec, i).command, out))
 			return true;
 	return false;
+}
+
+static bool refuse_misplaced(struct input_table *table, const struct misplaced_column *misplaced)
+{
+	const struct bytes name = input_table_excerpt(misplaced->name);
+	const struct bytes argument = input_table_excerpt(misplaced->argument);
+	const struct column_variable variable = column_variable(misplaced->name);
+
+	if (misplaced->is_script && misplaced->argument.len == misplaced->name.len + strlen("{}"))
+		return input_table_fail(table,
+					"{%.*s} as a script would run a value as code; if the "
+					"column holds commands, write the script as `eval \"$%s\"`",
+					BYTES_ARG(name), variable.s);
+	if (misplaced->is_script)
+		return input_table_fail(table,
+					"{%.*s} in the script `%.*s` would run a value as code; "
+					"write \"$%s\" in its place",
+					BYTES_ARG(name), BYTES_ARG(argument), variable.s);
+	return input_table_fail(
+		table,
+		"{%.*s} in `%.*s` is beside spaces, quotes or brackets, where a "
+		"value could run as code. In code, read the variable %s. For text, "
+		"put the whole argument in a column, or let a shell join it: `sh -c "
+		"'PROGRAM \"TEXT $%s\"'`",
+		BYTES_ARG(name), BYTES_ARG(argument), variable.s, variable.s);
 }
 
 static bool check_placeholders(struct input_table *table, const struct job_spec *spec)
@@ -258,18 +304,14 @@ static bool check_placeholders(struct input_table *table, const struct job_spec 
 					 BYTES_ARG(input_table_excerpt(unknown)), known);
 		return true;
 	}
-	if (has_unknown_name(misplaced.argument, &columns, &unknown))
-		return input_table_fail(table, "{%.*s} is not a column; the columns are%s",
-					BYTES_ARG(input_table_excerpt(unknown)), known);
-	return input_table_fail(
-		table,
-		"{%.*s} in `%.*s` could run a value as code: a placeholder cannot be in a script, "
-		"or "
-		"beside spaces, quotes or brackets; give it an argument of its own, or write "
-		"\"$%s\" in a script for `sh -c`",
-		BYTES_ARG(input_table_excerpt(misplaced.name)),
-		BYTES_ARG(input_table_excerpt(misplaced.argument)),
-		column_variable(misplaced.name).s);
+	if (!misplaced.is_script && has_unknown_name(misplaced.argument, &columns, false, &unknown))
+		return input_table_fail(
+			table,
+			"{%.*s} is not a column; to pass it as written, use `sh -c` "
+			"with \"$%s\" for {%.*s}. The columns are%s",
+			BYTES_ARG(input_table_excerpt(unknown)), column_variable(misplaced.name).s,
+			BYTES_ARG(input_table_excerpt(misplaced.name)), known);
+	return refuse_misplaced(table, &misplaced);
 }
 
 /* Trying a million rows would take seconds, so this skips those that cannot fail: a row that has

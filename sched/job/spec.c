@@ -709,9 +709,7 @@ static const char *check_columns(const struct job_spec *spec)
 		if (columns_find_misplaced(&columns, spec->exec_options.image.entrypoint,
 					   job_spec_step(spec, i).command, &misplaced))
 			return "{NAME} in a script, or beside spaces, quotes or brackets, could "
-			       "run a "
-			       "value "
-			       "as code; read the variable instead, as in "
+			       "run a value as code; read the variable instead, as in "
 			       "\"$" COLUMN_VARIABLE_PREFIX "NAME\"";
 	return columns_check(&columns, spec->env);
 }

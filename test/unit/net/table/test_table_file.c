@@ -156,6 +156,10 @@ static void a_script_cannot_contain_a_column(void **state)
 	assert_false(is_accepted(ARGV("/bin/sh", "-euc", "echo {a}")));
 	assert_false(is_accepted(ARGV("env", "bash", "-eo", "pipefail", "-c", "--", "x '{a}'")));
 	assert_false(is_accepted(ARGV("python3.12", "-u", "-c", "print({a})")));
+	assert_false(is_accepted(ARGV("bash", "-euo", "pipefail", "-c", "./{a}")));
+	assert_false(is_accepted(ARGV("bash", "--login", "-c", "-x", "--", "./{a}")));
+	assert_true(is_accepted(ARGV("bash", "-e", "fit.sh", "-c", "{a}")));
+	assert_true(is_accepted(ARGV("bash", "--norc", "{a}")));
 	assert_true(is_accepted(ARGV("sh", "-c", "echo \"$1\" ${a} {b}", "sh", "{a}")));
 	assert_true(is_accepted(ARGV("python3", "fit.py", "-c", "{a}")));
 	assert_true(is_accepted(ARGV("grep", "-c", "{a}")));
