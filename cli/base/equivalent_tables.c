@@ -13,7 +13,8 @@
 	"use `witan job resume ID` after `witan job stop`, or `witan job signal --all ID CONT` "   \
 	"after a STOP signal"
 #define RESTART_A_JOB                                                                              \
-	"use `witan job requeue ID` for a running job, or `witan job retry ID` for a failed one"
+	"use `witan job requeue ID` for a running job, or `witan job retry ID` for a failed one; " \
+	"submit any other again"
 #define ATTACH_TO_A_JOB                                                                            \
 	"use `witan logs -f ID` for the output, or `witan job exec ID --pty -- bash` for a shell"
 #define LIST_NODES "use `witan workers` for those that run jobs, or `witan members` for all nodes"
@@ -258,9 +259,11 @@ static const struct equivalent options[] = {
 	 "use `--array INDEXES` for indexes, or `--each-row FILE` for inputs from a table"},
 	{JOB_COMMANDS, "--arg-file",
 	 "use `--each-line FILE`; the command reads its line from $WITAN_LINE"},
-	{JOB_COMMANDS, "--colsep --header --csv --link --xapply",
-	 "use `--each-row FILE` for a CSV or TSV file with a header, and write {COLUMN} in the "
-	 "command"},
+	{JOB_COMMANDS, "--link --xapply",
+	 "put the lists side by side in a CSV file with a header, and use `--each-row FILE`"},
+	{JOB_COMMANDS, "--colsep --header --csv",
+	 "leave it out: `--each-row FILE` reads a CSV or TSV file with a header, and replaces "
+	 "{COLUMN} in the command"},
 	{JOB_COMMANDS, "-I --replace -0 --null",
 	 "list the inputs as `--each NAME=a,b,c` or `--each-row FILE`, and write {NAME} in the "
 	 "command"},

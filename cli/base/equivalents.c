@@ -71,11 +71,13 @@ struct advice equivalent_find(enum equivalent_kind kind, const struct command_li
 
 const char *equivalent_script_note(const struct command_line *line)
 {
-	const bool has_columns =
-		option_is_known(line, "--each") &&
-		(option_is_set(line, "--each") || option_is_set(line, "--each-row"));
-
-	return has_columns ? ", with \"$COLUMN_NAME\" in place of {NAME}" : "";
+	if (!option_is_known(line, "--each"))
+		return "";
+	if (option_is_set(line, "--each") || option_is_set(line, "--each-row"))
+		return ", with \"$COLUMN_NAME\" in place of {NAME}";
+	if (option_is_set(line, "--each-line"))
+		return ", with \"$WITAN_LINE\" for the line";
+	return option_is_set(line, "--array") ? ", with $WITAN_INDEX for the index" : "";
 }
 
 const char *equivalent_subcommand(const struct command *root, const char *word)

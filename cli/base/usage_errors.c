@@ -158,6 +158,9 @@ int usage_fail_subcommand(const struct command_line *line, const char *word)
 		ADVISE(advice, "use `%s%s`", prefix, equivalent_subcommand(root, word));
 	if (word && !advice.s[0])
 		advice = suggest(word, prefix, &subcommands);
+	/* The verbs that other tools have for their jobs, as in `service scale`. */
+	if (word && !advice.s[0] && (!strcmp(root->name, "job") || !strcmp(root->name, "service")))
+		advice = equivalent_find(EQUIVALENT_COMMAND, NULL, word);
 	if (!advice.s[0])
 		append_subcommands(&advice, root);
 	return word ? fail(EXIT_USAGE, "unknown subcommand `%s`; %s", word, advice.s)
@@ -213,7 +216,9 @@ static struct advice advise_on_extra_value(const struct option_use *use, const c
 	if (!use->option->value)
 		ADVISE(advice, "%s takes no value", name);
 	else if (!strcmp(name, "--each") && !option_is_pair(use->value))
-		ADVISE(advice, "join the name and its values with =, as in `--each %.64s=%.100s`",
+		ADVISE(advice,
+		       "write the name, = and all values with commas, as in `--each "
+		       "%.64s=%.100s,...`",
 		       use->value, word);
 	else if (!strcmp(name, "--each"))
 		ADVISE(advice, "join the values with commas, as in `--each seed=1,2,3`");

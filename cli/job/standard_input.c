@@ -136,4 +136,8 @@ void standard_input_warn_if_unread(const struct command_line *line)
 	warned = true;
 	fprintf(stderr, "witan: warning: standard input is not sent to the job; add --stdin, or "
 			"</dev/null to silence this\n");
+	if (line->job_argc > 0 && option_is_known(line, "--each-line"))
+		fprintf(stderr,
+			"witan: to run once for each line, write `--each-line - -- sh -c 'COMMAND "
+			"\"$WITAN_LINE\"'`\n");
 }

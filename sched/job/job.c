@@ -640,6 +640,7 @@ const char *job_action_name(enum job_action action)
 #define NO_CHANGE   ""
 #define NOT_RUNNING "the job is not running; use `witan job cancel` instead"
 #define HAS_ENDED   "the job has already ended"
+#define NO_RETRY    HAS_ENDED "; to repeat it, submit it again"
 #define NOT_ENDED   "the job has not ended; wait for it or run `witan job cancel`"
 #define IS_ENDING   "the job is ending; wait until it has ended"
 #define HAS_FAILED  "the job has failed; run `witan job retry` to repeat the failed step"
@@ -671,13 +672,13 @@ const char *job_action_check(enum job_action action, enum job_state state)
 				  IS_ENDING},
 		[JOB_ABORTED] = {HAS_ENDED, HAS_ENDED, NO_CHANGE, HAS_FAILED, ALLOWED, ALLOWED,
 				 ALLOWED},
-		[JOB_EXECUTED] = {ALLOWED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+		[JOB_EXECUTED] = {ALLOWED, HAS_ENDED, HAS_ENDED, HAS_ENDED, NO_RETRY, HAS_ENDED,
 				  ALLOWED},
-		[JOB_DONE] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+		[JOB_DONE] = {HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, NO_RETRY, HAS_ENDED,
 			      NO_CHANGE},
 		[JOB_CANCELLING] = {NO_CHANGE, IS_ENDING, IS_ENDING, IS_ENDING, IS_ENDING,
 				    IS_ENDING, IS_ENDING},
-		[JOB_CANCELLED] = {NO_CHANGE, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED, HAS_ENDED,
+		[JOB_CANCELLED] = {NO_CHANGE, HAS_ENDED, HAS_ENDED, HAS_ENDED, NO_RETRY, HAS_ENDED,
 				   ALLOWED},
 	};
 

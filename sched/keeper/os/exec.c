@@ -363,8 +363,7 @@ static struct launch_result child_failure(const struct launch_plan *plan)
 	else if (result.err == ERR_NOT_FOUND)
 		snprintf(result.reason, sizeof(result.reason),
 			 "could not be executed: No such file or directory; install it on the "
-			 "worker, "
-			 "use an --image that has it, or --upload it");
+			 "worker, use an --image that has it, or --upload it");
 	return result;
 }
 
