@@ -299,7 +299,11 @@ static const char *apply_action(struct director *d, struct job_view *view,
 			retry_element(d, view);
 		else
 			steps_retry_job(d, job);
-		return NULL;
+		/* An element is derived again, and so is cancelled again if its row is bad. */
+		return job->state == JOB_CANCELLED
+			       ? "the element's input cannot run, as `witan job show` explains; "
+				 "correct it and submit it again"
+			       : NULL;
 	}
 	if (job->parallel_steps.len > 0) {
 		parallel_apply_action(job, args->action, txn_stamp(d), txn_step_buffers(d));
