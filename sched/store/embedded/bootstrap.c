@@ -473,7 +473,8 @@ void bootstrap_turn(struct embedded_store *s, struct outbox *outbox)
 		bootstrap_discard_wal(s, outbox);
 	if (embedded_is_empty(s) && s->cfg.founder && !embedded_has_had_replica(s))
 		bootstrap_alone(s);
-	if (!embedded_is_empty(s) && !embedded_is_blank(s) && s->boot_synced)
+	/* Not before the sync: a crash would bring back the proposal, which can still be aborted. */
+	if (s->raft.synced_index > 0 && s->boot_synced)
 		embedded_write_founded_marker(s, s->wal.store, outbox);
 	if (s->bootstrap.withdraw_due && is_proposer(s))
 		withdraw_proposal(s, outbox);

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "test/proof/disk_damage.h"
 #include "test/unit/sched/settled.h"
 
 #define SCHEDULERS_MAX 3u
@@ -33,6 +34,14 @@ static void restart(struct world *w, uint32_t at)
 {
 	world_kill(w, at);
 	world_up(w, at);
+}
+
+static void delete_marker(struct world *w, uint32_t at)
+{
+	struct wfile *marker = shelf_find(&w->node[at].shelf, FOUNDED_MARKER_FILE, false);
+
+	assert_non_null(marker);
+	shelf_clear(marker);
 }
 
 static void expect_no_store(struct world *w)
@@ -66,12 +75,10 @@ static void retired_schedulers_wait_whichever_of_them_restart(void **state)
 static void scheduler_retired_as_it_starts_without_a_marker_waits(void **state)
 {
 	struct world *w = bootstrapped(1);
-	struct wfile *marker = shelf_find(&w->node[0].shelf, FOUNDED_MARKER_FILE, false);
 
 	(void)state;
 	world_kill(w, 0);
-	if (marker != NULL)
-		shelf_clear(marker);
+	delete_marker(w, 0);
 	world_up(w, 0);
 	set_aside(w, 0);
 	world_run(w, 1000 * MS);
@@ -95,12 +102,46 @@ static void schedulers_that_lost_their_replicas_wait_and_say_why(void **state)
 	}
 }
 
+static void damaged_schedulers_without_a_marker_wait(void **state)
+{
+	struct world *w = bootstrapped(SCHEDULERS_MAX);
+
+	(void)state;
+	for (uint32_t i = 0; i < w->count; i++)
+		disk_damage_stop_node(w, i);
+	for (uint32_t i = 0; i < w->count; i++) {
+		disk_damage_file(w, i, "store/wal-00000001", DISK_DAMAGE_TRUNCATE, 100);
+		delete_marker(w, i);
+	}
+	start_all(w);
+	expect_no_store(w);
+	end(w);
+}
+
+/* Until then, the bootstrap may still be aborted, and the node must be able to join another. */
+static void marker_waits_until_the_first_entry_is_synced(void **state)
+{
+	struct world *w = world_open(1, SCHEDULERS_MAX, SCHEDULERS_MAX);
+
+	(void)state;
+	w->base.bootstrap_expect = w->count;
+	w->node[0].slow_us = 500 * MS;
+	start_all(w);
+	for (uint32_t ms = 0; ms < 10000 && !w->node[0].store->bootstrap.founded; ms++)
+		world_run(w, MS);
+	assert_true(w->node[0].store->bootstrap.founded);
+	assert_true(raft_of(w, 0)->synced_index > 0);
+	end(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(retired_schedulers_wait_whichever_of_them_restart),
 		cmocka_unit_test(scheduler_retired_as_it_starts_without_a_marker_waits),
 		cmocka_unit_test(schedulers_that_lost_their_replicas_wait_and_say_why),
+		cmocka_unit_test(damaged_schedulers_without_a_marker_wait),
+		cmocka_unit_test(marker_waits_until_the_first_entry_is_synced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
