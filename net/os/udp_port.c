@@ -6,9 +6,13 @@
  * silently take the port from other programs with that option.
  *
  * A probe announces itself and then tests the TCP port. A node takes the TCP port and then looks for
- * the announcement. So at least one of them notices the other. */
+ * the announcement. So at least one of them notices the other.
+ *
+ * Any local user can make an announcement, but could as well take the port from a stopped node. Two
+ * nodes never share a port, because only one can listen on TCP. */
 #include "net/os/udp_port.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/un.h>
@@ -17,6 +21,14 @@
 #include "net/os/sockaddr.h"
 
 #define WORD_DIGITS 8u
+
+static bool bind_to(int fd, struct addr addr)
+{
+	union sockaddr_any sockaddr;
+	const socklen_t len = sockaddr_from_addr(addr, &sockaddr);
+
+	return bind(fd, &sockaddr.any, len) == 0;
+}
 
 /* --- The kernel's socket table --- */
 
@@ -34,14 +46,23 @@ static struct addr parse_table_address(const char *hex, uint8_t family)
 	return addr_unmapped(addr);
 }
 
-/* The table does not show IPV6_V6ONLY, which is off by default. */
+/* Binds an address that no node has, so only a socket on all IPv4 addresses is in the way. */
+static bool is_bound_on_all_ipv4(uint16_t port)
+{
+	AUTO_FD fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	return fd >= 0 && !bind_to(fd, addr_v4(255, 255, 255, 255, port)) && errno == EADDRINUSE;
+}
+
 static bool covers(struct addr bound, struct addr addr)
 {
 	const struct addr any = {.family = bound.family};
+	const bool is_wildcard = addr_ip_equal(bound, any);
 
-	if (addr_ip_equal(bound, any))
-		return bound.family == addr.family || bound.family == ADDR_V6;
-	return bound.family == addr.family && memcmp(bound.ip, addr.ip, sizeof(addr.ip)) == 0;
+	if (bound.family == addr.family)
+		return is_wildcard || memcmp(bound.ip, addr.ip, sizeof(addr.ip)) == 0;
+	/* The table does not show whether an IPv6 socket has IPV6_V6ONLY. */
+	return is_wildcard && bound.family == ADDR_V6 && is_bound_on_all_ipv4(addr.port);
 }
 
 /* Line format: `number: address:port ...`, in hex. */
@@ -102,14 +123,6 @@ static bool is_probe_announced(struct addr addr)
 static bool set_shared(int fd, int is_shared)
 {
 	return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &is_shared, sizeof(is_shared)) == 0;
-}
-
-static bool bind_to(int fd, struct addr addr)
-{
-	union sockaddr_any sockaddr;
-	const socklen_t len = sockaddr_from_addr(addr, &sockaddr);
-
-	return bind(fd, &sockaddr.any, len) == 0;
 }
 
 bool udp_port_bind(int fd, struct addr addr)

@@ -64,6 +64,25 @@ static void table_agrees_with_bind(void **state)
 		}
 }
 
+static void ipv6_only_socket_leaves_the_ipv4_port_free(void **state)
+{
+	struct addr addr = ip("127.69.0.5");
+	union sockaddr_any any;
+	const int one = 1;
+	AUTO_FD holder = open_socket(ip("::"));
+
+	(void)state;
+	if (holder < 0)
+		skip(); /* no IPv6 */
+	fd_close(occupy(&addr, false));
+	const socklen_t len = sockaddr_from_addr(addr_with_port(ip("::"), addr.port), &any);
+
+	assert_int_equal(setsockopt(holder, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one)), 0);
+	assert_int_equal(bind(holder, &any.any, len), 0);
+	assert_false(udp_port_is_bound(addr));
+	assert_true(udp_port_is_bound(addr_with_port(ip("::1"), addr.port)));
+}
+
 static void node_takes_the_port_from_a_probe_and_keeps_it(void **state)
 {
 	struct addr addr = ip("127.69.0.3");
@@ -103,6 +122,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(table_agrees_with_bind),
+		cmocka_unit_test(ipv6_only_socket_leaves_the_ipv4_port_free),
 		cmocka_unit_test(node_takes_the_port_from_a_probe_and_keeps_it),
 		cmocka_unit_test(nobody_takes_the_port_from_a_program_that_would_share_it),
 	};
