@@ -64,7 +64,7 @@ void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8
 		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	if (may_be_due_to_level(code, kind) && schema_upgrade_is_under_way(d))
+	if (d->schema_upgrade.delays_refusals && may_be_due_to_level(code, kind))
 		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_LEVEL_RISES, d->outbox);
 	else if (!d->serving || code == EXIT_NO_DIRECTOR || kind == RPC_ERROR_UNAUTHENTICATED)
 		reply_send(reply, code, kind, (struct bytes){0}, reason, d->outbox);

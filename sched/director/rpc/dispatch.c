@@ -131,10 +131,13 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 		return;
 	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
 		accounts_register_caller(d, &reply.caller);
+	d->schema_upgrade.delays_refusals =
+		schema_upgrade_is_under_way(d) && failover_may_commit(d);
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply);
 	else
 		reply_refuse(
 			d, &reply, EXIT_USAGE,
 			"the director does not support this request; it may run an older version");
+	d->schema_upgrade.delays_refusals = false;
 }

@@ -38,7 +38,7 @@ bool schema_upgrade_is_under_way(const struct director *d)
 {
 	const struct schema_version *version = &d->schema_upgrade.version;
 
-	if (!d->serving || version->committed >= version->supported || !failover_may_commit(d))
+	if (!d->serving || version->committed >= version->supported)
 		return false;
 	const bool schedulers_allow = version->announced == 0
 					      ? awaits_reports(d)

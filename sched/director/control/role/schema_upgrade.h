@@ -11,6 +11,7 @@ struct director;
 
 struct schema_upgrade_state {
 	struct schema_version version;
+	bool delays_refusals; /* a request is being handled while an upgrade is under way */
 };
 
 /* Read the committed version from the map. The worker table must be initialized. */
