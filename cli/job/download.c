@@ -580,16 +580,16 @@ int download_results(struct client *c, const char *job, const char *directory)
 
 	c->interrupted = NULL;
 	id_map_fini(&unreachable);
-	if (d.confirmation.receipt == 0)
+	if (!d.is_complete || d.confirmation.receipt == 0)
 		return code;
-	if (d.is_array && d.may_lack_versions)
+	if (d.is_array)
 		snprintf(advice, sizeof(advice),
 			 "`witan job fetch %.8s --results DIRECTORY` gets them all. ",
 			 d.confirmation.prefix);
-	if (d.is_complete && !d.may_lack_versions)
-		download_confirm(c, &d.confirmation);
-	else if (d.is_complete || d.has_lost_archive) /* another try would not help */
+	if (d.may_lack_versions)
 		download_warn_unconfirmed(d.confirmation.prefix, advice);
+	else
+		download_confirm(c, &d.confirmation);
 	return code;
 }
 
