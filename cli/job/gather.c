@@ -4,7 +4,8 @@
  * it has found as many ended ones. Once the job has ended, a last round visits them all, because any
  * may have run again or be unreachable no longer.
  *
- * An element is confirmed only after its files and its entry in the index are durable. */
+ * An element is confirmed only after its files and its entry in the index are durable. The director
+ * is told how far that has come, so that an array whose results fill the quota waits for it. */
 #include "cli/job/gather.h"
 
 #include <stdlib.h>
@@ -362,7 +363,7 @@ static int print_output(struct gatherer *g, uint32_t end)
 /* --- Rounds --- */
 
 struct job_counts {
-	bool has_ended;
+	bool has_ended, has_downloads;
 	uint32_t started; /* the first so many elements have started, or never will */
 	uint32_t ended;
 };
@@ -392,6 +393,7 @@ static int read_counts(struct gatherer *g, struct job_counts *out)
 	g->is_cancelled = job_detail_state(&job->table) == JOB_CANCELLED;
 	*out = (struct job_counts){
 		.has_ended = job_detail_has_ended(job),
+		.has_downloads = job_detail_cell(job, JOB_COLUMN_DOWNLOAD).text.len > 0,
 		.started = job_array_count(range),
 		.ended = (uint32_t)(job_detail_cell(job, JOB_COLUMN_ARRAY_SUCCEEDED).number +
 				    job_detail_cell(job, JOB_COLUMN_ARRAY_FAILED).number)};
@@ -450,27 +452,48 @@ static void pause_for(struct gatherer *g, uint32_t pause_ms)
 		(void)usleep(PAUSE_MIN_MS * 1000);
 }
 
+/* Every round repeats this, because a new director does not know it. An old one refuses it. */
+static void announce(struct gatherer *g, uint32_t awaited_end)
+{
+	struct results_request request = {.confirms = true, .awaited_end = awaited_end};
+
+	id_format(g->job.job, request.prefix);
+	(void)!client_try(g->c, RPC_JOB_RESULTS, id_none,
+			  ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS, NULL);
+}
+
 static int follow_to_end(struct gatherer *g)
 {
 	struct job_counts counts = {0};
 	uint32_t pause_ms = 0;
+	uint32_t handled = 0; /* so many ended elements have been confirmed, or cannot be */
 	int code = read_counts(g, &counts);
+	const bool announces = g->job.is_array && counts.has_downloads && !counts.has_ended;
 
 	while (code == EXIT_OK && !counts.has_ended) {
-		if (counts.ended < g->ended_count)
+		if (counts.ended < g->ended_count) {
 			forget_ends(g);
+			handled = 0;
+		}
 		const uint32_t ended_before = g->ended_count;
 
+		if (announces)
+			announce(g, handled + 1);
 		code = run_round(g, counts);
 		if (code == EXIT_OK)
 			code = save_if_due(g);
 		if (code != EXIT_OK)
 			break;
+		if (!g->needs_save)
+			handled = counts.ended;
 		pause_ms = backoff_next(g->ended_count > ended_before ? 0 : pause_ms, PAUSE_MIN_MS,
 					PAUSE_MAX_MS);
 		pause_for(g, pause_ms);
 		code = read_counts(g, &counts);
 	}
+	/* After an interrupt, the array waits for the command that continues. */
+	if (announces && code != EXIT_INTERRUPTED)
+		announce(g, AWAITED_END_NONE);
 	return code;
 }
 

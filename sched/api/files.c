@@ -84,7 +84,8 @@ CODEC_CHECKED(blob_status, replace_unknown_state,
 CODEC(results_request,
       FIELD_STR(prefix),
       FIELD_U32(cursor),
-      FIELDS_IF_SET(FIELD_BOOL(confirms)));
+      FIELDS_IF_SET(FIELD_BOOL(confirms)),
+      FIELDS_IF_SET(FIELD_U32(awaited_end)));
 
 CODEC_TABLE(result_source, result_source,
 	    FIELD_ID(attempt.job),

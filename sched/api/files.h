@@ -105,7 +105,14 @@ struct results_request {
 	char prefix[JOB_REF_LEN + 1];
 	uint32_t cursor; /* 0, or that of the previous page */
 	bool confirms;   /* with RPC_RESULTS_CONFIRM; otherwise reading an archive confirms it */
+	/* If not 0, this asks for no page. It says that the owner gathers a running array, has
+	 * confirmed what it can of the elements that ended so far, and awaits the end with this
+	 * number, counted from 1. */
+	uint32_t awaited_end;
 };
+
+/* As `awaited_end`: the owner has stopped gathering. */
+#define AWAITED_END_NONE UINT32_MAX
 
 MUST_USE enum err results_request_encode(const struct results_request *request, struct buffer *out);
 MUST_USE enum err results_request_decode(struct bytes body, struct results_request *out);
