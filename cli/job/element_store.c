@@ -179,7 +179,6 @@ static int store_files(struct element_store *store, struct element_copy *copy,
 		has_downloads(copy) ? download_element(&store->downloads, download) : EXIT_OK;
 
 	*gap = gaps[download->outcome];
-	store->may_lack_versions = store->may_lack_versions || download->may_lack_versions;
 	if (download->outcome == DOWNLOAD_NO_ROOM)
 		return fail(EXIT_ERROR, "there is no room for more results in %s",
 			    store->directory->path);
@@ -203,12 +202,13 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 	if (gap == GAP_NONE || output_gap == GAP_UNREACHABLE)
 		gap = output_gap;
 	entry->lacks_path = copy->download.lacks_path;
+	entry->may_lack_versions = copy->download.may_lack_versions;
 	entry->saved_nothing = gap == GAP_NEVER_SAVED;
 	*copy->gap = code == EXIT_OK ? gap : GAP_OTHER;
 	if (*copy->gap != GAP_NONE && *copy->gap != GAP_NEVER_SAVED)
 		return code;
 	entry->stored_attempt = (uint32_t)number_of(copy, JOB_COLUMN_ATTEMPT);
-	if (!copy->download.may_lack_versions)
+	if (!entry->may_lack_versions)
 		entry->receipt = copy->download.receipt;
 	return EXIT_OK;
 }

@@ -12,7 +12,6 @@ struct element_store {
 	struct download_series downloads;
 	bool label_ranks;
 	bool has_cut_output;
-	bool may_lack_versions; /* of a file that several steps or tasks have saved */
 	bool has_explained_unsaved;
 };
 

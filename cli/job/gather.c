@@ -546,11 +546,11 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	const uint32_t settled =
 		gaps.counts[GAP_NONE] + gaps.counts[GAP_NEVER_SAVED] + gaps.counts[GAP_FORGOTTEN];
 
-	if (settled == gaps.total && !g->store.may_lack_versions && confirmation->receipt != 0)
+	if (settled == gaps.total && !gaps.may_lack_versions && confirmation->receipt != 0)
 		download_confirm(g->c, confirmation);
 	else
 		code = confirm_elements(g);
-	if (g->store.may_lack_versions)
+	if (gaps.may_lack_versions)
 		download_warn_unconfirmed(confirmation->prefix, "");
 	if (code == EXIT_OK)
 		code = results_gaps_report(&gaps, g->job.job, g->directory.path);

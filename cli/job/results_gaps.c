@@ -29,6 +29,7 @@ void results_gaps_add(struct results_gaps *gaps, const struct results_entry *ent
 		      enum results_gap gap, bool has_succeeded)
 {
 	gaps->total++;
+	gaps->may_lack_versions = gaps->may_lack_versions || entry->may_lack_versions;
 	gaps->succeeded += has_succeeded;
 	gaps->lacking_path += has_succeeded && entry->lacks_path;
 	if (gaps->counts[gap]++ == 0)

@@ -10,7 +10,9 @@ CODEC_TABLE(results_header, results_header, FIELD_VERSION(FORMAT_VERSION), FIELD
 	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX));
 CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
 	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
-FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name), FIELD_BOOL(saved_nothing), FIELD_U64(receipt)));
+	    FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name),
+			    FIELD_BOOL(saved_nothing), FIELD_U64(receipt)),
+	    FIELDS_IF_SET(FIELD_BOOL(may_lack_versions)));
 
 static enum err add_record(struct buffer *out, const struct codec_field *table, const void *record)
 {

@@ -28,8 +28,9 @@ struct results_entry {
 	struct bytes line;               /* in the table */
 	/* Which name the output has: 1 for `stdout`, 2 for `stdout~1`, and so on; 0 if it is absent. */
 	uint32_t stdout_name, stderr_name;
-	bool saved_nothing; /* that attempt left its worker no archive */
-	uint64_t receipt;   /* confirms that attempt; 0 if nothing may */
+	bool saved_nothing;     /* that attempt left its worker no archive */
+	uint64_t receipt;       /* confirms that attempt; 0 if nothing may */
+	bool may_lack_versions; /* of a file that several steps or tasks have saved */
 };
 
 MUST_USE enum err results_index_add_header(struct buffer *index,
