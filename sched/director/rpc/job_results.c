@@ -97,6 +97,14 @@ static void send_page(struct director *d, const struct job *job, const struct re
 	reply_body(reply, ENCODE_BODY(d, results_page_encode, &page), d->outbox);
 }
 
+static void note_gathering(struct director *d, const struct job_view *view, uint32_t awaited_end,
+			   const struct reply_target *reply)
+{
+	if (job_is_array(&view->job) && is_owner(d, &view->job, reply))
+		job_index_as_array(&d->jobs, view->entry)->awaited_end = awaited_end;
+	reply_ok(reply, d->outbox);
+}
+
 void rpc_handle_job_results(struct director *d, const struct rpc_request *request,
 			    const struct reply_target *reply)
 {
@@ -108,7 +116,13 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 	if (!job_lookup_view(d, args.prefix, &view, reply) ||
 	    !authorize_own_job(d, &view.job, reply))
 		return;
-	if (!job_state_is_ended(view.job.state))
+	if (args.awaited_end != 0)
+		note_gathering(d, &view, args.awaited_end, reply);
+	else if (!job_state_is_ended(view.job.state) && job_is_array(&view.job))
+		reply_conflict(d, reply,
+			       ERROR_NOT_ENDED ", and `witan job fetch --results DIRECTORY` "
+					       "gathers each element when it ends");
+	else if (!job_state_is_ended(view.job.state))
 		reply_conflict(d, reply, ERROR_NOT_ENDED);
 	else if (results_fate(d, view.entry) == RESULTS_DELETED)
 		reply_not_found(d, reply, "the results of job %.8s were deleted",
