@@ -254,7 +254,16 @@ static void add_array(const struct director *d, const struct array_state *array,
 			add_element(d, entry, worker, usage);
 }
 
-/* Of all unfinished arrays, or only of one owner's. */
+/* Whether a client gathers the array, and has yet to confirm what it can of the ended elements. */
+static bool awaits_gathering(const struct array_state *array)
+{
+	const uint32_t ended = array->progress.succeeded + array->progress.failed +
+			       array_state_count_ended_records(array);
+
+	return array->awaited_end != 0 && array->awaited_end <= ended;
+}
+
+/* Of all unfinished arrays that do not await gathering, or only of one owner's. */
 static struct result_usage count_unfinished(const struct director *d,
 					    const struct owner_entry *owner,
 					    const struct worker_entry *worker)
@@ -265,7 +274,7 @@ static struct result_usage count_unfinished(const struct director *d,
 		const struct array_state *array = d->jobs.arrays.slots[i];
 		const struct job_flow *flow = array && array->entry ? array->entry->flow : NULL;
 
-		if (flow && (!owner || flow->submitter->owner == owner))
+		if (flow && (!owner || flow->submitter->owner == owner) && !awaits_gathering(array))
 			add_array(d, array, worker, &usage);
 	}
 	return usage;
