@@ -31,7 +31,7 @@ FEATURES = {
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* moved-warning new-timeout queue scarce-room scheduling",
                                        "", "sched/api"),
-    "Sweeps": ("sweeps", "array-elements sweep-* tables", "", ""),
+    "Sweeps": ("sweeps", "array-elements cancellations element-output sweep-* tables", "", ""),
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),
