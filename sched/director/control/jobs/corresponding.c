@@ -143,24 +143,30 @@ static void list_out_of_turn(const struct director *d, struct array_state *eleme
 	elements->out_of_turn.is_current = true;
 }
 
-static void decide_out_of_turn(struct director *d, struct array_state *elements,
+/* Returns false if the element has to be decided later. Without room, only one that can start gets
+ * a record, and one whose prerequisite has failed is left to be cancelled with the rest. */
+static bool decide_out_of_turn(struct director *d, struct array_state *elements,
 			       const struct job *array, uint32_t index)
 {
 	char reason[JOB_REASON_MAX];
 
 	if (index < elements->cleared_index || !job_array_contains(&elements->range, index) ||
 	    job_index_find(&d->jobs, job_array_element_id(array->id, index)))
-		return;
-	const bool cancels = check_element(d, array, index, reason) == PREREQUISITE_FAILED &&
-			     !prerequisite_failure_keeps_pending(array);
+		return true;
+	const enum prerequisite_status status = check_element(d, array, index, reason);
+	const bool cancels =
+		status == PREREQUISITE_FAILED && !prerequisite_failure_keeps_pending(array);
 
+	if (status != PREREQUISITE_MET && !arrays_has_room_for_record(d, elements))
+		return status == PREREQUISITE_FAILED;
 	add_record(d, elements, array, index, cancels ? reason : NULL);
+	return true;
 }
 
-/* Returns false if some are left for a later evaluation. If there is no room for records, and no
- * start will make any, they are decided in the order of the indexes like all others. */
+/* Returns false if some are left for a later evaluation. Without room for records, they wait to be
+ * reached in turn. If the rest has failed that will never be, so they start one at a time. */
 static bool advance_out_of_turn(struct director *d, struct array_state *elements,
-				const struct job *array)
+				const struct job *array, bool rest_has_failed)
 {
 	struct index_stack *stack = &elements->out_of_turn;
 
@@ -171,13 +177,18 @@ static bool advance_out_of_turn(struct director *d, struct array_state *elements
 
 		if (startable >= READY_ELEMENTS_MAX)
 			return false;
-		if (!arrays_has_room_for_record(d, elements))
-			return startable == 0;
+		if (!arrays_has_room_for_record(d, elements) && (startable > 0 || !rest_has_failed))
+			return false;
 		if (left == 0 || !txn_has_capacity(d)) {
 			dependency_index_mark_dirty(&d->jobs.dependencies, array->id);
 			return false;
 		}
-		decide_out_of_turn(d, elements, array, stack->items[--stack->count]);
+		const uint32_t index = stack->items[--stack->count];
+
+		if (!decide_out_of_turn(d, elements, array, index)) {
+			index_stack_push(stack, index);
+			return false;
+		}
 	}
 	return true;
 }
@@ -241,8 +252,8 @@ enum corresponding_result corresponding_advance(struct director *d, struct array
 	}
 	job_index_clear_elements(&d->jobs, elements, index);
 	if (step != STEP_PASSED && elements->follows &&
-	    (!advance_out_of_turn(d, elements, array) || has_cleared_element(d, elements) ||
-	     elements->pending_writes > 0))
+	    (!advance_out_of_turn(d, elements, array, step == STEP_REST_FAILED) ||
+	     has_cleared_element(d, elements) || elements->pending_writes > 0))
 		return CORRESPONDING_WAITS;
 	if (step == STEP_REST_FAILED)
 		return CORRESPONDING_REST_FAILED;

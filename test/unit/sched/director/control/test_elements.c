@@ -581,6 +581,27 @@ static void element_that_succeeded_out_of_turn_outlasts_a_cancelled_array(void *
 	assert_true(entry_count(w) < 20);
 }
 
+static void element_that_succeeded_out_of_turn_runs_at_the_limit_of_records(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct id first = submit_array(w, 1000000, 1, NULL);
+	const struct id second = submit_array(w, 1000000, 0, &first);
+
+	assert_int_equal(set_priority(w, element_reference(first, 5).s, 9), EXIT_OK);
+	assert_int_equal(request_action(w, element_reference(first, 7).s, JOB_ACTION_STOP),
+			 EXIT_OK);
+	w->director[w->leader]->config.state_max = kv_size(w->kv);
+	assert_int_equal(set_priority(w, element_reference(second, 9).s, 9), EXIT_ERROR);
+	world_connect(w, 0);
+	end_job(w, 0, job_array_element_id(first, 5), 0);
+	(void)cancel(w, first);
+	advance(w, SECOND);
+	advance(w, SECOND);
+	assert_true(is_running(w, job_array_element_id(second, 5)));
+	end_job(w, 0, job_array_element_id(second, 5), 0);
+	state_is(w, second, JOB_FAILED, "999999 of 1000000 cancelled");
+}
+
 /* The order is what lets a start find the next one without a search. */
 static void changed_elements_stay_in_order_of_priority(void **state)
 {
@@ -717,6 +738,7 @@ int main(void)
 		trace_test(rest_of_a_follower_is_cancelled_without_records),
 		trace_test(follower_starts_an_element_that_succeeded_out_of_turn),
 		trace_test(element_that_succeeded_out_of_turn_outlasts_a_cancelled_array),
+		trace_test(element_that_succeeded_out_of_turn_runs_at_the_limit_of_records),
 		trace_test(changed_elements_stay_in_order_of_priority),
 		trace_test(array_ends_when_all_elements_are_cancelled_before_its_time),
 		trace_test(counts_and_start_time_outlast_the_history),
