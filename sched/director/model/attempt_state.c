@@ -89,6 +89,9 @@ bool attempt_state_follow_record(struct job_entry *entry, const struct job *job)
 		ending_move(entry, job->preempted ? ENDING_PREEMPTED_LATE : ENDING_COMMAND_ENDED);
 	else
 		ending_move(entry, job->preempted ? ENDING_PREEMPTED : ENDING_NONE);
+	if (!job->preempted)
+		entry->preempted_us = 0;
+	entry->kill_after_ms = job->spec.kill_after_ms;
 	return keeps_running;
 }
 

@@ -55,7 +55,9 @@ struct job_entry {
 	};
 	uint64_t assigned_us;  /* the stamp of the current attempt's assignment */
 	uint64_t run_start_us; /* that, less the time that earlier steps ran */
+	uint64_t preempted_us; /* when this director preempted the job; otherwise 0 */
 	uint64_t ended_us;
+	uint32_t kill_after_ms;
 	uint32_t results_keep_s; /* 0 if its workers did not say */
 	uint32_t record_size;    /* estimated, and only if it has results */
 	uint32_t owner_hash;     /* likewise; see owner_key_hash() */

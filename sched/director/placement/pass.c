@@ -183,7 +183,10 @@ static void end_reserved_turns(struct pass *pass, uint32_t first_reservation)
 static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 {
 	for (; first < end && !is_over(pass); first = pass->submitter_end) {
+		const uint32_t first_start = pass->plan->start_count;
+
 		begin_level(pass, first, end);
+		pass_move_starts(pass, 0);
 		if (pass->totals)
 			plan_every_job(pass, pass->first_flow);
 		const uint32_t first_reservation = pass->plan->reservation_count;
@@ -193,6 +196,7 @@ static void plan_levels(struct pass *pass, uint32_t first, uint32_t end)
 		backfill(pass);
 		end_reserved_turns(pass, first_reservation);
 		plan_every_job(pass, pass->flow_end);
+		pass_move_starts(pass, first_start);
 	}
 }
 
@@ -225,6 +229,7 @@ static void pass_init(struct pass *pass)
 		grow_resize(NULL, s->worker_count + s->limit_count + 1, sizeof(int64_t));
 	pass->open = worker_set_new(s->worker_count);
 	pass->uncontested = worker_set_new(s->worker_count);
+	pass->with_overdue = pass_find_overdue_victims(pass);
 	pass->owner_work = must_calloc(s->owner_count, sizeof(*pass->owner_work));
 	pass->totals = NULL;
 	for (uint32_t i = 0; i < s->flow_count; i++)
@@ -257,6 +262,7 @@ static void pass_fini(struct pass *pass)
 	free(pass->extra_slots);
 	free(pass->first_before_ms);
 	free(pass->open);
+	free(pass->with_overdue);
 	free(pass->uncontested);
 }
 

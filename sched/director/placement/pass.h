@@ -9,6 +9,9 @@
  * With fair share, less use counts like a higher priority: before step 1, all jobs start or reserve
  * in order.
  *
+ * A start whose victims have outlived their kill_after moves to workers that have room now. If it was
+ * postponed, it does so before step 1 of its priority.
+ *
  * A job with several layouts (layout.h) takes the fewest nodes with which it starts earliest.
  *
  * A job that waits for an overdue one may wait for ever, and one behind a maintenance window for weeks,

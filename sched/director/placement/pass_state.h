@@ -26,6 +26,7 @@ struct pass {
 	uint32_t *next_members;        /* by group */
 	uint32_t *extra_slots;         /* by worker */
 	uint64_t *open;                /* the workers that may have room now */
+	uint64_t *with_overdue;        /* those with an overdue victim; NULL if there are none */
 	uint32_t startable_end;        /* no flow from this one on can start now */
 	bool last_could_start;         /* the one before it can, and no room has been taken since */
 	struct miss_cache no_room, no_start, closed;
@@ -54,6 +55,14 @@ void pass_update_open(struct pass *pass, uint32_t worker);
 bool pass_try_start(struct pass *pass, struct waiting *waiting);
 /* Add those of the snapshot's postponed starts that are still possible. */
 void pass_resume_starts(struct pass *pass);
+
+/* --- pass_moves.c --- */
+
+/* For `with_overdue`. The caller owns the set. */
+uint64_t *pass_find_overdue_victims(const struct pass *pass);
+/* Of the current priority's starts from `first_start` on, move those that wait for an overdue victim
+ * and can begin now on other workers. */
+void pass_move_starts(struct pass *pass, uint32_t first_start);
 
 /* --- pass_reservations.c --- */
 

@@ -179,7 +179,7 @@ void planner_list(struct planner *planner, const struct plan_request *request, u
 /* Only overdue jobs change a plan by themselves. Returns the time until they should, or 0. */
 static int64_t review_delay_ms(const struct snapshot *s, const struct queue_plan *plan)
 {
-	int64_t delay_ms = NEVER_MS;
+	int64_t delay_ms = preemption_review_delay_ms(s, plan);
 
 	for (uint32_t i = 0; i < s->task_count && plan->reservation_count > 0; i++) {
 		const int64_t due_ms = end_of(s->tasks[i].start_ms, s->tasks[i].duration_ms);

@@ -295,7 +295,7 @@ static bool check_limits(struct preemption *p, const struct plan_flow *flow,
 }
 
 /* A postponed start stays where room is being made for it. Elsewhere it would have stopped jobs in
- * vain, and could take the room of another start. */
+ * vain, and could take the room of another start. pass_moves.c limits that wait. */
 static bool should_move(const struct preemption *p, const struct plan_start *start,
 			const struct plan_flow *flow, const uint32_t *workers)
 {
@@ -401,6 +401,46 @@ static void spare_needless_victims(struct preemption *p)
 	plan->victim_count = count;
 }
 
+/* --- Victims that do not exit --- */
+
+/* Negative if the task is overdue. NEVER_MS unless it is preemptible and has been told to end. One that
+ * a user or an earlier director has stopped has no time left, because nothing records when that was. */
+static int64_t time_to_exit_ms(const struct snapshot *s, const struct plan_task *task)
+{
+	if (!task->is_preemptible || !is_ending(s, task->entry))
+		return NEVER_MS;
+	const struct job_entry *job = job_entry_root(task->entry);
+
+	if (task->entry->state != JOB_EXECUTING && task->entry->state != JOB_STOPPING)
+		return (int64_t)(job->preempted_us / 1000) + job->kill_after_ms - s->now_ms;
+	const uint64_t late_us =
+		job_entry_run_us(task->entry, s->request.stamp_us) - task->size->duration_us;
+
+	return job->kill_after_ms - (int64_t)(late_us / 1000);
+}
+
+bool preemption_is_overdue(const struct snapshot *s, const struct plan_task *task)
+{
+	return time_to_exit_ms(s, task) < 0;
+}
+
+int64_t preemption_review_delay_ms(const struct snapshot *s, const struct queue_plan *plan)
+{
+	int64_t left_ms = NEVER_MS;
+	bool awaits_room = false;
+
+	for (uint32_t i = 0; i < plan->start_count; i++)
+		awaits_room |= plan->starts[i].awaits_room;
+	if (!awaits_room)
+		return NEVER_MS;
+	for (uint32_t i = 0; i < plan->victim_count; i++)
+		left_ms = MIN(left_ms, plan->victims[i]->kill_after_ms);
+	for (uint32_t i = 0; i < s->task_count; i++)
+		if (!preemption_is_overdue(s, &s->tasks[i]))
+			left_ms = MIN(left_ms, time_to_exit_ms(s, &s->tasks[i]));
+	return end_of(left_ms, 1);
+}
+
 /* --- The plan --- */
 
 static void add_preemptible_tasks(struct timeline *timeline, const bool *is_leaving)
@@ -410,6 +450,22 @@ static void add_preemptible_tasks(struct timeline *timeline, const bool *is_leav
 	for (uint32_t i = 0; i < s->task_count; i++)
 		if (s->tasks[i].is_preemptible && !(is_leaving && is_leaving[i]))
 			timeline_add_task(timeline, &s->tasks[i], 1);
+}
+
+void preemption_init_actual(struct timeline *actual, const struct snapshot *s,
+			    const struct queue_plan *plan)
+{
+	struct plan_layout storage;
+
+	timeline_init(actual, s);
+	add_preemptible_tasks(actual, NULL);
+	for (uint32_t i = 0; i < plan->start_count; i++) {
+		const struct plan_start *start = &plan->starts[i];
+
+		timeline_add_job(actual,
+				 layout_with_nodes(&s->flows[start->flow], start->nodes, &storage),
+				 &plan->workers[start->first_worker], 1);
+	}
 }
 
 static void handle_starts(struct timeline *ordinary, struct queue_plan *plan,

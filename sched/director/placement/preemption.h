@@ -13,3 +13,10 @@
  * reservation. Initializes `actual` with all that runs or starts. */
 void preemption_make_room(struct timeline *ordinary, struct queue_plan *plan,
 			  struct timeline *actual);
+/* Initializes `actual` with all that runs, and the plan's starts. */
+void preemption_init_actual(struct timeline *actual, const struct snapshot *snapshot,
+			    const struct queue_plan *plan);
+/* Whether it is a preemptible task that has been told to end, and has had its kill_after. */
+bool preemption_is_overdue(const struct snapshot *snapshot, const struct plan_task *task);
+/* The time until the next task becomes overdue, if a start waits. Otherwise NEVER_MS. */
+int64_t preemption_review_delay_ms(const struct snapshot *snapshot, const struct queue_plan *plan);

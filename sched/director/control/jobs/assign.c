@@ -167,6 +167,7 @@ void assign_preempt(struct director *d, struct job_entry *entry)
 		job_abort(&job);
 	snprintf(job.reason, sizeof(job.reason), JOB_REASON_PREEMPTED);
 	txn_end_attempts_on_commit(txn_stage_job(d, entry, &job), entry);
+	entry->preempted_us = d->wall_us;
 }
 
 static void plan_and_assign(struct director *d)
