@@ -55,16 +55,19 @@ void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t 
 }
 
 /* A handler cannot tell a level that is about to rise from one that an older node holds back. */
-static bool may_be_due_to_level(uint8_t code, enum rpc_error_kind kind)
+static bool is_due_to_rising_level(const struct director *d, uint8_t code, enum rpc_error_kind kind)
 {
-	return code != EXIT_DENIED && kind != RPC_ERROR_NOT_FOUND;
+	const bool *has_missed_level = d->schema_upgrade.has_missed_level;
+
+	return has_missed_level && *has_missed_level && code != EXIT_DENIED &&
+	       kind != RPC_ERROR_NOT_FOUND;
 }
 
 void reply_refuse_as(struct director *d, const struct reply_target *reply, uint8_t code,
 		     enum rpc_error_kind kind, const char *reason)
 {
 	d->stats.refused++;
-	if (d->schema_upgrade.delays_refusals && may_be_due_to_level(code, kind))
+	if (is_due_to_rising_level(d, code, kind))
 		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_LEVEL_RISES, d->outbox);
 	else if (!d->serving || code == EXIT_NO_DIRECTOR || kind == RPC_ERROR_UNAUTHENTICATED)
 		reply_send(reply, code, kind, (struct bytes){0}, reason, d->outbox);

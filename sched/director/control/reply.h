@@ -42,7 +42,8 @@ void reply_outcome_unknown(const struct reply_target *reply, const char *reason,
 /* Like reply_error(), and count the request as `refused`. A final refusal waits for a fence, because
  * a deposed director does not know what its successor has done. Unknown credentials are refused at
  * once, even if the successor has issued them, so that strangers cannot cause fences. While the
- * state level is about to rise, a refusal that it could change becomes ERROR_LEVEL_RISES. */
+ * state level is about to rise, a refusal becomes ERROR_LEVEL_RISES if the handler has found the
+ * level too low. */
 void reply_refuse(struct director *d, const struct reply_target *reply, uint8_t code,
 		  const char *reason);
 

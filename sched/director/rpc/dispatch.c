@@ -131,13 +131,15 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 		return;
 	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
 		accounts_register_caller(d, &reply.caller);
-	d->schema_upgrade.delays_refusals =
-		schema_upgrade_is_under_way(d) && failover_may_commit(d);
+	bool has_missed_level = false;
+
+	if (schema_upgrade_is_under_way(d) && failover_may_commit(d))
+		d->schema_upgrade.has_missed_level = &has_missed_level;
 	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply);
 	else
 		reply_refuse(
 			d, &reply, EXIT_USAGE,
 			"the director does not support this request; it may run an older version");
-	d->schema_upgrade.delays_refusals = false;
+	d->schema_upgrade.has_missed_level = NULL;
 }

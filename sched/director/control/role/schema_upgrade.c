@@ -2,10 +2,13 @@
  * one. */
 #include "sched/director/control/role/schema_upgrade.h"
 
+#include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 
 /* How long a new director waits for live workers to attach and report their version. */
 #define UPGRADE_WAIT_US UINT64_C(5000000)
+/* An upgrade that takes longer than this no longer counts as under way. */
+#define UPGRADE_MAX_US (2 * UPGRADE_WAIT_US)
 
 void schema_upgrade_init(struct director *d)
 {
@@ -15,7 +18,11 @@ void schema_upgrade_init(struct director *d)
 
 bool schema_upgrade_reached(const struct director *d, uint32_t version)
 {
-	return d->schema_upgrade.version.committed >= version;
+	const bool is_reached = d->schema_upgrade.version.committed >= version;
+
+	if (!is_reached && d->schema_upgrade.has_missed_level)
+		*d->schema_upgrade.has_missed_level = true;
+	return is_reached;
 }
 
 void schema_upgrade_set_committed(struct director *d, uint32_t version)
@@ -26,6 +33,8 @@ void schema_upgrade_set_committed(struct director *d, uint32_t version)
 
 void schema_upgrade_set_announced(struct director *d, uint32_t version)
 {
+	if (version != d->schema_upgrade.version.announced)
+		d->schema_upgrade.announced_us = d->now_us;
 	d->schema_upgrade.version.announced = version;
 }
 
@@ -37,8 +46,10 @@ static bool awaits_reports(const struct director *d)
 bool schema_upgrade_is_under_way(const struct director *d)
 {
 	const struct schema_version *version = &d->schema_upgrade.version;
+	const uint64_t since_us = max_u64(d->serving_since_us, d->schema_upgrade.announced_us);
 
-	if (!d->serving || version->committed >= version->supported)
+	if (!d->serving || version->committed >= version->supported ||
+	    d->now_us >= since_us + UPGRADE_MAX_US)
 		return false;
 	const bool schedulers_allow = version->announced == 0
 					      ? awaits_reports(d)

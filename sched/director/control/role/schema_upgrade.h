@@ -11,7 +11,10 @@ struct director;
 
 struct schema_upgrade_state {
 	struct schema_version version;
-	bool delays_refusals; /* a request is being handled while an upgrade is under way */
+	uint64_t announced_us; /* when the announced version last changed */
+	/* While a request is handled during an upgrade, schema_upgrade_reached() notes here that it
+	 * has returned false. Otherwise NULL. */
+	bool *has_missed_level;
 };
 
 /* Read the committed version from the map. The worker table must be initialized. */
@@ -27,7 +30,8 @@ void schema_upgrade_set_committed(struct director *d, uint32_t version);
 void schema_upgrade_set_announced(struct director *d, uint32_t version);
 
 /* Whether the version is about to rise: no node is known to be too old for the next one, but the
- * upgrade is not committed yet, or a new director still waits for some nodes to report. */
+ * upgrade is not committed yet, or a new director still waits for some nodes to report. This lasts
+ * for seconds at most, even if the upgrade cannot be committed. */
 bool schema_upgrade_is_under_way(const struct director *d);
 
 /* Stage an upgrade if the schedulers and workers allow one. */

@@ -59,6 +59,35 @@ static void refusals_are_not_final_while_a_worker_has_yet_to_attach(void **state
 	expect_retry(submit_steps(w));
 }
 
+static void other_refusals_stay_final(void **state)
+{
+	struct world *w = *state = world_open(100);
+	struct results_request request = {0};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+
+	id_format(submit_good(w, ON_LOST_RESTART), request.prefix);
+	announce(w, UNREPORTED);
+	expect_retry(submit_steps(w));
+	const struct heard_answer *answer = answer_of(
+		w, ask(w, RPC_JOB_RESULTS, 0, results_request_encode(&request, &body), &body));
+
+	assert_non_null(strstr(answer->why, "has not ended"));
+}
+
+static void an_upgrade_that_does_not_commit_delays_no_refusal_for_long(void **state)
+{
+	struct world *w = *state = world_open(100);
+	struct director *d = w->director[0];
+
+	announce(w, SCHEMA_INITIAL);
+	world_pass(w, 20 * SECOND);
+	d->schema_upgrade.version.upgrade_token = UINT64_MAX; /* a batch that never ends */
+	schema_upgrade_set_announced(d, w->level = SCHEMA_LATEST);
+	expect_retry(submit_steps(w));
+	world_pass(w, 20 * SECOND);
+	assert_non_null(strstr(submit_steps(w)->why, "upgrade them"));
+}
+
 static void an_old_scheduler_is_a_reason_at_once(void **state)
 {
 	struct world *w = *state = world_open(100);
@@ -88,6 +117,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(refusals_are_not_final_while_schedulers_have_yet_to_report),
 		TEST(refusals_are_not_final_while_a_worker_has_yet_to_attach),
+		TEST(other_refusals_stay_final),
+		TEST(an_upgrade_that_does_not_commit_delays_no_refusal_for_long),
 		TEST(an_old_scheduler_is_a_reason_at_once),
 		TEST(a_scheduler_that_never_reports_becomes_a_reason),
 	};
