@@ -169,6 +169,16 @@ static bool admit_message(struct embedded_store *s, const struct peer *from,
 	       !clone_detect_second_leader(s, msg, outbox) && raft_accepts_sender(&s->raft, msg);
 }
 
+static bool is_from_other_generation(const struct embedded_store *s, const struct raft_message *msg)
+{
+	/* The sender does not have the proposed store, so its tag belongs to another store. */
+	if (msg->kind == RAFT_BOOTSTRAP_REJECT || msg->kind == RAFT_BOOTSTRAP_WITHDRAW)
+		return false;
+	return wal_exists(&s->wal) && id_equal(msg->store, s->wal.store) &&
+	       msg->generation_tag != 0 &&
+	       msg->generation_tag != generation_tag(&s->wal.generation);
+}
+
 static void handle_frame(struct embedded_store *s, const struct event *event, struct outbox *outbox)
 {
 	const struct peer *from = &event->frame.peer;
@@ -192,8 +202,7 @@ static void handle_frame(struct embedded_store *s, const struct event *event, st
 			quorum_recovery_handle_probe_response(s, from, &msg);
 		return;
 	}
-	if (wal_exists(&s->wal) && id_equal(msg.store, s->wal.store) && msg.generation_tag != 0 &&
-	    msg.generation_tag != generation_tag(&s->wal.generation)) {
+	if (is_from_other_generation(s, &msg)) {
 		generation_sync_handle_mismatch(s, from, &msg, outbox);
 		s->rejected++;
 		return;

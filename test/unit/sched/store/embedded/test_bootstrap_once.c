@@ -134,6 +134,40 @@ static void marker_waits_until_the_first_entry_is_synced(void **state)
 	end(w);
 }
 
+static struct generation recovered_generation(struct world *w, uint32_t survivor)
+{
+	const struct generation first = generation_first(id_random(&w->rng));
+	struct generation second = generation_child(&first, id_random(&w->rng));
+
+	voters_add(&second.voters, (struct raft_member){.voter = id_random(&w->rng),
+							.node = w->node[survivor].id,
+							.scheduler = true,
+							.votes = true});
+	return second;
+}
+
+/* The node's messages carry the generation of its former store, which the proposer does not share. */
+static void rejection_counts_from_a_node_that_remembers_a_later_generation(void **state)
+{
+	(void)state;
+	for (uint32_t at = 0; at < SCHEDULERS_MAX; at++) {
+		struct world *w = world_open(1, SCHEDULERS_MAX, SCHEDULERS_MAX);
+
+		w->base.bootstrap_expect = w->count;
+		start_all(w);
+		struct embedded_store *former = w->node[at].store;
+
+		former->generations.latest = recovered_generation(w, at);
+		former->bootstrap.founded = true;
+		world_run(w, 20000 * MS);
+		assert_int_equal(world_server(w), NODES_MAX);
+		former->bootstrap.founded = false;
+		world_run(w, 70000 * MS);
+		story_commit(w, server(w), 1);
+		end(w);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +176,7 @@ int main(void)
 		cmocka_unit_test(schedulers_that_lost_their_replicas_wait_and_say_why),
 		cmocka_unit_test(damaged_schedulers_without_a_marker_wait),
 		cmocka_unit_test(marker_waits_until_the_first_entry_is_synced),
+		cmocka_unit_test(rejection_counts_from_a_node_that_remembers_a_later_generation),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
