@@ -60,6 +60,7 @@ struct gatherer {
 	uint32_t ended_count;
 	uint32_t first_open; /* all before it have ended */
 	uint32_t printed_count;
+	uint32_t awaited_end; /* as last announced, or 0 */
 	bool is_last_round, is_cancelled;
 
 	bool needs_save;
@@ -412,6 +413,18 @@ static void forget_ends(struct gatherer *g)
 	g->ended_count = g->first_open = 0;
 }
 
+/* Every round and batch repeats this, because it expires and a new director does not know it. An old
+ * director refuses it. */
+static void announce(struct gatherer *g, uint32_t awaited_end)
+{
+	struct results_request request = {.confirms = true, .awaited_end = awaited_end};
+
+	g->awaited_end = awaited_end;
+	id_format(g->job.job, request.prefix);
+	(void)!client_try(g->c, RPC_JOB_RESULTS, id_none,
+			  ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS, NULL);
+}
+
 /* Stops once it knows of `counts.ended` ended elements, or has visited those that have started. */
 static int run_round(struct gatherer *g, struct job_counts counts)
 {
@@ -437,6 +450,8 @@ static int run_round(struct gatherer *g, struct job_counts counts)
 			code = save_if_due(g);
 		if (code == EXIT_OK)
 			code = print_output(g, g->is_last_round ? position : g->count);
+		if (code == EXIT_OK && g->awaited_end != 0 && !g->is_last_round)
+			announce(g, g->awaited_end);
 	}
 	return code;
 }
@@ -450,16 +465,6 @@ static void pause_for(struct gatherer *g, uint32_t pause_ms)
 	if (client_try(g->c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
 		       REQUEST_TIMEOUT_MS, NULL) != EXIT_OK)
 		(void)usleep(PAUSE_MIN_MS * 1000);
-}
-
-/* Every round repeats this, because a new director does not know it. An old one refuses it. */
-static void announce(struct gatherer *g, uint32_t awaited_end)
-{
-	struct results_request request = {.confirms = true, .awaited_end = awaited_end};
-
-	id_format(g->job.job, request.prefix);
-	(void)!client_try(g->c, RPC_JOB_RESULTS, id_none,
-			  ARGUMENTS(results_request_encode, &request), REQUEST_TIMEOUT_MS, NULL);
 }
 
 static int follow_to_end(struct gatherer *g)

@@ -74,6 +74,7 @@ struct array_state {
 	bool follows; /* see sched/director/control/jobs/corresponding.h */
 	struct index_stack out_of_turn;
 	uint32_t awaited_end;    /* from the last results_request that had one; otherwise 0 */
+	uint64_t awaited_us;     /* when that arrived, on the monotonic clock */
 	uint64_t started_us;     /* the earliest assignment of an element */
 	uint32_t pending_writes; /* elements with an uncommitted change */
 	/* Start no element until pending_writes is 0. Set, for example, when an element was queued

@@ -100,8 +100,12 @@ static void send_page(struct director *d, const struct job *job, const struct re
 static void note_gathering(struct director *d, const struct job_view *view, uint32_t awaited_end,
 			   const struct reply_target *reply)
 {
-	if (job_is_array(&view->job) && is_owner(d, &view->job, reply))
-		job_index_as_array(&d->jobs, view->entry)->awaited_end = awaited_end;
+	if (job_is_array(&view->job) && is_owner(d, &view->job, reply)) {
+		struct array_state *array = job_index_as_array(&d->jobs, view->entry);
+
+		array->awaited_end = awaited_end;
+		array->awaited_us = d->now_us;
+	}
 	reply_ok(reply, d->outbox);
 }
 

@@ -24,8 +24,12 @@
 #define PAUSE_PER_JOB_US UINT64_C(20)
 /* Large records could fill the state during one pause, so growth by this fraction of it ends one. */
 #define STATE_PER_CHECK 64u
+/* How long an array waits for a client that has gone silent. Its results do not expire meanwhile. */
+#define GATHERING_SILENCE_US UINT64_C(3600000000)
+/* How long a new director gives clients to say again that they gather. */
+#define GATHERING_RENEWAL_US UINT64_C(60000000)
 
-#define REMEDY          "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
+#define REMEDY               "`job fetch` or `job delete-results` on those in `witan jobs --results` makes room"
 
 /* --- The workers --- */
 
@@ -255,12 +259,16 @@ static void add_array(const struct director *d, const struct array_state *array,
 }
 
 /* Whether a client gathers the array, and has yet to confirm what it can of the ended elements. */
-static bool awaits_gathering(const struct array_state *array)
+static bool awaits_gathering(const struct director *d, const struct array_state *array)
 {
 	const uint32_t ended = array->progress.succeeded + array->progress.failed +
 			       array_state_count_ended_records(array);
+	const uint64_t serving_us = d->now_us - d->serving_since_us;
+	const bool predates_director = array->started_us + serving_us < d->wall_us;
 
-	return array->awaited_end != 0 && array->awaited_end <= ended;
+	if (array->awaited_end == 0)
+		return predates_director && serving_us < GATHERING_RENEWAL_US;
+	return array->awaited_end <= ended && d->now_us < array->awaited_us + GATHERING_SILENCE_US;
 }
 
 /* Of all unfinished arrays that do not await gathering, or only of one owner's. */
@@ -274,7 +282,8 @@ static struct result_usage count_unfinished(const struct director *d,
 		const struct array_state *array = d->jobs.arrays.slots[i];
 		const struct job_flow *flow = array && array->entry ? array->entry->flow : NULL;
 
-		if (flow && (!owner || flow->submitter->owner == owner) && !awaits_gathering(array))
+		if (flow && (!owner || flow->submitter->owner == owner) &&
+		    !awaits_gathering(d, array))
 			add_array(d, array, worker, &usage);
 	}
 	return usage;

@@ -8,18 +8,26 @@
 #define JOBS_TRIED  400u
 #define OWNER_COUNT 9u
 
+static void start_director(struct world *w, int at)
+{
+	const struct director_config config = {.self = world_id((uint8_t)(0xd0 + at)),
+					       .boot = 1,
+					       .lease_ms = LEASE_MS,
+					       .state_max = STATE_SIZE};
+
+	director_close(w->director[at]);
+	w->director[at] = director_open(&config, w->kv);
+	world_lead(w, at);
+	world_connect(w, 0);
+}
+
 static int open_world(void **state)
 {
 	struct world *w = *state = world_open(1000);
-	const struct director_config config = {
-		.self = world_id(0xd1), .boot = 1, .lease_ms = LEASE_MS, .state_max = STATE_SIZE};
 
-	director_close(w->director[1]);
-	w->director[1] = director_open(&config, w->kv);
 	w->level = SCHEMA_LATEST;
-	world_lead(w, 1);
 	w->worker[0].can_hold = EXEC_CAP_FILES;
-	world_connect(w, 0);
+	start_director(w, 1);
 	return 0;
 }
 
@@ -138,10 +146,9 @@ static void many_owners_leave_room_for_other_jobs(void **state)
 	end_job(w, 0, submit_job(w, (struct bytes){0}, 0), 0);
 }
 
-static void an_array_whose_records_fill_the_state_fails(void **state)
+/* Returns the first index that cannot start. */
+static uint32_t run_until_blocked(struct world *w, struct id array)
 {
-	struct world *w = *state;
-	const struct id array = submit_job(w, BYTES("f\n"), JOBS_TRIED);
 	uint32_t index = 1;
 
 	for (; job_index_find(&w->director[1]->jobs, job_array_element_id(array, index)); index++) {
@@ -149,10 +156,70 @@ static void an_array_whose_records_fill_the_state_fails(void **state)
 		pass_seconds(w, 2);
 	}
 	assert_in_range(index, 2, JOBS_TRIED - 1);
+	return index;
+}
+
+static void an_array_whose_records_fill_the_state_fails(void **state)
+{
+	struct world *w = *state;
+	const struct id array = submit_job(w, BYTES("f\n"), JOBS_TRIED);
+	const uint32_t index = run_until_blocked(w, array);
+
 	pass_seconds(w, 120);
 	assert_int_equal(look(w, array).state, JOB_FAILED);
 	assert_non_null(strstr(look(w, array).reason, "its results fill the quota"));
 	assert_int_equal(w->director[1]->jobs.count, index); /* no element was pruned */
+}
+
+static void announce_gathering(struct world *w, struct id array)
+{
+	struct results_request request = {.confirms = true, .awaited_end = 1};
+	struct buffer b = BUFFER_INIT(FILE_MESSAGE_MAX);
+
+	id_format(array, request.prefix);
+	(void)ask(w, RPC_JOB_RESULTS, 1000, results_request_encode(&request, &b), &b);
+}
+
+static struct id block_gathered_array(struct world *w)
+{
+	const struct id array = submit_job(w, BYTES("f\n"), JOBS_TRIED);
+
+	announce_gathering(w, array);
+	(void)run_until_blocked(w, array);
+	return array;
+}
+
+static enum job_state state_after(struct world *w, struct id job, uint32_t seconds)
+{
+	for (uint32_t i = 0; i < seconds; i += 5) {
+		pass_seconds(w, 5);
+		world_connect(w, 0);
+	}
+	return look(w, job).state;
+}
+
+static void an_array_waits_an_hour_for_a_silent_client(void **state)
+{
+	struct world *w = *state;
+	const struct id array = block_gathered_array(w);
+
+	assert_int_equal(state_after(w, array, 1000), JOB_QUEUED);
+	announce_gathering(w, array);
+	assert_int_equal(state_after(w, array, 3590), JOB_QUEUED);
+	assert_int_equal(state_after(w, array, 20), JOB_FAILED);
+}
+
+static void a_new_director_waits_a_minute_for_the_client(void **state)
+{
+	struct world *w = *state;
+	const struct id array = block_gathered_array(w);
+
+	start_director(w, 0);
+	assert_int_equal(state_after(w, array, 50), JOB_QUEUED);
+	announce_gathering(w, array);
+	assert_int_equal(state_after(w, array, 120), JOB_QUEUED);
+	start_director(w, 1);
+	assert_int_equal(state_after(w, array, 70), JOB_FAILED);
 }
 
 int main(void)
@@ -165,6 +232,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(many_owners_leave_room_for_other_jobs, open_world,
 						close_world),
 		cmocka_unit_test_setup_teardown(an_array_whose_records_fill_the_state_fails,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(an_array_waits_an_hour_for_a_silent_client,
+						open_world, close_world),
+		cmocka_unit_test_setup_teardown(a_new_director_waits_a_minute_for_the_client,
 						open_world, close_world)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
