@@ -261,6 +261,56 @@ static bool find_misplaced(const struct job_spec *spec, const struct columns *co
 	return false;
 }
 
+static bool is_ascii(struct bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] >= 0x80)
+			return false;
+	return true;
+}
+
+/* Whether `text` has $COLUMN_name or ${COLUMN_name} for a name that is not ASCII. A shell ends the
+ * variable's name at the first such character, and silently expands another one. */
+static bool has_unreadable_variable(struct bytes text, const struct columns *columns,
+				    struct bytes *name)
+{
+	while (text.len > 0) {
+		(void)bytes_split(text, '$', &text);
+		(void)bytes_strip_prefix(&text, BYTES("{"));
+		if (!bytes_has_prefix(text, BYTES(COLUMN_VARIABLE_PREFIX)))
+			continue;
+		for (uint32_t i = 0; i < columns->count; i++) {
+			*name = columns->names[i];
+			if (!is_ascii(*name) &&
+			    bytes_has_prefix(text, bytes_str(column_variable(*name).s)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool find_unreadable_variable(const struct job_spec *spec, const struct columns *columns,
+				     struct bytes *name)
+{
+	struct unpack u;
+
+	for (uint32_t i = 0; i < job_spec_step_count(spec); i++)
+		for (uint32_t left = unpack_init_array(&u, job_spec_step(spec, i).command);
+		     left > 0; left--)
+			if (has_unreadable_variable(unpack_text(&u, JOB_TEXT_MAX), columns, name))
+				return true;
+	return false;
+}
+
+static bool refuse_unreadable_variable(struct input_table *table, struct bytes name)
+{
+	return input_table_fail(table,
+				"a script or a text cannot contain {%.*s}, and a shell cannot read "
+				"its variable, whose name is not ASCII; rename the column, or pass "
+				"it as an argument: `sh -c 'PROGRAM \"TEXT $1\"' sh '{%.*s}'`",
+				BYTES_ARG(input_table_excerpt(name)), BYTES_ARG(name));
+}
+
 static bool refuse_misplaced(struct input_table *table, const struct misplaced_column *misplaced)
 {
 	const struct bytes name = input_table_excerpt(misplaced->name);
@@ -291,9 +341,11 @@ static bool check_placeholders(struct input_table *table, const struct job_spec 
 	char known[INPUT_TABLE_MESSAGE_MAX / 2] = "";
 	struct misplaced_column misplaced;
 	struct columns columns;
-	struct bytes unknown;
+	struct bytes unknown, unreadable;
 
 	columns_read(spec->columns, &columns);
+	if (find_unreadable_variable(spec, &columns, &unreadable))
+		return refuse_unreadable_variable(table, unreadable);
 	for (uint32_t i = 0; i < columns.count; i++)
 		text_append(known, sizeof(known), " {%.*s}", BYTES_ARG(columns.names[i]));
 	if (!find_misplaced(spec, &columns, &misplaced)) {
@@ -304,6 +356,8 @@ static bool check_placeholders(struct input_table *table, const struct job_spec 
 					 BYTES_ARG(input_table_excerpt(unknown)), known);
 		return true;
 	}
+	if (!is_ascii(misplaced.name))
+		return refuse_unreadable_variable(table, misplaced.name);
 	if (!misplaced.is_script && has_unknown_name(misplaced.argument, &columns, false, &unknown))
 		return input_table_fail(
 			table,

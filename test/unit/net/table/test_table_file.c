@@ -194,6 +194,24 @@ static void code_of_any_program_cannot_contain_a_column(void **state)
 	assert_true(is_accepted(ARGV("perl", "-ne", "print", "{a}")));
 }
 
+/* A shell reads $COLUMN_größe as $COLUMN_gr, followed by text. */
+static void a_shell_gets_a_column_with_a_non_ascii_name_as_an_argument(void **state)
+{
+	const char *const *const refused[] = {
+		ARGV("sh", "-c", "echo \"$COLUMN_größe\""), ARGV("bash", "-c", "x ${COLUMN_größe}"),
+		ARGV("sh", "-c", "echo {größe}"), ARGV("echo", "size {größe}"),
+		ARGV("cp", "{größe}_{typo}")};
+
+	(void)state;
+	expect_rows("a,größe\nx,y\n", "x\ty\t\n");
+	for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++) {
+		assert_false(is_accepted(refused[i]));
+		assert_non_null(strstr(table.error, "sh '{größe}'"));
+	}
+	assert_true(is_accepted(ARGV("sh", "-c", "echo \"$1\" $COLUMN_a", "sh", "{größe}")));
+	assert_true(is_accepted(ARGV("printenv", "COLUMN_größe")));
+}
+
 /* The rule as a regular expression, which shares no code with the check. */
 static void a_column_shares_its_argument_only_with_plain_text(void **state)
 {
@@ -347,6 +365,7 @@ int main(void)
 		cmocka_unit_test(doubtful_rows_run_with_a_warning),
 		cmocka_unit_test(lists_combine_with_the_last_changing_fastest),
 		cmocka_unit_test(a_script_cannot_contain_a_column),
+		cmocka_unit_test(a_shell_gets_a_column_with_a_non_ascii_name_as_an_argument),
 		cmocka_unit_test(code_of_any_program_cannot_contain_a_column),
 		cmocka_unit_test(a_column_shares_its_argument_only_with_plain_text),
 		cmocka_unit_test(the_entrypoint_of_an_image_can_take_a_script),
