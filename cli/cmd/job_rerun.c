@@ -94,6 +94,11 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 			    "the elements of an array share their files; `witan job rerun %.8s` "
 			    "runs all that failed",
 			    id_text(job->array).s);
+	if (!job->has_ended && results)
+		return fail(EXIT_ERROR,
+			    "job %.8s has not ended; `witan job fetch %.8s --results %s` waits for "
+			    "it, and gathers its results",
+			    id.s, id.s, shell_word(results).s);
 	if (!job->has_ended)
 		return fail(EXIT_ERROR,
 			    "job %.8s has not ended; `witan job wait %.8s` waits for it", id.s,
@@ -133,10 +138,11 @@ static int retry_with_upload(const struct command_line *line, struct client *c, 
 	if (code != EXIT_OK)
 		return code;
 	if (origin.paths.len == 0 && !upload_origin_load(job, &origin))
-		return fail(EXIT_USAGE,
-			    "this machine has no record of what job %.8s uploaded; name the files "
-			    "with --upload PATH",
-			    id_text(job).s);
+		return fail(
+			EXIT_USAGE,
+			"you have no record here of what job %.8s uploaded; if it is yours, name "
+			"the files with --upload PATH; `witan job retry %.8s` uses the stored ones",
+			id_text(job).s, id_text(job).s);
 	if (isatty(STDERR_FILENO))
 		fail(EXIT_OK, "running again with the files in %s", origin.directory);
 	id_format(job, request.prefix);
