@@ -51,8 +51,9 @@ static void prepare(struct run *run)
 
 		if (task.is_preemptible)
 			continue;
-		run->is_estimate |= task.is_estimated || hides_plans(s, task.entry) ||
-				    end_ms != end_of(task.start_ms, task.duration_ms);
+		task.is_extended = end_ms != end_of(task.start_ms, task.duration_ms);
+		run->is_estimate |=
+			task.is_estimated || task.is_extended || hides_plans(s, task.entry);
 		task.duration_ms = end_ms == NEVER_MS ? NEVER_MS : end_ms - task.start_ms;
 		s->tasks[count++] = task;
 	}

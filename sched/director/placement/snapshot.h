@@ -48,6 +48,7 @@ struct plan_task {
 	bool alone;
 	bool is_estimated;
 	bool is_preemptible;
+	bool is_extended; /* it is overdue, and a forecast has added the rest to its duration */
 };
 
 /* The jobs of a flow that have yet to be started or planned. */

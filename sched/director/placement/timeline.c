@@ -217,7 +217,8 @@ static void add_outlasting(const struct use *use)
 void timeline_add_task(struct timeline *t, const struct plan_task *task, int sign)
 {
 	const int64_t now_ms = t->snapshot->now_ms, end_ms = plan_task_end_ms(task, now_ms);
-	const bool is_overdue = end_of(task->start_ms, task->duration_ms) <= now_ms;
+	const bool is_overdue =
+		task->is_extended || end_of(task->start_ms, task->duration_ms) <= now_ms;
 	struct use uses[1 + SCOPE_COUNT];
 	const uint32_t count = list_uses(t, task, uses);
 

@@ -62,6 +62,13 @@ static struct workload draw_any(struct rng *rng)
 	return draw(rng, false);
 }
 
+/* In this seed, a job may preempt only because those before it wait for overdue jobs. */
+static struct workload draw_overdue(struct rng *rng)
+{
+	rng_init(rng, 1206);
+	return draw_any(rng);
+}
+
 /* Of an array, only the next element has an expected start. */
 static bool can_ask(const struct workload *workload, uint32_t index)
 {
@@ -219,5 +226,6 @@ const struct check forecast_checks[] = {
 	{"forecast.exact", 100, draw_timeouts, expected_start_is_exact},
 	{"forecast.windows", 100, draw_windows, expected_start_is_exact},
 	{"forecast.marked", 100, draw_any, estimates_are_marked},
+	{"forecast.overdue", 1, draw_overdue, estimates_are_marked},
 	{0},
 };
