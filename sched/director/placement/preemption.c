@@ -433,8 +433,7 @@ int64_t preemption_review_delay_ms(const struct snapshot *s, const struct queue_
 		awaits_room |= plan->starts[i].awaits_room;
 	if (!awaits_room)
 		return NEVER_MS;
-	for (uint32_t i = 0; i < plan->victim_count; i++)
-		left_ms = MIN(left_ms, plan->victims[i]->kill_after_ms);
+	/* The plan's own victims count in the next one, which the commit of their preemption causes. */
 	for (uint32_t i = 0; i < s->task_count; i++)
 		if (!preemption_is_overdue(s, &s->tasks[i]))
 			left_ms = MIN(left_ms, time_to_exit_ms(s, &s->tasks[i]));

@@ -152,6 +152,32 @@ static void new_director_does_not_wait_again(void **state)
 	expect_on_worker(w, find_job(w, id), 1);
 }
 
+/* It is not preempted, because its step is being stopped, so no kill_after begins. */
+static void victim_in_a_timed_out_step_causes_no_stream_of_plans(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_step steps[] = {{.name = "a", .command = COMMAND, .timeout_ms = SECOND_MS},
+					 {.name = "b", .command = COMMAND, .timeout_ms = HOUR_MS}};
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+
+	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
+	const struct job_entry *victim = SUBMIT(ALICE, .steps = buffer_bytes(&encoded),
+						.preemptible = true, .kill_after_ms = 1);
+
+	fake_report(w, &w->worker[0], job_entry_attempt(victim), REPORT_STARTED, 0);
+	world_pump(w);
+	w->worker[0].mute = true;
+	advance(w, 2 * SECOND);
+	assert_int_equal(SUBMIT(BOB, .timeout_ms = MINUTE_MS)->state, JOB_QUEUED);
+	assert_int_equal(victim->state, JOB_EXECUTING);
+	const struct fair_queue *queue = &w->director[w->leader]->jobs.fair_queue;
+	const uint64_t plans = queue->plan_serial;
+
+	for (int i = 0; i < 100; i++)
+		advance(w, SECOND / 100);
+	assert_in_range(queue->plan_serial - plans, 0, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -163,6 +189,7 @@ int main(void)
 		trace_test(jobs_take_a_worse_worker_once_the_victim_is_overdue),
 		trace_test(kill_after_counts_from_the_timeout_of_a_victim),
 		trace_test(new_director_does_not_wait_again),
+		trace_test(victim_in_a_timed_out_step_causes_no_stream_of_plans),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
