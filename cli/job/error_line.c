@@ -6,7 +6,8 @@
 #include "core/base/limits.h"
 #include "core/base/text.h"
 
-#define ELLIPSIS "…"
+#define ELLIPSIS   "…"
+#define OWN_PREFIX "witan: "
 
 /* The length of the sequence that sets a colour or erases the line at the start of `text`, or 0. */
 static size_t style_length(struct bytes text)
@@ -68,7 +69,7 @@ static struct error_line shorten(const char *line)
 
 struct error_line error_line_find(struct bytes text, bool is_cut)
 {
-	struct error_line partial = {""}, first = {""};
+	struct error_line partial = {""}, first = {""}, own = {""};
 	char line[OUTPUT_TAIL_MAX + 1];
 
 	if (is_cut) {
@@ -77,10 +78,14 @@ struct error_line error_line_find(struct bytes text, bool is_cut)
 	}
 	while (text.len > 0) {
 		take_line(&text, line);
-		if (names_error(line))
+		if (strncmp(line, OWN_PREFIX, strlen(OWN_PREFIX)) == 0)
+			own = shorten(line);
+		else if (names_error(line))
 			return shorten(line);
-		if (!first.s[0])
+		else if (!first.s[0])
 			first = shorten(line);
 	}
-	return first.s[0] ? first : partial;
+	if (first.s[0])
+		return first;
+	return own.s[0] ? own : partial;
 }

@@ -10,6 +10,7 @@ struct error_line {
 };
 
 /* The first line that is not indented and has one of the words error, exception, fatal or panic,
- * or else the first that is not blank, or else "". If `is_cut`, the text may begin within a line.
+ * or else the first that is not blank, or else "". witan's own lines, such as an image's progress,
+ * count only if there are no others, and then the last. If `is_cut`, the text may begin within a line.
  * The result is safe to print: colours are dropped, and other control characters replaced. */
 struct error_line error_line_find(struct bytes text, bool is_cut);

@@ -84,6 +84,8 @@ static void error_line_is_the_first_that_names_an_error(void **state)
 		{"Traceback (most recent call last):\n    raise KeyError(k)\nKeyError: 'a'\n",
 		 "KeyError: 'a'"},
 		{"10%\r20%\r\033[1;31mfatal:\033[0m\tdisk full\r\n", "fatal: disk full"},
+		{"witan: pulling a\nwitan: error 503; trying again\nno data\n", "no data"},
+		{"witan: pulling a\nwitan: ./fit: not found\n", "witan: ./fit: not found"},
 		{"\033[2Jgone\a", "?[2Jgone?"},
 	};
 
