@@ -26,13 +26,19 @@ static bool cancel_job(struct client *c, struct id job)
 	       EXIT_OK;
 }
 
-static int handle_interrupt(struct client *c, struct id job, int signal_number)
+/* The advice for --results, if it stood alone, would suggest that a cancelled job goes on. */
+static int handle_interrupt(struct command_context *ctx, struct id job, int signal_number)
 {
+	struct client *c = ctx->client;
+
 	if (!prompt_cancel("cancel the job?"))
 		fprintf(stderr, "\nwitan: the job keeps running: witan logs -f %s\n",
 			id_text(job).s);
 	else if (!cancel_job(c, job))
 		fprintf(stderr, "witan: cannot cancel the job: %s\n", c->error);
+	else if (option_is_set(ctx->line, "--results"))
+		fprintf(stderr, "witan: job %.8s is cancelled\n", id_text(job).s);
+	gather_mention(ctx->line, job);
 	return 128 + signal_number;
 }
 
@@ -115,11 +121,8 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 		code = gather_array(ctx, &options, &result, &download_code);
 	else if (code == EXIT_OK && result.is_array)
 		code = follow_array(c, &options, &result);
-	if (code == EXIT_INTERRUPTED) {
-		code = handle_interrupt(c, job, *options.interrupted);
-		gather_mention(ctx->line, job);
-		return code;
-	}
+	if (code == EXIT_INTERRUPTED)
+		return handle_interrupt(ctx, job, *options.interrupted);
 	if (code != EXIT_OK)
 		return fail(code, "%s; check the job with `witan job show %s`", c->error,
 			    id_text(job).s);
