@@ -47,6 +47,7 @@ struct downloader {
 	uint32_t never_saved;  /* of those; they have nothing to confirm */
 	bool has_lost_archive; /* its worker lacks one that was saved, or may have been */
 	bool has_silent_worker;
+	bool has_absent_worker; /* one that may never return */
 	bool has_no_room;
 	bool has_damage;
 	bool is_complete;  /* everything that was saved has been stored */
@@ -313,6 +314,7 @@ static bool count_absent(struct downloader *d, const struct results_reader *read
 	d->missing++;
 	d->has_damage = d->has_damage || reader->damaged_count > 0;
 	d->has_silent_worker = d->has_silent_worker || may_return;
+	d->has_absent_worker = d->has_absent_worker || (client_is_retryable(code) && !may_return);
 	if (d->was_not_found && results_reader_may_have_saved(reader))
 		d->has_lost_archive = true;
 	else if (d->was_not_found)
@@ -644,6 +646,8 @@ static enum download_outcome outcome_of(const struct downloader *d, int code)
 		return d->never_saved > 0 ? DOWNLOAD_NEVER_SAVED : DOWNLOAD_STORED;
 	if (d->has_silent_worker || client_is_retryable(code))
 		return DOWNLOAD_UNREACHABLE;
+	if (d->has_absent_worker)
+		return DOWNLOAD_WORKER_GONE;
 	return d->has_lost_archive && !d->has_damage ? DOWNLOAD_REMOVED : DOWNLOAD_FAILED;
 }
 

@@ -25,8 +25,9 @@ enum download_outcome {
 	DOWNLOAD_NEVER_SAVED, /* all that it did save is stored */
 	DOWNLOAD_REMOVED,     /* from the worker */
 	DOWNLOAD_UNREACHABLE,
-	DOWNLOAD_NO_ROOM, /* in the directory */
-	DOWNLOAD_FAILED,  /* for a reason that has been printed */
+	DOWNLOAD_WORKER_GONE, /* it was removed, or lost with the attempt */
+	DOWNLOAD_NO_ROOM,     /* in the directory */
+	DOWNLOAD_FAILED,      /* for a reason that has been printed */
 };
 
 struct element_download {

@@ -44,6 +44,16 @@ static bool has_whole_output(const struct job_status *status)
 	       status->out_size == status->out_tail.len && status->err_size == status->err_tail.len;
 }
 
+static enum results_gap gap_of_lost_output(const struct element_copy *copy,
+					   const struct follow_result *result)
+{
+	struct job_status status;
+
+	if (read_status(copy, &status) && status.worker_is_removed)
+		return GAP_WORKER_GONE;
+	return result->worker_is_silent ? GAP_UNREACHABLE : GAP_REMOVED;
+}
+
 static int follow_into(struct element_store *store, const struct element_copy *copy,
 		       const struct follow_options *options, enum results_gap *gap)
 {
@@ -72,7 +82,7 @@ static int follow_into(struct element_store *store, const struct element_copy *c
 		(void)!id_map_add(&store->downloads.unreachable,
 				  job_detail_id(copy->detail, JOB_COLUMN_WORKER_ID), 0);
 	if (result.output_lost)
-		*gap = result.worker_is_silent ? GAP_UNREACHABLE : GAP_REMOVED;
+		*gap = gap_of_lost_output(copy, &result);
 	return EXIT_OK;
 }
 
@@ -170,10 +180,13 @@ static void explain_unsaved(struct element_store *store, const struct element_co
 static int store_files(struct element_store *store, struct element_copy *copy,
 		       enum results_gap *gap)
 {
-	static const enum results_gap gaps[] = {
-		[DOWNLOAD_STORED] = GAP_NONE,     [DOWNLOAD_NEVER_SAVED] = GAP_NEVER_SAVED,
-		[DOWNLOAD_REMOVED] = GAP_REMOVED, [DOWNLOAD_UNREACHABLE] = GAP_UNREACHABLE,
-		[DOWNLOAD_NO_ROOM] = GAP_OTHER,   [DOWNLOAD_FAILED] = GAP_OTHER};
+	static const enum results_gap gaps[] = {[DOWNLOAD_STORED] = GAP_NONE,
+						[DOWNLOAD_NEVER_SAVED] = GAP_NEVER_SAVED,
+						[DOWNLOAD_REMOVED] = GAP_REMOVED,
+						[DOWNLOAD_UNREACHABLE] = GAP_UNREACHABLE,
+						[DOWNLOAD_WORKER_GONE] = GAP_WORKER_GONE,
+						[DOWNLOAD_NO_ROOM] = GAP_OTHER,
+						[DOWNLOAD_FAILED] = GAP_OTHER};
 	struct element_download *download = &copy->download;
 	const int code =
 		has_downloads(copy) ? download_element(&store->downloads, download) : EXIT_OK;

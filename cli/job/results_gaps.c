@@ -21,6 +21,9 @@ static const struct gap_text {
 			   "--results`, which stores each when it ends"},
 	[GAP_UNREACHABLE] = {"are on a worker that does not answer", "fetch",
 			     "adds them once it is back"},
+	[GAP_WORKER_GONE] = {"are on a worker that was removed or lost", NULL,
+			     "submit those elements again, unless you can start that worker and "
+			     "fetch them"},
 	[GAP_HELD_BACK] = {"wait to run again, and are not updated", "rerun", "runs them"},
 	[GAP_OTHER] = {"could not be stored, for the reasons above", "fetch", "tries again"},
 };

@@ -9,8 +9,9 @@ enum results_gap {
 	GAP_REMOVED,     /* its worker no longer has its files or output */
 	GAP_FORGOTTEN,   /* it has left the history */
 	GAP_UNREACHABLE,
-	GAP_HELD_BACK, /* the job ended before it could run again */
-	GAP_OTHER,     /* the reason has been printed */
+	GAP_WORKER_GONE, /* removed from the cluster, or lost with the attempt */
+	GAP_HELD_BACK,   /* the job ended before it could run again */
+	GAP_OTHER,       /* the reason has been printed */
 	GAP_COUNT,
 };
 
