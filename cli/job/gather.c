@@ -213,7 +213,7 @@ static void write_row(struct gatherer *g, const struct job_detail *detail, struc
 		g->directory.header.line = buffer_bytes(&g->header_line);
 	}
 	results_table_row(&detail->table, entry->index, attempt_of(detail) > 0 ? entry->name : "",
-			  &inputs, &element->line);
+			  &inputs, element->gap, &element->line);
 	entry->line = buffer_bytes(&element->line);
 	element->has_succeeded = job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
 	g->needs_save = true;

@@ -10,11 +10,18 @@
 #include "sched/api/job_columns.h"
 
 #define INPUTS_POSITION 2u
-#define OWN_COUNT       10u
+#define OWN_COUNT       11u
 
 static const char *const own_names[OWN_COUNT] = {"index",    "directory", "state",   "exit_code",
 						 "reason",   "worker",    "attempt", "started_at",
-						 "ended_at", "seconds"};
+						 "ended_at", "seconds",   "missing"};
+
+static const char *const missing_words[GAP_COUNT] = {
+	[GAP_NEVER_SAVED] = "not-saved",   [GAP_REMOVED] = "removed",
+	[GAP_FORGOTTEN] = "removed",       [GAP_UNREACHABLE] = "unreachable",
+	[GAP_WORKER_GONE] = "unreachable", [GAP_HELD_BACK] = "not-stored",
+	[GAP_OTHER] = "not-stored",
+};
 
 static struct listing_cell text_cell(struct bytes text)
 {
@@ -97,8 +104,14 @@ static struct listing_cell seconds_between(struct listing_cell start, struct lis
 	return (struct listing_cell){.kind = CELL_DECIMAL, .number = elapsed_us / 1000 * 1000};
 }
 
+static struct listing_cell missing_cell(enum results_gap gap)
+{
+	return gap == GAP_NONE ? (struct listing_cell){0}
+			       : text_cell(bytes_str(missing_words[gap]));
+}
+
 void results_table_row(const struct table *job, uint32_t index, const char *directory,
-		       const struct columns *inputs, struct buffer *out)
+		       const struct columns *inputs, enum results_gap gap, struct buffer *out)
 {
 	const struct listing_cell started = read_cell(job, JOB_COLUMN_STARTED);
 	const struct listing_cell ended = read_cell(job, JOB_COLUMN_ENDED);
@@ -113,7 +126,8 @@ void results_table_row(const struct table *job, uint32_t index, const char *dire
 						    read_cell(job, JOB_COLUMN_ATTEMPT),
 						    started,
 						    ended,
-						    seconds_between(started, ended)};
+						    seconds_between(started, ended),
+						    missing_cell(gap)};
 
 	write_line(own, inputs->values, inputs->count, false, out);
 }
