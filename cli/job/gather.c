@@ -39,7 +39,7 @@ struct element {
 	struct results_entry entry; /* its line is empty until it has a row */
 	struct buffer line;         /* unless the entry borrows that from the directory */
 	enum results_gap gap;
-	bool has_ended, has_succeeded;
+	bool has_ended, has_succeeded, is_cancelled;
 	bool is_stale; /* it has been seen waiting or running since its entry was made */
 	bool needs_confirmation;
 };
@@ -216,6 +216,7 @@ static void write_row(struct gatherer *g, const struct job_detail *detail, struc
 			  &inputs, element->gap, &element->line);
 	entry->line = buffer_bytes(&element->line);
 	element->has_succeeded = job_detail_cell(detail, JOB_COLUMN_SUCCEEDED).number;
+	element->is_cancelled = job_detail_state(&detail->table) == JOB_CANCELLED;
 	g->needs_save = true;
 }
 
@@ -545,11 +546,16 @@ static int finish(struct gatherer *g, const struct results_release_request *conf
 	struct results_gaps gaps = {.is_cancelled = g->is_cancelled};
 	int code = EXIT_OK;
 
-	for (const struct element *e = g->elements; e < g->elements + g->count; e++)
-		results_gaps_add(&gaps, &e->entry, e->gap, e->has_succeeded);
+	for (const struct element *e = g->elements; e < g->elements + g->count; e++) {
+		const bool needs_own_retry =
+			e->gap == GAP_NEVER_SAVED && e->is_cancelled && !g->is_cancelled;
+
+		results_gaps_add(&gaps, &e->entry, needs_own_retry ? GAP_CANCELLED : e->gap,
+				 e->has_succeeded);
+	}
 	/* For these, the cluster keeps nothing that the directory lacks. */
-	const uint32_t settled =
-		gaps.counts[GAP_NONE] + gaps.counts[GAP_NEVER_SAVED] + gaps.counts[GAP_FORGOTTEN];
+	const uint32_t settled = gaps.counts[GAP_NONE] + gaps.counts[GAP_NEVER_SAVED] +
+				 gaps.counts[GAP_CANCELLED] + gaps.counts[GAP_FORGOTTEN];
 
 	if (settled == gaps.total && !gaps.may_lack_versions && confirmation->receipt != 0)
 		download_confirm(g->c, confirmation);

@@ -13,6 +13,7 @@ static const struct gap_text {
 } texts[GAP_COUNT] = {
 	[GAP_NEVER_SAVED] = {"ended without saving files; results.csv and their stderr tell why",
 			     "rerun", "runs the failed ones again"},
+	[GAP_CANCELLED] = {"were cancelled before they saved files", "fetch", "adds it"},
 	[GAP_REMOVED] = {"had files or output that their worker no longer has; those go after a "
 			 "complete download, after `witan job delete-results`, or when they expire",
 			 NULL, "use an earlier copy, or submit those elements again"},
@@ -51,6 +52,12 @@ static void report_gap(const struct results_gaps *gaps, enum results_gap gap, st
 	if (gaps->is_cancelled && (gap == GAP_NEVER_SAVED || gap == GAP_HELD_BACK))
 		fail(EXIT_OK, "%s %s; the job was cancelled, so submit them again", elements,
 		     text->cause);
+	else if (gap == GAP_CANCELLED)
+		fail(EXIT_OK,
+		     "%s %s; `witan job retry %.8s.%u` runs one again, and `witan job %s %.8s "
+		     "--results %s` %s",
+		     elements, text->cause, id_text(job).s, gaps->first_index[gap], text->verb,
+		     id_text(job).s, shell_word(directory).s, text->advice);
 	else if (text->verb)
 		fail(EXIT_OK, "%s %s; `witan job %s %.8s --results %s` %s", elements, text->cause,
 		     text->verb, id_text(job).s, shell_word(directory).s, text->advice);

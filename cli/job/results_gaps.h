@@ -6,6 +6,7 @@
 enum results_gap {
 	GAP_NONE,
 	GAP_NEVER_SAVED, /* the attempt left no archive */
+	GAP_CANCELLED,   /* likewise, and `job rerun` leaves the element out */
 	GAP_REMOVED,     /* its worker no longer has its files or output */
 	GAP_FORGOTTEN,   /* it has left the history */
 	GAP_UNREACHABLE,
