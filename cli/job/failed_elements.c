@@ -7,10 +7,10 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/shell_word.h"
-#include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
 #include "cli/job/element_values.h"
 #include "cli/job/failure_groups.h"
+#include "cli/job/job_detail.h"
 #include "core/base/must.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
@@ -37,17 +37,6 @@ static struct element_name element_name(struct id array, uint32_t index)
 
 	snprintf(name.s, sizeof(name.s), "%s.%u", id_text(array).s, index);
 	return name;
-}
-
-static int fetch_job(struct client *c, const char *job, struct table *out)
-{
-	struct bytes body;
-	const int code = client_call(c, RPC_JOB, id_none, ARGUMENTS(job_request_encode, job),
-				     REQUEST_TIMEOUT_MS, &body);
-
-	if (code == EXIT_OK && table_decode(body, out) != OK)
-		return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
-	return code;
 }
 
 static void read_indexes(struct listing_cell list, struct failed_elements *out)
@@ -86,11 +75,11 @@ static int read_failed(struct client *c, const struct table *job, struct failed_
 
 int failed_elements_fetch(struct client *c, struct id array, struct failed_elements *out)
 {
-	AUTO_TABLE job = {0};
-	const int code = fetch_job(c, id_text(array).s, &job);
+	AUTO_JOB_DETAIL job = {0};
+	const int code = job_detail_read(c, id_text(array).s, &job);
 
 	*out = (struct failed_elements){0};
-	return code == EXIT_OK ? read_failed(c, &job, out) : code;
+	return code == EXIT_OK ? read_failed(c, &job.table, out) : code;
 }
 
 /* The unsuccessful elements in the history that are not among `failed`. */
@@ -147,13 +136,13 @@ struct values_text {
 /* For example ` (alpha=0.1, file=a.dat)`; empty if the element has no values. */
 static struct values_text describe_values(struct client *c, const char *element)
 {
-	AUTO_TABLE job = {0};
+	AUTO_JOB_DETAIL job = {0};
 	struct values_text text = {""};
 	struct columns columns;
 
-	if (fetch_job(c, element, &job) != EXIT_OK)
+	if (job_detail_read(c, element, &job) != EXIT_OK)
 		return text;
-	element_values_read(&job, 0, &columns);
+	element_values_read(&job.table, 0, &columns);
 	for (uint32_t i = 0; i < columns.count; i++) {
 		const struct bytes name = columns.names[i], value = columns.values[i];
 		const struct bytes shown = text_prefix(value, VALUE_SHOWN_MAX);
@@ -240,14 +229,15 @@ void failed_elements_report(struct client *c, struct id array, const char *resul
 {
 	const struct id_text id = id_text(array);
 	struct failed_elements failed = {0};
-	AUTO_TABLE job = {0};
+	AUTO_JOB_DETAIL job = {0};
 
-	if (fetch_job(c, id.s, &job) != EXIT_OK || read_failed(c, &job, &failed) != EXIT_OK) {
+	if (job_detail_read(c, id.s, &job) != EXIT_OK ||
+	    read_failed(c, &job.table, &failed) != EXIT_OK) {
 		fail(EXIT_OK, "cannot list the failed elements: %s; try `witan job show %.8s`",
 		     c->error, id.s);
 		return;
 	}
-	const struct failed_elements cancelled = read_cancelled(&job, &failed);
+	const struct failed_elements cancelled = read_cancelled(&job.table, &failed);
 
 	if (cancelled.count > 0) {
 		fprintf(stderr, "witan: the cancelled elements of job %.8s:\n", id.s);
