@@ -68,3 +68,12 @@ static inline bool votes(const struct world *w, uint32_t node)
 
 	return at != VOTERS_NONE && set(w)->members[at].votes;
 }
+
+static inline void set_aside(struct world *w, uint32_t at)
+{
+	struct event wake = {.kind = EVENT_WAKE};
+
+	watch_forget(w, at);
+	quarantine_begin(w->node[at].store, "a test wants it", w->outbox);
+	world_step(w, at, &wake);
+}

@@ -21,15 +21,6 @@ static struct world *bootstrapped(uint32_t count)
 	return w;
 }
 
-static void set_aside(struct world *w, uint32_t at)
-{
-	struct event wake = {.kind = EVENT_WAKE};
-
-	watch_forget(w, at);
-	quarantine_begin(w->node[at].store, "retired", w->outbox);
-	world_step(w, at, &wake);
-}
-
 static void restart(struct world *w, uint32_t at)
 {
 	world_kill(w, at);

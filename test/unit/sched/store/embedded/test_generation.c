@@ -19,15 +19,6 @@ static uint32_t files_aside(const struct wnode *n)
 
 /* ---- a state set aside ---- */
 
-static void set_aside(struct world *w, uint32_t at)
-{
-	struct event wake = {.kind = EVENT_WAKE};
-
-	watch_forget(w, at);
-	quarantine_begin(w->node[at].store, "a test wants it", w->outbox);
-	world_step(w, at, &wake);
-}
-
 static void a_state_set_aside_is_kept_under_a_dated_name_and_the_node_joins_anew(void **state)
 {
 	struct world *w = settled_at(1, 3, 3, 0);
