@@ -147,6 +147,9 @@ enum report_kind {
 /* `code` of REPORT_REFUSED: the job's input does not fit on the worker's disk or in its files_max.
  * Either of the two may be at fault. Release 0.3.0 counts this against the job. */
 #define REFUSAL_NO_ROOM 3
+/* `code` of REPORT_REFUSED: the worker accepted the attempt, but cannot start it for another reason.
+ * With code 0, the director would suspect that an earlier agent has run it. */
+#define REFUSAL_UNSTARTED 4
 /* `code` of REPORT_REFUSED: the worker's copy of the job's files was damaged, so the command has not
  * started. No process can exit with it. */
 #define REFUSAL_DAMAGED_FILES 256

@@ -382,6 +382,7 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	}
 	const char *reason = prepare_options(w, entry, &assignment);
 	if (reason != NULL) {
+		entry->code = REFUSAL_UNSTARTED;
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		attempt_refuse(w, entry, reason, outbox);
 		return;
