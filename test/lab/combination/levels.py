@@ -21,6 +21,7 @@ def measure(site):
     nodes = site.schedulers + site.workers
     names = {Path(f"/proc/{node.process.pid}/ns/net").readlink(): node.name for node in nodes}
     sample = {quantity: collections.Counter() for quantity in SLACK}
+    sample["pid"] = {node.name: node.process.pid for node in nodes}
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             name = names.get((process / "ns/net").readlink())
@@ -37,10 +38,16 @@ def measure(site):
 
 
 def growing(samples, quantities):
-    """The first third of the samples is the warm-up."""
+    """The first third of the samples is the warm-up. A node that restarts warms up again, as it opens its
+    connections on demand, so its level is the most that it held before the last third. Its disk stays."""
     third = len(samples) // 3
     for quantity in quantities:
         for node in samples[0][quantity]:
             values = [sample[quantity][node] for sample in samples]
-            if statistics.median(values[-third:]) > statistics.median(values[third:-third]) + SLACK[quantity]:
+            has_restarted = len({sample["pid"][node] for sample in samples}) > 1
+            if has_restarted and quantity != "disk_kib":
+                level = max(values[:-third])
+            else:
+                level = statistics.median(values[third:-third])
+            if statistics.median(values[-third:]) > level + SLACK[quantity]:
                 yield f"{quantity} of {node}: {values}"
