@@ -180,8 +180,12 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 	if (scheduler->attach_sent_us == 0)
 		return SESSION_IGNORED;
 	scheduler->attach_sent_us = 0;
-	if (!response->accepted)
+	if (!response->accepted) {
+		if (!id_is_none(response->fence.store) &&
+		    !id_equal(response->fence.store, s->highest_fence.store))
+			s->was_rejected_by_other_store = true;
 		return SESSION_REFUSED;
+	}
 	if (!may_follow(s, response->fence, holds_attempts))
 		return SESSION_IGNORED;
 	if (s->attached && id_equal(s->highest_fence.store, response->fence.store) &&
@@ -192,6 +196,7 @@ enum session_attach_result session_handle_attach_response(struct director_sessio
 		return SESSION_RETRY;
 	}
 	s->attached = true;
+	s->was_rejected_by_other_store = false;
 	s->lease_granted = false;
 	s->director = *from;
 	s->accepted_serial = response->serial;

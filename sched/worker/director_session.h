@@ -57,8 +57,9 @@ struct director_session {
 	/* Attaching */
 	uint64_t next_attach_us; /* UINT64_MAX: not scheduled */
 	uint32_t attach_rounds;
-	uint64_t last_serial;       /* across all peers */
-	uint64_t inventory_version; /* incremented when an attempt is accepted or lost */
+	uint64_t last_serial;             /* across all peers */
+	uint64_t inventory_version;       /* incremented when an attempt is accepted or lost */
+	bool was_rejected_by_other_store; /* since the worker last attached */
 	/* Lease */
 	uint32_t lease_ms;
 	uint64_t next_lease_request_us; /* UINT64_MAX: not scheduled */

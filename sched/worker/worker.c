@@ -186,6 +186,21 @@ static bool may_send_attach(const struct worker *w)
 	return keeper_client_is_ready(w) || (keeper_client_has_problem(w) && !w->leaving);
 }
 
+/* A director takes an attempt that is not listed for lost, and may not have its refusal yet. That of
+ * another store needs no refusal, and would reject the worker for listing one. */
+static void list_refusals(const struct worker *w, struct attach_request *request)
+{
+	if (w->session.was_rejected_by_other_store)
+		return;
+	for (uint32_t i = 0; i < w->spool.count && request->held_count < INVENTORY_MAX; i++) {
+		const struct spool_entry *entry = w->spool.entries[i];
+
+		if (entry->state == SPOOL_REFUSED)
+			request->held[request->held_count++] = (struct held_attempt){
+				.attempt = entry->attempt, .state = HELD_ENDED};
+	}
+}
+
 static void send_attach(struct worker *w, const struct peer *to, struct outbox *outbox)
 {
 	struct attach_request *request = must_calloc(1, sizeof(*request));
@@ -224,6 +239,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 		request->held[request->held_count++] = (struct held_attempt){
 			.attempt = entry->attempt, .state = held_state(entry)};
 	}
+	list_refusals(w, request);
 	request->capabilities = worker_offered_capabilities(w);
 	if (hooks_are_configured(&w->hooks))
 		request->capabilities |= EXEC_CAP_HOOKS;

@@ -108,6 +108,33 @@ static void another_store_is_not_followed_while_attempts_are_held(void **state)
 	world_end(w);
 }
 
+static void a_refusal_is_listed_until_another_store_rejects_the_worker(void **state)
+{
+	struct world *w = world_make();
+	struct attach_response response = {.fence = {.store = other_store, .epoch = {1, 9}}};
+
+	(void)state;
+	join(w, 4);
+	SAY(w, anna, FRAME_ASSIGNMENT, assignment_encode,
+	    &(struct assignment){.fence = fence_of(4),
+				 .serial = w->serial[anna.b[0]],
+				 .attempt = job(1),
+				 .directory = "relative",
+				 .command = BYTES("\x91\xa4true"),
+				 .env = BYTES("\x90")});
+	assert_int_equal(w->spawns, 0);
+	say_direct(w, anna, 4);
+	assert_int_equal(last_attach(w).held_count, 1);
+	response.serial = w->serial[anna.b[0]];
+	SAY(w, anna, FRAME_ATTACH_RESPONSE, attach_response_encode, &response);
+	say_direct(w, anna, 4);
+	assert_int_equal(last_attach(w).held_count, 0);
+	say_attached(w, anna, 4);
+	say_direct(w, anna, 4);
+	assert_int_equal(last_attach(w).held_count, 1);
+	world_end(w);
+}
+
 static void another_store_is_followed_when_ours_was_retired(void **state)
 {
 	struct world *w = world_make();
@@ -409,6 +436,7 @@ int main(void)
 		cmocka_unit_test(what_was_ordered_before_the_last_attach_is_not_taken),
 		cmocka_unit_test(what_one_director_ordered_begins_under_the_epoch_of_the_next),
 		cmocka_unit_test(another_store_is_not_followed_while_attempts_are_held),
+		cmocka_unit_test(a_refusal_is_listed_until_another_store_rejects_the_worker),
 		cmocka_unit_test(another_store_is_followed_when_ours_was_retired),
 		cmocka_unit_test(a_silent_director_is_left),
 		cmocka_unit_test(
