@@ -38,16 +38,14 @@ def measure(site):
 
 
 def growing(samples, quantities):
-    """The first third of the samples is the warm-up. A node that restarts warms up again, as it opens its
-    connections on demand, so its level is the most that it held before the last third. Its disk stays."""
+    """The first third of the samples is the warm-up. A node that has restarted opens its connections anew,
+    on demand, so its descriptors may return to their level in the first third."""
     third = len(samples) // 3
     for quantity in quantities:
         for node in samples[0][quantity]:
             values = [sample[quantity][node] for sample in samples]
-            has_restarted = len({sample["pid"][node] for sample in samples}) > 1
-            if has_restarted and quantity != "disk_kib":
-                level = max(values[:-third])
-            else:
-                level = statistics.median(values[third:-third])
+            level = statistics.median(values[third:-third])
+            if quantity == "descriptors" and len({sample["pid"][node] for sample in samples}) > 1:
+                level = max(level, statistics.median(values[:third]))
             if statistics.median(values[-third:]) > level + SLACK[quantity]:
                 yield f"{quantity} of {node}: {values}"
