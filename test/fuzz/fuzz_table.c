@@ -6,9 +6,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static struct job_spec example_spec(struct buffer *command)
 {
-	static const char *const argv[] = {"echo", "{a}", "{b}{a}${a}"};
+	static const char *const argv[] = {"echo", "{a}", "{b}{b}/x.{b}", "${a}"};
 
-	must_ok(string_array_encode(argv, 3, command));
+	must_ok(string_array_encode(argv, 4, command));
 	return (struct job_spec){.command = buffer_bytes(command)};
 }
 
