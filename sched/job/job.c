@@ -640,7 +640,7 @@ const char *job_action_name(enum job_action action)
 #define NO_CHANGE   ""
 #define NOT_RUNNING "the job is not running; use `witan job cancel` instead"
 #define HAS_ENDED   "the job has already ended"
-#define NO_RETRY    HAS_ENDED "; to repeat it, submit it again"
+#define NO_RETRY    "the job has already ended; to repeat it, submit it again"
 #define NOT_ENDED   "the job has not ended; wait for it or run `witan job cancel`"
 #define IS_ENDING   "the job is ending; wait until it has ended"
 #define HAS_FAILED  "the job has failed; run `witan job retry` to repeat the failed step"
