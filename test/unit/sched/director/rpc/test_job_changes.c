@@ -126,6 +126,7 @@ static void early_cancellations_are_limited(void **state)
 	while (cancel_element(w, array, index) == EXIT_OK)
 		index++;
 	assert_in_range(index, 100, 1999);
+	assert_int_equal(cancel_element(w, array, index), EXIT_ERROR);
 }
 
 static void expect_timeout_refused(struct world *w, const char *reason)
