@@ -27,14 +27,6 @@
 /* A scheduler deletes such a file when it starts. */
 #define PARTIAL_PATH BLOB_DIRECTORY "/partial-restore"
 
-static bool has_hash(crypto_generichash_state *state, const struct blob_id *id)
-{
-	uint8_t hash[BLOB_HASH_SIZE];
-
-	crypto_generichash_final(state, hash, sizeof(hash));
-	return memcmp(hash, id->hash, sizeof(hash)) == 0;
-}
-
 /* --- Backup --- */
 
 struct appender {
@@ -97,22 +89,23 @@ static int copy_blob(struct appender *a, struct blob_request request, struct buf
 		     bool *is_intact)
 {
 	int code = write_record(a, bytes_str(blob_id_text(&request.id).s));
-	crypto_generichash_state hash;
+	struct blob_hash hash;
 	struct bytes data = {0};
 
 	if (request.id.parts_size > 0)
 		buffer_clear(root);
-	crypto_generichash_init(&hash, NULL, 0, BLOB_HASH_SIZE);
+	/* A pack that its owner has built wrongly is copied as it is, and stops no backup. */
+	blob_hash_init(&hash, &request.id, BLOB_CHECK_CRC);
 	for (; code == EXIT_OK && request.offset < request.id.size; request.offset += data.len) {
 		code = read_chunk(a, &request, &data);
 		if (code != EXIT_OK)
 			return code;
 		if (request.id.parts_size > 0 && buffer_append(root, data) != OK)
 			return fail_bad_response();
-		crypto_generichash_update(&hash, data.data, data.len);
+		blob_hash_update(&hash, data);
 		code = write_record(a, data);
 	}
-	*is_intact = has_hash(&hash, &request.id);
+	*is_intact = blob_hash_matches(&hash);
 	return code;
 }
 
@@ -248,7 +241,7 @@ static bool begin_file(struct backup_files *files, struct bytes name)
 	files->left = files->id.size;
 	files->count++;
 	files->bytes += files->id.size;
-	crypto_generichash_init(&files->hash, NULL, 0, BLOB_HASH_SIZE);
+	blob_hash_init(&files->hash, &files->id, BLOB_CHECK_CRC);
 	return !files->data_dir || check_write(files, create_partial(files));
 }
 
@@ -267,9 +260,9 @@ bool backup_files_take_record(void *context, struct bytes record)
 	    (files->partial &&
 	     !check_write(files, fwrite(record.data, record.len, 1, files->partial) == 1)))
 		return false;
-	crypto_generichash_update(&files->hash, record.data, record.len);
+	blob_hash_update(&files->hash, record);
 	files->left -= record.len;
-	return files->left > 0 || (has_hash(&files->hash, &files->id) &&
+	return files->left > 0 || (blob_hash_matches(&files->hash) &&
 				   (!files->partial || check_write(files, save_partial(files))));
 }
 

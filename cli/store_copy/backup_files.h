@@ -2,11 +2,10 @@
  * that return int return an exit code, and print a message on failure. */
 #pragma once
 
-#include <sodium.h>
 #include <stdio.h>
 
 #include "cli/client/local.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/blob_hash.h"
 #include "sched/state/backup_file.h"
 
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. */
@@ -15,7 +14,7 @@ int backup_files_append(struct client *c, struct bytes list, const uint8_t key[B
 
 /* Verifies the files of a backup that is being read. Initialize it with zeros. */
 struct backup_files {
-	crypto_generichash_state hash;
+	struct blob_hash hash;
 	const char *data_dir; /* where to save them, or NULL */
 	struct blob_id id;
 	uint64_t left; /* of `id` */
