@@ -179,8 +179,9 @@ static int begin_session(struct uploader *u)
 
 static struct bytes encode_write(const struct uploader *u, uint64_t offset, struct bytes data)
 {
-	const struct upload_write write = {u->session.serial, offset, data,
-					   data.len < FILE_CHUNK_MAX, u->parts_size};
+	const struct upload_write write = {
+		u->session.serial, offset, data,  data.len < FILE_CHUNK_MAX,
+		u->parts_size,     0,      false, false};
 
 	return ARGUMENTS(upload_write_encode, &write);
 }

@@ -16,7 +16,11 @@
  *
  * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
  * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
- * CLEAR_DIR may be overtaken by later effects. */
+ * CLEAR_DIR may be overtaken by later effects.
+ *
+ * A lazy RENAME is not durable. A file that a lazy APPEND has created may be gone after a machine
+ * crash, even if it was synced, until it has been renamed. A lazy SYNC makes nothing durable: it
+ * starts writing out a complete file, so that a later SYNC is short. */
 #pragma once
 
 #include <stdbool.h>
@@ -136,7 +140,7 @@ struct effect {
 			struct bytes body;
 			uint32_t reserve;
 			uint32_t len;   /* READ */
-			bool lazy;      /* PUT, REMOVE */
+			bool lazy;      /* see above */
 			const char *to; /* RENAME */
 		} disk;
 		struct {

@@ -63,9 +63,25 @@ static struct cached_file *file_cache_find(struct file_cache *cache, const char 
 	return NULL;
 }
 
+/* The kernel may forget a write error once a file is closed, so wait for the outcome first. That
+ * also bounds the data that a later sync has to wait for. */
+static void finish_writing_out(struct data_dir *dir, const struct cached_file *file)
+{
+	const char *leaf;
+
+	if (file->write_err == OK &&
+	    (sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0 ||
+	     (errno != EIO && errno != ENOSPC && errno != EDQUOT)))
+		return;
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, file->name, &leaf);
+
+	if (dir_fd >= 0)
+		unlinkat(dir_fd, leaf, 0);
+}
+
 /* Return a free slot, evicting the least recently used file if necessary. Files with a write error
  * go last, because eviction forgets the error. */
-static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
+static struct cached_file *file_cache_claim_slot(struct data_dir *dir, struct file_cache *cache)
 {
 	struct cached_file *victim = &cache->files[0];
 
@@ -81,6 +97,8 @@ static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
 			victim = file;
 		}
 	}
+	if (victim->is_writing_out)
+		finish_writing_out(dir, victim);
 	cached_file_close(victim);
 	return victim;
 }
@@ -99,14 +117,17 @@ static void file_cache_evict_tree(struct file_cache *cache, const char *name)
 	}
 }
 
-/* Create a file with `reserve` bytes preallocated, and sync its directory entry (invariant 2). */
-static int create_file_at(int dir_fd, const char *leaf, uint32_t reserve)
+/* What to do about a missing file. Only CREATE_DURABLE syncs its directory entry (invariant 2). */
+enum creation { CREATE_NEVER, CREATE_LAZY, CREATE_DURABLE };
+
+/* Create a file with `reserve` bytes preallocated. */
+static int create_file_at(int dir_fd, const char *leaf, enum creation creation, uint32_t reserve)
 {
 	int fd = reserve > 0 ? wal_prealloc_create(dir_fd, leaf, reserve)
 			     : openat(dir_fd, leaf,
 				      O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-	if (fd < 0 || fsync(dir_fd) == 0)
+	if (fd < 0 || creation == CREATE_LAZY || fsync(dir_fd) == 0)
 		return fd;
 	int saved_errno = errno;
 	close(fd);
@@ -125,7 +146,8 @@ static int open_file(struct data_dir *dir, const char *name, int flags)
 	return openat(dir_fd, leaf, flags | O_NOFOLLOW | O_CLOEXEC);
 }
 
-static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
+static int create_file(struct data_dir *dir, const char *name, enum creation creation,
+		       uint32_t reserve)
 {
 	struct safe_path_new_dirs new_dirs;
 	const char *leaf;
@@ -133,7 +155,7 @@ static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
 
 	if (dir_fd < 0)
 		return -1;
-	int fd = create_file_at(dir_fd, leaf, reserve);
+	int fd = create_file_at(dir_fd, leaf, creation, reserve);
 	fd_close(dir_fd);
 	if (safe_path_sync_new_dirs(&new_dirs, fd >= 0) < 0) {
 		fd_close(fd);
@@ -142,10 +164,11 @@ static int create_file(struct data_dir *dir, const char *name, uint32_t reserve)
 	return fd;
 }
 
-/* Return the cached file, opening it or, with `create`, creating it. On failure returns NULL and
+/* Return the cached file, opening or creating it. On failure returns NULL and
  * sets errno. */
 static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cache *cache,
-					   const char *name, bool create, uint32_t reserve)
+					   const char *name, enum creation creation,
+					   uint32_t reserve)
 {
 	struct cached_file *file = file_cache_find(cache, name);
 
@@ -153,11 +176,11 @@ static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cac
 	if (file == NULL) {
 		int fd = open_file(dir, name, O_RDWR);
 
-		if (fd < 0 && errno == ENOENT && create)
-			fd = create_file(dir, name, reserve);
+		if (fd < 0 && errno == ENOENT && creation != CREATE_NEVER)
+			fd = create_file(dir, name, creation, reserve);
 		if (fd < 0)
 			return NULL;
-		file = file_cache_claim_slot(cache);
+		file = file_cache_claim_slot(dir, cache);
 		*file = (struct cached_file){.fd = fd, .unsynced_offset = UINT64_MAX};
 		snprintf(file->name, sizeof file->name, "%s", name);
 	}
@@ -176,10 +199,10 @@ static void cached_file_mark_failed(struct cached_file *file, enum err err, uint
 
 /* Remember an append that was lost because the file could not be opened, so that the next sync
  * fails. */
-static void file_cache_record_open_failure(struct file_cache *cache, const char *name, enum err err,
-					   uint64_t lost_offset)
+static void file_cache_record_open_failure(struct data_dir *dir, struct file_cache *cache,
+					   const char *name, enum err err, uint64_t lost_offset)
 {
-	struct cached_file *file = file_cache_claim_slot(cache);
+	struct cached_file *file = file_cache_claim_slot(dir, cache);
 
 	*file = (struct cached_file){.fd = -1, .last_used = ++cache->use_counter};
 	snprintf(file->name, sizeof file->name, "%s", name);
@@ -187,6 +210,11 @@ static void file_cache_record_open_failure(struct file_cache *cache, const char 
 }
 
 /* --- file operations --- */
+
+void data_dir_create_lazy(struct data_dir *dir, struct file_cache *cache, const char *name)
+{
+	(void)file_cache_open(dir, cache, name, CREATE_LAZY, 0);
+}
 
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve)
@@ -198,9 +226,10 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 			return;
 		cached_file_close(file);
 	}
-	file = file_cache_open(dir, cache, name, true, reserve);
+	file = file_cache_open(dir, cache, name, CREATE_DURABLE, reserve);
 	if (file == NULL) {
-		file_cache_record_open_failure(cache, name, err_from_file_errno(errno), offset);
+		file_cache_record_open_failure(dir, cache, name, err_from_file_errno(errno),
+					       offset);
 		return;
 	}
 	if (file->write_err != OK && offset > file->lost_offset)
@@ -233,9 +262,19 @@ void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t 
 		(void)sync_file_range(file->fd, (off_t)start, (off_t)stride, SYNC_FILE_RANGE_WRITE);
 }
 
+void data_dir_start_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
+{
+	struct cached_file *file = file_cache_open(dir, cache, name, CREATE_NEVER, 0);
+
+	if (file == NULL || file->fd < 0)
+		return;
+	file->is_writing_out = true;
+	(void)sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
 enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
 {
-	struct cached_file *file = file_cache_open(dir, cache, name, false, 0);
+	struct cached_file *file = file_cache_open(dir, cache, name, CREATE_NEVER, 0);
 
 	if (file == NULL)
 		return err_from_file_errno(errno);
@@ -243,6 +282,7 @@ enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const cha
 		return file->write_err;
 	if (fdatasync(file->fd) == 0) {
 		file->unsynced_offset = UINT64_MAX;
+		file->is_writing_out = false;
 		return OK;
 	}
 	if (err_from_file_errno(errno) == ERR_NO_SPACE && file->unsynced_offset != UINT64_MAX)
@@ -260,7 +300,7 @@ enum err data_dir_truncate(struct data_dir *dir, struct file_cache *cache, const
 
 	if (file != NULL && file->fd < 0)
 		cached_file_close(file);
-	file = file_cache_open(dir, cache, name, false, 0);
+	file = file_cache_open(dir, cache, name, CREATE_NEVER, 0);
 	if (file == NULL)
 		return err_from_file_errno(errno);
 	if (ftruncate(file->fd, (off_t)size) < 0 || fdatasync(file->fd) < 0)
@@ -367,8 +407,8 @@ void data_dir_clear_dir(struct data_dir *dir, const char *name)
 	safe_path_clear(dir_fd, leaf);
 }
 
-enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
-			 const char *to)
+enum err data_dir_rename_lazy(struct data_dir *dir, struct file_cache *cache, const char *name,
+			      const char *to)
 {
 	const char *leaf, *slash = strrchr(to, '/');
 	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
@@ -382,9 +422,25 @@ enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const c
 		err = errno == ENOENT   ? OK
 		      : errno == EEXIST ? ERR_EXISTS
 					: err_from_file_errno(errno);
-	else if (fsync(dir_fd) < 0)
-		err = err_from_file_errno(errno);
 	return err;
+}
+
+enum err data_dir_sync_parent(struct data_dir *dir, const char *name)
+{
+	const char *leaf;
+	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
+
+	if (dir_fd < 0)
+		return errno == ENOENT ? OK : err_from_file_errno(errno);
+	return fsync(dir_fd) == 0 ? OK : err_from_file_errno(errno);
+}
+
+enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
+			 const char *to)
+{
+	const enum err err = data_dir_rename_lazy(dir, cache, name, to);
+
+	return err == OK ? data_dir_sync_parent(dir, name) : err;
 }
 
 enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset, uint8_t *to,

@@ -9,7 +9,7 @@
  *  1. A put replaces content atomically: the name has all of the old bytes or all of the new.
  *     Without `sync`, this does not hold across a machine crash.
  *  2. A file's directory entry is synced at creation, so it is durable before the file's first
- *     successful sync.
+ *     successful sync. data_dir_create_lazy() leaves that to the file's rename.
  *  3. A successful sync means that the data is durable. After a failed append or sync, syncs of
  *     the file keep failing until it is truncated to before the lost range or removed. If the
  *     cause was a full disk, appending again from at or before that range also clears the error.
@@ -51,6 +51,7 @@ struct file_cache {
 		enum err write_err;       /* sticky; see invariant 3 */
 		uint64_t lost_offset;     /* start of the lost range, if `write_err` is set */
 		uint64_t unsynced_offset; /* first unsynced byte; UINT64_MAX if none */
+		bool is_writing_out;      /* since data_dir_start_sync() */
 		uint64_t last_used;       /* value of `use_counter` */
 	} files[FILE_CACHE_SIZE];
 	uint64_t use_counter;
@@ -63,6 +64,8 @@ void file_cache_fini(struct file_cache *cache);
  * dot. The functions below require such names. */
 bool data_dir_name_is_valid(const char *name);
 
+/* Create a missing file for the appends that follow, which report a failure. */
+void data_dir_create_lazy(struct data_dir *dir, struct file_cache *cache, const char *name);
 /* Write `body` at `offset`. A missing file is created with `reserve` bytes preallocated. Errors are
  * reported by the next data_dir_sync(). */
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
@@ -70,6 +73,9 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 /* Call after each append to a large file. Starts writing it out early, so that its sync is short
  * and does not hold up those of the WAL. */
 void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len);
+/* Start writing out a complete file that will be synced later. If that fails, the file may be
+ * deleted, so that its sync fails in any case. */
+void data_dir_start_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
 MUST_USE enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
 /* Replace the file's content (invariant 1), creating parent directories as needed. */
 MUST_USE enum err data_dir_put(struct data_dir *dir, struct file_cache *cache, const char *name,
@@ -86,6 +92,10 @@ void data_dir_clear_dir(struct data_dir *dir, const char *name);
  * error. */
 MUST_USE enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
 				  const char *to);
+/* The two halves of that, so that several renames can share the sync of their directory. */
+MUST_USE enum err data_dir_rename_lazy(struct data_dir *dir, struct file_cache *cache,
+				       const char *name, const char *to);
+MUST_USE enum err data_dir_sync_parent(struct data_dir *dir, const char *name);
 /* Read up to `len` bytes into `to`. A short read means end of file. */
 MUST_USE enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset,
 				uint8_t *to, uint32_t len, uint32_t *bytes_read);

@@ -140,12 +140,18 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 {
 	switch ((int)op->kind) {
 	case EFFECT_APPEND:
+		if (op->lazy && op->offset == 0)
+			data_dir_create_lazy(data_dir, file_cache, op->file);
 		data_dir_append(data_dir, file_cache, op->file, op->offset,
 				bytes_of(op->data, op->size), op->reserve);
 		if (is_upload(op->file))
 			data_dir_write_behind(file_cache, op->file, op->offset, op->size);
 		return;
 	case EFFECT_SYNC:
+		if (op->lazy) {
+			data_dir_start_sync(data_dir, file_cache, op->file);
+			return;
+		}
 		op->duration_us = clock_now_us();
 		op->err = data_dir_sync(data_dir, file_cache, op->file);
 		op->duration_us = clock_now_us() - op->duration_us;
@@ -164,7 +170,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 		data_dir_clear_dir(data_dir, op->file);
 		return;
 	case EFFECT_RENAME:
-		op->err = data_dir_rename(data_dir, file_cache, op->file, op->to);
+		op->err = op->lazy ? data_dir_rename_lazy(data_dir, file_cache, op->file, op->to)
+				   : data_dir_rename(data_dir, file_cache, op->file, op->to);
 		return;
 	case EFFECT_READ:
 		op->free_bytes = op->len == 0 ? data_dir_free_bytes(data_dir) : 0;
@@ -187,9 +194,32 @@ static struct disk_op *find_covering_sync(const struct disk_op *op)
 
 	while (next != NULL && next->kind == EFFECT_APPEND)
 		next = STAILQ_NEXT(next, entry);
-	if (next != NULL && next->kind == EFFECT_SYNC && strcmp(next->file, op->file) == 0)
+	if (next != NULL && next->kind == EFFECT_SYNC && !next->lazy &&
+	    strcmp(next->file, op->file) == 0)
 		return next;
 	return NULL;
+}
+
+static bool is_upload_rename(const struct disk_op *op)
+{
+	return op != NULL && op->kind == EFFECT_RENAME && !op->lazy && is_upload(op->file);
+}
+
+/* Run `first` and the renames of uploads that follow it, with one sync. Returns the last of them. */
+static struct disk_op *run_upload_renames(struct lane *lane, struct disk_op *first)
+{
+	struct data_dir *data_dir = lane->driver->data_dir;
+	struct disk_op *op, *last = first;
+
+	for (op = first; is_upload_rename(op); op = STAILQ_NEXT(op, entry)) {
+		op->err = data_dir_rename_lazy(data_dir, &lane->file_cache, op->file, op->to);
+		last = op;
+	}
+	const enum err err = data_dir_sync_parent(data_dir, first->file);
+
+	for (op = first; err != OK && is_upload_rename(op); op = STAILQ_NEXT(op, entry))
+		op->err = err;
+	return last;
 }
 
 static void batch_run(uv_work_t *work)
@@ -200,6 +230,8 @@ static void batch_run(uv_work_t *work)
 	STAILQ_FOREACH (op, &lane->batch, entry) {
 		if (op->kind == EFFECT_SYNC && find_covering_sync(op) != NULL)
 			op->coalesced = true;
+		else if (is_upload_rename(op))
+			op = run_upload_renames(lane, op);
 		else
 			op_run(lane->driver->data_dir, &lane->file_cache, op);
 	}
@@ -210,7 +242,7 @@ static void op_complete(const struct event_sink *sink, const struct disk_op *op)
 {
 	struct event event = {.kind = EVENT_DISK};
 
-	if (op->kind == EFFECT_SYNC && !op->coalesced)
+	if (op->kind == EFFECT_SYNC && !op->coalesced && !op->lazy)
 		metrics_observe(sink->metrics, METRIC_SYNC, op->duration_us);
 	/* A rename finds that its target exists whenever the same content is uploaded again. */
 	if (op->kind != EFFECT_READ && op->err != OK && !op->coalesced &&

@@ -6,7 +6,7 @@
  *
  * Operations that arrive during a batch form the next one, so batches grow under load. Within a
  * batch, a SYNC followed only by APPENDs and another SYNC of the same file is merged into the later
- * one. */
+ * one. Consecutive RENAMEs of uploads share one sync of their directory. */
 #pragma once
 
 #include <uv.h>

@@ -9,7 +9,8 @@ CODEC(upload_session,
       FIELD_ID(node),
       FIELD_U64(serial),
       FIELD_BOOL(forwarded),
-      FIELDS_OPTIONAL(FIELD_U64(size_max)));
+      FIELDS_OPTIONAL(FIELD_U64(size_max)),
+      FIELDS_IF_SET(FIELD_BOOL(streams)));
 
 static enum err check_root_size(const struct upload_write *write)
 {
@@ -23,7 +24,8 @@ CODEC_CHECKED(upload_write, check_root_size,
       FIELD_U64_IN(offset, 0, BLOB_SIZE_MAX - FILE_CHUNK_MAX),
       FIELD_BOOL(last),
       FIELD_BIN(data, FILE_CHUNK_MAX),
-      FIELDS_IF_SET(FIELD_U64_IN(parts_size, 0, BLOB_SIZE_MAX)));
+      FIELDS_IF_SET(FIELD_U64_IN(parts_size, 0, BLOB_SIZE_MAX)),
+      FIELDS_IF_SET(FIELD_U32(index), FIELD_BOOL(continues), FIELD_BOOL(is_pack)));
 
 CODEC(upload_query,
       FIELD_BIN(parts, BLOB_ROOT_SIZE_MAX));
@@ -37,7 +39,8 @@ CODEC_CHECKED(blob_request, check_blob_offset,
 	      FIELD_CUSTOM(id, blob_id),
 	      FIELD_ID(job),
 	      FIELD_U64(offset),
-	      FIELDS_IF_SET(FIELD_BOOL(was_damaged)));
+	      FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
+	      FIELDS_IF_SET(FIELD_BOOL(is_early)));
 
 static const struct {
 	uint8_t code;

@@ -22,6 +22,7 @@ struct upload_session {
 	uint64_t serial;
 	bool forwarded;    /* the content will cross the network */
 	uint64_t size_max; /* the node's files_max; 0 from older nodes */
+	bool streams;      /* it takes `continues`; false from older nodes */
 };
 
 MUST_USE enum err upload_session_encode(const struct upload_session *session, struct buffer *out);
@@ -29,13 +30,19 @@ MUST_USE enum err upload_session_decode(struct bytes body, struct upload_session
 
 /* --- RPC_UPLOAD_WRITE: upload_write -> blob_status, which is BLOB_PENDING until the last --- */
 
-/* An empty last write at offset 0 discards the upload. */
+/* An empty last write at offset 0 discards the upload.
+ *
+ * If a last write `continues`, the blob with the next `index` follows. Its response has the
+ * blob's id, but is BLOB_PENDING: the blob is durable only with the session's final one. */
 struct upload_write {
 	uint64_t serial;
 	uint64_t offset;
 	struct bytes data;
 	bool last;
 	uint64_t parts_size; /* in the last write of a root */
+	uint32_t index;      /* of the blob in the session */
+	bool continues;
+	bool is_pack; /* in every write of a pack that has a head */
 };
 
 MUST_USE enum err upload_write_encode(const struct upload_write *write, struct buffer *out);
@@ -60,6 +67,7 @@ struct blob_request {
 	struct id job;     /* for a worker's read: the job that needs it */
 	uint64_t offset;
 	bool was_damaged; /* for a read: the last one did not match the hash */
+	bool is_early;    /* for a copy: more parts follow, so BLOB_READY need not mean durable */
 };
 
 MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);

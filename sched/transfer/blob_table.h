@@ -30,6 +30,7 @@ struct blob_table {
 	uint64_t disk_limit;       /* the most that the disk has room for; UINT64_MAX if unknown */
 	uint64_t bytes;            /* stored and reserved */
 	uint64_t protect_since_us; /* blobs used at or after this time are not evicted */
+	bool is_cache;             /* nothing is synced; never on a scheduler */
 	struct buffer leftovers;   /* NUL-terminated names of unfinished files from before */
 };
 

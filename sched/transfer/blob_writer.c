@@ -15,6 +15,22 @@ static struct blob_text partial_path(const struct blob_writer *w)
 	return path;
 }
 
+struct blob_text blob_writer_path(const struct blob_writer *w)
+{
+	return w->phase < WRITER_RENAMING ? partial_path(w) : blob_id_path(&w->id);
+}
+
+/* Add an effect on the temporary file. Until its rename, nothing depends on that file. */
+static void add_lazy_effect(const struct blob_writer *w, struct effect effect,
+			    struct outbox *outbox)
+{
+	const struct blob_text path = partial_path(w);
+
+	effect.disk.file = path.s;
+	effect.disk.lazy = true;
+	outbox_add(outbox, &effect);
+}
+
 struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid)
 {
 	struct blob_writer *w = aligned_alloc(_Alignof(struct blob_writer), sizeof(*w));
@@ -31,7 +47,7 @@ void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
 	if (!w)
 		return;
 	if (outbox && w->id.size > 0 && w->phase != WRITER_RENAMED)
-		outbox_remove(outbox, partial_path(w).s, 0);
+		outbox_remove_lazy(outbox, partial_path(w).s);
 	w->table->bytes -= w->reserved;
 	free(w);
 }
@@ -56,11 +72,27 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 	if (w->state != BLOB_PENDING || data.len == 0)
 		return;
 	crypto_generichash_update(&w->hash, data.data, data.len);
-	outbox_append(outbox, partial_path(w).s, w->id.size, data, 0);
+	const struct effect append = {.kind = EFFECT_APPEND,
+				      .disk = {.offset = w->id.size, .body = data}};
+
+	add_lazy_effect(w, append, outbox);
 	w->id.size += data.len;
 	/* An append has no completion. Reading its last byte tells when it has happened. */
 	outbox_read(outbox, partial_path(w).s, w->id.size - 1, 1, w->token);
 	w->unwritten++;
+}
+
+/* Without a sync, only the appends themselves tell whether the file is complete. */
+static void rename_if_cached(struct blob_writer *w, struct outbox *outbox)
+{
+	if (!w->table->is_cache || !blob_writer_awaits_sync(w))
+		return;
+	const struct blob_text to = blob_id_path(&w->id);
+	const struct effect rename = {.kind = EFFECT_RENAME,
+				      .disk = {.to = to.s, .token = w->token}};
+
+	w->phase = WRITER_RENAMING;
+	add_lazy_effect(w, rename, outbox);
 }
 
 void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
@@ -70,11 +102,27 @@ void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 		return;
 	must(w->phase == WRITER_OPEN && w->id.size > 0);
 	crypto_generichash_final(&w->hash, w->id.hash, BLOB_HASH_SIZE);
-	w->phase = WRITER_SYNCING;
+	w->phase = WRITER_FINISHED;
 	if (expected && !blob_id_equal(expected, &w->id))
 		w->state = BLOB_DAMAGED;
+	else if (w->table->is_cache)
+		rename_if_cached(w, outbox);
+	else if (w->defers_sync)
+		add_lazy_effect(w, (struct effect){.kind = EFFECT_SYNC}, outbox);
 	else
-		outbox_sync(outbox, partial_path(w).s, w->token);
+		blob_writer_sync(w, outbox);
+}
+
+bool blob_writer_awaits_sync(const struct blob_writer *w)
+{
+	return w->state == BLOB_PENDING && w->phase == WRITER_FINISHED && w->unwritten == 0;
+}
+
+void blob_writer_sync(struct blob_writer *w, struct outbox *outbox)
+{
+	must(w->phase == WRITER_FINISHED);
+	w->phase = WRITER_SYNCING;
+	outbox_sync(outbox, partial_path(w).s, w->token);
 }
 
 static void handle_disk(struct blob_writer *w, const struct event *event, struct outbox *outbox)
@@ -113,5 +161,6 @@ void blob_writer_step(struct blob_writer *w, const struct event *event, struct o
 		w->unwritten--;
 		if (event->read.err != OK || event->read.body.len != 1)
 			w->state = BLOB_DISK_FAILED;
+		rename_if_cached(w, outbox);
 	}
 }

@@ -1,12 +1,13 @@
 /* Writes one blob: hashes it into a temporary file, syncs that, and renames it. A file with a blob's
- * name is therefore complete, even after a power failure. */
+ * name is therefore complete, even after a power failure. A table that is a cache gets no syncs. */
 #pragma once
 
 #include <sodium.h>
 
 #include "sched/transfer/blob_table.h"
 
-enum writer_phase { WRITER_OPEN, WRITER_SYNCING, WRITER_RENAMING, WRITER_RENAMED };
+/* In this order. Only a writer that defers its sync stays in WRITER_FINISHED. */
+enum writer_phase { WRITER_OPEN, WRITER_FINISHED, WRITER_SYNCING, WRITER_RENAMING, WRITER_RENAMED };
 
 struct blob_writer {
 	crypto_generichash_state hash;
@@ -15,6 +16,7 @@ struct blob_writer {
 	uint64_t token;    /* of all its disk effects */
 	uint64_t reserved;
 	uint32_t unwritten; /* appends that the disk has not taken yet */
+	bool defers_sync;   /* until blob_writer_sync(); set it before finishing */
 	enum writer_phase phase;
 	enum blob_state state; /* BLOB_PENDING until it is stored or has failed */
 };
@@ -28,5 +30,10 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 /* `expected` may be NULL. The blob must not be empty. */
 void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 			struct outbox *outbox);
+/* Whether the content is checked and in its file, and only waits for blob_writer_sync(). */
+bool blob_writer_awaits_sync(const struct blob_writer *w);
+void blob_writer_sync(struct blob_writer *w, struct outbox *outbox);
+/* The file for a read that is requested now. */
+struct blob_text blob_writer_path(const struct blob_writer *w);
 /* Handle an EVENT_DISK or EVENT_READ if it is for this writer, which may be NULL. */
 void blob_writer_step(struct blob_writer *w, const struct event *event, struct outbox *outbox);

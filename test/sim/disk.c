@@ -364,7 +364,7 @@ static enum err perform(struct files *f, const struct operation *op)
 		write_at(file, op->at, bytes_of(op->bytes, op->size), true);
 		return OK;
 	case EFFECT_SYNC:
-		file = file_find(f, op->name);
+		file = op->lazy ? NULL : file_find(f, op->name);
 		if (file && file->broken)
 			return ERR_NO_SPACE;
 		if (file)

@@ -165,10 +165,12 @@ static bool upload(struct sim *s, const struct host *director, struct bytes cont
 	for (size_t offset = 0; offset < content.len; offset += FILE_CHUNK_MAX) {
 		const bool last = content.len - offset <= FILE_CHUNK_MAX;
 		const struct upload_write write = {
-			session.serial, offset,
-			bytes_of(content.data + offset,
-				 last ? content.len - offset : FILE_CHUNK_MAX),
-			last, parts_size};
+			.serial = session.serial,
+			.offset = offset,
+			.data = bytes_of(content.data + offset,
+					 last ? content.len - offset : FILE_CHUNK_MAX),
+			.last = last,
+			.parts_size = parts_size};
 
 		maybe_crash(s);
 		if (call(s, director, RPC_UPLOAD_WRITE,

@@ -74,9 +74,10 @@ static void write_next(struct api_call *call)
 {
 	struct upload_call *u = call->state;
 	const size_t len = u->unsent.len < FILE_CHUNK_MAX ? u->unsent.len : FILE_CHUNK_MAX;
-	const struct upload_write write = {u->session.serial, u->offset,
-					   bytes_of(u->unsent.data, len),
-					   !u->more && len == u->unsent.len, 0};
+	const struct upload_write write = {.serial = u->session.serial,
+					   .offset = u->offset,
+					   .data = bytes_of(u->unsent.data, len),
+					   .last = !u->more && len == u->unsent.len};
 
 	if (len > 0)
 		u->unsent = bytes_of(u->unsent.data + len, u->unsent.len - len);

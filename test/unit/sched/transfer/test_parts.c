@@ -127,7 +127,8 @@ static struct blob_id store(struct bytes content, uint64_t parts_size)
 
 	assert_int_equal(call(RPC_UPLOAD_BEGIN, OK), EXIT_OK);
 	assert_int_equal(upload_session_decode(buffer_bytes(&w.body), &session), OK);
-	const struct upload_write write = {session.serial, 0, content, true, parts_size};
+	const struct upload_write write = {
+		.serial = session.serial, .data = content, .last = true, .parts_size = parts_size};
 
 	assert_int_equal(call(RPC_UPLOAD_WRITE, upload_write_encode(&write, &w.arguments)),
 			 EXIT_OK);

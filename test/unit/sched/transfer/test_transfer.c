@@ -105,9 +105,11 @@ static uint64_t begin(void)
 static int write_part(uint64_t serial, uint64_t offset, const char *text, bool last)
 {
 	return call(RPC_UPLOAD_WRITE,
-		    upload_write_encode(
-			    &(struct upload_write){serial, offset, bytes_str(text), last, 0},
-			    &f.arguments));
+		    upload_write_encode(&(struct upload_write){.serial = serial,
+							       .offset = offset,
+							       .data = bytes_str(text),
+							       .last = last},
+					&f.arguments));
 }
 
 static int upload(const char *text)
