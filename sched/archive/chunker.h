@@ -1,5 +1,5 @@
 /* Content-defined chunking with a gear hash, as in FastCDC: an insertion moves only the boundaries
- * next to it. Changing it breaks nothing, but makes users send their large files once more. */
+ * next to it. It is part of the format, because the digests of files depend on it (file_digest.h). */
 #pragma once
 
 #include "core/base/bytes.h"

@@ -2,7 +2,6 @@
 #include "sched/archive/pack_reader.h"
 
 #include <errno.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <zstd.h>
@@ -10,19 +9,21 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "sched/proto/blob_hash.h"
 #include "sched/report/report.h"
 
 #define WINDOW_BYTES (256u << 10)
 
 struct pack_reader {
-	crypto_generichash_state hash;
+	struct blob_hash hash;
 	ZSTD_DCtx *zstd;
 	pack_piece_fn *deliver;
 	void *context;
 
 	int fd;
+	uint32_t head_size; /* 0 for a pack of version 0.4.0 or earlier */
 	bool is_raw, is_invalid;
-	uint64_t position;                   /* of the window, in the uncompressed pack */
+	uint64_t position;                   /* of the window, in the uncompressed body */
 	const struct pack_range *next, *end; /* the ranges before `next` have been delivered */
 };
 
@@ -64,7 +65,7 @@ static bool deliver_window(struct pack_reader *r, struct bytes window)
 			.file_offset = range->file_offset + (from - range->offset),
 			.data = bytes_of(window.data + (from - start), (size_t)(to - from)),
 			.raw_fd = r->is_raw ? r->fd : -1,
-			.raw_offset = from};
+			.raw_offset = r->head_size + from};
 
 		if (!r->deliver(r->context, &piece))
 			return false;
@@ -92,37 +93,52 @@ static bool decompress(struct pack_reader *r, struct bytes data)
 	return true;
 }
 
-static bool read_pack(struct pack_reader *r, const struct blob_id *id)
+/* The layout is taken from the bytes that are hashed, because a second read could return others. */
+static bool take_block(struct pack_reader *r, struct bytes block, uint64_t offset)
+{
+	blob_hash_update(&r->hash, block);
+	if (offset == 0)
+		r->head_size = pack_head_size(block);
+	if (offset + block.len <= r->head_size)
+		return true;
+	if (offset <= r->head_size) {
+		const size_t skipped = (size_t)(r->head_size - offset);
+
+		block = bytes_of(block.data + skipped, block.len - skipped);
+		r->is_raw = block.len >= strlen(RAW_PACK_MAGIC) &&
+			    memcmp(block.data, RAW_PACK_MAGIC, strlen(RAW_PACK_MAGIC)) == 0;
+	}
+	return r->is_raw ? deliver_window(r, block) : decompress(r, block);
+}
+
+/* A short read counts as damage, so a block never ends within the start of the head or the body. */
+static bool read_blocks(struct pack_reader *r, const struct blob_id *id)
 {
 	static uint8_t block[WINDOW_BYTES];
-	uint8_t hash[BLOB_HASH_SIZE];
 
-	crypto_generichash_init(&r->hash, NULL, 0, sizeof(hash));
-	ZSTD_DCtx_reset(r->zstd, ZSTD_reset_session_only);
-	r->position = 0;
-	for (uint64_t offset = 0; offset < id->size;) {
-		const ssize_t n =
-			pread(r->fd, block, (size_t)min_u64(sizeof(block), id->size - offset),
-			      (off_t)offset);
+	for (uint64_t offset = 0; offset < id->size; offset += sizeof(block)) {
+		const size_t len = (size_t)min_u64(sizeof(block), id->size - offset);
+		const ssize_t n = pread(r->fd, block, len, (off_t)offset);
 
 		if (n < 0 && errno != EIO)
 			return report("cannot read the upload: %s", strerror(errno));
-		if (n <= 0)
+		if (n != (ssize_t)len)
 			return report_damage("upload", id->hash);
-		const struct bytes data = bytes_of(block, (size_t)n);
-
-		if (offset == 0)
-			r->is_raw = data.len >= strlen(RAW_PACK_MAGIC) &&
-				    memcmp(block, RAW_PACK_MAGIC, strlen(RAW_PACK_MAGIC)) == 0;
-		crypto_generichash_update(&r->hash, data.data, data.len);
-		if (!(r->is_raw ? deliver_window(r, data) : decompress(r, data)))
+		if (!take_block(r, bytes_of(block, len), offset))
 			return false;
-		offset += data.len;
 	}
-	crypto_generichash_final(&r->hash, hash, sizeof(hash));
-	if (memcmp(hash, id->hash, sizeof(hash)) != 0)
-		return report_damage("upload", id->hash);
-	return (r->next == r->end && !r->is_invalid) || report_invalid_upload();
+	return blob_hash_matches(&r->hash) || report_damage("upload", id->hash);
+}
+
+static bool read_pack(struct pack_reader *r, const struct blob_id *id)
+{
+	blob_hash_init(&r->hash, id, BLOB_CHECK_HASHES);
+	ZSTD_DCtx_reset(r->zstd, ZSTD_reset_session_only);
+	r->position = 0;
+	const bool is_intact = read_blocks(r, id);
+
+	blob_hash_fini(&r->hash);
+	return is_intact && ((r->next == r->end && !r->is_invalid) || report_invalid_upload());
 }
 
 static int compare_ranges(const void *left, const void *right)

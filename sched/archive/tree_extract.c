@@ -14,6 +14,7 @@
 #include "core/base/grow.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
+#include "sched/archive/file_digest.h"
 #include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
@@ -314,7 +315,7 @@ bool tree_content_matches(const struct tree *tree)
 			entry.digest =
 				digest_name((const char *)entry.target.data, entry.target.len);
 		bytes_to_string(entry.name, name, sizeof(name));
-		if (!id_equal(digest_path(name), entry.digest))
+		if (!path_has_digest(name, entry.digest))
 			return false;
 	}
 	return true;
