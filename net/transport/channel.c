@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/credentials.h"
 #include "core/proto/node_info.h"
@@ -366,28 +367,77 @@ static enum channel_result advance_handshake(struct channel *c, struct bytes *in
 
 /* --- frames --- */
 
-/* Decrypt the next record into c->plaintext. Returns ERR_TRUNCATED if `in` runs out first. */
+/* Consume the next record. It is buffered only if `in` has just a part of it. */
+static enum err next_ciphertext(struct channel *c, struct bytes *in, struct bytes *ciphertext)
+{
+	if (c->record.len == 0 && in->len >= RECORD_HEADER_LEN &&
+	    in->len - RECORD_HEADER_LEN >= get_u16(in->data)) {
+		*ciphertext = bytes_of(in->data + RECORD_HEADER_LEN, get_u16(in->data));
+		*in = bytes_of(ciphertext->data + ciphertext->len,
+			       in->len - RECORD_HEADER_LEN - ciphertext->len);
+		return OK;
+	}
+	const enum err err = read_record(c, in, NOISE_MESSAGE_MAX);
+
+	if (err == OK)
+		*ciphertext = record_body(c);
+	return err;
+}
+
+/* For a record that has nothing but more of the partial frame. */
+static enum err decrypt_into_frame(struct channel *c, struct bytes ciphertext)
+{
+	const size_t len = ciphertext.len - NOISE_TAG_LEN;
+	uint8_t *to = buffer_reserve(&c->reader.buffered, len);
+
+	if (to == NULL)
+		return ERR_FULL;
+	const enum err err = noise_decrypt(&c->recv_cipher, to, ciphertext, (struct bytes){0});
+
+	if (err == OK)
+		c->reader.buffered.len += len;
+	return err;
+}
+
+/* Sets c->plaintext. A buffered record is decrypted in place. */
+static enum err decrypt_into_record(struct channel *c, struct bytes ciphertext)
+{
+	const size_t len = ciphertext.len - NOISE_TAG_LEN;
+	uint8_t *to = c->record.len > 0 ? c->record.data + RECORD_HEADER_LEN
+					: buffer_reserve(&c->record, len);
+
+	if (to == NULL)
+		return ERR_FULL;
+	const enum err err = noise_decrypt(&c->recv_cipher, to, ciphertext, (struct bytes){0});
+
+	if (err == OK)
+		c->plaintext = bytes_of(to, len);
+	return err;
+}
+
+/* Returns ERR_TRUNCATED if `in` runs out first. */
 static enum err decrypt_next_record(struct channel *c, struct bytes *in)
 {
+	struct bytes ciphertext;
+
 	must(c->plaintext.len == 0);
 
 	if (c->record_decrypted)
 		record_reset(c);
 	c->record_decrypted = false;
-	enum err err = read_record(c, in, NOISE_MESSAGE_MAX);
+	enum err err = next_ciphertext(c, in, &ciphertext);
 	if (err)
 		return err;
-
-	size_t len = c->record.len - RECORD_HEADER_LEN;
-	if (len < NOISE_TAG_LEN)
+	if (ciphertext.len < NOISE_TAG_LEN)
 		return ERR_MALFORMED;
-	err = noise_decrypt(&c->recv_cipher, c->record.data + RECORD_HEADER_LEN, len,
-			    (struct bytes){0});
+	if (ciphertext.len - NOISE_TAG_LEN <= frame_reader_missing(&c->reader))
+		err = decrypt_into_frame(c, ciphertext);
+	else
+		err = decrypt_into_record(c, ciphertext);
 	if (err)
 		return err;
 	if (c->recv_cipher.bytes_since_rekey >= REKEY_BYTES)
 		noise_rekey(&c->recv_cipher);
-	c->plaintext = bytes_of(c->record.data + RECORD_HEADER_LEN, len - NOISE_TAG_LEN);
 	c->record_decrypted = true;
 	return OK;
 }
@@ -422,81 +472,83 @@ enum channel_result channel_receive(struct channel *c, struct bytes *in, struct 
 	return err == ERR_TRUNCATED ? CHANNEL_NEED_MORE : fail(c, err);
 }
 
-/* Move up to `capacity` bytes from the front of `from` to `to`. Returns the number moved. */
-static size_t consume_into(struct bytes *from, uint8_t *to, size_t capacity)
+/* The length of `len` bytes of plaintext on the wire. */
+static size_t wire_len(size_t len)
 {
-	size_t len = from->len < capacity ? from->len : capacity;
+	const size_t record_count = (len + RECORD_PLAINTEXT_MAX - 1) / RECORD_PLAINTEXT_MAX;
 
-	if (len == 0)
-		return 0;
-	memcpy(to, from->data, len);
-	*from = bytes_of(from->data + len, from->len - len);
-	return len;
+	return len + record_count * (RECORD_HEADER_LEN + NOISE_TAG_LEN);
 }
 
-/* Consume the plaintext of one record. It is assembled in `scratch` only while `first` has data, so
- * most of a large frame is encrypted without being copied. */
-static struct bytes next_plaintext(struct bytes *first, struct bytes *second, uint8_t *scratch)
+/* Append `plaintext` to `out`, which has room for it, as encrypted records. */
+static void write_records(struct channel *c, struct bytes plaintext, struct buffer *out)
 {
-	size_t len = second->len < RECORD_PLAINTEXT_MAX ? second->len : RECORD_PLAINTEXT_MAX;
-	struct bytes plain = bytes_of(second->data, len);
+	for (size_t done = 0; done < plaintext.len; done += RECORD_PLAINTEXT_MAX) {
+		const size_t len = (size_t)min_u64(plaintext.len - done, RECORD_PLAINTEXT_MAX);
+		uint8_t *record = out->data + out->len;
 
-	if (first->len == 0) {
-		*second = bytes_of(second->data + len, second->len - len);
-		return plain;
-	}
-	len = consume_into(first, scratch, RECORD_PLAINTEXT_MAX);
-	len += consume_into(second, scratch + len, RECORD_PLAINTEXT_MAX - len);
-	return bytes_of(scratch, len);
-}
-
-/* Append `first` followed by `second` to `out`, as encrypted records unless the channel is
- * local. */
-static enum err write_records(struct channel *c, struct bytes first, struct bytes second,
-			      struct buffer *out)
-{
-	size_t plaintext_len = first.len + second.len;
-	size_t record_count = (plaintext_len + RECORD_PLAINTEXT_MAX - 1) / RECORD_PLAINTEXT_MAX;
-	size_t total = c->unencrypted
-			       ? plaintext_len
-			       : plaintext_len + record_count * (RECORD_HEADER_LEN + NOISE_TAG_LEN);
-	uint8_t *pos = buffer_reserve(out, total);
-
-	if (pos == NULL)
-		return ERR_FULL;
-	out->len += total;
-	if (c->unencrypted) {
-		pos += consume_into(&first, pos, first.len);
-		consume_into(&second, pos, second.len);
-		return OK;
-	}
-	while (first.len + second.len > 0) {
-		struct bytes next = next_plaintext(&first, &second, pos + RECORD_HEADER_LEN);
-		noise_encrypt(&c->send_cipher, pos + RECORD_HEADER_LEN, next, (struct bytes){0});
+		noise_encrypt(&c->send_cipher, record + RECORD_HEADER_LEN,
+			      bytes_of(plaintext.data + done, len), (struct bytes){0});
+		put_u16(record, (uint16_t)(len + NOISE_TAG_LEN));
+		out->len += wire_len(len);
 		if (c->send_cipher.bytes_since_rekey >= REKEY_BYTES)
 			noise_rekey(&c->send_cipher);
-		put_u16(pos, (uint16_t)(next.len + NOISE_TAG_LEN));
-		pos += RECORD_HEADER_LEN + next.len + NOISE_TAG_LEN;
 	}
-	must(pos == out->data + out->len);
+}
+
+/* Assemble the frame where its record will be, and encrypt it in place. */
+static enum err send_in_one_record(struct channel *c, const struct frame *frame, struct buffer *out)
+{
+	const size_t len = FRAME_HEADER_LEN + frame->body.len;
+	uint8_t *record = buffer_reserve(out, wire_len(len));
+
+	if (record == NULL)
+		return ERR_FULL;
+	uint8_t *plaintext = record + RECORD_HEADER_LEN;
+
+	frame_encode_header(frame, plaintext);
+	if (frame->body.len > 0)
+		memcpy(plaintext + FRAME_HEADER_LEN, frame->body.data, frame->body.len);
+	write_records(c, bytes_of(plaintext, len), out);
+	return OK;
+}
+
+/* The header gets a record of its own, so that neither side has to copy the body: it is encrypted
+ * from where it is, and decrypted to where it belongs. */
+static enum err send_in_several_records(struct channel *c, const struct frame *frame,
+					struct buffer *out)
+{
+	uint8_t header[FRAME_HEADER_LEN];
+
+	if (!buffer_reserve(out, wire_len(sizeof(header)) + wire_len(frame->body.len)))
+		return ERR_FULL;
+	frame_encode_header(frame, header);
+	write_records(c, bytes_of(header, sizeof(header)), out);
+	write_records(c, frame->body, out);
 	return OK;
 }
 
 enum err channel_send(struct channel *c, const struct frame *frame, struct buffer *out)
 {
-	uint8_t header[FRAME_HEADER_LEN];
-
 	must(c->state == CHANNEL_OPEN);
 
 	if (frame->body.len > FRAME_MAX)
 		return ERR_TOO_BIG;
-	frame_encode_header(frame, header);
-	return write_records(c, bytes_of(header, sizeof(header)), frame->body, out);
+	if (c->unencrypted)
+		return frame_encode(frame, out);
+	if (FRAME_HEADER_LEN + frame->body.len <= RECORD_PLAINTEXT_MAX)
+		return send_in_one_record(c, frame, out);
+	return send_in_several_records(c, frame, out);
 }
 
 enum err channel_send_encoded(struct channel *c, struct bytes frames, struct buffer *out)
 {
 	must(c->state == CHANNEL_OPEN);
 
-	return write_records(c, frames, (struct bytes){0}, out);
+	if (c->unencrypted)
+		return buffer_append(out, frames);
+	if (!buffer_reserve(out, wire_len(frames.len)))
+		return ERR_FULL;
+	write_records(c, frames, out);
+	return OK;
 }

@@ -82,7 +82,7 @@ struct channel {
 	struct handshake *handshake;
 	struct noise_cipher send_cipher;
 	struct noise_cipher recv_cipher;
-	struct buffer record;   /* the incoming record; decrypted in place */
+	struct buffer record;   /* a partial record, or the plaintext of the last */
 	bool record_decrypted;  /* discard `record` before reading the next */
 	struct bytes plaintext; /* unread part of the decrypted record */
 	struct frame_reader reader;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define RETAINED_CAPACITY (16u << 10) /* A read buffer larger than this is freed after use. */
@@ -87,6 +88,33 @@ static enum err read_in_place(struct frame_reader *reader, struct bytes *in, str
 	return OK;
 }
 
+size_t frame_reader_missing(const struct frame_reader *reader)
+{
+	const struct buffer *partial = &reader->buffered;
+
+	if (partial->len < LENGTH_FIELD_LEN)
+		return 0;
+	return FRAME_HEADER_LEN + get_u32(partial->data) - partial->len;
+}
+
+/* Growing a buffer copies it. The declared length is believed as far as the sender has shown that
+ * it sends such frames. */
+static void reserve_ahead(struct frame_reader *reader, size_t frame_len)
+{
+	const size_t expected_len = (size_t)min_u64(frame_len, reader->largest_len);
+
+	if (expected_len > reader->buffered.len)
+		(void)buffer_reserve(&reader->buffered, expected_len - reader->buffered.len);
+}
+
+static enum err deliver_buffered(struct frame_reader *reader, struct frame *out)
+{
+	parse_frame(reader->buffered.data, out);
+	reader->delivered = true;
+	reader->largest_len = (size_t)max_u64(reader->largest_len, reader->buffered.len);
+	return OK;
+}
+
 enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct frame *out)
 {
 	enum err err;
@@ -95,6 +123,8 @@ enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct
 		reset_buffer(reader);
 	if (reader->err)
 		return reader->err;
+	if (reader->buffered.len >= FRAME_HEADER_LEN && frame_reader_missing(reader) == 0)
+		return deliver_buffered(reader, out); /* the caller has completed it */
 	if (in->len == 0)
 		return ERR_TRUNCATED;
 
@@ -106,11 +136,10 @@ enum err frame_reader_next(struct frame_reader *reader, struct bytes *in, struct
 	uint32_t len = get_u32(reader->buffered.data);
 	if (len > reader->buffered.limit - FRAME_HEADER_LEN)
 		return reader->err = ERR_TOO_BIG;
+	reserve_ahead(reader, FRAME_HEADER_LEN + len);
 	if ((err = buffer_fill(&reader->buffered, in, FRAME_HEADER_LEN + len)))
 		goto incomplete;
-	parse_frame(reader->buffered.data, out);
-	reader->delivered = true;
-	return OK;
+	return deliver_buffered(reader, out);
 incomplete:
 	if (err != ERR_TRUNCATED)
 		reader->err = err;

@@ -26,6 +26,7 @@ struct frame {
 struct frame_reader {
 	struct buffer buffered; /* a partial frame, or the frame last returned */
 	bool delivered;         /* `buffered` was returned; discard it on the next call */
+	size_t largest_len;     /* of the frames that were buffered */
 	enum err err;           /* sticky */
 };
 
@@ -46,3 +47,6 @@ void frame_reader_fini(struct frame_reader *reader);
  *   ERR_TOO_BIG    the declared length exceeds FRAME_MAX; every later call fails too */
 MUST_USE enum err frame_reader_next(struct frame_reader *reader, struct bytes *in,
 				    struct frame *out);
+/* After ERR_TRUNCATED: how many bytes the partial frame lacks, or 0 if its length is not known yet.
+ * To save a copy, the caller may append up to that many to `buffered` itself. */
+size_t frame_reader_missing(const struct frame_reader *reader);

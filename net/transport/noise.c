@@ -93,21 +93,22 @@ void noise_encrypt(struct noise_cipher *cipher, uint8_t *to, struct bytes plaint
 	cipher->bytes_since_rekey += plaintext.len;
 }
 
-enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *data, size_t len,
+enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *to, struct bytes ciphertext,
 		       struct bytes associated)
 {
 	uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
 
 	must(cipher->nonce < UINT64_MAX);
 
-	if (len < NOISE_TAG_LEN)
+	if (ciphertext.len < NOISE_TAG_LEN)
 		return ERR_TRUNCATED;
 	encode_nonce(cipher->nonce, nonce);
-	if (crypto_aead_chacha20poly1305_ietf_decrypt(data, NULL, NULL, data, len, associated.data,
+	if (crypto_aead_chacha20poly1305_ietf_decrypt(to, NULL, NULL, ciphertext.data,
+						      ciphertext.len, associated.data,
 						      associated.len, nonce, cipher->key))
 		return ERR_AUTH;
 	cipher->nonce++;
-	cipher->bytes_since_rekey += len - NOISE_TAG_LEN;
+	cipher->bytes_since_rekey += ciphertext.len - NOISE_TAG_LEN;
 	return OK;
 }
 
@@ -199,8 +200,8 @@ static enum err decrypt_and_hash(struct noise *n, struct bytes ciphertext, struc
 		return ERR_FULL;
 	memcpy(pos, ciphertext.data, ciphertext.len);
 	hash2(bytes_of(n->hash, NOISE_HASH_LEN), ciphertext, hash);
-	enum err err =
-		noise_decrypt(&n->cipher, pos, ciphertext.len, bytes_of(n->hash, NOISE_HASH_LEN));
+	enum err err = noise_decrypt(&n->cipher, pos, bytes_of(pos, ciphertext.len),
+				     bytes_of(n->hash, NOISE_HASH_LEN));
 	if (err)
 		return err;
 	memcpy(n->hash, hash, sizeof(hash));

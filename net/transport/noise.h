@@ -65,8 +65,9 @@ void noise_split(const struct noise *n, struct noise_cipher *send_cipher,
 /* Write plaintext.len + NOISE_TAG_LEN bytes to `to`, which may equal plaintext.data. */
 void noise_encrypt(struct noise_cipher *cipher, uint8_t *to, struct bytes plaintext,
 		   struct bytes associated);
-/* Decrypt in place, leaving len - NOISE_TAG_LEN bytes. Fails with ERR_TRUNCATED or ERR_AUTH. */
-MUST_USE enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *data, size_t len,
+/* Write ciphertext.len - NOISE_TAG_LEN bytes to `to`, which may equal ciphertext.data. Fails with
+ * ERR_TRUNCATED or ERR_AUTH. */
+MUST_USE enum err noise_decrypt(struct noise_cipher *cipher, uint8_t *to, struct bytes ciphertext,
 				struct bytes associated);
 void noise_rekey(struct noise_cipher *cipher);
 

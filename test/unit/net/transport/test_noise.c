@@ -178,7 +178,8 @@ static void pass_sealed(struct noise_cipher *from, struct noise_cipher *to, cons
 
 	noise_encrypt(from, at, bytes_of(at, len), (struct bytes){0});
 	assert_hex(bytes_of(at, len + NOISE_TAG_LEN), sealed);
-	assert_int_equal(noise_decrypt(to, at, len + NOISE_TAG_LEN, (struct bytes){0}), OK);
+	assert_int_equal(
+		noise_decrypt(to, at, bytes_of(at, len + NOISE_TAG_LEN), (struct bytes){0}), OK);
 	assert_hex(bytes_of(at, len), payload);
 }
 
@@ -320,14 +321,22 @@ static void transport_out_of_order_or_twice_is_refused(void **state)
 	noise_encrypt(&out, first, bytes_of(first, 5), (struct bytes){0});
 	noise_encrypt(&out, second, bytes_of(second, 6), (struct bytes){0});
 	memcpy(copy, second, sizeof(copy));
-	assert_int_equal(noise_decrypt(&in, copy, 6 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
+	assert_int_equal(
+		noise_decrypt(&in, copy, bytes_of(copy, 6 + NOISE_TAG_LEN), (struct bytes){0}),
+		ERR_AUTH);
 	memcpy(copy, first, sizeof(copy));
-	assert_int_equal(noise_decrypt(&in, copy, 5 + NOISE_TAG_LEN, (struct bytes){0}), OK);
+	assert_int_equal(
+		noise_decrypt(&in, copy, bytes_of(copy, 5 + NOISE_TAG_LEN), (struct bytes){0}), OK);
 	memcpy(copy, first, sizeof(copy));
-	assert_int_equal(noise_decrypt(&in, copy, 5 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
-	assert_int_equal(noise_decrypt(&in, second, 6 + NOISE_TAG_LEN, (struct bytes){0}), OK);
-	assert_int_equal(noise_decrypt(&in, second, NOISE_TAG_LEN - 1, (struct bytes){0}),
-			 ERR_TRUNCATED);
+	assert_int_equal(
+		noise_decrypt(&in, copy, bytes_of(copy, 5 + NOISE_TAG_LEN), (struct bytes){0}),
+		ERR_AUTH);
+	assert_int_equal(
+		noise_decrypt(&in, second, bytes_of(second, 6 + NOISE_TAG_LEN), (struct bytes){0}),
+		OK);
+	assert_int_equal(
+		noise_decrypt(&in, second, bytes_of(second, NOISE_TAG_LEN - 1), (struct bytes){0}),
+		ERR_TRUNCATED);
 }
 
 static void a_new_key_is_new_and_the_nonce_goes_on(void **state)
@@ -341,8 +350,11 @@ static void a_new_key_is_new_and_the_nonce_goes_on(void **state)
 	noise_rekey(&in);
 	noise_encrypt(&out, text, bytes_of(text, 4), (struct bytes){0});
 	memcpy(copy, text, sizeof(copy));
-	assert_int_equal(noise_decrypt(&old, copy, 4 + NOISE_TAG_LEN, (struct bytes){0}), ERR_AUTH);
-	assert_int_equal(noise_decrypt(&in, text, 4 + NOISE_TAG_LEN, (struct bytes){0}), OK);
+	assert_int_equal(
+		noise_decrypt(&old, copy, bytes_of(copy, 4 + NOISE_TAG_LEN), (struct bytes){0}),
+		ERR_AUTH);
+	assert_int_equal(
+		noise_decrypt(&in, text, bytes_of(text, 4 + NOISE_TAG_LEN), (struct bytes){0}), OK);
 	assert_int_equal(in.nonce, 42);
 }
 
