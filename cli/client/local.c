@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
@@ -204,6 +206,28 @@ bool client_flush(struct client *c)
 	return true;
 }
 
+/* The request is encoded in the queue, behind room for its frame's header. Returns false if it is
+ * too large. */
+static bool queue_request(struct client *c, const struct rpc_request *request)
+{
+	const size_t header_offset = c->out.len, body_offset = header_offset + FRAME_HEADER_LEN;
+
+	if (!buffer_reserve(&c->out, FRAME_HEADER_LEN))
+		return false;
+	c->out.len = body_offset;
+	if (rpc_request_encode(request, &c->out) != OK || c->out.len - body_offset > FRAME_MAX) {
+		c->out.len = header_offset;
+		return false;
+	}
+	const struct frame frame = {
+		.type = FRAME_REQUEST,
+		.request_id = c->next_request_id,
+		.body = bytes_of(c->out.data + body_offset, c->out.len - body_offset)};
+
+	frame_encode_header(&frame, c->out.data + header_offset);
+	return true;
+}
+
 uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		     struct bytes arguments)
 {
@@ -211,7 +235,6 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 				      .node = node,
 				      .arguments = arguments,
 				      .typed_cells = true};
-	AUTO_BUFFER body = BUFFER_INIT(FRAME_MAX);
 
 	if (c->lazy_config && client_connect(c, c->lazy_config) != EXIT_OK)
 		return 0;
@@ -219,12 +242,7 @@ uint64_t client_send(struct client *c, enum rpc_method method, struct id node,
 		return 0;
 	if (rpc_method_info(request.method)->keyed)
 		memcpy(request.key, c->key, sizeof(request.key));
-	bool ok = rpc_request_encode(&request, &body) == OK;
-	struct frame frame = {.type = FRAME_REQUEST,
-			      .request_id = c->next_request_id,
-			      .body = buffer_bytes(&body)};
-	ok = ok && frame_encode(&frame, &c->out) == OK;
-	if (ok)
+	if (queue_request(c, &request))
 		return c->next_request_id++;
 	c->error_code = EXIT_USAGE;
 	snprintf(c->error, sizeof(c->error), "the request is too large");
@@ -294,6 +312,28 @@ static int run_poller(struct client *c, int timeout_ms)
 	return tick_ms < timeout_ms ? tick_ms : timeout_ms;
 }
 
+/* The rest of a partial frame goes straight to the frame reader. After a large one, only the next
+ * header is read, so that the next body need not be copied either. */
+static bool read_input(struct client *c)
+{
+	struct buffer *partial = &c->frames.buffered;
+	const size_t missing = frame_reader_missing(&c->frames);
+	const size_t further = partial->len + missing > READ_CHUNK ? FRAME_HEADER_LEN : READ_CHUNK;
+	const struct iovec parts[] = {{buffer_reserve(partial, missing), missing},
+				      {buffer_reserve(&c->in, further), further}};
+
+	must(parts[0].iov_base && parts[1].iov_base);
+	const ssize_t n = readv(c->fd, parts, 2);
+
+	if (n <= 0)
+		return false;
+	const size_t completing = (size_t)min_u64((size_t)n, missing);
+
+	partial->len += completing;
+	c->in.len += (size_t)n - completing;
+	return true;
+}
+
 bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 		    struct rpc_response *response)
 {
@@ -318,14 +358,10 @@ bool client_receive(struct client *c, int timeout_ms, uint64_t *request_id,
 			return false;
 		if (ready == 0)
 			continue;
-		uint8_t *space = buffer_reserve(&c->in, READ_CHUNK);
-		must(space);
-		ssize_t n = read(c->fd, space, READ_CHUNK);
-		if (n <= 0) {
+		if (!read_input(c)) {
 			handle_disconnect(c);
 			return false;
 		}
-		c->in.len += (size_t)n;
 	}
 }
 
