@@ -3,7 +3,10 @@
  * Every round measures the same things one after the other, the machine's own rate of starting processes (the ceiling)
  * among them; printed are medians, and what share of its own round's ceiling each rate was; and what a job costs agent and
  * keeper of processor time, which other work on the machine changes least. Jobs are durable, their results awaited. gearmand
- * (Debian's gearman-job-server) keeps nothing on a disk. */
+ * (Debian's gearman-job-server) keeps nothing on a disk.
+ *
+ * For job-budget, `--ceiling JOBS` and `--stream JOBS DIRECTORY` each run one load, and print its rate.
+ * DIRECTORY has the `socket` of a running node. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -325,13 +328,24 @@ static void round_of(struct place *p, uint32_t r)
 		share[f][r] = found[f][r] / found[CEILING][r];
 }
 
-int main(int argc, char **argv)
+static double stream(uint32_t jobs, const char *directory)
+{
+	static struct agent node;
+	static struct client client;
+	AUTO_BUFFER submit = BUFFER_INIT(4096);
+
+	snprintf(node.root, sizeof(node.root), "%s", directory);
+	agent_connect(&node, &client);
+	submit_pack(truth, 1, "", false, &submit);
+	return run_many(&client, buffer_bytes(&submit), jobs, FLIGHT);
+}
+
+static int run_rounds(int argc, char **argv)
 {
 	uint32_t rounds = argc > 3 ? (uint32_t)atoi(argv[3]) : 5;
 	struct place p = {0};
 
-	if (argc < 3 || sodium_init() < 0 || mkdir(argv[2], 0700) != 0 || rounds == 0 ||
-	    rounds > ROUNDS_MAX) {
+	if (argc < 3 || mkdir(argv[2], 0700) != 0 || rounds == 0 || rounds > ROUNDS_MAX) {
 		fputs("usage: bench-jobs WITAN NEW-DIRECTORY [ROUNDS]\n", stderr);
 		return 64;
 	}
@@ -356,5 +370,18 @@ int main(int argc, char **argv)
 	agent_end(&p.wide);
 	for (int i = 0; i < 3; i++)
 		agent_end(&p.three[i]);
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	if (sodium_init() < 0)
+		give_up("cannot initialize libsodium");
+	if (argc == 3 && strcmp(argv[1], "--ceiling") == 0)
+		printf("%.0f\n", ceiling((uint32_t)atoi(argv[2])));
+	else if (argc == 4 && strcmp(argv[1], "--stream") == 0)
+		printf("%.0f\n", stream((uint32_t)atoi(argv[2]), argv[3]));
+	else
+		return run_rounds(argc, argv);
 	return 0;
 }
