@@ -98,8 +98,8 @@ static bool unpack_upload(struct submitted_files *files)
 		return ok;
 	}
 	return open_archive(files) &&
-	       extract_stream(&(struct extract_source){.read = verified_file_read_archive,
-						       .context = files->archive});
+	       extract_stream(&(struct extract_source){
+		       .tar = verified_file_tar_source(files->archive, TAR_ANY_FORMAT_OR_GZIP)});
 }
 
 static bool unpack_files(struct submitted_files *files)

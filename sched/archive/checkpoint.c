@@ -77,7 +77,7 @@ static bool extract_state(struct verified_file *file, struct bytes patterns)
 {
 	verified_file_seek(file, RESULTS_HEADER_SIZE);
 	return extract_stream(&(struct extract_source){
-		.read = verified_file_read_archive, .context = file, .patterns = patterns});
+		.tar = verified_file_tar_source(file, TAR_ANY_FORMAT), .patterns = patterns});
 }
 
 static bool skip_loss_marker(struct verified_file *file, struct earlier_results *earlier)

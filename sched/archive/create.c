@@ -1,8 +1,6 @@
 /* Walks directory trees into a tar archive. */
 #include "sched/archive/create.h"
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,25 +8,29 @@
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include "core/base/must.h"
+#include "core/base/minmax.h"
 #include "sched/archive/ignore.h"
 #include "sched/archive/results_writer.h"
+#include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
-#include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
 
 #define BLOCK_BYTES (64 << 10)
-/* Per file; later holes are sent as zeros. libarchive takes quadratic time to read the list. */
+/* Per file; later holes are sent as zeros. Readers that use libarchive take quadratic time for the list. */
 #define DATA_RANGES_MAX 10000u
 /* The depth of the directories above an upload path, which has depth 0. */
 #define PARENT_LEVEL (-1)
 
 struct creator {
-	struct archive *archive;
-	struct archive_entry *entry;
+	struct tar_writer archive;
+	struct tar_entry entry;
+	struct tar_ranges ranges; /* of `entry` */
 	/* Files may vanish or shrink, because a parallel step is still running. */
 	bool tolerate_changes;
 	bool incomplete;                       /* a result file could not be read */
@@ -58,14 +60,6 @@ static bool read_failed(struct creator *c, const char *path, int errnum)
 	return c->tolerate_changes;
 }
 
-static bool write_failed(const struct creator *c)
-{
-	const int errnum = archive_errno(c->archive);
-
-	return report("cannot pack the files: %s",
-		      errnum > 0 ? strerror(errnum) : archive_error_string(c->archive));
-}
-
 static bool is_directory(const FTSENT *file)
 {
 	return file->fts_info == FTS_D || file->fts_info == FTS_DP || file->fts_info == FTS_DNR;
@@ -77,24 +71,26 @@ static bool is_ignored(const struct creator *c, const FTSENT *file, const char *
 	       (file->fts_level > 0 && ignore_rules_match(&c->ignored, name, is_directory(file)));
 }
 
-static void describe(struct creator *c, const char *name, const struct stat *st)
+static void describe(struct creator *c, enum tar_kind kind, const char *name, const struct stat *st)
 {
 	const struct uploaded_file *uploaded =
 		c->uploaded ? uploaded_files_find(c->uploaded, name) : NULL;
+	struct tar_entry *entry = &c->entry;
 
-	archive_entry_clear(c->entry);
-	archive_entry_copy_pathname(c->entry, name);
-	archive_entry_set_mode(c->entry, st->st_mode & (S_IFMT | 0777));
-	archive_entry_set_size(c->entry, S_ISREG(st->st_mode) ? st->st_size : 0);
-	archive_entry_set_mtime(c->entry, st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec);
-	if (uploaded && !uploaded->unchanged && !uploaded->is_input)
-		archive_entry_xattr_add_entry(c->entry, UPLOADED_ATTRIBUTE,
-					      id_text(uploaded->digest).s, ID_TEXT_LEN);
+	/* It fits, because the kernel has accepted a path that ends with it. */
+	(void)tar_entry_set_name(entry, bytes_str(name));
+	entry->kind = kind;
+	entry->permissions = st->st_mode & 0777;
+	entry->size = kind == TAR_FILE ? (uint64_t)st->st_size : 0;
+	entry->mtime = (struct timespec){st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec};
+	entry->was_uploaded = uploaded && !uploaded->unchanged && !uploaded->is_input;
+	entry->uploaded = entry->was_uploaded ? uploaded->digest : id_none;
+	c->ranges.count = 0;
 }
 
 static bool write_header(struct creator *c)
 {
-	return archive_write_header(c->archive, c->entry) >= ARCHIVE_WARN || write_failed(c);
+	return tar_writer_begin_entry(&c->archive, &c->entry, &c->ranges);
 }
 
 /* Lists the ranges that hold data, if the file has holes. The last range ends at the file's size,
@@ -115,32 +111,41 @@ static void describe_holes(struct creator *c, int fd, const struct stat *st)
 		end = count < DATA_RANGES_MAX ? lseek(fd, start, SEEK_HOLE) : -1;
 		if (end <= start || end > st->st_size)
 			end = st->st_size;
-		archive_entry_sparse_add_entry(c->entry, start, end - start);
+		if (end - start < st->st_size)
+			tar_ranges_add(&c->ranges, (uint64_t)start, (uint64_t)(end - start));
 	}
 }
 
-/* libarchive counts the bytes of a hole, but does not look at them. */
-static bool write_content(struct creator *c, int fd, const char *path, off_t size)
+/* Moves `range` past what has been written. That is less than all if the file has shrunk. */
+static bool write_range(struct creator *c, int fd, const char *path, struct tar_range *range)
 {
 	static char data[4 * BLOCK_BYTES];
-	la_int64_t start = 0, len = archive_entry_sparse_reset(c->entry) > 0 ? 0 : size;
 
-	for (off_t offset = 0; offset < size;) {
-		if (offset == start + len &&
-		    archive_entry_sparse_next(c->entry, &start, &len) != ARCHIVE_OK)
-			start = size;
-		const off_t left = (offset < start ? start : start + len) - offset;
-		const size_t wanted = left < (off_t)sizeof(data) ? (size_t)left : sizeof(data);
+	while (range->len > 0) {
 		const ssize_t n =
-			offset < start ? (ssize_t)wanted : pread(fd, data, wanted, offset);
+			pread(fd, data, min_u64(range->len, sizeof(data)), (off_t)range->offset);
 
-		if (n < 0)
-			return report("cannot read %s: %s", path, strerror(errno));
-		if (n == 0)
+		if (n <= 0)
+			return n == 0 || report("cannot read %s: %s", path, strerror(errno));
+		if (!tar_writer_write(&c->archive, bytes_of(data, (size_t)n)))
+			return false;
+		range->offset += (size_t)n;
+		range->len -= (size_t)n;
+	}
+	return true;
+}
+
+static bool write_content(struct creator *c, int fd, const char *path)
+{
+	if (c->ranges.count == 0)
+		tar_ranges_add(&c->ranges, 0, c->entry.size);
+	for (size_t i = 0; i < c->ranges.count; i++) {
+		struct tar_range left = c->ranges.items[i];
+
+		if (!write_range(c, fd, path, &left))
+			return false;
+		if (left.len > 0)
 			return c->tolerate_changes || report("%s shrank while it was read", path);
-		if (archive_write_data(c->archive, data, (size_t)n) != n)
-			return write_failed(c);
-		offset += n;
 	}
 	return true;
 }
@@ -170,10 +175,9 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 		c->incomplete = true;
 		return c->tolerate_changes;
 	}
-	describe(c, name, file->fts_statp);
+	describe(c, TAR_FILE, name, file->fts_statp);
 	describe_holes(c, fd, file->fts_statp);
-	const bool ok =
-		write_header(c) && write_content(c, fd, file->fts_path, file->fts_statp->st_size);
+	const bool ok = write_header(c) && write_content(c, fd, file->fts_path);
 	struct stat now;
 
 	if (ok && fstat(fd, &now) == 0 &&
@@ -187,12 +191,12 @@ static bool add_regular(struct creator *c, const FTSENT *file, const char *name)
 
 static bool add_symlink(struct creator *c, const FTSENT *file, const char *name)
 {
-	char target[PATH_MAX + 1] = "";
+	const ssize_t len = readlink(file->fts_path, c->entry.target, sizeof(c->entry.target) - 1);
 
-	if (readlink(file->fts_path, target, PATH_MAX) < 0)
+	if (len < 0)
 		return read_failed(c, file->fts_path, errno);
-	describe(c, name, file->fts_statp);
-	archive_entry_copy_symlink(c->entry, target);
+	c->entry.target[len] = '\0';
+	describe(c, TAR_LINK, name, file->fts_statp);
 	return write_header(c);
 }
 
@@ -200,7 +204,7 @@ static bool add_entry(struct creator *c, const FTSENT *file, const char *name)
 {
 	switch (file->fts_info) {
 	case FTS_D:
-		describe(c, name, file->fts_statp);
+		describe(c, TAR_DIRECTORY, name, file->fts_statp);
 		return name[0] == '\0' || write_header(c);
 	case FTS_F:
 		return add_regular(c, file, name);
@@ -351,23 +355,16 @@ static bool add_tree(struct creator *c, char *path)
 	return ok;
 }
 
-static void creator_init(struct creator *c)
+static void creator_init(struct creator *c, struct tar_writer archive)
 {
-	*c = (struct creator){.archive = archive_write_new(), .entry = archive_entry_new()};
-	must(c->archive && c->entry);
+	*c = (struct creator){.archive = archive};
 	name_set_init(&c->earlier);
-	archive_write_set_format_pax(c->archive);
-	/* GNU tar warns about the other format. */
-	archive_write_set_format_option(c->archive, "pax", "xattrheader", "SCHILY");
-	archive_write_set_bytes_in_last_block(c->archive, 1);
 }
 
 static bool creator_finish(struct creator *c, bool ok)
 {
-	if (archive_write_close(c->archive) != ARCHIVE_OK && ok)
-		ok = write_failed(c);
-	archive_write_free(c->archive);
-	archive_entry_free(c->entry);
+	ok = ok && tar_writer_finish(&c->archive);
+	free(c->ranges.items);
 	name_set_fini(&c->earlier);
 	return ok;
 }
@@ -402,15 +399,29 @@ static bool add_upload(struct creator *c, char *const *paths)
 	return ok;
 }
 
+static bool report_write_error(void)
+{
+	return report("cannot pack the files: %s", strerror(errno));
+}
+
+static bool write_stream(void *stream, struct bytes data)
+{
+	return fwrite(data.data, 1, data.len, stream) == data.len || report_write_error();
+}
+
 bool create_upload(int fd, char *const *paths)
 {
+	static char buffer[BLOCK_BYTES];
+	FILE *stream = fdopen(fd, "w");
 	struct creator c;
 
-	creator_init(&c);
-	archive_write_set_bytes_per_block(c.archive, BLOCK_BYTES);
-	if (archive_write_open_fd(c.archive, fd) != ARCHIVE_OK)
-		return creator_finish(&c, write_failed(&c));
-	return creator_finish(&c, add_upload(&c, paths));
+	if (!stream)
+		return report_write_error();
+	setvbuf(stream, buffer, _IOFBF, sizeof(buffer));
+	creator_init(&c, (struct tar_writer){.write = write_stream, .context = stream});
+	const bool ok = creator_finish(&c, add_upload(&c, paths));
+
+	return fclose(stream) == 0 ? ok : ok && report_write_error();
 }
 
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,
@@ -496,7 +507,7 @@ static bool add_results(struct creator *c, struct bytes patterns)
 	while (patterns.len > 0)
 		if (!add_matches(c, bytes_split(patterns, '\n', &patterns)))
 			return false;
-	return archive_write_finish_entry(c->archive) >= ARCHIVE_WARN || write_failed(c);
+	return tar_writer_finish_entry(&c->archive);
 }
 
 static bool add_earlier_results(struct creator *c, const struct result_sources *sources)
@@ -511,20 +522,16 @@ static bool add_earlier_results(struct creator *c, const struct result_sources *
 
 	c->written = NULL;
 	const bool ok = is_listed && earlier_results_copy(&sources->earlier, sources->patterns,
-							  &written, c->archive, &c->earlier);
+							  &written, &c->archive, &c->earlier);
 
 	name_set_fini(&written);
 	return ok;
 }
 
-static bool add_changed_results(struct creator *c, struct results_writer *writer,
-				const struct result_sources *sources)
+static bool add_changed_results(struct creator *c, const struct result_sources *sources)
 {
 	c->tolerate_changes = true;
 	c->uploaded = sources->uploaded;
-	archive_write_set_bytes_per_block(c->archive, 0); /* the writer has its own buffer */
-	if (archive_write_open(c->archive, writer, NULL, results_writer_append, NULL) != ARCHIVE_OK)
-		return write_failed(c);
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 
@@ -533,11 +540,11 @@ bool create_results(struct results_writer *writer, const struct result_sources *
 {
 	struct creator c;
 
-	creator_init(&c);
-	bool ok = add_changed_results(&c, writer, sources);
+	creator_init(&c, (struct tar_writer){.write = results_writer_append, .context = writer});
+	bool ok = add_changed_results(&c, sources);
 
 	if (ok) {
-		*changed_size = (uint64_t)archive_filter_bytes(c.archive, 0);
+		*changed_size = c.archive.position;
 		c.adds_unchanged = true;
 		ok = c.uploaded->count == 0 || add_results(&c, sources->patterns);
 	}
@@ -550,9 +557,9 @@ bool create_changed_results(struct results_writer *writer, const struct result_s
 {
 	struct creator c;
 
-	creator_init(&c);
+	creator_init(&c, (struct tar_writer){.write = results_writer_append, .context = writer});
 	c.excluded = excluded;
-	const bool ok = add_changed_results(&c, writer, sources);
+	const bool ok = add_changed_results(&c, sources);
 
 	return creator_finish(&c, ok) && !c.incomplete;
 }

@@ -14,7 +14,7 @@
 #define UNPACK_MARKER   ".witan-upload"
 #define LEFT_OUT_FORMAT "%s is neither a file nor a directory, and is left out"
 
-/* Archive the NULL-terminated `paths`, except what .witanignore lists. */
+/* Archive the NULL-terminated `paths`, except what .witanignore lists. Closes `fd`. */
 bool create_upload(int fd, char *const *paths);
 /* `st` is NULL for an entry that would make create_upload() fail. */
 typedef void upload_visitor(void *context, const char *path, const char *name,

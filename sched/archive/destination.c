@@ -2,7 +2,6 @@
  * A link that appears during the download therefore cannot redirect it. */
 #include "sched/archive/destination.h"
 
-#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,6 +12,8 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/base/bytes.h"
 #include "core/base/grow.h"
@@ -20,7 +21,6 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
-#include "sched/proto/tar_scanner.h"
 #include "sched/report/report.h"
 
 #define KEPT_SUFFIX_MAX 20
@@ -28,8 +28,8 @@
 
 /* The entry that is being written. */
 struct target {
-	struct archive *in;
-	struct archive_entry *entry;
+	struct tar_reader *in;
+	const struct tar_entry *entry;
 	char name[PATH_MAX];
 	const char *base; /* the last component of `name` */
 	char temporary[32];
@@ -124,8 +124,6 @@ static bool enter_parent(const struct destination *d, struct target *t, const ch
 	char *component = t->name;
 
 	snprintf(t->name, sizeof(t->name), "%s", name);
-	for (size_t len = strlen(t->name); len > 1 && t->name[len - 1] == '/';)
-		t->name[--len] = '\0';
 	for (char *slash; !why && (slash = strchr(component, '/')); component = slash + 1) {
 		*slash = '\0';
 		why = component[0] ? enter(component, 0777, &(bool){false})
@@ -134,11 +132,6 @@ static bool enter_parent(const struct destination *d, struct target *t, const ch
 	}
 	t->base = component;
 	return !why || failed(t, why);
-}
-
-static struct timespec mtime_of(struct archive_entry *entry)
-{
-	return (struct timespec){archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
 }
 
 static void set_mtime(const char *path, struct timespec mtime)
@@ -152,7 +145,7 @@ static void defer(struct destination *d, const struct target *t)
 	char *name = must_strdup(t->name);
 
 	GROW(d->deferred, d->deferred_capacity, d->deferred_count + 1, 16);
-	d->deferred[d->deferred_count++] = (struct deferred_entry){name, mtime_of(t->entry)};
+	d->deferred[d->deferred_count++] = (struct deferred_entry){name, t->entry->mtime};
 }
 
 bool destination_is_abandoned(void)
@@ -165,38 +158,31 @@ bool destination_is_abandoned(void)
 /* Holes are not written. */
 static bool copy_content(const struct target *t, int fd)
 {
-	const void *data;
-	la_int64_t offset;
-	size_t len;
-	int status;
+	struct tar_piece piece;
 
-	while ((status = archive_read_data_block(t->in, &data, &len, &offset)) == ARCHIVE_OK) {
-		for (size_t done = 0; done < len;) {
-			const ssize_t n = pwrite(fd, (const char *)data + done, len - done,
-						 offset + (off_t)done);
+	while (tar_reader_read(t->in, &piece)) {
+		for (size_t done = 0; done < piece.data.len;) {
+			const ssize_t n = pwrite(fd, piece.data.data + done, piece.data.len - done,
+						 (off_t)(piece.offset + done));
 
 			if (n < 0)
 				return failed(t, strerror(errno));
 			done += (size_t)n;
 		}
 	}
-	if (status != ARCHIVE_EOF && destination_is_abandoned())
+	if (tar_reader_error(t->in) && destination_is_abandoned())
 		return false;
-	if (status != ARCHIVE_EOF)
+	if (tar_reader_error(t->in))
 		return failed(t, "the download ended early, or the archive is damaged");
-	return ftruncate(fd, archive_entry_size(t->entry)) == 0 || failed(t, strerror(errno));
+	return ftruncate(fd, (off_t)t->entry->size) == 0 || failed(t, strerror(errno));
 }
 
 static bool write_temporary(const struct target *t, bool sync)
 {
-	if (archive_entry_filetype(t->entry) == AE_IFLNK) {
-		const char *link_target = archive_entry_symlink(t->entry);
-
-		return symlink(link_target ? link_target : "", t->temporary) == 0 ||
-		       failed(t, strerror(errno));
-	}
-	const int fd = open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-			    archive_entry_perm(t->entry));
+	if (t->entry->kind == TAR_LINK)
+		return symlink(t->entry->target, t->temporary) == 0 || failed(t, strerror(errno));
+	const int fd =
+		open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, t->entry->permissions);
 
 	if (fd < 0)
 		return failed(t, strerror(errno));
@@ -206,26 +192,10 @@ static bool write_temporary(const struct target *t, bool sync)
 	return close(fd) == 0 ? ok : ok && failed(t, strerror(errno));
 }
 
-/* id_none if the file was not uploaded, or the worker's version does not tell. */
-static struct id uploaded_digest(struct archive_entry *entry)
-{
-	char text[ID_TEXT_LEN + 1] = "";
-	const char *name;
-	const void *value;
-	size_t len;
-	struct id digest;
-
-	archive_entry_xattr_reset(entry);
-	while (archive_entry_xattr_next(entry, &name, &value, &len) == ARCHIVE_OK)
-		if (strcmp(name, UPLOADED_ATTRIBUTE) == 0 && len == ID_TEXT_LEN)
-			memcpy(text, value, len);
-	return id_parse(text, &digest) == OK ? digest : id_none;
-}
-
 /* Whether the local file is neither the version that the job started from nor its result. */
 static bool is_edited(const struct destination *d, const struct target *t, const struct stat *local)
 {
-	const struct id uploaded = uploaded_digest(t->entry);
+	const struct id uploaded = t->entry->uploaded;
 	const uint64_t changed_us =
 		(uint64_t)local->st_ctime * 1000000 + (uint64_t)local->st_ctim.tv_nsec / 1000;
 
@@ -271,7 +241,7 @@ static bool replace(struct destination *d, const struct target *t)
 	if (is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode) &&
 	    is_edited(d, t, &local) && !keep_local(t))
 		return false;
-	set_mtime(t->temporary, mtime_of(t->entry));
+	set_mtime(t->temporary, t->entry->mtime);
 	return rename(t->temporary, t->base) == 0 || failed(t, strerror(errno));
 }
 
@@ -282,8 +252,8 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 	const bool exists = lstat(t->base, &local) == 0;
 
 	if (exists && unchanged) {
-		if (S_ISREG(local.st_mode) && (local.st_size != archive_entry_size(t->entry) ||
-					       local.st_mtime != archive_entry_mtime(t->entry)))
+		if (S_ISREG(local.st_mode) && (local.st_size != (off_t)t->entry->size ||
+					       local.st_mtime != t->entry->mtime.tv_sec))
 			report("kept the local %s: the job did not change its copy", t->name);
 		return true;
 	}
@@ -327,17 +297,18 @@ static bool track_file_system(struct destination *d, const struct target *t)
 	return true;
 }
 
-bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
+bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged)
 {
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
-	if (!enter_parent(d, &t, archive_entry_pathname(entry)) || !track_file_system(d, &t))
+	if (!enter_parent(d, &t, entry->name) || !track_file_system(d, &t))
 		return false;
-	if (archive_entry_filetype(entry) != AE_IFDIR)
+	if (entry->kind != TAR_DIRECTORY)
 		return write_file(d, &t, unchanged);
-	const char *why = enter(t.base, archive_entry_perm(entry), &created);
+	/* Directories stay writable, so that they can be filled and removed. */
+	const char *why = enter(t.base, entry->permissions | 0700, &created);
 
 	if (created)
 		defer(d, &t);

@@ -3,12 +3,12 @@
  * under another name. Errors are printed. */
 #pragma once
 
-#include <archive.h>
 #include <stdbool.h>
 #include <sys/types.h>
 #include <time.h>
 
 #include "core/base/id_map.h"
+#include "sched/archive/tar_reader.h"
 
 struct destination {
 	int fd;
@@ -27,9 +27,9 @@ struct destination {
 /* Creates the directory if necessary. As root, the process then creates files as its owner. After a
  * failure there is nothing to close. */
 bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us);
-/* Write the archive's current entry: a file, directory or link with a relative name. One that is
+/* Write the reader's current entry: a file, directory or link with a relative name. One that is
  * `unchanged` since the upload replaces nothing. Changes the current directory. */
-bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
+bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged);
 /* Whether the CLI has given the download up, and has told the user why. It then sends SIGINT, which
  * is blocked here, before it closes the stream. */

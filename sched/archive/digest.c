@@ -1,12 +1,14 @@
 /* BLAKE2b digests. */
 #include "sched/archive/digest.h"
 
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "core/base/minmax.h"
 #include "core/os/fd.h"
 
 static uint8_t block[64 << 10];
@@ -22,16 +24,14 @@ struct id digest_name(const char *name, size_t len)
 	return digest;
 }
 
-/* Reads `fd` if `archive` is NULL. */
-static struct id digest_content(struct archive *archive, int fd)
+static struct id digest_content(int fd)
 {
 	crypto_generichash_state hash;
 	struct id digest;
 	ssize_t n;
 
 	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
-	while ((n = archive ? archive_read_data(archive, block, sizeof(block))
-			    : read(fd, block, sizeof(block))) > 0)
+	while ((n = read(fd, block, sizeof(block))) > 0)
 		crypto_generichash_update(&hash, block, (size_t)n);
 	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
 	return n == 0 ? digest : id_none;
@@ -49,14 +49,37 @@ struct id digest_path(const char *path)
 		return id_none;
 	AUTO_FD fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
-	return fd < 0 ? id_none : digest_content(NULL, fd);
+	return fd < 0 ? id_none : digest_content(fd);
 }
 
-struct id digest_entry(struct archive *archive, struct archive_entry *entry)
+static void hash_zeros(crypto_generichash_state *hash, uint64_t len)
 {
-	const char *target = archive_entry_symlink(entry);
+	static const uint8_t zeros[4096];
 
-	if (target)
-		return digest_name(target, strlen(target));
-	return archive_entry_filetype(entry) == AE_IFREG ? digest_content(archive, -1) : id_none;
+	for (; len > 0; len -= min_u64(len, sizeof(zeros)))
+		crypto_generichash_update(hash, zeros, min_u64(len, sizeof(zeros)));
+}
+
+struct id digest_entry(struct tar_reader *reader, const struct tar_entry *entry)
+{
+	crypto_generichash_state hash;
+	struct tar_piece piece;
+	struct id digest;
+	uint64_t end = 0;
+
+	if (entry->kind == TAR_LINK)
+		return digest_name(entry->target, strlen(entry->target));
+	if (entry->kind != TAR_FILE)
+		return id_none;
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
+	while (tar_reader_read(reader, &piece)) {
+		hash_zeros(&hash, piece.offset - end);
+		crypto_generichash_update(&hash, piece.data.data, piece.data.len);
+		end = piece.offset + piece.data.len;
+	}
+	if (tar_reader_error(reader))
+		return id_none;
+	hash_zeros(&hash, entry->size - end);
+	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
+	return digest;
 }

@@ -2,16 +2,10 @@
  * symbolic links do not matter. */
 #include "sched/archive/earlier_results.h"
 
-#include <archive_entry.h>
-
 #include "core/base/limits.h"
-#include "core/base/minmax.h"
-#include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/report/report.h"
-
-#define HOLE_PIECE_BYTES (16 << 20)
 
 enum name_kind {
 	NAME_PARENT, /* a directory without an entry of its own */
@@ -29,7 +23,7 @@ void name_set_fini(struct name_set *set)
 	id_map_fini(&set->kinds);
 }
 
-/* In an archive, a directory's name ends with a slash. */
+/* A directory's name may end with a slash. */
 static size_t trimmed_len(const char *name)
 {
 	size_t len = strlen(name);
@@ -70,116 +64,60 @@ bool name_set_excludes(const struct name_set *set, const char *name, bool is_dir
 	return false;
 }
 
-static bool failed(const char *what, struct archive *archive)
+static bool copy_entry(struct tar_reader *in, const struct tar_entry *entry, struct tar_writer *out)
 {
-	const int errnum = archive_errno(archive);
-	const char *why = archive_error_string(archive);
+	struct tar_entry copy = *entry;
+	struct tar_piece piece;
 
-	if (errnum > 0)
-		why = strerror(errnum);
-	return report("cannot %s the files of earlier attempts: %s", what,
-		      why ? why : "the archive is damaged");
-}
-
-static bool write_data(struct archive *out, const void *data, size_t len)
-{
-	return archive_write_data(out, data, len) == (la_ssize_t)len || failed("pack", out);
-}
-
-/* libarchive counts the bytes of a hole, but does not look at them. */
-static bool write_hole(struct archive *out, la_int64_t start, la_int64_t end)
-{
-	static char zeros[HOLE_PIECE_BYTES];
-
-	while (start < end) {
-		const size_t len = (size_t)min_u64((uint64_t)(end - start), sizeof(zeros));
-
-		if (!write_data(out, zeros, len))
+	if (!tar_writer_begin_entry(out, &copy, tar_reader_ranges(in)))
+		return false;
+	while (tar_reader_read(in, &piece))
+		if (!tar_writer_write(out, piece.data))
 			return false;
-		start += (la_int64_t)len;
-	}
-	return true;
-}
-
-static bool copy_entry(struct archive *in, struct archive_entry *entry, struct archive *out)
-{
-	la_int64_t written = 0, offset;
-	const void *data;
-	size_t len;
-	int status;
-
-	if (archive_write_header(out, entry) < ARCHIVE_WARN)
-		return failed("pack", out);
-	while ((status = archive_read_data_block(in, &data, &len, &offset)) == ARCHIVE_OK) {
-		if (offset < written || offset > archive_entry_size(entry))
-			return failed("read", in);
-		if (!write_hole(out, written, offset) || !write_data(out, data, len))
-			return false;
-		written = offset + (la_int64_t)len;
-	}
-	if (status != ARCHIVE_EOF)
-		return failed("read", in);
-	return write_hole(out, written, archive_entry_size(entry));
+	return !tar_reader_error(in);
 }
 
 /* The last worker chose the content. Whoever unpacks the results checks them further. */
-static bool is_result(struct archive_entry *entry, struct bytes patterns)
+static bool is_result(const struct tar_entry *entry, struct bytes patterns)
 {
-	const char *name = archive_entry_pathname(entry);
-
-	if (name && download_patterns_match(patterns, name))
-		return true;
-	return report("the checkpoint has %s, which is not among the paths to download",
-		      name ? name : "an entry without a name");
+	return download_patterns_match(patterns, entry->name) ||
+	       report("the checkpoint has %s, which is not among the paths to download",
+		      entry->name);
 }
 
-static bool open_results(const struct earlier_results *earlier, struct archive *in)
+static struct tar_reader *open_results(const struct earlier_results *earlier)
 {
-	must(in);
-	archive_read_support_format_tar(in);
 	verified_file_seek(earlier->file, earlier->offset);
-	return archive_read_open(in, earlier->file, NULL, verified_file_read_archive, NULL) ==
-	       ARCHIVE_OK;
+	return tar_reader_open(verified_file_tar_source(earlier->file, TAR_OWN_FORMAT));
 }
 
 void earlier_results_list(const struct earlier_results *earlier, struct name_set *names)
 {
-	struct archive *in = archive_read_new();
-	struct archive_entry *entry;
-	bool ok = open_results(earlier, in);
+	struct tar_reader *in = open_results(earlier);
 
-	while (ok) {
-		const int status = archive_read_next_header(in, &entry);
-
-		if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
+	for (const struct tar_entry *entry; (entry = tar_reader_next(in));)
+		if (!name_set_add(names, entry->name, entry->kind == TAR_DIRECTORY))
 			break;
-		const char *name = archive_entry_pathname(entry);
-
-		ok = name && name_set_add(names, name, archive_entry_filetype(entry) == AE_IFDIR);
-	}
-	archive_read_free(in);
+	tar_reader_close(in);
 }
 
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,
-			  const struct name_set *newer, struct archive *out,
+			  const struct name_set *newer, struct tar_writer *out,
 			  struct name_set *copied)
 {
-	struct archive *in = archive_read_new();
-	struct archive_entry *entry;
-	int status;
-	bool ok = open_results(earlier, in) || failed("read", in);
+	struct tar_reader *in = open_results(earlier);
+	bool ok = true;
 
-	while (ok && (status = archive_read_next_header(in, &entry)) != ARCHIVE_EOF) {
-		ok = status == ARCHIVE_OK || status == ARCHIVE_WARN ? is_result(entry, patterns)
-								    : failed("read", in);
-		if (!ok)
-			break;
-		const char *name = archive_entry_pathname(entry);
-		const bool is_directory = archive_entry_filetype(entry) == AE_IFDIR;
+	for (const struct tar_entry *entry; ok && (entry = tar_reader_next(in));) {
+		const bool is_directory = entry->kind == TAR_DIRECTORY;
 
-		if (!name_set_excludes(newer, name, is_directory))
-			ok = name_set_add(copied, name, is_directory) && copy_entry(in, entry, out);
+		ok = is_result(entry, patterns);
+		if (ok && !name_set_excludes(newer, entry->name, is_directory))
+			ok = name_set_add(copied, entry->name, is_directory) &&
+			     copy_entry(in, entry, out);
 	}
-	archive_read_free(in);
+	if (tar_reader_error(in))
+		ok = report("cannot read the files of earlier attempts: %s", tar_reader_error(in));
+	tar_reader_close(in);
 	return ok;
 }

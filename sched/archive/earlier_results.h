@@ -32,5 +32,5 @@ void earlier_results_list(const struct earlier_results *earlier, struct name_set
 /* Copy the entries that `newer` does not exclude to `out`, and add them to `copied`. After a failure,
  * `out` is unusable. */
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,
-			  const struct name_set *newer, struct archive *out,
+			  const struct name_set *newer, struct tar_writer *out,
 			  struct name_set *copied);

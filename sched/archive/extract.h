@@ -19,14 +19,13 @@ bool extract_results(int fd, struct destination *destination, struct bytes patte
 		     struct stream_range unchanged);
 
 struct extract_source {
-	archive_read_callback *read;
-	/* Optional: whether to unpack the entry whose header is at `position`. */
+	struct tar_source tar;
+	/* Optional: whether to unpack the entry whose header is at `position`. It gets `tar.context`. */
 	bool (*selects)(void *context, const char *name, uint64_t position);
-	void *context;
 	struct bytes patterns; /* optional: as for extract_results() */
 };
 
-/* Into the current directory. The archive may be compressed with gzip. */
+/* Into the current directory. */
 bool extract_stream(const struct extract_source *source);
 /* Follows no link, and prints no errors. */
 void remove_tree(const char *path);

@@ -1,7 +1,6 @@
 /* Verifies and unpacks the result archives of other jobs. */
 #include "sched/archive/inputs.h"
 
-#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -82,13 +81,12 @@ static ssize_t read_hashed(struct unpacker *u, size_t len)
 	return n;
 }
 
-static la_ssize_t read_archive(struct archive *archive, void *context, const void **data)
+static ssize_t read_archive(void *context, const void **data)
 {
 	struct unpacker *u = context;
 	const uint64_t position = u->offset - u->start;
 	const ssize_t len = read_hashed(u, READ_BYTES);
 
-	(void)archive;
 	*data = u->data;
 	if (u->losses && len > 0 && position < u->selected_end)
 		result_losses_scan(
@@ -194,16 +192,17 @@ static bool unpack_entries(struct unpacker *u, struct bytes header)
 		begin_source(u, results_archive_end(header));
 	result_losses_begin_archive(u->losses, changed_size);
 	return enter_directory(u) &&
-	       extract_stream(&(struct extract_source){
-		       .read = read_archive, .selects = selects, .context = u});
+	       extract_stream(&(struct extract_source){.tar = {read_archive, u, TAR_ANY_FORMAT},
+						       .selects = selects});
 }
 
-static void compare_entry(struct unpacker *u, struct archive *archive, struct archive_entry *entry)
+static void compare_entry(struct unpacker *u, struct tar_reader *reader,
+			  const struct tar_entry *entry)
 {
-	const char *name = archive_entry_pathname(entry);
+	const char *name = entry->name;
 	char path[PATH_MAX + 64];
 
-	if (!name || !selects(u, name, (uint64_t)archive_read_header_position(archive)))
+	if (!selects(u, name, entry->position))
 		return;
 	if (u->entry.index == INPUT_NO_INDEX)
 		snprintf(path, sizeof(path), INPUTS_DIRECTORY "/%u/%s", u->entry.input + 1, name);
@@ -211,25 +210,21 @@ static void compare_entry(struct unpacker *u, struct archive *archive, struct ar
 		snprintf(path, sizeof(path), INPUTS_DIRECTORY "/%u/%u/%s", u->entry.input + 1,
 			 u->entry.index, name);
 	if (download_patterns_match(u->download, path))
-		uploaded_files_compare_input(u->compared, path, archive, entry);
+		uploaded_files_compare_input(u->compared, path, reader, entry);
 }
 
 static bool compare_entries(struct unpacker *u)
 {
-	struct archive *archive = archive_read_new();
-	struct archive_entry *entry;
+	struct tar_reader *reader =
+		tar_reader_open((struct tar_source){read_archive, u, TAR_ANY_FORMAT});
 
-	must(archive);
-	archive_read_support_format_tar(archive);
-	int status = archive_read_open(archive, u, NULL, read_archive, NULL);
+	for (const struct tar_entry *entry; (entry = tar_reader_next(reader));)
+		compare_entry(u, reader, entry);
+	const char *why = tar_reader_error(reader);
+	const bool ok = !why || report("cannot read the inputs to compare the results: %s", why);
 
-	while (status == ARCHIVE_OK || status == ARCHIVE_WARN) {
-		status = archive_read_next_header(archive, &entry);
-		if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
-			compare_entry(u, archive, entry);
-	}
-	archive_read_free(archive);
-	return status == ARCHIVE_EOF || report("cannot read the inputs to compare the results");
+	tar_reader_close(reader);
+	return ok;
 }
 
 /* Only a job's first archive contributes the files that it left as they were uploaded. */

@@ -1,4 +1,4 @@
-/* witan-files: everything that needs libarchive. The keeper starts it as the supervisor of a job
+/* witan-files: reads and writes the files of jobs. The keeper starts it as the supervisor of a job
  * with files (sched/supervisor), and the CLI as:
  *
  *     witan-files prepare DIRECTORY SIZE TRY PATH...

@@ -12,6 +12,7 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/proto/results_footer.h"
+#include "sched/report/report.h"
 
 /* The disk writes this much while the next is packed, which shortens the final sync. */
 #define WRITEBACK_BYTES (8u << 20)
@@ -132,20 +133,14 @@ bool results_writer_write(struct results_writer *w, struct bytes data)
 	return true;
 }
 
-la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
-				 size_t len)
+bool results_writer_append(void *writer, struct bytes data)
 {
 	struct results_writer *w = writer;
 
-	if (w->has_time && !w->has_time(w->context)) {
-		archive_set_error(archive, 0, "the job's kill_after is too short");
-		return -1;
-	}
-	if (!results_writer_write(w, bytes_of(data, len))) {
-		archive_set_error(archive, errno, "write error");
-		return -1;
-	}
-	return (la_ssize_t)len;
+	if (w->has_time && !w->has_time(w->context))
+		return report("cannot pack the files: the job's kill_after is too short");
+	return results_writer_write(w, data) ||
+	       report("cannot pack the files: %s", strerror(errno));
 }
 
 static bool write_trailer(int fd, struct bytes patterns)

@@ -2,8 +2,6 @@
  * cover what the disk does to them. */
 #pragma once
 
-#include <archive.h>
-
 #include "core/base/bytes.h"
 
 struct results_writer;
@@ -20,9 +18,8 @@ void results_writer_begin_optional(struct results_writer *writer, bool (*has_tim
 bool results_writer_roll_back(struct results_writer *writer);
 /* Appends whatever the time. Sets errno on failure. */
 bool results_writer_write(struct results_writer *writer, struct bytes data);
-/* An archive_write_callback. */
-la_ssize_t results_writer_append(struct archive *archive, void *writer, const void *data,
-				 size_t len);
+/* For a tar_writer. Prints errors. */
+bool results_writer_append(void *writer, struct bytes data);
 /* After the archive's end. Returns false, with errno set, if the file stays incomplete. */
 bool results_writer_finish(struct results_writer *writer, uint64_t changed_size,
 			   struct bytes patterns);

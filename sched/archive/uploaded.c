@@ -1,16 +1,14 @@
 /* Compares a job's directory with its upload. */
 #include "sched/archive/uploaded.h"
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
-#include "core/base/must.h"
 #include "sched/archive/digest.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
@@ -70,37 +68,42 @@ void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree
 	}
 }
 
+static void add_entry(struct uploaded_files *files, const char *name, struct tar_reader *reader,
+		      const struct tar_entry *entry, bool is_input)
+{
+	const struct stat uploaded = {.st_mode = entry->permissions,
+				      .st_size = (off_t)entry->size,
+				      .st_mtim = entry->mtime};
+
+	add_file(files, name, &uploaded, digest_entry(reader, entry), is_input);
+}
+
 bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *archive,
 			    struct bytes patterns)
 {
-	struct archive *upload = archive_read_new();
-	struct archive_entry *entry;
+	struct tar_reader *reader =
+		tar_reader_open(verified_file_tar_source(archive, TAR_ANY_FORMAT_OR_GZIP));
 
-	must(upload);
-	archive_read_support_format_tar(upload);
-	archive_read_support_filter_gzip(upload);
 	verified_file_seek(archive, 0);
-	int status = archive_read_open(upload, archive, NULL, verified_file_read_archive, NULL);
+	for (const struct tar_entry *entry; (entry = tar_reader_next(reader));) {
+		const char *name = entry->name;
 
-	while (status != ARCHIVE_FATAL &&
-	       ((status = archive_read_next_header(upload, &entry)) == ARCHIVE_OK ||
-		status == ARCHIVE_WARN)) {
-		const char *name = archive_entry_pathname(entry);
-
-		while (name && !strncmp(name, "./", 2))
+		while (!strncmp(name, "./", 2))
 			name += 2;
-		if (name && download_patterns_match(patterns, name))
-			add_file(files, name, archive_entry_stat(entry),
-				 digest_entry(upload, entry), false);
+		if (download_patterns_match(patterns, name))
+			add_entry(files, name, reader, entry, false);
 	}
-	archive_read_free(upload);
-	return status == ARCHIVE_EOF || report("cannot read the upload to compare the results");
+	const char *why = tar_reader_error(reader);
+	const bool ok = !why || report("cannot read the upload to compare the results: %s", why);
+
+	tar_reader_close(reader);
+	return ok;
 }
 
 void uploaded_files_compare_input(struct uploaded_files *files, const char *name,
-				  struct archive *archive, struct archive_entry *entry)
+				  struct tar_reader *reader, const struct tar_entry *entry)
 {
-	add_file(files, name, archive_entry_stat(entry), digest_entry(archive, entry), true);
+	add_entry(files, name, reader, entry, true);
 }
 
 void uploaded_files_mark_changed(struct uploaded_files *files, const char *name)

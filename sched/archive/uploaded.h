@@ -31,9 +31,9 @@ bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *
 			    struct bytes patterns);
 void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree *tree,
 				 struct bytes patterns);
-/* Compare the file `name` with the archive's current entry, which is from an input. */
+/* Compare the file `name` with the reader's current entry, which is from an input. */
 void uploaded_files_compare_input(struct uploaded_files *files, const char *name,
-				  struct archive *archive, struct archive_entry *entry);
+				  struct tar_reader *reader, const struct tar_entry *entry);
 void uploaded_files_mark_changed(struct uploaded_files *files, const char *name);
 /* Whether `name` is an input that the job left as it was, or a directory that holds inputs. */
 bool uploaded_files_is_input(const struct uploaded_files *files, const char *name,

@@ -132,8 +132,12 @@ ssize_t verified_file_read(struct verified_file *file, const void **data)
 	return len - (ssize_t)skipped;
 }
 
-la_ssize_t verified_file_read_archive(struct archive *archive, void *file, const void **data)
+static ssize_t read_for_tar(void *file, const void **data)
 {
-	(void)archive;
 	return verified_file_read(file, data);
+}
+
+struct tar_source verified_file_tar_source(struct verified_file *file, enum tar_formats formats)
+{
+	return (struct tar_source){read_for_tar, file, formats};
 }

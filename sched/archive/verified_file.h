@@ -3,8 +3,7 @@
  * when it is opened, and each block is then compared with what that pass saw. Errors are printed. */
 #pragma once
 
-#include <archive.h>
-
+#include "sched/archive/tar_reader.h"
 #include "sched/proto/job_files.h"
 
 struct verified_file;
@@ -16,5 +15,5 @@ void verified_file_close(struct verified_file *file); /* accepts NULL */
 void verified_file_seek(struct verified_file *file, uint64_t offset);
 /* Returns the length of the next piece, 0 at the end, or -1. `data` is valid until the next call. */
 ssize_t verified_file_read(struct verified_file *file, const void **data);
-/* The same as an archive_read_callback. */
-la_ssize_t verified_file_read_archive(struct archive *archive, void *file, const void **data);
+/* For an archive that begins at the current offset. */
+struct tar_source verified_file_tar_source(struct verified_file *file, enum tar_formats formats);

@@ -2,6 +2,7 @@
  * an archive with nothing but requested paths, and none that a newer file replaces.
  *
  * The input is a tar archive. The checksums of its headers are made to match. */
+#include <archive.h>
 #include <archive_entry.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -18,8 +19,6 @@
 #define NEWER_FILE "out/newer"
 #define INPUT_MAX  (64u << 10)
 #define OUTPUT_MAX (1u << 20) /* a larger output is a full disk */
-/* Holes cost no input, but their time grows with their size. */
-#define FILE_MAX (INT64_C(1) << 40)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -50,38 +49,25 @@ static bool read_header(struct archive *in, struct archive_entry **entry)
 	return status == ARCHIVE_OK || status == ARCHIVE_WARN;
 }
 
-static bool has_huge_file(const uint8_t *data, size_t size)
+static bool append(void *output, struct bytes data)
 {
-	struct archive *in = open_tar(data, size);
-	struct archive_entry *entry;
-	bool is_huge = false;
-
-	while (!is_huge && read_header(in, &entry))
-		is_huge = archive_entry_size(entry) > FILE_MAX;
-	archive_read_free(in);
-	return is_huge;
+	return buffer_append(output, data) == OK;
 }
 
-static bool merge(struct verified_file *file, uint8_t *output, size_t *size)
+static bool merge(struct verified_file *file, struct buffer *output)
 {
-	struct archive *out = archive_write_new();
+	struct tar_writer out = {.write = append, .context = output};
 	struct name_set newer, copied;
 
-	must(out);
-	archive_write_set_format_pax(out);
-	archive_write_set_bytes_per_block(out, 0);
-	must(archive_write_open_memory(out, output, OUTPUT_MAX, size) == ARCHIVE_OK);
 	name_set_init(&newer);
 	name_set_init(&copied);
 	must(name_set_add(&newer, NEWER_FILE, false));
 	const struct earlier_results earlier = {.file = file};
-	const bool is_copied = earlier_results_copy(&earlier, PATTERNS, &newer, out, &copied);
-	const bool is_closed = archive_write_close(out) == ARCHIVE_OK;
+	const bool is_copied = earlier_results_copy(&earlier, PATTERNS, &newer, &out, &copied);
 
-	archive_write_free(out);
 	name_set_fini(&copied);
 	name_set_fini(&newer);
-	return is_copied && is_closed;
+	return is_copied && tar_writer_finish(&out);
 }
 
 static void check_output(const uint8_t *output, size_t size)
@@ -101,23 +87,21 @@ static void check_output(const uint8_t *output, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static uint8_t input[INPUT_MAX], output[OUTPUT_MAX];
-	size_t output_size = 0;
+	static uint8_t input[INPUT_MAX];
+	AUTO_BUFFER output = BUFFER_INIT(OUTPUT_MAX);
 
 	if (size == 0 || size > INPUT_MAX)
 		return 0;
 	memcpy(input, data, size);
 	correct_tar_checksums(input, 0, size);
-	if (has_huge_file(input, size))
-		return 0;
 	const int fd = memfd_create("checkpoint", MFD_CLOEXEC);
 
 	must(write(fd, input, size) == (ssize_t)size);
 	struct verified_file *file = verified_file_open(fd, &(struct blob_id){0}, "checkpoint");
 
 	must(file);
-	if (merge(file, output, &output_size))
-		check_output(output, output_size);
+	if (merge(file, &output))
+		check_output(output.data, output.len);
 	verified_file_close(file);
 	close(fd);
 	return 0;

@@ -1,0 +1,200 @@
+/* Only libarchive's parser is used. The entries are checked and written like all others. */
+#include "sched/archive/foreign_tar.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+
+/* `make dist` gives its copy another name. */
+#ifndef LIBARCHIVE_NAME
+#define LIBARCHIVE_NAME "libarchive.so.13"
+#endif
+
+#define LIBARCHIVE_FUNCTIONS(X)                                                                    \
+	X(entry_filetype)                                                                          \
+	X(entry_hardlink)                                                                          \
+	X(entry_mtime)                                                                             \
+	X(entry_mtime_nsec)                                                                        \
+	X(entry_pathname)                                                                          \
+	X(entry_perm)                                                                              \
+	X(entry_size)                                                                              \
+	X(entry_symlink)                                                                           \
+	X(error_string)                                                                            \
+	X(read_data_block)                                                                         \
+	X(read_free)                                                                               \
+	X(read_header_position)                                                                    \
+	X(read_new)                                                                                \
+	X(read_next_header)                                                                        \
+	X(read_open)                                                                               \
+	X(read_support_filter_gzip)                                                                \
+	X(read_support_format_tar)
+
+static struct {
+#define X(name) __typeof__(archive_##name) *name;
+	LIBARCHIVE_FUNCTIONS(X)
+#undef X
+	bool is_loaded;
+} libarchive;
+
+struct foreign_tar {
+	struct tar_source source;
+	uint64_t start;
+	struct archive *archive; /* NULL if the library is missing */
+	struct tar_entry entry;
+	uint64_t offset; /* of the end of the last piece */
+	bool has_ended;
+	char error[512]; /* empty if there is none */
+};
+
+/* After a failure, dlerror() tells why. */
+static bool load_library(void)
+{
+	if (libarchive.is_loaded)
+		return true;
+	void *library = dlopen(LIBARCHIVE_NAME, RTLD_LAZY);
+
+	if (!library)
+		return false;
+#define X(name)                                                                                    \
+	libarchive.name =                                                                          \
+		__extension__(__typeof__(libarchive.name)) dlsym(library, "archive_" #name);       \
+	if (!libarchive.name)                                                                      \
+		return false;
+	LIBARCHIVE_FUNCTIONS(X)
+#undef X
+	libarchive.is_loaded = true;
+	return true;
+}
+
+/* `why` may be NULL. Returns false. */
+static bool fail(struct foreign_tar *t, const char *why)
+{
+	snprintf(t->error, sizeof(t->error), "%s", why && why[0] ? why : TAR_DAMAGED);
+	return false;
+}
+
+static la_ssize_t read_source(struct archive *archive, void *context, const void **data)
+{
+	const struct foreign_tar *t = context;
+
+	(void)archive;
+	return t->source.read(t->source.context, data);
+}
+
+struct foreign_tar *foreign_tar_open(struct tar_source source, uint64_t position)
+{
+	struct foreign_tar *t = must_calloc(1, sizeof(*t));
+
+	t->source = source;
+	t->start = position;
+	if (!load_library()) {
+		snprintf(t->error, sizeof(t->error),
+			 "this archive needs libarchive, which cannot be loaded (%s); install it, "
+			 "or "
+			 "reinstall witan",
+			 dlerror());
+		return t;
+	}
+	t->archive = libarchive.read_new();
+	must(t->archive);
+	libarchive.read_support_format_tar(t->archive);
+	if (source.formats == TAR_ANY_FORMAT_OR_GZIP)
+		libarchive.read_support_filter_gzip(t->archive);
+	if (libarchive.read_open(t->archive, t, NULL, read_source, NULL) != ARCHIVE_OK)
+		(void)fail(t, libarchive.error_string(t->archive));
+	return t;
+}
+
+void foreign_tar_close(struct foreign_tar *t)
+{
+	if (t && t->archive)
+		libarchive.read_free(t->archive);
+	free(t);
+}
+
+const char *foreign_tar_error(const struct foreign_tar *t)
+{
+	return t->error[0] ? t->error : NULL;
+}
+
+static enum tar_kind kind_of(struct archive_entry *header)
+{
+	if (libarchive.entry_hardlink(header))
+		return TAR_HARD_LINK;
+	switch (libarchive.entry_filetype(header)) {
+	case AE_IFREG:
+		return TAR_FILE;
+	case AE_IFDIR:
+		return TAR_DIRECTORY;
+	case AE_IFLNK:
+		return TAR_LINK;
+	default:
+		return TAR_SPECIAL;
+	}
+}
+
+static bool take_header(struct foreign_tar *t, struct archive_entry *header)
+{
+	struct tar_entry *entry = &t->entry;
+	const enum tar_kind kind = kind_of(header);
+	const char *name = libarchive.entry_pathname(header);
+	const char *target = kind == TAR_HARD_LINK ? libarchive.entry_hardlink(header)
+						   : libarchive.entry_symlink(header);
+
+	if (!name || !name[0])
+		return fail(t, "an entry has no name");
+	if (libarchive.entry_size(header) < 0)
+		return fail(t, TAR_DAMAGED);
+	*entry = (struct tar_entry){
+		.kind = kind,
+		.permissions = libarchive.entry_perm(header) & 0777,
+		.mtime = {libarchive.entry_mtime(header), libarchive.entry_mtime_nsec(header)},
+		.size = (uint64_t)libarchive.entry_size(header),
+		.position = t->start + (uint64_t)libarchive.read_header_position(t->archive)};
+	if (!tar_entry_set_name(entry, bytes_str(name)) ||
+	    !bytes_to_string(bytes_str(target ? target : ""), entry->target, sizeof(entry->target)))
+		return fail(t, "the name of an entry, or of its target, is too long");
+	t->offset = 0;
+	return true;
+}
+
+const struct tar_entry *foreign_tar_next(struct foreign_tar *t)
+{
+	struct archive_entry *header;
+
+	if (t->error[0] || t->has_ended)
+		return NULL;
+	const int status = libarchive.read_next_header(t->archive, &header);
+
+	if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
+		return take_header(t, header) ? &t->entry : NULL;
+	t->has_ended = true;
+	if (status != ARCHIVE_EOF)
+		(void)fail(t, libarchive.error_string(t->archive));
+	return NULL;
+}
+
+bool foreign_tar_read(struct foreign_tar *t, struct tar_piece *piece)
+{
+	const void *data;
+	la_int64_t offset;
+	size_t len;
+
+	if (t->error[0] || t->has_ended)
+		return false;
+	const int status = libarchive.read_data_block(t->archive, &data, &len, &offset);
+
+	if (status != ARCHIVE_OK)
+		return status != ARCHIVE_EOF && fail(t, libarchive.error_string(t->archive));
+	*piece = (struct tar_piece){(uint64_t)offset, bytes_of(data, len)};
+	if (piece->offset < t->offset || piece->offset > t->entry.size ||
+	    len > t->entry.size - piece->offset)
+		return fail(t, TAR_DAMAGED);
+	t->offset = piece->offset + len;
+	return true;
+}
