@@ -18,6 +18,8 @@ import sources
 OLDEST_GLIBC = (2, 28)
 GLIBC = {"ld-linux-x86-64.so.2", "libc.so.6", "libdl.so.2", "libm.so.6", "libpthread.so.0", "librt.so.1",
          "libresolv.so.2", "libutil.so.1"}
+# witan-files opens this when it needs it. make-dist compiles the private name in.
+OPENED_AT_RUN_TIME = {"libarchive.so.13"}
 # The source package and the licence of each library that make-sdk takes from Debian.
 FROM_DEBIAN = {"libarchive.so.13": ("libarchive", "BSD-2-Clause"), "libcurl.so.4": ("curl", "curl"),
                "libcsv.so.3": ("libcsv", "LGPL-2.1-or-later"), "libinih.so.1": ("libinih", "BSD-3-Clause")}
@@ -98,7 +100,7 @@ def find_package(sdk: Path, soname: str) -> Package:
 
 
 def copy_libraries(sdk: Path, tree: Path) -> dict[str, Package]:
-    needed: set[str] = set()
+    needed = set(OPENED_AT_RUN_TIME)
     copied: dict[str, Package] = {}
     for program in tree.glob("bin/*"):
         needed |= relocate(program, "$ORIGIN/../lib/witan")

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TAR_BLOCK_SIZE      512u
+#include "sched/proto/tar_header.h"
+
 #define TAR_CHECKSUM_OFFSET 148u
 #define TAR_CHECKSUM_SIZE   8u
 #define TAR_MAGIC_OFFSET    257u
