@@ -144,11 +144,11 @@ $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
 
-# Both programs contain the supervisor of a job. Only witan-files loads libarchive.
+# Both programs contain the supervisor of a job. witan-files opens libarchive at run time, if it needs it.
 SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c sched/report/*.c))
 $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -larchive -lzstd -ljansson -lyaml
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -lzstd -ljansson -lyaml
 
 $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
@@ -389,9 +389,10 @@ $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(fo
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
-$(B)/fuzz_input_bundle: READER_LIBS += -larchive -lzstd
+$(B)/fuzz_input_bundle: READER_LIBS += -lzstd
 $(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
-$(B)/fuzz_earlier_results: READER_LIBS += -larchive
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar tar_reader tar_writer)
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += -larchive
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
