@@ -84,7 +84,7 @@ void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk
 		     uint64_t now_us)
 {
 	*table = (struct blob_table){.quota = quota, .disk_limit = UINT64_MAX};
-	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX);
+	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX + 2 * STAGED_MAX);
 	buffer_init(&table->leftovers, INPUT_MAX);
 	/* Whatever cannot be listed is fetched again. */
 	(void)disk->list(disk->self, BLOB_DIRECTORY, load_name, table);

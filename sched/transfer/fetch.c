@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/part_list.h"
 
 struct blob_fetch {
 	struct blob_request next; /* the next read to send */
@@ -59,6 +59,7 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 				 .round = peer_round_begin(t, BLOB_MISSING),
 				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
 	f->writer->id.parts_size = id->parts_size;
+	f->writer->defers_sync = true;
 	try_next_peer(t, f);
 	return f;
 }
@@ -75,6 +76,12 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 			return BLOB_READY;
 		blob_reads_check(t, id);
 		return BLOB_PENDING;
+	}
+	const enum blob_state staged = staging_state(t, id);
+
+	if (staged != BLOB_MISSING) {
+		staging_sync(t, id->uid);
+		return staged;
 	}
 	if (id->size > t->table.quota)
 		return BLOB_TOO_LARGE;
@@ -111,8 +118,12 @@ static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes da
 	f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	blob_writer_reserve(f->writer, f->next.id.size, t->outbox);
 	blob_writer_append(f->writer, data, t->outbox);
-	if (f->writer->id.size == f->next.id.size)
-		blob_writer_finish(f->writer, &f->next.id, t->outbox);
+	if (f->writer->id.size < f->next.id.size)
+		return;
+	blob_writer_finish(f->writer, &f->next.id, t->outbox);
+	/* A root is one chunk. Its parts follow at once, and share its barrier. */
+	if (f->next.id.parts_size > 0 && f->writer->state == BLOB_PENDING)
+		part_list_load(t, &f->next.id, data);
 }
 
 static void handle_response(struct transfer *t, struct blob_fetch *f, const struct event *event)
@@ -174,6 +185,11 @@ static bool advance(struct transfer *t, struct blob_fetch *f)
 {
 	if (!f->writer)
 		return t->now_us < f->round.deadline_us;
+	if (blob_writer_awaits_sync(f->writer)) {
+		staging_add(t, f->writer);
+		f->writer = NULL;
+		return false;
+	}
 	if (f->writer->state == BLOB_READY ||
 	    (f->writer->phase == WRITER_OPEN && t->now_us > f->wanted_us + ABANDON_US))
 		return false;

@@ -61,6 +61,11 @@ struct transfer {
 	uint32_t rotation; /* spreads the rounds over them */
 	struct upload *uploads;
 	uint32_t upload_count, upload_capacity;
+	struct staged_blob *staged;
+	uint32_t staged_count, staged_capacity;
+	uint64_t staging_idle_us;
+	struct early_copy *early_copies; /* a queue */
+	uint32_t early_copy_count, early_copy_capacity;
 	struct redirect *redirects;
 	uint32_t redirect_count, redirect_capacity;
 	struct blob_fetch *fetches;
@@ -120,6 +125,8 @@ bool schedulers_all_live(const struct transfer *t);
 bool schedulers_store_instead(const struct transfer *t);
 /* The name of this node or another scheduler. */
 const char *schedulers_name(const struct transfer *t, struct id id);
+/* Make the next round begin with this scheduler. */
+void schedulers_prefer(struct transfer *t, struct id id);
 struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure);
 /* Move to the next scheduler. Returns false, and marks the round as failed, if there is none. */
 bool peer_round_next(struct transfer *t, struct peer_round *round);
@@ -153,6 +160,25 @@ void uploads_step(struct transfer *t, const struct event *event);
 void uploads_turn(struct transfer *t);
 uint64_t uploads_deadline_us(const struct transfer *t);
 void uploads_fini(struct transfer *t);
+
+/* --- staging.c: complete blobs that are not durable yet --- */
+/* Takes a writer that awaits its sync. */
+void staging_add(struct transfer *t, struct blob_writer *w);
+const struct blob_writer *staging_find(const struct transfer *t, const struct blob_id *id);
+/* BLOB_PENDING if it is staged, BLOB_DISK_FAILED after its sync has failed, or else BLOB_MISSING. */
+enum blob_state staging_state(const struct transfer *t, const struct blob_id *id);
+/* The barrier: start moving this owner's staged blobs into the table. */
+void staging_sync(struct transfer *t, uint32_t uid);
+void staging_step(struct transfer *t, const struct event *event);
+void staging_turn(struct transfer *t);
+uint64_t staging_deadline_us(const struct transfer *t);
+void staging_fini(struct transfer *t);
+
+/* --- early_copy.c: copying parts during their upload --- */
+void early_copies_add(struct transfer *t, const struct blob_id *id);
+void early_copies_step(struct transfer *t, const struct event *event);
+void early_copies_turn(struct transfer *t);
+uint64_t early_copies_deadline_us(const struct transfer *t);
 
 /* --- redirect.c: where an upload goes --- */
 void redirects_begin_upload(struct transfer *t, const struct caller *caller,
@@ -229,7 +255,7 @@ struct other_holders replicas_count_others(struct transfer *t, const struct blob
 /* Forget what other schedulers have answered, because they may have failed or begun to leave. */
 void replicas_forget(struct transfer *t, const struct blob_id *id);
 /* Answer when the blob is here, and with `replicated` also elsewhere. */
-void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
+void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_request *args,
 		   bool replicated);
 void replicas_step(struct transfer *t, const struct event *event);
 void replicas_turn(struct transfer *t);

@@ -18,6 +18,11 @@
 #define UPLOADS_PER_USER_MAX 12u
 #define UPLOAD_IDLE_US       (60 * SECOND_US)
 
+/* Staged blobs are synced even if nobody needs them: at this number, which bounds the length of a
+ * barrier, and when none has been added for this long. */
+#define STAGED_MAX      128u
+#define STAGING_IDLE_US (5 * SECOND_US)
+
 /* After a failed write, a scheduler takes uploads only as a last resort for this long. */
 #define DISK_FAILED_US (60 * SECOND_US)
 /* For another scheduler to open such an upload. A client waits 15 s for all of them. */

@@ -7,7 +7,7 @@
 static enum blob_state want_members(struct transfer *t, const struct part_list *list, struct id job)
 {
 	enum blob_state worst = BLOB_READY;
-	uint32_t checks = 0, fetches = 0;
+	uint32_t checks = 0, fetches = 0, staged = 0;
 
 	for (uint32_t i = 0; i <= list->parts.count; i++) {
 		const struct blob_id id = part_list_member(list, i);
@@ -23,13 +23,19 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 		}
 		if (blob ? checks == PART_CHECKS_MAX : fetches == PART_FETCHES_MAX)
 			continue;
+		if (!blob && staging_find(t, &id)) {
+			staged++;
+			continue;
+		}
 		const enum blob_state state = blob_fetches_want_one(t, &id, job);
 
 		checks += blob && state == BLOB_PENDING;
 		fetches += !blob;
 		worst = state > worst ? state : worst;
 	}
-	return checks > 0 ? BLOB_PENDING : worst;
+	if (staged > 0 && fetches == 0)
+		staging_sync(t, list->root.uid);
+	return checks > 0 || (staged > 0 && worst == BLOB_READY) ? BLOB_PENDING : worst;
 }
 
 static uint64_t missing_bytes(const struct transfer *t, const struct part_list *list)
@@ -39,7 +45,7 @@ static uint64_t missing_bytes(const struct transfer *t, const struct part_list *
 	for (uint32_t i = 0; i < list->parts.count; i++) {
 		const struct blob_id id = part_list_member(list, i);
 
-		if (!blob_table_find(&t->table, &id))
+		if (!blob_table_find(&t->table, &id) && !staging_find(t, &id))
 			bytes += id.size;
 	}
 	return bytes;
@@ -179,7 +185,7 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 		const struct blob_id id = blob_parts_at(&parts, i, request->uid);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
-		stored[i] = blob != NULL;
+		stored[i] = blob || staging_find(t, &id);
 		if (blob)
 			blob->used_us = t->now_us;
 	}

@@ -6,17 +6,22 @@ struct blob_read {
 	uint64_t token;
 	struct blob_id id;
 	uint32_t len;
-	bool is_check;
+	bool is_check, is_staged;
 	struct caller caller; /* unless it is a check */
 };
 
 static void start_read(struct transfer *t, struct blob_read read, uint64_t offset)
 {
+	const struct blob_writer *staged =
+		blob_table_find(&t->table, &read.id) ? NULL : staging_find(t, &read.id);
+	const struct blob_text path = staged ? blob_writer_path(staged) : blob_id_path(&read.id);
+
+	read.is_staged = staged != NULL;
 	read.token = ++t->last_serial;
 	read.len = chunk_len(&read.id, offset);
 	GROW(t->reads, t->read_capacity, t->read_count + 1, 8);
 	t->reads[t->read_count++] = read;
-	outbox_read(t->outbox, blob_id_path(&read.id).s, offset, read.len, read.token);
+	outbox_read(t->outbox, path.s, offset, read.len, read.token);
 }
 
 /* A worker takes a place with its first chunk, and keeps it until its last. One that has begun is
@@ -89,9 +94,9 @@ void blob_reads_serve(struct transfer *t, const struct event *frame,
 			      t->outbox);
 	else if (allowed != BLOB_READY)
 		caller_respond(&caller, blob_state_error(allowed), t->outbox);
-	else if (!blob)
+	else if (!blob && !staging_find(t, &args->id))
 		caller_respond(&caller, blob_state_error(BLOB_MISSING), t->outbox);
-	else if (blob->is_suspect)
+	else if (blob && blob->is_suspect)
 		caller_respond(&caller, blob_state_error(verify_start(t, &args->id)), t->outbox);
 	else if (t->read_count >= reads_max ||
 		 (is_worker && !admit_reader(t, caller.peer.id, args)))
@@ -123,7 +128,7 @@ static void finish_read(struct transfer *t, const struct blob_read *read, const 
 {
 	const enum err err = event->read.err;
 	const bool complete = err == OK && event->read.body.len == read->len;
-	struct blob *blob = blob_table_find(&t->table, &read->id);
+	struct blob *blob = read->is_staged ? NULL : blob_table_find(&t->table, &read->id);
 
 	/* Other errors, such as a lack of descriptors, are no reason to delete a copy. */
 	if (blob && !complete && (err == OK || err == ERR_NOT_FOUND)) {

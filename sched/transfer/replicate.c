@@ -18,7 +18,7 @@ struct copy_request {
 struct blob_poll {
 	struct caller caller;
 	struct blob_id id;
-	bool replicated;
+	bool replicated, is_early;
 	uint64_t deadline_us;
 };
 
@@ -189,9 +189,10 @@ void replicas_step(struct transfer *t, const struct event *event)
 	}
 }
 
-void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_id *id,
+void replicas_poll(struct transfer *t, const struct caller *caller, const struct blob_request *args,
 		   bool replicated)
 {
+	const struct blob_id *id = &args->id;
 	struct blob *blob = blob_table_find(&t->table, id);
 	struct copy_request *copy = find_copy(t, id);
 
@@ -218,15 +219,25 @@ void replicas_poll(struct transfer *t, const struct caller *caller, const struct
 	}
 	GROW(t->polls, t->poll_capacity, t->poll_count + 1, 4);
 	t->polls[t->poll_count++] =
-		(struct blob_poll){*caller, *id, replicated, t->now_us + POLL_US};
+		(struct blob_poll){*caller, *id, replicated, args->is_early, t->now_us + POLL_US};
+}
+
+/* For RPC_BLOB_COPY. */
+static enum blob_state want_copy(struct transfer *t, const struct blob_poll *poll)
+{
+	if (poll->is_early) {
+		if (staging_find(t, &poll->id))
+			return BLOB_READY;
+		schedulers_prefer(t, poll->caller.peer.id); /* the only one that has it */
+	}
+	return blob_fetches_want(t, &poll->id, id_none);
 }
 
 static bool answer_poll(struct transfer *t, const struct blob_poll *poll)
 {
 	const struct replica_state replica =
-		poll->replicated
-			? replicas_want(t, &poll->id)
-			: (struct replica_state){.state = blob_fetches_want(t, &poll->id, id_none)};
+		poll->replicated ? replicas_want(t, &poll->id)
+				 : (struct replica_state){.state = want_copy(t, poll)};
 	const struct blob_status status = {.state = replica.state,
 					   .id = poll->id,
 					   .degraded = t->scheduler_count > 0 &&

@@ -154,6 +154,14 @@ const char *schedulers_name(const struct transfer *t, struct id id)
 	return name ? name : "unknown";
 }
 
+void schedulers_prefer(struct transfer *t, struct id id)
+{
+	const struct scheduler_peer *other = find_scheduler(t, id);
+
+	if (other)
+		t->rotation = (uint32_t)(other - t->schedulers);
+}
+
 struct peer_round peer_round_begin(struct transfer *t, enum blob_state failure)
 {
 	/* Otherwise one scheduler would get the turns of all that are down before it. */

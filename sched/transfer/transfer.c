@@ -33,6 +33,7 @@ void transfer_close(struct transfer *t)
 		return;
 	t->outbox = NULL; /* nothing is sent or written any more */
 	uploads_fini(t);
+	staging_fini(t);
 	result_pulls_fini(t);
 	input_bundles_fini(t);
 	free(t->result_reads);
@@ -45,6 +46,7 @@ void transfer_close(struct transfer *t)
 	free(t->redirects);
 	free(t->reads);
 	free(t->copies);
+	free(t->early_copies);
 	free(t->polls);
 	free(t);
 }
@@ -85,7 +87,9 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	} else if (event->kind == EVENT_FRAME && id_equal(event->frame.peer.id, t->config.self)) {
 		t->turn_again = true; /* this node may respond right after the turn that asked */
 	}
+	staging_step(t, event);
 	uploads_step(t, event);
+	early_copies_step(t, event);
 	redirects_step(t, event);
 	blob_fetches_step(t, event);
 	replicas_step(t, event);
@@ -110,7 +114,9 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	begin_call(t, now_us, outbox);
 	t->turn_again = false;
 	verify_turn(t);
+	staging_turn(t);
 	uploads_turn(t);
+	early_copies_turn(t);
 	redirects_turn(t);
 	replicas_turn(t);
 	result_pulls_turn(t);
@@ -131,6 +137,8 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	uint64_t due_us = t->table.count > 0 ? t->next_collect_us : UINT64_MAX;
 
 	due_us = min_u64(due_us, uploads_deadline_us(t));
+	due_us = min_u64(due_us, staging_deadline_us(t));
+	due_us = min_u64(due_us, early_copies_deadline_us(t));
 	due_us = min_u64(due_us, redirects_deadline_us(t));
 	due_us = min_u64(due_us, blob_fetches_deadline_us(t));
 	due_us = min_u64(due_us, replicas_deadline_us(t));
@@ -258,12 +266,12 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 		serve_backup(t, &caller, &args);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
-		replicas_poll(t, &caller, &args.id, true);
+		replicas_poll(t, &caller, &args, true);
 	} else if (!schedulers_sent(t, event)) {
 		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy",
 			      t->outbox);
 	} else if (request->method == RPC_BLOB_COPY) {
-		replicas_poll(t, &caller, &args.id, false);
+		replicas_poll(t, &caller, &args, false);
 	} else if (t->now_us < t->disk_failed_until_us) {
 		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
 	} else {

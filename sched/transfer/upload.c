@@ -1,5 +1,6 @@
 /* Receives content from clients. A write is answered once the disk has taken it, which paces the
- * client. Writes that overtake others, as parallel HTTP requests do, wait in memory. */
+ * client. Writes that overtake others, as parallel HTTP requests do, wait in memory.
+ * An upload is a sequence of blobs. All but the final one are staged, and share its barrier. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,15 +10,18 @@
 
 struct open_write {
 	struct caller caller;
+	uint32_t index;
 	uint64_t offset, parts_size;
-	bool last;
+	bool last, continues;
 	struct buffer data; /* only while it is early */
 };
 
 struct upload {
-	struct blob_writer *writer; /* its token is the upload's serial */
+	uint64_t serial;
+	struct blob_writer *writer;
+	uint32_t index; /* of the writer's blob */
 	uint64_t deadline_us;
-	/* Unanswered, by offset. The first `appended` have gone to the writer. */
+	/* Unanswered, by index and offset. The first `appended` have gone to the writer. */
 	struct open_write writes[UPLOAD_WINDOW];
 	uint32_t count, appended;
 	bool is_last_resort;
@@ -33,7 +37,7 @@ static struct rpc_response expired(void)
 void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options)
 {
 	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
-					       t->table.quota, false};
+					       t->table.quota, true};
 	uint32_t own = 0;
 
 	for (uint32_t i = 0; i < t->upload_count; i++)
@@ -45,7 +49,8 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 	}
 	GROW(t->uploads, t->upload_capacity, t->upload_count + 1, 2);
 	t->uploads[t->upload_count++] =
-		(struct upload){.writer = blob_writer_open(&t->table, session.serial, options.uid),
+		(struct upload){.serial = session.serial,
+				.writer = blob_writer_open(&t->table, session.serial, options.uid),
 				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
 	const struct bytes body = OUTBOX_ENCODE(t->outbox, upload_session_encode, &session);
@@ -65,50 +70,81 @@ static void end_upload(struct transfer *t, struct upload *upload, struct rpc_res
 	*upload = t->uploads[--t->upload_count];
 }
 
-static bool is_next(const struct upload *upload, uint64_t offset)
+static bool is_next(const struct upload *upload, const struct open_write *write)
 {
-	return upload->writer->phase == WRITER_OPEN && offset == upload->writer->id.size;
+	return upload->writer->phase == WRITER_OPEN && write->index == upload->index &&
+	       write->offset == upload->writer->id.size;
 }
 
-static void append_next(struct upload *upload, struct bytes data, struct outbox *outbox)
+static void append_next(struct transfer *t, struct upload *upload, struct bytes data)
 {
 	struct open_write *write = &upload->writes[upload->appended++];
+	struct blob_writer *w = upload->writer;
 
-	blob_writer_append(upload->writer, data, outbox);
-	upload->writer->id.parts_size = write->parts_size;
-	if (write->last)
-		blob_writer_finish(upload->writer, NULL, outbox);
+	blob_writer_append(w, data, t->outbox);
+	w->id.parts_size = write->parts_size;
+	if (write->last) {
+		if (!write->continues && upload->index > 0)
+			staging_sync(t, w->id.uid);
+		w->defers_sync = write->continues;
+		blob_writer_finish(w, NULL, t->outbox);
+	}
 	buffer_fini(&write->data);
 }
 
-static void accept_write(struct upload *upload, const struct caller *caller,
-			 const struct upload_write *args, struct outbox *outbox)
+static void append_waiting(struct transfer *t, struct upload *upload)
+{
+	while (upload->appended < upload->count &&
+	       is_next(upload, &upload->writes[upload->appended]))
+		append_next(t, upload, buffer_bytes(&upload->writes[upload->appended].data));
+}
+
+static bool comes_after(const struct open_write *write, const struct upload_write *args)
+{
+	return write->index != args->index ? write->index > args->index
+					   : write->offset > args->offset;
+}
+
+static void accept_write(struct transfer *t, struct upload *upload, const struct caller *caller,
+			 const struct upload_write *args)
 {
 	uint32_t i = upload->count++;
 
-	for (; i > upload->appended && upload->writes[i - 1].offset > args->offset; i--)
+	for (; i > upload->appended && comes_after(&upload->writes[i - 1], args); i--)
 		upload->writes[i] = upload->writes[i - 1];
 	upload->writes[i] = (struct open_write){.caller = *caller,
+						.index = args->index,
 						.offset = args->offset,
 						.parts_size = args->parts_size,
-						.last = args->last};
-	if (i == upload->appended && is_next(upload, args->offset)) {
-		append_next(upload, args->data, outbox);
+						.last = args->last,
+						.continues = args->continues};
+	if (i == upload->appended && is_next(upload, &upload->writes[i])) {
+		append_next(t, upload, args->data);
 	} else {
 		buffer_init(&upload->writes[i].data, FILE_CHUNK_MAX);
 		must_ok(buffer_append(&upload->writes[i].data, args->data));
 	}
-	while (upload->appended < upload->count &&
-	       is_next(upload, upload->writes[upload->appended].offset))
-		append_next(upload, buffer_bytes(&upload->writes[upload->appended].data), outbox);
+	append_waiting(t, upload);
 }
 
 static struct upload *find_upload(struct transfer *t, uint64_t serial, uint32_t uid)
 {
 	for (uint32_t i = 0; i < t->upload_count; i++)
-		if (t->uploads[i].writer->token == serial && t->uploads[i].writer->id.uid == uid)
+		if (t->uploads[i].serial == serial && t->uploads[i].writer->id.uid == uid)
 			return &t->uploads[i];
 	return NULL;
+}
+
+static bool takes_writes(const struct upload *upload)
+{
+	return upload->writer->phase == WRITER_OPEN || upload->writer->defers_sync;
+}
+
+static bool was_written(const struct upload *upload, const struct upload_write *args)
+{
+	if (args->index != upload->index)
+		return args->index < upload->index;
+	return upload->writer->phase != WRITER_OPEN || args->offset < upload->writer->id.size;
 }
 
 void uploads_write(struct transfer *t, const struct caller *caller,
@@ -123,12 +159,12 @@ void uploads_write(struct transfer *t, const struct caller *caller,
 	}
 	struct upload *upload = find_upload(t, args.serial, request->uid);
 
-	if (!upload || upload->writer->phase != WRITER_OPEN) {
+	if (!upload || !takes_writes(upload)) {
 		caller_respond(caller, expired(), t->outbox);
 	} else if (args.last && args.offset == 0 && args.data.len == 0) {
 		end_upload(t, upload, expired());
 		caller_send_status(caller, &(struct blob_status){.state = BLOB_MISSING}, t->outbox);
-	} else if (args.offset < upload->writer->id.size) {
+	} else if (was_written(upload, &args)) {
 		caller_refuse(caller, EXIT_USAGE, "that offset has been written already",
 			      t->outbox);
 	} else if (upload->count == UPLOAD_WINDOW) {
@@ -136,7 +172,7 @@ void uploads_write(struct transfer *t, const struct caller *caller,
 			      t->outbox);
 	} else {
 		upload->deadline_us = t->now_us + UPLOAD_IDLE_US;
-		accept_write(upload, caller, &args, t->outbox);
+		accept_write(t, upload, caller, &args);
 	}
 }
 
@@ -149,19 +185,33 @@ void uploads_step(struct transfer *t, const struct event *event)
 static void answer_written(struct upload *upload, struct outbox *outbox)
 {
 	const struct blob_writer *w = upload->writer;
+	const bool is_complete = w->state == BLOB_READY || blob_writer_awaits_sync(w);
 
 	while (upload->appended > 0) {
 		const struct open_write *write = &upload->writes[0];
 		struct blob_status status = {.state = BLOB_PENDING};
 
-		if (w->state != BLOB_READY && (write->last || upload->appended <= w->unwritten))
+		if (!is_complete && (write->last || upload->appended <= w->unwritten))
 			return;
 		if (write->last)
-			status = (struct blob_status){.state = BLOB_READY, .id = w->id};
+			status = (struct blob_status){.state = w->state, .id = w->id};
 		caller_send_status(&write->caller, &status, outbox);
 		upload->appended--;
 		REMOVE_AT(upload->writes, upload->count, 0);
 	}
+}
+
+static void begin_next_blob(struct transfer *t, struct upload *upload)
+{
+	const struct blob_id id = upload->writer->id;
+
+	staging_add(t, upload->writer);
+	early_copies_add(t, &id);
+	upload->writer = blob_writer_open(&t->table, ++t->last_serial, id.uid);
+	upload->index++;
+	upload->deadline_us = t->now_us + UPLOAD_IDLE_US;
+	append_waiting(t, upload);
+	t->turn_again = true; /* those writes may have failed already */
 }
 
 static void fail_upload(struct transfer *t, struct upload *upload)
@@ -196,6 +246,10 @@ void uploads_turn(struct transfer *t)
 			continue;
 		}
 		answer_written(upload, t->outbox);
+		if (blob_writer_awaits_sync(w)) {
+			begin_next_blob(t, upload);
+			continue;
+		}
 		if (w->phase != WRITER_OPEN)
 			upload->deadline_us = UINT64_MAX;
 		if (w->state == BLOB_READY || t->now_us >= upload->deadline_us)
