@@ -103,6 +103,7 @@ struct spawn_request {
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
+	bool is_early;      /* the parts of the upload are passed later */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
 	bool has_image, uses_image_cache;
 	bool reads_deadline; /* see core/os/deadline_notice.h */
