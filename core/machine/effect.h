@@ -5,7 +5,8 @@
  * token requests an EVENT_DISK on completion.
  *
  *   APPEND     Write `body` at `offset`. A missing file is created with `reserve` bytes
- *              preallocated; the unwritten part may or may not exist, and reads as zeros.
+ *              preallocated; the unwritten part may or may not exist, and reads as zeros. It
+ *              completes with OK if this and all earlier writes are in the file.
  *   SYNC       Make the earlier writes to the file durable.
  *   PUT        Replace the file atomically. Durable on completion.
  *   TRUNCATE   Shorten the file to `offset` bytes. Durable on completion.
@@ -120,6 +121,9 @@ struct spawn_request {
 
 struct effect {
 	enum effect_kind kind;
+	/* Set by the outbox if a FRAME, APPEND, PUT or OUTPUT has a body in an allocation of its own.
+	 * Whoever executes the effect may take that, with outbox_adopt() or outbox_keep(). */
+	struct buffer *storage;
 	union {
 		struct {
 			enum view view;

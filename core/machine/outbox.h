@@ -29,9 +29,13 @@ size_t outbox_bytes(const struct outbox *outbox); /* total data of all effects *
 /* True while at most half of the effect limit and of the byte limit is used. */
 bool outbox_has_space(const struct outbox *outbox);
 
-/* Take ownership of a non-empty buffer's memory, leaving the buffer empty. An effect whose body is
- * the latest result of this function is not copied. Worthwhile for large bodies. */
+/* Take ownership of a non-empty buffer's memory, leaving the buffer empty. The next effect whose
+ * body starts there is not copied. Worthwhile for large bodies. */
 struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from);
+/* For a driver that needs `data`, a part of an effect's body, after the turn. Takes the effect's
+ * `storage`, or copies the data if that is NULL. Returns where the data is, until the caller frees
+ * `*memory`. */
+const uint8_t *outbox_keep(struct buffer *storage, struct bytes data, uint8_t **memory);
 
 /* Encode a message that is known to fit in a frame. The result is valid until the next use, so pass
  * it straight to a function that adds an effect. It is not wiped, and must hold no secret. */
