@@ -173,8 +173,8 @@
 #define PACKETS_PER_TURN 128u
 /* Connections accepted from one listener per turn. Their handshakes take about 20 ms. */
 #define ACCEPTS_PER_TURN 64u
-/* Bytes in one EVENT_INPUT: the size of the read buffer. */
-#define INPUT_MAX (64u << 10)
+/* Bytes in one EVENT_INPUT. A record that is whole in the read buffer is not copied. */
+#define INPUT_MAX (256u << 10)
 /* Bytes waiting in one disk queue, so a stalled disk cannot exhaust memory. More writes fail. */
 #define DISK_QUEUE_MAX (128u << 20)
 /* Disk effects in one thread pool task, which bounds the delay of their completions. */
