@@ -6,27 +6,25 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/client/arguments.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/proto/blob_parts.h"
 
-#define QUERY_TIMEOUT_MS 15000
-/* After this many new parts in a row, only one in this many is worth a round trip to ask. */
-#define NEW_PARTS_RUN 4u
-
 struct server {
 	const struct parts_exchange *x;
 	struct buffer body, hashes;
-	uint32_t new_parts; /* since the last that was stored already */
-	bool is_refused;    /* the cluster takes no parts */
+	/* The part that the director has been asked about; empty if there is none. Holding it until the
+	 * next one is ready gives the answer time to arrive. */
+	struct buffer held;
+	struct blob_id held_id;
 };
 
 static bool receive(const struct server *s, uint8_t *to, size_t len)
 {
 	for (size_t done = 0; done < len;) {
-		const ssize_t n = *s->x->c->interrupted ? 0 : read(s->x->fd, to + done, len - done);
+		const ssize_t n =
+			*s->x->stream->c->interrupted ? 0 : read(s->x->fd, to + done, len - done);
 
 		if (n <= 0)
 			return false;
@@ -62,80 +60,92 @@ static void answer(const struct server *s, struct bytes data)
 	}
 }
 
-static int bad_response(const struct server *s)
+static struct blob_id plain_id(struct bytes content)
 {
-	s->x->c->error[0] = '\0';
-	return fail_bad_response();
+	struct blob_id id = {.size = content.len};
+
+	crypto_generichash(id.hash, sizeof(id.hash), content.data, content.len, NULL, 0);
+	return id;
 }
 
-/* A node that predates the request refuses it like a director that has older workers. */
-static int query(struct server *s, struct bytes list, struct bytes *stored)
+static int send_part(const struct server *s, struct bytes content, const struct blob_id *id)
 {
-	struct blob_parts parts;
-	const int code = client_try(s->x->c, RPC_UPLOAD_QUERY, id_none,
-				    ARGUMENTS(upload_query_encode, &(struct upload_query){list}),
-				    QUERY_TIMEOUT_MS, stored);
+	const struct upload_write write = {.data = content, .continues = true};
 
-	s->is_refused = code == EXIT_USAGE || code == EXIT_DENIED;
-	if (code != EXIT_OK)
-		return code;
-	return blob_parts_decode(list, &parts) == OK && stored->len == parts.count
-		       ? EXIT_OK
-		       : bad_response(s);
+	return upload_stream_put(s->x->stream, write, id, s->x->meter);
 }
 
-static int ask_for_part(struct server *s, struct blob_id *id, bool *is_stored)
+/* Send the held part unless it is stored. First ask about the `next` one, if there is any. */
+static int release_held(struct server *s, struct blob_id *next)
 {
-	struct bytes stored;
+	struct upload_stream *stream = s->x->stream;
 	AUTO_BUFFER list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	int code = upload_stream_await_answer(stream);
+	const bool is_wanted = s->held.len > 0 && !stream->has_part;
 
-	id->size = s->body.len;
-	crypto_generichash(id->hash, sizeof(id->hash), s->body.data, s->body.len, NULL, 0);
-	must_ok(blob_parts_encode(id, 1, &list));
-	const int code = query(s, buffer_bytes(&list), &stored);
-
-	*is_stored = code == EXIT_OK && stored.data[0];
+	if (code == EXIT_OK && next) {
+		must_ok(blob_parts_encode(next, 1, &list));
+		code = upload_stream_ask(stream, buffer_bytes(&list));
+	}
+	if (code == EXIT_OK && is_wanted)
+		code = send_part(s, buffer_bytes(&s->held), &s->held_id);
+	buffer_clear(&s->held);
 	return code;
 }
 
 static int store_part(struct server *s)
 {
-	struct blob_id id = {0};
-	bool is_stored = false;
-	const bool asks = s->x->asks_first &&
-			  (s->new_parts < NEW_PARTS_RUN || s->new_parts % NEW_PARTS_RUN == 0);
-	int code = asks ? ask_for_part(s, &id, &is_stored) : EXIT_OK;
+	struct blob_id id = plain_id(buffer_bytes(&s->body));
 
-	s->new_parts = is_stored ? 0 : s->new_parts + 1;
-	if (code == EXIT_OK && !is_stored)
-		code = s->x->send(s->x->context, buffer_bytes(&s->body), 0, &id);
 	buffer_must_append(&s->hashes, bytes_of(id.hash, sizeof(id.hash)));
+	if (!s->x->asks_first)
+		return send_part(s, buffer_bytes(&s->body), &id);
+	const int code = release_held(s, &id);
+	const struct buffer unused = s->held;
+
+	s->held = s->body;
+	s->held_id = id;
+	s->body = unused;
 	return code;
+}
+
+static int store_root(struct server *s)
+{
+	const struct bytes content = buffer_bytes(&s->body);
+	const struct blob_id id = plain_id(content);
+	struct blob_parts parts;
+
+	if (blob_parts_decode(content, &parts) != OK)
+		return client_fail(s->x->stream->c, fail_bad_response(), "");
+	const struct upload_write write = {.data = content, .parts_size = parts.size};
+
+	return upload_stream_put(s->x->stream, write, &id, s->x->meter);
 }
 
 static int handle_message(struct server *s, enum prepare_message kind)
 {
-	struct blob_parts parts;
-	struct blob_id root = {0};
 	struct bytes stored;
-	int code = EXIT_OK;
 
-	if (kind == PREPARE_QUERY) {
-		code = query(s, buffer_bytes(&s->body), &stored);
-		if (code == EXIT_OK)
-			answer(s, stored);
-	} else if (kind == PREPARE_PART) {
-		code = store_part(s);
-	} else if (kind == PREPARE_IDS) {
+	if (kind == PREPARE_PART)
+		return store_part(s);
+	if (kind == PREPARE_IDS) {
 		answer(s, buffer_bytes(&s->hashes));
 		buffer_clear(&s->hashes);
-		s->new_parts = 0;
-	} else if (kind == PREPARE_ROOT) {
-		code = blob_parts_decode(buffer_bytes(&s->body), &parts) == OK
-			       ? s->x->send(s->x->context, buffer_bytes(&s->body), parts.size,
-					    &root)
-			       : bad_response(s);
+		return EXIT_OK;
 	}
+	if (kind == 0) /* witan-files has failed, or the user has interrupted */
+		return EXIT_OK;
+	int code = release_held(s, NULL);
+
+	if (code != EXIT_OK)
+		return code;
+	if (kind == PREPARE_ROOT)
+		return store_root(s);
+	if (kind != PREPARE_QUERY)
+		return upload_stream_drain(s->x->stream);
+	code = upload_stream_query(s->x->stream, buffer_bytes(&s->body), &stored);
+	if (code == EXIT_OK)
+		answer(s, stored);
 	return code;
 }
 
@@ -145,6 +155,8 @@ int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_messa
 	int code;
 
 	buffer_init(&s.body, PREPARE_MESSAGE_MAX);
+	buffer_init(&s.held, PREPARE_MESSAGE_MAX);
+	exchange->stream->takes_no_parts = false;
 	buffer_init(&s.hashes, PREPARE_MESSAGE_MAX);
 	do {
 		*last = receive_message(&s);
@@ -153,7 +165,9 @@ int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_messa
 		 (*last == PREPARE_QUERY || *last == PREPARE_PART || *last == PREPARE_IDS));
 	buffer_fini(&s.body);
 	buffer_fini(&s.hashes);
-	if (s.is_refused)
-		*last = PREPARE_ARCHIVE;
-	return s.is_refused ? EXIT_OK : code;
+	buffer_fini(&s.held);
+	if (!exchange->stream->takes_no_parts)
+		return code;
+	*last = PREPARE_ARCHIVE;
+	return upload_stream_drain(exchange->stream);
 }

@@ -3,20 +3,14 @@
  * been printed. */
 #pragma once
 
-#include "cli/client/local.h"
+#include "cli/job/upload_stream.h"
 #include "sched/proto/prepare_protocol.h"
 
-/* Store a part, or with a `parts_size` the root, and set its id. Unless its size is 0, `id`
- * already has the content's hash. */
-typedef int part_sender(void *context, struct bytes content, uint64_t parts_size,
-			struct blob_id *id);
-
 struct parts_exchange {
-	struct client *c;
+	struct upload_stream *stream;
+	struct transfer_meter *meter;
 	int fd;
 	bool asks_first; /* whether the director has a part, before sending it */
-	part_sender *send;
-	void *context;
 };
 
 /* Serve witan-files up to its last message, which becomes PREPARE_ARCHIVE if the cluster takes no
