@@ -13,11 +13,12 @@
 #include "sched/transfer/results.h"
 #include "sched/worker/worker.h"
 
-static bool workers_take_parts(const void *context)
+static bool workers_take_parts(const void *context, bool have_heads)
 {
 	const struct node *n = context;
 
-	return director_workers_support(n->director, EXEC_CAP_FILES, EXEC_CAP_UPLOAD_PARTS);
+	return director_workers_support(n->director, EXEC_CAP_FILES,
+					have_heads ? EXEC_CAP_PACK_HEADS : EXEC_CAP_UPLOAD_PARTS);
 }
 
 static uint64_t stored_files_limit(const void *context, const struct rpc_request *request)
@@ -107,7 +108,7 @@ static struct input_status look_up_input(void *context, struct id job,
 					      n->effects);
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
 	if (state == BLOB_MISSING && lost)
-		return (struct input_status){.error = lost, .permanent = true};
+		return (struct input_status){.error = lost, .permanent = true, .is_lost = true};
 	if (!bundle.ready && state <= BLOB_PENDING)
 		return (struct input_status){.error = bundle.error,
 					     .permanent = bundle.permanent,
@@ -133,6 +134,7 @@ static struct copy_outcome look_up_copy(void *context, const struct copy_task *t
 void node_files_turn(struct node *n)
 {
 	struct job_files suspect;
+	struct blob_id upload;
 	uint64_t room;
 
 	/* A scheduler's files are no cache, so it stores them for as long as it can. */
@@ -140,6 +142,8 @@ void node_files_turn(struct node *n)
 		transfer_set_disk_room(n->transfer, room);
 	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
 		transfer_suspect_input(n->transfer, &suspect);
+	while (n->director && director_take_suspect_upload(n->director, &upload))
+		transfer_suspect_input(n->transfer, &(struct job_files){.upload = upload});
 	if (n->director)
 		director_copy_results(n->director, n->now_us, n->wall_us, look_up_copy, n,
 				      n->effects);

@@ -10,34 +10,32 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "sched/archive/digest.h"
+#include "sched/archive/file_digest.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/report/report.h"
 
-/* Size and time are not enough: a fast job can rewrite a file within the same second. */
-static bool is_unchanged(const struct stat *uploaded, const char *name, struct id digest)
+/* The content has to be compared too: a fast job can rewrite a file within the same second. */
+static bool has_same_status(const struct stat *uploaded, const char *name)
 {
 	struct stat st;
 
 	return lstat(name, &st) == 0 &&
 	       (S_ISLNK(st.st_mode) ||
 		(!((st.st_mode ^ uploaded->st_mode) & S_IRWXU) && st.st_size == uploaded->st_size &&
-		 st.st_mtime == uploaded->st_mtime)) &&
-	       id_equal(digest, digest_path(name));
+		 st.st_mtime == uploaded->st_mtime));
 }
 
 /* Of entries with the same name, the last one counts. */
-static void add_file(struct uploaded_files *files, const char *name, const struct stat *uploaded,
-		     struct id digest, bool is_input)
+static void add_file(struct uploaded_files *files, const char *name, struct uploaded_file file)
 {
 	const struct id key = digest_name(name, strlen(name));
 
 	(void)id_map_remove(&files->by_name, key);
-	if (id_is_none(digest) || id_map_add(&files->by_name, key, files->count) != OK)
+	if (id_is_none(file.digest) || id_map_add(&files->by_name, key, files->count) != OK)
 		return;
 	GROW(files->items, files->capacity, files->count + 1, 16);
-	files->items[files->count++] =
-		(struct uploaded_file){digest, is_unchanged(uploaded, name, digest), is_input};
+	files->items[files->count++] = file;
 }
 
 void uploaded_files_init(struct uploaded_files *files)
@@ -63,8 +61,12 @@ void uploaded_files_compare_tree(struct uploaded_files *files, const struct tree
 			entry.digest =
 				digest_name((const char *)entry.target.data, entry.target.len);
 		bytes_to_string(entry.name, name, sizeof(name));
-		if (download_patterns_match(patterns, name))
-			add_file(files, name, &uploaded, entry.digest, false);
+		if (!download_patterns_match(patterns, name))
+			continue;
+		const bool is_unchanged =
+			has_same_status(&uploaded, name) && path_has_digest(name, entry.digest);
+
+		add_file(files, name, (struct uploaded_file){entry.digest, is_unchanged, false});
 	}
 }
 
@@ -74,8 +76,11 @@ static void add_entry(struct uploaded_files *files, const char *name, struct tar
 	const struct stat uploaded = {.st_mode = entry->permissions,
 				      .st_size = (off_t)entry->size,
 				      .st_mtim = entry->mtime};
+	const struct id digest = digest_entry(reader, entry);
+	const bool is_unchanged =
+		has_same_status(&uploaded, name) && id_equal(digest, digest_path(name));
 
-	add_file(files, name, &uploaded, digest_entry(reader, entry), is_input);
+	add_file(files, name, (struct uploaded_file){digest, is_unchanged, is_input});
 }
 
 bool uploaded_files_compare(struct uploaded_files *files, struct verified_file *archive,

@@ -413,6 +413,16 @@ bool director_workers_support(const struct director *d, uint32_t base, uint32_t 
 	return true;
 }
 
+bool director_take_suspect_upload(struct director *d, struct blob_id *out)
+{
+	struct job_attempts_state *state = &d->job_attempts;
+
+	if (state->suspect_count == 0)
+		return false;
+	*out = state->suspect_uploads[--state->suspect_count];
+	return true;
+}
+
 void director_confirm_bundle(struct director *d, struct id node, uint64_t digest)
 {
 	key_rotation_confirm(d, node, digest);

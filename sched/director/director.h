@@ -181,6 +181,9 @@ bool director_next_calendar_entry(const struct director *d, struct director_cale
 /* Whether every attached worker that has the capability `base` also has `wanted`. */
 bool director_workers_support(const struct director *d, uint32_t base, uint32_t wanted);
 
+/* Returns true with an upload that a job has found damaged, once for each report. */
+bool director_take_suspect_upload(struct director *d, struct blob_id *out);
+
 /* Record that `node` has saved the trust bundle with this digest. */
 void director_confirm_bundle(struct director *d, struct id node, uint64_t digest);
 

@@ -3,10 +3,12 @@
 
 #include <stdlib.h>
 
-#define MAGIC       "witan-p1"
-#define MAGIC_SIZE  (sizeof(MAGIC) - 1)
-#define HEADER_SIZE (MAGIC_SIZE + 4)
-#define RECORD_SIZE ((size_t)BLOB_HASH_SIZE + 8)
+#define MAGIC           "witan-p2"
+#define MAGIC_SIZE      (sizeof(MAGIC) - 1)
+#define HEADER_SIZE     (MAGIC_SIZE + 8)
+#define OLD_MAGIC       "witan-p1"
+#define OLD_HEADER_SIZE (MAGIC_SIZE + 4)
+#define RECORD_SIZE     ((size_t)BLOB_HASH_SIZE + 8)
 
 static int compare_hashes(const void *left, const void *right)
 {
@@ -17,17 +19,17 @@ static int compare_hashes(const void *left, const void *right)
 
 enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out)
 {
-	const size_t size = HEADER_SIZE + count * RECORD_SIZE;
+	const size_t size = OLD_HEADER_SIZE + count * RECORD_SIZE;
 	uint8_t *data = count <= BLOB_PARTS_MAX ? buffer_reserve(out, size) : NULL;
 
 	if (!data)
 		return ERR_FULL;
 	if (count > 1)
 		qsort(ids, count, sizeof(*ids), compare_hashes);
-	memcpy(data, MAGIC, MAGIC_SIZE);
+	memcpy(data, OLD_MAGIC, MAGIC_SIZE);
 	put_u32(data + MAGIC_SIZE, count);
 	for (uint32_t i = 0; i < count; i++) {
-		uint8_t *record = data + HEADER_SIZE + i * RECORD_SIZE;
+		uint8_t *record = data + OLD_HEADER_SIZE + i * RECORD_SIZE;
 
 		memcpy(record, ids[i].hash, BLOB_HASH_SIZE);
 		put_u64(record + BLOB_HASH_SIZE, ids[i].size);
@@ -38,17 +40,23 @@ enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *o
 
 enum err blob_parts_decode(struct bytes content, struct blob_parts *out)
 {
-	if (content.len < HEADER_SIZE || memcmp(content.data, MAGIC, MAGIC_SIZE) != 0)
-		return ERR_MALFORMED;
-	const uint32_t count = get_u32(content.data + MAGIC_SIZE);
+	const bool has_heads =
+		content.len >= HEADER_SIZE && memcmp(content.data, MAGIC, MAGIC_SIZE) == 0;
 
-	if (count > BLOB_PARTS_MAX || count * RECORD_SIZE > content.len - HEADER_SIZE)
+	if (!has_heads &&
+	    (content.len < OLD_HEADER_SIZE || memcmp(content.data, OLD_MAGIC, MAGIC_SIZE) != 0))
 		return ERR_MALFORMED;
-	const size_t end = HEADER_SIZE + count * RECORD_SIZE;
-	struct blob_parts parts = {.records =
-					   bytes_of(content.data + HEADER_SIZE, end - HEADER_SIZE),
+	const size_t start = has_heads ? HEADER_SIZE : OLD_HEADER_SIZE;
+	const uint64_t count =
+		has_heads ? get_u64(content.data + MAGIC_SIZE) : get_u32(content.data + MAGIC_SIZE);
+
+	if (count > BLOB_PARTS_MAX || count * RECORD_SIZE > content.len - start)
+		return ERR_MALFORMED;
+	const size_t end = start + (size_t)count * RECORD_SIZE;
+	struct blob_parts parts = {.records = bytes_of(content.data + start, end - start),
 				   .trailer = bytes_of(content.data + end, content.len - end),
-				   .count = count};
+				   .count = (uint32_t)count,
+				   .has_heads = has_heads};
 
 	for (uint32_t i = 0; i < count; i++) {
 		const uint8_t *record = parts.records.data + i * RECORD_SIZE;
@@ -61,6 +69,11 @@ enum err blob_parts_decode(struct bytes content, struct blob_parts *out)
 	}
 	*out = parts;
 	return OK;
+}
+
+bool blob_parts_have_heads(const struct blob_id *root)
+{
+	return root->parts_size > 0 && root->size % 8 == 0;
 }
 
 struct blob_id blob_parts_at(const struct blob_parts *parts, uint32_t index, uint32_t uid)

@@ -1,9 +1,10 @@
 /* The start of a root blob, which lists the parts of an incremental upload:
  *
- *     "witan-p1"  count:u32  count x (hash:32 size:u64)  trailer
+ *     "witan-p2"  count:u64  count x (hash:32 size:u64)  trailer
  *
- * Parts are plain blobs of the root's owner, in ascending order of their hashes. Only witan-files
- * reads the trailer and the parts (sched/archive/README.md). */
+ * Parts are blobs of the root's owner, in ascending order of their hashes. Only witan-files reads the
+ * trailer and the parts' bodies (sched/archive/README.md). Up to version 0.4.0, clients write
+ * "witan-p1" and count:u32, and their packs have no heads (pack_head.h). */
 #pragma once
 
 #include "sched/proto/job_files.h"
@@ -15,11 +16,15 @@ struct blob_parts {
 	struct bytes records, trailer; /* borrowed */
 	uint32_t count;
 	uint64_t size; /* of all parts */
+	bool has_heads;
 };
 
 /* Sorts `ids`, which must differ. */
 MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out);
 MUST_USE enum err blob_parts_decode(struct bytes content, struct blob_parts *out);
+/* `has_heads` for those who have only the id, such as the director. Records and trailers are multiples
+ * of 8 bytes, so the size of a root tells which header it has. */
+bool blob_parts_have_heads(const struct blob_id *root);
 struct blob_id blob_parts_at(const struct blob_parts *parts, uint32_t index, uint32_t uid);
 /* The index of the part whose hash starts with `prefix`, or `count`. */
 uint32_t blob_parts_find(const struct blob_parts *parts, struct bytes prefix);

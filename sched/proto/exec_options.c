@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "sched/proto/blob_parts.h"
 #include "sched/proto/job_inputs.h"
 
 enum { TAG_COMMAND = 1 };
@@ -179,6 +180,7 @@ uint32_t exec_options_required_capabilities(const struct exec_options *options)
 	       (job_files_any(&options->files) ? EXEC_CAP_FILES : 0u) |
 	       (options->session.kind != SESSION_NONE ? EXEC_CAP_SESSIONS : 0u) |
 	       (options->files.upload.parts_size > 0 ? EXEC_CAP_UPLOAD_PARTS : 0u) |
+	       (blob_parts_have_heads(&options->files.upload) ? EXEC_CAP_PACK_HEADS : 0u) |
 	       (options->image.reference[0] ? EXEC_CAPS_IMAGE : 0u) |
 	       (options->image.user[0] || options->image.pull ? EXEC_CAP_SUPERVISION : 0u) |
 	       (supervision_any(&options->supervision) ? EXEC_CAP_SUPERVISION : 0u) |
@@ -197,6 +199,8 @@ const char *exec_options_reject_reason(const struct exec_options *options, uint3
 	if (missing & (EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS))
 		return "cannot transfer files: witan-files is not installed on the worker, or its "
 		       "version is too old";
+	if (missing & EXEC_CAP_PACK_HEADS)
+		return "the worker's version cannot read the job's upload" UPGRADE_ADVICE;
 	if (missing & EXEC_CAP_SESSIONS)
 		return "the worker's version does not support terminals" UPGRADE_ADVICE;
 	if (missing & EXEC_CAPS_IMAGE)

@@ -55,6 +55,7 @@ enum {
 	EXEC_CAP_FILES = 16,
 	EXEC_CAP_SESSIONS = 1 << 16,
 	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
+	EXEC_CAP_PACK_HEADS = 1 << 25,
 	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
 	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
 	EXEC_CAP_INPUTS = 1 << 14,       /* and `**` in download patterns */

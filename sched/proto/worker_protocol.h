@@ -150,6 +150,8 @@ enum report_kind {
 /* `code` of REPORT_REFUSED: the worker accepted the attempt, but cannot start it for another reason.
  * With code 0, the director would suspect that an earlier agent has run it. */
 #define REFUSAL_UNSTARTED 4
+/* `code` of REPORT_REFUSED: no scheduler has an intact copy of the job's input. */
+#define REFUSAL_LOST_INPUT 5
 /* `code` of REPORT_REFUSED: the worker's copy of the job's files was damaged, so the command has not
  * started. No process can exit with it. */
 #define REFUSAL_DAMAGED_FILES 256

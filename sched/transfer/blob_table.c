@@ -33,7 +33,7 @@ void blob_mark_verified(struct blob *blob, uint64_t now_us)
 {
 	blob->is_suspect = false;
 	blob->checked_until_us = now_us + BLOB_CHECK_US;
-	blob->verified_until_us = now_us + VERIFIED_US;
+	blob->verified_us = now_us;
 }
 
 struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id)

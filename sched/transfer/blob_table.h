@@ -14,10 +14,19 @@ struct blob {
 	uint64_t used_us;
 	uint64_t checked_until_us;   /* its file is assumed to exist */
 	uint64_t confirmed_until_us; /* jobs may refer to it */
-	uint64_t verified_until_us;  /* its content is assumed to match the hash */
+	uint64_t verified_us;        /* when its content last matched its id; 0 if unknown */
 	bool is_replicated;          /* it was confirmed by a scheduler that is not leaving */
 	bool is_suspect;             /* it is hashed again before its next use */
+	/* A pack whose CRC matches, but not its hashes. Its owner can make one at will, so it is kept
+	 * for backups, which a lost file would stop. For jobs and uploads it counts as missing. */
+	bool is_wrong;
 };
+
+/* Accepts NULL. */
+static inline bool blob_is_usable(const struct blob *blob)
+{
+	return blob && !blob->is_wrong;
+}
 
 void blob_mark_needed(struct blob *blob, enum blob_need need);
 void blob_mark_verified(struct blob *blob, uint64_t now_us);

@@ -38,8 +38,15 @@ struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, u
 	must(w);
 	*w = (struct blob_writer){
 		.table = table, .token = token, .id.uid = uid, .state = BLOB_PENDING};
-	crypto_generichash_init(&w->hash, NULL, 0, BLOB_HASH_SIZE);
+	blob_hash_init(&w->hash, NULL, BLOB_CHECK_CRC);
 	return w;
+}
+
+void blob_writer_expect(struct blob_writer *w, const struct blob_id *id, enum blob_check check)
+{
+	must(w->id.size == 0);
+	w->id.parts_size = id->parts_size;
+	blob_hash_init(&w->hash, id, check);
 }
 
 void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
@@ -49,6 +56,7 @@ void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
 	if (outbox && w->id.size > 0 && w->phase != WRITER_RENAMED)
 		outbox_remove_lazy(outbox, partial_path(w).s);
 	w->table->bytes -= w->reserved;
+	blob_hash_fini(&w->hash);
 	free(w);
 }
 
@@ -71,7 +79,7 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 	blob_writer_reserve(w, w->id.size + data.len, outbox);
 	if (w->state != BLOB_PENDING || data.len == 0)
 		return;
-	crypto_generichash_update(&w->hash, data.data, data.len);
+	blob_hash_update(&w->hash, data);
 	const struct effect append = {.kind = EFFECT_APPEND,
 				      .disk = {.offset = w->id.size, .body = data}};
 
@@ -101,11 +109,17 @@ void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 	if (w->state != BLOB_PENDING)
 		return;
 	must(w->phase == WRITER_OPEN && w->id.size > 0);
-	crypto_generichash_final(&w->hash, w->id.hash, BLOB_HASH_SIZE);
 	w->phase = WRITER_FINISHED;
-	if (expected && !blob_id_equal(expected, &w->id))
+	if (!blob_hash_final(&w->hash, w->id.hash) ||
+	    (expected && !blob_id_equal(expected, &w->id))) {
 		w->state = BLOB_DAMAGED;
-	else if (w->table->is_cache)
+		return;
+	}
+	const struct blob *stored = blob_table_find(w->table, &w->id);
+
+	if (stored && stored->is_wrong)
+		blob_table_remove(w->table, &w->id, outbox);
+	if (w->table->is_cache)
 		rename_if_cached(w, outbox);
 	else if (w->defers_sync)
 		add_lazy_effect(w, (struct effect){.kind = EFFECT_SYNC}, outbox);

@@ -1,16 +1,15 @@
-/* Writes one blob: hashes it into a temporary file, syncs that, and renames it. A file with a blob's
+/* Writes one blob: checks it on its way into a temporary file, syncs that, and renames it. A file with a blob's
  * name is therefore complete, even after a power failure. A table that is a cache gets no syncs. */
 #pragma once
 
-#include <sodium.h>
-
+#include "sched/proto/blob_hash.h"
 #include "sched/transfer/blob_table.h"
 
 /* In this order. Only a writer that defers its sync stays in WRITER_FINISHED. */
 enum writer_phase { WRITER_OPEN, WRITER_FINISHED, WRITER_SYNCING, WRITER_RENAMING, WRITER_RENAMED };
 
 struct blob_writer {
-	crypto_generichash_state hash;
+	struct blob_hash hash;
 	struct blob_table *table;
 	struct blob_id id; /* the size so far; the hash once finished */
 	uint64_t token;    /* of all its disk effects */
@@ -24,10 +23,12 @@ struct blob_writer {
 struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid);
 /* Accepts NULL. Deletes an unfinished file, unless `outbox` is NULL. */
 void blob_writer_close(struct blob_writer *w, struct outbox *outbox);
+/* Before the first append, for a blob that may be a pack. A client's pack sets `hash.is_pack` instead. */
+void blob_writer_expect(struct blob_writer *w, const struct blob_id *id, enum blob_check check);
 /* Claim quota for a total of `size` bytes. Appending does this as it goes. */
 void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *outbox);
 void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox *outbox);
-/* `expected` may be NULL. The blob must not be empty. */
+/* `expected` may be NULL. The blob must not be empty. It replaces a wrong pack of its name. */
 void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 			struct outbox *outbox);
 /* Whether the content is checked and in its file, and only waits for blob_writer_sync(). */

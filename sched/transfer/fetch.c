@@ -54,11 +54,13 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 		return NULL;
 	GROW(t->fetches, t->fetch_capacity, t->fetch_count + 1, 2);
 	struct blob_fetch *f = &t->fetches[t->fetch_count++];
+	/* A copy that is here is a wrong pack, which the CRC would let in again. */
+	const bool is_strict = blob_table_find(&t->table, id) != NULL;
 
-	*f = (struct blob_fetch){.next = {.id = *id, .job = job},
+	*f = (struct blob_fetch){.next = {.id = *id, .job = job, .is_strict = is_strict},
 				 .round = peer_round_begin(t, BLOB_MISSING),
 				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
-	f->writer->id.parts_size = id->parts_size;
+	blob_writer_expect(f->writer, id, is_strict ? BLOB_CHECK_HASHES : BLOB_CHECK_CRC);
 	f->writer->defers_sync = true;
 	try_next_peer(t, f);
 	return f;
@@ -72,6 +74,8 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 		blob->used_us = t->now_us;
 		if (blob->is_suspect)
 			return verify_start(t, id);
+	}
+	if (blob_is_usable(blob)) {
 		if (t->now_us < blob->checked_until_us)
 			return BLOB_READY;
 		blob_reads_check(t, id);

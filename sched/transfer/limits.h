@@ -45,9 +45,8 @@
 #define PART_CHECKS_MAX  12u
 /* Lists of parts in memory, at 40 bytes for each part. */
 #define PART_LISTS_MAX 512u
-/* Blobs that are being hashed again. A worker does that before it uses a part after this long. */
+/* Blobs that are being hashed again. */
 #define VERIFICATIONS_MAX 4u
-#define VERIFIED_US       (3600 * SECOND_US)
 
 /* Owners whose submissions wait for a scan before their limit refuses them. */
 #define OVER_LIMIT_OWNERS_MAX 16u

@@ -15,12 +15,11 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 
 		if (blob) {
 			blob->used_us = t->now_us;
-			/* witan-files would notice damage too, but that costs an attempt. */
-			if (!id_is_none(job) && blob->verified_until_us <= list->pass_started_us)
-				blob->is_suspect = true;
-			if (!blob->is_suspect && blob->checked_until_us > list->pass_started_us)
-				continue;
+			if (blob->is_wrong && !blob->is_suspect)
+				blob = NULL;
 		}
+		if (blob && !blob->is_suspect && blob->checked_until_us > list->pass_started_us)
+			continue;
 		if (blob ? checks == PART_CHECKS_MAX : fetches == PART_FETCHES_MAX)
 			continue;
 		if (!blob && staging_find(t, &id)) {
@@ -108,7 +107,7 @@ struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id
 	for (uint32_t i = 0; list && i < list->parts.count; i++) {
 		const struct blob_id part = part_list_member(list, i);
 
-		if (!blob_table_find(&t->table, &part))
+		if (!blob_is_usable(blob_table_find(&t->table, &part)))
 			return NULL;
 	}
 	return blob_table_find(&t->table, id);
@@ -164,6 +163,17 @@ bool parts_are_allowed(const struct transfer *t)
 	return t->config.map && schema_version_read(t->config.map) >= SCHEMA_UPLOAD_PARTS;
 }
 
+static bool nodes_take(const struct transfer *t, const struct blob_parts *parts)
+{
+	const struct transfer_config *config = &t->config;
+
+	if (!parts_are_allowed(t) ||
+	    (parts->has_heads && schema_version_read(config->map) < SCHEMA_PACK_HEADS))
+		return false;
+	return !config->workers_take_parts ||
+	       config->workers_take_parts(config->context, parts->has_heads);
+}
+
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request)
 {
@@ -176,8 +186,7 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 		caller_refuse(caller, EXIT_USAGE, "cannot decode the list of parts", t->outbox);
 		return;
 	}
-	if (!parts_are_allowed(t) ||
-	    (t->config.workers_take_parts && !t->config.workers_take_parts(t->config.context))) {
+	if (!nodes_take(t, &parts)) {
 		caller_refuse(caller, EXIT_USAGE, "some nodes take only archives", t->outbox);
 		return;
 	}
@@ -185,7 +194,7 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 		const struct blob_id id = blob_parts_at(&parts, i, request->uid);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
-		stored[i] = blob || staging_find(t, &id);
+		stored[i] = blob_is_usable(blob) || staging_find(t, &id);
 		if (blob)
 			blob->used_us = t->now_us;
 	}

@@ -98,6 +98,8 @@ void blob_reads_serve(struct transfer *t, const struct event *frame,
 		caller_respond(&caller, blob_state_error(BLOB_MISSING), t->outbox);
 	else if (blob && blob->is_suspect)
 		caller_respond(&caller, blob_state_error(verify_start(t, &args->id)), t->outbox);
+	else if (blob && blob->is_wrong && (is_worker || args->is_strict))
+		caller_respond(&caller, blob_state_error(BLOB_MISSING), t->outbox);
 	else if (t->read_count >= reads_max ||
 		 (is_worker && !admit_reader(t, caller.peer.id, args)))
 		caller_refuse(&caller, EXIT_NO_DIRECTOR, "too many nodes are reading files",

@@ -70,7 +70,7 @@ static bool was_just_verified(const struct transfer *t, const struct blob *blob)
 {
 	const uint64_t age_max_us = blob->id.size < LARGE_COPY_BYTES ? 0 : PEER_TIMEOUT_US;
 
-	return blob->verified_until_us + age_max_us > t->now_us + VERIFIED_US;
+	return blob->verified_us > 0 && blob->verified_us + age_max_us > t->now_us;
 }
 
 static bool may_wait(const struct transfer *t, const struct result_read *read)

@@ -21,8 +21,8 @@ struct transfer_config {
 	uint64_t seed;
 	uint64_t quota;       /* bytes; 0 for none */
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
-	/* Optional: whether every worker that takes uploads also takes roots. */
-	bool (*workers_take_parts)(const void *context);
+	/* Optional: whether every worker that takes uploads also takes such roots. */
+	bool (*workers_take_parts)(const void *context, bool have_heads);
 	/* Optional: whether this scheduler is about to leave, so that its copies do not count. */
 	bool (*is_leaving)(const void *context);
 	/* Find the address of a live member. */

@@ -12,7 +12,7 @@ struct open_write {
 	struct caller caller;
 	uint32_t index;
 	uint64_t offset, parts_size;
-	bool last, continues;
+	bool last, continues, is_pack;
 	struct buffer data; /* only while it is early */
 };
 
@@ -81,6 +81,8 @@ static void append_next(struct transfer *t, struct upload *upload, struct bytes 
 	struct open_write *write = &upload->writes[upload->appended++];
 	struct blob_writer *w = upload->writer;
 
+	if (write->offset == 0)
+		w->hash.is_pack = write->is_pack;
 	blob_writer_append(w, data, t->outbox);
 	w->id.parts_size = write->parts_size;
 	if (write->last) {
@@ -117,7 +119,8 @@ static void accept_write(struct transfer *t, struct upload *upload, const struct
 						.offset = args->offset,
 						.parts_size = args->parts_size,
 						.last = args->last,
-						.continues = args->continues};
+						.continues = args->continues,
+						.is_pack = args->is_pack};
 	if (i == upload->appended && is_next(upload, &upload->writes[i])) {
 		append_next(t, upload, args->data);
 	} else {

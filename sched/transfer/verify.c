@@ -1,5 +1,5 @@
-/* Hashes stored blobs again, and deletes the damaged ones so that they are fetched anew. This also
- * loads a root, which takes one read. */
+/* Hashes stored blobs again, and deletes the damaged ones so that they are fetched anew. This is
+ * the only time that a node hashes the body of a stored pack. It also loads a root, which takes one read. */
 #include <stdlib.h>
 
 #include "core/base/must.h"
@@ -8,7 +8,7 @@
 #define DISK_ERRORS_MAX 4u
 
 struct verification {
-	crypto_generichash_state hash;
+	struct blob_hash hash;
 	struct blob_id id;
 	uint64_t offset, token;
 	uint32_t disk_error_count;
@@ -40,7 +40,7 @@ enum blob_state verify_start(struct transfer *t, const struct blob_id *id)
 
 	must(v);
 	*v = (struct verification){.id = *id};
-	crypto_generichash_init(&v->hash, NULL, 0, BLOB_HASH_SIZE);
+	blob_hash_init(&v->hash, id, BLOB_CHECK_HASHES);
 	*unused = v;
 	read_next(t, v);
 	return BLOB_PENDING;
@@ -54,14 +54,6 @@ void verify_suspect(struct transfer *t, const struct blob_id *id)
 		return;
 	blob->is_suspect = true;
 	(void)verify_start(t, id);
-}
-
-static bool matches(struct verification *v)
-{
-	uint8_t hash[BLOB_HASH_SIZE];
-
-	crypto_generichash_final(&v->hash, hash, sizeof(hash));
-	return v->offset == v->id.size && memcmp(hash, v->id.hash, sizeof(hash)) == 0;
 }
 
 /* An error such as a lack of descriptors is no reason to delete a copy. One of the disk may pass, so it
@@ -87,17 +79,27 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 		return true;
 	}
 	if (is_whole) {
-		crypto_generichash_update(&v->hash, data.data, data.len);
+		blob_hash_update(&v->hash, data);
 		v->offset += data.len;
 	}
 	if (is_whole && v->offset < v->id.size) {
 		read_next(t, v);
 		return true;
 	}
-	if (matches(v)) {
+	if (blob_hash_matches(&v->hash)) {
 		blob_mark_verified(blob, t->now_us);
+		blob->is_wrong = false;
 		if (v->id.parts_size > 0)
 			part_list_load(t, &v->id, data);
+		return false;
+	}
+	if (v->hash.is_wrong) {
+		outbox_log(
+			t->outbox, LOG_LEVEL_WARN,
+			"stored upload does not match its hash, and has to be sent again: file=%s",
+			blob_id_path(&v->id).s);
+		blob->is_suspect = false;
+		blob->is_wrong = true;
 		return false;
 	}
 	outbox_log(t->outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",
@@ -109,6 +111,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 
 static void end_verification(struct transfer *t, uint32_t index)
 {
+	blob_hash_fini(&t->verifications[index]->hash);
 	free(t->verifications[index]);
 	t->verifications[index] = NULL;
 	t->turn_again = true;
@@ -155,5 +158,6 @@ uint64_t verify_deadline_us(const struct transfer *t)
 void verify_fini(struct transfer *t)
 {
 	for (uint32_t i = 0; i < VERIFICATIONS_MAX; i++)
-		free(t->verifications[i]);
+		if (t->verifications[i])
+			end_verification(t, i);
 }

@@ -16,7 +16,10 @@ static void handle_failure(struct worker *w, struct spool_entry *entry,
 	if (!status->permanent && w->now_us < entry->input_deadline_us)
 		return;
 	snprintf(reason, sizeof(reason), "cannot get the job's input: %s", status->error);
-	entry->code = status->lacks_room ? REFUSAL_NO_ROOM : REFUSAL_UNSTARTED;
+	if (status->is_lost)
+		entry->code = REFUSAL_LOST_INPUT;
+	else
+		entry->code = status->lacks_room ? REFUSAL_NO_ROOM : REFUSAL_UNSTARTED;
 	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 	attempt_refuse(w, entry, reason, outbox);
 }

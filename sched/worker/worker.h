@@ -122,6 +122,7 @@ struct input_status {
 	const char *error; /* NULL unless the last try to get it failed */
 	bool permanent;
 	bool lacks_room; /* the error is this node's disk or files_max */
+	bool is_lost;    /* no scheduler has an intact copy */
 };
 
 typedef struct input_status input_lookup(void *context, struct id job,

@@ -8,6 +8,7 @@
 #include "sched/api/files.h"
 #include "sched/archive/tree.h"
 #include "sched/archive/upload_index.h"
+#include "sched/proto/pack_head.h"
 #include "sched/report/report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -67,7 +68,10 @@ static void check_tree(struct bytes input)
 	struct buffer root;
 
 	must(write(fd, pack.data, pack.len) == (ssize_t)pack.len);
-	crypto_generichash(id.hash, sizeof(id.hash), pack.data, pack.len, NULL, 0);
+	if (pack_head_size(pack) > 0 && pack_head_size(pack) < pack.len)
+		id = pack_head_id(pack);
+	else
+		crypto_generichash(id.hash, sizeof(id.hash), pack.data, pack.len, NULL, 0);
 	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
 	must(blob_parts_encode(&id, 1, &root) == OK &&
 	     buffer_append(&root, bytes_of(input.data + 1, extents_len)) == OK);

@@ -382,7 +382,8 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
 					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
-							  EXEC_CAP_INPUTS | EXEC_CAP_CHECKPOINTS |
+							  EXEC_CAP_PACK_HEADS | EXEC_CAP_INPUTS |
+							  EXEC_CAP_CHECKPOINTS |
 							  EXEC_CAP_EXACT_PATHS | EXEC_CAP_MEMORY |
 							  EXEC_CAP_CPU | EXEC_CAP_SECRETS |
 							  EXEC_CAP_LEASE_TERMS};

@@ -12,6 +12,7 @@
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
+#include "sched/proto/blob_parts.h"
 #include "sched/proto/hook_order.h"
 
 void job_attempts_reset(struct director *d)
@@ -119,6 +120,20 @@ static void schedule_backoff_end(struct director *d, const struct worker_entry *
 		d->job_attempts.backoff_check_us = worker->backoff_until_us;
 }
 
+static bool is_about_input(const struct attempt_report *report)
+{
+	return report->code == REFUSAL_NO_ROOM || report->code == REFUSAL_LOST_INPUT ||
+	       report->code == REFUSAL_DAMAGED_FILES;
+}
+
+/* A pack may have been wrong since its upload. If each attempt went to another worker, none would
+ * fetch it again and tell a scheduler, and the owner's next upload would leave it out. */
+static void suspect_upload(struct job_attempts_state *state, const struct blob_id *upload)
+{
+	if (blob_parts_have_heads(upload) && state->suspect_count < SUSPECT_UPLOADS_MAX)
+		state->suspect_uploads[state->suspect_count++] = *upload;
+}
+
 static bool is_failed_prolog(const struct attempt_report *report)
 {
 	return report->code == REFUSAL_WORKER_FAULT &&
@@ -158,7 +173,7 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	/* One owner's input must not keep the other owners from the worker. */
-	if (entry->worker && report->code != REFUSAL_NO_ROOM) {
+	if (entry->worker && !is_about_input(report)) {
 		worker_entry_start_backoff(entry->worker, shortage_of(&job, report), d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
@@ -166,6 +181,8 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		worker_entry_add_refused_owner(entry->worker, entry->flow->submitter->owner->key);
 		d->workers.version++;
 	}
+	if (report->code == REFUSAL_DAMAGED_FILES)
+		suspect_upload(&d->job_attempts, &job.spec.exec_options.files.upload);
 	describe_refusal(entry, report, was_lost, reason);
 	/* A task that is being stopped may never have reached its worker. An older director would
 	 * restart a multi-node job even if another task then starts. */

@@ -16,8 +16,13 @@
 
 struct director;
 
+#define SUSPECT_UPLOADS_MAX 8u
+
 struct job_attempts_state {
 	uint64_t backoff_check_us; /* earliest end of a worker's back-off; 0 if none */
+	/* For director_take_suspect_upload(). Further ones have to be reported again. */
+	struct blob_id suspect_uploads[SUSPECT_UPLOADS_MAX];
+	uint32_t suspect_count;
 };
 
 /* Reset the timer when this node starts serving. */
@@ -42,8 +47,9 @@ void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt atte
 void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
 		       const char *reason, bool confirmed_gone);
 
-/* The worker did not start the attempt. Back off from the worker and requeue the job, or fail it
- * after JOB_REFUSALS_MAX refusals. Refusals caused by the worker's machine do not count. */
+/* The worker did not start the attempt. Requeue the job, or fail it after JOB_REFUSALS_MAX refusals.
+ * Refusals caused by the worker's machine do not count. Unless the job's input is the cause, back off
+ * from the worker. */
 void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 				 const struct attempt_report *report, const struct peer *peer);
 

@@ -302,6 +302,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
 	if (attach.schema_version < SCHEMA_RETENTION)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_CONFIRM_TIMEOUT;
+	if (attach.schema_version < SCHEMA_PACK_HEADS)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_PACK_HEADS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
 	if (!worker_entry_is_attached(worker) || worker->capabilities != attach.capabilities)

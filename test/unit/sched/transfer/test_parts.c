@@ -216,8 +216,9 @@ static void put_job(struct blob_id upload, bool has_failed)
 	put(state_key_bytes(&key), job_encode(&job, &w.arguments));
 }
 
-static bool workers_take_parts(const void *context)
+static bool workers_take_parts(const void *context, bool have_heads)
 {
+	(void)have_heads;
 	(void)context;
 	return !w.has_old_worker;
 }
@@ -249,7 +250,7 @@ static int set_up(void **state)
 			    &(struct disk_reader){.list = list_nothing}, 0);
 	buffer_init(&w.arguments, FRAME_MAX);
 	buffer_init(&w.body, FRAME_MAX);
-	put(schema_version_key(), schema_version_encode(SCHEMA_UPLOAD_PARTS, &w.arguments));
+	put(schema_version_key(), schema_version_encode(SCHEMA_PACK_HEADS, &w.arguments));
 	notify((struct notification){.kind = NOTIFY_LEADER, .leader.node_id = {{3}}});
 	advance(1);
 	return 0;
