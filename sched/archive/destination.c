@@ -31,7 +31,8 @@ struct target {
 	struct tar_reader *in;
 	const struct tar_entry *entry;
 	char name[PATH_MAX];
-	const char *base; /* the last component of `name` */
+	const char *base;     /* the last component of `name` */
+	uint32_t new_parents; /* how many of the directories above it have been created */
 	char temporary[32];
 };
 
@@ -48,13 +49,11 @@ static void act_as_owner(const char *directory)
 	(void)!seteuid(st.st_uid);
 }
 
-/* New directories belong to the owner of the nearest one that exists. */
+/* After chdir() has failed. New directories belong to the owner of the nearest one that exists. */
 static bool create_and_enter(const char *directory)
 {
 	char component[PATH_MAX];
 
-	if (chdir(directory) == 0)
-		return true;
 	if (errno != ENOENT || !directory[0] || (directory[0] == '/' && chdir("/") != 0))
 		return false;
 	for (struct bytes rest = bytes_str(directory); rest.len > 0;) {
@@ -72,10 +71,12 @@ static bool create_and_enter(const char *directory)
 
 bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us)
 {
-	*d = (struct destination){.fd = create_and_enter(directory) ? open(".", DIRECTORY_FLAGS)
-								    : -1,
+	const bool exists = chdir(directory) == 0;
+	const bool is_entered = exists || create_and_enter(directory);
+
+	*d = (struct destination){.fd = is_entered ? open(".", DIRECTORY_FLAGS) : -1,
 				  .submitted_us = submitted_us,
-				  .unsynced_fd = -1};
+				  .unsynced.needs_file_system = !exists};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
@@ -125,9 +126,11 @@ static bool enter_parent(const struct destination *d, struct target *t, const ch
 
 	snprintf(t->name, sizeof(t->name), "%s", name);
 	for (char *slash; !why && (slash = strchr(component, '/')); component = slash + 1) {
+		bool created = false;
+
 		*slash = '\0';
-		why = component[0] ? enter(component, 0777, &(bool){false})
-				   : "its name is absolute";
+		why = component[0] ? enter(component, 0777, &created) : "its name is absolute";
+		t->new_parents += created;
 		*slash = '/';
 	}
 	t->base = component;
@@ -263,38 +266,30 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 		unlink(t->temporary);
 		return false;
 	}
+	if (t->entry->kind == TAR_FILE)
+		pending_syncs_add(&d->unsynced, t->base);
 	return true;
 }
 
-/* One call for a file system costs far less than one for each file and directory. */
 bool destination_sync(struct destination *d)
 {
-	if (d->unsynced_device == 0)
-		return true;
-	AUTO_FD fd = d->unsynced_fd;
-
-	d->unsynced_fd = -1;
-	d->unsynced_device = 0;
-	if (fd >= 0)
-		return syncfs(fd) == 0 || report("cannot sync the files: %s", strerror(errno));
-	sync(); /* the directory cannot be read */
-	return true;
+	return pending_syncs_flush(&d->unsynced);
 }
 
-/* The current directory may be on another file system than the last entry's. */
-static bool track_file_system(struct destination *d, const struct target *t)
+/* The current directory, and the `levels` above it. */
+static void add_changed_directories(struct destination *d, uint32_t levels)
 {
-	struct stat st;
+	char path[sizeof("/..") * PENDING_SYNCS_MAX] = ".";
 
-	if (stat(".", &st) != 0)
-		return failed(t, strerror(errno));
-	if (st.st_dev == d->unsynced_device)
-		return true;
-	if (!destination_sync(d))
-		return false;
-	d->unsynced_fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	d->unsynced_device = st.st_dev;
-	return true;
+	if (levels >= PENDING_SYNCS_MAX) {
+		d->unsynced.needs_file_system = true;
+		return;
+	}
+	pending_syncs_add(&d->unsynced, path);
+	for (size_t i = 0; i < levels; i++) {
+		memcpy(path + strlen(path), "/..", sizeof("/.."));
+		pending_syncs_add(&d->unsynced, path);
+	}
 }
 
 bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
@@ -303,8 +298,9 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
-	if (!enter_parent(d, &t, entry->name) || !track_file_system(d, &t))
+	if (!enter_parent(d, &t, entry->name) || !pending_syncs_enter(&d->unsynced))
 		return false;
+	add_changed_directories(d, t.new_parents);
 	if (entry->kind != TAR_DIRECTORY)
 		return write_file(d, &t, unchanged);
 	/* Directories stay writable, so that they can be filled and removed. */
@@ -312,6 +308,8 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 
 	if (created)
 		defer(d, &t);
+	if (created && !why)
+		add_changed_directories(d, 0);
 	return !why || failed(&t, why);
 }
 
@@ -319,7 +317,7 @@ void destination_close(struct destination *d)
 {
 	for (size_t i = 0; i < d->deferred_count; i++) {
 		const struct deferred_entry *entry = &d->deferred[i];
-		struct target t;
+		struct target t = {0};
 
 		if (enter_parent(d, &t, entry->name))
 			set_mtime(t.base, entry->mtime);
@@ -327,7 +325,6 @@ void destination_close(struct destination *d)
 	}
 	free(d->deferred);
 	id_map_fini(&d->written);
-	if (d->unsynced_fd >= 0)
-		close(d->unsynced_fd);
+	pending_syncs_fini(&d->unsynced);
 	close(d->fd);
 }

@@ -8,13 +8,13 @@
 #include <time.h>
 
 #include "core/base/id_map.h"
+#include "sched/archive/pending_syncs.h"
 #include "sched/archive/tar_reader.h"
 
 struct destination {
 	int fd;
 	uint64_t submitted_us; /* on this machine's clock; 0 if it is unknown */
-	int unsynced_fd;       /* a directory in the file system being written, or -1 */
-	dev_t unsynced_device;
+	struct pending_syncs unsynced;
 	struct id_map written; /* a set of digest_name() */
 	/* New directories, whose times later entries change. */
 	struct deferred_entry {
