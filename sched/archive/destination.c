@@ -21,6 +21,7 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
+#include "sched/archive/file_digest.h"
 #include "sched/report/report.h"
 
 #define KEPT_SUFFIX_MAX 20
@@ -204,10 +205,11 @@ static bool is_edited(const struct destination *d, const struct target *t, const
 
 	if (id_is_none(uploaded) && (d->submitted_us == 0 || changed_us < d->submitted_us))
 		return false;
+	if (path_has_digest(t->base, uploaded))
+		return false;
 	const struct id digest = digest_path(t->base);
 
-	return id_is_none(digest) ||
-	       (!id_equal(digest, uploaded) && !id_equal(digest, digest_path(t->temporary)));
+	return id_is_none(digest) || !id_equal(digest, digest_path(t->temporary));
 }
 
 /* A second link leaves no moment without the file. Not every file system has links. */
