@@ -28,8 +28,7 @@ static_assert(OUTBOX_BYTES_MAX > 8 * FRAME_MAX, "some whole frames fit one turn"
 
 struct large_item {
 	SLIST_ENTRY(large_item) link;
-	uint8_t *adopted; /* from outbox_adopt(); if NULL, the data is in `bytes` */
-	_Alignas(ALIGNMENT) uint8_t bytes[];
+	struct buffer storage; /* empty once it has been taken */
 };
 
 struct outbox {
@@ -39,8 +38,8 @@ struct outbox {
 	size_t block; /* index of the block being filled */
 	size_t used;  /* bytes used in that block */
 	SLIST_HEAD(, large_item) large_items;
-	struct bytes adopted; /* the last result of outbox_adopt() */
-	size_t bytes;         /* total data of all effects */
+	struct buffer *adopted; /* by the last outbox_adopt(), until an effect uses it */
+	size_t bytes;           /* total data of all effects */
 	struct buffer scratch;
 };
 
@@ -59,10 +58,10 @@ void outbox_clear(struct outbox *outbox)
 		struct large_item *item = SLIST_FIRST(&outbox->large_items);
 
 		SLIST_REMOVE_HEAD(&outbox->large_items, link);
-		free(item->adopted);
+		buffer_fini(&item->storage);
 		free(item);
 	}
-	outbox->adopted = (struct bytes){0};
+	outbox->adopted = NULL;
 	outbox->count = 0;
 	outbox->block = 0;
 	outbox->used = 0;
@@ -124,13 +123,13 @@ struct buffer *outbox_scratch(struct outbox *outbox)
 
 /* --- Arena --- */
 
-static void *arena_alloc_large(struct outbox *outbox, size_t len)
+static struct buffer *add_large_item(struct outbox *outbox, struct buffer storage)
 {
-	struct large_item *item = must_malloc(sizeof(*item) + len);
+	struct large_item *item = must_malloc(sizeof(*item));
 
-	item->adopted = NULL;
+	item->storage = storage;
 	SLIST_INSERT_HEAD(&outbox->large_items, item, link);
-	return item->bytes;
+	return &item->storage;
 }
 
 static void *arena_alloc(struct outbox *outbox, size_t len)
@@ -140,8 +139,12 @@ static void *arena_alloc(struct outbox *outbox, size_t len)
 	outbox->bytes += len;
 	must(outbox->bytes <= OUTBOX_BYTES_MAX);
 
-	if (len > LARGE_BYTES)
-		return arena_alloc_large(outbox, len);
+	if (len > LARGE_BYTES) {
+		const struct buffer storage = {
+			.data = must_malloc(len), .len = len, .capacity = len, .limit = len};
+
+		return add_large_item(outbox, storage)->data;
+	}
 	if (outbox->used + len > BLOCK_BYTES) {
 		outbox->block++;
 		outbox->used = 0;
@@ -161,23 +164,49 @@ struct bytes outbox_adopt(struct outbox *outbox, struct buffer *from)
 	must(from->len <= OUTBOX_BYTES_MAX - outbox->bytes);
 
 	outbox->bytes += from->len;
-	(void)arena_alloc_large(outbox, 0);
-	SLIST_FIRST(&outbox->large_items)->adopted = from->data;
-	outbox->adopted = buffer_bytes(from);
+	outbox->adopted = add_large_item(outbox, *from);
 	buffer_init(from, from->limit);
-	return outbox->adopted;
+	return buffer_bytes(outbox->adopted);
+}
+
+const uint8_t *outbox_keep(struct buffer *storage, struct bytes data, uint8_t **memory)
+{
+	if (storage != NULL) {
+		must(storage->data != NULL);
+		*memory = storage->data;
+		buffer_init(storage, storage->limit);
+		return data.data;
+	}
+	*memory = data.len > 0 ? memcpy(must_malloc(data.len), data.data, data.len) : NULL;
+	return *memory;
 }
 
 static struct bytes copy_bytes(struct outbox *outbox, struct bytes from)
 {
 	if (from.len == 0)
 		return BYTES("");
-	if (from.data == outbox->adopted.data && from.len == outbox->adopted.len)
-		return from;
 
 	void *data = arena_alloc(outbox, from.len);
 	memcpy(data, from.data, from.len);
 	return bytes_of(data, from.len);
+}
+
+/* Also sets the effect's `storage`. No two effects share one, because either may give it away. */
+static struct bytes copy_body(struct outbox *outbox, struct effect *to, struct bytes from)
+{
+	struct buffer *adopted = outbox->adopted;
+
+	if (adopted != NULL && from.len > 0 && from.data == adopted->data) {
+		must(from.len <= adopted->len);
+		to->storage = adopted;
+		outbox->adopted = NULL;
+		return from;
+	}
+	const struct bytes body = copy_bytes(outbox, from);
+
+	if (from.len > LARGE_BYTES)
+		to->storage = &SLIST_FIRST(&outbox->large_items)->storage;
+	return body;
 }
 
 static const char *copy_str(struct outbox *outbox, const char *from)
@@ -308,7 +337,7 @@ static void copy_disk(struct outbox *outbox, struct effect *to, const struct eff
 				    : copy_file_name(outbox, from->disk.file);
 	to->disk.to = from->kind == EFFECT_RENAME ? copy_file_name(outbox, from->disk.to) : NULL;
 	if (from->kind == EFFECT_APPEND || from->kind == EFFECT_PUT)
-		to->disk.body = copy_bytes(outbox, from->disk.body);
+		to->disk.body = copy_body(outbox, to, from->disk.body);
 	else
 		to->disk.body = BYTES("");
 }
@@ -328,6 +357,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 	struct effect *to = next_effect(outbox);
 
 	*to = *effect;
+	to->storage = NULL;
 	switch (effect->kind) {
 	case EFFECT_DATAGRAM:
 	case EFFECT_BEACON:
@@ -338,7 +368,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 		break;
 	case EFFECT_FRAME:
 		must(effect->frame.body.len <= FRAME_MAX);
-		to->frame.body = copy_bytes(outbox, effect->frame.body);
+		to->frame.body = copy_body(outbox, to, effect->frame.body);
 		break;
 	case EFFECT_APPEND:
 	case EFFECT_SYNC:
@@ -370,7 +400,7 @@ void outbox_add(struct outbox *outbox, const struct effect *effect)
 		break;
 	case EFFECT_DIAL:
 	case EFFECT_OUTPUT:
-		to->stream.body = copy_bytes(outbox, effect->stream.body);
+		to->stream.body = copy_body(outbox, to, effect->stream.body);
 		break;
 	case EFFECT_SPAWN:
 		to->spawn = copy_spawn(outbox, &effect->spawn);

@@ -115,6 +115,7 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		queue_link_effect(n, effect);
 		notify_router_link_closed(n, effect);
 		break;
+	case EFFECT_APPEND:
 	case EFFECT_SYNC:
 	case EFFECT_PUT:
 	case EFFECT_TRUNCATE:
@@ -125,6 +126,8 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 		must(effect->disk.token >> TOKEN_COMPONENT_SHIFT == 0);
 		if (tagged.disk.token)
 			tagged.disk.token |= tag;
+		if (effect->storage != NULL)
+			(void)outbox_adopt(n->outbox, effect->storage);
 		outbox_add(n->outbox, &tagged);
 		break;
 	case EFFECT_VERIFY:
@@ -152,7 +155,6 @@ static void dispatch_effect(struct node *n, enum component component, const stru
 	case EFFECT_LOG:
 		log_names_forward(&n->log_names, effect, n->outbox);
 		break;
-	case EFFECT_APPEND:
 	case EFFECT_MULTICAST_REJOIN:
 	case EFFECT_KEEPER:
 	case EFFECT_READY:

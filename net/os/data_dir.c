@@ -253,6 +253,17 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 		file->write_err = OK; /* the lost range has been rewritten */
 }
 
+enum err data_dir_append_result(struct file_cache *cache, const char *name)
+{
+	const struct cached_file *file = file_cache_find(cache, name);
+	struct stat st;
+
+	must(file != NULL);
+	if (file->write_err != OK)
+		return file->write_err;
+	return fstat(file->fd, &st) == 0 && st.st_nlink > 0 ? OK : ERR_NOT_FOUND;
+}
+
 void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len)
 {
 	const uint64_t stride = UINT64_C(8) << 20, start = offset - offset % stride;

@@ -70,6 +70,9 @@ void data_dir_create_lazy(struct data_dir *dir, struct file_cache *cache, const 
  * reported by the next data_dir_sync(). */
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve);
+/* Call right after an append. OK means that it and all earlier ones are in the file, though not
+ * durable. Returns ERR_NOT_FOUND if the file has been deleted. */
+MUST_USE enum err data_dir_append_result(struct file_cache *cache, const char *name);
 /* Call after each append to a large file. Starts writing it out early, so that its sync is short
  * and does not hold up those of the WAL. */
 void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len);

@@ -207,7 +207,7 @@ static void forward_request(struct router *r, const struct event *event,
 		router_respond_error(event, EXIT_USAGE, "the request is too large", outbox);
 	} else {
 		outbox_frame(outbox, to, names_node ? PURPOSE_BULK : PURPOSE_RPC, FRAME_REQUEST,
-			     forward->request_id, buffer_bytes(&encoded));
+			     forward->request_id, outbox_adopt(outbox, &encoded));
 	}
 }
 

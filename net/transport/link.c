@@ -180,6 +180,27 @@ static struct link *find_enrolment_link(const struct links *l, const struct peer
 	return link != NULL && (id_is_none(to->id) || id_equal(to->id, link->peer)) ? link : NULL;
 }
 
+/* `storage` holds the frame's body, or is NULL. */
+static enum err send_frame(struct links *l, struct link *link, const struct frame *frame,
+			   struct buffer *storage, struct outbox *outbox)
+{
+	if (!link->up)
+		return frame_encode(frame, &link->pending_frames);
+	if (link->channel.unencrypted && storage != NULL && frame->body.len > SCRATCH_RETAINED) {
+		uint8_t header[FRAME_HEADER_LEN];
+
+		frame_encode_header(frame, header);
+		outbox_output(outbox, link->conn, bytes_of(header, sizeof(header)));
+		(void)outbox_adopt(outbox, storage);
+		outbox_output(outbox, link->conn, frame->body);
+		return OK;
+	}
+	const enum err err = channel_send(&link->channel, frame, &l->scratch);
+
+	link_flush_scratch(l, link, outbox);
+	return err;
+}
+
 void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 		struct outbox *outbox)
 {
@@ -206,13 +227,10 @@ void links_send(struct links *l, uint64_t now_us, const struct effect *effect,
 			return;
 		}
 	}
-	enum err err = link->up ? channel_send(&link->channel, &frame, &l->scratch)
-				: frame_encode(&frame, &link->pending_frames);
-	if (err) {
+	if (send_frame(l, link, &frame, effect->storage, outbox) != OK) {
 		l->stats.refused_queue++;
 		return;
 	}
-	link_flush_scratch(l, link, outbox);
 	link_touch(l, link, now_us);
 	l->stats.frames_out++;
 }

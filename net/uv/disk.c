@@ -7,6 +7,7 @@
 #include <sys/queue.h>
 
 #include "core/base/must.h"
+#include "core/machine/outbox.h"
 #include "core/os/clock.h"
 #include "net/os/wal_prealloc.h"
 #include "sched/proto/job_files.h"
@@ -27,7 +28,8 @@ struct disk_op {
 	uint32_t reserve;
 	uint32_t len;        /* READ: bytes requested, then bytes read */
 	uint64_t free_bytes; /* result of a READ of length 0 */
-	uint8_t *data;       /* bytes to write, or the read buffer */
+	const uint8_t *data; /* bytes to write, or the read buffer */
+	uint8_t *memory;     /* the allocation that holds `data` */
 	size_t size;         /* of `data` */
 	char file[FILE_NAME_MAX + 1];
 	char to[FILE_NAME_MAX + 1]; /* RENAME */
@@ -144,6 +146,8 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 			data_dir_create_lazy(data_dir, file_cache, op->file);
 		data_dir_append(data_dir, file_cache, op->file, op->offset,
 				bytes_of(op->data, op->size), op->reserve);
+		if (op->token != 0)
+			op->err = data_dir_append_result(file_cache, op->file);
 		if (is_upload(op->file))
 			data_dir_write_behind(file_cache, op->file, op->offset, op->size);
 		return;
@@ -176,7 +180,7 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 	case EFFECT_READ:
 		op->free_bytes = op->len == 0 ? data_dir_free_bytes(data_dir) : 0;
 		if (op->len > 0)
-			op->err = data_dir_read(data_dir, op->file, op->offset, op->data, op->len,
+			op->err = data_dir_read(data_dir, op->file, op->offset, op->memory, op->len,
 						&op->len);
 		if (op->err == ERR_IO && is_file_fault(errno))
 			op->err = ERR_CORRUPT;
@@ -315,7 +319,7 @@ static void batch_done(uv_work_t *work, int status)
 		STAILQ_REMOVE_HEAD(&done, entry);
 		prealloc_start(lane->driver, op);
 		op_complete(&lane->driver->sink, op);
-		free(op->data);
+		free(op->memory);
 		free(op);
 	}
 }
@@ -354,19 +358,17 @@ static struct disk_op *op_new(const struct effect *effect)
 		must(effect->disk.len <= FRAME_MAX);
 		op->len = effect->disk.len;
 		op->size = effect->disk.len;
+		op->memory = op->size > 0 ? must_malloc(op->size) : NULL;
+		op->data = op->memory;
 	} else if (effect->kind == EFFECT_APPEND || effect->kind == EFFECT_PUT) {
 		op->size = effect->disk.body.len;
-	}
-	if (op->size > 0) {
-		op->data = must_malloc(op->size);
-		if (effect->kind != EFFECT_READ)
-			memcpy(op->data, effect->disk.body.data, op->size);
+		op->data = outbox_keep(effect->storage, effect->disk.body, &op->memory);
 	}
 	return op;
 }
 
-/* Fail a READ, or a PUT that has a token, with ERR_FULL if the lane's queue is full. An APPEND has
- * no completion event and is always accepted: its core bounds the data in flight, and would
+/* Fail a READ, or a PUT that has a token, with ERR_FULL if the lane's queue is full. An APPEND is
+ * always accepted: its core bounds the data in flight, and would
  * otherwise have to hold it in memory too. */
 static bool reject_if_full(struct disk_driver *d, const struct lane *lane,
 			   const struct effect *effect)

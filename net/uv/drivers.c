@@ -224,7 +224,8 @@ int drivers_dispatch(struct drivers *d, const struct effect *effect)
 			stream_dial(d->streams, effect->stream.conn, effect->stream.to);
 		return 0;
 	case EFFECT_OUTPUT:
-		stream_write(d->streams, effect->stream.conn, effect->stream.body);
+		stream_write_stored(d->streams, effect->stream.conn, effect->stream.body,
+				    effect->storage);
 		return 0;
 	case EFFECT_HANGUP:
 		stream_hangup(d->streams, effect->stream.conn);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
+#include "core/machine/outbox.h"
 #include "core/os/pages.h"
 #include "net/os/sockaddr.h"
 #include "net/uv/stream_internal.h"
@@ -25,7 +26,7 @@
 
 struct write_request {
 	uv_write_t request;
-	uint8_t data[];
+	uint8_t *memory[WRITE_BATCH_MAX]; /* holds the data; the unused ones are NULL */
 };
 
 /* --- connection table --- */
@@ -335,17 +336,24 @@ static void update_congestion(struct stream *stream, bool defer)
 		toggle_congestion(stream, defer);
 }
 
+static void write_request_free(struct write_request *request)
+{
+	for (uint32_t i = 0; i < WRITE_BATCH_MAX; i++)
+		free(request->memory[i]);
+	free(request);
+}
+
 static void on_written(uv_write_t *request, int status)
 {
 	struct stream *stream = request->handle->data;
 
-	free(request->data);
+	write_request_free(request->data);
 	if (status < 0 && status != UV_ECANCELED)
 		stream_close(stream, err_from_socket_errno(-status));
 	update_congestion(stream, false);
 }
 
-/* Copy the pending output beyond the first `sent` bytes to libuv's write queue. Closes the stream
+/* Move the pending output beyond the first `sent` bytes to libuv's write queue. Closes the stream
  * if the queue overflows. */
 static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 {
@@ -358,8 +366,10 @@ static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 		stream_close(stream, ERR_FULL);
 		return;
 	}
-	struct write_request *pending = must_malloc(sizeof *pending + remaining);
-	size_t offset = 0;
+	struct write_request *queued = must_calloc(1, sizeof *queued);
+	uv_buf_t rest[WRITE_BATCH_MAX];
+	uint32_t count = 0;
+
 	for (uint32_t i = 0; i < stream->pending_count; i++) {
 		uv_buf_t buf = stream->pending[i];
 
@@ -367,15 +377,15 @@ static void queue_unwritten(struct stream *stream, size_t sent, size_t total)
 			sent -= buf.len;
 			continue;
 		}
-		memcpy(pending->data + offset, buf.base + sent, buf.len - sent);
-		offset += buf.len - sent;
+		const struct bytes unsent = bytes_of(buf.base + sent, buf.len - sent);
+		const uint8_t *data = outbox_keep(stream->storage[i], unsent, &queued->memory[i]);
+
+		rest[count++] = uv_buf_init((char *)data, (unsigned int)unsent.len);
 		sent = 0;
 	}
-	must(offset == remaining);
-	uv_buf_t rest = uv_buf_init((char *)pending->data, (unsigned int)remaining);
-	pending->request.data = pending;
-	if (uv_write(&pending->request, &stream->stream, &rest, 1, on_written) != 0) {
-		free(pending);
+	queued->request.data = queued;
+	if (uv_write(&queued->request, &stream->stream, rest, count, on_written) != 0) {
+		write_request_free(queued);
 		stream_close(stream, ERR_CLOSED);
 	}
 	update_congestion(stream, true);
@@ -402,6 +412,12 @@ static void write_pending(struct stream *stream)
 
 void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 {
+	stream_write_stored(s, conn, body, NULL);
+}
+
+void stream_write_stored(struct streams *s, uint64_t conn, struct bytes body,
+			 struct buffer *storage)
+{
 	struct stream *stream = stream_find(s, conn);
 
 	if (stream == NULL || body.len == 0)
@@ -412,6 +428,7 @@ void stream_write(struct streams *s, uint64_t conn, struct bytes body)
 		return;
 	if (stream->pending_count == 0)
 		LIST_INSERT_HEAD(&s->dirty, stream, dirty_entry);
+	stream->storage[stream->pending_count] = storage;
 	stream->pending[stream->pending_count++] =
 		uv_buf_init((char *)body.data, (unsigned int)body.len);
 }

@@ -54,6 +54,10 @@ void stream_dial_session(struct streams *s, uint64_t conn, struct bytes name);
 /* Queue `body`, which must stay valid until stream_flush() has written or copied it. An unknown
  * `conn` is ignored, since the connection may just have closed. */
 void stream_write(struct streams *s, uint64_t conn, struct bytes body);
+/* The same for an effect's body. What the socket does not take at once is not copied: the stream
+ * takes `storage`, unless that is NULL. */
+void stream_write_stored(struct streams *s, uint64_t conn, struct bytes body,
+			 struct buffer *storage);
 void stream_hangup(struct streams *s, uint64_t conn);
 void stream_flush(struct streams *s);
 /* Release the pages of the read buffer. */

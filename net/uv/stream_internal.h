@@ -27,7 +27,8 @@ struct stream {
 	bool suppress_events; /* a failed dial gets no EVENT_CLOSED */
 	bool congested;       /* as last reported to the node */
 	uint32_t pending_count;
-	uv_buf_t pending[WRITE_BATCH_MAX]; /* borrowed until stream_flush() */
+	uv_buf_t pending[WRITE_BATCH_MAX];       /* borrowed until stream_flush() */
+	struct buffer *storage[WRITE_BATCH_MAX]; /* of each of those, or NULL */
 	union {
 		uv_connect_t connect;
 		uv_shutdown_t shutdown;

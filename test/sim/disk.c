@@ -357,12 +357,12 @@ static enum err perform(struct files *f, const struct operation *op)
 		if (f->full && !has_room(file, op)) {
 			file->lost = file->broken && file->lost < op->at ? file->lost : op->at;
 			file->broken = true;
-			return OK;
+			return ERR_NO_SPACE;
 		}
 		if (op->at <= file->lost)
 			file->broken = false;
 		write_at(file, op->at, bytes_of(op->bytes, op->size), true);
-		return OK;
+		return file->broken ? ERR_NO_SPACE : OK;
 	case EFFECT_SYNC:
 		file = op->lazy ? NULL : file_find(f, op->name);
 		if (file && file->broken)

@@ -14,6 +14,7 @@
 
 static struct trial trial;
 static uint64_t local_stream;
+static struct frame_reader local_frames;
 
 static void record_response(struct bytes body)
 {
@@ -164,6 +165,7 @@ int trial_call_local(struct trial *t, struct host *at, uint32_t uid, struct rpc_
 		frame_encode(&(struct frame){FRAME_REQUEST, 1, buffer_bytes(&t->body)}, &encoded);
 	must(err == OK);
 	t->s->local_uid = uid;
+	frame_reader_init(&local_frames);
 	local_stream = wire_local(t->s, at);
 	wire_local_write(t->s, local_stream, buffer_bytes(&encoded));
 	buffer_fini(&encoded);
@@ -171,19 +173,17 @@ int trial_call_local(struct trial *t, struct host *at, uint32_t uid, struct rpc_
 	for (uint32_t ms = 0; ms < LOCAL_REPLY_MS && t->response_code == TRIAL_NO_RESPONSE; ms++)
 		trial_run(t, 1);
 	local_stream = 0;
+	frame_reader_fini(&local_frames);
 	return t->response_code;
 }
 
 bool trial_read(uint64_t stream, struct bytes bytes)
 {
-	struct frame_reader reader;
 	struct frame frame;
 
 	if (stream != local_stream)
 		return false;
-	frame_reader_init(&reader);
-	if (frame_reader_next(&reader, &bytes, &frame) == OK)
+	if (frame_reader_next(&local_frames, &bytes, &frame) == OK)
 		record_response(frame.body);
-	frame_reader_fini(&reader);
 	return true;
 }
