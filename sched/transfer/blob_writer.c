@@ -80,13 +80,12 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 	if (w->state != BLOB_PENDING || data.len == 0)
 		return;
 	blob_hash_update(&w->hash, data);
-	const struct effect append = {.kind = EFFECT_APPEND,
-				      .disk = {.offset = w->id.size, .body = data}};
+	const struct effect append = {
+		.kind = EFFECT_APPEND,
+		.disk = {.offset = w->id.size, .body = data, .token = w->token}};
 
 	add_lazy_effect(w, append, outbox);
 	w->id.size += data.len;
-	/* An append has no completion. Reading its last byte tells when it has happened. */
-	outbox_read(outbox, partial_path(w).s, w->id.size - 1, 1, w->token);
 	w->unwritten++;
 }
 
@@ -143,7 +142,12 @@ static void handle_disk(struct blob_writer *w, const struct event *event, struct
 {
 	const enum err err = event->disk.err;
 
-	if (w->phase == WRITER_SYNCING && err == OK) {
+	if (w->unwritten > 0) { /* the appends complete before any later effect */
+		w->unwritten--;
+		if (err != OK)
+			w->state = BLOB_DISK_FAILED;
+		rename_if_cached(w, outbox);
+	} else if (w->phase == WRITER_SYNCING && err == OK) {
 		w->phase = WRITER_RENAMING;
 		outbox_rename(outbox, partial_path(w).s, blob_id_path(&w->id).s, w->token);
 	} else if (w->phase == WRITER_RENAMING && (err == OK || err == ERR_EXISTS)) {
@@ -169,12 +173,6 @@ void blob_writer_step(struct blob_writer *w, const struct event *event, struct o
 {
 	if (!w || w->state != BLOB_PENDING)
 		return;
-	if (event->kind == EVENT_DISK && event->disk.token == w->token) {
+	if (event->kind == EVENT_DISK && event->disk.token == w->token)
 		handle_disk(w, event, outbox);
-	} else if (event->kind == EVENT_READ && event->read.token == w->token) {
-		w->unwritten--;
-		if (event->read.err != OK || event->read.body.len != 1)
-			w->state = BLOB_DISK_FAILED;
-		rename_if_cached(w, outbox);
-	}
 }

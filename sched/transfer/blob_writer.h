@@ -36,5 +36,5 @@ bool blob_writer_awaits_sync(const struct blob_writer *w);
 void blob_writer_sync(struct blob_writer *w, struct outbox *outbox);
 /* The file for a read that is requested now. */
 struct blob_text blob_writer_path(const struct blob_writer *w);
-/* Handle an EVENT_DISK or EVENT_READ if it is for this writer, which may be NULL. */
+/* Handle an EVENT_DISK if it is for this writer, which may be NULL. */
 void blob_writer_step(struct blob_writer *w, const struct event *event, struct outbox *outbox);

@@ -58,6 +58,7 @@ static void execute_on_disk(const struct effect *effect)
 		snprintf(file->name, sizeof(file->name), "%s", effect->disk.file);
 		file->len = effect->disk.body.len;
 		memcpy(file->data, effect->disk.body.data, file->len);
+		transfer_step(w.t, &event, w.outbox);
 		return;
 	}
 	if (effect->kind == EFFECT_READ)

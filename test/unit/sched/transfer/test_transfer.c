@@ -48,6 +48,9 @@ static void execute(const struct effect *effect)
 		event.read.token = effect->disk.token;
 		event.read.body = bytes_of(content, effect->disk.len);
 		transfer_step(f.t, &event, f.outbox);
+	} else if (effect->kind == EFFECT_APPEND) {
+		event.disk.token = effect->disk.token;
+		transfer_step(f.t, &event, f.outbox);
 	} else if (effect->kind == EFFECT_SYNC || effect->kind == EFFECT_RENAME) {
 		event.disk.token = effect->disk.token;
 		event.disk.err = f.sync_result;
