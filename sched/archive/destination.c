@@ -24,8 +24,10 @@
 #include "sched/archive/file_digest.h"
 #include "sched/report/report.h"
 
-#define KEPT_SUFFIX_MAX 20
-#define DIRECTORY_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
+#define WRITEBACK_BYTES    (8u << 20)
+#define WRITEBACK_FILE_MIN (256u << 10)
+#define KEPT_SUFFIX_MAX    20
+#define DIRECTORY_FLAGS    (O_PATH | O_DIRECTORY | O_CLOEXEC)
 
 /* The entry that is being written. */
 struct target {
@@ -159,10 +161,22 @@ bool destination_is_abandoned(void)
 	return sigpending(&pending) == 0 && sigismember(&pending, SIGINT) == 1;
 }
 
+/* Let the disk write during the download, so that the final sync has little left to do. Small files
+ * are left to that sync, which writes them together. */
+static void start_writeback(int fd, uint64_t *started, uint64_t end, uint64_t size)
+{
+	if (size < WRITEBACK_FILE_MIN || (end < size && end < *started + WRITEBACK_BYTES))
+		return;
+	(void)sync_file_range(fd, (off_t)*started, (off_t)(end - *started), SYNC_FILE_RANGE_WRITE);
+	*started = end;
+}
+
 /* Holes are not written. */
 static bool copy_content(const struct target *t, int fd)
 {
 	struct tar_piece piece;
+	uint64_t end = 0;     /* of the data so far */
+	uint64_t started = 0; /* the disk is writing the file up to here */
 
 	while (tar_reader_read(t->in, &piece)) {
 		for (size_t done = 0; done < piece.data.len;) {
@@ -173,11 +187,15 @@ static bool copy_content(const struct target *t, int fd)
 				return failed(t, strerror(errno));
 			done += (size_t)n;
 		}
+		end = piece.offset + piece.data.len;
+		start_writeback(fd, &started, end, t->entry->size);
 	}
 	if (tar_reader_error(t->in) && destination_is_abandoned())
 		return false;
 	if (tar_reader_error(t->in))
 		return failed(t, "the download ended early, or the archive is damaged");
+	if (end == t->entry->size)
+		return true;
 	return ftruncate(fd, (off_t)t->entry->size) == 0 || failed(t, strerror(errno));
 }
 
