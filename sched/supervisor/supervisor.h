@@ -4,7 +4,7 @@
 #include "sched/supervisor/command.h"
 #include "sched/supervisor/writers.h"
 
-/* The steps that need libarchive, which is slow to load: only witan-files has them. They work in the
+/* The steps of a job with files: only witan-files has them. They work in the
  * current directory, and report their failures. */
 struct file_steps {
 	/* Unpack the upload and the inputs, and restore the checkpoint. */
