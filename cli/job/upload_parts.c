@@ -6,14 +6,14 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/proto/pack_head.h"
 
 struct server {
 	const struct parts_exchange *x;
-	struct buffer body, hashes;
+	struct buffer body;
 	/* The part that the director has been asked about; empty if there is none. Holding it until the
 	 * next one is ready gives the answer time to arrive. */
 	struct buffer held;
@@ -70,7 +70,7 @@ static struct blob_id plain_id(struct bytes content)
 
 static int send_part(const struct server *s, struct bytes content, const struct blob_id *id)
 {
-	const struct upload_write write = {.data = content, .continues = true};
+	const struct upload_write write = {.data = content, .continues = true, .is_pack = true};
 
 	return upload_stream_put(s->x->stream, write, id, s->x->meter);
 }
@@ -95,9 +95,13 @@ static int release_held(struct server *s, struct blob_id *next)
 
 static int store_part(struct server *s)
 {
-	struct blob_id id = plain_id(buffer_bytes(&s->body));
+	const uint32_t head_size = pack_head_size(buffer_bytes(&s->body));
 
-	buffer_must_append(&s->hashes, bytes_of(id.hash, sizeof(id.hash)));
+	if (head_size == 0 || head_size >= s->body.len)
+		return client_fail(s->x->stream->c, EXIT_ERROR,
+				   "witan-files is of another version");
+	struct blob_id id = pack_head_id(buffer_bytes(&s->body));
+
 	if (!s->x->asks_first)
 		return send_part(s, buffer_bytes(&s->body), &id);
 	const int code = release_held(s, &id);
@@ -128,11 +132,6 @@ static int handle_message(struct server *s, enum prepare_message kind)
 
 	if (kind == PREPARE_PART)
 		return store_part(s);
-	if (kind == PREPARE_IDS) {
-		answer(s, buffer_bytes(&s->hashes));
-		buffer_clear(&s->hashes);
-		return EXIT_OK;
-	}
 	if (kind == 0) /* witan-files has failed, or the user has interrupted */
 		return EXIT_OK;
 	int code = release_held(s, NULL);
@@ -157,14 +156,11 @@ int upload_parts_serve(const struct parts_exchange *exchange, enum prepare_messa
 	buffer_init(&s.body, PREPARE_MESSAGE_MAX);
 	buffer_init(&s.held, PREPARE_MESSAGE_MAX);
 	exchange->stream->takes_no_parts = false;
-	buffer_init(&s.hashes, PREPARE_MESSAGE_MAX);
 	do {
 		*last = receive_message(&s);
 		code = handle_message(&s, *last);
-	} while (code == EXIT_OK &&
-		 (*last == PREPARE_QUERY || *last == PREPARE_PART || *last == PREPARE_IDS));
+	} while (code == EXIT_OK && (*last == PREPARE_QUERY || *last == PREPARE_PART));
 	buffer_fini(&s.body);
-	buffer_fini(&s.hashes);
 	buffer_fini(&s.held);
 	if (!exchange->stream->takes_no_parts)
 		return code;

@@ -10,6 +10,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/archive/chunker.h"
+#include "sched/archive/file_digest.h"
 #include "sched/archive/manifest.h"
 #include "sched/proto/blob_parts.h"
 #include "sched/report/report.h"
@@ -135,23 +136,22 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint
 	}
 }
 
-static struct id add_chunk(struct chunk_store *s, struct bytes data, uint64_t file_offset,
-			   bool of_large_file)
+static void add_chunk(struct chunk_store *s, struct bytes data, uint64_t file_offset,
+		      bool of_large_file)
 {
-	struct indexed_chunk chunk = {.file_offset = file_offset, .len = (uint32_t)data.len};
-
-	crypto_generichash(chunk.digest.b, sizeof(chunk.digest.b), data.data, data.len, NULL, 0);
+	const struct pack_segment segment = pack_segment_of(data);
+	struct indexed_chunk chunk = {
+		.digest = chunk_digest(&segment), .file_offset = file_offset, .len = segment.len};
 	const uint32_t known = id_map_find(&s->chunks_by_digest, chunk.digest);
 
 	if (known != ID_MAP_NONE) {
 		chunk.pack = s->index.chunks[known].pack;
 		chunk.pack_offset = s->index.chunks[known].pack_offset;
 	} else {
-		pack_writer_add(&s->writer, &chunk, data.data, of_large_file);
+		pack_writer_add(&s->writer, &chunk, &segment, data.data, of_large_file);
 		(void)!id_map_add(&s->chunks_by_digest, chunk.digest, s->index.chunk_count);
 	}
 	upload_index_add_chunk(&s->index, &chunk);
-	return chunk.digest;
 }
 
 /* Returns the bytes used. Unless `is_end`, it leaves those whose chunk may go on. */
@@ -179,7 +179,8 @@ uint32_t chunk_store_add_bytes(struct chunk_store *s, struct bytes content)
 }
 
 struct file_reader {
-	crypto_generichash_state hash; /* of a file that has several chunks */
+	crypto_generichash_state hash; /* of a sparse file's content */
+	bool is_sparse;
 	const char *path;
 	int fd;
 	uint64_t size;
@@ -207,7 +208,8 @@ static bool add_data(struct chunk_store *s, struct file_reader *r, uint64_t offs
 
 		if (!read_exactly(r, r->block + kept, len, offset))
 			return false;
-		crypto_generichash_update(&r->hash, r->block + kept, len);
+		if (r->is_sparse)
+			crypto_generichash_update(&r->hash, r->block + kept, len);
 		const size_t used = add_chunks(s, bytes_of(r->block, kept + len), offset - kept,
 					       offset + len == end, r->size > CHUNK_MAX);
 
@@ -242,24 +244,31 @@ static void find_data(const struct file_reader *r, uint64_t offset, uint64_t *st
 	*end = hole > (off_t)*start ? min_u64((uint64_t)hole, r->size) : r->size;
 }
 
-static bool add_content(struct chunk_store *s, struct file_reader *r, bool has_holes,
-			struct id *digest)
+static bool add_sparse(struct chunk_store *s, struct file_reader *r, struct id *digest)
 {
-	if (r->size > 0 && r->size <= CHUNK_MAX && !has_holes) {
-		if (!read_exactly(r, r->block, (size_t)r->size, 0))
-			return false;
-		*digest = add_chunk(s, bytes_of(r->block, (size_t)r->size), 0, false);
-		return true;
-	}
 	crypto_generichash_init(&r->hash, NULL, 0, sizeof(digest->b));
-	for (uint64_t offset = 0, start = 0, end = r->size; offset < r->size; offset = end) {
-		if (has_holes)
-			find_data(r, offset, &start, &end);
+	for (uint64_t offset = 0, start, end; offset < r->size; offset = end) {
+		find_data(r, offset, &start, &end);
 		hash_hole(r, start - offset);
 		if (!add_data(s, r, start, end))
 			return false;
 	}
 	crypto_generichash_final(&r->hash, digest->b, sizeof(digest->b));
+	return true;
+}
+
+static bool add_dense(struct chunk_store *s, struct file_reader *r, struct id *digest)
+{
+	const uint32_t first = s->index.chunk_count;
+
+	if (r->size > 0 && r->size <= CHUNK_MAX) {
+		if (!read_exactly(r, r->block, (size_t)r->size, 0))
+			return false;
+		add_chunk(s, bytes_of(r->block, (size_t)r->size), 0, false);
+	} else if (!add_data(s, r, 0, r->size)) {
+		return false;
+	}
+	*digest = file_digest_of_chunks(&s->index, first);
 	return true;
 }
 
@@ -272,9 +281,11 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 	if (fstat(r->fd, &st) != 0)
 		return report("cannot read %s: %s", r->path, strerror(errno));
 	const bool shows_changes = change_detection_covers(&s->changes, r->fd, &st);
-	const bool has_holes = r->size > PACK_ALIGNMENT && st.st_blocks < st.st_size / S_BLKSIZE;
 
-	if (!add_content(s, r, has_holes, &file->digest))
+	/* A file system that compresses also uses fewer blocks. */
+	r->is_sparse = r->size > PACK_ALIGNMENT && st.st_blocks < st.st_size / S_BLKSIZE &&
+		       lseek(r->fd, 0, SEEK_HOLE) < st.st_size;
+	if (!(r->is_sparse ? add_sparse(s, r, &file->digest) : add_dense(s, r, &file->digest)))
 		return false;
 	if (fstat(r->fd, &st) != 0)
 		return report("cannot read %s: %s", r->path, strerror(errno));

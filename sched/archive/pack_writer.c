@@ -1,33 +1,41 @@
-/* Builds one compressed and one raw pack at a time, in memory. */
+/* Builds two packs at a time, in memory. */
 #include "sched/archive/pack_writer.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "core/base/grow.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/archive/manifest.h"
 #include "sched/report/report.h"
 
-/* Each pack costs two syncs on every node. A client without a cache sends whole packs. */
+/* Each pack costs a file and a sync on every scheduler. A client without a cache sends whole packs. */
 #define PACK_AVERAGE_MIN (4u << 20)
 #define PACK_AVERAGE_MAX (64u << 20)
 #define PACKS_WANTED     256u
 #define ZSTD_LEVEL       1
 #define SAMPLE_BYTES     4096u
+/* Compression has to save this fraction. */
+#define SAVING_DIVISOR 16u
 
-void cli_send(enum prepare_message kind, struct bytes body)
+static void send_pieces(enum prepare_message kind, struct bytes first, struct bytes second)
 {
 	uint8_t header[PREPARE_HEADER_SIZE] = {(uint8_t)kind};
 
-	put_u32(header + 1, (uint32_t)body.len);
+	put_u32(header + 1, (uint32_t)(first.len + second.len));
 	if (!fd_write_all(STDIN_FILENO, bytes_of(header, sizeof(header))) ||
-	    !fd_write_all(STDIN_FILENO, body))
+	    !fd_write_all(STDIN_FILENO, first) || !fd_write_all(STDIN_FILENO, second))
 		_exit(EXIT_ERROR);
+}
+
+void cli_send(enum prepare_message kind, struct bytes body)
+{
+	send_pieces(kind, body, BYTES(""));
 }
 
 void cli_receive(void *answer, size_t len)
@@ -59,13 +67,16 @@ void pack_writer_init(struct pack_writer *w, struct upload_index *index, uint32_
 	must(w->zstd && w->trial);
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_windowLog, PACK_WINDOW_LOG);
-	buffer_init(&w->compressed.content, PREPARE_MESSAGE_MAX);
-	buffer_init(&w->raw.content, PREPARE_MESSAGE_MAX);
+	buffer_init(&w->aligned.body, PREPARE_MESSAGE_MAX);
+	buffer_init(&w->aligned.segments, PACK_HEAD_SIZE_MAX);
+	buffer_init(&w->mixed.body, PREPARE_MESSAGE_MAX);
+	buffer_init(&w->mixed.segments, PACK_HEAD_SIZE_MAX);
+	buffer_init(&w->frame, PREPARE_MESSAGE_MAX);
 }
 
-static uint8_t *reserve(struct open_pack *pack, size_t len)
+static uint8_t *reserve(struct buffer *buffer, size_t len)
 {
-	uint8_t *space = buffer_reserve(&pack->content, len);
+	uint8_t *space = buffer_reserve(buffer, len);
 
 	if (!space) {
 		report("cannot pack the files: %s", strerror(ENOMEM));
@@ -74,33 +85,42 @@ static uint8_t *reserve(struct open_pack *pack, size_t len)
 	return space;
 }
 
-static void compress(struct pack_writer *w, struct bytes data, ZSTD_EndDirective directive)
+/* Returns the body to store. A compressed one is a single segment, because nodes must be able to
+ * check it without zstd. Hashing that is not worth a small saving. */
+static struct bytes try_to_compress(struct pack_writer *w, struct open_pack *pack)
 {
-	ZSTD_inBuffer in = {data.data, data.len, 0};
+	const struct bytes raw = buffer_bytes(&pack->body);
+	const size_t room = ZSTD_compressBound(raw.len);
+	uint8_t *frame = reserve(&w->frame, room);
+	const size_t len = ZSTD_compress2(w->zstd, frame, room, raw.data, raw.len);
 
-	for (bool more = true; more;) {
-		const size_t room = ZSTD_CStreamOutSize();
-		ZSTD_outBuffer out = {reserve(&w->compressed, room), room, 0};
-		const size_t unflushed = ZSTD_compressStream2(w->zstd, &out, &in, directive);
+	must(!ZSTD_isError(len));
+	if (len > raw.len + pack->segments.len - raw.len / SAVING_DIVISOR)
+		return raw;
+	const struct pack_segment segment = pack_segment_of(bytes_of(frame, len));
 
-		must(!ZSTD_isError(unflushed));
-		w->compressed.content.len += out.pos;
-		more = directive == ZSTD_e_end ? unflushed > 0 : in.pos < in.size;
-	}
+	buffer_clear(&pack->segments);
+	pack_segment_append(&pack->segments, &segment);
+	return bytes_of(frame, len);
 }
 
 static void end_pack(struct pack_writer *w, struct open_pack *pack)
 {
+	AUTO_BUFFER head = BUFFER_INIT(PACK_HEAD_SIZE_MAX);
+
 	if (!pack->is_open)
 		return;
-	if (pack == &w->compressed)
-		compress(w, BYTES(""), ZSTD_e_end);
-	cli_send(PREPARE_PART, buffer_bytes(&pack->content));
-	w->index->packs[pack->number] =
-		(struct indexed_pack){.size = pack->content.len, .raw_size = pack->raw_size};
-	GROW(w->sent, w->sent_capacity, w->sent_count + 1, 64);
-	w->sent[w->sent_count++] = pack->number;
-	buffer_clear(&pack->content);
+	const bool is_aligned = pack == &w->aligned;
+	const struct bytes body = is_aligned ? buffer_bytes(&pack->body) : try_to_compress(w, pack);
+	struct indexed_pack *indexed = &w->index->packs[pack->number];
+
+	pack_head_encode(buffer_bytes(&pack->segments), body,
+			 is_aligned ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
+	*indexed = (struct indexed_pack){.size = head.len + body.len, .raw_size = pack->raw_size};
+	crypto_generichash(indexed->hash, sizeof(indexed->hash), head.data, head.len, NULL, 0);
+	send_pieces(PREPARE_PART, buffer_bytes(&head), body);
+	buffer_clear(&pack->body);
+	buffer_clear(&pack->segments);
 	pack->raw_size = 0;
 	pack->is_open = false;
 }
@@ -110,43 +130,56 @@ static bool compresses(struct pack_writer *w, struct bytes data)
 	uint8_t out[SAMPLE_BYTES];
 	const size_t len = data.len < SAMPLE_BYTES ? data.len : SAMPLE_BYTES;
 
-	return !ZSTD_isError(ZSTD_compressCCtx(w->trial, out, len - len / 16,
+	return !ZSTD_isError(ZSTD_compressCCtx(w->trial, out, len - len / SAVING_DIVISOR,
 					       data.data + (data.len - len) / 2, len, ZSTD_LEVEL));
 }
 
-/* Returns the chunk's offset. */
-static uint32_t append_raw(struct open_pack *pack, struct bytes data, uint64_t file_offset)
+static void append_segment(struct open_pack *pack, const struct pack_segment *segment,
+			   const uint8_t *data)
 {
-	const size_t magic = pack->content.len == 0 ? BYTES(RAW_PACK_MAGIC).len : 0;
-	const size_t padding = (size_t)((file_offset - pack->content.len - magic) % PACK_ALIGNMENT);
-	uint8_t *space = reserve(pack, magic + padding + data.len);
-
-	memcpy(space, BYTES(RAW_PACK_MAGIC).data, magic);
-	memset(space + magic, 0, padding);
-	memcpy(space + magic + padding, data.data, data.len);
-	pack->content.len += magic + padding + data.len;
-	return (uint32_t)(pack->content.len - data.len);
+	memcpy(reserve(&pack->body, segment->len), data, segment->len);
+	pack->body.len += segment->len;
+	pack_segment_append(&pack->segments, segment);
 }
 
-void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk, const uint8_t *data,
-		     bool of_large_file)
+/* For the bytes that belong to no chunk. */
+static void append_filler(struct open_pack *pack, struct bytes filler)
 {
-	const struct bytes content = bytes_of(data, chunk->len);
-	struct open_pack *pack =
-		of_large_file && !compresses(w, content) ? &w->raw : &w->compressed;
-	const uint32_t size_min = w->average_size / 4, size_max = 3 * w->average_size;
+	if (filler.len == 0)
+		return;
+	const struct pack_segment segment = pack_segment_of(filler);
 
-	if (!pack->is_open)
+	append_segment(pack, &segment, filler.data);
+}
+
+/* The next chunk may need two segments. */
+static bool is_full(const struct pack_writer *w, const struct open_pack *pack)
+{
+	return pack->body.len >= 3 * (size_t)w->average_size ||
+	       pack->segments.len / PACK_SEGMENT_SIZE + 2 > PACK_SEGMENTS_MAX;
+}
+
+void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
+		     const struct pack_segment *segment, const uint8_t *data, bool of_large_file)
+{
+	static const uint8_t zeros[PACK_ALIGNMENT];
+	const bool is_aligned = of_large_file && !compresses(w, bytes_of(data, chunk->len));
+	struct open_pack *pack = is_aligned ? &w->aligned : &w->mixed;
+	const uint32_t size_min = w->average_size / 4;
+
+	if (!pack->is_open) {
 		pack->number = upload_index_add_pack(w->index, &(struct indexed_pack){0});
-	pack->is_open = true;
+		pack->is_open = true;
+		append_filler(pack, BYTES(RAW_PACK_MAGIC));
+	}
+	if (is_aligned)
+		append_filler(pack, bytes_of(zeros, (size_t)((chunk->file_offset - pack->body.len) %
+							     PACK_ALIGNMENT)));
 	chunk->pack = pack->number;
-	chunk->pack_offset = pack->raw_size;
-	if (pack == &w->raw)
-		chunk->pack_offset = append_raw(pack, content, chunk->file_offset);
-	else
-		compress(w, content, ZSTD_e_continue);
+	chunk->pack_offset = (uint32_t)pack->body.len;
+	append_segment(pack, segment, data);
 	pack->raw_size += chunk->len;
-	if (pack->raw_size >= size_max || pack->content.len >= size_max ||
+	if (is_full(w, pack) ||
 	    (pack->raw_size >= size_min &&
 	     get_u64(chunk->digest.b) % (w->average_size - size_min) < chunk->len))
 		end_pack(w, pack);
@@ -154,19 +187,17 @@ void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk, const u
 
 void pack_writer_flush(struct pack_writer *w)
 {
-	end_pack(w, &w->compressed);
-	end_pack(w, &w->raw);
-	cli_send(PREPARE_IDS, BYTES(""));
-	for (uint32_t i = 0; i < w->sent_count; i++)
-		cli_receive(w->index->packs[w->sent[i]].hash, BLOB_HASH_SIZE);
-	w->sent_count = 0;
+	end_pack(w, &w->mixed);
+	end_pack(w, &w->aligned);
 }
 
 void pack_writer_fini(struct pack_writer *w)
 {
 	ZSTD_freeCCtx(w->zstd);
 	ZSTD_freeCCtx(w->trial);
-	buffer_fini(&w->compressed.content);
-	buffer_fini(&w->raw.content);
-	free(w->sent);
+	buffer_fini(&w->aligned.body);
+	buffer_fini(&w->aligned.segments);
+	buffer_fini(&w->mixed.body);
+	buffer_fini(&w->mixed.segments);
+	buffer_fini(&w->frame);
 }

@@ -6,11 +6,13 @@
 #include <zstd.h>
 
 #include "sched/archive/upload_index.h"
+#include "sched/proto/pack_head.h"
 #include "sched/proto/prepare_protocol.h"
 
 struct open_pack {
-	struct buffer content;
-	uint32_t number; /* in the index */
+	struct buffer body;     /* as in a raw pack */
+	struct buffer segments; /* of that body */
+	uint32_t number;        /* in the index */
 	uint32_t raw_size;
 	bool is_open;
 };
@@ -18,18 +20,18 @@ struct open_pack {
 struct pack_writer {
 	struct upload_index *index;
 	uint32_t average_size;
-	struct open_pack compressed, raw;
+	struct open_pack aligned; /* chunks of large files that do not compress */
+	struct open_pack mixed;   /* the others; it is compressed if that pays */
+	struct buffer frame;      /* the compressed body */
 	ZSTD_CCtx *zstd, *trial;
-	uint32_t *sent; /* the packs whose hash is still unknown */
-	uint32_t sent_count, sent_capacity;
 };
 
 /* Larger packs keep the number of parts down in a large upload. */
 uint32_t pack_average_size(uint64_t upload_size);
 void pack_writer_init(struct pack_writer *w, struct upload_index *index, uint32_t average_size);
 /* Sets the chunk's place. A chunk `of_large_file` is stored raw unless it compresses. */
-void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk, const uint8_t *data,
-		     bool of_large_file);
+void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
+		     const struct pack_segment *segment, const uint8_t *data, bool of_large_file);
 /* End the open packs. Afterwards the index has the hashes of all. */
 void pack_writer_flush(struct pack_writer *w);
 void pack_writer_fini(struct pack_writer *w);

@@ -19,7 +19,7 @@
 #include "sched/proto/blob_parts.h"
 
 /* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes. */
-#define CACHE_VERSION  0x77750002u
+#define CACHE_VERSION  0x77750003u
 #define CACHE_SIZE_MAX (1u << 30)
 #define CHECKSUM_SIZE  16u
 /* Schedulers keep unused packs for a day, unless a service needs them. */

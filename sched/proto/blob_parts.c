@@ -19,17 +19,17 @@ static int compare_hashes(const void *left, const void *right)
 
 enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out)
 {
-	const size_t size = OLD_HEADER_SIZE + count * RECORD_SIZE;
+	const size_t size = HEADER_SIZE + count * RECORD_SIZE;
 	uint8_t *data = count <= BLOB_PARTS_MAX ? buffer_reserve(out, size) : NULL;
 
 	if (!data)
 		return ERR_FULL;
 	if (count > 1)
 		qsort(ids, count, sizeof(*ids), compare_hashes);
-	memcpy(data, OLD_MAGIC, MAGIC_SIZE);
-	put_u32(data + MAGIC_SIZE, count);
+	memcpy(data, MAGIC, MAGIC_SIZE);
+	put_u64(data + MAGIC_SIZE, count);
 	for (uint32_t i = 0; i < count; i++) {
-		uint8_t *record = data + OLD_HEADER_SIZE + i * RECORD_SIZE;
+		uint8_t *record = data + HEADER_SIZE + i * RECORD_SIZE;
 
 		memcpy(record, ids[i].hash, BLOB_HASH_SIZE);
 		put_u64(record + BLOB_HASH_SIZE, ids[i].size);

@@ -7,8 +7,7 @@
 
 enum prepare_message {
 	PREPARE_QUERY = 'q', /* a list of parts, answered like RPC_UPLOAD_QUERY */
-	PREPARE_PART = 'p',  /* the content of a part; not answered */
-	PREPARE_IDS = 'i',   /* empty; answered with the hash of each part since the last time */
+	PREPARE_PART = 'p',  /* a pack, with its head; not answered */
 
 	/* One of these is the last. */
 	PREPARE_ROOT = 'r',    /* the content of the root */

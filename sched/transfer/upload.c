@@ -188,7 +188,7 @@ void uploads_step(struct transfer *t, const struct event *event)
 static void answer_written(struct upload *upload, struct outbox *outbox)
 {
 	const struct blob_writer *w = upload->writer;
-	const bool is_complete = w->state == BLOB_READY || blob_writer_awaits_sync(w);
+	const bool is_complete = w->state != BLOB_PENDING || blob_writer_awaits_sync(w);
 
 	while (upload->appended > 0) {
 		const struct open_write *write = &upload->writes[0];
@@ -197,7 +197,10 @@ static void answer_written(struct upload *upload, struct outbox *outbox)
 		if (!is_complete && (write->last || upload->appended <= w->unwritten))
 			return;
 		if (write->last)
-			status = (struct blob_status){.state = w->state, .id = w->id};
+			status.state = w->state;
+		/* A pack that fails its CRC gets no id, which the client takes for a wrong one. */
+		if (write->last && w->state != BLOB_DAMAGED)
+			status.id = w->id;
 		caller_send_status(&write->caller, &status, outbox);
 		upload->appended--;
 		REMOVE_AT(upload->writes, upload->count, 0);
@@ -244,7 +247,7 @@ void uploads_turn(struct transfer *t)
 		struct upload *upload = &t->uploads[i];
 		const struct blob_writer *w = upload->writer;
 
-		if (w->state != BLOB_PENDING && w->state != BLOB_READY) {
+		if (blob_state_is_storage_failure(w->state)) {
 			fail_upload(t, upload);
 			continue;
 		}
@@ -255,7 +258,7 @@ void uploads_turn(struct transfer *t)
 		}
 		if (w->phase != WRITER_OPEN)
 			upload->deadline_us = UINT64_MAX;
-		if (w->state == BLOB_READY || t->now_us >= upload->deadline_us)
+		if (w->state != BLOB_PENDING || t->now_us >= upload->deadline_us)
 			end_upload(t, upload, expired());
 	}
 }
