@@ -1,11 +1,14 @@
 /* Each round uploads content and submits a job, perhaps with a crash on the way. At the moment of
- * acceptance the director loses power and its copies. The job must still succeed. Every other upload
- * is a root with several parts, one of which all roots share. */
+ * acceptance the director loses power and its copies, or all schedulers lose power. The job must still succeed. Every other upload
+ * is a root with several parts, one of which all roots share. Its parts go in one session, or in one
+ * each as from a released client, and a new try sends only what the director does not report. */
 #include "test/sim/uploads.h"
 
 #include <inttypes.h>
 #include <sodium.h>
 
+#include "core/base/bytes_ops.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "net/node/internal.h"
 #include "net/transport/link_internal.h"
@@ -24,6 +27,8 @@
 #define TRIES_MAX   200u
 #define USER_UID    1000u
 #define NO_RESPONSE (-1)
+/* From a request to the end of the barrier that it starts, for the longest of them. */
+#define BARRIER_US 6000u
 
 /* The client sends from the last worker, which never fails. */
 static struct {
@@ -50,7 +55,8 @@ static void run_for(struct sim *s, uint64_t duration_us)
 }
 
 /* `encoded` is the result of filling client.arguments. */
-static int call(struct sim *s, const struct host *to, enum rpc_method method, enum err encoded)
+static void send_request(struct sim *s, const struct host *to, enum rpc_method method,
+			 enum err encoded)
 {
 	const struct rpc_request request = {.method = (uint8_t)method,
 					    .node = to->identity.id,
@@ -73,9 +79,19 @@ static int call(struct sim *s, const struct host *to, enum rpc_method method, en
 	buffer_clear(&client.body);
 	buffer_clear(&client.arguments);
 	client.code = NO_RESPONSE;
+}
+
+static int await_response(struct sim *s)
+{
 	for (uint32_t ms = 0; ms < 5000 && client.code == NO_RESPONSE; ms++)
 		run_for(s, 1000);
 	return client.code;
+}
+
+static int call(struct sim *s, const struct host *to, enum rpc_method method, enum err encoded)
+{
+	send_request(s, to, method, encoded);
+	return await_response(s);
 }
 
 void uploads_client_open(struct sim *s)
@@ -153,59 +169,141 @@ static void maybe_crash(struct sim *s)
 	host_start(s, h);
 }
 
-static bool upload(struct sim *s, const struct host *director, struct bytes content,
-		   uint64_t parts_size, struct blob_id *out)
+/* Like call(), but a scheduler may lose power while the request is served: during an append, an early
+ * copy or a barrier. */
+static int call_with_risk(struct sim *s, const struct host *to, enum rpc_method method,
+			  enum err encoded, uint32_t odds)
 {
-	struct upload_session session;
+	send_request(s, to, method, encoded);
+	if (rng_below(&s->rng, odds) == 0) {
+		struct host *h = &s->host[rng_below(&s->rng, 2) ? to->index
+								: rng_below(&s->rng, SCHEDULERS)];
+
+		run_for(s, rng_below(&s->rng, BARRIER_US));
+		host_power(s, h);
+		check_disk(s, h);
+		host_start(s, h);
+	}
+	return await_response(s);
+}
+
+struct session {
+	const struct host *director;
+	uint64_t serial; /* 0 unless it is open */
+	uint32_t index;
+};
+
+/* Sends `blob.data` in chunks. */
+static bool upload(struct sim *s, struct session *session, struct upload_write blob,
+		   struct blob_id *out)
+{
+	struct upload_session opened;
 	struct blob_status status = {0};
 
-	if (call(s, director, RPC_UPLOAD_BEGIN, OK) != EXIT_OK)
-		return false;
-	must(upload_session_decode(buffer_bytes(&client.body), &session) == OK);
-	for (size_t offset = 0; offset < content.len; offset += FILE_CHUNK_MAX) {
-		const bool last = content.len - offset <= FILE_CHUNK_MAX;
-		const struct upload_write write = {
-			.serial = session.serial,
-			.offset = offset,
-			.data = bytes_of(content.data + offset,
-					 last ? content.len - offset : FILE_CHUNK_MAX),
-			.last = last,
-			.parts_size = parts_size};
+	if (session->serial == 0) {
+		if (call(s, session->director, RPC_UPLOAD_BEGIN, OK) != EXIT_OK)
+			return false;
+		must(upload_session_decode(buffer_bytes(&client.body), &opened) == OK);
+		session->serial = opened.serial;
+		session->index = 0;
+	}
+	for (size_t offset = 0; offset < blob.data.len; offset += FILE_CHUNK_MAX) {
+		struct upload_write write = blob;
 
+		write.serial = session->serial;
+		write.index = session->index;
+		write.offset = offset;
+		write.last = blob.data.len - offset <= FILE_CHUNK_MAX;
+		write.data = bytes_of(blob.data.data + offset,
+				      write.last ? blob.data.len - offset : FILE_CHUNK_MAX);
 		maybe_crash(s);
-		if (call(s, director, RPC_UPLOAD_WRITE,
-			 upload_write_encode(&write, &client.arguments)) != EXIT_OK)
+		if (call_with_risk(s, session->director, RPC_UPLOAD_WRITE,
+				   upload_write_encode(&write, &client.arguments),
+				   blob.parts_size > 0 ? 3 : 20) != EXIT_OK)
 			return false;
 		must(blob_status_decode(buffer_bytes(&client.body), &status) == OK);
 	}
+	if (status.state != (blob.continues ? BLOB_PENDING : BLOB_READY))
+		sim_break(s, "only a final blob is reported as durable", "state %d", status.state);
+	session->index++;
+	if (!blob.continues)
+		session->serial = 0;
 	*out = status.id;
 	return true;
 }
 
-static bool upload_parts(struct sim *s, const struct host *director, struct bytes content,
+struct content_search {
+	struct host *h;
+	struct bytes content;
+	bool is_found;
+};
+
+static void compare_file(void *context, const char *name)
+{
+	struct content_search *search = context;
+	const struct disk_reader disk = disk_of(search->h);
+	AUTO_BUFFER content = BUFFER_INIT(QUOTA);
+	char path[FILE_NAME_MAX + 1];
+
+	snprintf(path, sizeof(path), BLOB_DIRECTORY "/%s", name);
+	must(disk.read(disk.self, path, &content) == OK);
+	if (bytes_equal(buffer_bytes(&content), search->content))
+		search->is_found = true;
+}
+
+/* Under any name. */
+static bool has_content(struct host *h, struct bytes content)
+{
+	const struct disk_reader disk = disk_of(h);
+	struct content_search search = {h, content, false};
+
+	must(disk.list(disk.self, BLOB_DIRECTORY, compare_file, &search) == OK);
+	return search.is_found;
+}
+
+static bool upload_part(struct sim *s, struct session *session, struct bytes content,
+			bool continues, struct blob_id *out)
+{
+	AUTO_BUFFER list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+
+	*out = (struct blob_id){.size = content.len, .uid = client.uid};
+	crypto_generichash(out->hash, sizeof(out->hash), content.data, content.len, NULL, 0);
+	must(blob_parts_encode(out, 1, &list) == OK);
+	const struct upload_query query = {buffer_bytes(&list)};
+
+	if (call(s, session->director, RPC_UPLOAD_QUERY,
+		 upload_query_encode(&query, &client.arguments)) != EXIT_OK ||
+	    !client.body.data[0])
+		return upload(s, session,
+			      (struct upload_write){.data = content, .continues = continues}, out);
+	struct host *director = check_director(s); /* it answers, even if it is a new one */
+
+	if (director && !has_content(director, content))
+		sim_break(s, "a query reports only complete parts", "%s", blob_id_path(out).s);
+	return true;
+}
+
+static bool upload_parts(struct sim *s, struct session *session, struct bytes content,
 			 struct blob_id *out)
 {
+	const bool streams = rng_below(&s->rng, 4) != 0;
+	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 	struct blob_id parts[PARTS_MAX];
 	uint32_t count = 1;
-	struct buffer root;
 
-	if (!upload(s, director, BYTES("shared"), 0, parts))
+	if (!upload_part(s, session, BYTES("shared"), streams, parts))
 		return false;
 	const uint64_t size = parts[0].size + content.len;
 
 	for (size_t len; content.len > 0;
 	     content = bytes_of(content.data + len, content.len - len)) {
-		len = content.len < CONTENT_MAX / (PARTS_MAX - 1) ? content.len
-								  : CONTENT_MAX / (PARTS_MAX - 1);
-		if (!upload(s, director, bytes_of(content.data, len), 0, &parts[count++]))
+		len = min_u64(content.len, CONTENT_MAX / (PARTS_MAX - 1));
+		if (!upload_part(s, session, bytes_of(content.data, len), streams, &parts[count++]))
 			return false;
 	}
-	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
 	must(blob_parts_encode(parts, count, &root) == OK);
-	const bool ok = upload(s, director, buffer_bytes(&root), size, out);
-
-	buffer_fini(&root);
-	return ok;
+	return upload(s, session,
+		      (struct upload_write){.data = buffer_bytes(&root), .parts_size = size}, out);
 }
 
 /* It skips RPC_UPLOAD_CONFIRM, so that only admission stands for the second copy. */
@@ -225,17 +323,18 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 	for (uint32_t i = 0; i < TRIES_MAX && code != EXIT_OK && !s->broken; i++) {
 		run_for(s, i < 10 ? i * UINT64_C(1000) : SECOND_US);
 		const struct host *director = check_director(s);
+		struct session session = {.director = director};
+		const struct upload_write whole = {.data = bytes_of(content, len)};
 
-		if (!director ||
-		    (code == EXIT_USAGE &&
-		     !(has_parts ? upload_parts(s, director, bytes_of(content, len), input)
-				 : upload(s, director, bytes_of(content, len), 0, input))))
+		if (!director || (code == EXIT_USAGE &&
+				  !(has_parts ? upload_parts(s, &session, whole.data, input)
+					      : upload(s, &session, whole, input))))
 			continue;
 		maybe_crash(s);
 		*(has_parts ? &request.spec.exec_options.files.upload
 			    : &request.spec.exec_options.files.input) = *input;
-		code = call(s, director, RPC_SUBMIT,
-			    submit_request_encode(&request, &client.arguments));
+		code = call_with_risk(s, director, RPC_SUBMIT,
+				      submit_request_encode(&request, &client.arguments), 8);
 	}
 	if (code != EXIT_OK || submit_response_decode(buffer_bytes(&client.body), &response) != OK)
 		sim_break(s, "a job with input is accepted", "round %u: code %d", round, code);
@@ -304,6 +403,16 @@ static void lose_directors_copies(struct sim *s, const struct blob_id *a, const 
 	host_start(s, director);
 }
 
+static void interrupt_power_of_schedulers(struct sim *s)
+{
+	for (uint32_t i = 0; i < SCHEDULERS; i++) {
+		host_power(s, &s->host[i]);
+		check_disk(s, &s->host[i]);
+	}
+	for (uint32_t i = 0; i < SCHEDULERS; i++)
+		host_start(s, &s->host[i]);
+}
+
 static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiting)
 {
 	struct blob_id input = {0};
@@ -311,6 +420,8 @@ static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiti
 	struct job job = {0};
 	bool done = false;
 
+	if (round % 3 == 0)
+		interrupt_power_of_schedulers(s);
 	if (count_copies(s, &input) < 2)
 		sim_break(s, "accepted input is on two schedulers", "round %u", round);
 	lose_directors_copies(s, &input, waiting);
@@ -322,6 +433,36 @@ static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiti
 	if (!done)
 		sim_break(s, "the job succeeds, and needed input is repaired",
 			  "round %u: %u copies; %s", round, count_copies(s, waiting), job.reason);
+}
+
+static uint32_t count_holders(struct sim *s, struct bytes content)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < SCHEDULERS; i++)
+		count += has_content(&s->host[i], content);
+	return count;
+}
+
+static void check_early_copy(struct sim *s)
+{
+	const struct host *director = check_director(s);
+	struct upload_write write = {.data = BYTES("early"), .last = true, .continues = true};
+	struct upload_session session;
+
+	must(director && call(s, director, RPC_UPLOAD_BEGIN, OK) == EXIT_OK);
+	must(upload_session_decode(buffer_bytes(&client.body), &session) == OK);
+	write.serial = session.serial;
+	(void)call(s, director, RPC_UPLOAD_WRITE, upload_write_encode(&write, &client.arguments));
+	run_for(s, SECOND_US);
+	if (count_holders(s, write.data) != 2)
+		sim_break(s, "a part is copied during its upload", "%u holders",
+			  count_holders(s, write.data));
+	interrupt_power_of_schedulers(s);
+	run_for(s, SECOND_US);
+	if (count_holders(s, write.data) != 0)
+		sim_break(s, "a restart deletes staged parts", "%u holders",
+			  count_holders(s, write.data));
 }
 
 static void run_rounds(struct sim *s)
@@ -366,6 +507,7 @@ bool uploads_run(uint64_t seed, const char *store, bool loud)
 	}
 	run_for(s, 60 * SECOND_US);
 	uploads_client_open(s);
+	check_early_copy(s);
 	run_rounds(s);
 	uploads_client_close();
 
