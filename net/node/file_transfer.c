@@ -116,6 +116,7 @@ static struct input_status look_up_input(void *context, struct id job,
 	return (struct input_status){.ready = state == BLOB_READY,
 				     .error = state > BLOB_PENDING ? blob_state_text(state) : NULL,
 				     .permanent = state == BLOB_TOO_LARGE,
+				     .parts = transfer_input_progress(n->transfer),
 				     .lacks_room = blob_state_is_storage_failure(state)};
 }
 

@@ -35,7 +35,7 @@ struct submitted_files {
 static struct submitted_files submitted; /* a process has one attempt */
 
 /* Under the launcher the ids are signed, but the node's user has supplied the descriptors. */
-static bool find_submitted_files(struct submitted_files *files, const struct files_plan *plan)
+static void find_submitted_files(struct submitted_files *files, const struct files_plan *plan)
 {
 	files->plan = plan;
 	if (plan->has_ids) {
@@ -45,9 +45,13 @@ static bool find_submitted_files(struct submitted_files *files, const struct fil
 		files->has_upload = fcntl(FILES_UPLOAD_FD, F_GETFD) >= 0;
 		files->is_tree = tree_is_offered(FILES_UPLOAD_FD);
 	}
-	if (!plan->has_stdin)
+}
+
+static bool open_input(struct submitted_files *files)
+{
+	if (!files->plan->has_stdin)
 		return true;
-	files->input = verified_file_open(FILES_INPUT_FD, &plan->stdin_id, "standard input");
+	files->input = verified_file_open(FILES_INPUT_FD, &files->plan->stdin_id, "standard input");
 	return files->input != NULL;
 }
 
@@ -93,9 +97,10 @@ static bool unpack_upload(struct submitted_files *files)
 		const bool ok = files->image->overlays_upload
 					? upload_overlay_create(files->image, &upload)
 					: unpack_tree();
+		const bool is_whole = tree_await_parts();
 
 		tree_close_packs();
-		return ok;
+		return ok && is_whole;
 	}
 	return open_archive(files) &&
 	       extract_stream(&(struct extract_source){
@@ -190,9 +195,9 @@ static bool prepare(const struct job_plan *job)
 	for (size_t i = 0; i < sizeof(own_fds) / sizeof(*own_fds); i++)
 		(void)fcntl(own_fds[i], F_SETFD, FD_CLOEXEC);
 	submitted.image = &job->image;
-	if (!find_submitted_files(&submitted, plan))
-		return false;
-	if (!unpack(&submitted, plan->unpack))
+	find_submitted_files(&submitted, plan);
+	/* An early start may be withdrawn until the upload is unpacked, so that comes first. */
+	if (!unpack(&submitted, plan->unpack) || !open_input(&submitted))
 		return false;
 	if (plan->skipped_steps)
 		report("warning: %s", plan->skipped_steps);

@@ -172,8 +172,9 @@ bool pack_set_read(const struct pack_set *set, struct pack_ranges *ranges, pack_
 		r.next = r.end;
 		while (r.end < last && r.end->part == part)
 			r.end++;
+		ok = !set->await_part || set->await_part(part);
 		r.fd = set->fds[part];
-		ok = read_pack(&r, &id);
+		ok = ok && read_pack(&r, &id);
 	}
 	ZSTD_freeDCtx(r.zstd);
 	return ok;

@@ -8,6 +8,8 @@
 struct pack_set {
 	struct blob_parts parts;
 	const int *fds; /* one for each part */
+	/* Optional: waits until the part has its descriptor. */
+	bool (*await_part)(uint32_t part);
 };
 
 struct pack_range {

@@ -1,6 +1,7 @@
 /* Receives the descriptors that the keeper has queued (sched/proto/blob_parts.h). */
 #include "sched/archive/tree.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -9,16 +10,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/os/fd.h"
+#include "sched/proto/part_order.h"
 #include "sched/report/report.h"
+
+static_assert(EXTENT_SIZE == TRAILER_RECORD_SIZE && PACK_KEY_SIZE == TRAILER_KEY_SIZE,
+	      "the worker reads the manifest's extents too");
 
 /* A process has one upload. */
 static struct {
 	struct tree tree;
 	bool tried, is_valid;
-	struct blob_id root;
-	int fds[1 + BLOB_PARTS_MAX + PART_FDS_PER_MESSAGE];
-	uint32_t fd_count;
-	struct rlimit fd_limit; /* the job's, which is raised while the packs are open */
+	int socket;
+	bool is_early;                  /* the parts are still arriving */
+	bool has_failed;                /* to receive one */
+	uint16_t order[BLOB_PARTS_MAX]; /* in which they come */
+	uint32_t part_count;            /* so far */
+	int fds[BLOB_PARTS_MAX];        /* by their place in the root; -1 until received */
+	struct rlimit fd_limit;         /* the job's, which is raised while the packs are open */
 } received;
 
 static bool copy_piece(void *manifest, const struct pack_piece *piece)
@@ -71,56 +80,133 @@ bool tree_is_offered(int fd)
 	return fstat(fd, &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
-/* Returns an errno value. */
-static int receive_fds(int socket)
+static bool cannot_open(int errnum)
 {
-	while (received.fd_count <= 1 + BLOB_PARTS_MAX) {
-		union {
-			struct cmsghdr header;
-			char space[CMSG_SPACE(PART_FDS_PER_MESSAGE * sizeof(int))];
-		} control = {.space = {0}};
-		struct blob_text id;
-		struct iovec text = {id.s, sizeof(id.s)};
-		struct msghdr message = {.msg_iov = &text,
-					 .msg_iovlen = 1,
-					 .msg_control = &control,
-					 .msg_controllen = sizeof(control)};
-		const ssize_t len = recvmsg(socket, &message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT);
-
-		if (len <= 0)
-			return len == 0 || errno == EAGAIN ? 0 : errno;
-		if (message.msg_flags & MSG_CTRUNC)
-			return EMFILE;
-		if (control.header.cmsg_type != SCM_RIGHTS ||
-		    blob_id_parse(bytes_of(id.s, (size_t)len), &received.root) != OK)
-			return EPROTO;
-		const size_t size = control.header.cmsg_len - CMSG_LEN(0);
-
-		memcpy(received.fds + received.fd_count, control.space + CMSG_LEN(0), size);
-		received.fd_count += (uint32_t)(size / sizeof(int));
-	}
-	return EPROTO;
+	return report("cannot open the upload: %s", strerror(errnum));
 }
 
-static bool load_root(const struct blob_id *expected)
+/* Of one message. `count` is 0 if there is none. Returns false after reporting a failure. */
+static bool receive_fds(int flags, int fds[PART_FDS_PER_MESSAGE], uint32_t *count,
+			struct blob_id *root)
+{
+	union {
+		struct cmsghdr header;
+		char space[CMSG_SPACE(PART_FDS_PER_MESSAGE * sizeof(int))];
+	} control = {.space = {0}};
+	struct blob_text id;
+	struct iovec text = {id.s, sizeof(id.s)};
+	struct msghdr message = {.msg_iov = &text,
+				 .msg_iovlen = 1,
+				 .msg_control = &control,
+				 .msg_controllen = sizeof(control)};
+	const ssize_t len =
+		TEMP_FAILURE_RETRY(recvmsg(received.socket, &message, MSG_CMSG_CLOEXEC | flags));
+
+	*count = 0;
+	if (len <= 0)
+		return len == 0 || errno == EAGAIN || cannot_open(errno);
+	if (message.msg_flags & MSG_CTRUNC)
+		return cannot_open(EMFILE);
+	if (control.header.cmsg_type != SCM_RIGHTS ||
+	    blob_id_parse(bytes_of(id.s, (size_t)len), root) != OK)
+		return cannot_open(EPROTO);
+	const size_t size = control.header.cmsg_len - CMSG_LEN(0);
+
+	memcpy(fds, control.space + CMSG_LEN(0), size);
+	*count = (uint32_t)(size / sizeof(int));
+	return true;
+}
+
+static bool add_parts(const int *fds, uint32_t count)
+{
+	if (count > received.tree.packs.parts.count - received.part_count)
+		return report_invalid_upload();
+	for (uint32_t i = 0; i < count; i++)
+		received.fds[received.order[received.part_count++]] = fds[i];
+	return true;
+}
+
+static bool receive_parts(void)
+{
+	int fds[PART_FDS_PER_MESSAGE];
+	struct blob_id root;
+	uint32_t count;
+
+	if (received.has_failed)
+		return false;
+	/* Set first, because reporting an error of an early start waits for the parts. */
+	received.has_failed = true;
+	if (!receive_fds(received.is_early ? 0 : MSG_DONTWAIT, fds, &count, &root))
+		return false;
+	if (count == 0)
+		return report_invalid_upload();
+	received.has_failed = !add_parts(fds, count);
+	return !received.has_failed;
+}
+
+static bool await_part(uint32_t part)
+{
+	while (received.fds[part] < 0)
+		if (!receive_parts())
+			return false;
+	return true;
+}
+
+bool tree_await_parts(void)
+{
+	while (received.part_count < received.tree.packs.parts.count)
+		if (!receive_parts())
+			return false;
+	return true;
+}
+
+/* An early start that is withdrawn must leave no output. */
+static void await_start(void)
+{
+	(void)tree_await_parts();
+}
+
+static bool load_root(int fd, const struct blob_id *root)
 {
 	static uint8_t content[BLOB_ROOT_SIZE_MAX];
-	struct pack_set *packs = &received.tree.packs;
-	const ssize_t len =
-		received.fd_count > 0 ? pread(received.fds[0], content, sizeof(content), 0) : 0;
+	const ssize_t len = fd >= 0 ? pread(fd, content, sizeof(content), 0) : 0;
 	uint8_t hash[BLOB_HASH_SIZE];
 
 	if (len < 0)
 		return report("cannot read the upload: %s", strerror(errno));
 	crypto_generichash(hash, sizeof(hash), content, (size_t)len, NULL, 0);
-	if (expected->size > 0)
-		received.root = *expected;
-	if (memcmp(hash, received.root.hash, sizeof(hash)) != 0)
-		return report_damage("upload", received.root.hash);
-	packs->fds = received.fds + 1;
-	return (blob_parts_decode(bytes_of(content, (size_t)len), &packs->parts) == OK &&
-		packs->parts.count + 1 == received.fd_count) ||
+	if (memcmp(hash, root->hash, sizeof(hash)) != 0)
+		return report_damage("upload", root->hash);
+	return blob_parts_decode(bytes_of(content, (size_t)len), &received.tree.packs.parts) ==
+		       OK ||
 	       report_invalid_upload();
+}
+
+static bool receive_root(const struct blob_id *expected)
+{
+	struct pack_set *packs = &received.tree.packs;
+	int fds[PART_FDS_PER_MESSAGE];
+	struct blob_id root = {0};
+	uint32_t count;
+
+	if (!receive_fds(MSG_DONTWAIT, fds, &count, &root))
+		return false;
+	AUTO_FD root_fd = count > 0 ? fds[0] : -1;
+
+	if (!load_root(root_fd, expected->size > 0 ? expected : &root))
+		return false;
+	packs->fds = received.fds;
+	packs->await_part = await_part;
+	for (uint32_t i = 0; i < packs->parts.count; i++) {
+		received.fds[i] = -1;
+		received.order[i] = (uint16_t)i;
+	}
+	received.is_early = count == 1;
+	if (received.is_early) {
+		part_order(&packs->parts, received.order);
+		report_hold(await_start);
+	}
+	return count > 0 && add_parts(fds + 1, count - 1);
 }
 
 const struct tree *tree_receive(int fd, const struct blob_id *expected)
@@ -129,20 +215,19 @@ const struct tree *tree_receive(int fd, const struct blob_id *expected)
 		getrlimit(RLIMIT_NOFILE, &received.fd_limit);
 		setrlimit(RLIMIT_NOFILE,
 			  &(struct rlimit){received.fd_limit.rlim_max, received.fd_limit.rlim_max});
-		const int errnum = receive_fds(fd);
-
 		received.tried = true;
-		received.is_valid =
-			(errnum == 0 || report("cannot open the upload: %s", strerror(errnum))) &&
-			load_root(expected) && tree_load_manifest(&received.tree);
+		received.socket = fd;
+		received.is_valid = receive_root(expected) && tree_load_manifest(&received.tree);
 	}
 	return received.is_valid ? &received.tree : NULL;
 }
 
 void tree_close_packs(void)
 {
-	while (received.fd_count > 0)
-		close(received.fds[--received.fd_count]);
+	for (uint32_t i = 0; i < received.part_count; i++) {
+		fd_close(received.fds[received.order[i]]);
+		received.fds[received.order[i]] = -1;
+	}
 	if (received.tried)
 		setrlimit(RLIMIT_NOFILE, &received.fd_limit);
 }

@@ -18,5 +18,7 @@ bool tree_is_offered(int fd);
 /* The first call receives the tree, and later ones return the same. NULL after a failure.
  * Unless its size is 0, only the `expected` root is accepted, whichever the socket names. */
 const struct tree *tree_receive(int fd, const struct blob_id *expected);
+/* Wait for the last part, which allows the command of an early start to run. */
+bool tree_await_parts(void);
 /* Close the packs, which the job's command must not inherit. The manifest remains. */
 void tree_close_packs(void);

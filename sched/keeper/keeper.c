@@ -25,6 +25,7 @@
 #define REASON_SIZE       128u
 #define SAVE_GRACE_US     UINT64_C(60000000) /* after kill_after; see keeper_let_save() */
 #define INITIAL_CAPACITY  16u
+#define WITHDRAWN_REASON  "its early start was withdrawn"
 #define TIMEOUT_MAX_MS    (UINT64_MAX / 2000) /* longer timeouts could overflow and are ignored */
 
 /* Slot states:
@@ -44,9 +45,18 @@ enum slot_state {
 	SLOT_ENDED,
 };
 
+/* Until an early start has all its parts, the agent sees it as STARTING, and it has no deadline. */
+enum upload_state {
+	UPLOAD_WHOLE, /* or the attempt has none */
+	UPLOAD_ARRIVING,
+	UPLOAD_WITHDRAWN, /* the process is killed, or will be once it has a pid */
+};
+
 struct slot {
 	struct attempt attempt;
 	enum slot_state state;
+	enum upload_state upload;
+	uint32_t arrived_parts; /* 0 once they have been passed */
 	enum on_lost on_lost;
 	int32_t pid;
 	uint32_t kill_after_ms, min_grace_ms;
@@ -72,6 +82,7 @@ struct keeper {
 	uint64_t started_us;
 	int32_t pid;
 	uint32_t capabilities;
+	bool starts_early;
 	struct self_test self_test;
 	struct self_test isolation_test;
 	struct self_test launcher_test;
@@ -80,6 +91,7 @@ struct keeper {
 	/* No slot_deadline_us() is earlier. Whatever can advance a deadline must lower this. */
 	uint64_t next_enforce_us;
 	bool any_deadline_moved;
+	bool any_parts_arrived;
 	bool agent_connected;
 	/* LIST is answered once no slot is STARTING, because a spawn can still be refused. */
 	bool list_requested;
@@ -101,6 +113,7 @@ struct keeper *keeper_open(const struct keeper_config *config)
 	k->started_us = config->now_us;
 	k->pid = config->pid;
 	k->capabilities = config->capabilities;
+	k->starts_early = config->starts_early;
 	k->self_test = config->self_test;
 	k->isolation_test = config->isolation_test;
 	k->idle_since_us = config->now_us;
@@ -149,6 +162,11 @@ static struct slot *find_slot(struct keeper *k, struct attempt attempt)
 		if (k->slots[i].state != SLOT_FREE && attempt_equal(k->slots[i].attempt, attempt))
 			return &k->slots[i];
 	return NULL;
+}
+
+static bool is_starting(const struct slot *slot)
+{
+	return slot->state == SLOT_STARTING || slot->upload != UPLOAD_WHOLE;
 }
 
 static struct slot *find_process(struct keeper *k, int32_t pid)
@@ -306,10 +324,29 @@ static void interrupt_saving(const struct keeper *k, struct slot *slot, const ch
 	send_signal(k, slot, SIGTERM, outbox);
 }
 
+static void withdraw_early_start(const struct keeper *k, struct slot *slot, struct outbox *outbox)
+{
+	slot->upload = UPLOAD_WITHDRAWN;
+	if (slot->state == SLOT_RUNNING)
+		kill_now(k, slot, outbox);
+}
+
+/* The agent that was passing their parts has gone, or has lost its connection. */
+static void withdraw_early_starts(const struct keeper *k, struct outbox *outbox)
+{
+	for (uint32_t i = 0; i < k->slot_capacity; i++)
+		if (k->slots[i].upload == UPLOAD_ARRIVING)
+			withdraw_early_start(k, &k->slots[i], outbox);
+}
+
 /* Terminate an attempt in any state, on a KILL from the agent or at keeper shutdown. */
 static void request_kill(struct keeper *k, struct slot *slot, bool force, const char *reason,
 			 uint64_t now_us, struct outbox *outbox)
 {
+	if (slot->upload != UPLOAD_WHOLE) {
+		withdraw_early_start(k, slot, outbox);
+		return;
+	}
 	if (slot->state == SLOT_STARTING) {
 		set_reason_once(slot, reason);
 		slot->kill_requested = true;
@@ -357,7 +394,7 @@ static uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot
 {
 	uint64_t due_us = UINT64_MAX;
 
-	if (slot->state == SLOT_RUNNING) {
+	if (slot->state == SLOT_RUNNING && !is_starting(slot)) {
 		due_us = slot->run_deadline_us;
 		if (needs_lease(slot))
 			due_us = min_u64(due_us, lease_sigterm_us(k, slot));
@@ -476,6 +513,7 @@ static void emit_spawn(struct keeper *k, const struct slot *slot,
 		.memory = message->spawn.options.limits.memory,
 		.cpu_percent = message->spawn.options.limits.cpu_percent,
 		.processes = message->spawn.options.limits.processes,
+		.is_early = message->spawn.is_early,
 		.is_wrapped = exec_command_is_wrapped(&message->spawn.options),
 		.uses_image_cache = exec_options_use_image_cache(&message->spawn.options),
 		.has_image = message->spawn.options.image.reference[0],
@@ -511,14 +549,14 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	struct slot *slot = find_slot(k, message->attempt);
 
 	if (session_joins_attempt(&message->spawn.options.session)) {
-		if (slot != NULL && slot->state == SLOT_RUNNING)
+		if (slot != NULL && slot->state == SLOT_RUNNING && !is_starting(slot))
 			emit_spawn(k, slot, message, event->now_us, outbox);
 		return;
 	}
 	if (slot != NULL) { /* duplicate: repeat the outcome (invariant 1) */
 		if (slot->state == SLOT_ENDED)
 			send_exited(k, slot, outbox);
-		else if (slot->state != SLOT_STARTING)
+		else if (!is_starting(slot))
 			send_pid(k, KEEPER_SPAWNED, slot, outbox);
 		return;
 	}
@@ -535,6 +573,7 @@ static void handle_spawn(struct keeper *k, const struct keeper_message *message,
 	}
 	slot->attempt = message->attempt;
 	slot->state = SLOT_STARTING;
+	slot->upload = message->spawn.is_early ? UPLOAD_ARRIVING : UPLOAD_WHOLE;
 	slot->on_lost = message->spawn.on_lost;
 	slot->kill_after_ms = message->spawn.kill_after_ms;
 	slot->min_grace_ms = message->spawn.min_grace_ms;
@@ -602,6 +641,14 @@ static void handle_session_spawned(struct keeper *k, const struct event *event,
 		outbox);
 }
 
+static void refuse_slot(struct keeper *k, struct slot *slot, const char *reason,
+			struct outbox *outbox)
+{
+	slot->state = SLOT_FREE;
+	slot->upload = UPLOAD_WHOLE;
+	send_refused(k, slot->attempt, reason, outbox);
+}
+
 static void handle_spawned(struct keeper *k, const struct event *event, struct outbox *outbox)
 {
 	must(event->spawned.token < k->slot_capacity);
@@ -609,9 +656,10 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 
 	must(slot->state == SLOT_STARTING);
 	const char *refusal = spawn_refusal(event);
+	if (refusal == NULL && event->spawned.err != OK && slot->upload != UPLOAD_WHOLE)
+		refusal = WITHDRAWN_REASON;
 	if (refusal != NULL) {
-		slot->state = SLOT_FREE;
-		send_refused(k, slot->attempt, refusal, outbox);
+		refuse_slot(k, slot, refusal, outbox);
 		return;
 	}
 	if (event->spawned.err != OK) {
@@ -621,11 +669,60 @@ static void handle_spawned(struct keeper *k, const struct event *event, struct o
 	}
 	slot->pid = event->spawned.pid;
 	slot->state = SLOT_RUNNING;
+	if (slot->upload == UPLOAD_WITHDRAWN)
+		kill_now(k, slot, outbox);
+	if (slot->upload != UPLOAD_WHOLE) {
+		k->any_parts_arrived |= slot->arrived_parts > 0;
+		return;
+	}
 	k->any_deadline_moved |= slot->deadline_moved;
 	watch_deadline(k, slot);
 	send_pid(k, KEEPER_SPAWNED, slot, outbox);
 	if (slot->kill_requested)
 		request_kill(k, slot, slot->kill_force, slot->reason, event->now_us, outbox);
+}
+
+static void handle_parts(struct keeper *k, const struct keeper_message *message)
+{
+	struct slot *slot = find_slot(k, message->attempt);
+
+	if (slot == NULL)
+		return;
+	slot->arrived_parts = message->part_count;
+	k->any_parts_arrived = true;
+}
+
+/* The attempt starts now, and so does its timeout. */
+static void complete_early_start(struct keeper *k, struct slot *slot, const struct event *event,
+				 struct outbox *outbox)
+{
+	slot->upload = UPLOAD_WHOLE;
+	if (slot->run_deadline_us != UINT64_MAX)
+		slot->run_deadline_us += event->now_us - slot->started_us;
+	slot->started_us = event->now_us;
+	slot->result.started_wall_us = event->wall_us;
+	watch_deadline(k, slot);
+	send_pid(k, KEEPER_SPAWNED, slot, outbox);
+}
+
+void keeper_pass_parts(struct keeper *k, const struct event *event, keeper_part_passer *pass,
+		       void *context, struct outbox *outbox)
+{
+	for (uint32_t i = 0; k->any_parts_arrived && i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
+		const uint32_t count = slot->arrived_parts;
+
+		if (count == 0 || slot->upload != UPLOAD_ARRIVING || slot->state != SLOT_RUNNING)
+			continue;
+		const bool has_lease = !needs_lease(slot) || event->now_us < k->lease_expires_us;
+
+		slot->arrived_parts = 0;
+		if (!has_lease || !pass(context, slot->pid, count))
+			withdraw_early_start(k, slot, outbox);
+		else if (count == KEEPER_ALL_PARTS)
+			complete_early_start(k, slot, event, outbox);
+	}
+	k->any_parts_arrived = false;
 }
 
 /* Under cgroup v1 a script can outlive the kill of its program, and exit with 0. */
@@ -654,6 +751,10 @@ static void handle_exited(struct keeper *k, const struct event *event, struct ou
 
 	if (slot == NULL)
 		return;
+	if (slot->upload != UPLOAD_WHOLE) {
+		refuse_slot(k, slot, WITHDRAWN_REASON, outbox);
+		return;
+	}
 	if (slot->is_saving && slot->state == SLOT_TERMINATING)
 		slot->reason[0] = '\0'; /* nothing has been stopped */
 	slot->state = SLOT_ENDED;
@@ -739,7 +840,7 @@ static void handle_timeout(struct keeper *k, const struct keeper_message *messag
 static bool any_starting(const struct keeper *k)
 {
 	for (uint32_t i = 0; i < k->slot_capacity; i++)
-		if (k->slots[i].state == SLOT_STARTING)
+		if (is_starting(&k->slots[i]))
 			return true;
 	return false;
 }
@@ -763,6 +864,7 @@ static void send_inventory(struct keeper *k, struct outbox *outbox)
 							    .lease_expires_us = k->lease_expires_us,
 							    .count = keeper_attempt_count(k),
 							    .pid = k->pid,
+							    .starts_early = k->starts_early,
 							    .capabilities = k->capabilities,
 							    .self_test = k->self_test,
 							    .launcher_test = k->launcher_test,
@@ -822,12 +924,16 @@ static void handle_message(struct keeper *k, const struct event *event, struct o
 	switch (message.type) {
 	case KEEPER_LIST:
 		k->list_requested = true;
+		withdraw_early_starts(k, outbox);
 		break;
 	case KEEPER_LEASE:
 		handle_lease(k, &message, outbox);
 		break;
 	case KEEPER_SPAWN:
 		handle_spawn(k, &message, event, outbox);
+		break;
+	case KEEPER_PARTS:
+		handle_parts(k, &message);
 		break;
 	case KEEPER_KILL:
 		slot = find_slot(k, message.attempt);
@@ -869,6 +975,7 @@ static void handle_agent_event(struct keeper *k, const struct event *event, stru
 		k->list_requested = false;
 		k->idle_since_us = event->now_us;
 		k->idle_timeout_ms = KEEPER_LINGER_MS;
+		withdraw_early_starts(k, outbox);
 		return;
 	}
 	k->agent_connected = true;

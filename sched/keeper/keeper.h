@@ -13,7 +13,9 @@
  *     before expiry, and its process tree gets SIGKILL at expiry, with or without an agent.
  *     The lease's terms can postpone the expiry for single attempts.
  *  3. A result is repeated to every agent that asks, until one acknowledges it.
- *  4. No expiry moves backwards, except that an extension can be ended. */
+ *  4. No expiry moves backwards, except that an extension can be ended.
+ *  5. An early start (sched/worker/README.md) counts as spawned once its last part is passed. If
+ *     anything ends it before, its process is killed and reaped, and the SPAWN is refused. */
 #pragma once
 
 #include <stdint.h>
@@ -31,6 +33,7 @@ struct keeper_config {
 	uint64_t now_us;
 	int32_t pid;           /* the keeper's own, reported to the agent */
 	uint32_t capabilities; /* EXEC_CAP_* bits */
+	bool starts_early;     /* the driver calls keeper_pass_parts() */
 	/* absolute parent of the slot-N cgroups; "": no cgroups */
 	const char *cgroup;
 	struct self_test self_test; /* if it failed, every SPAWN is refused */
@@ -65,6 +68,12 @@ struct moved_deadline {
 /* Take an attempt whose supervisors have to learn of a new timeout. Call it after each step until it
  * returns false, and tell them before the step's messages are sent to the agent. */
 bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out);
+
+/* Pass the first `count` parts to an early start, as in KEEPER_PARTS. Returns false on failure. */
+typedef bool keeper_part_passer(void *context, int32_t pid, uint32_t count);
+/* Call after each step, with its event. */
+void keeper_pass_parts(struct keeper *k, const struct event *event, keeper_part_passer *pass,
+		       void *context, struct outbox *outbox);
 
 /* Set what later inventories say about witan-launcher. */
 void keeper_set_launcher_status(struct keeper *k, uint32_t capabilities,

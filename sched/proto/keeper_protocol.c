@@ -92,7 +92,10 @@ CODEC_TABLE(spawn, keeper_message,
 	    FIELDS_IF_SET(FIELD_U64(spawn.denied_gpus)),
 	    FIELDS_IF_SET(FIELD_U32(spawn.min_grace_ms)),
 	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_timeout_changed), FIELD_U64(spawn.first_timeout_ms)),
-	    FIELDS_IF_SET(FIELD_U64(spawn.tmpdir_key)));
+	    FIELDS_IF_SET(FIELD_U64(spawn.tmpdir_key)),
+	    FIELDS_IF_SET(FIELD_BOOL(spawn.is_early)));
+
+CODEC_TABLE(parts, keeper_message, FIELD_TYPE, FIELDS_ATTEMPT(attempt), FIELD_U32(part_count));
 
 CODEC_TABLE(kill, keeper_message,
 	    FIELD_TYPE,
@@ -132,7 +135,8 @@ CODEC_TABLE(list_end, keeper_message,
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.self_test, self_test)),
 	    FIELDS_OPTIONAL(FIELD_CUSTOM(list_end.isolation_test, self_test)),
 	    FIELDS_IF(has_launcher_test, FIELD_CUSTOM(list_end.launcher_test, self_test)),
-	    FIELDS_IF_SET(FIELD_STR(list_end.release)));
+	    FIELDS_IF_SET(FIELD_STR(list_end.release)),
+	    FIELDS_IF_SET(FIELD_BOOL(list_end.starts_early)));
 
 CODEC_TABLE(refused, keeper_message,
 	    FIELD_TYPE,
@@ -172,6 +176,8 @@ static const struct codec_field *find_table(enum keeper_message_type type)
 		return terms_applied_table();
 	case KEEPER_SPAWN:
 		return spawn_table();
+	case KEEPER_PARTS:
+		return parts_table();
 	case KEEPER_KILL:
 		return kill_table();
 	case KEEPER_TIMEOUT:
@@ -208,6 +214,8 @@ enum err keeper_message_encode(const struct keeper_message *message, struct buff
 
 static bool spawn_is_valid(const struct keeper_message *message)
 {
+	if (message->spawn.is_early && message->spawn.options.files.upload.parts_size == 0)
+		return false;
 	return message->spawn.argv.len > 1 && message->spawn.directory[0] == '/' &&
 	       message->spawn.out_path[0] == '/' && message->spawn.err_path[0] == '/';
 }

@@ -10,6 +10,7 @@
  *                             <-   SPAWNED; or REFUSED: not started and not recorded;
  *                                  or EXITED with 126 or 127: it cannot be executed
  *                             <-   EXITED {code}: repeated in every LIST until acknowledged
+ *   PARTS {attempt, count}    ->   after an early SPAWN, which is answered only after the last
  *   ACK                       ->
  *   KILL {attempt, force}     ->
  *   TIMEOUT {attempt, ms}     ->
@@ -32,6 +33,8 @@
 
 /* Version 2 supports FOLLOW and OUTPUT, and creates the output directory itself. */
 #define KEEPER_VERSION 2u
+/* In PARTS: the upload is complete, and the command may start. */
+#define KEEPER_ALL_PARTS UINT32_MAX
 
 enum keeper_message_type {
 	KEEPER_LIST = 1,
@@ -41,6 +44,7 @@ enum keeper_message_type {
 	KEEPER_ACK = 5,
 	KEEPER_FOLLOW = 6,
 	KEEPER_TIMEOUT = 7,
+	KEEPER_PARTS = 8,
 	KEEPER_RUNNING = 10,
 	KEEPER_LIST_END = 11,
 	KEEPER_SPAWNED = 12,
@@ -76,6 +80,7 @@ struct keeper_message {
 		 * without proof of that one's exit. */
 		bool may_replace;
 		const char *problem; /* UNREACHABLE: the cause and its remedy */
+		uint32_t part_count; /* PARTS: how many have arrived (part_order.h) */
 		struct {
 			uint64_t expires_us; /* CLOCK_BOOTTIME */
 			uint32_t lease_ms;
@@ -111,6 +116,7 @@ struct keeper_message {
 			bool is_timeout_changed;
 			uint64_t first_timeout_ms;
 			uint64_t tmpdir_key; /* see job_tmpdir.h; 0: none. Needs EXEC_CAP_TMPDIR. */
+			bool is_early;       /* the upload's parts follow. Needs `starts_early`. */
 		} spawn;
 		struct {
 			bool force; /* SIGKILL at once */
@@ -141,6 +147,7 @@ struct keeper_message {
 			struct self_test isolation_test;
 			struct self_test launcher_test; /* likewise, whether the launcher works */
 			char release[VERSION_MAX_LEN + 1]; /* "" from an older keeper */
+			bool starts_early;                 /* it takes an early SPAWN, and PARTS */
 		} list_end;
 		struct {
 			uint64_t out_size;

@@ -11,6 +11,12 @@
 #include "sched/proto/job_files.h"
 
 static bool has_seen_damage;
+static void (*await_release)(void);
+
+void report_hold(void (*await)(void))
+{
+	await_release = await;
+}
 
 bool report(const char *format, ...)
 {
@@ -21,6 +27,11 @@ bool report(const char *format, ...)
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	text_sanitize(text, false);
+	void (*const await)(void) = await_release;
+
+	await_release = NULL;
+	if (await)
+		await();
 	fprintf(stderr, "witan: %s\n", text);
 	return false;
 }

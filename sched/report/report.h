@@ -12,3 +12,5 @@ bool report_errno(const char *action, const char *path);
 /* Report that a blob in the worker's cache does not match its `hash`. Returns false. */
 bool report_damage(const char *what, const uint8_t *hash);
 bool report_has_seen_damage(void);
+/* Have the next message wait until `await` returns, which may report too. */
+void report_hold(void (*await)(void));

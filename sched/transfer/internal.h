@@ -55,6 +55,7 @@ struct transfer {
 	/* For transfer_want_input(): a blob that no scheduler has, and the message about it. */
 	struct blob_id lost_blob;
 	char lost_error[80];
+	struct part_progress input_progress;
 
 	struct scheduler_peer *schedulers; /* except this node */
 	uint32_t scheduler_count, scheduler_capacity;
@@ -220,6 +221,8 @@ void verify_fini(struct transfer *t);
 /* --- parts.c: roots and their parts --- */
 /* The blob's state on this node. Starts a fetch if it is missing. A scheduler needs no `job`. */
 enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job);
+/* Right after that. */
+struct part_progress parts_progress(const struct transfer *t, const struct blob_id *id);
 /* Like blob_table_find(), but a root counts only with all its parts. */
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id);
 /* Visit a blob and any parts of it, as far as they are here. */

@@ -17,6 +17,12 @@ struct part_list *part_list_find(const struct transfer *t, const struct blob_id 
 	return NULL;
 }
 
+static void release(struct part_list *list)
+{
+	buffer_fini(&list->content);
+	free(list->order);
+}
+
 static struct part_list *make_room(struct transfer *t)
 {
 	if (t->list_count < PART_LISTS_MAX) {
@@ -28,7 +34,7 @@ static struct part_list *make_room(struct transfer *t)
 	for (uint32_t i = 1; i < t->list_count; i++)
 		if (t->lists[i].used_us < oldest->used_us)
 			oldest = &t->lists[i];
-	buffer_fini(&oldest->content);
+	release(oldest);
 	return oldest;
 }
 
@@ -44,6 +50,8 @@ void part_list_load(struct transfer *t, const struct blob_id *root, struct bytes
 	buffer_init(&list->content, content.len);
 	if (blob_parts_decode(content, &parts) != OK || parts.size != root->parts_size)
 		return;
+	list->order = must_calloc(parts.count + 1, sizeof(*list->order));
+	part_order(&parts, list->order);
 	content.len -= parts.trailer.len;
 	const bool copied = buffer_append(&list->content, content) == OK &&
 			    blob_parts_decode(buffer_bytes(&list->content), &list->parts) == OK;
@@ -60,6 +68,6 @@ struct blob_id part_list_member(const struct part_list *list, uint32_t index)
 void part_lists_fini(struct transfer *t)
 {
 	for (uint32_t i = 0; i < t->list_count; i++)
-		buffer_fini(&t->lists[i].content);
+		release(&t->lists[i]);
 	free(t->lists);
 }

@@ -1,13 +1,14 @@
 /* The lists of the most recently used roots, in memory. */
 #pragma once
 
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/part_order.h"
 #include "sched/transfer/internal.h"
 
 struct part_list {
 	struct blob_id root;
 	struct buffer content;
 	struct blob_parts parts; /* its count is 0 if the root is invalid */
+	uint16_t *order;         /* see part_order() */
 	uint64_t used_us;
 
 	/* A pass checks each file once, so it ends however slow the disk is. */
@@ -17,6 +18,7 @@ struct part_list {
 	/* Many jobs can have the same root. These save repeating the work for each. */
 	uint64_t state_version;
 	enum blob_state state;
+	struct part_progress progress;
 	uint64_t scan_started_us;
 	enum blob_need scanned_need;
 };

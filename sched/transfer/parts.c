@@ -4,13 +4,14 @@
 
 /* A failure is reported only once the files that are here have been checked, so that the client
  * learns of all missing parts at once. */
-static enum blob_state want_members(struct transfer *t, const struct part_list *list, struct id job)
+static enum blob_state want_members(struct transfer *t, struct part_list *list, struct id job)
 {
 	enum blob_state worst = BLOB_READY;
-	uint32_t checks = 0, fetches = 0, staged = 0;
+	uint32_t checks = 0, fetches = 0, staged = 0, ready = 0;
 
 	for (uint32_t i = 0; i <= list->parts.count; i++) {
-		const struct blob_id id = part_list_member(list, i);
+		const struct blob_id id =
+			part_list_member(list, i < list->parts.count ? list->order[i] : i);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
 		if (blob) {
@@ -18,8 +19,10 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 			if (blob->is_wrong && !blob->is_suspect)
 				blob = NULL;
 		}
-		if (blob && !blob->is_suspect && blob->checked_until_us > list->pass_started_us)
+		if (blob && !blob->is_suspect && blob->checked_until_us > list->pass_started_us) {
+			ready += ready == i;
 			continue;
+		}
 		if (blob ? checks == PART_CHECKS_MAX : fetches == PART_FETCHES_MAX)
 			continue;
 		if (!blob && staging_find(t, &id)) {
@@ -32,6 +35,7 @@ static enum blob_state want_members(struct transfer *t, const struct part_list *
 		fetches += !blob;
 		worst = state > worst ? state : worst;
 	}
+	list->progress = (struct part_progress){fetches > 0 ? list->parts.count : 0, ready};
 	if (staged > 0 && fetches == 0)
 		staging_sync(t, list->root.uid);
 	return checks > 0 || (staged > 0 && worst == BLOB_READY) ? BLOB_PENDING : worst;
@@ -96,6 +100,16 @@ static enum blob_state want_root(struct transfer *t, const struct blob_id *root,
 enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, struct id job)
 {
 	return id->parts_size > 0 ? want_root(t, id, job) : blob_fetches_want_one(t, id, job);
+}
+
+struct part_progress parts_progress(const struct transfer *t, const struct blob_id *id)
+{
+	const struct part_list *list = id->parts_size > 0 ? part_list_find(t, id) : NULL;
+
+	if (!list || list->state_version != t->version || list->state != BLOB_PENDING ||
+	    !blob_table_find(&t->table, id))
+		return (struct part_progress){0};
+	return list->progress;
 }
 
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id)

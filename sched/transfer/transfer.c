@@ -159,17 +159,24 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 				    const struct job_files *files, uint64_t now_us,
 				    struct outbox *outbox)
 {
-	enum blob_state state = BLOB_READY;
+	enum blob_state upload = BLOB_READY, state = BLOB_READY;
 
 	begin_call(t, now_us, outbox);
 	t->lost_blob = (struct blob_id){0};
 	if (files->upload.size > 0)
-		state = blob_fetches_want(t, &files->upload, job);
+		upload = blob_fetches_want(t, &files->upload, job);
 	if (files->input.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->input, job));
 	if (files->checkpoint.blob.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job));
-	return state;
+	t->input_progress =
+		state == BLOB_READY ? parts_progress(t, &files->upload) : (struct part_progress){0};
+	return worse(upload, state);
+}
+
+struct part_progress transfer_input_progress(const struct transfer *t)
+{
+	return t->input_progress;
 }
 
 const char *transfer_lost_input(struct transfer *t)

@@ -2,7 +2,7 @@
  * README.md.
  *
  * Invariants:
- *  1. A file with a blob's name was verified against that name and synced.
+ *  1. A file with a blob's name was verified against that name and, on a scheduler, synced.
  *  2. A job is admitted only while its input is on two schedulers, or here if no other is alive.
  *  3. A scheduler never evicts the input of an unfinished job, a service or a calendar entry.
  *  4. A worker can read only the input of jobs assigned to it, and users can use only their own.
@@ -13,6 +13,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
+#include "sched/proto/part_order.h"
 #include "sched/state/kv.h"
 
 struct transfer_config {
@@ -56,6 +57,8 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 
 /* Right after that: a message if a file is certainly not coming, otherwise NULL. */
 const char *transfer_lost_input(struct transfer *t);
+/* Likewise: how far the upload has come, if nothing else is missing. */
+struct part_progress transfer_input_progress(const struct transfer *t);
 
 bool transfer_has_blob(struct transfer *t, const struct blob_id *id);
 bool transfer_has_any_blob(const struct transfer *t);

@@ -631,7 +631,7 @@ void attempts_inventory_accepted(struct worker *w)
 static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
 {
-	if (job_files_any(&entry->input) && !entry->has_input)
+	if (job_files_any(&entry->input) && !entry->has_input && !early_start_is_due(entry))
 		return;
 	if (!entry->noop && w->space.is_full && !entry->ignores_full_disk) {
 		attempt_give_back(w, entry, DISK_FULL_REASON, outbox);

@@ -49,6 +49,9 @@ void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, in
 
 		arrived = arrived || (status.ready && !entry->has_input);
 		entry->has_input = status.ready;
+		entry->parts = status.parts;
+		arrived = arrived || early_start_is_due(entry);
+		early_start_advance(w, entry, &status, outbox);
 		if (status.error && entry->state == SPOOL_ACCEPTED &&
 		    spool_entry_is_unstarted(entry))
 			handle_failure(w, entry, &status, outbox);

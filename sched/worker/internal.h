@@ -142,7 +142,8 @@ struct worker {
 	/* A keeper has responded and has not been lost since. Stays set during a planned
 	 * replacement. */
 	bool has_keeper;
-	bool keeper_inherited;         /* it predates this agent and may be another version */
+	bool keeper_inherited; /* it predates this agent and may be another version */
+	bool keeper_starts_early;
 	bool keeper_is_old;            /* it is of another release */
 	uint64_t keeper_idle_since_us; /* 0: busy, or not due for replacement */
 	/* Jobs that the keeper runs without a live spool entry. They are killed before
@@ -291,6 +292,18 @@ static inline bool keeper_client_is_ready(const struct worker *w)
 {
 	return w->keeper_state == KEEPER_READY && w->stray_count == 0 && !w->leaving;
 }
+
+/* --- early_start.c --- */
+bool early_start_is_due(const struct spool_entry *entry);
+/* For an attempt that lacks only its input. If this returns true, the caller spawns it. */
+bool early_start_begin(const struct worker *w, struct spool_entry *entry,
+		       const struct assignment *assignment);
+/* Pass on the parts that have arrived, or withdraw the start. */
+void early_start_advance(struct worker *w, struct spool_entry *entry,
+			 const struct input_status *status, struct outbox *outbox);
+/* The keeper has not started this STARTING attempt's command, and will not. Returns true if it was an
+ * early start, and then makes it wait for its input again. */
+bool early_start_end(const struct worker *w, struct spool_entry *entry);
 
 /* --- retention.c --- */
 /* Estimated disk usage of an ended attempt. */

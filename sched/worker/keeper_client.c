@@ -40,6 +40,9 @@ static void request_inventory(struct worker *w, struct outbox *outbox)
 	for (uint32_t i = 0; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
+		/* The keeper withdraws it before it answers, if it is still there. */
+		if (entry->state == SPOOL_STARTING && entry->early != EARLY_COMPLETING)
+			(void)early_start_end(w, entry);
 		if (may_be_running(entry) && entry->custody == CUSTODY_KEEPER)
 			spool_entry_move_custody(entry, CUSTODY_UNKNOWN);
 		if (entry->kill == KILL_SENT)
@@ -341,6 +344,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .out_path = out_path.s,
 			  .err_path = err_path.s,
 			  .create_workdir = create_workdir,
+			  .is_early = entry->early == EARLY_UNPACKING,
 			  .require_workdir = assignment->run && !assignment->creates_workdir,
 			  .min_grace_ms =
 				  is_slurm_command(assignment->command) ? SLURM_GRACE_MS : 0,
@@ -392,7 +396,8 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 				   .input = assignment.options.files.input,
 				   .inputs.bundle = assignment.options.files.inputs.bundle,
 				   .checkpoint.blob = assignment.options.files.checkpoint.blob};
-	if (job_files_any(&entry->input) && !entry->has_input) {
+	if (job_files_any(&entry->input) && !entry->has_input &&
+	    !early_start_begin(w, entry, &assignment)) {
 		w->input_check_due = true;
 		return;
 	}
@@ -547,7 +552,7 @@ static bool reconcile_unlisted(struct worker *w, struct spool_entry *entry,
 			       uint64_t keeper_started_us, struct outbox *outbox)
 {
 	if (!spool_entry_is_running(entry) && keeper_started_us < entry->accepted_us) {
-		if (entry->state == SPOOL_STARTING)
+		if (entry->state == SPOOL_STARTING && !early_start_end(w, entry))
 			spool_entry_move(entry, SPOOL_ACCEPTED);
 		spool_entry_move_custody(entry, CUSTODY_AGENT);
 		return false;
@@ -633,6 +638,7 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 		outbox_log(outbox, LOG_LEVEL_INFO, "worker has a keeper again");
 	w->has_keeper = true;
 	w->keeper_is_old = is_old;
+	w->keeper_starts_early = message->list_end.starts_early;
 	w->capabilities = capabilities;
 	w->keeper_inherited = message->list_end.started_us < w->session.started_us;
 	for (uint32_t i = 0; i < w->spool.count; i++) {
@@ -663,6 +669,8 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 	const char *reason =
 		end_reason_display_text(message->refused.end_reason, message->refused.reason);
 
+	if (early_start_end(w, entry))
+		return;
 	spool_entry_move_custody(entry, CUSTODY_AGENT);
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
@@ -747,6 +755,7 @@ static void handle_message(struct worker *w, struct bytes body, struct outbox *o
 	case KEEPER_TIMEOUT:
 	case KEEPER_ACK:
 	case KEEPER_FOLLOW:
+	case KEEPER_PARTS:
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "unexpected message type from the keeper: ignoring it");
 		break;

@@ -30,6 +30,7 @@
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
 #include "sched/proto/held_results.h"
+#include "sched/proto/part_order.h"
 #include "sched/proto/spool_path.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/outage_deadline.h"
@@ -85,6 +86,15 @@ enum kill_urgency {
 	KILL_AT_ONCE,
 };
 
+/* See early_start.c. The attempt is STARTING in the three states in the middle, or has started. */
+enum early_state {
+	EARLY_UNTRIED,
+	EARLY_UNPACKING,
+	EARLY_WITHDRAWING, /* the keeper is about to refuse it */
+	EARLY_COMPLETING,  /* the last part was sent, so the command may have started */
+	EARLY_OVER,        /* it starts once its input is here */
+};
+
 struct spool_entry {
 	SLIST_ENTRY(spool_entry) bucket_link;
 	/* Scans of the table read these, so they are adjacent. */
@@ -135,6 +145,9 @@ struct spool_entry {
 	uint64_t checkpoint_token; /* likewise */
 	struct job_files input;    /* what has to be in the cache before the start */
 	bool has_input;
+	enum early_state early;
+	struct part_progress parts; /* of its upload */
+	uint32_t passed_parts;
 	uint64_t input_deadline_us; /* when to give up, while fetching it fails; else 0 */
 	uint64_t next_spawn_us;     /* ACCEPTED: earliest retry */
 	uint32_t refusals;          /* by the keeper */

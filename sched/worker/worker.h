@@ -34,6 +34,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/proto/job_files.h"
+#include "sched/proto/part_order.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/self_test.h"
 #include "sched/worker/health_check.h"
@@ -123,6 +124,7 @@ struct input_status {
 	bool permanent;
 	bool lacks_room; /* the error is this node's disk or files_max */
 	bool is_lost;    /* no scheduler has an intact copy */
+	struct part_progress parts;
 };
 
 typedef struct input_status input_lookup(void *context, struct id job,

@@ -36,6 +36,8 @@ struct child {
 	bool term;         /* SIGTERM is on its way through it */
 	bool told;         /* to end: what it then says of itself is no good end */
 	bool is_saving;    /* its supervisor has set the mark of end_mark.h */
+	bool is_early; /* it awaits the last part of its upload, so the attempt has not started */
+	struct bytes files; /* owned until then */
 };
 
 struct household {
@@ -68,6 +70,8 @@ void household_close(struct household *w)
 	if (w->keeper)
 		keeper_close(w->keeper);
 	outbox_close(w->outbox);
+	for (size_t i = 0; i < w->children; i++)
+		free((void *)w->child[i].files.data);
 	free(w->child);
 	free(w);
 }
@@ -133,6 +137,20 @@ static uint64_t begin_us(int32_t pid)
 	return dice % 64 ? 100 + dice % 300 : dice % 3000000;
 }
 
+static void check_start(struct sim *s, struct host *h, const struct child *c, struct bytes files)
+{
+	uploads_check_spawn(s, h, files);
+	if (s->file_checks) {
+		file_checks_spawn(s, h, c->attempt, files);
+	} else if (s->checks_retention) {
+		retention_spawn(s, h, c->attempt, files);
+	} else {
+		results_spawn(s, h, c->attempt, files);
+		checkpoints_spawn(s, h, c->attempt, files);
+	}
+	truth_starts(s, h, &c->attempt, c->epoch);
+}
+
 /* The child is there, and does nothing yet. */
 static void spawn(struct sim *s, struct host *h, const struct spawn_request *how)
 {
@@ -150,16 +168,11 @@ static void spawn(struct sim *s, struct host *h, const struct spawn_request *how
 			    .by_us = how->start_deadline_us,
 			    .attempt = attempt_of(how->env),
 			    .epoch = epoch_of(how->env)};
-	uploads_check_spawn(s, h, how->files);
-	if (s->file_checks) {
-		file_checks_spawn(s, h, c->attempt, how->files);
-	} else if (s->checks_retention) {
-		retention_spawn(s, h, c->attempt, how->files);
-	} else {
-		results_spawn(s, h, c->attempt, how->files);
-		checkpoints_spawn(s, h, c->attempt, how->files);
-	}
-	truth_starts(s, h, &c->attempt, c->epoch);
+	c->is_early = how->is_early;
+	if (c->is_early)
+		c->files = bytes_of(sim_copy(how->files), how->files.len);
+	else
+		check_start(s, h, c, how->files);
 	c->ms = how->argv[1] ? strtoull(how->argv[1], NULL, 10) : 1;
 	c->code = how->argv[1] && how->argv[2] ? strtoull(how->argv[2], NULL, 10) : 0;
 	c->deaf = s->clocks_differ && (c->attempt.job.b[15] & 3) == 0;
@@ -186,6 +199,41 @@ static void die_later(struct sim *s, struct host *h, const struct child *c, uint
 				     .b = status});
 }
 
+static void run_command(struct sim *s, struct host *h, struct child *c)
+{
+	c->runs = true;
+	h->household->started++;
+	truth_born(s, h, &c->attempt, c->epoch);
+	check_jobs(s, c->attempt.job);
+	files_append(h->files, spool_path(c->attempt, "out").s, BYTES("begun\n"));
+	files_append(h->files, spool_path(c->attempt, "err").s, (struct bytes){0});
+	if (c->pid % 3 == 0) /* these have a supervisor, which takes a quarter of the time */
+		die_later(s, h, c, c->ms * 750, COMMAND_ENDED);
+	die_later(s, h, c, c->ms * 1000, c->code << 8);
+}
+
+struct pass_context {
+	struct sim *s;
+	struct host *h;
+};
+
+static bool pass_parts(void *context, int32_t pid, uint32_t count)
+{
+	const struct pass_context *pass = context;
+	struct child *c = child_of(pass->h->household, pid);
+
+	if (pid % 7 == 0) /* as when the keeper lacks descriptors */
+		return false;
+	if (count != KEEPER_ALL_PARTS)
+		return true;
+	check_start(pass->s, pass->h, c, c->files);
+	free((void *)c->files.data);
+	c->files = (struct bytes){0};
+	c->is_early = false;
+	run_command(pass->s, pass->h, c);
+	return true;
+}
+
 /* It has called exec, or could not. */
 static void begun(struct sim *s, struct host *h, int32_t pid)
 {
@@ -199,16 +247,8 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 		*c = w->child[--w->children];
 	} else if (host_now_us(s, h) >= c->by_us) {
 		die_later(s, h, c, 0, SIGKILL);
-	} else {
-		c->runs = true;
-		w->started++;
-		truth_born(s, h, &c->attempt, c->epoch);
-		check_jobs(s, c->attempt.job);
-		files_append(h->files, spool_path(c->attempt, "out").s, BYTES("begun\n"));
-		files_append(h->files, spool_path(c->attempt, "err").s, (struct bytes){0});
-		if (pid % 3 == 0) /* these have a supervisor, which takes a quarter of the time */
-			die_later(s, h, c, c->ms * 750, COMMAND_ENDED);
-		die_later(s, h, c, c->ms * 1000, c->code << 8);
+	} else if (!c->is_early) {
+		run_command(s, h, c);
 	}
 	step(s, h, &e);
 }
@@ -317,6 +357,8 @@ static void step(struct sim *s, struct host *h, struct event *e)
 	e->now_us = host_now_us(s, h);
 	e->wall_us = host_wall_us(s, h);
 	keeper_step(h->household->keeper, e, h->household->outbox);
+	keeper_pass_parts(h->household->keeper, e, pass_parts, &(struct pass_context){s, h},
+			  h->household->outbox);
 	execute_effects(s, h);
 }
 
@@ -381,6 +423,7 @@ void keeper_effect(struct sim *s, struct host *h, const struct effect *e)
 	if (!w->keeper) {
 		struct keeper_config c = {.now_us = host_now_us(s, h) + BIRTH_US,
 					  .cgroup = "",
+					  .starts_early = true,
 					  .capabilities = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS |
 							  EXEC_CAP_PACK_HEADS | EXEC_CAP_INPUTS |
 							  EXEC_CAP_CHECKPOINTS |
@@ -453,14 +496,16 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	e.exited.status = (int32_t)what->b;
 	e.exited.cpu_us = c->runs ? usage_cpu_us(&c->attempt) : 0; /* 0 if killed before exec */
 	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
-	if (s->file_checks && what->b != SIGKILL)
+	if (s->file_checks && what->b != SIGKILL && !c->is_early)
 		file_checks_save(h, c->attempt);
-	e.exited.clean = c->pid % 2 == 0 &&
+	e.exited.clean = c->pid % 2 == 0 && !c->is_early &&
 			 !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s) &&
 			 !files_have(h->files, spool_path(c->attempt, CHECKPOINT_FILE).s);
 	if (e.exited.clean)
 		files_drop(h->files, spool_path(c->attempt, "").s);
-	truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);
+	if (!c->is_early)
+		truth_ended(s, &c->attempt, c->told && what->b == 0 ? SIGTERM : (int32_t)what->b);
+	free((void *)c->files.data);
 	*c = w->child[--w->children];
 	if (w->keeper)
 		step(s, h, &e);
@@ -511,8 +556,11 @@ void keeper_happens(struct sim *s, struct host *h, const struct happening *what)
 
 static void all_gone(struct sim *s, struct household *w)
 {
-	for (size_t i = 0; i < w->children; i++)
-		truth_gone(s, &w->child[i].attempt);
+	for (size_t i = 0; i < w->children; i++) {
+		if (!w->child[i].is_early)
+			truth_gone(s, &w->child[i].attempt);
+		free((void *)w->child[i].files.data);
+	}
 	w->children = 0;
 }
 

@@ -24,7 +24,9 @@
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/spawn_pool.h"
+#include "sched/keeper/os/upload_parts.h"
 #include "sched/proto/exec_options.h"
+#include "sched/proto/keeper_protocol.h"
 
 /* Between scans for orphans of ended attempts. */
 #define SWEEP_INTERVAL_US  UINT64_C(200000)
@@ -99,6 +101,7 @@ void children_close(struct children *c)
 		next = LIST_NEXT(child, link);
 		output_pump_close(&child->pump);
 		deadline_notice_close(child->notice);
+		part_sender_close(child->parts);
 		usage_sampler_remove(c->sampler, child->probe);
 		free(child);
 	}
@@ -167,6 +170,7 @@ static void add_running_child(struct children *c, struct child *child,
 		launcher_client_add_job(c->launcher_client, child->token, child->launcher_fd);
 	child->pump = result->pump;
 	child->notice = result->notice;
+	child->parts = result->parts;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
 	child->probe = usage_sampler_add(c->sampler, &child->tree,
 					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
@@ -207,6 +211,21 @@ bool children_next_spawned(struct children *c, struct event *out)
 		LIST_INSERT_HEAD(&c->joining, child, link);
 	} else {
 		free(child);
+	}
+	return true;
+}
+
+/* The cause of a failure is not kept, because the ordinary start meets it again if it lasts. */
+bool children_pass_parts(void *children, int32_t pid, uint32_t count)
+{
+	struct child *child = children_find(children, pid);
+	struct os_error error;
+
+	if (child == NULL || child->parts == NULL || !part_sender_pass(child->parts, count, &error))
+		return false;
+	if (count == KEEPER_ALL_PARTS) {
+		part_sender_close(child->parts);
+		child->parts = NULL;
 	}
 	return true;
 }
@@ -352,6 +371,7 @@ static void end_child(struct children *c, struct child *child, uint64_t now_us, 
 	if (child->has_limits)
 		resource_limits_reset(&c->controllers, child->tree.cgroup);
 	deadline_notice_close(child->notice);
+	part_sender_close(child->parts);
 	remove_child(c, child);
 	if (c->next_sweep_us == UINT64_MAX && has_child_processes(0))
 		c->next_sweep_us = LIST_EMPTY(&c->running) ? now_us : now_us + SWEEP_INTERVAL_US;

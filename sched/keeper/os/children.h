@@ -50,6 +50,8 @@ int children_poll_timeout_ms(const struct children *c, uint64_t now_us);
 bool children_command_has_ended(struct children *c, int32_t pid);
 /* Returns each such child once, and otherwise 0. Call it after spawns and inotify events. */
 int32_t children_next_command_end(struct children *c);
+/* A keeper_part_passer. */
+bool children_pass_parts(void *children, int32_t pid, uint32_t count);
 /* See core/os/deadline_notice.h. An unknown pid is ignored. */
 void children_post_deadline(struct children *c, const struct moved_deadline *moved);
 /* Signal the child's process group now, and the rest of its tree in children_flush_signals(). For

@@ -37,6 +37,7 @@ struct child {
 	struct output_pump pump;
 	struct output_watch output;
 	struct deadline_notice *notice; /* may be NULL */
+	struct part_sender *parts;      /* NULL unless it is an early start */
 	int launcher_fd;                /* if tree.supervisor is set */
 	bool shares_workdir;
 	bool has_files;

@@ -134,6 +134,7 @@ static void dispatch(struct keeper_daemon *d, const struct event *event)
 	struct moved_deadline moved;
 
 	keeper_step(d->keeper, event, d->outbox);
+	keeper_pass_parts(d->keeper, event, children_pass_parts, d->children, d->outbox);
 	while (keeper_take_moved_deadline(d->keeper, &moved))
 		children_post_deadline(d->children, &moved);
 	execute_effects(d, event);
@@ -509,6 +510,7 @@ static bool daemon_init(struct keeper_daemon *d, const struct options *options,
 					.cgroup = cgroup->path,
 					.self_test = test,
 					.isolation_test = isolation_test,
+					.starts_early = true,
 					.capabilities = children_capabilities(d->children)});
 	d->agent_fd = -1;
 	d->launcher = launcher_client_open(options->node, options->data_dir);

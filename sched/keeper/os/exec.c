@@ -28,6 +28,7 @@
 #include "sched/keeper/os/launcher_client.h"
 #include "sched/keeper/os/loader_variables.h"
 #include "sched/keeper/os/owner_table.h"
+#include "sched/keeper/os/upload_parts.h"
 #include "sched/proto/slurm_job.h"
 
 #define EXEC_TIMEOUT_US UINT64_C(5000000) /* from vfork to exec */
@@ -286,7 +287,7 @@ static bool prepare_resources(struct launch_plan *plan)
 					plan->inotify_fd, plan->write_fds))
 		return os_error_set(&plan->error, "create output pipes", "");
 	return create_secret_fds(plan) && create_deadline_notice(plan) &&
-	       files_helper_open(plan->spawn, plan->helper_fds, &plan->error) &&
+	       files_helper_open(plan->spawn, plan->helper_fds, &plan->parts, &plan->error) &&
 	       prepare_cgroups(plan);
 }
 
@@ -433,9 +434,11 @@ struct launch_result launch_run(struct launch_plan *plan)
 	result.pump = plan->pump;
 	if (result.err == OK) {
 		result.notice = plan->notice;
+		result.parts = plan->parts;
 	} else {
 		output_pump_close(&result.pump);
 		deadline_notice_close(plan->notice);
+		part_sender_close(plan->parts);
 	}
 	return result;
 }
@@ -454,6 +457,7 @@ void launch_plan_reset(struct launch_plan *plan)
 		(struct output_pump){.pipe_fds = {-1, -1}, .file_fds = {-1, -1}, .stop_fd = -1};
 	plan->write_fds[STREAM_OUT] = plan->write_fds[STREAM_ERR] = -1;
 	plan->notice = NULL;
+	plan->parts = NULL;
 	plan->cgroup_fd = -1;
 	plan->image_fd = plan->image_range_fd = -1;
 	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
@@ -556,5 +560,6 @@ bool launch_prepare(struct launcher *launcher, const struct spawn_request *spawn
 	launch_plan_close_fds(plan);
 	output_pump_close(&plan->pump);
 	deadline_notice_close(plan->notice);
+	part_sender_close(plan->parts);
 	return false;
 }

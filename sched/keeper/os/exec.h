@@ -15,6 +15,7 @@
 struct deadline_notice;
 struct launcher;
 struct launcher_client;
+struct part_sender;
 
 /* `user` is the default job user ("": the keeper's own). `controllers` is borrowed. Returns NULL
  * and a static message in `error` if jobs cannot run as that user. */
@@ -47,6 +48,7 @@ struct launch_result {
 	/* On success the caller owns the pump. It borrows the spawn's output paths. */
 	struct output_pump pump;
 	struct deadline_notice *notice; /* likewise owned; NULL unless the job reads its deadline */
+	struct part_sender *parts;      /* likewise; NULL unless it is an early start */
 };
 
 /* The prepared inputs of one launch. A plan is reusable and caches its last user lookup. */

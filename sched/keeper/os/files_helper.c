@@ -57,11 +57,16 @@ static bool open_blob(const char *out_path, const struct blob_id *blob, int *fd,
 		return true;
 	snprintf(path, sizeof(path), "%.*s/%s", (int)job_dirs_data_length(out_path), out_path,
 		 blob_id_path(blob).s);
-	if (!open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error))
-		return blob_open_failed(error, path);
-	return blob->parts_size == 0 ||
-	       upload_parts_open(bytes_of(out_path, job_dirs_data_length(out_path)), blob, fd,
-				 error);
+	return open_staged(path, O_RDONLY | O_NOFOLLOW, fd, error) || blob_open_failed(error, path);
+}
+
+static bool open_upload(const char *out_path, const struct blob_id *upload, int *fd,
+			struct part_sender **early, struct os_error *error)
+{
+	const struct bytes data_dir = bytes_of(out_path, job_dirs_data_length(out_path));
+
+	return open_blob(out_path, upload, fd, error) &&
+	       (upload->parts_size == 0 || upload_parts_open(data_dir, upload, fd, early, error));
 }
 
 static void find_archive(const char *out_path, const char *name, char path[PATH_MAX])
@@ -126,7 +131,7 @@ static bool open_session(const struct spawn_request *spawn, int fds[HELPER_FD_CO
 }
 
 bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
-		       struct os_error *error)
+		       struct part_sender **parts, struct os_error *error)
 {
 	const char *out = spawn->stdout_path;
 	struct job_files files;
@@ -141,7 +146,8 @@ bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUN
 	must(unpack_done(&u)); /* encoded by the keeper's core */
 	helper_find(FILES_HELPER, path);
 	if (!open_staged(path, O_PATH, &fds[HELPER_PROGRAM], error) ||
-	    !open_blob(out, &files.upload, &fds[HELPER_UPLOAD], error) ||
+	    !open_upload(out, &files.upload, &fds[HELPER_UPLOAD], spawn->is_early ? parts : NULL,
+			 error) ||
 	    !open_blob(out, &files.inputs.bundle, &fds[HELPER_BUNDLE], error) ||
 	    !open_blob(out, &files.checkpoint.blob, &fds[HELPER_RESTORE], error) ||
 	    !open_blob(out, &files.input, &fds[HELPER_INPUT], error))

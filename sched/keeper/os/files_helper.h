@@ -7,6 +7,8 @@
 #include "core/machine/effect.h"
 #include "sched/keeper/os_error.h"
 
+struct part_sender;
+
 /* The child gets these on consecutive descriptors from FILES_UPLOAD_FD. */
 enum helper_fd {
 	HELPER_UPLOAD,
@@ -26,9 +28,10 @@ enum helper_fd {
 bool open_staged(const char *path, int flags, int *fd, struct os_error *error);
 /* Whether FILES_HELPER is next to this program. */
 bool files_helper_is_installed(void);
-/* Set the entries of `fds` that the job needs. The caller closes them, also after a failure. */
+/* Set the entries of `fds` that the job needs, and `parts` for an early start. The caller closes
+ * them, also after a failure. */
 bool files_helper_open(const struct spawn_request *spawn, int fds[HELPER_FD_COUNT],
-		       struct os_error *error);
+		       struct part_sender **parts, struct os_error *error);
 /* When a step that has just been reaped saved its results, or else `wall_us`. Of the steps in one
  * directory the last to end has the job's results, but they may be reaped in any order. */
 uint64_t files_helper_end_time_us(const char *out_path, uint64_t wall_us);

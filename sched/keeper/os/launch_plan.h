@@ -40,6 +40,7 @@ struct launch_plan {
 	int inotify_fd; /* for output_pump_open() */
 	struct output_pump pump;
 	struct deadline_notice *notice;     /* NULL: none */
+	struct part_sender *parts;          /* likewise */
 	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
 	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
 	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup.procs files to join; -1: none */
