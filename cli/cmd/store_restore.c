@@ -21,6 +21,7 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_info.h"
+#include "net/os/blob_cache.h"
 #include "sched/director/model/restored_state.h"
 #include "sched/keeper/os/file_owner.h"
 #include "sched/state/backup_file.h"
@@ -96,6 +97,10 @@ static int restore_files(const struct restore *r)
 {
 	struct backup_reader again;
 
+	/* The scheduler would otherwise delete the restored files with it. */
+	if (!blob_cache_discard(r->install.data_dir))
+		return fail(EXIT_ERROR, "cannot delete the worker's cache in %s/files: %s",
+			    r->install.data_dir, strerror(errno));
 	file_owner_adopt(r->install.data_dir);
 	int code = read_backup(r, &again, r->install.data_dir);
 

@@ -12,6 +12,7 @@
 #include "core/os/clock.h"
 #include "core/os/pages.h"
 #include "core/proto/node_info.h"
+#include "net/os/blob_cache.h"
 #include "net/uv/external_file.h"
 
 #define CLOSE_TIMEOUT_MS 3000u /* enough for a slow disk sync and for flushing the streams */
@@ -162,6 +163,14 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 
 	if (err != OK)
 		return err;
+	if ((options->roles & ROLE_SCHEDULER) && !blob_cache_discard(options->root)) {
+		snprintf(error, DRIVERS_ERROR_MAX,
+			 "cannot delete the files that this node has cached as a worker, in "
+			 "%s/files: %s",
+			 options->root, strerror(errno));
+		data_dir_close(&data_dir);
+		return ERR_IO;
+	}
 	/* A member-only node needs one thread for its few files and one for signature checks. */
 	if (options->roles == ROLE_MEMBER)
 		setenv("UV_THREADPOOL_SIZE", "2", 0);

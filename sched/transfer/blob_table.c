@@ -60,7 +60,10 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 		return;
 	const uint32_t slot = id_map_remove(&table->by_key, key_of(id));
 
-	outbox_remove(outbox, blob_id_path(id).s, 0);
+	if (table->is_cache)
+		outbox_remove_lazy(outbox, blob_id_path(id).s);
+	else
+		outbox_remove(outbox, blob_id_path(id).s, 0);
 	table->bytes -= id->size;
 	if (slot == --table->count)
 		return;

@@ -414,9 +414,10 @@ struct bundle_status transfer_want_bundle(struct transfer *t, struct id job,
 	begin_call(t, now_us, outbox);
 	/* A bundle's name is not the hash of its content, so it is built again instead of verified. */
 	if (stored && stored->is_suspect) {
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "stored inputs are damaged, and are deleted: file=%s",
-			   blob_id_path(bundle).s);
+		if (stored->checked_until_us != 0) /* not merely left by an earlier agent */
+			outbox_log(outbox, LOG_LEVEL_WARN,
+				   "stored inputs are damaged, and are deleted: file=%s",
+				   blob_id_path(bundle).s);
 		blob_table_remove(&t->table, bundle, outbox);
 	}
 	if (blob_table_find(&t->table, bundle))

@@ -49,6 +49,7 @@ struct transfer {
 	uint64_t next_collect_us;
 	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
 	uint64_t disk_failed_until_us;
+	uint64_t marker_token, next_marker_us; /* see cache.c */
 	bool turn_again;  /* a task has ended, which its callers have yet to see */
 	uint64_t version; /* changes with every step and turn */
 	struct scan scan;
@@ -207,6 +208,12 @@ void blob_fetches_step(struct transfer *t, const struct event *event);
 void blob_fetches_turn(struct transfer *t);
 uint64_t blob_fetches_deadline_us(const struct transfer *t);
 void blob_fetches_fini(struct transfer *t);
+
+/* --- cache.c: storing without syncs --- */
+void cache_load(struct transfer *t, const struct disk_reader *disk);
+/* Call when a blob is about to be stored. Until the marker is on the disk, blobs are synced. */
+void cache_want_marker(struct transfer *t);
+void cache_step(struct transfer *t, const struct event *event);
 
 /* --- verify.c: hashing stored blobs again --- */
 /* Call until the blob is no longer suspect, or gone. Returns BLOB_PENDING or a failure. */

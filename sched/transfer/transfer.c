@@ -24,6 +24,7 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	t->scan.stale = true;
 	buffer_init(&t->scan.cursor, BATCH_MAX);
 	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
+	cache_load(t, disk);
 	return t;
 }
 
@@ -88,6 +89,7 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 		t->turn_again = true; /* this node may respond right after the turn that asked */
 	}
 	staging_step(t, event);
+	cache_step(t, event);
 	uploads_step(t, event);
 	early_copies_step(t, event);
 	redirects_step(t, event);
@@ -162,6 +164,7 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 	enum blob_state upload = BLOB_READY, state = BLOB_READY;
 
 	begin_call(t, now_us, outbox);
+	cache_want_marker(t);
 	t->lost_blob = (struct blob_id){0};
 	if (files->upload.size > 0)
 		upload = blob_fetches_want(t, &files->upload, job);
