@@ -15,6 +15,7 @@
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/proto/unsynced_marker.h"
 #include "test/sim/database.h"
 
 #define SECOND_US   UINT64_C(1000000)
@@ -128,23 +129,31 @@ struct disk_check {
 	uint64_t bytes;
 };
 
+static bool is_intact(struct host *h, const struct blob_id *id)
+{
+	const struct disk_reader disk = disk_of(h);
+	uint8_t hash[BLOB_HASH_SIZE];
+	AUTO_BUFFER content = BUFFER_INIT(id->size);
+
+	if (disk.read(disk.self, blob_id_path(id).s, &content) != OK)
+		return false;
+	crypto_generichash(hash, sizeof(hash), content.data, content.len, NULL, 0);
+	return memcmp(hash, id->hash, sizeof(hash)) == 0;
+}
+
+/* A power failure can tear the files of a worker, which uploads_check_spawn() covers. */
 static void check_file(void *context, const char *name)
 {
 	struct disk_check *check = context;
-	const struct disk_reader disk = disk_of(check->h);
-	uint8_t hash[BLOB_HASH_SIZE];
-	struct buffer content;
+	const bool is_cache =
+		check->h->index >= SCHEDULERS && files_have(check->h->files, UNSYNCED_MARKER);
 	struct blob_id id;
 
 	if (blob_id_parse(bytes_str(name), &id) != OK)
 		return;
-	buffer_init(&content, QUOTA);
-	must(disk.read(disk.self, blob_id_path(&id).s, &content) == OK);
-	crypto_generichash(hash, sizeof(hash), content.data, content.len, NULL, 0);
-	if (memcmp(hash, id.hash, sizeof(hash)) != 0)
+	if (!is_cache && !is_intact(check->h, &id))
 		sim_break(check->s, "a stored file matches its name", "host %u", check->h->index);
-	check->bytes += content.len;
-	buffer_fini(&content);
+	check->bytes += id.size;
 }
 
 static void check_disk(struct sim *s, struct host *h)
@@ -482,6 +491,18 @@ static void run_rounds(struct sim *s)
 		sim_break(s, "a worker reads only its own jobs' input", "code %d", client.code);
 }
 
+static bool has_intact_copy(struct host *h, const struct blob_id *id)
+{
+	struct blob_id members[1 + PARTS_MAX];
+
+	if (!is_intact(h, id))
+		return false;
+	for (uint32_t i = list_members(h, id, members); i-- > 0;)
+		if (!is_intact(h, &members[i]))
+			return false;
+	return true;
+}
+
 void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_files)
 {
 	struct job_files files;
@@ -489,8 +510,8 @@ void uploads_check_spawn(struct sim *s, struct host *h, struct bytes encoded_fil
 
 	unpack_init(&u, encoded_files);
 	job_files_decode(&u, &files);
-	if ((files.input.size > 0 && !uploads_has_copy(h, &files.input)) ||
-	    (files.upload.size > 0 && !uploads_has_copy(h, &files.upload)))
+	if ((files.input.size > 0 && !has_intact_copy(h, &files.input)) ||
+	    (files.upload.size > 0 && !has_intact_copy(h, &files.upload)))
 		sim_break(s, "a process starts with its input", "host %u", h->index);
 }
 
