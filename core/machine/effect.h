@@ -17,7 +17,7 @@
  *
  * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
  * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
- * CLEAR_DIR may be overtaken by later effects.
+ * CLEAR_DIR in the spool may be overtaken by later effects.
  *
  * A lazy RENAME is not durable. A file that a lazy APPEND has created may be gone after a machine
  * crash, even if it was synced, until it has been renamed. A lazy SYNC makes nothing durable: it
