@@ -17,8 +17,9 @@
 #include "sched/transfer/limits.h"
 #include "sched/transfer/transfer.h"
 
-#define FILES_MAX 16u
-#define ADMITTED  (-1)
+#define FILES_MAX   16u
+#define ADMITTED    (-1)
+#define NO_RESPONSE ADMITTED
 
 static const struct id worker = {{1}}, job_id = {{2}};
 
@@ -35,6 +36,8 @@ static struct world {
 	uint64_t now_us, limit;
 	uint32_t uid;
 	bool has_old_worker;
+	enum err sync_result;
+	uint32_t syncs;
 	int code;
 } w;
 
@@ -60,6 +63,10 @@ static void execute_on_disk(const struct effect *effect)
 		memcpy(file->data, effect->disk.body.data, file->len);
 		transfer_step(w.t, &event, w.outbox);
 		return;
+	}
+	if (effect->kind == EFFECT_SYNC && !effect->disk.lazy) {
+		event.disk.err = w.sync_result;
+		w.syncs++;
 	}
 	if (effect->kind == EFFECT_READ)
 		event = (struct event){.kind = EVENT_READ,
@@ -121,15 +128,20 @@ static int call(enum rpc_method method, enum err encoded)
 	return w.code;
 }
 
-static struct blob_id store(struct bytes content, uint64_t parts_size)
+static uint64_t begin(void)
 {
 	struct upload_session session;
-	struct blob_status status;
 
 	assert_int_equal(call(RPC_UPLOAD_BEGIN, OK), EXIT_OK);
 	assert_int_equal(upload_session_decode(buffer_bytes(&w.body), &session), OK);
+	return session.serial;
+}
+
+static struct blob_id store(struct bytes content, uint64_t parts_size)
+{
+	struct blob_status status;
 	const struct upload_write write = {
-		.serial = session.serial, .data = content, .last = true, .parts_size = parts_size};
+		.serial = begin(), .data = content, .last = true, .parts_size = parts_size};
 
 	assert_int_equal(call(RPC_UPLOAD_WRITE, upload_write_encode(&write, &w.arguments)),
 			 EXIT_OK);
@@ -356,6 +368,76 @@ static void an_owners_limit_counts_needed_parts_once(void **state)
 	assert_int_equal(submit(first), ADMITTED);
 }
 
+static int stream(uint64_t serial, uint32_t index, const char *text, bool continues)
+{
+	const struct upload_write write = {.serial = serial,
+					   .index = index,
+					   .data = bytes_str(text),
+					   .last = true,
+					   .continues = continues};
+
+	return call(RPC_UPLOAD_WRITE, upload_write_encode(&write, &w.arguments));
+}
+
+static struct blob_id id_of(const char *text)
+{
+	struct blob_id id = {.size = strlen(text), .uid = w.uid};
+
+	crypto_generichash(id.hash, sizeof(id.hash), (const uint8_t *)text, id.size, NULL, 0);
+	return id;
+}
+
+static bool has_name(const char *text)
+{
+	const struct blob_id id = id_of(text);
+
+	return find_file(blob_id_path(&id).s) != NULL;
+}
+
+static void streamed_parts_are_synced_with_the_final_blob(void **state)
+{
+	const uint64_t serial = begin();
+
+	(void)state;
+	assert_int_equal(stream(serial, 1, "b", true), NO_RESPONSE);
+	assert_int_equal(stream(serial, 0, "a", true), EXIT_OK);
+	assert_int_equal(stream(serial, 1, "again", true), EXIT_USAGE);
+	assert_int_equal(stream(serial, 2, "a", true), EXIT_OK);
+	assert_true(is_reported(id_of("a")) && is_reported(id_of("b")));
+	assert_false(has_name("a") || has_name("b"));
+	assert_int_equal(w.syncs, 0);
+	assert_int_equal(stream(serial, 3, "final", false), EXIT_OK);
+	assert_true(has_name("a") && has_name("b") && has_name("final"));
+	assert_int_equal(w.syncs, 3);
+}
+
+static void admission_syncs_the_parts_of_an_earlier_try(void **state)
+{
+	(void)state;
+	assert_int_equal(stream(begin(), 0, "a", true), EXIT_OK);
+	w.uid = 1000;
+	assert_false(is_reported(id_of("a")));
+	assert_int_equal(stream(begin(), 0, "other", true), EXIT_OK);
+	w.uid = 0;
+	assert_int_equal(submit(root_of(id_of("a"), part("b"))), ADMITTED);
+	assert_true(has_name("a"));
+	w.uid = 1000;
+	assert_false(has_name("other"));
+	advance(STAGING_IDLE_US);
+	assert_true(has_name("other"));
+}
+
+static void a_part_whose_sync_fails_is_not_stored(void **state)
+{
+	const struct blob_id root = root_of(id_of("a"), part("b"));
+
+	(void)state;
+	assert_int_equal(stream(begin(), 0, "a", true), EXIT_OK);
+	w.sync_result = ERR_IO;
+	assert_int_not_equal(submit(root), ADMITTED);
+	assert_false(is_reported(id_of("a")) || has_name("a"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -367,6 +449,9 @@ int main(void)
 		TEST(only_the_parts_of_a_job_are_kept_and_served),
 		TEST(a_report_of_damage_deletes_only_a_damaged_copy),
 		TEST(an_owners_limit_counts_needed_parts_once),
+		TEST(streamed_parts_are_synced_with_the_final_blob),
+		TEST(admission_syncs_the_parts_of_an_earlier_try),
+		TEST(a_part_whose_sync_fails_is_not_stored),
 	};
 
 	return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
