@@ -55,10 +55,26 @@ int cgroup_create(const char *path)
 	return result;
 }
 
+/* The usual case: the slot's previous attempt has left its cgroup as it was. Otherwise -1. */
+static int open_if_usable(const char *path)
+{
+	const int fd = open(path, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+	struct stat st;
+
+	if (fd >= 0 && fstat(fd, &st) == 0 && (st.st_mode & 0777) == MODE_USABLE &&
+	    st.st_uid == geteuid())
+		return fd;
+	fd_close(fd);
+	return -1;
+}
+
 int cgroup_open(const char *path)
 {
 	must(path[0] != '\0');
+	const int fd = open_if_usable(path);
 
+	if (fd >= 0)
+		return fd;
 	if (is_stale(path) && remove_stale(path) < 0)
 		return -1;
 	if (cgroup_create(path) < 0 && errno != EEXIST)
