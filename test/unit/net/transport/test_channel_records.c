@@ -33,16 +33,24 @@ static size_t random_len(struct rng *rng)
 	return (1 + rng_below(rng, 3)) * RECORD_LEN - 2 * FRAME_HEADER_LEN + rng_below(rng, 40);
 }
 
-/* Ends records at arbitrary places, as any peer may. */
+/* Ends records at arbitrary places, as any peer may, and one within two bytes of each frame's end. */
 static void send_in_pieces(struct channel *c, struct bytes frames, struct rng *rng,
 			   struct buffer *wire)
 {
-	for (size_t done = 0; done < frames.len;) {
-		const size_t len = (size_t)min_u64(random_len(rng), frames.len - done);
+	size_t done = 0, frame_end = 0;
 
-		assert_int_equal(channel_send_encoded(c, bytes_of(frames.data + done, len), wire),
-				 OK);
-		done += len;
+	while (frame_end < frames.len) {
+		frame_end += FRAME_HEADER_LEN + get_u32(frames.data + frame_end);
+		const size_t end =
+			frame_end < frames.len ? frame_end - 2 + rng_below(rng, 5) : frame_end;
+
+		while (done < end) {
+			const struct bytes piece =
+				bytes_of(frames.data + done, min_u64(random_len(rng), end - done));
+
+			assert_int_equal(channel_send_encoded(c, piece, wire), OK);
+			done += piece.len;
+		}
 	}
 }
 
@@ -112,6 +120,7 @@ static void a_large_body_is_decrypted_into_its_frame(void **state)
 	(void)state;
 	open_channel(&sender);
 	open_channel(&receiver);
+	receiver.record.limit = FRAME_HEADER_LEN; /* so the body cannot pass through there */
 	assert_int_equal(channel_send(&sender, &frame, &wire), OK);
 	for (size_t done = 0; done < wire.len;) {
 		struct bytes record = bytes_of(wire.data + done, 2 + get_u16(wire.data + done));
@@ -119,7 +128,6 @@ static void a_large_body_is_decrypted_into_its_frame(void **state)
 		done += record.len;
 		assert_int_equal(channel_receive(&receiver, &record, NULL, &frame),
 				 done < wire.len ? CHANNEL_NEED_MORE : CHANNEL_GOT_FRAME);
-		assert_true(receiver.record.capacity < 1024);
 	}
 	assert_true(bytes_equal(frame.body, bytes_of(content, CHUNK_LEN)));
 	channel_fini(&sender);
