@@ -55,13 +55,17 @@ static bool has_no_writer(int fd)
 	return true;
 }
 
-bool change_detection_covers(struct change_detection *d, int fd, const struct stat *st)
+bool change_detection_covers(struct change_detection *d, int fd, const struct file_version *listed)
 {
-	if (!predates_scan(d, st->st_mtim) || !predates_scan(d, st->st_ctim))
+	const struct timespec modified = {(time_t)listed->mtime_s, (long)listed->mtime_ns};
+	const struct timespec changed = {(time_t)listed->ctime_s, (long)listed->ctime_ns};
+	struct stat st;
+
+	if (!predates_scan(d, modified) || !predates_scan(d, changed))
 		return false;
-	if (st->st_dev != d->device) {
-		d->device = st->st_dev;
+	if (listed->device != d->device && fstat(fd, &st) == 0) {
+		d->device = st.st_dev;
 		d->tracks_stores = tracks_stores(fd);
 	}
-	return d->tracks_stores && has_no_writer(fd);
+	return listed->device == d->device && d->tracks_stores && has_no_writer(fd);
 }

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 
+#include "sched/archive/upload_index.h"
+
 struct change_detection {
 	struct timespec scan_started;
 	dev_t device;       /* of the last file, or 0 */
@@ -17,5 +19,6 @@ struct change_detection {
 
 /* Call this before the first file's status is read. The process then ignores SIGIO. */
 void change_detection_init(struct change_detection *d);
-/* Call this before reading `fd`, which is open read-only and has the status `st`. */
-bool change_detection_covers(struct change_detection *d, int fd, const struct stat *st);
+/* Call this before reading `fd`, which is open read-only. The answer holds only if the file still
+ * has the `listed` version after it was read. */
+bool change_detection_covers(struct change_detection *d, int fd, const struct file_version *listed);

@@ -274,17 +274,15 @@ static bool add_dense(struct chunk_store *s, struct file_reader *r, struct id *d
 
 /* Sets the digest, and the version if the next upload may rely on it. */
 static bool read_file(struct chunk_store *s, struct file_reader *r,
-		      const struct file_version *listed, struct indexed_file *file)
+		      const struct file_version *listed, bool lacks_blocks,
+		      struct indexed_file *file)
 {
+	const bool shows_changes = change_detection_covers(&s->changes, r->fd, listed);
 	struct stat st;
 
-	if (fstat(r->fd, &st) != 0)
-		return report("cannot read %s: %s", r->path, strerror(errno));
-	const bool shows_changes = change_detection_covers(&s->changes, r->fd, &st);
-
 	/* A file system that compresses also uses fewer blocks. */
-	r->is_sparse = r->size > PACK_ALIGNMENT && st.st_blocks < st.st_size / S_BLKSIZE &&
-		       lseek(r->fd, 0, SEEK_HOLE) < st.st_size;
+	r->is_sparse = r->size > PACK_ALIGNMENT && lacks_blocks &&
+		       lseek(r->fd, 0, SEEK_HOLE) < (off_t)r->size;
 	if (!(r->is_sparse ? add_sparse(s, r, &file->digest) : add_dense(s, r, &file->digest)))
 		return false;
 	if (fstat(r->fd, &st) != 0)
@@ -304,7 +302,7 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 }
 
 bool chunk_store_add_file(struct chunk_store *s, const char *path,
-			  const struct file_version *version, uint32_t *number)
+			  const struct file_version *version, bool lacks_blocks, uint32_t *number)
 {
 	static uint8_t block[READ_BYTES];
 	struct indexed_file file = {.first_chunk = s->index.chunk_count};
@@ -320,7 +318,7 @@ bool chunk_store_add_file(struct chunk_store *s, const char *path,
 
 	if (r.fd < 0)
 		return report("cannot read %s: %s", path, strerror(errno));
-	const bool ok = read_file(s, &r, version, &file);
+	const bool ok = read_file(s, &r, version, lacks_blocks, &file);
 
 	close(r.fd);
 	if (!ok)

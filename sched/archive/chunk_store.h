@@ -18,10 +18,10 @@ struct chunk_store {
 void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
 		      struct change_detection changes);
 struct file_version file_version_of(const struct stat *st);
-/* Sets the file's number in the index. It is read only if the cache does not vouch for it. Errors
- * are printed. */
+/* Sets the file's number in the index. It is read only if the cache does not vouch for it. It is
+ * searched for holes only if it `lacks_blocks`. Errors are printed. */
 bool chunk_store_add_file(struct chunk_store *s, const char *path,
-			  const struct file_version *version, uint32_t *number);
+			  const struct file_version *version, bool lacks_blocks, uint32_t *number);
 uint32_t chunk_store_add_bytes(struct chunk_store *s, struct bytes content);
 /* Replace `out` with the extents of a file whose packs have been flushed. */
 MUST_USE enum err chunk_store_extents(const struct chunk_store *s, uint32_t number,

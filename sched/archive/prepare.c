@@ -23,6 +23,7 @@ struct listed_entry {
 	char *path;
 	char *name; /* without empty or `.` components */
 	mode_t mode;
+	bool lacks_blocks; /* for its size */
 	struct file_version version;
 };
 
@@ -70,10 +71,12 @@ static void list_entry(void *context, const char *path, const char *name, const 
 	if (listing->needs_archive || name[0] == '\0')
 		return;
 	GROW(listing->entries, listing->capacity, listing->count + 1, 256);
-	listing->entries[listing->count] = (struct listed_entry){.path = must_strdup(path),
-								 .name = plain_name(name),
-								 .mode = st->st_mode,
-								 .version = file_version_of(st)};
+	listing->entries[listing->count] =
+		(struct listed_entry){.path = must_strdup(path),
+				      .name = plain_name(name),
+				      .mode = st->st_mode,
+				      .lacks_blocks = st->st_blocks < st->st_size / S_BLKSIZE,
+				      .version = file_version_of(st)};
 	listing->count++;
 	listing->size += S_ISREG(st->st_mode) ? (uint64_t)st->st_size : 0;
 }
@@ -127,7 +130,7 @@ static enum outcome store_entries(const struct listing *listing, struct chunk_st
 		const struct listed_entry *entry = &listing->entries[i];
 
 		if (S_ISREG(entry->mode) &&
-		    !chunk_store_add_file(store, entry->path, &entry->version,
+		    !chunk_store_add_file(store, entry->path, &entry->version, entry->lacks_blocks,
 					  &numbers[(*count)++]))
 			return FAILED;
 	}
