@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -12,6 +13,7 @@
 
 #include "core/os/fd.h"
 #include "sched/proto/part_order.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 
 static_assert(EXTENT_SIZE == TRAILER_RECORD_SIZE && PACK_KEY_SIZE == TRAILER_KEY_SIZE,
@@ -209,6 +211,17 @@ static bool receive_root(const struct blob_id *expected)
 	return count > 0 && add_parts(fds + 1, count - 1);
 }
 
+/* The worker has found room for the packs, and must not then write them into the disk's reserve. */
+static bool leave_room_for_packs(void)
+{
+	if (!received.is_early)
+		return true;
+	AUTO_FD workdir = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return disk_has_room(workdir, received.tree.size + received.tree.packs.parts.size) ||
+	       tree_await_parts();
+}
+
 const struct tree *tree_receive(int fd, const struct blob_id *expected)
 {
 	if (!received.tried) {
@@ -217,7 +230,8 @@ const struct tree *tree_receive(int fd, const struct blob_id *expected)
 			  &(struct rlimit){received.fd_limit.rlim_max, received.fd_limit.rlim_max});
 		received.tried = true;
 		received.socket = fd;
-		received.is_valid = receive_root(expected) && tree_load_manifest(&received.tree);
+		received.is_valid = receive_root(expected) && tree_load_manifest(&received.tree) &&
+				    leave_room_for_packs();
 	}
 	return received.is_valid ? &received.tree : NULL;
 }
