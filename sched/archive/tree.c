@@ -95,8 +95,8 @@ static bool receive_fds(int flags, int fds[PART_FDS_PER_MESSAGE], uint32_t *coun
 		struct cmsghdr header;
 		char space[CMSG_SPACE(PART_FDS_PER_MESSAGE * sizeof(int))];
 	} control = {.space = {0}};
-	struct blob_text id;
-	struct iovec text = {id.s, sizeof(id.s)};
+	char id[sizeof(EARLY_PREFIX) + sizeof(struct blob_text)] = "";
+	struct iovec text = {id, sizeof(id)};
 	struct msghdr message = {.msg_iov = &text,
 				 .msg_iovlen = 1,
 				 .msg_control = &control,
@@ -109,8 +109,11 @@ static bool receive_fds(int flags, int fds[PART_FDS_PER_MESSAGE], uint32_t *coun
 		return len == 0 || errno == EAGAIN || cannot_open(errno);
 	if (message.msg_flags & MSG_CTRUNC)
 		return cannot_open(EMFILE);
+	received.is_early = strncmp(id, EARLY_PREFIX, strlen(EARLY_PREFIX)) == 0;
+	const size_t skipped = received.is_early ? strlen(EARLY_PREFIX) : 0;
+
 	if (control.header.cmsg_type != SCM_RIGHTS ||
-	    blob_id_parse(bytes_of(id.s, (size_t)len), root) != OK)
+	    blob_id_parse(bytes_of(id + skipped, (size_t)len - skipped), root) != OK)
 		return cannot_open(EPROTO);
 	const size_t size = control.header.cmsg_len - CMSG_LEN(0);
 
@@ -203,7 +206,6 @@ static bool receive_root(const struct blob_id *expected)
 		received.fds[i] = -1;
 		received.order[i] = (uint16_t)i;
 	}
-	received.is_early = count == 1;
 	if (received.is_early) {
 		part_order(&packs->parts, received.order);
 		report_hold(await_start);

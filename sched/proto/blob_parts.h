@@ -30,6 +30,6 @@ struct blob_id blob_parts_at(const struct blob_parts *parts, uint32_t index, uin
 uint32_t blob_parts_find(const struct blob_parts *parts, struct bytes prefix);
 
 /* For a root, FILES_UPLOAD_FD is a socket. Each of its messages is the root's id as text, with up to
- * this many descriptors: the root's first, and then those of its parts. If the first message has only
- * the root's, the others follow as the parts arrive, in the order of part_order.h. */
+ * this many descriptors: the root's first, and then those of its parts. If the text starts with
+ * EARLY_PREFIX, those follow as the parts arrive, in the order of part_order.h. */
 #define PART_FDS_PER_MESSAGE 250u

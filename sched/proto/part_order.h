@@ -16,3 +16,5 @@ struct part_progress {
 	uint32_t count; /* 0 unless parts that are being fetched are all that an attempt lacks */
 	uint32_t ready; /* the first ones in that order, which are here and checked */
 };
+
+#define EARLY_PREFIX "early:"

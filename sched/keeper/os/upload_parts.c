@@ -21,6 +21,7 @@
 
 struct part_sender {
 	int socket;
+	bool is_early;
 	char data_dir[KEEPER_TEXT_MAX];
 	struct blob_id root;
 	struct blob_parts parts; /* borrows from `content` */
@@ -48,8 +49,10 @@ void part_sender_close(struct part_sender *s)
 
 static bool flush(struct part_sender *s, struct os_error *error)
 {
-	struct blob_text root = blob_id_text(&s->root);
-	struct iovec text = {root.s, strlen(root.s)};
+	char root[sizeof(EARLY_PREFIX) + sizeof(struct blob_text)];
+	const int len = snprintf(root, sizeof(root), "%s%s", s->is_early ? EARLY_PREFIX : "",
+				 blob_id_text(&s->root).s);
+	struct iovec text = {root, (size_t)len};
 	const struct msghdr message = {.msg_iov = &text, .msg_iovlen = 1};
 
 	if (s->fd_count > 0 &&
@@ -155,6 +158,7 @@ bool upload_parts_open(struct bytes data_dir, const struct blob_id *root, int *f
 	struct part_sender *s = must_calloc(1, sizeof(*s) + root->size);
 
 	s->socket = -1;
+	s->is_early = early != NULL;
 	s->root = *root;
 	snprintf(s->data_dir, sizeof(s->data_dir), "%.*s", BYTES_ARG(data_dir));
 	const bool ok = read_root(s, *fd, error) && open_socket(s, *fd, error) &&
