@@ -5,6 +5,7 @@
 
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/control/workers/worker_registry.h"
@@ -104,6 +105,8 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 	if (entry->pending_token)
 		return; /* this director's own batch; NOTIFY_COMMITTED follows */
 	job_watch_notify(d, entry);
+	if (entry->next_step)
+		given_back_check_soon(d);
 	/* On the active director, this is a rolled-back batch that committed after all. Its
 	 * commands were never sent, so reconcile with the workers' inventories. */
 	for (; d->serving && entry; entry = entry->next_step)

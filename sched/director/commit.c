@@ -5,6 +5,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/dependencies.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/attach.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -174,6 +175,7 @@ static void roll_back(struct director *d, struct pending_batch *batch)
 		txn_reload_job(d, entry->id);
 	}
 	outage_grace_batch_done(d, batch->token, false);
+	given_back_check_soon(d);
 	d->stats.rolled_back++;
 }
 

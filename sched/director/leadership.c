@@ -4,6 +4,7 @@
 #include "core/base/must.h"
 #include "sched/director/commit.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/workers/attach.h"
 
 static void start_serving(struct director *d, const struct notification *notification)
@@ -18,6 +19,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	usage_ledger_start(&d->accounting.ledger, d->map, d->fence.epoch);
 	job_timers_start(d);
 	job_attempts_reset(d);
+	given_back_check_soon(d);
 	admission_start(d);
 	job_numbers_start(d);
 	event_log_start(d);

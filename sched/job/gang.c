@@ -33,6 +33,51 @@ void gang_assign(struct job *job, struct parallel_step *tasks, uint64_t stamp_us
 	store_tasks(job, tasks, buffers);
 }
 
+static bool has_given_back_task(const struct job *job, const struct parallel_step *tasks)
+{
+	for (uint32_t rank = 0; rank < job_spec_task_count(&job->spec); rank++)
+		if (job_state_is_assigned(tasks[rank].state) &&
+		    tasks[rank].worker_boot == GANG_BOOT_NONE)
+			return true;
+	return false;
+}
+
+void gang_give_back_task(struct job *job, uint32_t rank, uint64_t due_us, const char *reason,
+			 struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+
+	parallel_steps_list(job, tasks);
+	tasks[rank].worker_boot = GANG_BOOT_NONE;
+	tasks[rank].due_us = due_us;
+	snprintf(job->reason, sizeof(job->reason), "%s", reason);
+	store_tasks(job, tasks, buffers);
+}
+
+void gang_resume_task(struct job *job, uint32_t rank, uint64_t worker_boot,
+		      struct parallel_buffers buffers)
+{
+	struct parallel_step tasks[STEPS_MAX];
+
+	parallel_steps_list(job, tasks);
+	must(tasks[rank].worker_boot == GANG_BOOT_NONE);
+	tasks[rank].worker_boot = worker_boot;
+	if (!has_given_back_task(job, tasks))
+		job->reason[0] = '\0';
+	store_tasks(job, tasks, buffers);
+}
+
+bool gang_task_was_given_back(const struct job *view)
+{
+	return view->is_step_view && job_spec_is_gang(&view->spec) && view->due_us != 0;
+}
+
+bool gang_script_awaits_tasks(const struct job *job)
+{
+	return slurm_command_has_option(job_spec_step(&job->spec, 0).command,
+					BYTES(SLURM_SUPERVISE));
+}
+
 /* Returns the number of tasks that are still assigned. */
 static uint32_t follow_job_state(const struct job *job, struct parallel_step *tasks)
 {
@@ -120,11 +165,9 @@ static bool is_yielding(const struct job *job)
  * a job that does not restart when it is lost, a restart is pending only if a task was given back. */
 static bool cannot_have_run(const struct job *job)
 {
-	const struct bytes command = job_spec_step(&job->spec, 0).command;
-
 	if (job->spec.exec_options.image.awaits_pulls)
 		return true;
-	return job->restart_pending && slurm_command_has_option(command, BYTES(SLURM_SUPERVISE));
+	return job->restart_pending && gang_script_awaits_tasks(job);
 }
 
 /* Whether a task was given back, and none of those that have ended since, up to `view`, had started. */
@@ -167,7 +210,10 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 	}
 	if (job->state == JOB_EXECUTING && view->state != JOB_EXECUTED) {
 		job_transition(job, JOB_FAILING);
-		job->restart_pending = view->state == JOB_QUEUED;
+		/* It may have failed for lack of the task that was given back. */
+		job->restart_pending =
+			view->state == JOB_QUEUED ||
+			(job_restarts_when_lost(job) && has_given_back_task(job, tasks));
 		if (view->failed_trial)
 			job_spare_last_retry(job);
 		describe_failure(job, view);

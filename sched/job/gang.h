@@ -17,9 +17,23 @@
 
 #include "sched/job/parallel_block.h"
 
+/* The `worker_boot` of a task that its worker has given back unstarted, and that no agent has. */
+#define GANG_BOOT_NONE UINT64_MAX
+
 /* Start an attempt of a queued job. Each task has its `worker`, `worker_boot` and `devices` set. */
 void gang_assign(struct job *job, struct parallel_step *tasks, uint64_t stamp_us,
 		 struct parallel_buffers buffers);
+/* Keep a task assigned that its worker has given back. Its `due_us` stays set for the rest of the
+ * attempt. */
+void gang_give_back_task(struct job *job, uint32_t rank, uint64_t due_us, const char *reason,
+			 struct parallel_buffers buffers);
+/* Assign that task to the present agent of its worker. */
+void gang_resume_task(struct job *job, uint32_t rank, uint64_t worker_boot,
+		      struct parallel_buffers buffers);
+/* Whether `view` is of a task that was given back in this attempt, even if it was assigned again. */
+bool gang_task_was_given_back(const struct job *view);
+/* Whether it is a Slurm job whose script starts only once all nodes have joined. */
+bool gang_script_awaits_tasks(const struct job *job);
 /* Store the view of a task that has ended. */
 void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
 		     struct parallel_buffers buffers);

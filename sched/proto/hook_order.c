@@ -23,7 +23,8 @@ CODEC(hook_job,
       FIELD_U64(number),
       FIELD_STR(owner),
       FIELD_STR(account),
-      FIELD_CUSTOM(resources, resource_set));
+      FIELD_CUSTOM(resources, resource_set),
+      FIELDS_IF_SET(FIELD_BOOL(is_repeated)));
 
 CODEC(hook_order,
       FIELD_BIN(job, HOOK_JOB_MAX),

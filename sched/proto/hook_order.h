@@ -20,6 +20,8 @@ struct hook_job {
 	char owner[NAME_MAX_LEN + 1];   /* as in the assignment */
 	char account[NAME_MAX_LEN + 1]; /* "" unless the launcher starts the job */
 	struct resource_set resources;
+	/* The task was given back once. Its hooks run again, so they need another digest. */
+	bool is_repeated;
 };
 
 /* What the worker gives the launcher with LAUNCHER_PROLOG and LAUNCHER_EPILOG. */

@@ -675,6 +675,15 @@ static void advance(struct worker *w, struct hook *hook)
 		hook_move(hook, hook->needs_epilog ? HOOK_EPILOG_DUE : HOOK_DONE);
 }
 
+/* A task that was given back may have arrived again, and waits for its first hooks to end. */
+static void wake_attempt(struct worker *w, const struct hook *hook)
+{
+	struct spool_entry *entry = find_waiting(w, hook->attempt);
+
+	if (entry != NULL)
+		entry->next_spawn_us = w->now_us + 1;
+}
+
 void hooks_turn(struct worker *w, struct outbox *outbox)
 {
 	struct hook *hook, *next;
@@ -691,6 +700,7 @@ void hooks_turn(struct worker *w, struct outbox *outbox)
 		if (hook->state != HOOK_DONE)
 			continue;
 		outbox_remove_lazy(outbox, hook_path(hook->attempt, "").s);
+		wake_attempt(w, hook);
 		free_hook(&w->hooks, hook);
 	}
 }

@@ -11,6 +11,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -207,6 +208,8 @@ static void describe_step_wait(const struct director *d, const struct job_entry 
 	const struct job_entry *step = job_entry_queued_step(entry);
 	char reason[REASON_TEXT_MAX];
 
+	if (given_back_wait_reason(d, entry, reason, sizeof(reason)))
+		text_append(out, size, "; %s", reason);
 	if (step != entry && step->flow && limit_checks_wait_reason(d, step->flow, reason))
 		text_append(out, size, "; %s", reason);
 	else if (entry->next_step && wait_reason_unreachable(d, entry, reason))

@@ -7,6 +7,7 @@
 
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/job/attempt_history.h"
 #include "sched/job/codec.h"
 #include "sched/job/end_cause.h"
@@ -99,7 +100,7 @@ bool accounting_was_forgotten(const struct job_entry *entry, const struct attemp
 static bool was_taken(const struct job_entry *entry, const struct attempt_report *report)
 {
 	if (!report || accounting_was_forgotten(entry, report))
-		return !job_entry_is_preassigned(entry);
+		return !job_entry_is_preassigned(entry) && !job_entry_is_given_back(entry);
 	if (report->kind == REPORT_REFUSED)
 		return report->code == CODE_LOST || report->code == REFUSAL_DAMAGED_FILES;
 	return report->end_reason != END_REASON_DRAINED_UNSTARTED;

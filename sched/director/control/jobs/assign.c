@@ -5,6 +5,7 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back_checks.h"
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/jobs/plan_starts.h"
 #include "sched/director/placement/admin_exec.h"
@@ -207,6 +208,7 @@ void assign_turn(struct director *d)
 
 	d->assign.has_backlog = false;
 	planner->deadline_us = d->assign.awaited_check_us = 0;
+	given_back_checks_turn(d);
 	gangs_turn(d);
 	if (!failover_may_assign(d) || (queue->count == 0 && !planner->has_holds))
 		return;
@@ -228,7 +230,7 @@ void assign_turn(struct director *d)
 uint64_t assign_deadline_us(const struct director *d)
 {
 	const uint64_t times_us[] = {d->assign.planner.deadline_us, d->assign.awaited_check_us,
-				     d->gangs.wait_end_us};
+				     d->gangs.wait_end_us, d->gangs.given_back_check_us};
 	uint64_t deadline_us = UINT64_MAX;
 
 	for (size_t i = 0; i < sizeof(times_us) / sizeof(*times_us); i++)

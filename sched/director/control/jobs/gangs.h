@@ -9,6 +9,7 @@ struct director;
 struct gangs_state {
 	uint64_t
 		wait_end_us; /* not after the first gang_wait_us of any worker; 0 if there is none */
+	uint64_t given_back_check_us; /* see given_back.h; 0 if no task waits */
 };
 
 /* `workers` has one entry for each of its nodes. Returns NULL if nothing was staged. */

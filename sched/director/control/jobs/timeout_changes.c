@@ -7,6 +7,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/worker_command.h"
 
@@ -70,13 +71,13 @@ static const struct asked_attempt *find_answer(const struct timeout_request *req
 
 /* --- Asking the workers --- */
 
-/* A withheld assignment, and that of a task which waits for the others' pulls, is built later from
- * the committed record. An attempt that is being aborted ends whatever its timeout. */
+/* A withheld assignment, and that of a task which waits for the others' pulls or was given back, is
+ * built later from the committed record. An attempt that is being aborted ends whatever its timeout. */
 bool timeout_changes_affect(const struct job_entry *entry, const struct job_spec *spec)
 {
 	return entry->worker && !job_entry_is_preassigned(entry) &&
-	       entry->delivery != DELIVERY_PULLED && entry->state != JOB_ABORTING &&
-	       job_spec_step(spec, entry->step).timeout_ms == 0;
+	       !job_entry_is_given_back(entry) && entry->delivery != DELIVERY_PULLED &&
+	       entry->state != JOB_ABORTING && job_spec_step(spec, entry->step).timeout_ms == 0;
 }
 
 /* Returns whether the worker will answer. */

@@ -10,6 +10,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/service_records.h"
+#include "sched/job/gang.h"
 #include "sched/proto/reboot_protocol.h"
 
 #define AUDIT_REPEAT_US UINT64_C(10000000)
@@ -121,7 +122,8 @@ void launch_tickets_attach_hooks(struct director *d, const struct worker_entry *
 		return;
 	struct hook_job described = {.attempt = assignment->attempt,
 				     .number = job_numbers_of(d, job),
-				     .resources = assignment->resources};
+				     .resources = assignment->resources,
+				     .is_repeated = gang_task_was_given_back(job)};
 	struct launch_ticket launch = {0}, ticket = {0};
 
 	memcpy(described.owner, assignment->owner, sizeof(described.owner));

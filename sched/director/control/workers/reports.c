@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/jobs/image_pin.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/workers/preassign.h"
@@ -167,7 +168,8 @@ static void use_freed_slot(struct director *d, struct worker_entry *worker,
 static bool is_current_attempt(const struct job_entry *entry, const struct attempt_report *report)
 {
 	return entry && entry->worker && id_equal(entry->worker->id, report->node) &&
-	       attempt_equal(job_entry_attempt(entry), report->attempt);
+	       attempt_equal(job_entry_attempt(entry), report->attempt) &&
+	       !job_entry_is_given_back(entry);
 }
 
 /* Handle a report about the entry's current attempt, from the worker it is assigned to. */
@@ -176,6 +178,9 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 {
 	struct worker_entry *worker = entry->worker;
 
+	if (report->kind == REPORT_REFUSED && peer->link != worker->peer.link &&
+	    given_back_was_resumed(d, entry))
+		return; /* it may be a delayed copy of the first refusal; a new one is repeated */
 	if (report->kind != REPORT_REFUSED)
 		delivery_acknowledge(entry);
 	else if (job_entry_is_acknowledged(entry))

@@ -8,6 +8,7 @@
 #include "core/base/must.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/job/launch.h"
@@ -145,7 +146,7 @@ static void add_supervision(struct director *d, const struct worker_entry *worke
 static bool may_send(const struct job_entry *entry)
 {
 	return entry->worker && worker_entry_is_accepted(entry->worker) &&
-	       !worker_entry_must_reattach(entry->worker) &&
+	       !worker_entry_must_reattach(entry->worker) && !job_entry_is_given_back(entry) &&
 	       (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING);
 }
 
