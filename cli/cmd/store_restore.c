@@ -21,7 +21,7 @@
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "core/proto/node_info.h"
-#include "net/os/blob_cache.h"
+#include "net/uv/blob_cache.h"
 #include "sched/director/model/restored_state.h"
 #include "sched/keeper/os/file_owner.h"
 #include "sched/state/backup_file.h"

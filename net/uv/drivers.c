@@ -12,7 +12,7 @@
 #include "core/os/clock.h"
 #include "core/os/pages.h"
 #include "core/proto/node_info.h"
-#include "net/os/blob_cache.h"
+#include "net/uv/blob_cache.h"
 #include "net/uv/external_file.h"
 
 #define CLOSE_TIMEOUT_MS 3000u /* enough for a slow disk sync and for flushing the streams */

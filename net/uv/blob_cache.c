@@ -1,5 +1,5 @@
 /* Removes the blobs, syncs their directory, and then removes the marker. */
-#include "net/os/blob_cache.h"
+#include "net/uv/blob_cache.h"
 
 #include <dirent.h>
 #include <errno.h>
