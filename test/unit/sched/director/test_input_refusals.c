@@ -27,10 +27,38 @@ static void bad_input_keeps_no_other_job_from_the_worker(void **state)
 	assert_false(is_used_after_refusal(REFUSAL_UNSTARTED));
 }
 
+static void the_director_checks_an_upload_that_a_job_found_damaged(void **state)
+{
+	const struct blob_id root = {.size = 80, .uid = 1000, .parts_size = 4096};
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"), .exec_options.files.upload = root}};
+	struct world *w = world_open(100);
+	struct fake *worker = &w->worker[0];
+	struct blob_id suspect;
+	struct buffer body;
+
+	(void)state;
+	worker->can_hold = EXEC_CAP_FILES | EXEC_CAP_UPLOAD_PARTS | EXEC_CAP_PACK_HEADS;
+	world_connect(w, 0);
+	buffer_init(&body, FRAME_MAX);
+	const struct id job = submitted_id(
+		w, ask(w, RPC_SUBMIT, root.uid, submit_request_encode(&request, &body), &body));
+
+	worker->count = 0;
+	fake_report(w, worker, (struct attempt){.job = job, .number = 1}, REPORT_REFUSED,
+		    REFUSAL_DAMAGED_FILES);
+	world_pump(w);
+	assert_true(director_take_suspect_upload(w->director[w->leader], &suspect));
+	assert_true(blob_id_equal(&suspect, &root));
+	assert_false(director_take_suspect_upload(w->director[w->leader], &suspect));
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(bad_input_keeps_no_other_job_from_the_worker),
+		cmocka_unit_test(the_director_checks_an_upload_that_a_job_found_damaged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
