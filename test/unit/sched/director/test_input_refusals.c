@@ -1,5 +1,5 @@
 /* An owner can cause refusals for damaged or lost input, by uploading a wrong pack. */
-#include "test/unit/sched/director_talk.h"
+#include "test/unit/sched/director_trace.h"
 
 /* Returns whether the worker gets an assignment again at once. */
 static bool is_used_after_refusal(int32_t code)
@@ -32,7 +32,7 @@ static void the_director_checks_an_upload_that_a_job_found_damaged(void **state)
 	const struct blob_id root = {.size = 80, .uid = 1000, .parts_size = 4096};
 	const struct submit_request request = {
 		.spec = {.command = BYTES("\x91\xa4true"), .exec_options.files.upload = root}};
-	struct world *w = world_open(100);
+	struct world *w = upgraded();
 	struct fake *worker = &w->worker[0];
 	struct blob_id suspect;
 	struct buffer body;
