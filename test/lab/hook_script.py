@@ -12,7 +12,7 @@ if [ -e $me.hold ]; then
     echo $$ $! >$me.pids
     while [ -e $me.hold ]; do sleep 0.02; done
 fi
-for file in $me.fail $me.$WITAN_UNIX_ACCOUNT.fail; do
+for file in $me.fail $me.$WITAN_UNIX_ACCOUNT.fail $me.$WITAN_STEP.fail; do
     if [ -e $file ]; then
         cat $file
         exit 1

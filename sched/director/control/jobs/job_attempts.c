@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
@@ -102,6 +103,8 @@ void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_los
 	struct job job;
 
 	must(job_entry_is_committed(entry));
+	if (job_entry_is_given_back(entry))
+		return; /* it has not started, and its wait has an end of its own */
 	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return;
@@ -184,6 +187,12 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	if (report->code == REFUSAL_DAMAGED_FILES)
 		suspect_upload(&d->job_attempts, &job.spec.exec_options.files.upload);
 	describe_refusal(entry, report, was_lost, reason);
+	struct pending_batch *wait = given_back_begin_wait(d, entry, &job, report->code, reason);
+
+	if (wait) {
+		job_attempts_ack_on_commit(wait, report->attempt, peer);
+		return;
+	}
 	/* A task that is being stopped may never have reached its worker. An older director would
 	 * restart a multi-node job even if another task then starts. */
 	job.was_given_back = !was_lost &&

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back_checks.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
@@ -77,6 +78,9 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 
 	if (!job_entry_is_committed(entry)) {
 		announce_require_reattach(d, worker);
+	} else if (job_entry_is_given_back(entry)) {
+		if (!item && attach->complete)
+			given_back_checks_resume(d, entry);
 	} else if (item) {
 		delivery_acknowledge(entry);
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&

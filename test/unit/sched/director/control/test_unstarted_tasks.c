@@ -19,14 +19,18 @@ static struct world *world_with_two_tasks(void **state)
 	return w;
 }
 
-/* Returns the job's state once the director has tried to stop the task on w2. */
+/* Returns the job's state once it has waited for w1, and the director has tried to stop the task on
+ * w2. */
 static enum job_state give_back_on_w1(struct world *w)
 {
 	struct fake *first = &w->worker[0];
 
 	first->count = 0;
 	fake_report(w, first, first->ordered, REPORT_REFUSED, REFUSAL_WORKER_FAULT);
+	first->slots = 0;
+	fake_attach(w, first);
 	world_pump(w);
+	advance(w, LEASE_US + SECOND);
 	return job_index_find(&w->director[w->leader]->jobs, trace.job[0])->state;
 }
 
