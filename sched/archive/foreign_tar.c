@@ -4,11 +4,15 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "core/os/fd.h"
 
 /* `make dist` gives its copy another name. */
 #ifndef LIBARCHIVE_NAME
@@ -51,11 +55,16 @@ struct foreign_tar {
 	char error[512]; /* empty if there is none */
 };
 
-/* After a failure, dlerror() tells why. */
-static bool load_library(void)
+/* `why` may be NULL. Returns false. */
+static bool fail(struct foreign_tar *t, const char *why)
 {
-	if (libarchive.is_loaded)
-		return true;
+	snprintf(t->error, sizeof(t->error), "%s", why && why[0] ? why : TAR_DAMAGED);
+	return false;
+}
+
+/* After a failure, dlerror() tells why. */
+static bool open_library(void)
+{
 	void *library = dlopen(LIBARCHIVE_NAME, RTLD_LAZY);
 
 	if (!library)
@@ -67,15 +76,28 @@ static bool load_library(void)
 		return false;
 	LIBARCHIVE_FUNCTIONS(X)
 #undef X
-	libarchive.is_loaded = true;
 	return true;
 }
 
-/* `why` may be NULL. Returns false. */
-static bool fail(struct foreign_tar *t, const char *why)
+/* The loader must not see the current directory, which has the archive's earlier entries. It would
+ * search there if LD_LIBRARY_PATH had an empty or relative element. */
+static bool load_library(struct foreign_tar *t)
 {
-	snprintf(t->error, sizeof(t->error), "%s", why && why[0] ? why : TAR_DAMAGED);
-	return false;
+	if (libarchive.is_loaded)
+		return true;
+	AUTO_FD current = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (current < 0 || chdir("/") != 0)
+		return fail(t, strerror(errno));
+	libarchive.is_loaded = open_library();
+	if (fchdir(current) != 0)
+		return fail(t, strerror(errno));
+	if (!libarchive.is_loaded)
+		snprintf(t->error, sizeof(t->error),
+			 "this archive needs libarchive, which cannot be loaded (%s); "
+			 "install it, or reinstall witan",
+			 dlerror());
+	return libarchive.is_loaded;
 }
 
 static la_ssize_t read_source(struct archive *archive, void *context, const void **data)
@@ -92,14 +114,8 @@ struct foreign_tar *foreign_tar_open(struct tar_source source, uint64_t position
 
 	t->source = source;
 	t->start = position;
-	if (!load_library()) {
-		snprintf(t->error, sizeof(t->error),
-			 "this archive needs libarchive, which cannot be loaded (%s); install it, "
-			 "or "
-			 "reinstall witan",
-			 dlerror());
+	if (!load_library(t))
 		return t;
-	}
 	t->archive = libarchive.read_new();
 	must(t->archive);
 	libarchive.read_support_format_tar(t->archive);
