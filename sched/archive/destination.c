@@ -278,6 +278,8 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 		if (S_ISREG(local.st_mode) && (local.st_size != (off_t)t->entry->size ||
 					       local.st_mtime != t->entry->mtime.tv_sec))
 			report("kept the local %s: the job did not change its copy", t->name);
+		if (S_ISREG(local.st_mode)) /* a download that was killed may have written it */
+			pending_syncs_add(&d->unsynced, t->base);
 		return true;
 	}
 	(void)!getrandom(&suffix, sizeof(suffix), 0);
