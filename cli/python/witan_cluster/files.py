@@ -175,6 +175,18 @@ def explain_interruption(transport: Transport, path: str) -> None:
             raise
 
 
+class ResultsReader(tarfile.TarFile):
+    """A sparse file with 8 GiB of data has two sizes in its header. tarfile confuses them, and loses later entries."""
+
+    def next(self) -> tarfile.TarInfo | None:
+        entry = super().next()
+        if entry and entry.sparse and {"size", "GNU.sparse.realsize"} <= entry.pax_headers.keys():
+            stored_size = sum(max(length, 0) for _, length in getattr(entry, "sparse"))
+            entry.size = int(entry.pax_headers["GNU.sparse.realsize"])
+            self.offset = entry.offset_data + stored_size + -stored_size % tarfile.BLOCKSIZE
+        return entry
+
+
 def content_of(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> IO[bytes]:
     content = archive.extractfile(entry)
     assert content

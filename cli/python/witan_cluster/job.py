@@ -94,7 +94,7 @@ class Job:
         with tempfile.SpooledTemporaryFile(files.PART_SIZE) as content:
             has_report, receipt = files.download(self._transport, f"{self._path}/files", content)
             try:
-                with tarfile.open(fileobj=content, mode="r:") as archive:
+                with files.ResultsReader(fileobj=content) as archive:
                     yield archive, files.list_losses(archive, has_report), receipt
             except tarfile.TarError as error:
                 raise WitanError(f"the results of job {self.id} are damaged: {error}") from None
