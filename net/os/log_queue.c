@@ -11,14 +11,6 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "core/os/clock.h"
-
-/* Waking the thread costs more than writing an entry. After BUSY_ENTRIES within BUSY_WINDOW_US, it
- * therefore collects entries for BATCH_MS, or up to BATCH_BYTES, before it writes them. */
-#define BUSY_ENTRIES   100u
-#define BUSY_WINDOW_US UINT64_C(200000)
-#define BATCH_MS       10u
-#define BATCH_BYTES    (LOG_QUEUE_MAX / 16)
 
 struct log_entry {
 	STAILQ_ENTRY(log_entry) link;
@@ -40,10 +32,6 @@ struct log_queue {
 	uint64_t dropped, dropped_reported;
 	bool working; /* an entry has been written since the last loss */
 	bool reopen, closing;
-	bool is_batching;       /* the thread will write the entries without being woken */
-	uint32_t window_count;  /* entries since `window_us`, up to BUSY_ENTRIES */
-	uint64_t window_us;     /* CLOCK_MONOTONIC */
-	uint64_t busy_until_us; /* likewise */
 };
 
 static void free_queue(struct log_queue *queue)
@@ -61,38 +49,6 @@ static void free_queue(struct log_queue *queue)
 	pthread_mutex_destroy(&queue->lock);
 	free(queue->target);
 	free(queue);
-}
-
-/* Called with the lock held. Returns 0, or ETIMEDOUT if nothing has changed for `timeout_ms`. */
-static int wait_for_change(struct log_queue *queue, uint32_t timeout_ms)
-{
-	const uint64_t until_us = clock_read_us(CLOCK_MONOTONIC) + timeout_ms * UINT64_C(1000);
-	const struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
-				       .tv_nsec = (long)(until_us % 1000000) * 1000};
-
-	return pthread_cond_timedwait(&queue->changed, &queue->lock, &until);
-}
-
-static void count_entry(struct log_queue *queue)
-{
-	if (++queue->window_count < BUSY_ENTRIES)
-		return;
-	const uint64_t now_us = clock_read_us(CLOCK_MONOTONIC);
-
-	if (now_us - queue->window_us < BUSY_WINDOW_US)
-		queue->busy_until_us = now_us + BUSY_WINDOW_US;
-	queue->window_us = now_us;
-	queue->window_count = 0;
-}
-
-static void wait_for_entries(struct log_queue *queue)
-{
-	queue->is_batching = clock_read_us(CLOCK_MONOTONIC) < queue->busy_until_us;
-	if (queue->is_batching)
-		(void)wait_for_change(queue, BATCH_MS);
-	else
-		pthread_cond_wait(&queue->changed, &queue->lock);
-	queue->is_batching = false;
 }
 
 /* Called with the lock held, which is released during the I/O. */
@@ -113,7 +69,6 @@ static void write_first_entry(struct log_queue *queue)
 	queue->dropped += !written;
 	queue->working = written;
 	free(entry);
-	count_entry(queue);
 	pthread_cond_broadcast(&queue->changed);
 }
 
@@ -124,7 +79,7 @@ static void *thread_main(void *context)
 	pthread_mutex_lock(&queue->lock);
 	while (!queue->closing) {
 		if (STAILQ_EMPTY(&queue->entries))
-			wait_for_entries(queue);
+			pthread_cond_wait(&queue->changed, &queue->lock);
 		else
 			write_first_entry(queue);
 	}
@@ -175,9 +130,15 @@ bool log_queue_flush(struct log_queue *queue, uint32_t stall_ms)
 	int rc = 0;
 
 	pthread_mutex_lock(&queue->lock);
-	pthread_cond_broadcast(&queue->changed);
-	while (queue->bytes > 0 && rc == 0)
-		rc = wait_for_change(queue, stall_ms);
+	while (queue->bytes > 0 && rc == 0) {
+		struct timespec until;
+
+		clock_gettime(CLOCK_MONOTONIC, &until);
+		int64_t ns = until.tv_nsec + (int64_t)stall_ms * 1000000;
+		until.tv_sec += (time_t)(ns / 1000000000);
+		until.tv_nsec = (long)(ns % 1000000000);
+		rc = pthread_cond_timedwait(&queue->changed, &queue->lock, &until);
+	}
 	pthread_mutex_unlock(&queue->lock);
 	return rc == 0;
 }
@@ -216,12 +177,8 @@ void log_queue_write(struct log_queue *queue, enum log_level level, uint64_t wal
 		queue->dropped++;
 		queue->working = false;
 	}
-	const bool may_wait =
-		queue->is_batching && level >= LOG_LEVEL_INFO && queue->bytes < BATCH_BYTES;
-
 	pthread_mutex_unlock(&queue->lock);
-	if (!may_wait)
-		pthread_cond_broadcast(&queue->changed);
+	pthread_cond_broadcast(&queue->changed);
 }
 
 void log_queue_reopen(struct log_queue *queue)

@@ -2,8 +2,7 @@
  *
  * A thread does the writing. O_NONBLOCK would not do: it has no effect on files, and would change
  * stderr for every process that shares it. Entries keep their order, and none is lost until
- * LOG_QUEUE_MAX bytes are waiting. In a busy log, entries other than warnings and errors wait a few
- * milliseconds for each other. Call all functions from one thread. */
+ * LOG_QUEUE_MAX bytes are waiting. Call all functions from one thread. */
 #pragma once
 
 #include "net/os/log_output.h"

@@ -7,7 +7,6 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,30 +111,6 @@ static void overflow_is_counted_and_reported_after_recovery(void **state)
 	assert_int_equal(lines_in_order + dropped, count);
 }
 
-static bool read_line_in_time(void)
-{
-	struct pollfd readable = {.fd = fileno(pipe_output), .events = POLLIN};
-	char line[2 * LINE_LEN];
-
-	return poll(&readable, 1, STALL_MS) == 1 && read(readable.fd, line, sizeof(line)) > 0;
-}
-
-/* Enough lines for the queue to start batching. */
-static void lines_of_a_busy_log_arrive_without_a_flush(void **state)
-{
-	uint32_t received = 0;
-
-	(void)state;
-	for (; received < 250; received++) {
-		write_lines(1);
-		if (!read_line_in_time())
-			break;
-	}
-	assert_int_equal(pthread_create(&reader, NULL, read_lines, NULL), 0);
-	close_and_join();
-	assert_int_equal(received, 250);
-}
-
 static void failed_writes_are_counted(void **state)
 {
 	char error[200];
@@ -155,7 +130,6 @@ int main(void)
 		cmocka_unit_test_setup(late_reader_gets_every_line_at_exit, setup),
 		cmocka_unit_test_setup(non_blocking_stderr_loses_nothing, setup),
 		cmocka_unit_test_setup(overflow_is_counted_and_reported_after_recovery, setup),
-		cmocka_unit_test_setup(lines_of_a_busy_log_arrive_without_a_flush, setup),
 		cmocka_unit_test(failed_writes_are_counted),
 	};
 
