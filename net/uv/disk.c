@@ -368,8 +368,8 @@ static struct disk_op *op_new(const struct effect *effect)
 }
 
 /* Fail a READ, or a PUT that has a token, with ERR_FULL if the lane's queue is full. An APPEND is
- * always accepted: its core bounds the data in flight, and would
- * otherwise have to hold it in memory too. */
+ * always accepted: its core bounds the data in flight, and would otherwise have to hold it in
+ * memory too. */
 static bool reject_if_full(struct disk_driver *d, const struct lane *lane,
 			   const struct effect *effect)
 {
