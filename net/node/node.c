@@ -75,6 +75,13 @@ static void step_component(struct node *n, enum component component, const struc
 	node_dispatch_effects(n, component);
 }
 
+/* All requests of one read are answered in one step, which may start with the driver's outbox half
+ * full. Their responses get half of the rest, which is more than a link can queue. */
+static bool is_flooded(const struct node *n, const struct event *request)
+{
+	return request->frame.peer.link != 0 && outbox_bytes(n->effects) > OUTBOX_BYTES_MAX / 4;
+}
+
 /* For `approval`, see access_gate_admit(). */
 static void route_request(struct node *n, const struct event *event,
 			  const struct rpc_response *approval)
@@ -86,6 +93,9 @@ static void route_request(struct node *n, const struct event *event,
 	if (router_decode_request(event, &request) != OK)
 		router_respond_error(event, EXIT_USAGE, "the request could not be read",
 				     n->effects);
+	else if (is_flooded(n, event))
+		router_respond_error(event, EXIT_NO_DIRECTOR,
+				     "too many requests arrived at once; try again", n->effects);
 	else if (!credential_server_handle(n, event, &request, approval) &&
 		 access_gate_admit(n, event, &request, approval) &&
 		 !node_files_take_download(n, event, &request))
