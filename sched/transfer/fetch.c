@@ -12,6 +12,7 @@ struct blob_fetch {
 	uint32_t in_flight;
 	bool accepted;  /* the peer has sent a chunk, so the window may open */
 	bool may_exist; /* a scheduler has not said that it lacks the blob */
+	bool is_old;    /* the jobs that waited for the round have seen its failure */
 	uint64_t wanted_us;
 };
 
@@ -66,6 +67,12 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 	return f;
 }
 
+static bool is_lost(const struct transfer *t, const struct blob_fetch *f)
+{
+	return f->round.failed && f->round.failure == BLOB_MISSING && !f->may_exist &&
+	       schedulers_all_live(t);
+}
+
 enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job)
 {
 	struct blob *blob = blob_table_find(&t->table, id);
@@ -91,14 +98,18 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 		return BLOB_TOO_LARGE;
 	struct blob_fetch *f = find_or_start(t, id, job);
 
+	/* A later job may have come with a new upload, so only a new round can fail it. */
+	if (f && f->is_old && !id_is_none(job) && is_lost(t, f)) {
+		blob_fetches_forget_missing(t, id);
+		f = find_or_start(t, id, job);
+	}
 	if (!f)
 		return BLOB_PENDING;
 	/* Name the first job of a turn: a standby may not know the latest assignment yet. */
 	if (f->wanted_us != t->now_us)
 		f->next.job = job;
 	f->wanted_us = t->now_us;
-	if (f->round.failed && f->round.failure == BLOB_MISSING && !f->may_exist &&
-	    schedulers_all_live(t))
+	if (is_lost(t, f))
 		t->lost_blob = *id;
 	return f->round.failed ? f->round.failure : BLOB_PENDING;
 }
@@ -187,8 +198,10 @@ static void fail_locally(struct transfer *t, struct blob_fetch *f)
 /* Returns false once the fetch can be forgotten. */
 static bool advance(struct transfer *t, struct blob_fetch *f)
 {
-	if (!f->writer)
+	if (!f->writer) {
+		f->is_old = true;
 		return t->now_us < f->round.deadline_us;
+	}
 	if (blob_writer_awaits_sync(f->writer)) {
 		staging_add(t, f->writer);
 		f->writer = NULL;
