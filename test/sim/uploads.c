@@ -36,6 +36,7 @@ static struct {
 	struct buffer arguments, body;
 	uint64_t request_id;
 	uint32_t uid;
+	uint32_t power_failures_left; /* for this job; eviction needs a leader that lasts */
 	int code;
 } client;
 
@@ -184,10 +185,11 @@ static int call_with_risk(struct sim *s, const struct host *to, enum rpc_method 
 			  enum err encoded, uint32_t odds)
 {
 	send_request(s, to, method, encoded);
-	if (rng_below(&s->rng, odds) == 0) {
+	if (client.power_failures_left > 0 && rng_below(&s->rng, odds) == 0) {
 		struct host *h = &s->host[rng_below(&s->rng, 2) ? to->index
 								: rng_below(&s->rng, SCHEDULERS)];
 
+		client.power_failures_left--;
 		run_for(s, rng_below(&s->rng, BARRIER_US));
 		host_power(s, h);
 		check_disk(s, h);
@@ -327,6 +329,7 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 	const bool has_parts = (round / 2 + s->seed) % 2;
 	int code = EXIT_USAGE;
 
+	client.power_failures_left = 3;
 	rng_fill(&s->rng, content, len);
 	snprintf(request.key, sizeof(request.key), "round %u", round);
 	for (uint32_t i = 0; i < TRIES_MAX && code != EXIT_OK && !s->broken; i++) {
