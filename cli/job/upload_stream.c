@@ -183,8 +183,7 @@ int upload_stream_write(struct upload_stream *s, struct upload_write write,
 		return code;
 	write.serial = s->session.serial;
 	write.index = s->index;
-	/* An older scheduler needs a session for each blob. */
-	write.continues = write.continues && write.last && s->session.streams;
+	write.continues = write.continues && write.last;
 	const uint64_t request_id = send_request(s, RPC_UPLOAD_WRITE, s->session.node,
 						 ARGUMENTS(upload_write_encode, &write));
 

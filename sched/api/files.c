@@ -9,8 +9,7 @@ CODEC(upload_session,
       FIELD_ID(node),
       FIELD_U64(serial),
       FIELD_BOOL(forwarded),
-      FIELDS_OPTIONAL(FIELD_U64(size_max)),
-      FIELDS_IF_SET(FIELD_BOOL(streams)));
+      FIELDS_OPTIONAL(FIELD_U64(size_max)));
 
 static enum err check_root_size(const struct upload_write *write)
 {

@@ -22,7 +22,6 @@ struct upload_session {
 	uint64_t serial;
 	bool forwarded;    /* the content will cross the network */
 	uint64_t size_max; /* the node's files_max; 0 from older nodes */
-	bool streams;      /* it takes `continues`; false from older nodes */
 };
 
 MUST_USE enum err upload_session_encode(const struct upload_session *session, struct buffer *out);
@@ -32,8 +31,9 @@ MUST_USE enum err upload_session_decode(struct bytes body, struct upload_session
 
 /* An empty last write at offset 0 discards the upload.
  *
- * If a last write `continues`, the blob with the next `index` follows. Its response has the
- * blob's id, but is BLOB_PENDING: the blob is durable only with the session's final one. */
+ * From SCHEMA_PACK_HEADS, if a last write `continues`, the blob with the next `index` follows. Its
+ * response has the blob's id, but is BLOB_PENDING: the blob is durable only with the session's
+ * final one. */
 struct upload_write {
 	uint64_t serial;
 	uint64_t offset;

@@ -37,7 +37,7 @@ static struct rpc_response expired(void)
 void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options)
 {
 	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
-					       t->table.quota, true};
+					       t->table.quota};
 	uint32_t own = 0;
 
 	for (uint32_t i = 0; i < t->upload_count; i++)
