@@ -23,7 +23,7 @@ FEATURES = {
     "etcd, DynamoDB and migration": ("migration", "database-* dynamodb etcd migrate* move-workloads", "database", ""),
     "Workers, leases and outages": ("maintenance", "agent broken-worker departed hands health-check* lease outage* "
                                     "moved-data* nat-worker reattach rerun spool", "outages self_test", "sched/worker"),
-    "Maintenance and hooks": ("maintenance", "drains* hooks* prolog-* reboots tmpdir-* windows*",
+    "Maintenance and hooks": ("maintenance", "drains* given-back hooks* prolog-* reboots tmpdir-* windows*",
                               "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
@@ -38,7 +38,8 @@ FEATURES = {
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
                                          "*retention* array-downloads down-scheduler ended-commands leave-clients "
-                                         "leaving-schedulers saving* self-build stranded-* unpacking upload-*",
+                                         "download-syncs early-start leaving-schedulers saving* self-build "
+                                         "stranded-* tar-formats unpacking upload-*",
                                          "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
