@@ -5,7 +5,8 @@
  * token requests an EVENT_DISK on completion.
  *
  *   APPEND     Write `body` at `offset`. A missing file is created with `reserve` bytes
- *              preallocated; the unwritten part may or may not exist, and reads as zeros.
+ *              preallocated; the unwritten part may or may not exist, and reads as zeros. It
+ *              completes with OK if this and all earlier writes are in the file.
  *   SYNC       Make the earlier writes to the file durable.
  *   PUT        Replace the file atomically. Durable on completion.
  *   TRUNCATE   Shorten the file to `offset` bytes. Durable on completion.
@@ -16,7 +17,11 @@
  *
  * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
  * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
- * CLEAR_DIR may be overtaken by later effects. */
+ * CLEAR_DIR in the spool may be overtaken by later effects.
+ *
+ * A lazy RENAME is not durable. A file that a lazy APPEND has created may be gone after a machine
+ * crash, even if it was synced, until it has been renamed. A lazy SYNC makes nothing durable: it
+ * starts writing out a complete file, so that a later SYNC is short. */
 #pragma once
 
 #include <stdbool.h>
@@ -99,6 +104,7 @@ struct spawn_request {
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */
+	bool is_early;      /* the parts of the upload are passed later */
 	bool is_wrapped;    /* `argv` executes IMAGE_HELPER_PATH */
 	bool has_image, uses_image_cache;
 	bool reads_deadline; /* see core/os/deadline_notice.h */
@@ -115,6 +121,9 @@ struct spawn_request {
 
 struct effect {
 	enum effect_kind kind;
+	/* Set by the outbox if a FRAME, APPEND, PUT or OUTPUT has a body in an allocation of its own.
+	 * Whoever executes the effect may take that, with outbox_adopt() or outbox_keep(). */
+	struct buffer *storage;
 	union {
 		struct {
 			enum view view;
@@ -136,7 +145,7 @@ struct effect {
 			struct bytes body;
 			uint32_t reserve;
 			uint32_t len;   /* READ */
-			bool lazy;      /* PUT, REMOVE */
+			bool lazy;      /* see above */
 			const char *to; /* RENAME */
 		} disk;
 		struct {

@@ -2,7 +2,6 @@
  * A link that appears during the download therefore cannot redirect it. */
 #include "sched/archive/destination.h"
 
-#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,6 +12,8 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/base/bytes.h"
 #include "core/base/grow.h"
@@ -20,18 +21,21 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/digest.h"
-#include "sched/proto/tar_scanner.h"
+#include "sched/archive/file_digest.h"
 #include "sched/report/report.h"
 
-#define KEPT_SUFFIX_MAX 20
-#define DIRECTORY_FLAGS (O_PATH | O_DIRECTORY | O_CLOEXEC)
+#define WRITEBACK_BYTES    (8u << 20)
+#define WRITEBACK_FILE_MIN (256u << 10)
+#define KEPT_SUFFIX_MAX    20
+#define DIRECTORY_FLAGS    (O_PATH | O_DIRECTORY | O_CLOEXEC)
 
 /* The entry that is being written. */
 struct target {
-	struct archive *in;
-	struct archive_entry *entry;
+	struct tar_reader *in;
+	const struct tar_entry *entry;
 	char name[PATH_MAX];
-	const char *base; /* the last component of `name` */
+	const char *base;     /* the last component of `name` */
+	uint32_t new_parents; /* how many of the directories above it have been created */
 	char temporary[32];
 };
 
@@ -48,13 +52,11 @@ static void act_as_owner(const char *directory)
 	(void)!seteuid(st.st_uid);
 }
 
-/* New directories belong to the owner of the nearest one that exists. */
+/* After chdir() has failed. New directories belong to the owner of the nearest one that exists. */
 static bool create_and_enter(const char *directory)
 {
 	char component[PATH_MAX];
 
-	if (chdir(directory) == 0)
-		return true;
 	if (errno != ENOENT || !directory[0] || (directory[0] == '/' && chdir("/") != 0))
 		return false;
 	for (struct bytes rest = bytes_str(directory); rest.len > 0;) {
@@ -72,10 +74,12 @@ static bool create_and_enter(const char *directory)
 
 bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us)
 {
-	*d = (struct destination){.fd = create_and_enter(directory) ? open(".", DIRECTORY_FLAGS)
-								    : -1,
+	const bool exists = chdir(directory) == 0;
+	const bool is_entered = exists || create_and_enter(directory);
+
+	*d = (struct destination){.fd = is_entered ? open(".", DIRECTORY_FLAGS) : -1,
 				  .submitted_us = submitted_us,
-				  .unsynced_fd = -1};
+				  .unsynced.needs_file_system = !exists};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
@@ -124,21 +128,16 @@ static bool enter_parent(const struct destination *d, struct target *t, const ch
 	char *component = t->name;
 
 	snprintf(t->name, sizeof(t->name), "%s", name);
-	for (size_t len = strlen(t->name); len > 1 && t->name[len - 1] == '/';)
-		t->name[--len] = '\0';
 	for (char *slash; !why && (slash = strchr(component, '/')); component = slash + 1) {
+		bool created = false;
+
 		*slash = '\0';
-		why = component[0] ? enter(component, 0777, &(bool){false})
-				   : "its name is absolute";
+		why = component[0] ? enter(component, 0777, &created) : "its name is absolute";
+		t->new_parents += created;
 		*slash = '/';
 	}
 	t->base = component;
 	return !why || failed(t, why);
-}
-
-static struct timespec mtime_of(struct archive_entry *entry)
-{
-	return (struct timespec){archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
 }
 
 static void set_mtime(const char *path, struct timespec mtime)
@@ -152,7 +151,7 @@ static void defer(struct destination *d, const struct target *t)
 	char *name = must_strdup(t->name);
 
 	GROW(d->deferred, d->deferred_capacity, d->deferred_count + 1, 16);
-	d->deferred[d->deferred_count++] = (struct deferred_entry){name, mtime_of(t->entry)};
+	d->deferred[d->deferred_count++] = (struct deferred_entry){name, t->entry->mtime};
 }
 
 bool destination_is_abandoned(void)
@@ -162,41 +161,50 @@ bool destination_is_abandoned(void)
 	return sigpending(&pending) == 0 && sigismember(&pending, SIGINT) == 1;
 }
 
+/* Let the disk write during the download, so that the final sync has little left to do. Small files
+ * are left to that sync, which writes them together. */
+static void start_writeback(int fd, uint64_t *started, uint64_t end, uint64_t size)
+{
+	if (size < WRITEBACK_FILE_MIN || (end < size && end < *started + WRITEBACK_BYTES))
+		return;
+	(void)sync_file_range(fd, (off_t)*started, (off_t)(end - *started), SYNC_FILE_RANGE_WRITE);
+	*started = end;
+}
+
 /* Holes are not written. */
 static bool copy_content(const struct target *t, int fd)
 {
-	const void *data;
-	la_int64_t offset;
-	size_t len;
-	int status;
+	struct tar_piece piece;
+	uint64_t end = 0;     /* of the data so far */
+	uint64_t started = 0; /* the disk is writing the file up to here */
 
-	while ((status = archive_read_data_block(t->in, &data, &len, &offset)) == ARCHIVE_OK) {
-		for (size_t done = 0; done < len;) {
-			const ssize_t n = pwrite(fd, (const char *)data + done, len - done,
-						 offset + (off_t)done);
+	while (tar_reader_read(t->in, &piece)) {
+		for (size_t done = 0; done < piece.data.len;) {
+			const ssize_t n = pwrite(fd, piece.data.data + done, piece.data.len - done,
+						 (off_t)(piece.offset + done));
 
 			if (n < 0)
 				return failed(t, strerror(errno));
 			done += (size_t)n;
 		}
+		end = piece.offset + piece.data.len;
+		start_writeback(fd, &started, end, t->entry->size);
 	}
-	if (status != ARCHIVE_EOF && destination_is_abandoned())
+	if (tar_reader_error(t->in) && destination_is_abandoned())
 		return false;
-	if (status != ARCHIVE_EOF)
+	if (tar_reader_error(t->in))
 		return failed(t, "the download ended early, or the archive is damaged");
-	return ftruncate(fd, archive_entry_size(t->entry)) == 0 || failed(t, strerror(errno));
+	if (end == t->entry->size)
+		return true;
+	return ftruncate(fd, (off_t)t->entry->size) == 0 || failed(t, strerror(errno));
 }
 
 static bool write_temporary(const struct target *t, bool sync)
 {
-	if (archive_entry_filetype(t->entry) == AE_IFLNK) {
-		const char *link_target = archive_entry_symlink(t->entry);
-
-		return symlink(link_target ? link_target : "", t->temporary) == 0 ||
-		       failed(t, strerror(errno));
-	}
-	const int fd = open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-			    archive_entry_perm(t->entry));
+	if (t->entry->kind == TAR_LINK)
+		return symlink(t->entry->target, t->temporary) == 0 || failed(t, strerror(errno));
+	const int fd =
+		open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, t->entry->permissions);
 
 	if (fd < 0)
 		return failed(t, strerror(errno));
@@ -206,35 +214,20 @@ static bool write_temporary(const struct target *t, bool sync)
 	return close(fd) == 0 ? ok : ok && failed(t, strerror(errno));
 }
 
-/* id_none if the file was not uploaded, or the worker's version does not tell. */
-static struct id uploaded_digest(struct archive_entry *entry)
-{
-	char text[ID_TEXT_LEN + 1] = "";
-	const char *name;
-	const void *value;
-	size_t len;
-	struct id digest;
-
-	archive_entry_xattr_reset(entry);
-	while (archive_entry_xattr_next(entry, &name, &value, &len) == ARCHIVE_OK)
-		if (strcmp(name, UPLOADED_ATTRIBUTE) == 0 && len == ID_TEXT_LEN)
-			memcpy(text, value, len);
-	return id_parse(text, &digest) == OK ? digest : id_none;
-}
-
 /* Whether the local file is neither the version that the job started from nor its result. */
 static bool is_edited(const struct destination *d, const struct target *t, const struct stat *local)
 {
-	const struct id uploaded = uploaded_digest(t->entry);
+	const struct id uploaded = t->entry->uploaded;
 	const uint64_t changed_us =
 		(uint64_t)local->st_ctime * 1000000 + (uint64_t)local->st_ctim.tv_nsec / 1000;
 
 	if (id_is_none(uploaded) && (d->submitted_us == 0 || changed_us < d->submitted_us))
 		return false;
+	if (path_has_digest(t->base, uploaded))
+		return false;
 	const struct id digest = digest_path(t->base);
 
-	return id_is_none(digest) ||
-	       (!id_equal(digest, uploaded) && !id_equal(digest, digest_path(t->temporary)));
+	return id_is_none(digest) || !id_equal(digest, digest_path(t->temporary));
 }
 
 /* A second link leaves no moment without the file. Not every file system has links. */
@@ -271,7 +264,7 @@ static bool replace(struct destination *d, const struct target *t)
 	if (is_first && lstat(t->base, &local) == 0 && !S_ISDIR(local.st_mode) &&
 	    is_edited(d, t, &local) && !keep_local(t))
 		return false;
-	set_mtime(t->temporary, mtime_of(t->entry));
+	set_mtime(t->temporary, t->entry->mtime);
 	return rename(t->temporary, t->base) == 0 || failed(t, strerror(errno));
 }
 
@@ -282,9 +275,11 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 	const bool exists = lstat(t->base, &local) == 0;
 
 	if (exists && unchanged) {
-		if (S_ISREG(local.st_mode) && (local.st_size != archive_entry_size(t->entry) ||
-					       local.st_mtime != archive_entry_mtime(t->entry)))
+		if (S_ISREG(local.st_mode) && (local.st_size != (off_t)t->entry->size ||
+					       local.st_mtime != t->entry->mtime.tv_sec))
 			report("kept the local %s: the job did not change its copy", t->name);
+		if (S_ISREG(local.st_mode)) /* a download that was killed may have written it */
+			pending_syncs_add(&d->unsynced, t->base);
 		return true;
 	}
 	(void)!getrandom(&suffix, sizeof(suffix), 0);
@@ -293,54 +288,50 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 		unlink(t->temporary);
 		return false;
 	}
+	if (t->entry->kind == TAR_FILE)
+		pending_syncs_add(&d->unsynced, t->base);
 	return true;
 }
 
-/* One call for a file system costs far less than one for each file and directory. */
 bool destination_sync(struct destination *d)
 {
-	if (d->unsynced_device == 0)
-		return true;
-	AUTO_FD fd = d->unsynced_fd;
-
-	d->unsynced_fd = -1;
-	d->unsynced_device = 0;
-	if (fd >= 0)
-		return syncfs(fd) == 0 || report("cannot sync the files: %s", strerror(errno));
-	sync(); /* the directory cannot be read */
-	return true;
+	return pending_syncs_flush(&d->unsynced);
 }
 
-/* The current directory may be on another file system than the last entry's. */
-static bool track_file_system(struct destination *d, const struct target *t)
+/* The current directory, and the `levels` above it. */
+static void add_changed_directories(struct destination *d, uint32_t levels)
 {
-	struct stat st;
+	char path[sizeof("/..") * PENDING_SYNCS_MAX] = ".";
 
-	if (stat(".", &st) != 0)
-		return failed(t, strerror(errno));
-	if (st.st_dev == d->unsynced_device)
-		return true;
-	if (!destination_sync(d))
-		return false;
-	d->unsynced_fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	d->unsynced_device = st.st_dev;
-	return true;
+	if (levels >= PENDING_SYNCS_MAX) {
+		d->unsynced.needs_file_system = true;
+		return;
+	}
+	pending_syncs_add(&d->unsynced, path);
+	for (size_t i = 0; i < levels; i++) {
+		memcpy(path + strlen(path), "/..", sizeof("/.."));
+		pending_syncs_add(&d->unsynced, path);
+	}
 }
 
-bool destination_write(struct destination *d, struct archive *in, struct archive_entry *entry,
+bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged)
 {
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
-	if (!enter_parent(d, &t, archive_entry_pathname(entry)) || !track_file_system(d, &t))
+	if (!enter_parent(d, &t, entry->name) || !pending_syncs_enter(&d->unsynced))
 		return false;
-	if (archive_entry_filetype(entry) != AE_IFDIR)
+	add_changed_directories(d, t.new_parents);
+	if (entry->kind != TAR_DIRECTORY)
 		return write_file(d, &t, unchanged);
-	const char *why = enter(t.base, archive_entry_perm(entry), &created);
+	/* Directories stay writable, so that they can be filled and removed. */
+	const char *why = enter(t.base, entry->permissions | 0700, &created);
 
 	if (created)
 		defer(d, &t);
+	if (created && !why)
+		add_changed_directories(d, 0);
 	return !why || failed(&t, why);
 }
 
@@ -348,7 +339,7 @@ void destination_close(struct destination *d)
 {
 	for (size_t i = 0; i < d->deferred_count; i++) {
 		const struct deferred_entry *entry = &d->deferred[i];
-		struct target t;
+		struct target t = {0};
 
 		if (enter_parent(d, &t, entry->name))
 			set_mtime(t.base, entry->mtime);
@@ -356,7 +347,6 @@ void destination_close(struct destination *d)
 	}
 	free(d->deferred);
 	id_map_fini(&d->written);
-	if (d->unsynced_fd >= 0)
-		close(d->unsynced_fd);
+	pending_syncs_fini(&d->unsynced);
 	close(d->fd);
 }

@@ -33,7 +33,7 @@ void blob_mark_verified(struct blob *blob, uint64_t now_us)
 {
 	blob->is_suspect = false;
 	blob->checked_until_us = now_us + BLOB_CHECK_US;
-	blob->verified_until_us = now_us + VERIFIED_US;
+	blob->verified_us = now_us;
 }
 
 struct blob *blob_table_find(const struct blob_table *table, const struct blob_id *id)
@@ -60,7 +60,10 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 		return;
 	const uint32_t slot = id_map_remove(&table->by_key, key_of(id));
 
-	outbox_remove(outbox, blob_id_path(id).s, 0);
+	if (table->is_cache)
+		outbox_remove_lazy(outbox, blob_id_path(id).s);
+	else
+		outbox_remove(outbox, blob_id_path(id).s, 0);
 	table->bytes -= id->size;
 	if (slot == --table->count)
 		return;
@@ -84,7 +87,7 @@ void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk
 		     uint64_t now_us)
 {
 	*table = (struct blob_table){.quota = quota, .disk_limit = UINT64_MAX};
-	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX);
+	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX + 2 * STAGED_MAX);
 	buffer_init(&table->leftovers, INPUT_MAX);
 	/* Whatever cannot be listed is fetched again. */
 	(void)disk->list(disk->self, BLOB_DIRECTORY, load_name, table);

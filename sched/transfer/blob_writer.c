@@ -15,6 +15,22 @@ static struct blob_text partial_path(const struct blob_writer *w)
 	return path;
 }
 
+struct blob_text blob_writer_path(const struct blob_writer *w)
+{
+	return w->phase < WRITER_RENAMING ? partial_path(w) : blob_id_path(&w->id);
+}
+
+/* Add an effect on the temporary file. Until its rename, nothing depends on that file. */
+static void add_lazy_effect(const struct blob_writer *w, struct effect effect,
+			    struct outbox *outbox)
+{
+	const struct blob_text path = partial_path(w);
+
+	effect.disk.file = path.s;
+	effect.disk.lazy = true;
+	outbox_add(outbox, &effect);
+}
+
 struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, uint32_t uid)
 {
 	struct blob_writer *w = aligned_alloc(_Alignof(struct blob_writer), sizeof(*w));
@@ -22,8 +38,15 @@ struct blob_writer *blob_writer_open(struct blob_table *table, uint64_t token, u
 	must(w);
 	*w = (struct blob_writer){
 		.table = table, .token = token, .id.uid = uid, .state = BLOB_PENDING};
-	crypto_generichash_init(&w->hash, NULL, 0, BLOB_HASH_SIZE);
+	blob_hash_init(&w->hash, NULL, BLOB_CHECK_CRC);
 	return w;
+}
+
+void blob_writer_expect(struct blob_writer *w, const struct blob_id *id, enum blob_check check)
+{
+	must(w->id.size == 0);
+	w->id.parts_size = id->parts_size;
+	blob_hash_init(&w->hash, id, check);
 }
 
 void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
@@ -31,8 +54,9 @@ void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
 	if (!w)
 		return;
 	if (outbox && w->id.size > 0 && w->phase != WRITER_RENAMED)
-		outbox_remove(outbox, partial_path(w).s, 0);
+		outbox_remove_lazy(outbox, partial_path(w).s);
 	w->table->bytes -= w->reserved;
+	blob_hash_fini(&w->hash);
 	free(w);
 }
 
@@ -55,12 +79,27 @@ void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox 
 	blob_writer_reserve(w, w->id.size + data.len, outbox);
 	if (w->state != BLOB_PENDING || data.len == 0)
 		return;
-	crypto_generichash_update(&w->hash, data.data, data.len);
-	outbox_append(outbox, partial_path(w).s, w->id.size, data, 0);
+	blob_hash_update(&w->hash, data);
+	const struct effect append = {
+		.kind = EFFECT_APPEND,
+		.disk = {.offset = w->id.size, .body = data, .token = w->token}};
+
+	add_lazy_effect(w, append, outbox);
 	w->id.size += data.len;
-	/* An append has no completion. Reading its last byte tells when it has happened. */
-	outbox_read(outbox, partial_path(w).s, w->id.size - 1, 1, w->token);
 	w->unwritten++;
+}
+
+/* Without a sync, only the appends themselves tell whether the file is complete. */
+static void rename_if_cached(struct blob_writer *w, struct outbox *outbox)
+{
+	if (!w->table->is_cache || !blob_writer_awaits_sync(w))
+		return;
+	const struct blob_text to = blob_id_path(&w->id);
+	const struct effect rename = {.kind = EFFECT_RENAME,
+				      .disk = {.to = to.s, .token = w->token}};
+
+	w->phase = WRITER_RENAMING;
+	add_lazy_effect(w, rename, outbox);
 }
 
 void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
@@ -69,19 +108,46 @@ void blob_writer_finish(struct blob_writer *w, const struct blob_id *expected,
 	if (w->state != BLOB_PENDING)
 		return;
 	must(w->phase == WRITER_OPEN && w->id.size > 0);
-	crypto_generichash_final(&w->hash, w->id.hash, BLOB_HASH_SIZE);
-	w->phase = WRITER_SYNCING;
-	if (expected && !blob_id_equal(expected, &w->id))
+	w->phase = WRITER_FINISHED;
+	if (!blob_hash_final(&w->hash, w->id.hash) ||
+	    (expected && !blob_id_equal(expected, &w->id))) {
 		w->state = BLOB_DAMAGED;
+		return;
+	}
+	const struct blob *stored = blob_table_find(w->table, &w->id);
+
+	if (stored && stored->is_wrong)
+		blob_table_remove(w->table, &w->id, outbox);
+	if (w->table->is_cache)
+		rename_if_cached(w, outbox);
+	else if (w->defers_sync)
+		add_lazy_effect(w, (struct effect){.kind = EFFECT_SYNC}, outbox);
 	else
-		outbox_sync(outbox, partial_path(w).s, w->token);
+		blob_writer_sync(w, outbox);
+}
+
+bool blob_writer_awaits_sync(const struct blob_writer *w)
+{
+	return w->state == BLOB_PENDING && w->phase == WRITER_FINISHED && w->unwritten == 0;
+}
+
+void blob_writer_sync(struct blob_writer *w, struct outbox *outbox)
+{
+	must(w->phase == WRITER_FINISHED);
+	w->phase = WRITER_SYNCING;
+	outbox_sync(outbox, partial_path(w).s, w->token);
 }
 
 static void handle_disk(struct blob_writer *w, const struct event *event, struct outbox *outbox)
 {
 	const enum err err = event->disk.err;
 
-	if (w->phase == WRITER_SYNCING && err == OK) {
+	if (w->unwritten > 0) { /* the appends complete before any later effect */
+		w->unwritten--;
+		if (err != OK)
+			w->state = BLOB_DISK_FAILED;
+		rename_if_cached(w, outbox);
+	} else if (w->phase == WRITER_SYNCING && err == OK) {
 		w->phase = WRITER_RENAMING;
 		outbox_rename(outbox, partial_path(w).s, blob_id_path(&w->id).s, w->token);
 	} else if (w->phase == WRITER_RENAMING && (err == OK || err == ERR_EXISTS)) {
@@ -107,11 +173,6 @@ void blob_writer_step(struct blob_writer *w, const struct event *event, struct o
 {
 	if (!w || w->state != BLOB_PENDING)
 		return;
-	if (event->kind == EVENT_DISK && event->disk.token == w->token) {
+	if (event->kind == EVENT_DISK && event->disk.token == w->token)
 		handle_disk(w, event, outbox);
-	} else if (event->kind == EVENT_READ && event->read.token == w->token) {
-		w->unwritten--;
-		if (event->read.err != OK || event->read.body.len != 1)
-			w->state = BLOB_DISK_FAILED;
-	}
 }

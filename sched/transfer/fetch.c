@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
-#include "sched/transfer/internal.h"
+#include "sched/transfer/part_list.h"
 
 struct blob_fetch {
 	struct blob_request next; /* the next read to send */
@@ -12,6 +12,7 @@ struct blob_fetch {
 	uint32_t in_flight;
 	bool accepted;  /* the peer has sent a chunk, so the window may open */
 	bool may_exist; /* a scheduler has not said that it lacks the blob */
+	bool is_old;    /* the jobs that waited for the round have seen its failure */
 	uint64_t wanted_us;
 };
 
@@ -54,13 +55,22 @@ static struct blob_fetch *find_or_start(struct transfer *t, const struct blob_id
 		return NULL;
 	GROW(t->fetches, t->fetch_capacity, t->fetch_count + 1, 2);
 	struct blob_fetch *f = &t->fetches[t->fetch_count++];
+	/* A copy that is here is a wrong pack, which the CRC would let in again. */
+	const bool is_strict = blob_table_find(&t->table, id) != NULL;
 
-	*f = (struct blob_fetch){.next = {.id = *id, .job = job},
+	*f = (struct blob_fetch){.next = {.id = *id, .job = job, .is_strict = is_strict},
 				 .round = peer_round_begin(t, BLOB_MISSING),
 				 .writer = blob_writer_open(&t->table, ++t->last_serial, id->uid)};
-	f->writer->id.parts_size = id->parts_size;
+	blob_writer_expect(f->writer, id, is_strict ? BLOB_CHECK_HASHES : BLOB_CHECK_CRC);
+	f->writer->defers_sync = true;
 	try_next_peer(t, f);
 	return f;
+}
+
+static bool is_lost(const struct transfer *t, const struct blob_fetch *f)
+{
+	return f->round.failed && f->round.failure == BLOB_MISSING && !f->may_exist &&
+	       schedulers_all_live(t);
 }
 
 enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *id, struct id job)
@@ -71,23 +81,35 @@ enum blob_state blob_fetches_want_one(struct transfer *t, const struct blob_id *
 		blob->used_us = t->now_us;
 		if (blob->is_suspect)
 			return verify_start(t, id);
+	}
+	if (blob_is_usable(blob)) {
 		if (t->now_us < blob->checked_until_us)
 			return BLOB_READY;
 		blob_reads_check(t, id);
 		return BLOB_PENDING;
 	}
+	const enum blob_state staged = staging_state(t, id);
+
+	if (staged != BLOB_MISSING) {
+		staging_sync(t, id->uid);
+		return staged;
+	}
 	if (id->size > t->table.quota)
 		return BLOB_TOO_LARGE;
 	struct blob_fetch *f = find_or_start(t, id, job);
 
+	/* A later job may have come with a new upload, so only a new round can fail it. */
+	if (f && f->is_old && !id_is_none(job) && is_lost(t, f)) {
+		blob_fetches_forget_missing(t, id);
+		f = find_or_start(t, id, job);
+	}
 	if (!f)
 		return BLOB_PENDING;
 	/* Name the first job of a turn: a standby may not know the latest assignment yet. */
 	if (f->wanted_us != t->now_us)
 		f->next.job = job;
 	f->wanted_us = t->now_us;
-	if (f->round.failed && f->round.failure == BLOB_MISSING && !f->may_exist &&
-	    schedulers_all_live(t))
+	if (is_lost(t, f))
 		t->lost_blob = *id;
 	return f->round.failed ? f->round.failure : BLOB_PENDING;
 }
@@ -111,8 +133,12 @@ static void take_chunk(struct transfer *t, struct blob_fetch *f, struct bytes da
 	f->round.deadline_us = t->now_us + PEER_TIMEOUT_US;
 	blob_writer_reserve(f->writer, f->next.id.size, t->outbox);
 	blob_writer_append(f->writer, data, t->outbox);
-	if (f->writer->id.size == f->next.id.size)
-		blob_writer_finish(f->writer, &f->next.id, t->outbox);
+	if (f->writer->id.size < f->next.id.size)
+		return;
+	blob_writer_finish(f->writer, &f->next.id, t->outbox);
+	/* A root is one chunk. Its parts follow at once, and share its barrier. */
+	if (f->next.id.parts_size > 0 && f->writer->state == BLOB_PENDING)
+		part_list_load(t, &f->next.id, data);
 }
 
 static void handle_response(struct transfer *t, struct blob_fetch *f, const struct event *event)
@@ -172,8 +198,15 @@ static void fail_locally(struct transfer *t, struct blob_fetch *f)
 /* Returns false once the fetch can be forgotten. */
 static bool advance(struct transfer *t, struct blob_fetch *f)
 {
-	if (!f->writer)
+	if (!f->writer) {
+		f->is_old = true;
 		return t->now_us < f->round.deadline_us;
+	}
+	if (blob_writer_awaits_sync(f->writer)) {
+		staging_add(t, f->writer);
+		f->writer = NULL;
+		return false;
+	}
 	if (f->writer->state == BLOB_READY ||
 	    (f->writer->phase == WRITER_OPEN && t->now_us > f->wanted_us + ABANDON_US))
 		return false;

@@ -18,6 +18,11 @@
 #define UPLOADS_PER_USER_MAX 12u
 #define UPLOAD_IDLE_US       (60 * SECOND_US)
 
+/* Staged blobs are synced even if nobody needs them: at this number, which bounds the length of a
+ * barrier, and when none has been added for this long. */
+#define STAGED_MAX      128u
+#define STAGING_IDLE_US (5 * SECOND_US)
+
 /* After a failed write, a scheduler takes uploads only as a last resort for this long. */
 #define DISK_FAILED_US (60 * SECOND_US)
 /* For another scheduler to open such an upload. A client waits 15 s for all of them. */
@@ -40,9 +45,8 @@
 #define PART_CHECKS_MAX  12u
 /* Lists of parts in memory, at 40 bytes for each part. */
 #define PART_LISTS_MAX 512u
-/* Blobs that are being hashed again. A worker does that before it uses a part after this long. */
+/* Blobs that are being hashed again. */
 #define VERIFICATIONS_MAX 4u
-#define VERIFIED_US       (3600 * SECOND_US)
 
 /* Owners whose submissions wait for a scan before their limit refuses them. */
 #define OVER_LIMIT_OWNERS_MAX 16u

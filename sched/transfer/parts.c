@@ -4,32 +4,41 @@
 
 /* A failure is reported only once the files that are here have been checked, so that the client
  * learns of all missing parts at once. */
-static enum blob_state want_members(struct transfer *t, const struct part_list *list, struct id job)
+static enum blob_state want_members(struct transfer *t, struct part_list *list, struct id job)
 {
 	enum blob_state worst = BLOB_READY;
-	uint32_t checks = 0, fetches = 0;
+	uint32_t checks = 0, fetches = 0, staged = 0, ready = 0;
 
 	for (uint32_t i = 0; i <= list->parts.count; i++) {
-		const struct blob_id id = part_list_member(list, i);
+		const struct blob_id id =
+			part_list_member(list, i < list->parts.count ? list->order[i] : i);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
 		if (blob) {
 			blob->used_us = t->now_us;
-			/* witan-files would notice damage too, but that costs an attempt. */
-			if (!id_is_none(job) && blob->verified_until_us <= list->pass_started_us)
-				blob->is_suspect = true;
-			if (!blob->is_suspect && blob->checked_until_us > list->pass_started_us)
-				continue;
+			if (blob->is_wrong && !blob->is_suspect)
+				blob = NULL;
+		}
+		if (blob && !blob->is_suspect && blob->checked_until_us > list->pass_started_us) {
+			ready += ready == i;
+			continue;
 		}
 		if (blob ? checks == PART_CHECKS_MAX : fetches == PART_FETCHES_MAX)
 			continue;
+		if (!blob && staging_find(t, &id)) {
+			staged++;
+			continue;
+		}
 		const enum blob_state state = blob_fetches_want_one(t, &id, job);
 
 		checks += blob && state == BLOB_PENDING;
 		fetches += !blob;
 		worst = state > worst ? state : worst;
 	}
-	return checks > 0 ? BLOB_PENDING : worst;
+	list->progress = (struct part_progress){fetches > 0 ? list->parts.count : 0, ready};
+	if (staged > 0 && fetches == 0)
+		staging_sync(t, list->root.uid);
+	return checks > 0 || (staged > 0 && worst == BLOB_READY) ? BLOB_PENDING : worst;
 }
 
 static uint64_t missing_bytes(const struct transfer *t, const struct part_list *list)
@@ -39,7 +48,7 @@ static uint64_t missing_bytes(const struct transfer *t, const struct part_list *
 	for (uint32_t i = 0; i < list->parts.count; i++) {
 		const struct blob_id id = part_list_member(list, i);
 
-		if (!blob_table_find(&t->table, &id))
+		if (!blob_table_find(&t->table, &id) && !staging_find(t, &id))
 			bytes += id.size;
 	}
 	return bytes;
@@ -93,6 +102,16 @@ enum blob_state blob_fetches_want(struct transfer *t, const struct blob_id *id, 
 	return id->parts_size > 0 ? want_root(t, id, job) : blob_fetches_want_one(t, id, job);
 }
 
+struct part_progress parts_progress(const struct transfer *t, const struct blob_id *id)
+{
+	const struct part_list *list = id->parts_size > 0 ? part_list_find(t, id) : NULL;
+
+	if (!list || list->state_version != t->version || list->state != BLOB_PENDING ||
+	    !blob_table_find(&t->table, id))
+		return (struct part_progress){0};
+	return list->progress;
+}
+
 struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id)
 {
 	const struct part_list *list = id->parts_size > 0 ? part_list_find(t, id) : NULL;
@@ -102,7 +121,7 @@ struct blob *parts_find_whole(const struct transfer *t, const struct blob_id *id
 	for (uint32_t i = 0; list && i < list->parts.count; i++) {
 		const struct blob_id part = part_list_member(list, i);
 
-		if (!blob_table_find(&t->table, &part))
+		if (!blob_is_usable(blob_table_find(&t->table, &part)))
 			return NULL;
 	}
 	return blob_table_find(&t->table, id);
@@ -158,6 +177,17 @@ bool parts_are_allowed(const struct transfer *t)
 	return t->config.map && schema_version_read(t->config.map) >= SCHEMA_UPLOAD_PARTS;
 }
 
+static bool nodes_take(const struct transfer *t, const struct blob_parts *parts)
+{
+	const struct transfer_config *config = &t->config;
+
+	if (!parts_are_allowed(t) ||
+	    (parts->has_heads && schema_version_read(config->map) < SCHEMA_PACK_HEADS))
+		return false;
+	return !config->workers_take_parts ||
+	       config->workers_take_parts(config->context, parts->has_heads);
+}
+
 void parts_answer_query(struct transfer *t, const struct caller *caller,
 			const struct rpc_request *request)
 {
@@ -170,8 +200,7 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 		caller_refuse(caller, EXIT_USAGE, "cannot decode the list of parts", t->outbox);
 		return;
 	}
-	if (!parts_are_allowed(t) ||
-	    (t->config.workers_take_parts && !t->config.workers_take_parts(t->config.context))) {
+	if (!nodes_take(t, &parts)) {
 		caller_refuse(caller, EXIT_USAGE, "some nodes take only archives", t->outbox);
 		return;
 	}
@@ -179,7 +208,7 @@ void parts_answer_query(struct transfer *t, const struct caller *caller,
 		const struct blob_id id = blob_parts_at(&parts, i, request->uid);
 		struct blob *blob = blob_table_find(&t->table, &id);
 
-		stored[i] = blob != NULL;
+		stored[i] = blob_is_usable(blob) || staging_find(t, &id);
 		if (blob)
 			blob->used_us = t->now_us;
 	}

@@ -24,6 +24,7 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	t->scan.stale = true;
 	buffer_init(&t->scan.cursor, BATCH_MAX);
 	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
+	cache_load(t, disk);
 	return t;
 }
 
@@ -33,6 +34,7 @@ void transfer_close(struct transfer *t)
 		return;
 	t->outbox = NULL; /* nothing is sent or written any more */
 	uploads_fini(t);
+	staging_fini(t);
 	result_pulls_fini(t);
 	input_bundles_fini(t);
 	free(t->result_reads);
@@ -45,6 +47,7 @@ void transfer_close(struct transfer *t)
 	free(t->redirects);
 	free(t->reads);
 	free(t->copies);
+	free(t->early_copies);
 	free(t->polls);
 	free(t);
 }
@@ -85,7 +88,10 @@ void transfer_step(struct transfer *t, const struct event *event, struct outbox 
 	} else if (event->kind == EVENT_FRAME && id_equal(event->frame.peer.id, t->config.self)) {
 		t->turn_again = true; /* this node may respond right after the turn that asked */
 	}
+	staging_step(t, event);
+	cache_step(t, event);
 	uploads_step(t, event);
+	early_copies_step(t, event);
 	redirects_step(t, event);
 	blob_fetches_step(t, event);
 	replicas_step(t, event);
@@ -110,7 +116,9 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	begin_call(t, now_us, outbox);
 	t->turn_again = false;
 	verify_turn(t);
+	staging_turn(t);
 	uploads_turn(t);
+	early_copies_turn(t);
 	redirects_turn(t);
 	replicas_turn(t);
 	result_pulls_turn(t);
@@ -131,6 +139,8 @@ uint64_t transfer_deadline_us(const struct transfer *t)
 	uint64_t due_us = t->table.count > 0 ? t->next_collect_us : UINT64_MAX;
 
 	due_us = min_u64(due_us, uploads_deadline_us(t));
+	due_us = min_u64(due_us, staging_deadline_us(t));
+	due_us = min_u64(due_us, early_copies_deadline_us(t));
 	due_us = min_u64(due_us, redirects_deadline_us(t));
 	due_us = min_u64(due_us, blob_fetches_deadline_us(t));
 	due_us = min_u64(due_us, replicas_deadline_us(t));
@@ -151,17 +161,25 @@ enum blob_state transfer_want_input(struct transfer *t, struct id job,
 				    const struct job_files *files, uint64_t now_us,
 				    struct outbox *outbox)
 {
-	enum blob_state state = BLOB_READY;
+	enum blob_state upload = BLOB_READY, state = BLOB_READY;
 
 	begin_call(t, now_us, outbox);
+	cache_want_marker(t);
 	t->lost_blob = (struct blob_id){0};
 	if (files->upload.size > 0)
-		state = blob_fetches_want(t, &files->upload, job);
+		upload = blob_fetches_want(t, &files->upload, job);
 	if (files->input.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->input, job));
 	if (files->checkpoint.blob.size > 0)
 		state = worse(state, blob_fetches_want(t, &files->checkpoint.blob, job));
-	return state;
+	t->input_progress =
+		state == BLOB_READY ? parts_progress(t, &files->upload) : (struct part_progress){0};
+	return worse(upload, state);
+}
+
+struct part_progress transfer_input_progress(const struct transfer *t)
+{
+	return t->input_progress;
 }
 
 const char *transfer_lost_input(struct transfer *t)
@@ -258,12 +276,12 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 		serve_backup(t, &caller, &args);
 	} else if (request->method == RPC_UPLOAD_CONFIRM) {
 		args.id.uid = request->uid;
-		replicas_poll(t, &caller, &args.id, true);
+		replicas_poll(t, &caller, &args, true);
 	} else if (!schedulers_sent(t, event)) {
 		caller_refuse(&caller, EXIT_DENIED, "only a scheduler may ask for a copy",
 			      t->outbox);
 	} else if (request->method == RPC_BLOB_COPY) {
-		replicas_poll(t, &caller, &args.id, false);
+		replicas_poll(t, &caller, &args, false);
 	} else if (t->now_us < t->disk_failed_until_us) {
 		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
 	} else {

@@ -9,9 +9,11 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
+#include "sched/proto/blob_parts.h"
 #include "sched/proto/hook_order.h"
 
 void job_attempts_reset(struct director *d)
@@ -101,6 +103,8 @@ void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_los
 	struct job job;
 
 	must(job_entry_is_committed(entry));
+	if (job_entry_is_given_back(entry))
+		return; /* it has not started, and its wait has an end of its own */
 	if ((entry->on_lost == ON_LOST_HOLD && !confirmed_gone) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return;
@@ -117,6 +121,20 @@ static void schedule_backoff_end(struct director *d, const struct worker_entry *
 	    (!d->job_attempts.backoff_check_us ||
 	     worker->backoff_until_us < d->job_attempts.backoff_check_us))
 		d->job_attempts.backoff_check_us = worker->backoff_until_us;
+}
+
+static bool is_about_input(const struct attempt_report *report)
+{
+	return report->code == REFUSAL_NO_ROOM || report->code == REFUSAL_LOST_INPUT ||
+	       report->code == REFUSAL_DAMAGED_FILES;
+}
+
+/* A pack may have been wrong since its upload. If each attempt went to another worker, none would
+ * fetch it again and tell a scheduler, and the owner's next upload would leave it out. */
+static void suspect_upload(struct job_attempts_state *state, const struct blob_id *upload)
+{
+	if (blob_parts_have_heads(upload) && state->suspect_count < SUSPECT_UPLOADS_MAX)
+		state->suspect_uploads[state->suspect_count++] = *upload;
 }
 
 static bool is_failed_prolog(const struct attempt_report *report)
@@ -158,7 +176,7 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	if (txn_read_job(d, entry, &job) != OK)
 		return;
 	/* One owner's input must not keep the other owners from the worker. */
-	if (entry->worker && report->code != REFUSAL_NO_ROOM) {
+	if (entry->worker && !is_about_input(report)) {
 		worker_entry_start_backoff(entry->worker, shortage_of(&job, report), d->now_us);
 		schedule_backoff_end(d, entry->worker);
 	}
@@ -166,7 +184,15 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 		worker_entry_add_refused_owner(entry->worker, entry->flow->submitter->owner->key);
 		d->workers.version++;
 	}
+	if (report->code == REFUSAL_DAMAGED_FILES)
+		suspect_upload(&d->job_attempts, &job.spec.exec_options.files.upload);
 	describe_refusal(entry, report, was_lost, reason);
+	struct pending_batch *wait = given_back_begin_wait(d, entry, &job, report->code, reason);
+
+	if (wait) {
+		job_attempts_ack_on_commit(wait, report->attempt, peer);
+		return;
+	}
 	/* A task that is being stopped may never have reached its worker. An older director would
 	 * restart a multi-node job even if another task then starts. */
 	job.was_given_back = !was_lost &&

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/given_back_checks.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"
@@ -77,6 +78,9 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 
 	if (!job_entry_is_committed(entry)) {
 		announce_require_reattach(d, worker);
+	} else if (job_entry_is_given_back(entry)) {
+		if (!item && attach->complete)
+			given_back_checks_resume(d, entry);
 	} else if (item) {
 		delivery_acknowledge(entry);
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&
@@ -302,6 +306,8 @@ void attach_handle_request(struct director *d, const struct event *event)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_SET_TIMEOUT;
 	if (attach.schema_version < SCHEMA_RETENTION)
 		attach.capabilities &= ~(uint32_t)EXEC_CAP_CONFIRM_TIMEOUT;
+	if (attach.schema_version < SCHEMA_PACK_HEADS)
+		attach.capabilities &= ~(uint32_t)EXEC_CAP_PACK_HEADS;
 	resized = !resources_equal(&worker->capacity, &attach.capacity);
 	job_index_resize_worker(&d->jobs, worker, &attach.capacity);
 	if (!worker_entry_is_attached(worker) || worker->capabilities != attach.capabilities)

@@ -48,6 +48,9 @@ static void execute(const struct effect *effect)
 		event.read.token = effect->disk.token;
 		event.read.body = bytes_of(content, effect->disk.len);
 		transfer_step(f.t, &event, f.outbox);
+	} else if (effect->kind == EFFECT_APPEND) {
+		event.disk.token = effect->disk.token;
+		transfer_step(f.t, &event, f.outbox);
 	} else if (effect->kind == EFFECT_SYNC || effect->kind == EFFECT_RENAME) {
 		event.disk.token = effect->disk.token;
 		event.disk.err = f.sync_result;
@@ -105,9 +108,11 @@ static uint64_t begin(void)
 static int write_part(uint64_t serial, uint64_t offset, const char *text, bool last)
 {
 	return call(RPC_UPLOAD_WRITE,
-		    upload_write_encode(
-			    &(struct upload_write){serial, offset, bytes_str(text), last, 0},
-			    &f.arguments));
+		    upload_write_encode(&(struct upload_write){.serial = serial,
+							       .offset = offset,
+							       .data = bytes_str(text),
+							       .last = last},
+					&f.arguments));
 }
 
 static int upload(const char *text)
