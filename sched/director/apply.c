@@ -105,8 +105,7 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 	if (entry->pending_token)
 		return; /* this director's own batch; NOTIFY_COMMITTED follows */
 	job_watch_notify(d, entry);
-	if (entry->next_step)
-		given_back_check_soon(d);
+	given_back_watch(d, entry);
 	/* On the active director, this is a rolled-back batch that committed after all. Its
 	 * commands were never sent, so reconcile with the workers' inventories. */
 	for (; d->serving && entry; entry = entry->next_step)

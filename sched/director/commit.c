@@ -173,9 +173,9 @@ static void roll_back(struct director *d, struct pending_batch *batch)
 		}
 		admission_drop_pending(d, entry->id);
 		txn_reload_job(d, entry->id);
+		given_back_watch(d, job_index_find(&d->jobs, batch->jobs[i]));
 	}
 	outage_grace_batch_done(d, batch->token, false);
-	given_back_check_soon(d);
 	d->stats.rolled_back++;
 }
 

@@ -19,7 +19,7 @@ static void start_serving(struct director *d, const struct notification *notific
 	usage_ledger_start(&d->accounting.ledger, d->map, d->fence.epoch);
 	job_timers_start(d);
 	job_attempts_reset(d);
-	given_back_check_soon(d);
+	given_back_start(d);
 	admission_start(d);
 	job_numbers_start(d);
 	event_log_start(d);

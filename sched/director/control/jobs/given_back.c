@@ -21,6 +21,31 @@ void given_back_check_soon(struct director *d)
 	given_back_check_within(d, CHECK_US);
 }
 
+static const struct job_entry *first_waiting_task(const struct job_entry *root)
+{
+	const struct job_entry *task = root->next_step;
+
+	while (task && !job_entry_is_given_back(task))
+		task = task->next_step;
+	return task;
+}
+
+void given_back_start(struct director *d)
+{
+	d->gangs.given_back_check_us = 0;
+	for (uint32_t i = 0; i < d->workers.count; i++)
+		for (const struct job_entry *entry = worker_jobs_first(d->workers.entries[i]);
+		     entry; entry = worker_jobs_next(entry))
+			if (job_entry_is_given_back(entry))
+				given_back_check_soon(d);
+}
+
+void given_back_watch(struct director *d, const struct job_entry *root)
+{
+	if (root && first_waiting_task(root))
+		given_back_check_soon(d);
+}
+
 uint64_t given_back_max_wait_us(const struct director *d)
 {
 	return max_u64(d->config.restart_grace_ms, d->config.lease_ms) * 1000;
@@ -73,12 +98,10 @@ bool given_back_was_resumed(const struct director *d, const struct job_entry *en
 bool given_back_wait_reason(const struct director *d, const struct job_entry *root, char *out,
 			    size_t size)
 {
-	const struct job_entry *task = root->next_step;
+	const struct job_entry *task = first_waiting_task(root);
 	char name[NAME_MAX_LEN + 1];
 	struct job job;
 
-	while (task && !job_entry_is_given_back(task))
-		task = task->next_step;
 	if (!task || txn_read_job(d, root, &job) != OK)
 		return false;
 	snprintf(out, size, "task %u has not started, and waits for %s: %s", task->step,

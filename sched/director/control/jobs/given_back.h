@@ -34,7 +34,10 @@ bool given_back_was_resumed(const struct director *d, const struct job_entry *en
 bool given_back_wait_reason(const struct director *d, const struct job_entry *root, char *out,
 			    size_t size);
 
-/* Call on becoming director, and when jobs are read from the state again. */
+/* Call on becoming director. */
+void given_back_start(struct director *d);
+/* Call when a job was read from the state again. `root` is NULL if the job is gone. */
+void given_back_watch(struct director *d, const struct job_entry *root);
 void given_back_check_soon(struct director *d);
 void given_back_check_within(struct director *d, uint64_t delay_us);
 uint64_t given_back_max_wait_us(const struct director *d);
