@@ -1,0 +1,119 @@
+/* Enforces each attempt's timeout and the lease (invariants 2 and 4 of keeper.h). */
+#include "core/base/minmax.h"
+#include "sched/keeper/internal.h"
+#include "sched/proto/end_reason.h"
+
+#define TIMEOUT_MAX_MS (UINT64_MAX / 2000) /* longer timeouts could overflow and are ignored */
+
+static uint64_t lease_expiry_us(const struct keeper *k, const struct slot *slot)
+{
+	return max_u64(k->lease_expires_us, max_u64(slot->grace_until_us, slot->extended_until_us));
+}
+
+/* When to send SIGTERM so that the grace period ends as the lease expires. It is never sent more
+ * than half a lease early. */
+uint64_t slot_lease_sigterm_us(const struct keeper *k, const struct slot *slot)
+{
+	uint64_t half_lease_us = (uint64_t)k->lease_ms * 1000 / 2;
+	uint64_t lead_us = min_u64((uint64_t)slot->kill_after_ms * 1000, half_lease_us);
+
+	return lease_expiry_us(k, slot) > lead_us ? lease_expiry_us(k, slot) - lead_us : 0;
+}
+
+uint64_t slot_deadline_us(const struct keeper *k, const struct slot *slot)
+{
+	uint64_t due_us = UINT64_MAX;
+
+	if (slot->state == SLOT_RUNNING && !slot_is_starting(slot)) {
+		due_us = slot->run_deadline_us;
+		if (slot_needs_lease(slot))
+			due_us = min_u64(due_us, slot_lease_sigterm_us(k, slot));
+	} else if (slot->state == SLOT_TERMINATING) {
+		due_us = slot->kill_deadline_us;
+		if (slot_needs_lease(slot))
+			due_us = min_u64(due_us, lease_expiry_us(k, slot));
+	}
+	return due_us;
+}
+
+void slot_watch_deadline(struct keeper *k, const struct slot *slot)
+{
+	k->next_enforce_us = min_u64(k->next_enforce_us, slot_deadline_us(k, slot));
+}
+
+uint64_t slot_run_deadline_us(const struct slot *slot, uint64_t timeout_ms)
+{
+	const bool is_limited = timeout_ms > 0 && timeout_ms < TIMEOUT_MAX_MS;
+
+	return is_limited ? slot->started_us + timeout_ms * 1000 : UINT64_MAX;
+}
+
+void slot_change_timeout(struct keeper *k, struct slot *slot, uint64_t timeout_ms)
+{
+	const uint64_t deadline_us = slot_run_deadline_us(slot, timeout_ms);
+
+	if (slot->reads_deadline && deadline_us != slot->run_deadline_us)
+		slot->deadline_moved = k->any_deadline_moved = true;
+	slot->run_deadline_us = deadline_us;
+	slot_watch_deadline(k, slot);
+}
+
+bool keeper_take_moved_deadline(struct keeper *k, struct moved_deadline *out)
+{
+	for (uint32_t i = 0; k->any_deadline_moved && i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
+
+		/* A deadline that has passed stops the job in the same step. */
+		if (!slot->deadline_moved ||
+		    (slot->state != SLOT_RUNNING && slot->state != SLOT_TERMINATING))
+			continue;
+		slot->deadline_moved = false;
+		*out = (struct moved_deadline){slot->pid, slot->run_deadline_us,
+					       min_u64(slot->first_timeout_ms, TIMEOUT_MAX_MS)};
+		return true;
+	}
+	k->any_deadline_moved = false;
+	return false;
+}
+
+void keeper_enforce_deadlines(struct keeper *k, uint64_t now_us, struct outbox *outbox)
+{
+	if (now_us < k->next_enforce_us)
+		return;
+	k->next_enforce_us = UINT64_MAX;
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		struct slot *slot = &k->slots[i];
+
+		slot_watch_deadline(k, slot); /* if it is due, the next step scans again */
+		if (now_us < slot_deadline_us(k, slot))
+			continue;
+		if (slot->state == SLOT_RUNNING && now_us >= slot->run_deadline_us)
+			slot_terminate(k, slot, END_TEXT_TIMEOUT,
+				       now_us + slot_grace_period_us(slot), outbox);
+		else if (slot->state == SLOT_RUNNING)
+			slot_terminate(k, slot, end_reason_wire_text(END_REASON_LEASE_EXPIRED),
+				       lease_expiry_us(k, slot), outbox);
+		if (slot->state == SLOT_TERMINATING && now_us >= slot_deadline_us(k, slot))
+			slot_kill_now(k, slot, outbox);
+	}
+}
+
+void keeper_apply_terms(struct keeper *k, const struct lease_terms *terms, uint64_t from_us)
+{
+	struct bytes graces = terms->graces;
+	struct attempt_grace grace;
+
+	if (terms->extension_serial != 0 && terms->extension_ms == 0)
+		for (uint32_t i = 0; i < k->slot_capacity; i++)
+			k->slots[i].extended_until_us = 0;
+	while (attempt_graces_next(&graces, &grace)) {
+		struct slot *slot = slot_find(k, grace.attempt);
+
+		if (slot == NULL)
+			continue;
+		slot->grace_until_us =
+			max_u64(slot->grace_until_us, from_us + grace.grace_ms * UINT64_C(1000));
+		if (terms->extension_ms > 0)
+			slot->extended_until_us = from_us + terms->extension_ms * UINT64_C(1000);
+	}
+}

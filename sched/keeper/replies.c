@@ -1,0 +1,82 @@
+/* The keeper's messages to the agent. They are dropped while none is connected; the next one sends
+ * LIST. */
+#include "core/base/must.h"
+#include "sched/keeper/internal.h"
+
+void keeper_send(struct keeper *k, const struct keeper_message *message, struct outbox *outbox)
+{
+	if (k->agent_connected)
+		outbox_agent(outbox, OUTBOX_ENCODE(outbox, keeper_message_encode, message));
+}
+
+void keeper_send_exited(struct keeper *k, const struct slot *slot, struct outbox *outbox)
+{
+	struct keeper_message message = {
+		.type = KEEPER_EXITED, .attempt = slot->attempt, .exited = slot->result};
+
+	must(slot->state == SLOT_ENDED);
+	message.exited.reason = slot->reason;
+	keeper_send(k, &message, outbox);
+}
+
+void keeper_send_pid(struct keeper *k, enum keeper_message_type type, const struct slot *slot,
+		     struct outbox *outbox)
+{
+	const uint64_t lease_stop_us =
+		slot_needs_lease(slot) ? slot_lease_sigterm_us(k, slot) : UINT64_MAX;
+
+	keeper_send(
+		k,
+		&(struct keeper_message){
+			.type = type,
+			.attempt = slot->attempt,
+			.running = {.pid = slot->pid,
+				    .started_wall_us = slot->result.started_wall_us,
+				    .command_ended = slot->command_ended,
+				    .lease_stop_us = type == KEEPER_RUNNING ? lease_stop_us : 0}},
+		outbox);
+}
+
+void keeper_send_refused(struct keeper *k, struct attempt attempt, const char *reason,
+			 struct outbox *outbox)
+{
+	keeper_send(k,
+		    &(struct keeper_message){.type = KEEPER_REFUSED,
+					     .attempt = attempt,
+					     .refused = {.reason = reason}},
+		    outbox);
+}
+
+void keeper_send_inventory(struct keeper *k, struct outbox *outbox)
+{
+	k->list_requested = false;
+	for (uint32_t i = 0; i < k->slot_capacity; i++) {
+		const struct slot *slot = &k->slots[i];
+
+		if (slot->state == SLOT_ENDED)
+			keeper_send_exited(k, slot, outbox);
+		else if (slot->state != SLOT_FREE)
+			keeper_send_pid(k, KEEPER_RUNNING, slot, outbox);
+	}
+	keeper_send(k,
+		    &(struct keeper_message){.type = KEEPER_LIST_END,
+					     .list_end = {.version = KEEPER_VERSION,
+							  .release = WITAN_VERSION,
+							  .started_us = k->started_us,
+							  .lease_expires_us = k->lease_expires_us,
+							  .count = keeper_attempt_count(k),
+							  .pid = k->pid,
+							  .starts_early = k->starts_early,
+							  .capabilities = k->capabilities,
+							  .self_test = k->self_test,
+							  .launcher_test = k->launcher_test,
+							  .isolation_test = k->isolation_test}},
+		    outbox);
+}
+
+void slot_refuse(struct keeper *k, struct slot *slot, const char *reason, struct outbox *outbox)
+{
+	slot->state = SLOT_FREE;
+	slot->upload = UPLOAD_WHOLE;
+	keeper_send_refused(k, slot->attempt, reason, outbox);
+}

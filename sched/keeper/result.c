@@ -1,0 +1,80 @@
+/* Turns the end of an attempt's process into its result. */
+#include <signal.h>
+#include <stdio.h>
+#include <sys/wait.h>
+
+#include "core/base/text.h"
+#include "sched/keeper/internal.h"
+#include "sched/proto/end_reason.h"
+
+#define CODE_SIGNALLED   128 /* plus the signal, as in the shell */
+#define CODE_OUTPUT_LOST 74  /* EX_IOERR */
+
+void keeper_report_command_end(struct keeper *k, int32_t pid, struct outbox *outbox)
+{
+	struct slot *slot = slot_find_process(k, pid);
+
+	if (slot == NULL)
+		return;
+	slot->command_ended = true;
+	keeper_send_pid(k, KEEPER_SPAWNED, slot, outbox);
+}
+
+/* Under cgroup v1 a script can outlive the kill of its program, and exit with 0. */
+static void record_oom_kill(struct slot *slot)
+{
+	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUT_OF_MEMORY "%s of memory",
+		 text_size(slot->memory_limit).s);
+	if (slot->result.code == 0) {
+		slot->result.signal = SIGKILL;
+		slot->result.code = CODE_SIGNALLED + SIGKILL;
+	}
+}
+
+/* A job whose output could not be stored has failed, even if it exited with 0. */
+static void record_output_loss(struct slot *slot)
+{
+	snprintf(slot->reason, sizeof(slot->reason),
+		 "job output is incomplete: the worker's disk is full");
+	slot->result.code = slot->result.code != 0 ? slot->result.code : CODE_OUTPUT_LOST;
+}
+
+void keeper_handle_exited(struct keeper *k, const struct event *event, struct outbox *outbox)
+{
+	const int status = event->exited.status;
+	struct slot *slot = slot_find_process(k, event->exited.pid);
+
+	if (slot == NULL)
+		return;
+	if (slot->upload != UPLOAD_WHOLE) {
+		slot_refuse(k, slot, WITHDRAWN_REASON, outbox);
+		return;
+	}
+	if (slot->is_saving && slot->state == SLOT_TERMINATING)
+		slot->reason[0] = '\0'; /* nothing has been stopped */
+	slot->state = SLOT_ENDED;
+	if (!k->agent_connected) /* keep this result for the full linger time */
+		k->idle_since_us = event->now_us;
+	if (event->exited.lost)
+		slot_set_reason_once(slot, end_reason_wire_text(END_REASON_WORKER_STOPPED));
+	slot->result.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+	slot->result.code = slot->result.signal != 0 ? CODE_SIGNALLED + slot->result.signal
+						     : WEXITSTATUS(status);
+	/* Many programs exit with 0 on SIGTERM. That must not count as success. */
+	if (slot->result.code == 0 && slot->reason[0] != '\0')
+		slot->result.code = CODE_SIGNALLED + SIGTERM;
+	slot->result.ended_wall_us = event->wall_us;
+	slot->result.out_size = event->exited.out_size;
+	slot->result.err_size = event->exited.err_size;
+	slot->result.clean = event->exited.clean;
+	slot->result.cpu_us = event->exited.cpu_us;
+	slot->result.peak_memory = event->exited.peak_memory;
+	/* These replace an earlier reason, but not one that lets the job run again. */
+	const bool is_drained_or_lost = end_reason_decode(slot->reason) != END_REASON_OTHER;
+
+	if (event->exited.output_lost && !is_drained_or_lost)
+		record_output_loss(slot);
+	if (event->exited.oom_killed && !is_drained_or_lost)
+		record_oom_kill(slot);
+	keeper_send_exited(k, slot, outbox);
+}

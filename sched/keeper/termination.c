@@ -1,0 +1,97 @@
+/* Stops an attempt: SIGTERM, a grace period, and SIGKILL. */
+#include <signal.h>
+#include <stdio.h>
+
+#include "core/base/minmax.h"
+#include "core/base/must.h"
+#include "sched/keeper/internal.h"
+#include "sched/proto/end_reason.h"
+
+#define SAVE_GRACE_US UINT64_C(60000000) /* after kill_after; see keeper_let_save() */
+
+static void send_signal(const struct keeper *k, const struct slot *slot, int signal,
+			struct outbox *outbox)
+{
+	char cgroup[KEEPER_TEXT_MAX];
+
+	must(slot->pid > 0);
+	slot_cgroup_path(k, slot, cgroup);
+	outbox_kill(outbox, slot->pid, signal, cgroup);
+}
+
+void slot_set_reason_once(struct slot *slot, const char *reason)
+{
+	if (slot->reason[0] == '\0')
+		snprintf(slot->reason, sizeof(slot->reason), "%.*s", (int)sizeof(slot->reason) - 1,
+			 reason);
+}
+
+void slot_kill_now(const struct keeper *k, struct slot *slot, struct outbox *outbox)
+{
+	must(slot->state == SLOT_RUNNING || slot->state == SLOT_TERMINATING);
+	slot->state = SLOT_KILLED;
+	send_signal(k, slot, SIGKILL, outbox);
+}
+
+void slot_terminate(const struct keeper *k, struct slot *slot, const char *reason,
+		    uint64_t kill_deadline_us, struct outbox *outbox)
+{
+	must(slot->state == SLOT_RUNNING);
+	slot_set_reason_once(slot, reason);
+	slot->state = SLOT_TERMINATING;
+	slot->kill_deadline_us = kill_deadline_us;
+	send_signal(k, slot, SIGTERM, outbox);
+}
+
+uint64_t slot_grace_period_us(const struct slot *slot)
+{
+	return max_u64(slot->kill_after_ms, slot->min_grace_ms) * 1000;
+}
+
+/* Takes back what keeper_let_save() has granted. */
+static void interrupt_saving(const struct keeper *k, struct slot *slot, const char *reason,
+			     uint64_t now_us, struct outbox *outbox)
+{
+	slot->is_saving = false;
+	slot->reason[0] = '\0';
+	slot_set_reason_once(slot, reason);
+	slot->kill_deadline_us =
+		min_u64(slot->kill_deadline_us, now_us + slot_grace_period_us(slot));
+	send_signal(k, slot, SIGTERM, outbox);
+}
+
+void slot_request_kill(struct keeper *k, struct slot *slot, bool force, const char *reason,
+		       uint64_t now_us, struct outbox *outbox)
+{
+	if (slot->state == SLOT_STARTING) {
+		slot_set_reason_once(slot, reason);
+		slot->kill_requested = true;
+		slot->kill_force |= force;
+		return;
+	}
+	k->next_enforce_us = 0;
+	if (slot->state == SLOT_RUNNING)
+		slot_terminate(k, slot, reason, now_us + slot_grace_period_us(slot), outbox);
+	else if (slot->state == SLOT_TERMINATING && slot->is_saving &&
+		 end_text_interrupts_saving(reason))
+		interrupt_saving(k, slot, reason, now_us, outbox);
+	if (slot->state == SLOT_TERMINATING && force)
+		slot_kill_now(k, slot, outbox);
+}
+
+bool keeper_let_save(struct keeper *k, int32_t pid)
+{
+	struct slot *slot = slot_find_process(k, pid);
+
+	if (slot == NULL || slot->state != SLOT_TERMINATING ||
+	    end_text_interrupts_saving(slot->reason))
+		return false;
+	uint64_t deadline_us = slot->kill_deadline_us + SAVE_GRACE_US;
+
+	if (slot->run_deadline_us != UINT64_MAX)
+		deadline_us =
+			min_u64(deadline_us, slot->run_deadline_us + slot_grace_period_us(slot));
+	slot->kill_deadline_us = max_u64(slot->kill_deadline_us, deadline_us);
+	slot->is_saving = true;
+	return true;
+}
