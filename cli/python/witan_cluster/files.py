@@ -176,15 +176,27 @@ def explain_interruption(transport: Transport, path: str) -> None:
 
 
 class ResultsReader(tarfile.TarFile):
-    """A sparse file with 8 GiB of data has two sizes in its header. tarfile confuses them, and loses later entries."""
+    """Corrects two ways in which tarfile loses entries without an error.
+
+    It takes a missing or damaged header for the archive's end. It also confuses the two sizes in the header of a sparse
+    file with 8 GiB of data.
+    """
 
     def next(self) -> tarfile.TarInfo | None:
         entry = super().next()
-        if entry and entry.sparse and {"size", "GNU.sparse.realsize"} <= entry.pax_headers.keys():
+        if entry is None:
+            self._check_end()
+        elif entry.sparse and {"size", "GNU.sparse.realsize"} <= entry.pax_headers.keys():
             stored_size = sum(max(length, 0) for _, length in getattr(entry, "sparse"))
             entry.size = int(entry.pax_headers["GNU.sparse.realsize"])
             self.offset = entry.offset_data + stored_size + -stored_size % tarfile.BLOCKSIZE
         return entry
+
+    def _check_end(self) -> None:
+        assert self.fileobj
+        self.fileobj.seek(self.offset)
+        if self.fileobj.read(tarfile.BLOCKSIZE) != bytes(tarfile.BLOCKSIZE):
+            raise tarfile.ReadError(f"the archive is cut or damaged at byte {self.offset}")
 
 
 def content_of(archive: tarfile.TarFile, entry: tarfile.TarInfo) -> IO[bytes]:
