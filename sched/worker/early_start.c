@@ -85,6 +85,11 @@ static bool may_run_command(const struct worker *w, const struct spool_entry *en
 	       epoch_cmp(entry->epoch, w->session.highest_fence.epoch) == 0;
 }
 
+static bool fills_message(const struct spool_entry *entry, struct part_progress parts)
+{
+	return parts.count > 0 && parts.ready > entry->passed_parts + parts.count / MESSAGES_MAX;
+}
+
 void early_start_advance(struct worker *w, struct spool_entry *entry,
 			 const struct input_status *status, struct outbox *outbox)
 {
@@ -96,7 +101,7 @@ void early_start_advance(struct worker *w, struct spool_entry *entry,
 	} else if (status->ready) {
 		move(entry, EARLY_COMPLETING);
 		pass_parts(entry, KEEPER_ALL_PARTS, outbox);
-	} else if (status->parts.ready > entry->passed_parts + status->parts.count / MESSAGES_MAX) {
+	} else if (fills_message(entry, status->parts)) {
 		pass_parts(entry, status->parts.ready, outbox);
 	}
 }

@@ -4,6 +4,7 @@
  *   attempt.c        attempt lifecycle and reports
  *   hooks.c          prolog and epilog
  *   inputs.c         waiting for uploaded input
+ *   early_start.c    unpacking an upload while it arrives
  *   workdirs.c       workdirs shared by a job's steps
  *   tmpdirs.c        temporary directories
  *   keeper_client.c  keeper connection and inventory reconciliation
