@@ -123,7 +123,7 @@ static _Noreturn void exec_rm(const struct janitor *janitor)
 	if (chdir(janitor->spool) == 0 &&
 	    enter_namespace(janitor, 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER))
 		execle("/bin/sh", "sh", "-c",
-		       "exec rm -rf -- " ATTEMPT_PATTERN "/" WORKDIR_TRASH " " AGENT_TRASH_PATTERN,
+		       "exec rm -rf -- " ATTEMPT_PATTERN "/" WORKDIR_TRASH "* " AGENT_TRASH_PATTERN,
 		       (char *)NULL, environment);
 	_exit(127);
 }

@@ -1,7 +1,7 @@
 /* Deletes the files of isolated jobs, which the node's user may do only inside the jobs' user
  * namespace.
  *
- * Two kinds of trash collect in the spool: `ATTEMPT/.work.old` from job_dirs_discard_workdir(), and
+ * Two kinds of trash collect in the spool: `ATTEMPT/.work.old*` from job_dirs_discard_workdir(), and
  * `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so
  * that a large tree does not hold up the keeper.
  *
@@ -28,7 +28,7 @@ struct janitor {
 
 /* Also discards the private workdirs of an earlier keeper's jobs. */
 void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_dir);
-/* Call when an isolated job ends. `discarded`: it left a `.work.old`. */
+/* Call when an isolated job ends. `discarded`: it left such trash. */
 void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us);
 /* Call when a job with an image ends. */
 void janitor_schedule_sweep(struct janitor *janitor, uint64_t now_us);

@@ -129,13 +129,18 @@ bool job_dirs_workdir_is_missing(const struct spawn_request *spawn)
 	return spawn->isolated_owner[0] == '\0' && is_guard(&st) && access(work, F_OK) == 0;
 }
 
+/* The name is unique, because the workdir of a withdrawn early start may still await its removal. */
 bool job_dirs_discard_workdir(const char *guard)
 {
 	char work[PATH_MAX], trash[PATH_MAX];
+	struct stat st;
 
 	snprintf(work, sizeof(work), "%s/work", guard);
-	snprintf(trash, sizeof(trash), "%s/" WORKDIR_TRASH, guard);
-	return rmdir(work) != 0 && errno != ENOENT && rename(work, trash) == 0;
+	if (rmdir(work) == 0 || errno == ENOENT || lstat(work, &st) != 0)
+		return false;
+	snprintf(trash, sizeof(trash), "%s/" WORKDIR_TRASH ".%llu", guard,
+		 (unsigned long long)st.st_ino);
+	return rename(work, trash) == 0;
 }
 
 /* Whether a pooled directory was last used by the same owner, and is still as it should be. */

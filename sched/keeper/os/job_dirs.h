@@ -16,7 +16,7 @@
 #define LAUNCHER_MARKER_MODE 01500
 #define WORKDIR_TRASH        ".work.old"
 
-/* Remove the workdir in `guard`. Returns true if it was not empty and is now WORKDIR_TRASH. */
+/* Remove the workdir in `guard`. Returns true if it was not empty and is now WORKDIR_TRASH.INODE. */
 bool job_dirs_discard_workdir(const char *guard);
 /* Length of DATA in the path `DATA/spool/ATTEMPT/out`. */
 size_t job_dirs_data_length(const char *out);
