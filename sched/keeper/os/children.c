@@ -160,6 +160,12 @@ int children_poll_timeout_ms(const struct children *c, uint64_t now_us)
 	return spawn_pool_poll_timeout_ms(c->spawn_pool, now_us);
 }
 
+static void start_sampling(struct children *c, struct child *child)
+{
+	child->probe = usage_sampler_add(c->sampler, &child->tree,
+					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
+}
+
 static void add_running_child(struct children *c, struct child *child,
 			      const struct launch_result *result, uint64_t now_us)
 {
@@ -172,8 +178,7 @@ static void add_running_child(struct children *c, struct child *child,
 	child->notice = result->notice;
 	child->parts = result->parts;
 	child->cgroup_cpu_us = result->cgroup_cpu_us;
-	child->probe = usage_sampler_add(c->sampler, &child->tree,
-					 c->controllers.v2_capabilities & EXEC_CAP_MEMORY);
+	start_sampling(c, child);
 	child->started_us = now_us;
 	child->output.next_check_us = now_us + OUTPUT_INDEX_INTERVAL_US;
 	child->reports_oom = result->reports_oom && child->memory_limit != 0;
@@ -218,7 +223,8 @@ bool children_next_spawned(struct children *c, struct event *out)
 /* The cause of a failure is not kept, because the ordinary start meets it again if it lasts. */
 bool children_pass_parts(void *children, int32_t pid, uint32_t count)
 {
-	struct child *child = children_find(children, pid);
+	struct children *c = children;
+	struct child *child = children_find(c, pid);
 	struct os_error error;
 
 	if (child == NULL || child->parts == NULL || !part_sender_pass(child->parts, count, &error))
@@ -226,6 +232,9 @@ bool children_pass_parts(void *children, int32_t pid, uint32_t count)
 	if (count == KEEPER_ALL_PARTS) {
 		part_sender_close(child->parts);
 		child->parts = NULL;
+		/* The command is new, and must be sampled as often as any young job. */
+		(void)usage_sampler_remove(c->sampler, child->probe);
+		start_sampling(c, child);
 	}
 	return true;
 }
