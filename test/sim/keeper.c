@@ -244,6 +244,7 @@ static void begun(struct sim *s, struct host *h, int32_t pid)
 	if (c->homeless) {
 		e.spawned.err = ERR_IO;
 		e.spawned.workdir_missing = true;
+		free((void *)c->files.data);
 		*c = w->child[--w->children];
 	} else if (host_now_us(s, h) >= c->by_us) {
 		die_later(s, h, c, 0, SIGKILL);
