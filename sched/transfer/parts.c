@@ -160,7 +160,7 @@ bool parts_visit(struct transfer *t, const struct blob_id *root, enum blob_need 
 
 		if (blob)
 			blob_mark_needed(blob, need);
-		else if (need == NEED_ACTIVE && state == BLOB_READY)
+		if (!blob_is_usable(blob) && need == NEED_ACTIVE && state == BLOB_READY)
 			state = blob_fetches_want_one(t, &id, id_none);
 	}
 	if (state == BLOB_PENDING)

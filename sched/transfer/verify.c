@@ -100,6 +100,7 @@ static bool take_chunk(struct transfer *t, struct verification *v, const struct 
 			blob_id_path(&v->id).s);
 		blob->is_suspect = false;
 		blob->is_wrong = true;
+		t->scan.stale = true;
 		return false;
 	}
 	outbox_log(t->outbox, LOG_LEVEL_WARN, "stored upload is damaged, and is deleted: file=%s",

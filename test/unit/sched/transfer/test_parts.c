@@ -8,11 +8,13 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
 #include "sched/job/submit_request.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/proto/pack_head.h"
 #include "sched/state/schema_version.h"
 #include "sched/transfer/limits.h"
 #include "sched/transfer/transfer.h"
@@ -438,6 +440,50 @@ static void a_part_whose_sync_fails_is_not_stored(void **state)
 	assert_false(is_reported(id_of("a")) || has_name("a"));
 }
 
+/* Every such pack has the same head, and so the same name. */
+static struct blob_id store_pack(struct bytes body)
+{
+	const struct pack_segment segment = pack_segment_of(BYTES("12345"));
+	AUTO_BUFFER segments = BUFFER_INIT(PACK_SEGMENT_SIZE);
+	AUTO_BUFFER pack = BUFFER_INIT(sizeof(w.files[0].data));
+	struct blob_status status;
+
+	pack_segment_append(&segments, &segment);
+	pack_head_encode(buffer_bytes(&segments), BYTES("12345"), PACK_HEAD_ALIGNMENT, &pack);
+	buffer_must_append(&pack, body);
+	const struct upload_write write = {
+		.serial = begin(), .data = buffer_bytes(&pack), .last = true, .is_pack = true};
+
+	assert_int_equal(call(RPC_UPLOAD_WRITE, upload_write_encode(&write, &w.arguments)),
+			 EXIT_OK);
+	assert_int_equal(blob_status_decode(buffer_bytes(&w.body), &status), OK);
+	assert_int_equal(status.state, BLOB_READY);
+	return status.id;
+}
+
+static void a_wrong_pack_affects_only_its_owner(void **state)
+{
+	/* "12345" with the polynomial of CRC-32C added. */
+	const struct blob_id wrong = store_pack(BYTES("\xc0\x44\xdf\x31\x34"));
+
+	(void)state;
+	put_job(root_of(wrong, part("a")), false);
+	advance(2 * SCAN_PAUSE_US);
+	w.uid = 1000;
+	assert_false(is_reported(wrong));
+	const struct blob_id right = store_pack(BYTES("12345"));
+	const struct file *file = find_file(blob_id_path(&right).s);
+
+	assert_memory_equal(right.hash, wrong.hash, BLOB_HASH_SIZE);
+	(void)worker_reads(wrong, true);
+	assert_true(is_reported(right));
+	w.uid = 0;
+	assert_false(is_reported(wrong));
+	(void)store_pack(BYTES("\xc0\x44\xdf\x31\x34"));
+	assert_memory_equal(file->data + file->len - 5, "12345", 5);
+	assert_string_equal(file->name, blob_id_path(&right).s);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -452,6 +498,7 @@ int main(void)
 		TEST(streamed_parts_are_synced_with_the_final_blob),
 		TEST(admission_syncs_the_parts_of_an_earlier_try),
 		TEST(a_part_whose_sync_fails_is_not_stored),
+		TEST(a_wrong_pack_affects_only_its_owner),
 	};
 
 	return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
