@@ -48,7 +48,7 @@ const char *avoidance_reason(const struct job_flow *flow, enum avoidance avoidan
 		failure_streaks_find_pause(&flow->submitter->owner->streaks, worker->id);
 
 	if (avoidance == AVOID_FOR_RETRY && job_class_was_refused_by(flow->job_class, worker->id))
-		return "the job's input does not fit there";
+		return "the job's input does not fit there, or was damaged";
 	if (pause && !admits_trial(flow, pause))
 		return "the owner's jobs fail quickly there";
 	if (avoidance == AVOID_FOR_RETRY && id_equal(worker->id, flow->job_class->failed_worker))

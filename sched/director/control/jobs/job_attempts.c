@@ -198,10 +198,13 @@ void job_attempts_handle_refusal(struct director *d, struct job_entry *entry,
 	job.was_given_back = !was_lost &&
 			     (report->code == REFUSAL_WORKER_FAULT || job.state != JOB_EXECUTING) &&
 			     schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS);
+	/* A new fetch repairs an accident. If the damage returns, the worker may be at fault. */
+	if (report->code == REFUSAL_DAMAGED_FILES && job.rejections > 0)
+		(void)failing_workers_observe_input_refusal(d, entry, &job);
 	if (was_lost)
 		job_count_loss(&job, d->config.max_lost_attempts);
 	else if (report->code == REFUSAL_NO_ROOM)
-		job.rejections += !failing_workers_observe_no_room(d, entry, &job);
+		job.rejections += !failing_workers_observe_input_refusal(d, entry, &job);
 	else
 		job.rejections += report->code != REFUSAL_WORKER_FAULT;
 	if (was_lost || job.state == JOB_CANCELLING || job.state == JOB_ABORTING)

@@ -273,8 +273,8 @@ bool failing_workers_observe(struct director *d, const struct job_entry *entry,
 	       placement_flow_requirements(&d->workers, flow).avoidance != AVOID_NONE;
 }
 
-bool failing_workers_observe_no_room(struct director *d, struct job_entry *entry,
-				     const struct job *job)
+bool failing_workers_observe_input_refusal(struct director *d, struct job_entry *entry,
+					   const struct job *job)
 {
 	struct job_entry *whole = is_task(entry) ? entry->parent : entry;
 

@@ -34,10 +34,10 @@ bool failing_workers_observe(struct director *d, const struct job_entry *entry,
 			     const struct job *job, const struct attempt_report *report);
 /* Likewise when the last task of a multi-node job succeeds. Only then does it count, on all nodes. */
 void failing_workers_observe_gang_success(struct director *d, const struct job_entry *gang);
-/* The worker has no room for the job's input, which counts like a quick failure. Returns whether
- * the job can wait for a worker that has not refused it. */
-bool failing_workers_observe_no_room(struct director *d, struct job_entry *entry,
-				     const struct job *job);
+/* The worker has no room for the job's input, or keeps damaging it, which counts like a quick failure.
+ * Returns whether the job can wait for a worker that has not refused it. */
+bool failing_workers_observe_input_refusal(struct director *d, struct job_entry *entry,
+					   const struct job *job);
 /* Call for each new attempt, which may be the worker's trial. */
 void failing_workers_assigned(struct director *d, const struct job_entry *entry);
 /* The worker may have been repaired: give it a trial now. */

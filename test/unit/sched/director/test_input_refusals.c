@@ -54,11 +54,46 @@ static void the_director_checks_an_upload_that_a_job_found_damaged(void **state)
 	world_close(w);
 }
 
+/* Returns the worker that has refused. */
+static struct id refuse_for_damage(struct world *w, struct id id)
+{
+	const struct job_status job = look(w, id);
+	struct fake *worker = &w->worker[id_equal(job.worker, w->worker[0].id) ? 0 : 1];
+
+	assert_int_equal(job.state, JOB_EXECUTING);
+	worker->count = 0;
+	fake_report(w, worker, (struct attempt){.job = id, .number = job.attempt}, REPORT_REFUSED,
+		    REFUSAL_DAMAGED_FILES);
+	world_pump(w);
+	return job.worker;
+}
+
+static void a_job_leaves_a_worker_that_damages_its_files_twice(void **state)
+{
+	/* Its affinity always prefers the same worker. */
+	const struct submit_request request = {
+		.spec = {.command = BYTES("\x91\xa4true"), .affinity = "key"}};
+	struct world *w = empty_world(state);
+	struct buffer body;
+
+	connect_worker(w, "w1");
+	connect_worker(w, "w2");
+	buffer_init(&body, FRAME_MAX);
+	const struct id job = submitted_id(
+		w, ask(w, RPC_SUBMIT, 1000, submit_request_encode(&request, &body), &body));
+	const struct id first = refuse_for_damage(w, job);
+
+	assert_true(id_equal(refuse_for_damage(w, job), first));
+	assert_int_equal(look(w, job).state, JOB_EXECUTING);
+	assert_false(id_equal(look(w, job).worker, first));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(bad_input_keeps_no_other_job_from_the_worker),
 		cmocka_unit_test(the_director_checks_an_upload_that_a_job_found_damaged),
+		trace_test(a_job_leaves_a_worker_that_damages_its_files_twice),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
