@@ -12,16 +12,16 @@
  *   TRUNCATE   Shorten the file to `offset` bytes. Durable on completion.
  *   REMOVE     Remove a file, or a directory and its contents.
  *   CLEAR_DIR  Remove the contents of a directory, if it exists. Has no completion event.
- *   RENAME     Rename a file or directory, if it exists, to the unused name `to` in the same
- *              directory. Durable on completion.
+ *   RENAME     Rename a file or directory to the unused name `to` in the same directory. Durable
+ *              on completion. A missing source is an error only for an upload's temporary file.
  *
  * A lazy PUT or REMOVE completes without a sync. It survives a process crash, but after a machine
  * crash the file may hold the old data, the new data, part of it or nothing. A lazy REMOVE and
  * CLEAR_DIR in the spool may be overtaken by later effects.
  *
- * A lazy RENAME is not durable. A file that a lazy APPEND has created may be gone after a machine
- * crash, even if it was synced, until it has been renamed. A lazy SYNC makes nothing durable: it
- * starts writing out a complete file, so that a later SYNC is short. */
+ * A lazy RENAME is not durable. A lazy APPEND creates its file only at offset 0, and the file may be
+ * gone after a machine crash, even if it was synced, until it has been renamed. A lazy SYNC makes
+ * nothing durable: it starts writing out a complete file, so that a later SYNC is short. */
 #pragma once
 
 #include <stdbool.h>

@@ -70,8 +70,9 @@ static void finish_writing_out(struct data_dir *dir, const struct cached_file *f
 	const char *leaf;
 
 	if (file->write_err == OK &&
-	    (sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0 ||
-	     (errno != EIO && errno != ENOSPC && errno != EDQUOT)))
+	    sync_file_range(file->fd, 0, 0,
+			    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+				    SYNC_FILE_RANGE_WAIT_AFTER) == 0)
 		return;
 	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, file->name, &leaf);
 
@@ -211,13 +212,8 @@ static void file_cache_record_open_failure(struct data_dir *dir, struct file_cac
 
 /* --- file operations --- */
 
-void data_dir_create_lazy(struct data_dir *dir, struct file_cache *cache, const char *name)
-{
-	(void)file_cache_open(dir, cache, name, CREATE_LAZY, 0);
-}
-
-void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
-		     uint64_t offset, struct bytes body, uint32_t reserve)
+static void append(struct data_dir *dir, struct file_cache *cache, const char *name,
+		   uint64_t offset, struct bytes body, enum creation creation, uint32_t reserve)
 {
 	struct cached_file *file = file_cache_find(cache, name);
 
@@ -226,7 +222,7 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 			return;
 		cached_file_close(file);
 	}
-	file = file_cache_open(dir, cache, name, CREATE_DURABLE, reserve);
+	file = file_cache_open(dir, cache, name, creation, reserve);
 	if (file == NULL) {
 		file_cache_record_open_failure(dir, cache, name, err_from_file_errno(errno),
 					       offset);
@@ -251,6 +247,18 @@ void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char 
 	}
 	if (file->write_err == ERR_NO_SPACE)
 		file->write_err = OK; /* the lost range has been rewritten */
+}
+
+void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
+		     uint64_t offset, struct bytes body, uint32_t reserve)
+{
+	append(dir, cache, name, offset, body, CREATE_DURABLE, reserve);
+}
+
+void data_dir_append_lazy(struct data_dir *dir, struct file_cache *cache, const char *name,
+			  uint64_t offset, struct bytes body)
+{
+	append(dir, cache, name, offset, body, offset == 0 ? CREATE_LAZY : CREATE_NEVER, 0);
 }
 
 enum err data_dir_append_result(struct file_cache *cache, const char *name)
@@ -280,7 +288,9 @@ void data_dir_start_sync(struct data_dir *dir, struct file_cache *cache, const c
 	if (file == NULL || file->fd < 0)
 		return;
 	file->is_writing_out = true;
-	(void)sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	/* The call may be unavailable. The file keeps an error of the sync for its next one. */
+	if (sync_file_range(file->fd, 0, 0, SYNC_FILE_RANGE_WRITE) < 0)
+		(void)!data_dir_sync(dir, cache, name);
 }
 
 enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name)
@@ -423,17 +433,14 @@ enum err data_dir_rename_lazy(struct data_dir *dir, struct file_cache *cache, co
 {
 	const char *leaf, *slash = strrchr(to, '/');
 	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, name, &leaf);
-	enum err err = OK;
 
 	if (dir_fd < 0)
-		return errno == ENOENT ? OK : err_from_file_errno(errno);
+		return err_from_file_errno(errno);
 	must((size_t)(leaf - name) == (slash == NULL ? 0 : (size_t)(slash + 1 - to)));
 	file_cache_evict_tree(cache, name);
 	if (renameat2(dir_fd, leaf, dir_fd, slash == NULL ? to : slash + 1, RENAME_NOREPLACE) < 0)
-		err = errno == ENOENT   ? OK
-		      : errno == EEXIST ? ERR_EXISTS
-					: err_from_file_errno(errno);
-	return err;
+		return errno == EEXIST ? ERR_EXISTS : err_from_file_errno(errno);
+	return OK;
 }
 
 enum err data_dir_sync_parent(struct data_dir *dir, const char *name)
@@ -451,7 +458,7 @@ enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const c
 {
 	const enum err err = data_dir_rename_lazy(dir, cache, name, to);
 
-	return err == OK ? data_dir_sync_parent(dir, name) : err;
+	return err == OK || err == ERR_NOT_FOUND ? data_dir_sync_parent(dir, name) : err;
 }
 
 enum err data_dir_read(struct data_dir *dir, const char *name, uint64_t offset, uint8_t *to,

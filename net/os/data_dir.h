@@ -9,7 +9,7 @@
  *  1. A put replaces content atomically: the name has all of the old bytes or all of the new.
  *     Without `sync`, this does not hold across a machine crash.
  *  2. A file's directory entry is synced at creation, so it is durable before the file's first
- *     successful sync. data_dir_create_lazy() leaves that to the file's rename.
+ *     successful sync. data_dir_append_lazy() leaves that to the file's rename.
  *  3. A successful sync means that the data is durable. After a failed append or sync, syncs of
  *     the file keep failing until it is truncated to before the lost range or removed. If the
  *     cause was a full disk, appending again from at or before that range also clears the error.
@@ -64,12 +64,13 @@ void file_cache_fini(struct file_cache *cache);
  * dot. The functions below require such names. */
 bool data_dir_name_is_valid(const char *name);
 
-/* Create a missing file for the appends that follow, which report a failure. */
-void data_dir_create_lazy(struct data_dir *dir, struct file_cache *cache, const char *name);
 /* Write `body` at `offset`. A missing file is created with `reserve` bytes preallocated. Errors are
  * reported by the next data_dir_sync(). */
 void data_dir_append(struct data_dir *dir, struct file_cache *cache, const char *name,
 		     uint64_t offset, struct bytes body, uint32_t reserve);
+/* The same for a temporary file. Only offset 0 creates it, so that a deleted one gets no hole. */
+void data_dir_append_lazy(struct data_dir *dir, struct file_cache *cache, const char *name,
+			  uint64_t offset, struct bytes body);
 /* Call right after an append. OK means that it and all earlier ones are in the file, though not
  * durable. Returns ERR_NOT_FOUND if the file has been deleted. */
 MUST_USE enum err data_dir_append_result(struct file_cache *cache, const char *name);
@@ -95,7 +96,8 @@ void data_dir_clear_dir(struct data_dir *dir, const char *name);
  * error. */
 MUST_USE enum err data_dir_rename(struct data_dir *dir, struct file_cache *cache, const char *name,
 				  const char *to);
-/* The two halves of that, so that several renames can share the sync of their directory. */
+/* The two halves of that, so that several renames can share the sync of their directory. Here a
+ * missing source is ERR_NOT_FOUND. */
 MUST_USE enum err data_dir_rename_lazy(struct data_dir *dir, struct file_cache *cache,
 				       const char *name, const char *to);
 MUST_USE enum err data_dir_sync_parent(struct data_dir *dir, const char *name);

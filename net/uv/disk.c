@@ -142,10 +142,12 @@ static void op_run(struct data_dir *data_dir, struct file_cache *file_cache, str
 {
 	switch ((int)op->kind) {
 	case EFFECT_APPEND:
-		if (op->lazy && op->offset == 0)
-			data_dir_create_lazy(data_dir, file_cache, op->file);
-		data_dir_append(data_dir, file_cache, op->file, op->offset,
-				bytes_of(op->data, op->size), op->reserve);
+		if (op->lazy)
+			data_dir_append_lazy(data_dir, file_cache, op->file, op->offset,
+					     bytes_of(op->data, op->size));
+		else
+			data_dir_append(data_dir, file_cache, op->file, op->offset,
+					bytes_of(op->data, op->size), op->reserve);
 		if (op->token != 0)
 			op->err = data_dir_append_result(file_cache, op->file);
 		if (is_upload(op->file))
