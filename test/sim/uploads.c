@@ -30,13 +30,15 @@
 #define NO_RESPONSE (-1)
 /* From a request to the end of the barrier that it starts, for the longest of them. */
 #define BARRIER_US 6000u
+/* How long the CLI repeats an upload. */
+#define CLIENT_RETRY_US (90 * SECOND_US)
 
 /* The client sends from the last worker, which never fails. */
 static struct {
 	struct buffer arguments, body;
 	uint64_t request_id;
 	uint32_t uid;
-	uint32_t power_failures_left; /* for this job; eviction needs a leader that lasts */
+	bool has_faults; /* hosts may fail during its requests */
 	int code;
 } client;
 
@@ -171,7 +173,7 @@ static void maybe_crash(struct sim *s)
 {
 	struct host *h = &s->host[rng_below(&s->rng, HOSTS - 1)];
 
-	if (rng_below(&s->rng, 10) != 0)
+	if (!client.has_faults || rng_below(&s->rng, 10) != 0)
 		return;
 	run_for(s, rng_below(&s->rng, 20000));
 	(rng_below(&s->rng, 2) ? host_power : host_kill)(s, h);
@@ -185,11 +187,10 @@ static int call_with_risk(struct sim *s, const struct host *to, enum rpc_method 
 			  enum err encoded, uint32_t odds)
 {
 	send_request(s, to, method, encoded);
-	if (client.power_failures_left > 0 && rng_below(&s->rng, odds) == 0) {
+	if (client.has_faults && rng_below(&s->rng, odds) == 0) {
 		struct host *h = &s->host[rng_below(&s->rng, 2) ? to->index
 								: rng_below(&s->rng, SCHEDULERS)];
 
-		client.power_failures_left--;
 		run_for(s, rng_below(&s->rng, BARRIER_US));
 		host_power(s, h);
 		check_disk(s, h);
@@ -317,7 +318,11 @@ static bool upload_parts(struct sim *s, struct session *session, struct bytes co
 		      (struct upload_write){.data = buffer_bytes(&root), .parts_size = size}, out);
 }
 
-/* It skips RPC_UPLOAD_CONFIRM, so that only admission stands for the second copy. */
+/* It skips RPC_UPLOAD_CONFIRM, so that only admission stands for the second copy.
+ *
+ * Faults can delay acceptance without end: with a full quota, a scheduler evicts only after it has
+ * followed one leader for the grace period. So they stop after TRIES_MAX tries, and then the job must
+ * be accepted before the CLI would give up. */
 static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct blob_id *input)
 {
 	static uint8_t content[CONTENT_MAX];
@@ -327,12 +332,15 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 			 .not_before_us = host_wall_us(s, s->host) + delay_us}};
 	struct submit_response response = {0};
 	const bool has_parts = (round / 2 + s->seed) % 2;
+	uint64_t deadline_us = UINT64_MAX;
 	int code = EXIT_USAGE;
 
-	client.power_failures_left = 3;
 	rng_fill(&s->rng, content, len);
 	snprintf(request.key, sizeof(request.key), "round %u", round);
-	for (uint32_t i = 0; i < TRIES_MAX && code != EXIT_OK && !s->broken; i++) {
+	for (uint32_t i = 0; s->now_us < deadline_us && code != EXIT_OK && !s->broken; i++) {
+		client.has_faults = i < TRIES_MAX;
+		if (i == TRIES_MAX)
+			deadline_us = s->now_us + CLIENT_RETRY_US;
 		run_for(s, i < 10 ? i * UINT64_C(1000) : SECOND_US);
 		const struct host *director = check_director(s);
 		struct session session = {.director = director};
