@@ -9,6 +9,7 @@
 
 #include "core/os/fd.h"
 #include "sched/archive/checkpoint.h"
+#include "sched/archive/content_digests.h"
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/inputs.h"
@@ -99,7 +100,7 @@ static bool unpack_upload(struct submitted_files *files)
 					: unpack_tree();
 		const bool is_whole = tree_await_parts();
 
-		tree_close_packs();
+		tree_release_packs(content_digests_need_packs(files->tree, files->plan->download));
 		return ok && is_whole;
 	}
 	return open_archive(files) &&
@@ -141,11 +142,10 @@ static bool compare_upload(struct submitted_files *files, struct bytes patterns,
 {
 	if (!files->is_tree)
 		return open_archive(files) && uploaded_files_compare(out, files->archive, patterns);
-	const struct tree *tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
-
-	if (tree)
-		uploaded_files_compare_tree(out, tree, patterns);
-	return tree != NULL;
+	files->tree = tree_receive(FILES_UPLOAD_FD, &files->plan->upload_id);
+	if (files->tree)
+		uploaded_files_compare_tree(out, files->tree, patterns);
+	return files->tree != NULL;
 }
 
 static bool compare_files(struct submitted_files *files, struct bytes patterns,
@@ -156,6 +156,8 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
 		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
 	rewrites_mark(files->rewrites, out);
+	if (files->tree)
+		content_digests_compute(out, files->tree);
 	return ok;
 }
 

@@ -238,12 +238,19 @@ const struct tree *tree_receive(int fd, const struct blob_id *expected)
 	return received.is_valid ? &received.tree : NULL;
 }
 
-void tree_close_packs(void)
+static void close_packs(void)
 {
 	for (uint32_t i = 0; i < received.part_count; i++) {
 		fd_close(received.fds[received.order[i]]);
 		received.fds[received.order[i]] = -1;
 	}
+	received.tree.packs.fds = NULL;
+}
+
+void tree_release_packs(bool wanted)
+{
+	if (!wanted || received.part_count > received.fd_limit.rlim_cur / 2)
+		close_packs();
 	if (received.tried)
 		setrlimit(RLIMIT_NOFILE, &received.fd_limit);
 }

@@ -20,5 +20,7 @@ bool tree_is_offered(int fd);
 const struct tree *tree_receive(int fd, const struct blob_id *expected);
 /* Wait for the last part, which allows the command of an early start to run. */
 bool tree_await_parts(void);
-/* Close the packs, which the job's command must not inherit. The manifest remains. */
-void tree_close_packs(void);
+/* Before the command starts: restore its limit on descriptors, and close the packs, after which
+ * `packs.fds` is NULL. If they are `wanted`, they stay open unless they take over half of that limit. The
+ * command never inherits them. */
+void tree_release_packs(bool wanted);
