@@ -128,9 +128,9 @@ static int add_blob(struct appender *a, const struct blob_id *id, struct buffer 
 	must(is_added);
 	for (uint32_t i = 0; i < DAMAGED_TRIES_MAX; i++) {
 		bool is_intact = false;
-		const int code =
-			copy_blob(a, (struct blob_request){.id = *id, .was_damaged = i > 0}, root,
-				  &is_intact);
+		const struct blob_request request = {
+			.id = *id, .was_damaged = i > 0, .knows_heads = blob_parts_have_heads(id)};
+		const int code = copy_blob(a, request, root, &is_intact);
 
 		if (code != EXIT_OK || is_intact)
 			return code;

@@ -40,7 +40,8 @@ CODEC_CHECKED(blob_request, check_blob_offset,
 	      FIELD_U64(offset),
 	      FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
 	      FIELDS_IF_SET(FIELD_BOOL(is_early)),
-	      FIELDS_IF_SET(FIELD_BOOL(is_strict)));
+	      FIELDS_IF_SET(FIELD_BOOL(is_strict)),
+	      FIELDS_IF_SET(FIELD_BOOL(knows_heads)));
 
 static const struct {
 	uint8_t code;

@@ -69,6 +69,7 @@ struct blob_request {
 	bool was_damaged; /* for a read: the last one did not match the hash */
 	bool is_early;    /* for a copy: more parts follow, so BLOB_READY need not mean durable */
 	bool is_strict;   /* for a read: the reader has a wrong pack, and wants no other */
+	bool knows_heads; /* for a backup's read of a root whose packs have heads */
 };
 
 MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);

@@ -6,10 +6,12 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/pack.h"
+#include "sched/state/schema_version.h"
 
 #define MAGIC "witanbak"
 
-enum { VERSION = 1, VERSION_WITH_FILES = 2, ORIGIN_FIELDS = 5, KEY_LEN = 32, HASH_LEN = 16 };
+enum { VERSION = 1, VERSION_WITH_FILES = 2, VERSION_WITH_HEADS = 3 };
+enum { ORIGIN_FIELDS = 5, KEY_LEN = 32, HASH_LEN = 16 };
 enum { VERSION_AT = 8, FINGERPRINT_AT = 12, CHECKSUM_AT = 28, HEADER_LEN = 44 };
 enum {
 	LENGTH_LEN = 4,
@@ -64,6 +66,14 @@ void backup_write_record(struct backup_cipher *cipher, struct bytes plain, struc
 	memcpy(cipher->nonce, nonce, BACKUP_NONCE_LEN);
 }
 
+static uint32_t version_of(const struct backup_origin *origin, const struct kv *rows)
+{
+	if (!origin->has_files)
+		return VERSION;
+	return schema_version_read(rows) < SCHEMA_PACK_HEADS ? VERSION_WITH_FILES
+							     : VERSION_WITH_HEADS;
+}
+
 void backup_write_header(struct backup_cipher *cipher, const struct backup_origin *origin,
 			 const struct kv *rows, struct buffer *out)
 {
@@ -71,7 +81,7 @@ void backup_write_header(struct backup_cipher *cipher, const struct backup_origi
 	AUTO_BUFFER plain = BUFFER_INIT(PLAIN_MAX);
 
 	memcpy(header, BYTES(MAGIC).data, VERSION_AT);
-	put_u32(header + VERSION_AT, origin->has_files ? VERSION_WITH_FILES : VERSION);
+	put_u32(header + VERSION_AT, version_of(origin, rows));
 	derive(cipher, SUBKEY_FINGERPRINT, header + FINGERPRINT_AT, HASH_LEN);
 	crypto_generichash(header + CHECKSUM_AT, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 
@@ -153,8 +163,10 @@ static enum err read_header(struct backup_reader *r)
 	crypto_generichash(expected, HASH_LEN, header, CHECKSUM_AT, NULL, 0);
 	if (memcmp(header + CHECKSUM_AT, expected, HASH_LEN) != 0)
 		return ERR_CORRUPT;
-	r->origin.has_files = get_u32(header + VERSION_AT) == VERSION_WITH_FILES;
-	if (!r->origin.has_files && get_u32(header + VERSION_AT) != VERSION)
+	const uint32_t version = get_u32(header + VERSION_AT);
+
+	r->origin.has_files = version == VERSION_WITH_FILES || version == VERSION_WITH_HEADS;
+	if (!r->origin.has_files && version != VERSION)
 		return ERR_VERSION;
 	if (r->fallback_key && !matches_fingerprint(&r->cipher, header))
 		r->cipher.store_key = r->fallback_key;

@@ -9,6 +9,7 @@
  * Version 2 has files, and is otherwise the same. Their records follow the rows, under the file key:
  * for each file a record with its name and records with its content, and at the end an empty one.
  * The file key is derived from the last row's nonce, so the client that gets it can read nothing else.
+ * Version 3 is the same, but may have packs with heads, which an older reader would report as damage.
  *
  * The keys are derived from credentials_stable_secret(), so key rotation does not affect them.
  * A record's associated data is the previous nonce, and

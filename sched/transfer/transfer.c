@@ -248,6 +248,14 @@ static void serve_backup(struct transfer *t, const struct caller *caller,
 {
 	struct blob *blob = blob_table_find(&t->table, &args->id);
 
+	/* An older client would take the root and its packs for damaged. */
+	if (blob_parts_have_heads(&args->id) && !args->knows_heads) {
+		caller_refuse(caller, EXIT_USAGE,
+			      "this witan is too old to verify that upload; take the backup with "
+			      "version 0.5.0 or later",
+			      t->outbox);
+		return;
+	}
 	if (blob && args->was_damaged)
 		blob->is_suspect = true;
 	const enum blob_state state = blob && !blob->is_suspect
