@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "core/base/pack.h"
+#include "sched/proto/pack_head.h"
 
 /* These bound the memory for unpacking to about 300 MiB. A larger upload is sent as an archive. */
 #define MANIFEST_SIZE_MAX    (128u << 20)
@@ -13,9 +14,7 @@
 #define PACK_KEY_SIZE        8u
 #define EXTENT_SIZE          24u /* encoded */
 
-/* A pack is one zstd frame, or starts with this and is not compressed. */
-#define RAW_PACK_MAGIC  "witan-r1"
-#define PACK_WINDOW_LOG 20
+#define PACK_WINDOW_LOG      20
 /* In a raw pack, offsets equal those in the file modulo this, so that blocks can be shared. */
 #define PACK_ALIGNMENT 4096u
 

@@ -7,10 +7,12 @@
 #include "core/base/crc.h"
 #include "core/base/must.h"
 
-#define MAGIC       "witan-h1"
-#define MAGIC_SIZE  (sizeof(MAGIC) - 1)
-#define SIZE_OFFSET MAGIC_SIZE
-#define CRC_OFFSET  (SIZE_OFFSET + 4)
+#define ZSTD_FRAME_MAGIC "\x28\xb5\x2f\xfd"
+
+#define MAGIC            "witan-h1"
+#define MAGIC_SIZE       (sizeof(MAGIC) - 1)
+#define SIZE_OFFSET      MAGIC_SIZE
+#define CRC_OFFSET       (SIZE_OFFSET + 4)
 
 struct pack_segment pack_segment_of(struct bytes content)
 {
@@ -71,6 +73,12 @@ uint32_t pack_head_size(struct bytes start)
 uint32_t pack_head_body_crc(struct bytes start)
 {
 	return get_u32(start.data + CRC_OFFSET);
+}
+
+bool pack_may_be_headless(struct bytes start)
+{
+	return bytes_strip_prefix(&start, BYTES(RAW_PACK_MAGIC)) ||
+	       bytes_strip_prefix(&start, BYTES(ZSTD_FRAME_MAGIC));
 }
 
 struct blob_id pack_head_id(struct bytes pack)

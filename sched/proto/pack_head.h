@@ -15,6 +15,8 @@
 #define PACK_SEGMENTS_MAX    ((PACK_HEAD_SIZE_MAX - PACK_HEAD_START_SIZE) / PACK_SEGMENT_SIZE)
 /* The size of every head is a multiple of this. */
 #define PACK_HEAD_ALIGNMENT 8u
+/* A pack's body is one zstd frame, or starts with this and is not compressed. */
+#define RAW_PACK_MAGIC "witan-r1"
 
 struct pack_segment {
 	uint32_t len;
@@ -32,5 +34,7 @@ void pack_head_encode(struct bytes segments, struct bytes body, uint32_t alignme
 /* From the first bytes of a blob. 0 unless they start a head. */
 uint32_t pack_head_size(struct bytes start);
 uint32_t pack_head_body_crc(struct bytes start);
+/* Whether a blob starts like a pack that has no head. */
+bool pack_may_be_headless(struct bytes start);
 /* The hash and size of a whole pack. */
 struct blob_id pack_head_id(struct bytes pack);
