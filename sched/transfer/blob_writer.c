@@ -174,6 +174,8 @@ static void handle_disk(struct blob_writer *w, const struct event *event, struct
 			blob_mark_verified(blob, event->now_us);
 		if (blob)
 			blob->used_us = event->now_us;
+		else /* an owner can make two ids with one key, and no quota would count the second */
+			outbox_remove(outbox, blob_id_path(&w->id).s, 0);
 		w->state = BLOB_READY;
 	} else {
 		w->state = BLOB_DISK_FAILED;
