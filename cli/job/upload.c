@@ -34,6 +34,7 @@ struct uploader {
 	const char *directory; /* NULL to read `fd` */
 	struct bytes paths;
 	int fd;
+	enum pack_format format;
 	bool is_whole;           /* sent as one blob, instead of only what has changed */
 	bool is_hashed;          /* `expected` was known before sending */
 	struct blob_id expected; /* the size and hash of the blob */
@@ -171,8 +172,9 @@ static bool start_preparing(struct uploader *u)
 {
 	const char *verb = u->rereads ? "reread" : "prepare";
 	char numbers[48];
-	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32, size_max(u),
-				 '\0', u->preparations++);
+	const int len =
+		snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32 "%c%s", size_max(u),
+			 '\0', u->preparations++, '\0', pack_format_name(u->format));
 	AUTO_BUFFER arguments = BUFFER_INIT(sizeof(numbers) + u->paths.len);
 
 	buffer_must_append(&arguments, bytes_of(numbers, (size_t)len + 1));
@@ -185,7 +187,7 @@ static bool start_preparing(struct uploader *u)
 }
 
 /* Has witan-files check the files, and sends what has changed or a small archive. If they need a
- * whole archive instead, it only sets `is_whole`. */
+ * whole archive instead, or the director refuses their format, it only sets `is_whole`. */
 static int send_changes(struct uploader *u)
 {
 	enum prepare_message last;
@@ -194,7 +196,8 @@ static int send_changes(struct uploader *u)
 		return client_fail(u->c, EXIT_ERROR, "");
 	u->meter = transfer_meter_start("uploading", 0);
 	int code = upload_parts_serve(
-		&(struct parts_exchange){&u->stream, &u->meter, u->fd, asks_first(u)}, &last);
+		&(struct parts_exchange){&u->stream, &u->meter, u->fd, u->format, asks_first(u)},
+		&last);
 
 	if (code != EXIT_OK || *u->c->interrupted)
 		return code != EXIT_OK ? code : EXIT_INTERRUPTED;
@@ -244,6 +247,11 @@ static int try_upload(struct uploader *u)
 		return client_fail(u->c, upload_refuse_input(size_max(u)), "");
 	if (!u->is_whole)
 		code = send_changes(u);
+	if (code == EXIT_OK && u->stream.takes_no_parts && u->format == PACKS_WITH_HEADS) {
+		u->format = PACKS_HEADLESS;
+		u->is_whole = false;
+		code = send_changes(u);
+	}
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
 }
 

@@ -68,9 +68,16 @@ static struct blob_id plain_id(struct bytes content)
 	return id;
 }
 
+static bool has_heads(const struct server *s)
+{
+	return s->x->format == PACKS_WITH_HEADS;
+}
+
+/* A scheduler that knows no heads takes one blob in each session. */
 static int send_part(const struct server *s, struct bytes content, const struct blob_id *id)
 {
-	const struct upload_write write = {.data = content, .continues = true, .is_pack = true};
+	const struct upload_write write = {
+		.data = content, .continues = has_heads(s), .is_pack = has_heads(s)};
 
 	return upload_stream_put(s->x->stream, write, id, s->x->meter);
 }
@@ -84,7 +91,8 @@ static int release_held(struct server *s, struct blob_id *next)
 	const bool is_wanted = s->held.len > 0 && !stream->has_part;
 
 	if (code == EXIT_OK && next) {
-		must_ok(blob_parts_encode(next, 1, &list));
+		must_ok(has_heads(s) ? blob_parts_encode(next, 1, &list)
+				     : blob_parts_encode_headless(next, 1, &list));
 		code = upload_stream_ask(stream, buffer_bytes(&list));
 	}
 	if (code == EXIT_OK && is_wanted)
@@ -95,15 +103,16 @@ static int release_held(struct server *s, struct blob_id *next)
 
 static int store_part(struct server *s)
 {
-	const uint32_t head_size = pack_head_size(buffer_bytes(&s->body));
+	const struct bytes content = buffer_bytes(&s->body);
+	const uint32_t head_size = pack_head_size(content);
 
-	if (head_size == 0 || head_size >= s->body.len)
+	if ((head_size > 0) != has_heads(s) || head_size >= content.len)
 		return client_fail(s->x->stream->c, EXIT_ERROR,
 				   "witan-files is of another version");
-	struct blob_id id = pack_head_id(buffer_bytes(&s->body));
+	struct blob_id id = has_heads(s) ? pack_head_id(content) : plain_id(content);
 
 	if (!s->x->asks_first)
-		return send_part(s, buffer_bytes(&s->body), &id);
+		return send_part(s, content, &id);
 	const int code = release_held(s, &id);
 	const struct buffer unused = s->held;
 

@@ -48,8 +48,9 @@ static struct id pack_key(const struct indexed_pack *pack)
 	return key;
 }
 
-static void query_packs(const struct upload_index *index, bool *is_stored)
+static void query_packs(const struct chunk_store *s, bool *is_stored)
 {
+	const struct upload_index *index = &s->index;
 	static struct blob_id ids[BLOB_PARTS_MAX];
 	static uint8_t answer[BLOB_PARTS_MAX];
 	struct blob_parts parts;
@@ -59,11 +60,11 @@ static void query_packs(const struct upload_index *index, bool *is_stored)
 		ids[i] = (struct blob_id){.size = index->packs[i].size};
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 	}
-	if (blob_parts_encode(ids, index->pack_count, &list) != OK ||
+	if (pack_writer_encode_list(&s->writer, ids, index->pack_count, &list) != OK ||
 	    blob_parts_decode(buffer_bytes(&list), &parts) != OK) {
 		buffer_clear(&list);
 		parts = (struct blob_parts){0};
-		must_ok(blob_parts_encode(ids, 0, &list));
+		must_ok(pack_writer_encode_list(&s->writer, ids, 0, &list));
 	}
 	cli_send(PREPARE_QUERY, buffer_bytes(&list));
 	cli_receive(answer, parts.count);
@@ -107,8 +108,8 @@ static void drop_wasteful_packs(const struct upload_index *index, uint32_t avera
 	}
 }
 
-void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
-		      struct change_detection changes)
+void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum pack_format format,
+		      uint64_t upload_size, struct change_detection changes)
 {
 	const struct upload_index *index = &s->index;
 	bool is_reusable[BLOB_PARTS_MAX];
@@ -117,8 +118,8 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint
 	*previous = (struct upload_index){0};
 	id_map_init(&s->files_by_inode, KEYS_MAX);
 	id_map_init(&s->chunks_by_digest, KEYS_MAX);
-	pack_writer_init(&s->writer, &s->index, pack_average_size(upload_size));
-	query_packs(index, is_reusable);
+	pack_writer_init(&s->writer, &s->index, format, pack_average_size(upload_size));
+	query_packs(s, is_reusable);
 	drop_wasteful_packs(index, s->writer.average_size, is_reusable);
 	for (uint32_t i = 0; i < index->file_count; i++) {
 		const struct indexed_file *file = &index->files[i];
@@ -136,10 +137,21 @@ void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint
 	}
 }
 
+/* Without heads, a chunk has the digest that a file with its content would have. */
+static struct pack_segment hash_chunk(const struct chunk_store *s, struct bytes data)
+{
+	struct pack_segment segment = {.len = (uint32_t)data.len};
+
+	if (s->writer.format == PACKS_WITH_HEADS)
+		return pack_segment_of(data);
+	crypto_generichash(segment.hash, sizeof(struct id), data.data, data.len, NULL, 0);
+	return segment;
+}
+
 static void add_chunk(struct chunk_store *s, struct bytes data, uint64_t file_offset,
 		      bool of_large_file)
 {
-	const struct pack_segment segment = pack_segment_of(data);
+	const struct pack_segment segment = hash_chunk(s, data);
 	struct indexed_chunk chunk = {
 		.digest = chunk_digest(&segment), .file_offset = file_offset, .len = segment.len};
 	const uint32_t known = id_map_find(&s->chunks_by_digest, chunk.digest);
@@ -179,8 +191,8 @@ uint32_t chunk_store_add_bytes(struct chunk_store *s, struct bytes content)
 }
 
 struct file_reader {
-	crypto_generichash_state hash; /* of a sparse file's content */
-	bool is_sparse;
+	crypto_generichash_state hash; /* of the content, if `hashes_content` */
+	bool hashes_content;
 	const char *path;
 	int fd;
 	uint64_t size;
@@ -208,7 +220,7 @@ static bool add_data(struct chunk_store *s, struct file_reader *r, uint64_t offs
 
 		if (!read_exactly(r, r->block + kept, len, offset))
 			return false;
-		if (r->is_sparse)
+		if (r->hashes_content)
 			crypto_generichash_update(&r->hash, r->block + kept, len);
 		const size_t used = add_chunks(s, bytes_of(r->block, kept + len), offset - kept,
 					       offset + len == end, r->size > CHUNK_MAX);
@@ -244,8 +256,10 @@ static void find_data(const struct file_reader *r, uint64_t offset, uint64_t *st
 	*end = hole > (off_t)*start ? min_u64((uint64_t)hole, r->size) : r->size;
 }
 
-static bool add_sparse(struct chunk_store *s, struct file_reader *r, struct id *digest)
+/* Finds the holes, and computes the digest from the content. */
+static bool add_hashed(struct chunk_store *s, struct file_reader *r, struct id *digest)
 {
+	r->hashes_content = true;
 	crypto_generichash_init(&r->hash, NULL, 0, sizeof(digest->b));
 	for (uint64_t offset = 0, start, end; offset < r->size; offset = end) {
 		find_data(r, offset, &start, &end);
@@ -257,18 +271,24 @@ static bool add_sparse(struct chunk_store *s, struct file_reader *r, struct id *
 	return true;
 }
 
+static bool is_one_chunk(const struct file_reader *r)
+{
+	return r->size > 0 && r->size <= CHUNK_MAX;
+}
+
 static bool add_dense(struct chunk_store *s, struct file_reader *r, struct id *digest)
 {
 	const uint32_t first = s->index.chunk_count;
 
-	if (r->size > 0 && r->size <= CHUNK_MAX) {
+	if (is_one_chunk(r)) {
 		if (!read_exactly(r, r->block, (size_t)r->size, 0))
 			return false;
 		add_chunk(s, bytes_of(r->block, (size_t)r->size), 0, false);
 	} else if (!add_data(s, r, 0, r->size)) {
 		return false;
 	}
-	*digest = file_digest_of_chunks(&s->index, first);
+	*digest = s->writer.format == PACKS_WITH_HEADS ? file_digest_of_chunks(&s->index, first)
+						       : s->index.chunks[first].digest;
 	return true;
 }
 
@@ -281,9 +301,13 @@ static bool read_file(struct chunk_store *s, struct file_reader *r,
 	struct stat st;
 
 	/* A file system that compresses also uses fewer blocks. */
-	r->is_sparse = r->size > PACK_ALIGNMENT && lacks_blocks &&
-		       lseek(r->fd, 0, SEEK_HOLE) < (off_t)r->size;
-	if (!(r->is_sparse ? add_sparse(s, r, &file->digest) : add_dense(s, r, &file->digest)))
+	const bool is_sparse = r->size > PACK_ALIGNMENT && lacks_blocks &&
+			       lseek(r->fd, 0, SEEK_HOLE) < (off_t)r->size;
+	const bool needs_content_hash =
+		is_sparse || (s->writer.format == PACKS_HEADLESS && !is_one_chunk(r));
+
+	if (!(needs_content_hash ? add_hashed(s, r, &file->digest)
+				 : add_dense(s, r, &file->digest)))
 		return false;
 	if (fstat(r->fd, &st) != 0)
 		return report("cannot read %s: %s", r->path, strerror(errno));

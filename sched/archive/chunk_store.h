@@ -15,8 +15,8 @@ struct chunk_store {
 };
 
 /* Takes `previous`, and asks the CLI which of its packs are still stored. */
-void chunk_store_init(struct chunk_store *s, struct upload_index *previous, uint64_t upload_size,
-		      struct change_detection changes);
+void chunk_store_init(struct chunk_store *s, struct upload_index *previous, enum pack_format format,
+		      uint64_t upload_size, struct change_detection changes);
 struct file_version file_version_of(const struct stat *st);
 /* Sets the file's number in the index. It is read only if the cache does not vouch for it. It is
  * searched for holes only if it `lacks_blocks`. Errors are printed. */

@@ -1,9 +1,9 @@
 /* witan-files: reads and writes the files of jobs. The keeper starts it as the supervisor of a job
  * with files (sched/supervisor), and the CLI as:
  *
- *     witan-files prepare DIRECTORY SIZE TRY PATH...
+ *     witan-files prepare DIRECTORY SIZE TRY FORMAT PATH...
  *                                              store an upload of up to SIZE bytes (prepare.h)
- *     witan-files reread DIRECTORY SIZE TRY PATH...
+ *     witan-files reread DIRECTORY SIZE TRY FORMAT PATH...
  *                                              the same, but read the unchanged files too
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
@@ -36,11 +36,16 @@ static bool enter(const char *directory)
 
 static bool prepare(char **argv)
 {
-	const struct prepare_options options = {.size_max = strtoull(argv[3], NULL, 10),
-						.is_retry = strcmp(argv[4], "0") != 0,
-						.rereads = strcmp(argv[1], "reread") == 0};
+	const struct prepare_options options = {
+		.size_max = strtoull(argv[3], NULL, 10),
+		.format = strcmp(argv[5], pack_format_name(PACKS_HEADLESS)) == 0 ? PACKS_HEADLESS
+										 : PACKS_WITH_HEADS,
+		.is_retry = strcmp(argv[4], "0") != 0,
+		.rereads = strcmp(argv[1], "reread") == 0};
 
-	return enter(argv[2]) && prepare_upload(argv + 5, &options);
+	if (strcmp(argv[5], pack_format_name(options.format)) != 0)
+		return report("witan-files is of another version");
+	return enter(argv[2]) && prepare_upload(argv + 6, &options);
 }
 
 /* When the CLI ends, an unpacker finds the pipe closed and removes its temporary file. */
@@ -93,7 +98,7 @@ int main(int argc, char **argv)
 	(void)!sodium_init(); /* selects the fastest BLAKE2b */
 	if (getenv(FILES_VARIABLE) && argc > 0)
 		return supervise_job(argv);
-	if (argc >= 6 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
+	if (argc >= 7 && (strcmp(argv[1], "prepare") == 0 || strcmp(argv[1], "reread") == 0))
 		return prepare(argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK

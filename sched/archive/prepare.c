@@ -146,8 +146,8 @@ static enum outcome store_entries(const struct listing *listing, struct chunk_st
 	return outcome;
 }
 
-static enum outcome send_root(const struct upload_index *index, struct bytes manifest_extents,
-			      uint64_t size_max)
+static enum outcome send_root(const struct pack_writer *writer, const struct upload_index *index,
+			      struct bytes manifest_extents, uint64_t size_max)
 {
 	struct blob_id *ids = grow_resize(NULL, index->pack_count + 1, sizeof(*ids));
 	uint64_t size = 0;
@@ -158,7 +158,7 @@ static enum outcome send_root(const struct upload_index *index, struct bytes man
 		memcpy(ids[i].hash, index->packs[i].hash, BLOB_HASH_SIZE);
 		size += ids[i].size;
 	}
-	bool fits = blob_parts_encode(ids, index->pack_count, &root) == OK &&
+	bool fits = pack_writer_encode_list(writer, ids, index->pack_count, &root) == OK &&
 		    buffer_append(&root, manifest_extents) == OK && size + root.len <= size_max;
 
 	/* The list is sorted now, and extents name a pack by the start of its hash. */
@@ -171,19 +171,20 @@ static enum outcome send_root(const struct upload_index *index, struct bytes man
 }
 
 /* `index` is that of the previous upload. It becomes this one's, or empty after a failure. */
-static enum outcome store_upload(const struct listing *listing, uint64_t size_max,
-				 struct upload_index *index)
+static enum outcome store_upload(const struct listing *listing,
+				 const struct prepare_options *options, struct upload_index *index)
 {
 	uint32_t *numbers = grow_resize(NULL, listing->count + 1, sizeof(*numbers)), count = 0;
 	struct chunk_store store;
 	AUTO_BUFFER extents = BUFFER_INIT(MANIFEST_SIZE_MAX);
 
-	chunk_store_init(&store, index, listing->size, listing->changes);
+	chunk_store_init(&store, index, options->format, listing->size, listing->changes);
 	enum outcome outcome = store_entries(listing, &store, numbers, &count, &extents);
 
 	if (outcome == STORED) {
 		chunk_store_select(&store, numbers, count, index);
-		outcome = send_root(index, buffer_bytes(&extents), size_max);
+		outcome =
+			send_root(&store.writer, index, buffer_bytes(&extents), options->size_max);
 	}
 	if (outcome != STORED)
 		upload_index_fini(index);
@@ -195,20 +196,19 @@ static enum outcome store_upload(const struct listing *listing, uint64_t size_ma
 static bool send_listed(const struct listing *listing, char *const *paths,
 			const struct prepare_options *options)
 {
-	const uint64_t size_max = options->size_max;
 	struct upload_index index;
 	char cache[PATH_MAX];
 
-	upload_index_path(paths, cache);
+	upload_index_path(paths, options->format, cache);
 	upload_index_load(&index, cache);
 	if (options->rereads)
 		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
-	enum outcome outcome = store_upload(listing, size_max, &index);
+	enum outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */
 	if (outcome == TOO_LARGE && had_cache)
-		outcome = store_upload(listing, size_max, &index);
+		outcome = store_upload(listing, options, &index);
 	if (outcome == TOO_LARGE)
 		cli_send(PREPARE_ARCHIVE, BYTES(""));
 	if (outcome == STORED)

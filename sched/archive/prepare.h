@@ -5,8 +5,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "sched/proto/prepare_protocol.h"
+
 struct prepare_options {
 	uint64_t size_max;
+	enum pack_format format;
 	bool is_retry; /* leave out the warnings of the first try */
 	bool rereads;  /* read even the files that the cache shows as unchanged */
 };

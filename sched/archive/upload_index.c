@@ -19,7 +19,7 @@
 #include "sched/proto/blob_parts.h"
 
 /* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes. */
-#define CACHE_VERSION  0x77750003u
+#define CACHE_VERSION  0x77750002u
 #define CACHE_SIZE_MAX (1u << 30)
 #define CHECKSUM_SIZE  16u
 /* Schedulers keep unused packs for a day, unless a service needs them. */
@@ -64,7 +64,7 @@ void upload_index_fini(struct upload_index *index)
 	*index = (struct upload_index){0};
 }
 
-void upload_index_path(char *const *paths, char out[PATH_MAX])
+void upload_index_path(char *const *paths, enum pack_format format, char out[PATH_MAX])
 {
 	crypto_generichash_state hash;
 	struct stat directory = {0};
@@ -79,6 +79,7 @@ void upload_index_path(char *const *paths, char out[PATH_MAX])
 	for (; *paths; paths++)
 		crypto_generichash_update(&hash, (const uint8_t *)*paths, strlen(*paths) + 1);
 	crypto_generichash_final(&hash, key.b, sizeof(key.b));
+	key.b[0] ^= format == PACKS_WITH_HEADS;
 	const size_t len = cache_directory_find("uploads", out) ? strlen(out) : 0;
 
 	if (len == 0 ||

@@ -17,25 +17,40 @@ static int compare_hashes(const void *left, const void *right)
 	return memcmp(a->hash, b->hash, sizeof(a->hash));
 }
 
-enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out)
+static enum err encode(struct bytes header, struct blob_id *ids, uint32_t count, struct buffer *out)
 {
-	const size_t size = HEADER_SIZE + count * RECORD_SIZE;
+	const size_t size = header.len + count * RECORD_SIZE;
 	uint8_t *data = count <= BLOB_PARTS_MAX ? buffer_reserve(out, size) : NULL;
 
 	if (!data)
 		return ERR_FULL;
 	if (count > 1)
 		qsort(ids, count, sizeof(*ids), compare_hashes);
-	memcpy(data, MAGIC, MAGIC_SIZE);
-	put_u64(data + MAGIC_SIZE, count);
+	memcpy(data, header.data, header.len);
 	for (uint32_t i = 0; i < count; i++) {
-		uint8_t *record = data + HEADER_SIZE + i * RECORD_SIZE;
+		uint8_t *record = data + header.len + i * RECORD_SIZE;
 
 		memcpy(record, ids[i].hash, BLOB_HASH_SIZE);
 		put_u64(record + BLOB_HASH_SIZE, ids[i].size);
 	}
 	out->len += size;
 	return OK;
+}
+
+enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out)
+{
+	uint8_t header[HEADER_SIZE] = MAGIC;
+
+	put_u64(header + MAGIC_SIZE, count);
+	return encode(bytes_of(header, sizeof(header)), ids, count, out);
+}
+
+enum err blob_parts_encode_headless(struct blob_id *ids, uint32_t count, struct buffer *out)
+{
+	uint8_t header[OLD_HEADER_SIZE] = OLD_MAGIC;
+
+	put_u32(header + MAGIC_SIZE, count);
+	return encode(bytes_of(header, sizeof(header)), ids, count, out);
 }
 
 enum err blob_parts_decode(struct bytes content, struct blob_parts *out)

@@ -3,8 +3,8 @@
  *     "witan-p2"  count:u64  count x (hash:32 size:u64)  trailer
  *
  * Parts are blobs of the root's owner, in ascending order of their hashes. Only witan-files reads the
- * trailer and the parts' bodies (sched/archive/README.md). Up to version 0.4.0, clients write
- * "witan-p1" and count:u32, and their packs have no heads (pack_head.h). */
+ * trailer and the parts' bodies (sched/archive/README.md). If the packs have no heads
+ * (pack_head.h), as up to version 0.4.0, the root starts with "witan-p1" and count:u32. */
 #pragma once
 
 #include "sched/proto/job_files.h"
@@ -21,6 +21,9 @@ struct blob_parts {
 
 /* Sorts `ids`, which must differ. */
 MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out);
+/* The same for packs without heads, in the only format that version 0.4.0 reads. */
+MUST_USE enum err blob_parts_encode_headless(struct blob_id *ids, uint32_t count,
+					     struct buffer *out);
 MUST_USE enum err blob_parts_decode(struct bytes content, struct blob_parts *out);
 /* `has_heads` for those who have only the id, such as the director. Records and trailers are multiples
  * of 8 bytes, so the size of a root tells which header it has. */
