@@ -40,11 +40,47 @@ static uint32_t crc_software(uint32_t crc, struct bytes bytes)
 }
 
 #ifdef __x86_64__
+#define POLYNOMIAL   0x82f63b78u
+#define STRIPE_BYTES ((size_t)4096)
+/* x to the power of a stripe's bits, modulo the polynomial. */
+#define STRIPE_FACTOR 0x35d73a62u
+
+/* The state after a further stripe of zeros: `crc` times STRIPE_FACTOR. The top bit stands for 1. */
+static uint32_t skip_stripe(uint32_t crc)
+{
+	uint32_t product = 0;
+
+	for (uint32_t bit = 1u << 31; bit != 0; bit >>= 1) {
+		if (STRIPE_FACTOR & bit)
+			product ^= crc;
+		crc = (crc >> 1) ^ (POLYNOMIAL & -(crc & 1));
+	}
+	return product;
+}
+
+/* The instruction takes three cycles, but one can start in each, so three stripes take no longer
+ * than one. Their states combine, because a CRC is linear. */
+__attribute__((target("sse4.2"))) static uint32_t crc_three_stripes(uint32_t crc,
+								    const uint8_t *data)
+{
+	uint64_t first = crc, second = 0, third = 0;
+
+	for (size_t i = 0; i < STRIPE_BYTES; i += 8) {
+		first = __builtin_ia32_crc32di(first, get_u64(data + i));
+		second = __builtin_ia32_crc32di(second, get_u64(data + STRIPE_BYTES + i));
+		third = __builtin_ia32_crc32di(third, get_u64(data + 2 * STRIPE_BYTES + i));
+	}
+	return skip_stripe(skip_stripe((uint32_t)first) ^ (uint32_t)second) ^ (uint32_t)third;
+}
+
 /* The SSE 4.2 instruction is about ten times as fast as the table. */
 __attribute__((target("sse4.2"))) static uint32_t crc_sse42(uint32_t crc, struct bytes bytes)
 {
-	uint64_t wide = crc;
 	size_t i = 0;
+
+	for (; i + 3 * STRIPE_BYTES <= bytes.len; i += 3 * STRIPE_BYTES)
+		crc = crc_three_stripes(crc, bytes.data + i);
+	uint64_t wide = crc;
 
 	for (; i + 8 <= bytes.len; i += 8)
 		wide = __builtin_ia32_crc32di(wide, get_u64(bytes.data + i));
