@@ -14,6 +14,9 @@
 
 #define BACKLOG         1024
 #define ACCEPT_RETRY_MS 100
+/* Unlike TCP's, a Unix socket's buffer does not grow. By default it holds less than one chunk of a
+ * download, so the node and the client would take turns. */
+#define LOCAL_SEND_BUFFER (2 * OUTPUT_CHUNK_MAX)
 
 /* Free a stream that was never registered. */
 static void on_rejected_closed(uv_handle_t *handle)
@@ -104,6 +107,8 @@ static void adopt_connection(struct listener *listener, int fd)
 		uv_close(&stream->handle, on_rejected_closed);
 		return;
 	}
+	if (is_local)
+		(void)uv_send_buffer_size(&stream->handle, &(int){LOCAL_SEND_BUFFER});
 	stream_register(stream, ++s->last_conn);
 	event.stream.listener = listener->kind;
 	if (is_local && event.stream.uid != 0)
