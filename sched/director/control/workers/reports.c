@@ -205,9 +205,15 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 		use_freed_slot(d, worker, report);
 }
 
-/* Copy a parallel step's result until the pending batch for its job completes. Such steps often
- * end together, and the worker would resend only after two seconds. If the queue is full the
- * report is dropped. */
+/* The worker would resend the report only after two seconds. Parallel steps often end together. A
+ * refusal is not spooled, so if the agent exits first, an attempt that never ran counts as lost. */
+static bool is_worth_deferring(const struct job_entry *entry, const struct attempt_report *report)
+{
+	return report->kind == REPORT_REFUSED || (entry->parent && report->kind == REPORT_ENDED);
+}
+
+/* Copy a report until the pending batch for its job completes. If the queue is full the report is
+ * dropped. */
 static void defer_report(struct director *d, const struct peer *peer, struct id job,
 			 struct bytes body)
 {
@@ -247,7 +253,7 @@ void reports_handle(struct director *d, const struct peer *peer, struct bytes bo
 		record_start(entry, &report);
 	if (is_current && report.command_ended)
 		record_command_end(d, entry);
-	if (entry && entry->parent && !job_entry_is_committed(entry) && report.kind >= REPORT_ENDED)
+	if (entry && !job_entry_is_committed(entry) && is_worth_deferring(entry, &report))
 		defer_report(d, peer, entry->id, body);
 	if (entry &&
 	    (!job_entry_is_committed(entry) || d->batches.unsent_bytes > PENDING_BYTES_MAX))
