@@ -128,6 +128,8 @@ void worker_registry_load(struct director *d)
 
 void worker_registry_batch_done(struct director *d, struct worker_entry *worker, bool committed)
 {
+	/* A removal that committed before this write has cleared the values that were staged. */
+	const bool was_cleared = worker->registered_us == 0;
 	struct id id = worker->id;
 	struct bytes value;
 
@@ -137,7 +139,7 @@ void worker_registry_batch_done(struct director *d, struct worker_entry *worker,
 		worker->powered_off = false;
 	if (!worker->registered)
 		worker_table_remove_if_unused(&d->workers, worker);
-	else if (!committed && worker->pending_writes == 0 &&
+	else if ((!committed || was_cleared) && worker->pending_writes == 0 &&
 		 state_find(d->map, state_key_worker(id), &value))
 		worker_registry_apply(d, bytes_of(id.b, sizeof(id.b)), value);
 }
