@@ -4,6 +4,7 @@
 #include "net/node/internal.h"
 #include "test/sim/database.h"
 #include "test/sim/mix.h"
+#include "test/sim/restarts.h"
 #include "test/sim/sim.h"
 
 static struct host *any(struct sim *s)
@@ -370,6 +371,8 @@ void chaos_happens(struct sim *s, const struct happening *what)
 		crier_happens(s);
 	else if (what->a == CHAOS_REFUSAL && s->now_us < s->chaos_until_us)
 		refuse_an_agent(s);
+	else if (what->a == CHAOS_STOP_AGENT || what->a == CHAOS_START_AGENT)
+		restarts_happen(s, what);
 	if (what->a != CHAOS_NEXT)
 		return;
 	if (s->now_us >= s->chaos_until_us) {

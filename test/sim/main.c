@@ -1,6 +1,7 @@
 /* sim --seed N [--seeds COUNT] [--hosts N] [--schedulers N] [--seconds T] [--faults] [--picky] [--loud]
- *     [--store embedded|etcd|dynamodb] [--secure] [--refusals]
+ *     [--store embedded|etcd|dynamodb] [--secure] [--refusals] [--restarts]
  *                       --refusals adds keepers that refuse their agents to --faults
+ *                       --restarts restarts agents just as they are assigned a job
  * sim --mix             each seed draws its own features and kinds of faults
  * sim --rights          each rule of secure mode, with a control
  * sim --kept FILE       seeds that failed once, one a line: `SEED HOSTS SCHEDULERS SECONDS # why`
@@ -34,6 +35,7 @@
 #include "test/sim/owners.h"
 #include "test/sim/replace.h"
 #include "test/sim/reservations.h"
+#include "test/sim/restarts.h"
 #include "test/sim/results.h"
 #include "test/sim/retention.h"
 #include "test/sim/rights.h"
@@ -51,7 +53,7 @@ struct wish {
 	bool cuts;
 	bool clocks;
 	uint64_t seed, seeds, hosts, schedulers, seconds;
-	bool faults, loud, twice, picky, gangs, refusals;
+	bool faults, loud, twice, picky, gangs, refusals, restarts;
 	bool unsized; /* no job reserves resources */
 	bool secure;
 	uint32_t owners;   /* who get limits; 0 for one without */
@@ -97,6 +99,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 	s->wish = (struct load_wish){.every_us = 2000000, .long_ms = 90000};
 	if (w->faults)
 		chaos_vary(s);
+	else if (w->restarts) /* workers are to be idle now and then */
+		s->wish.long_ms = 6000;
 	s->wish.until_us = end;
 	if (!w->unsized && seed % 4 != 0)
 		reservations_vary(s);
@@ -116,6 +120,8 @@ static bool life_of_a_cluster(const struct wish *w, uint64_t seed, uint64_t *has
 		chaos_begin(s, end);
 	if (w->faults && w->refusals)
 		chaos_add_refusals(s);
+	if (w->restarts)
+		restarts_open(s, end, !w->faults);
 	bool good = owners_run(s, end + 13000000);
 	if (good && w->faults)
 		chaos_heal(s);
@@ -169,6 +175,12 @@ static int many_lives(const struct wish *w)
 	}
 	printf("sim: %llu passed, %llu failed\n", (unsigned long long)(w->seeds - failed),
 	       (unsigned long long)failed);
+	if (w->restarts && w->gangs) {
+		printf("sim: %llu tasks were given back and sent again\n",
+		       (unsigned long long)restarts_resumed_count());
+		/* One seed may well have none. */
+		failed += w->seeds > 1 && restarts_resumed_count() == 0;
+	}
 	return failed != 0;
 }
 
@@ -313,7 +325,8 @@ static int calendars(const struct wish *w, uint32_t entries)
 static int mixed_seeds(const struct wish *w)
 {
 	if (w->store || w->secure || w->gangs || w->picky || w->owners || w->uploads ||
-	    w->results || w->retention || w->checkpoints || w->clocks || w->refusals) {
+	    w->results || w->retention || w->checkpoints || w->clocks || w->refusals ||
+	    w->restarts) {
 		fprintf(stderr, "sim: with --mix, the seed chooses the features and the store\n");
 		return 64;
 	}
@@ -381,6 +394,8 @@ int main(int argc, char **argv)
 			w.gangs = true;
 		else if (!strcmp(word, "--refusals"))
 			w.refusals = true;
+		else if (!strcmp(word, "--restarts"))
+			w.restarts = true;
 		else if (!strcmp(word, "--secure"))
 			w.secure = true;
 		else if (!strcmp(word, "--rights"))

@@ -150,6 +150,14 @@ struct old_packet {
 	size_t len;
 };
 
+/* restarts.c */
+struct restarts {
+	struct rng rng;
+	uint64_t next_us, until_us; /* an agent may be stopped between these */
+	uint64_t stopped_life;      /* of the host whose agent is stopping */
+	bool is_only_fault;
+};
+
 struct sim {
 	uint64_t seed;
 	uint64_t now_us;
@@ -208,6 +216,7 @@ struct sim {
 	struct rng change_rng;  /* change.c */
 	struct rng duty_rng;    /* duty.c */
 	struct rng refusal_rng; /* chaos.c */
+	struct restarts restarts;
 	uint32_t change;
 	struct id lost_node; /* the scheduler that died or lost its disk, if any */
 	uint64_t chaos_gap_us;
@@ -491,16 +500,18 @@ struct host *check_director(struct sim *s);
 /* What a happening of chaos is about; but for the first, what one begins another ends. */
 enum chaos {
 	CHAOS_NEXT,
-	CHAOS_JOIN_AGAIN, /* host b */
-	CHAOS_SPACE,      /* on host b */
-	CHAOS_CHANGE,     /* change.c */
-	CHAOS_STRIKE,     /* at a commit: the power goes everywhere, or workers sleep */
-	CHAOS_ISOLATE,    /* some host is cut off */
-	CHAOS_AMBUSH,     /* worker b has just asked for its lease: it sleeps */
-	CHAOS_ALONE,      /* host b, a moment later: nobody hears it any more */
-	CHAOS_DUTY,       /* duty.c */
-	CHAOS_CRY,        /* crier.c */
-	CHAOS_REFUSAL,    /* some keeper refuses its agent */
+	CHAOS_JOIN_AGAIN,  /* host b */
+	CHAOS_SPACE,       /* on host b */
+	CHAOS_CHANGE,      /* change.c */
+	CHAOS_STRIKE,      /* at a commit: the power goes everywhere, or workers sleep */
+	CHAOS_ISOLATE,     /* some host is cut off */
+	CHAOS_AMBUSH,      /* worker b has just asked for its lease: it sleeps */
+	CHAOS_ALONE,       /* host b, a moment later: nobody hears it any more */
+	CHAOS_DUTY,        /* duty.c */
+	CHAOS_CRY,         /* crier.c */
+	CHAOS_REFUSAL,     /* some keeper refuses its agent */
+	CHAOS_STOP_AGENT,  /* restarts.c, for host b */
+	CHAOS_START_AGENT, /* likewise, once that agent has exited */
 };
 /* Draws how the cluster is configured, and s->wish. Before anything starts. */
 void chaos_vary(struct sim *s);

@@ -23,6 +23,7 @@
 #include "test/sim/mix.h"
 #include "test/sim/owners.h"
 #include "test/sim/reservations.h"
+#include "test/sim/restarts.h"
 #include "test/sim/sim.h"
 #include "test/sim/usage.h"
 
@@ -461,6 +462,7 @@ static void check_record(struct sim *s, struct bytes key, struct bytes value, bo
 	if (!known)
 		return;
 	after_changed(s, &was, &is);
+	restarts_check_record(s, &was, &is);
 	if (job_is_array(&is)) {
 		array_changed(s, &was, &is);
 		return;

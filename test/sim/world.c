@@ -12,6 +12,7 @@
 #include "test/sim/idle.h"
 #include "test/sim/owners.h"
 #include "test/sim/reservations.h"
+#include "test/sim/restarts.h"
 #include "test/sim/secure.h"
 #include "test/sim/sim.h"
 
@@ -321,6 +322,7 @@ void host_tell(struct sim *s, struct host *h, struct event *e)
 	charge_end(s, h, e);
 	check_step(s, h);
 	ambush_look(s, h);
+	restarts_look(s, h);
 	carry_out_all(s, h);
 	charge_alone(s, h);
 	if (!h->charge)
