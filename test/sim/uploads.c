@@ -1,11 +1,12 @@
 /* Each round uploads content and submits a job, perhaps with a crash on the way. At the moment of
  * acceptance the director loses power and its copies, or all schedulers lose power. The job must still succeed. Every other upload
- * is a root with several parts, one of which all roots share. Its parts go in one session, or in one
- * each as from a released client, and a new try sends only what the director does not report. */
+ * is a root with several parts, one of which all roots of its kind share. A new try sends only what the
+ * director does not report. */
 #include "test/sim/uploads.h"
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
@@ -14,6 +15,7 @@
 #include "net/transport/link_internal.h"
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
+#include "sched/proto/blob_hash.h"
 #include "sched/proto/blob_parts.h"
 #include "sched/proto/unsynced_marker.h"
 #include "test/sim/database.h"
@@ -25,6 +27,7 @@
 #define CONTENT_MAX (3u * FILE_CHUNK_MAX)
 #define QUOTA       (UINT64_C(3) * CONTENT_MAX)
 #define PARTS_MAX   5u
+#define SEGMENT_MAX 50000u
 #define TRIES_MAX   200u
 #define USER_UID    1000u
 #define NO_RESPONSE (-1)
@@ -32,6 +35,12 @@
 #define BARRIER_US 6000u
 /* How long the CLI repeats an upload. */
 #define CLIENT_RETRY_US (90 * SECOND_US)
+
+enum upload_kind {
+	UPLOAD_WHOLE,
+	UPLOAD_PACKS,     /* with heads, in one session */
+	UPLOAD_OLD_PACKS, /* as from version 0.4.0: without heads, and in a session each */
+};
 
 /* The client sends from the last worker, which never fails. */
 static struct {
@@ -135,13 +144,17 @@ struct disk_check {
 static bool is_intact(struct host *h, const struct blob_id *id)
 {
 	const struct disk_reader disk = disk_of(h);
-	uint8_t hash[BLOB_HASH_SIZE];
+	struct blob_hash hash;
 	AUTO_BUFFER content = BUFFER_INIT(id->size);
 
 	if (disk.read(disk.self, blob_id_path(id).s, &content) != OK)
 		return false;
-	crypto_generichash(hash, sizeof(hash), content.data, content.len, NULL, 0);
-	return memcmp(hash, id->hash, sizeof(hash)) == 0;
+	blob_hash_init(&hash, id, BLOB_CHECK_HASHES);
+	blob_hash_update(&hash, buffer_bytes(&content));
+	const bool matches = blob_hash_matches(&hash);
+
+	blob_hash_fini(&hash);
+	return matches;
 }
 
 /* A power failure can tear the files of a worker, which uploads_check_spawn() covers. */
@@ -201,6 +214,7 @@ static int call_with_risk(struct sim *s, const struct host *to, enum rpc_method 
 
 struct session {
 	const struct host *director;
+	enum upload_kind kind;
 	uint64_t serial; /* 0 unless it is open */
 	uint32_t index;
 };
@@ -273,49 +287,113 @@ static bool has_content(struct host *h, struct bytes content)
 	return search.is_found;
 }
 
-static bool upload_part(struct sim *s, struct session *session, struct bytes content,
-			bool continues, struct blob_id *out)
+static struct blob_id encode_pack(enum upload_kind kind, struct bytes body, struct buffer *out)
+{
+	AUTO_BUFFER segments = BUFFER_INIT(PACK_HEAD_SIZE_MAX);
+
+	if (kind == UPLOAD_PACKS) {
+		for (size_t offset = 0; offset < body.len; offset += SEGMENT_MAX) {
+			const struct pack_segment segment = pack_segment_of(bytes_of(
+				body.data + offset, min_u64(body.len - offset, SEGMENT_MAX)));
+
+			pack_segment_append(&segments, &segment);
+		}
+		pack_head_encode(buffer_bytes(&segments), body, PACK_HEAD_ALIGNMENT, out);
+	}
+	buffer_must_append(out, body);
+	struct blob_id id = {.size = out->len, .uid = client.uid};
+
+	crypto_generichash(id.hash, sizeof(id.hash), out->data,
+			   kind == UPLOAD_PACKS ? out->len - body.len : out->len, NULL, 0);
+	return id;
+}
+
+static int compare_hashes(const void *left, const void *right)
+{
+	const struct blob_id *a = left, *b = right;
+
+	return memcmp(a->hash, b->hash, sizeof(a->hash));
+}
+
+static void encode_list(enum upload_kind kind, struct blob_id *parts, uint32_t count,
+			struct buffer *out)
+{
+	uint8_t number[8];
+
+	qsort(parts, count, sizeof(*parts), compare_hashes);
+	put_u64(number, count);
+	buffer_must_append(out, kind == UPLOAD_PACKS ? BYTES("witan-p2") : BYTES("witan-p1"));
+	buffer_must_append(out, bytes_of(number, kind == UPLOAD_PACKS ? 8 : 4));
+	for (uint32_t i = 0; i < count; i++) {
+		put_u64(number, parts[i].size);
+		buffer_must_append(out, bytes_of(parts[i].hash, BLOB_HASH_SIZE));
+		buffer_must_append(out, bytes_of(number, sizeof(number)));
+	}
+}
+
+static bool upload_part(struct sim *s, struct session *session, struct bytes body,
+			struct blob_id *out)
 {
 	AUTO_BUFFER list = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
+	AUTO_BUFFER pack = BUFFER_INIT(CONTENT_MAX);
+	struct blob_id named;
 
-	*out = (struct blob_id){.size = content.len, .uid = client.uid};
-	crypto_generichash(out->hash, sizeof(out->hash), content.data, content.len, NULL, 0);
-	must(blob_parts_encode(out, 1, &list) == OK);
+	*out = encode_pack(session->kind, body, &pack);
+	encode_list(session->kind, out, 1, &list);
 	const struct upload_query query = {buffer_bytes(&list)};
+	const struct upload_write write = {.data = buffer_bytes(&pack),
+					   .continues = session->kind == UPLOAD_PACKS,
+					   .is_pack = session->kind == UPLOAD_PACKS};
 
 	if (call(s, session->director, RPC_UPLOAD_QUERY,
-		 upload_query_encode(&query, &client.arguments)) != EXIT_OK ||
-	    !client.body.data[0])
-		return upload(s, session,
-			      (struct upload_write){.data = content, .continues = continues}, out);
-	struct host *director = check_director(s); /* it answers, even if it is a new one */
+		 upload_query_encode(&query, &client.arguments)) == EXIT_OK &&
+	    client.body.data[0]) {
+		struct host *director = check_director(s); /* it answers, even if it is a new one */
 
-	if (director && !has_content(director, content))
-		sim_break(s, "a query reports only complete parts", "%s", blob_id_path(out).s);
+		if (director && !has_content(director, write.data))
+			sim_break(s, "a query reports only complete parts", "%s",
+				  blob_id_path(out).s);
+		return true;
+	}
+	if (!upload(s, session, write, &named))
+		return false;
+	if (!blob_id_equal(&named, out))
+		sim_break(s, "client and scheduler give a part the same name", "%s",
+			  blob_id_path(out).s);
 	return true;
 }
 
 static bool upload_parts(struct sim *s, struct session *session, struct bytes content,
 			 struct blob_id *out)
 {
-	const bool streams = rng_below(&s->rng, 4) != 0;
+	/* Parts of one chunk or of two, and the same in every try. */
+	const size_t part_max = content.len % 2 ? CONTENT_MAX / 2 : CONTENT_MAX / (PARTS_MAX - 1);
 	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 	struct blob_id parts[PARTS_MAX];
+
+	if (!upload_part(s, session, BYTES("shared"), parts))
+		return false;
+	uint64_t size = parts[0].size;
 	uint32_t count = 1;
 
-	if (!upload_part(s, session, BYTES("shared"), streams, parts))
-		return false;
-	const uint64_t size = parts[0].size + content.len;
+	for (size_t offset = 0; offset < content.len; offset += part_max) {
+		const size_t len = min_u64(content.len - offset, part_max);
 
-	for (size_t len; content.len > 0;
-	     content = bytes_of(content.data + len, content.len - len)) {
-		len = min_u64(content.len, CONTENT_MAX / (PARTS_MAX - 1));
-		if (!upload_part(s, session, bytes_of(content.data, len), streams, &parts[count++]))
+		if (!upload_part(s, session, bytes_of(content.data + offset, len), &parts[count]))
 			return false;
+		size += parts[count++].size;
 	}
-	must(blob_parts_encode(parts, count, &root) == OK);
+	encode_list(session->kind, parts, count, &root);
 	return upload(s, session,
 		      (struct upload_write){.data = buffer_bytes(&root), .parts_size = size}, out);
+}
+
+static enum upload_kind kind_of_round(const struct sim *s, uint32_t round)
+{
+	static const enum upload_kind kinds[] = {UPLOAD_PACKS, UPLOAD_WHOLE, UPLOAD_OLD_PACKS,
+						 UPLOAD_WHOLE};
+
+	return kinds[(round / 2 + s->seed) % 4];
 }
 
 /* It skips RPC_UPLOAD_CONFIRM, so that only admission stands for the second copy.
@@ -323,7 +401,8 @@ static bool upload_parts(struct sim *s, struct session *session, struct bytes co
  * Faults can delay acceptance without end: with a full quota, a scheduler evicts only after it has
  * followed one leader for the grace period. So they stop after TRIES_MAX tries, and then the job must
  * be accepted before the CLI would give up. */
-static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct blob_id *input)
+static struct id submit(struct sim *s, uint32_t round, enum upload_kind kind, uint64_t delay_us,
+			struct blob_id *input)
 {
 	static uint8_t content[CONTENT_MAX];
 	const size_t len = rng_between(&s->rng, 1, sizeof(content));
@@ -331,7 +410,7 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 		.spec = {.command = BYTES("\x91\xa4work"),
 			 .not_before_us = host_wall_us(s, s->host) + delay_us}};
 	struct submit_response response = {0};
-	const bool has_parts = (round / 2 + s->seed) % 2;
+	const bool has_parts = kind != UPLOAD_WHOLE;
 	uint64_t deadline_us = UINT64_MAX;
 	int code = EXIT_USAGE;
 
@@ -343,7 +422,7 @@ static struct id submit(struct sim *s, uint32_t round, uint64_t delay_us, struct
 			deadline_us = s->now_us + CLIENT_RETRY_US;
 		run_for(s, i < 10 ? i * UINT64_C(1000) : SECOND_US);
 		const struct host *director = check_director(s);
-		struct session session = {.director = director};
+		struct session session = {.director = director, .kind = kind};
 		const struct upload_write whole = {.data = bytes_of(content, len)};
 
 		if (!director || (code == EXIT_USAGE &&
@@ -436,7 +515,8 @@ static void interrupt_power_of_schedulers(struct sim *s)
 static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiting)
 {
 	struct blob_id input = {0};
-	const struct id id = submit(s, round, round % 2 * 5 * SECOND_US, &input);
+	const struct id id =
+		submit(s, round, kind_of_round(s, round), round % 2 * 5 * SECOND_US, &input);
 	struct job job = {0};
 	bool done = false;
 
@@ -485,13 +565,51 @@ static void check_early_copy(struct sim *s)
 			  count_holders(s, write.data));
 }
 
+/* Changes the end of the director's copy by `mask`, and reports that as a backup would. */
+static void check_repair(struct sim *s, const struct blob_id *pack, struct bytes mask)
+{
+	struct host *h = check_director(s);
+	const struct blob_request report = {.id = *pack, .was_damaged = true};
+	AUTO_BUFFER content = BUFFER_INIT(pack->size);
+
+	must(h);
+	const struct disk_reader disk = disk_of(h);
+
+	must_ok(disk.read(disk.self, blob_id_path(pack).s, &content));
+	for (size_t i = 0; i < mask.len; i++)
+		content.data[content.len - mask.len + i] ^= mask.data[i];
+	files_put(h->files, blob_id_path(pack).s, buffer_bytes(&content));
+	uploads_client_set_uid(0);
+	(void)call(s, h, RPC_BACKUP_READ, blob_request_encode(&report, &client.arguments));
+	uploads_client_set_uid(USER_UID);
+	run_for(s, 30 * SECOND_US);
+	if (!is_intact(h, pack))
+		sim_break(s, "a damaged pack is replaced from another scheduler",
+			  "mask of %zu bytes", mask.len);
+}
+
+static void check_damaged_packs(struct sim *s)
+{
+	AUTO_BUFFER content = BUFFER_INIT(CONTENT_MAX);
+	const struct blob_id shared = encode_pack(UPLOAD_PACKS, BYTES("shared"), &content);
+	struct blob_id root;
+
+	(void)submit(s, ROUNDS + 1, UPLOAD_PACKS, 86400 * SECOND_US, &root);
+	run_for(s, 60 * SECOND_US);
+	if (!s->broken)
+		check_repair(s, &shared, BYTES("\x01"));
+	if (!s->broken) /* the polynomial of CRC-32C, so only the hashes differ */
+		check_repair(s, &shared, BYTES("\xf1\x76\xec\x05\x01"));
+}
+
 static void run_rounds(struct sim *s)
 {
 	struct blob_request waiting = {0};
 
-	waiting.job = submit(s, 0, 86400 * SECOND_US, &waiting.id);
+	waiting.job = submit(s, 0, kind_of_round(s, 0), 86400 * SECOND_US, &waiting.id);
 	for (uint32_t round = 1; round <= ROUNDS && !s->broken; round++)
 		run_round(s, round, &waiting.id);
+	check_damaged_packs(s);
 	for (uint32_t i = 0; i < HOSTS; i++)
 		check_disk(s, &s->host[i]);
 	client.code = NO_RESPONSE;
