@@ -66,7 +66,7 @@ struct job_class {
 	struct id failed_worker;   /* for retries, where their last attempt failed; else id_none */
 	struct id pinned_worker;   /* the one that has the jobs' workdir, or id_none */
 	uint64_t later_than_us;    /* see failure_streaks_later_than(); 0 for most */
-	struct bytes refusers;     /* ids of the workers that had no room for the jobs' input */
+	struct bytes refusers;     /* ids of the workers that have refused the jobs' input */
 	uint64_t serial;           /* unique within the queue, from 1 */
 	uint32_t ref_count;        /* flows */
 };

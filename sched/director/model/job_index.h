@@ -153,7 +153,7 @@ void job_index_set_pending(struct job_index *index, struct job_entry *entry, uin
 void job_index_vacate(struct job_index *index, struct job_entry *entry);
 /* Let a retry in retry_timers return to the worker on which it failed. */
 void job_index_end_retry_wait(struct job_index *index, struct job_entry *entry);
-/* The worker has no room for the input of the job, which is still assigned. Once the job is queued
+/* The worker has refused the input of the job, which is still assigned. Once the job is queued
  * again it avoids all such workers, as a retry does. Only this director remembers them. */
 void job_index_add_refuser(struct job_index *index, struct job_entry *entry, struct id worker);
 bool job_class_was_refused_by(const struct job_class *job_class, struct id worker);

@@ -1,5 +1,5 @@
 /* Limits how long a retry waits for another worker than the one on which it failed, and a
- * job whose input did not fit for one that has not refused it.
+ * job whose input was refused for one that has not refused it.
  *
  * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
  * to its ordinary class. A new director starts the minute again. */
