@@ -294,6 +294,8 @@ static void enter_leaving(struct node *n)
 	}
 	n->lifecycle.state = LIFECYCLE_LEAVING;
 	n->lifecycle.phase_deadline_us = n->now_us + LEAVE_TIMEOUT_US;
+	if (n->worker)
+		worker_prepare_exit(n->worker);
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	swim_prepare_leave(n->views[VIEW_ALL], !n->lifecycle.stopped_by_command);
 	swim_leave(n->views[VIEW_ALL], n->now_us, n->effects);

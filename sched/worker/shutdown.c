@@ -27,6 +27,16 @@ void worker_leave(struct worker *w)
 	w->leaving = true;
 }
 
+/* An assignment that is under way when the agent exits counts as lost, because the next agent cannot
+ * prove that it never started. While the worker is detached, the director knows that it sent none. */
+void worker_prepare_exit(struct worker *w)
+{
+	if (worker_running_count(w) > 0)
+		return;
+	w->leaving = true;
+	w->stopping = true;
+}
+
 void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;

@@ -104,6 +104,8 @@ void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *ou
 bool worker_can_restart(const struct worker *w);
 /* Stop attaching, because the node is leaving the cluster permanently. */
 void worker_leave(struct worker *w);
+/* The agent is about to exit. If the worker is idle, it no longer attaches, and accepts nothing. */
+void worker_prepare_exit(struct worker *w);
 /* Terminate running attempts, which then count as lost, and give back unstarted ones. */
 void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox);
 /* Whether nothing is running and the director knows every outcome. */
