@@ -9,10 +9,12 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/frame_types.h"
+#include "net/http/base/limits.h"
 #include "net/transport/frame.h"
 
-/* Memory for the unsent calls of one lane, and how long each may wait. */
-#define QUEUE_BYTES_MAX  (4u << 20)
+/* Memory for the unsent calls of one lane, and how long each may wait. It holds a copy of the bodies
+ * that were accepted, because a refused write makes its upload start over. */
+#define QUEUE_BYTES_MAX  (2 * HTTP_UPLOAD_BUDGET)
 #define QUEUE_TIMEOUT_MS 10000u
 /* The agent's own timeout comes first, because it can name the cause. */
 #define RESPONSE_TIMEOUT_MS (FORWARD_TIMEOUT_MS + 5000u)
