@@ -1,7 +1,10 @@
 /* Encoding of the list of parts. */
 #include "sched/proto/blob_parts.h"
 
+#include <assert.h>
 #include <stdlib.h>
+
+#include "sched/proto/part_order.h"
 
 #define MAGIC           "witan-p2"
 #define MAGIC_SIZE      (sizeof(MAGIC) - 1)
@@ -9,6 +12,10 @@
 #define OLD_MAGIC       "witan-p1"
 #define OLD_HEADER_SIZE (MAGIC_SIZE + 4)
 #define RECORD_SIZE     ((size_t)BLOB_HASH_SIZE + 8)
+
+static_assert(HEADER_SIZE % 8 == 0 && OLD_HEADER_SIZE % 8 != 0 && RECORD_SIZE % 8 == 0 &&
+		      TRAILER_RECORD_SIZE % 8 == 0,
+	      "blob_parts_have_heads() tells the header from the size of a root");
 
 static int compare_hashes(const void *left, const void *right)
 {
