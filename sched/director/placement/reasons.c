@@ -317,7 +317,23 @@ static void append_unmet_constraint(const struct worker_table *table,
 	}
 }
 
-static void append_availability(const struct worker_counts *counts, bool unconstrained,
+static void append_incapable(const struct placement_requirements *req,
+			     const struct worker_counts *counts, struct reason_buffer *text)
+{
+	const struct worker_entry *example = counts->example[PLACEMENT_MISSING_CAPABILITY];
+	char name[NAME_MAX_LEN + 1];
+
+	if (!example)
+		return;
+	if (missing_feature(example, req))
+		append(text, ", %u unable to run it (%s %s)", counts->incapable,
+		       worker_entry_name(example, name), missing_feature(example, req));
+	else
+		append(text, ", %u unable to enforce its limits", counts->incapable);
+}
+
+static void append_availability(const struct placement_requirements *req,
+				const struct worker_counts *counts, bool unconstrained,
 				struct reason_buffer *text)
 {
 	const char *qualifier = unconstrained ? "" : " eligible";
@@ -332,8 +348,7 @@ static void append_availability(const struct worker_counts *counts, bool unconst
 		for (uint32_t i = 0; i < counts->reason_count; i++)
 			append(text, "%s%u %s", i ? ", " : "", counts->reason_workers[i],
 			       counts->reasons[i]);
-		if (counts->incapable > 0)
-			append(text, ", %u unable to enforce its limits", counts->incapable);
+		append_incapable(req, counts, text);
 		append(text, "; no%s worker is free", qualifier);
 		if (counts->explained)
 			append(text, " (%s: %s)", worker_entry_name(counts->explained, name),
@@ -447,7 +462,7 @@ const char *placement_pending_reason(const struct worker_table *table,
 	else if (counts.free == 0 && counts.example[PLACEMENT_NO_ROOM])
 		append_no_room(table, counts.example[PLACEMENT_NO_ROOM], req, &text);
 	else
-		append_availability(&counts,
+		append_availability(req, &counts,
 				    group == all && req->constraints.len == 0 &&
 					    !counts.example[PLACEMENT_GPU_ONLY] &&
 					    !counts.example[PLACEMENT_TOO_SMALL] &&
