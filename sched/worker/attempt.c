@@ -627,6 +627,14 @@ void attempts_inventory_accepted(struct worker *w)
 	}
 }
 
+/* An idle keeper exits with the agent, and the next one cannot tell that the attempt never started.
+ * Without a director the refusal would be lost too, so the assignment stays. */
+static bool gives_back_for_restart(const struct worker *w, const struct spool_entry *entry)
+{
+	return w->restarting && w->session.attached && spool_entry_is_unstarted(entry) &&
+	       job_files_any(&entry->input) && !entry->has_input;
+}
+
 /* A no-op attempt succeeds at once. It measures scheduling overhead without process creation. */
 static void start_attempt(struct worker *w, struct spool_entry *entry, uint64_t wall_us,
 			  struct outbox *outbox)
@@ -670,6 +678,8 @@ static void advance_attempt(struct worker *w, struct spool_entry *entry, uint64_
 			attempt_give_back(w, entry, "the worker is shutting down", outbox);
 		else if (entry->kill != KILL_NONE && spool_entry_is_unstarted(entry))
 			end_unstarted(w, entry, wall_us, outbox);
+		else if (gives_back_for_restart(w, entry))
+			attempt_give_back(w, entry, "its agent was restarting", outbox);
 		else if (spool_entry_is_unstarted(entry) && keeper_client_is_ready(w) &&
 			 w->now_us >= entry->next_spawn_us &&
 			 session_has_lease(&w->session, w->now_us))
