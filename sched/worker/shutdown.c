@@ -7,17 +7,26 @@ void worker_prepare_restart(struct worker *w, uint64_t now_us, struct outbox *ou
 	w->restarting = true;
 	w->restart_requested_us = now_us;
 	w->restart_granted = false;
+	w->input_check_due = true; /* withdraws early starts */
 	if (w->session.attached)
 		w->session.next_lease_request_us = now_us;
 	worker_turn(w, outbox);
 }
 
-/* Also waits for assignment writes: until then, an unstarted attempt exists only in memory. */
+/* Whether only this agent's memory shows that the attempt has not started. */
+static bool delays_restart(const struct spool_entry *entry)
+{
+	if (entry->state == SPOOL_REFUSED)
+		return true;
+	if (entry->state == SPOOL_STARTING)
+		return entry->early == EARLY_UNPACKING || entry->early == EARLY_WITHDRAWING;
+	return spool_entry_is_unstarted(entry) && entry->write_token != 0;
+}
+
 bool worker_can_restart(const struct worker *w)
 {
 	for (uint32_t i = 0; i < w->spool.count; i++)
-		if (spool_entry_is_unstarted(w->spool.entries[i]) &&
-		    w->spool.entries[i]->write_token != 0)
+		if (delays_restart(w->spool.entries[i]))
 			return false;
 	return w->restart_granted;
 }

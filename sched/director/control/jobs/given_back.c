@@ -57,7 +57,7 @@ static bool should_wait(const struct job_entry *entry, const struct job *task, i
 
 	if (worker->boot != entry->worker_boot) /* it has restarted */
 		return code == REFUSAL_WORKER_FAULT || code == REFUSAL_UNSTARTED;
-	const bool is_stopping = worker->slots == 0 && !worker->unhealthy;
+	const bool is_stopping = worker->restarting || (worker->slots == 0 && !worker->unhealthy);
 
 	return code == REFUSAL_WORKER_FAULT && (is_stopping || !job_restarts_when_lost(task));
 }

@@ -84,6 +84,27 @@ static void task_starts_when_its_agent_is_back(void **state)
 	expect_one_run(w);
 }
 
+/* The worker does not attach again for that, so it still has its slots. */
+static void task_waits_for_an_agent_that_announced_its_restart(void **state)
+{
+	struct world *w = world_with_workers(state);
+	struct fake *f = &w->worker[0];
+	struct buffer body;
+
+	w->director[w->leader]->config.restart_grace_ms = 9 * LEASE_MS;
+	submit_gang(w, ON_LOST_RESTART);
+	const struct lease_request request = {
+		.node = f->id, .sent_us = w->now_us, .restarting = true};
+
+	buffer_init(&body, FRAME_MAX);
+	fake_say(w, f, FRAME_LEASE_REQUEST, lease_request_encode(&request, &body), &body);
+	give_back(w, f, REFUSAL_WORKER_FAULT);
+	world_cut(w, 0);
+	advance(w, SECOND);
+	start_agent(w, 0);
+	expect_one_run(w);
+}
+
 static void new_director_knows_that_the_task_has_not_started(void **state)
 {
 	struct world *w = world_with_waiting_task(state, ON_LOST_FAIL);
@@ -186,6 +207,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(task_starts_when_its_agent_is_back),
+		trace_test(task_waits_for_an_agent_that_announced_its_restart),
 		trace_test(new_director_knows_that_the_task_has_not_started),
 		trace_test(restarted_agent_gets_the_secrets_again),
 		trace_test(delayed_refusal_does_not_end_the_task),
