@@ -486,7 +486,7 @@ static void poll_worker_shutdown(struct node *n)
 {
 	struct shutdown_options *options = &n->lifecycle.shutdown;
 	bool worker_done =
-		options->drain ? worker_is_drained(n->worker) : worker_can_restart(n->worker);
+		options->drain ? worker_can_stop(n->worker) : worker_can_restart(n->worker);
 	bool has_jobs = worker_running_count(n->worker) > 0;
 
 	n->lifecycle.wake_us =

@@ -31,6 +31,13 @@ bool worker_can_restart(const struct worker *w)
 	return w->restart_granted;
 }
 
+/* The worker ignores assignments while it attaches. The director repeats them before it grants the
+ * session's first lease, even if it has to ask for another inventory. */
+bool worker_can_stop(const struct worker *w)
+{
+	return worker_is_drained(w) && w->session.lease_granted;
+}
+
 void worker_leave(struct worker *w)
 {
 	w->leaving = true;

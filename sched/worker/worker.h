@@ -110,6 +110,8 @@ void worker_prepare_exit(struct worker *w);
 void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox);
 /* Whether nothing is running and the director knows every outcome. */
 bool worker_is_drained(const struct worker *w);
+/* Whether it is drained, and has answered every assignment that the director has sent. */
+bool worker_can_stop(const struct worker *w);
 /* Set the slot count, 1..SLOTS_MAX. Running attempts beyond it continue. */
 void worker_set_slots(struct worker *w, uint64_t now_us, uint32_t slots, struct outbox *outbox);
 /* Set what jobs may reserve. Running attempts beyond it continue. */
