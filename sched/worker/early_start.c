@@ -96,7 +96,7 @@ void early_start_advance(struct worker *w, struct spool_entry *entry,
 	if (entry->state != SPOOL_STARTING || entry->early != EARLY_UNPACKING ||
 	    w->keeper_state != KEEPER_READY)
 		return;
-	if (status->error || (status->ready && !may_run_command(w, entry))) {
+	if (status->error || w->restarting || (status->ready && !may_run_command(w, entry))) {
 		withdraw(entry, outbox);
 	} else if (status->ready) {
 		move(entry, EARLY_COMPLETING);

@@ -114,6 +114,24 @@ static void cancel_ends_it_unstarted(void **state)
 	assert_true(end_text_is_unstarted(report.reason));
 }
 
+static void restart_gives_it_back(void **state)
+{
+	struct world *w = *state;
+	struct attempt_report report;
+
+	worker_prepare_restart(w->worker, w->now_us, w->outbox);
+	worker_does(w);
+	say_lease(w, anna, 4);
+	assert_false(worker_can_restart(w->worker));
+	report_input(w, (struct input_status){.parts.count = PART_COUNT});
+	assert_int_equal(keeper_attempt_count(w->keeper), 0);
+	assert_int_equal(reported_kind(w, 1, &report), REPORT_REFUSED);
+	assert_int_equal(report.code, REFUSAL_WORKER_FAULT);
+	assert_false(worker_can_restart(w->worker));
+	say_reported(w, anna, 4, 1);
+	assert_true(worker_can_restart(w->worker));
+}
+
 /* The keeper's lease is still valid, but the director may have given the job up. */
 static void no_command_starts_while_detached(void **state)
 {
@@ -176,6 +194,7 @@ int main(void)
 		worker_test(attempt_starts_with_the_last_part),
 		worker_test(new_director_gives_its_epoch),
 		worker_test(cancel_ends_it_unstarted),
+		worker_test(restart_gives_it_back),
 		worker_test(no_command_starts_while_detached),
 		worker_test(keeper_loss_before_the_last_part_costs_nothing),
 		worker_test(keeper_loss_after_the_last_part_is_a_loss),
