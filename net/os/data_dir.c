@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,6 +54,8 @@ void file_cache_fini(struct file_cache *cache)
 {
 	for (uint32_t i = 0; i < FILE_CACHE_SIZE; i++)
 		cached_file_close(&cache->files[i]);
+	tdestroy(cache->failed_names, free);
+	cache->failed_names = NULL;
 }
 
 static struct cached_file *file_cache_find(struct file_cache *cache, const char *name)
@@ -63,26 +66,45 @@ static struct cached_file *file_cache_find(struct file_cache *cache, const char 
 	return NULL;
 }
 
+static int compare_text(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+static char *find_failed_name(const struct file_cache *cache, const char *name)
+{
+	char *const *node = tfind(name, &cache->failed_names, compare_text);
+
+	return node ? *node : NULL;
+}
+
+static void forget_failed_name(struct file_cache *cache, const char *name)
+{
+	char *stored = find_failed_name(cache, name);
+
+	tdelete(name, &cache->failed_names, compare_text);
+	free(stored);
+}
+
 /* The kernel may forget a write error once a file is closed, so wait for the outcome first. That
  * also bounds the data that a later sync has to wait for. */
-static void finish_writing_out(struct data_dir *dir, const struct cached_file *file)
+static void finish_writing_out(struct file_cache *cache, const struct cached_file *file)
 {
-	const char *leaf;
-
 	if (file->write_err == OK &&
 	    sync_file_range(file->fd, 0, 0,
 			    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
 				    SYNC_FILE_RANGE_WAIT_AFTER) == 0)
 		return;
-	AUTO_FD dir_fd = safe_path_open_parent(dir->root_fd, file->name, &leaf);
+	if (find_failed_name(cache, file->name))
+		return;
+	const bool is_added = tsearch(must_strdup(file->name), &cache->failed_names, compare_text);
 
-	if (dir_fd >= 0)
-		unlinkat(dir_fd, leaf, 0);
+	must(is_added);
 }
 
 /* Return a free slot, evicting the least recently used file if necessary. Files with a write error
  * go last, because eviction forgets the error. */
-static struct cached_file *file_cache_claim_slot(struct data_dir *dir, struct file_cache *cache)
+static struct cached_file *file_cache_claim_slot(struct file_cache *cache)
 {
 	struct cached_file *victim = &cache->files[0];
 
@@ -99,7 +121,7 @@ static struct cached_file *file_cache_claim_slot(struct data_dir *dir, struct fi
 		}
 	}
 	if (victim->is_writing_out)
-		finish_writing_out(dir, victim);
+		finish_writing_out(cache, victim);
 	cached_file_close(victim);
 	return victim;
 }
@@ -181,7 +203,7 @@ static struct cached_file *file_cache_open(struct data_dir *dir, struct file_cac
 			fd = create_file(dir, name, creation, reserve);
 		if (fd < 0)
 			return NULL;
-		file = file_cache_claim_slot(dir, cache);
+		file = file_cache_claim_slot(cache);
 		*file = (struct cached_file){.fd = fd, .unsynced_offset = UINT64_MAX};
 		snprintf(file->name, sizeof file->name, "%s", name);
 	}
@@ -200,10 +222,10 @@ static void cached_file_mark_failed(struct cached_file *file, enum err err, uint
 
 /* Remember an append that was lost because the file could not be opened, so that the next sync
  * fails. */
-static void file_cache_record_open_failure(struct data_dir *dir, struct file_cache *cache,
-					   const char *name, enum err err, uint64_t lost_offset)
+static void file_cache_record_open_failure(struct file_cache *cache, const char *name, enum err err,
+					   uint64_t lost_offset)
 {
-	struct cached_file *file = file_cache_claim_slot(dir, cache);
+	struct cached_file *file = file_cache_claim_slot(cache);
 
 	*file = (struct cached_file){.fd = -1, .last_used = ++cache->use_counter};
 	snprintf(file->name, sizeof file->name, "%s", name);
@@ -224,8 +246,7 @@ static void append(struct data_dir *dir, struct file_cache *cache, const char *n
 	}
 	file = file_cache_open(dir, cache, name, creation, reserve);
 	if (file == NULL) {
-		file_cache_record_open_failure(dir, cache, name, err_from_file_errno(errno),
-					       offset);
+		file_cache_record_open_failure(cache, name, err_from_file_errno(errno), offset);
 		return;
 	}
 	if (file->write_err != OK && offset > file->lost_offset)
@@ -301,6 +322,8 @@ enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const cha
 		return err_from_file_errno(errno);
 	if (file->write_err != OK)
 		return file->write_err;
+	if (find_failed_name(cache, name))
+		return ERR_IO;
 	if (fdatasync(file->fd) == 0) {
 		file->unsynced_offset = UINT64_MAX;
 		file->is_writing_out = false;
@@ -396,6 +419,7 @@ enum err data_dir_remove(struct data_dir *dir, struct file_cache *cache, const c
 	if (dir_fd < 0)
 		return errno == ENOENT ? OK : err_from_file_errno(errno);
 	file_cache_evict_tree(cache, name);
+	forget_failed_name(cache, name);
 	if (unlinkat(dir_fd, leaf, 0) < 0) {
 		bool is_directory = errno == EISDIR || errno == EPERM;
 

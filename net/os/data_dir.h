@@ -55,6 +55,7 @@ struct file_cache {
 		uint64_t last_used;       /* value of `use_counter` */
 	} files[FILE_CACHE_SIZE];
 	uint64_t use_counter;
+	void *failed_names; /* a tsearch() tree: files that were closed after a failed write-out */
 };
 
 void file_cache_init(struct file_cache *cache);
@@ -77,8 +78,8 @@ MUST_USE enum err data_dir_append_result(struct file_cache *cache, const char *n
 /* Call after each append to a large file. Starts writing it out early, so that its sync is short
  * and does not hold up those of the WAL. */
 void data_dir_write_behind(struct file_cache *cache, const char *name, uint64_t offset, size_t len);
-/* Start writing out a complete file that will be synced later. If that fails, the file may be
- * deleted, so that its sync fails in any case. */
+/* Start writing out a complete file that will be synced later. If that fails, so does every
+ * sync until data_dir_remove(), even after the file has left the cache. */
 void data_dir_start_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
 MUST_USE enum err data_dir_sync(struct data_dir *dir, struct file_cache *cache, const char *name);
 /* Replace the file's content (invariant 1), creating parent directories as needed. */

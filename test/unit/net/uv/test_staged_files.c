@@ -121,6 +121,12 @@ static enum err barrier(void)
 	return err == OK ? rename_partial(false) : err;
 }
 
+static void remove_partial(void)
+{
+	assert_int_equal(execute((struct effect){.kind = EFFECT_REMOVE, .disk.file = PARTIAL}), OK);
+}
+
+/* Without the driver's knowledge. */
 static void delete_partial(void)
 {
 	assert_int_equal(unlinkat(f.dir.root_fd, PARTIAL, 0), 0);
@@ -153,7 +159,23 @@ static void a_write_error_at_closing_fails_the_barrier(void **state)
 		write_other_files();
 		assert_int_equal(f.write_back_errno, 0);
 		assert_int_not_equal(barrier(), OK);
+		remove_partial();
 	}
+	a_closed_file_passes_its_barrier(state);
+}
+
+/* Its directory is out of reach at that moment, so the file cannot be deleted either. */
+static void the_error_outlasts_a_failing_directory(void **state)
+{
+	(void)state;
+	stage();
+	f.write_back_errno = EIO;
+	assert_int_equal(renameat(f.dir.root_fd, "files", f.dir.root_fd, "away"), 0);
+	write_other_files();
+	assert_int_equal(f.write_back_errno, 0);
+	safe_path_remove(f.dir.root_fd, "files");
+	assert_int_equal(renameat(f.dir.root_fd, "away", f.dir.root_fd, "files"), 0);
+	assert_int_not_equal(barrier(), OK);
 }
 
 static void an_append_does_not_recreate_a_deleted_file(void **state)
@@ -189,6 +211,7 @@ int main(void)
 		T(a_closed_file_passes_its_barrier),
 		T(it_does_without_sync_file_range_too),
 		T(a_write_error_at_closing_fails_the_barrier),
+		T(the_error_outlasts_a_failing_directory),
 		T(an_append_does_not_recreate_a_deleted_file),
 		T(a_file_that_is_deleted_while_open_fails_its_barrier),
 		T(a_deleted_file_does_not_enter_a_cache),
