@@ -100,6 +100,29 @@ enum access_role login_role(const struct kv *map, const char *name)
 	return ACCESS_NONE;
 }
 
+/* A login that was linked has left its earlier uid, with its files, to the account. */
+static bool holds_uid(const struct kv *map, uint32_t uid, const char *name,
+		      char out[NAME_MAX_LEN + 1])
+{
+	if (login_principal(map, name).uid != uid)
+		return uid_record_read(map, uid, name, out);
+	snprintf(out, NAME_MAX_LEN + 1, "%s", name);
+	return true;
+}
+
+bool uid_find_other_holder(const struct kv *map, uint32_t uid, const char *login,
+			   char out[NAME_MAX_LEN + 1])
+{
+	for (struct user_cursor c = {0}; user_cursor_next(map, &c);)
+		if (strcmp(c.name, login) != 0 && holds_uid(map, uid, c.name, out))
+			return true;
+	for (struct token_cursor c = {0}; token_cursor_next(map, &c);)
+		if (!token_record_is_session(&c.token) && strcmp(c.token.name, login) != 0 &&
+		    holds_uid(map, uid, c.token.name, out))
+			return true;
+	return uid_record_read(map, uid, "", out);
+}
+
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid)
 {
 	for (struct user_cursor c = {0}; user_cursor_next(map, &c);)

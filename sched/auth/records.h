@@ -65,6 +65,10 @@ bool token_cursor_next(const struct kv *map, struct token_cursor *cursor);
 /* Of a user or a named token; ACCESS_NONE if there is neither. Scans the tokens. */
 enum access_role login_role(const struct kv *map, const char *name);
 
+/* Whether `uid` is that of an account, or of a user or token other than `login`. Sets its name. */
+bool uid_find_other_holder(const struct kv *map, uint32_t uid, const char *login,
+			   char out[NAME_MAX_LEN + 1]);
+
 /* The admin that `uid` stands for (see principal_uid), or else the local user with that uid. */
 struct principal admin_find_by_uid(const struct kv *map, uint32_t uid);
 

@@ -74,6 +74,21 @@ static void refuse_name_in_use(const struct change *c)
 	reply_conflict(c->d, c->reply, reason);
 }
 
+/* A new login's uid is a hash of its name. With another owner's, it would share their stored files. */
+static bool refuse_taken_uid(const struct change *c)
+{
+	const uint32_t uid = accounts_unlinked_uid(c->d, c->args.name);
+	char holder[NAME_MAX_LEN + 1], reason[RPC_ERROR_MAX];
+
+	if (!uid_find_other_holder(access_records_view(c->d), uid, c->args.name, holder))
+		return false;
+	snprintf(reason, sizeof(reason),
+		 "the name %s hashes to the same uid as %s; choose another name", c->args.name,
+		 holder);
+	reply_conflict(c->d, c->reply, reason);
+	return true;
+}
+
 static void finish(const struct change *c)
 {
 	reply_ok_on_commit(access_records_batch(c->d), c->reply);
@@ -116,7 +131,7 @@ static void add_user(struct change *c)
 		refuse_name_in_use(c);
 	} else if (count_users(c->d) >= USERS_MAX) {
 		reply_conflict(c->d, c->reply, "there are too many users: remove one first");
-	} else {
+	} else if (!refuse_taken_uid(c)) {
 		c->user = (struct user_record){.role = c->args.role, .created_us = txn_time(c->d)};
 		store_password(c);
 		accounts_unlink(c->d, c->args.name); /* an expired token's link */
@@ -223,7 +238,7 @@ static void create_token(struct change *c)
 		refuse_name_in_use(c);
 	} else if (census.named_count >= NAMED_TOKENS_MAX) {
 		reply_conflict(c->d, c->reply, "there are too many tokens: revoke one first");
-	} else {
+	} else if (!refuse_taken_uid(c)) {
 		access_records_delete_tokens(c->d, c->args.name); /* an expired one */
 		accounts_unlink(c->d, c->args.name);
 		store_token(c, c->args.ttl_s);

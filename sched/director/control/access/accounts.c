@@ -70,14 +70,29 @@ void accounts_link(struct director *d, const char *login, const char *account, u
 	put_link(d, login, &link);
 }
 
+/* The login's record as it is after an unlink. Returns false if the login has none. */
+static bool read_unlinked(const struct director *d, const char *login, struct link_record *out)
+{
+	const bool has_record = link_record_read(access_records_view(d), login, out);
+
+	*out = (struct link_record){.unlinks = out->unlinks + (out->account[0] != '\0')};
+	return has_record;
+}
+
 void accounts_unlink(struct director *d, const char *login)
 {
 	struct link_record link;
 
-	if (link_record_read(access_records_view(d), login, &link))
-		put_link(
-			d, login,
-			&(struct link_record){.unlinks = link.unlinks + (link.account[0] != '\0')});
+	if (read_unlinked(d, login, &link))
+		put_link(d, login, &link);
+}
+
+uint32_t accounts_unlinked_uid(const struct director *d, const char *login)
+{
+	struct link_record link;
+
+	read_unlinked(d, login, &link);
+	return login_unlinked_uid(login, &link);
 }
 
 void accounts_retire_login(struct director *d, const char *login)

@@ -14,5 +14,7 @@ void accounts_register_caller(struct director *d, const struct principal *caller
 void accounts_link(struct director *d, const char *login, const char *account, uint32_t local_uid);
 /* Changes nothing unless the login is linked. */
 void accounts_unlink(struct director *d, const char *login);
+/* The uid that the login has after accounts_unlink(). */
+uint32_t accounts_unlinked_uid(const struct director *d, const char *login);
 /* Unlink a removed user. A later one with that name is a new owner. */
 void accounts_retire_login(struct director *d, const char *login);
