@@ -213,7 +213,8 @@ static bool send_listed(const struct listing *listing, char *const *paths,
 		cli_send(PREPARE_ARCHIVE, BYTES(""));
 	if (outcome == STORED)
 		upload_index_save(&index, cache);
-	for (uint32_t i = 0; outcome == STORED && !options->is_retry && i < listing->count; i++)
+	/* In a retry too, because an earlier try has rarely come this far. */
+	for (uint32_t i = 0; outcome == STORED && i < listing->count; i++)
 		if (is_special(listing->entries[i].mode))
 			report(LEFT_OUT_FORMAT, listing->entries[i].path);
 	upload_index_fini(&index);
