@@ -156,8 +156,6 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 	if (ok && files->plan->inputs && job_inputs_may_match(patterns))
 		ok = inputs_compare(FILES_BUNDLE_FD, files->plan->inputs, patterns, out);
 	rewrites_mark(files->rewrites, out);
-	if (files->tree)
-		content_digests_compute(out, files->tree);
 	return ok;
 }
 
@@ -172,6 +170,10 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
+
+	/* After SIGTERM, the time that this takes could cost the job its results. */
+	if (files->tree && command_sigterm_us() == 0)
+		content_digests_compute(&uploaded, files->tree);
 	bool ok = create_results(writer, &sources, &changed_size, complete);
 
 	if (!is_compared) /* no reason to discard the job's work */
