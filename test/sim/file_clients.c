@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
@@ -13,9 +14,11 @@
 #include "sched/job/input_list.h"
 #include "sched/job/state_key.h"
 #include "sched/proto/blob_parts.h"
+#include "sched/proto/pack_head.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/mix.h"
 #include "test/sim/owners.h"
+#include "test/sim/uploads.h"
 
 #define SALT           UINT64_C(0x66696c6573)
 #define BLOBS_PER_JOB  4u /* standard input, and a root with two parts */
@@ -24,6 +27,7 @@
 struct client_blob {
 	struct blob_id id;
 	uint8_t *content;
+	bool has_head;
 };
 
 struct file_client {
@@ -71,35 +75,49 @@ static struct blob_id add_blob(struct file_client *client, struct bytes content,
 	struct blob_id id = file_checks_blob_id(content, client->uid);
 
 	id.parts_size = parts_size;
-	client->blobs[client->blob_count++] = (struct client_blob){id, sim_copy(content)};
+	client->blobs[client->blob_count++] =
+		(struct client_blob){.id = id, .content = sim_copy(content)};
 	return id;
 }
 
-/* Most are small, because hashing would otherwise dominate the run. */
-static struct blob_id add_random_blob(struct rng *rng, struct file_client *client)
+static struct blob_id add_pack(struct file_client *client, struct bytes body, bool has_head)
+{
+	if (!has_head)
+		return add_blob(client, body, 0);
+	AUTO_BUFFER pack = BUFFER_INIT(PACK_HEAD_SIZE_MAX + body.len);
+
+	uploads_encode_head(body, &pack);
+	buffer_must_append(&pack, body);
+	struct blob_id id = pack_head_id(buffer_bytes(&pack));
+
+	id.uid = client->uid;
+	client->blobs[client->blob_count++] = (struct client_blob){
+		.id = id, .content = sim_copy(buffer_bytes(&pack)), .has_head = true};
+	return id;
+}
+
+/* Valid until the next call. Most are small, because hashing would otherwise dominate the run. */
+static struct bytes draw_content(struct rng *rng)
 {
 	static uint8_t content[2 * FILE_CHUNK_MAX];
 	const size_t size = rng_between(rng, 16, rng_below(rng, 32) ? 4096 : sizeof(content));
 
 	rng_fill(rng, content, size);
-	return add_blob(client, bytes_of(content, size), 0);
+	return bytes_of(content, size);
 }
 
 static struct blob_id add_root(struct rng *rng, struct file_client *client)
 {
+	const struct bytes content = draw_content(rng);
+	const bool has_heads = content.len % 4 != 0; /* the others are as from version 0.4.0 */
+	AUTO_BUFFER root = BUFFER_INIT(BLOB_ROOT_SIZE_MAX);
 	struct blob_id parts[2];
-	struct buffer root;
 
-	parts[0] = add_blob(client, BYTES("a part of every root"), 0);
-	parts[1] = add_random_blob(rng, client);
-	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
-	enum err err = blob_parts_encode(parts, 2, &root);
-	must(err == OK);
-	const struct blob_id id =
-		add_blob(client, buffer_bytes(&root), parts[0].size + parts[1].size);
-
-	buffer_fini(&root);
-	return id;
+	parts[0] = add_pack(client, BYTES("a part of every root"), has_heads);
+	parts[1] = add_pack(client, content, has_heads);
+	must_ok(has_heads ? blob_parts_encode(parts, 2, &root)
+			  : blob_parts_encode_headless(parts, 2, &root));
+	return add_blob(client, buffer_bytes(&root), parts[0].size + parts[1].size);
 }
 
 static void draw_uploads(struct rng *rng, struct file_client *client, struct job_files *files)
@@ -109,9 +127,9 @@ static void draw_uploads(struct rng *rng, struct file_client *client, struct job
 	if (choice == 0)
 		files->upload = add_root(rng, client);
 	if (choice == 1)
-		files->upload = add_random_blob(rng, client);
+		files->upload = add_blob(client, draw_content(rng), 0);
 	if (choice == 2 || rng_below(rng, 4) == 0)
-		files->input = add_random_blob(rng, client);
+		files->input = add_blob(client, draw_content(rng), 0);
 }
 
 /* Recent jobs of the same owner, which may still be running. */
@@ -218,7 +236,8 @@ bool file_clients_next_request(struct sim *s, uint32_t index, struct rpc_request
 					   .offset = client->offset,
 					   .data = bytes_of(blob->content + client->offset, size),
 					   .last = client->offset + size == blob->id.size,
-					   .parts_size = blob->id.parts_size};
+					   .parts_size = blob->id.parts_size,
+					   .is_pack = blob->has_head};
 	enum err err = upload_write_encode(&write, arguments);
 
 	must(err == OK);

@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
@@ -287,19 +286,23 @@ static bool has_content(struct host *h, struct bytes content)
 	return search.is_found;
 }
 
-static struct blob_id encode_pack(enum upload_kind kind, struct bytes body, struct buffer *out)
+void uploads_encode_head(struct bytes body, struct buffer *out)
 {
 	AUTO_BUFFER segments = BUFFER_INIT(PACK_HEAD_SIZE_MAX);
 
-	if (kind == UPLOAD_PACKS) {
-		for (size_t offset = 0; offset < body.len; offset += SEGMENT_MAX) {
-			const struct pack_segment segment = pack_segment_of(bytes_of(
-				body.data + offset, min_u64(body.len - offset, SEGMENT_MAX)));
+	for (size_t offset = 0; offset < body.len; offset += SEGMENT_MAX) {
+		const struct pack_segment segment = pack_segment_of(
+			bytes_of(body.data + offset, min_u64(body.len - offset, SEGMENT_MAX)));
 
-			pack_segment_append(&segments, &segment);
-		}
-		pack_head_encode(buffer_bytes(&segments), body, PACK_HEAD_ALIGNMENT, out);
+		pack_segment_append(&segments, &segment);
 	}
+	pack_head_encode(buffer_bytes(&segments), body, PACK_HEAD_ALIGNMENT, out);
+}
+
+static struct blob_id encode_pack(enum upload_kind kind, struct bytes body, struct buffer *out)
+{
+	if (kind == UPLOAD_PACKS)
+		uploads_encode_head(body, out);
 	buffer_must_append(out, body);
 	struct blob_id id = {.size = out->len, .uid = client.uid};
 
@@ -308,27 +311,11 @@ static struct blob_id encode_pack(enum upload_kind kind, struct bytes body, stru
 	return id;
 }
 
-static int compare_hashes(const void *left, const void *right)
-{
-	const struct blob_id *a = left, *b = right;
-
-	return memcmp(a->hash, b->hash, sizeof(a->hash));
-}
-
 static void encode_list(enum upload_kind kind, struct blob_id *parts, uint32_t count,
 			struct buffer *out)
 {
-	uint8_t number[8];
-
-	qsort(parts, count, sizeof(*parts), compare_hashes);
-	put_u64(number, count);
-	buffer_must_append(out, kind == UPLOAD_PACKS ? BYTES("witan-p2") : BYTES("witan-p1"));
-	buffer_must_append(out, bytes_of(number, kind == UPLOAD_PACKS ? 8 : 4));
-	for (uint32_t i = 0; i < count; i++) {
-		put_u64(number, parts[i].size);
-		buffer_must_append(out, bytes_of(parts[i].hash, BLOB_HASH_SIZE));
-		buffer_must_append(out, bytes_of(number, sizeof(number)));
-	}
+	must_ok(kind == UPLOAD_PACKS ? blob_parts_encode(parts, count, out)
+				     : blob_parts_encode_headless(parts, count, out));
 }
 
 static bool upload_part(struct sim *s, struct session *session, struct bytes body,

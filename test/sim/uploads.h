@@ -5,6 +5,8 @@
 #include "test/sim/sim.h"
 
 bool uploads_run(uint64_t seed, const char *store, bool loud);
+/* Append the head of a pack with this body. */
+void uploads_encode_head(struct bytes body, struct buffer *out);
 /* Whether the host has the file, and all parts of a root. */
 bool uploads_has_copy(struct host *h, const struct blob_id *id);
 /* A process starts only while its input is on its host. */
