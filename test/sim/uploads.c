@@ -161,7 +161,7 @@ static void check_file(void *context, const char *name)
 {
 	struct disk_check *check = context;
 	const bool is_cache =
-		check->h->index >= SCHEDULERS && files_have(check->h->files, UNSYNCED_MARKER);
+		check->h->index > SCHEDULERS && files_have(check->h->files, UNSYNCED_MARKER);
 	struct blob_id id;
 
 	if (blob_id_parse(bytes_str(name), &id) != OK)
@@ -200,7 +200,7 @@ static int call_with_risk(struct sim *s, const struct host *to, enum rpc_method 
 {
 	send_request(s, to, method, encoded);
 	if (client.has_faults && rng_below(&s->rng, odds) == 0) {
-		struct host *h = &s->host[rng_below(&s->rng, 2) ? to->index
+		struct host *h = &s->host[rng_below(&s->rng, 2) ? to->index - 1
 								: rng_below(&s->rng, SCHEDULERS)];
 
 		run_for(s, rng_below(&s->rng, BARRIER_US));
@@ -499,6 +499,29 @@ static void interrupt_power_of_schedulers(struct sim *s)
 		host_start(s, &s->host[i]);
 }
 
+static void zero_file(void *context, const char *name)
+{
+	static const uint8_t zeros[CONTENT_MAX];
+	struct host *h = context;
+	struct blob_id id;
+
+	if (blob_id_parse(bytes_str(name), &id) == OK)
+		files_put(h->files, blob_id_path(&id).s, bytes_of(zeros, id.size));
+}
+
+/* The size of an unsynced file can reach the disk without its content. The simulated disk mostly
+ * shortens files, which a worker notices without hashing them. */
+static void zero_cache(struct sim *s, struct host *h)
+{
+	const struct disk_reader disk = disk_of(h);
+
+	if (!files_have(h->files, UNSYNCED_MARKER))
+		return;
+	host_power(s, h);
+	must(disk.list(disk.self, BLOB_DIRECTORY, zero_file, h) == OK);
+	host_start(s, h);
+}
+
 static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiting)
 {
 	struct blob_id input = {0};
@@ -520,6 +543,7 @@ static void run_round(struct sim *s, uint32_t round, const struct blob_id *waiti
 	if (!done)
 		sim_break(s, "the job succeeds, and needed input is repaired",
 			  "round %u: %u copies; %s", round, count_copies(s, waiting), job.reason);
+	zero_cache(s, &s->host[rng_between(&s->rng, SCHEDULERS, HOSTS - 2)]);
 }
 
 static uint32_t count_holders(struct sim *s, struct bytes content)
