@@ -68,6 +68,10 @@ void pack_writer_init(struct pack_writer *w, struct upload_index *index, enum pa
 				  .zstd = ZSTD_createCCtx(),
 				  .trial = ZSTD_createCCtx()};
 	must(w->zstd && w->trial);
+	/* The CLI reads nothing while it sends a pack. With room for the next, as far as the system
+	 * allows, packing goes on meanwhile. */
+	(void)setsockopt(STDIN_FILENO, SOL_SOCKET, SO_SNDBUF, &(int){PACK_AVERAGE_MIN},
+			 sizeof(int));
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_windowLog, PACK_WINDOW_LOG);
 	buffer_init(&w->aligned.body, PREPARE_MESSAGE_MAX);
