@@ -86,8 +86,8 @@ static int read_backup(const struct restore *r, struct backup_reader *backup, co
 		       id_text(backup->origin.store).s, backup->origin.generation,
 		       text_time(backup->origin.wall_us).s);
 	if (backup->origin.has_files)
-		printf("%s %" PRIu64 " file(s), %s\n", data_dir ? "restored" : "it includes",
-		       files.count, text_size(files.bytes).s);
+		printf("%s %" PRIu64 " file(s), %" PRIu64 " bytes\n",
+		       data_dir ? "restored" : "it includes", files.count, files.bytes);
 	fflush(stdout);
 	return EXIT_OK;
 }
