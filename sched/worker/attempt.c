@@ -627,12 +627,20 @@ void attempts_inventory_accepted(struct worker *w)
 	}
 }
 
+static bool has_running_attempt(const struct worker *w)
+{
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)
+		if (spool_entry_is_running(w->spool.entries[i]))
+			return true;
+	return false;
+}
+
 /* An idle keeper exits with the agent, and the next one cannot tell that the attempt never started.
  * Without a director the refusal would be lost too, so the assignment stays. */
 static bool gives_back_for_restart(const struct worker *w, const struct spool_entry *entry)
 {
 	return w->restarting && w->session.attached && spool_entry_is_unstarted(entry) &&
-	       job_files_any(&entry->input) && !entry->has_input;
+	       job_files_any(&entry->input) && !entry->has_input && !has_running_attempt(w);
 }
 
 /* A no-op attempt succeeds at once. It measures scheduling overhead without process creation. */

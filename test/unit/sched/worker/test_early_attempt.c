@@ -132,6 +132,23 @@ static void restart_gives_it_back(void **state)
 	assert_true(worker_can_restart(w->worker));
 }
 
+/* An earlier director would end a multi-node job for the refusal. */
+static void restart_keeps_it_while_another_job_runs(void **state)
+{
+	struct world *w = *state;
+	struct attempt_report report;
+
+	say_order(w, anna, 4, 2);
+	worker_prepare_restart(w->worker, w->now_us, w->outbox);
+	worker_does(w);
+	say_lease(w, anna, 4);
+	report_input(w, (struct input_status){.parts.count = PART_COUNT});
+	assert_int_not_equal(reported_kind(w, 1, &report), REPORT_REFUSED);
+	assert_true(worker_can_restart(w->worker));
+	child_exits(w, w->pid, 0);
+	assert_int_equal(reported_kind(w, 1, &report), REPORT_REFUSED);
+}
+
 /* The keeper's lease is still valid, but the director may have given the job up. */
 static void no_command_starts_while_detached(void **state)
 {
@@ -195,6 +212,7 @@ int main(void)
 		worker_test(new_director_gives_its_epoch),
 		worker_test(cancel_ends_it_unstarted),
 		worker_test(restart_gives_it_back),
+		worker_test(restart_keeps_it_while_another_job_runs),
 		worker_test(no_command_starts_while_detached),
 		worker_test(keeper_loss_before_the_last_part_costs_nothing),
 		worker_test(keeper_loss_after_the_last_part_is_a_loss),
