@@ -24,7 +24,7 @@ CODEC(hook_job,
       FIELD_STR(owner),
       FIELD_STR(account),
       FIELD_CUSTOM(resources, resource_set),
-      FIELDS_IF_SET(FIELD_BOOL(is_repeated)));
+      FIELDS_IF_SET(FIELD_U64(wait_due_us)));
 
 CODEC(hook_order,
       FIELD_BIN(job, HOOK_JOB_MAX),

@@ -20,8 +20,9 @@ struct hook_job {
 	char owner[NAME_MAX_LEN + 1];   /* as in the assignment */
 	char account[NAME_MAX_LEN + 1]; /* "" unless the launcher starts the job */
 	struct resource_set resources;
-	/* The task was given back once. Its hooks run again, so they need another digest. */
-	bool is_repeated;
+	/* The deadline of the task's last wait, or 0 if it was never given back. Its hooks run again
+	 * after each wait, so they need another digest. */
+	uint64_t wait_due_us;
 };
 
 /* What the worker gives the launcher with LAUNCHER_PROLOG and LAUNCHER_EPILOG. */

@@ -10,7 +10,7 @@
 
 #define EXIT_POLL_US UINT64_C(100000)
 #define DOWN_MAX_US  UINT64_C(3000000)
-/* A task waits only once, so it has to have started before its agent stops again. */
+/* A stop can still cost an attempt while a new agent first attaches, or replaces its keeper. */
 #define PAUSE_US UINT64_C(5000000)
 
 static uint64_t resumed_count;
@@ -90,7 +90,7 @@ void restarts_happen(struct sim *s, const struct happening *what)
 	const uint64_t down_us = rng_below(&restarts->rng, DOWN_MAX_US);
 
 	sim_later(s, down_us, (struct happening){.kind = HAPPEN_START, .host = h->index});
-	restarts->next_us = s->now_us + down_us + PAUSE_US;
+	restarts->next_us = s->now_us + down_us + (restarts->is_only_fault ? PAUSE_US : 0);
 }
 
 static bool has_result(const struct job *job, uint32_t task_count)

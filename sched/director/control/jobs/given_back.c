@@ -58,8 +58,10 @@ static bool should_wait(const struct job_entry *entry, const struct job *task, i
 	if (worker->boot != entry->worker_boot) /* it has restarted */
 		return code == REFUSAL_WORKER_FAULT || code == REFUSAL_UNSTARTED;
 	const bool is_stopping = worker->restarting || (worker->slots == 0 && !worker->unhealthy);
+	const bool may_await_repair =
+		!job_restarts_when_lost(task) && !gang_task_was_given_back(task);
 
-	return code == REFUSAL_WORKER_FAULT && (is_stopping || !job_restarts_when_lost(task));
+	return code == REFUSAL_WORKER_FAULT && (is_stopping || may_await_repair);
 }
 
 struct pending_batch *given_back_begin_wait(struct director *d, struct job_entry *entry,
@@ -73,7 +75,7 @@ struct pending_batch *given_back_begin_wait(struct director *d, struct job_entry
 	/* Such tasks wait for each other, so the job can start again at no cost. */
 	if (entry->resolves_image || gang_script_awaits_tasks(task))
 		return NULL;
-	if (gang_task_was_given_back(task) || !should_wait(entry, task, code))
+	if (!should_wait(entry, task, code))
 		return NULL;
 	if (!schema_upgrade_reached(d, SCHEMA_UNSTARTED_TASKS) ||
 	    txn_read_job(d, entry->parent, &job) != OK)

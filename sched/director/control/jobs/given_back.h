@@ -2,8 +2,9 @@
  *
  * The other tasks may have started, so ending the attempt would run them twice, or fail the job. If
  * the agent is restarting, or the job may not run twice, the task therefore stays assigned and is
- * sent again once its worker takes jobs. Each task waits once in an attempt, for at most the time
- * that an agent has for a restart. After that its refusal takes effect.
+ * sent again once its worker takes jobs. A task waits for each restart of its agent, but for a fault
+ * only if it has not waited before. Each wait lasts at most the time that an agent has for a restart.
+ * After that the refusal takes effect.
  *
  *     refusal -> commit GANG_BOOT_NONE -> acknowledge -> an inventory without the task
  *             -> commit the boot of that agent -> assignment

@@ -123,7 +123,8 @@ void launch_tickets_attach_hooks(struct director *d, const struct worker_entry *
 	struct hook_job described = {.attempt = assignment->attempt,
 				     .number = job_numbers_of(d, job),
 				     .resources = assignment->resources,
-				     .is_repeated = gang_task_was_given_back(job)};
+				     .wait_due_us =
+					     gang_task_was_given_back(job) ? job->due_us : 0};
 	struct launch_ticket launch = {0}, ticket = {0};
 
 	memcpy(described.owner, assignment->owner, sizeof(described.owner));

@@ -147,7 +147,21 @@ static void task_that_was_sent_again_can_be_lost(void **state)
 	assert_int_equal(w->worker[0].begun, 1);
 }
 
-static void task_waits_only_once(void **state)
+static void task_waits_for_each_restart(void **state)
+{
+	struct world *w = world_with_waiting_task(state, ON_LOST_FAIL);
+
+	for (int i = 0; i < 3; i++) {
+		start_agent(w, 0);
+		stop_and_give_back(w, 0);
+		advance(w, SECOND);
+		assert_int_equal(the_job(w)->state, JOB_EXECUTING);
+	}
+	start_agent(w, 0);
+	expect_one_run(w);
+}
+
+static void task_does_not_wait_again_for_a_fault(void **state)
 {
 	struct world *w = world_with_waiting_task(state, ON_LOST_FAIL);
 
@@ -212,7 +226,8 @@ int main(void)
 		trace_test(restarted_agent_gets_the_secrets_again),
 		trace_test(delayed_refusal_does_not_end_the_task),
 		trace_test(task_that_was_sent_again_can_be_lost),
-		trace_test(task_waits_only_once),
+		trace_test(task_waits_for_each_restart),
+		trace_test(task_does_not_wait_again_for_a_fault),
 		trace_test(wait_ends_if_the_agent_stays_away),
 		trace_test(cancellation_does_not_wait_for_the_agent),
 		trace_test(failure_during_the_wait_costs_no_retry),
