@@ -19,6 +19,11 @@ bool report_damage(const char *what, const uint8_t *hash)
 	return false;
 }
 
+void report_hold(void (*await)(void))
+{
+	(void)await;
+}
+
 bool report(const char *format, ...)
 {
 	(void)format;
