@@ -22,6 +22,7 @@ def measure(site):
     names = {Path(f"/proc/{node.process.pid}/ns/net").readlink(): node.name for node in nodes}
     sample = {quantity: collections.Counter() for quantity in SLACK}
     sample["pid"] = {node.name: node.process.pid for node in nodes}
+    sample["replicas"] = [node.name for node in site.workers if (node.data / "witan/worker/store").exists()]
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             name = names.get((process / "ns/net").readlink())
@@ -37,15 +38,22 @@ def measure(site):
     return sample
 
 
-def growing(samples, quantities):
+def is_growing(samples, quantity, node):
     """The first third of the samples is the warm-up. A node that has restarted opens its connections anew,
     on demand, so its descriptors may return to their level in the first third."""
     third = len(samples) // 3
+    values = [sample[quantity][node] for sample in samples]
+    level = statistics.median(values[third:-third])
+    if quantity == "descriptors" and len({sample["pid"][node] for sample in samples}) > 1:
+        level = max(level, statistics.median(values[:third]))
+    return statistics.median(values[-third:]) > level + SLACK[quantity]
+
+
+def growing(samples, quantities):
+    """A worker that was once asked to vote keeps its replica, so the samples before and after that are judged apart."""
     for quantity in quantities:
         for node in samples[0][quantity]:
-            values = [sample[quantity][node] for sample in samples]
-            level = statistics.median(values[third:-third])
-            if quantity == "descriptors" and len({sample["pid"][node] for sample in samples}) > 1:
-                level = max(level, statistics.median(values[:third]))
-            if statistics.median(values[-third:]) > level + SLACK[quantity]:
-                yield f"{quantity} of {node}: {values}"
+            before = [sample for sample in samples if node not in sample["replicas"]]
+            after = [sample for sample in samples if node in sample["replicas"]]
+            if any(len(part) >= 3 and is_growing(part, quantity, node) for part in (before, after)):
+                yield f"{quantity} of {node}: {[sample[quantity][node] for sample in samples]}"
