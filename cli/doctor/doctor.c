@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cli/base/agent_dir.h"
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
 #include "core/proto/node_info.h"
@@ -67,7 +66,7 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;
-	d.is_agent = agent_dir_is_selected(config);
+	d.is_agent = doctor_node_is_agent(&d);
 	d.install.has_systemd &= !d.is_agent;
 	run_checks(&d);
 	code = findings_finish(&d.findings);

@@ -29,7 +29,7 @@ struct doctor {
 	const char *unit;            /* the systemd unit: node_role_name() */
 
 	/* The local node. */
-	bool node_running; /* something listens on its socket */
+	bool node_running; /* something listens on its socket, or has its data directory */
 	bool node_responds;
 	struct client client; /* open if `node_responds` */
 	struct id id;
@@ -95,6 +95,11 @@ void doctor_check_cluster(struct doctor *d);
 MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct bytes *body);
 /* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
+
+/* Whether the settings name the node of a `witan agent`. Needs d->install. */
+bool doctor_node_is_agent(const struct doctor *d);
+/* The remedy for a node that is not running. */
+void doctor_start_advice(const struct doctor *d, char out[FINDING_MAX]);
 
 struct remedy_text {
 	char s[64];

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/doctor/data_lock.h"
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/address.h"
@@ -209,6 +210,27 @@ static void check_node_status(struct doctor *d, struct bytes status)
 	}
 }
 
+static void report_missing_socket(struct doctor *d)
+{
+	const uint32_t holder = data_lock_holder(d->install.data_dir);
+	char fix[FINDING_MAX];
+
+	d->node_running = holder != 0;
+	if (holder) {
+		snprintf(fix, sizeof(fix),
+			 "try again in a moment; if this lasts, check the `socket` setting, and %s",
+			 doctor_log_command(d).s);
+		finding_failed(&d->findings, "node", fix,
+			       "starting or stopping: process %u has the data directory, but the "
+			       "local socket is closed",
+			       holder);
+		return;
+	}
+	doctor_start_advice(d, fix);
+	finding_failed(&d->findings, "node", fix, "not running%s",
+		       addr_is_none(d->local_addr) ? ", or waiting for an address" : "");
+}
+
 static void check_node(struct doctor *d)
 {
 	struct findings *f = &d->findings;
@@ -232,16 +254,7 @@ static void check_node(struct doctor *d)
 			       finding_split_fix(d->client.error, fix_permission_denied()),
 			       "local socket: %s", d->client.error);
 	} else {
-		if (d->is_agent)
-			snprintf(fix, sizeof(fix), "start `witan agent` again");
-		else if (d->install.has_systemd)
-			snprintf(fix, sizeof(fix), "sudo systemctl start %s; journalctl -u %s",
-				 d->unit, d->unit);
-		else
-			snprintf(fix, sizeof(fix), "witan %s --config=%s", d->unit,
-				 d->install.config_path);
-		finding_failed(f, "node", fix, "not running%s",
-			       addr_is_none(d->local_addr) ? ", or waiting for an address" : "");
+		report_missing_socket(d);
 	}
 	if (!d->node_responds)
 		client_close(&d->client);
@@ -272,12 +285,21 @@ bool doctor_check_named_node(struct doctor *d)
 
 /* --- Ports --- */
 
+/* A node locks its data directory before it binds a port, and unlocks it last. It may do either
+ * while we look, so the lock is tested on both sides of the port. */
+static bool is_taken_by_other_program(const struct doctor *d, int type, uint16_t port)
+{
+	return !data_lock_holder(d->install.data_dir) &&
+	       !port_is_free(type, addr_with_port(d->local_addr, port)) &&
+	       !data_lock_holder(d->install.data_dir);
+}
+
 static bool check_port(struct doctor *d, int type, uint16_t port)
 {
 	const char *protocol = type == SOCK_STREAM ? "tcp" : "udp";
 	char check[32], fix[96];
 
-	if (port_is_free(type, addr_with_port(d->local_addr, port)))
+	if (!is_taken_by_other_program(d, type, port))
 		return true;
 	snprintf(check, sizeof(check), "port %u %s", port, protocol);
 	snprintf(fix, sizeof(fix),
@@ -309,7 +331,8 @@ static void check_ports(struct doctor *d)
 		all_free = check_port(d, SOCK_DGRAM, port) && all_free;
 	}
 	if (all_free)
-		finding_ok(&d->findings, "ports", "free");
+		finding_ok(&d->findings, "ports", "%s",
+			   data_lock_holder(d->install.data_dir) ? "held by the node" : "free");
 }
 
 void doctor_check_local(struct doctor *d)

@@ -1,0 +1,74 @@
+/* How to start the node that doctor has checked. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/base/agent_dir.h"
+#include "cli/base/files.h"
+#include "cli/base/shell_word.h"
+#include "cli/doctor/internal.h"
+#include "core/base/text.h"
+#include "sched/store/embedded/embedded.h"
+
+static bool has_file(const struct doctor *d, const char *name)
+{
+	char path[PATH_MAX + 32];
+
+	snprintf(path, sizeof(path), "%s/%s", d->install.data_dir, name);
+	return file_exists(path);
+}
+
+bool doctor_node_is_agent(const struct doctor *d)
+{
+	const struct config *config = d->config;
+
+	if (agent_dir_is_selected(config))
+		return true;
+	/* Apart from an agent, only a node with an invite_file keeps its key in its data directory. */
+	return config->origin[SETTING_data_dir] > ORIGIN_FILE && !config->config[0] &&
+	       config->origin[SETTING_role] <= ORIGIN_FILE && !config->invite_file[0] &&
+	       has_file(d, "keyring") &&
+	       (has_file(d, FOUNDED_MARKER_FILE) || has_file(d, WORKER_MARKER_FILE));
+}
+
+static bool is_started_by_unit(const struct doctor *d)
+{
+	char default_dir[64];
+
+	snprintf(default_dir, sizeof(default_dir), "/var/lib/witan/%s", d->unit);
+	return install_is_used_by_units(&d->install) &&
+	       (d->config->origin[SETTING_data_dir] <= ORIGIN_FILE ||
+		strcmp(d->install.data_dir, default_dir) == 0);
+}
+
+/* Doctor is given the same flags as the node. */
+static void append_flags(const struct config *config, char out[FINDING_MAX])
+{
+	for (enum setting_id id = 0; id < SETTING_COUNT; id++) {
+		const struct setting *setting = config_setting(id);
+		char value[FINDING_MAX];
+
+		if (config->origin[id] != ORIGIN_FLAG || id == SETTING_role || id == SETTING_config)
+			continue;
+		const bool is_shown = !(setting->flags & SECRET) &&
+				      config_get(config, setting->name, value, sizeof(value)) == OK;
+
+		text_append(out, FINDING_MAX, " --%s=%s", setting->name,
+			    is_shown ? shell_word(value).s : "...");
+	}
+}
+
+void doctor_start_advice(const struct doctor *d, char out[FINDING_MAX])
+{
+	if (agent_dir_is_selected(d->config)) {
+		snprintf(out, FINDING_MAX, "start `witan agent` again");
+	} else if (is_started_by_unit(d)) {
+		snprintf(out, FINDING_MAX, "sudo systemctl start %s; journalctl -u %s", d->unit,
+			 d->unit);
+	} else {
+		snprintf(out, FINDING_MAX, "witan %s", d->is_agent ? "agent" : d->unit);
+		if (!d->is_agent && d->config->path[0])
+			text_append(out, FINDING_MAX, " --config=%s",
+				    shell_word(d->config->path).s);
+		append_flags(d->config, out);
+	}
+}
