@@ -4,6 +4,7 @@
  * This is not stored. A new director plans these jobs again. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/base/id.h"
@@ -16,6 +17,7 @@ struct postponed_start {
 	struct id job;         /* for an element, its array */
 	uint64_t stamp;        /* the place in the queue that it had */
 	uint32_t nodes;
+	bool awaits_room;   /* that preemptible jobs still have */
 	struct id *workers; /* owned; one for each node */
 };
 

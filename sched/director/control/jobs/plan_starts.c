@@ -169,6 +169,7 @@ static void postpone(const struct starter *s, const struct plan_start *start)
 		.job = start->job->id,
 		.stamp = start->stamp,
 		.nodes = start->nodes,
+		.awaits_room = start->awaits_room,
 		.workers = must_calloc(start->nodes, sizeof(struct id))};
 
 	for (uint32_t i = 0; i < start->nodes; i++)

@@ -8,6 +8,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/base/text.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/jobs/plan_request.h"
@@ -60,6 +61,34 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 		 worker ? worker_entry_name(worker, name) : "",
 		 obstacle ? obstacle : "available; the job starts next");
 	return out;
+}
+
+/* NULL unless the job has had its turn, and waits only for preemptible jobs to exit. */
+static const char *preempting_reason(const struct director *d, const struct job_entry *entry,
+				     char out[REASON_TEXT_MAX])
+{
+	const struct postponed_starts *postponed = &d->jobs.fair_queue.postponed;
+	char name[NAME_MAX_LEN + 1];
+
+	if (entry->flow->postponed_count == 0)
+		return NULL;
+	for (uint32_t i = 0; i < postponed->count; i++) {
+		const struct postponed_start *start = &postponed->items[i];
+
+		if (start->flow != entry->flow || !id_equal(start->job, entry->id))
+			continue;
+		const struct worker_entry *worker =
+			worker_table_find(&d->workers, start->workers[0]);
+
+		if (!start->awaits_room || !worker)
+			continue;
+		snprintf(out, REASON_TEXT_MAX, "room is being made for it on %s",
+			 worker_entry_name(worker, name));
+		if (start->nodes > 1)
+			text_append(out, REASON_TEXT_MAX, " and %u more", start->nodes - 1);
+		return out;
+	}
+	return NULL;
 }
 
 /* The reason describes only the job's fewest nodes. */
@@ -162,6 +191,8 @@ const char *wait_reason_queued(const struct director *d, const struct job_entry 
 	}
 	if (d->failover.holding)
 		return role_held_text(&d->failover.held, out);
+	if (failover_may_assign(d) && preempting_reason(d, entry, out))
+		return out;
 	const struct window *window = find_holding_window(d, entry);
 
 	if (window)

@@ -85,8 +85,11 @@ static void job_stays_on_the_worker_where_it_has_preempted(void **state)
 	w->worker[0].mute = true;
 	const struct job_entry *job = SUBMIT(BOB, .timeout_ms = MINUTE_MS);
 
+	assert_true(says(why(w, job), "room is being made for it on w0"));
 	report_exit(w, other, 0);
 	assert_int_equal(job->state, JOB_QUEUED);
+	assert_false(says(why(w, job), "waiting for its turn"));
+	assert_true(says(why(w, job), "room is being made for it on w0"));
 	report_exit(w, victim, 143);
 	assert_true(id_equal(job->worker_id, w->worker[0].id));
 }
