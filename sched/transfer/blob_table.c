@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/transfer/limits.h"
 
@@ -118,13 +119,18 @@ static int compare_value(const void *left, const void *right)
 	return id_cmp(key_of(&a->id), key_of(&b->id));
 }
 
-static bool fits(const struct blob_table *table, uint64_t bytes, uint32_t count)
+static bool fits(const struct blob_table *table, uint64_t limit, uint64_t bytes, uint32_t count)
 {
-	return table->bytes + bytes <= table->quota && table->count + count <= BLOBS_MAX;
+	return table->bytes + bytes <= limit && table->count + count <= BLOBS_MAX;
 }
 
+/* Does nothing unless `bytes` more would exceed the limit. */
 static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
 {
+	const uint64_t limit = min_u64(table->quota, table->disk_limit / 2);
+
+	if (fits(table, limit, bytes, 1))
+		return;
 	struct blob *victims = grow_resize(NULL, table->count + 1, sizeof(*victims));
 	uint32_t count = 0;
 
@@ -133,7 +139,7 @@ static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbo
 			victims[count++] = table->blobs[i];
 	qsort(victims, count, sizeof(*victims), compare_value);
 	for (uint32_t i = 0; i < count && i < REMOVALS_MAX; i++) {
-		if (fits(table, bytes + table->quota / EVICT_AHEAD_DIVISOR,
+		if (fits(table, limit, bytes + limit / EVICT_AHEAD_DIVISOR,
 			 BLOBS_MAX / EVICT_AHEAD_DIVISOR))
 			break;
 		blob_table_remove(table, &victims[i].id, outbox);
@@ -143,15 +149,25 @@ static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbo
 
 bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes)
 {
-	return bytes == 0 || table->quota < table->disk_limit ||
-	       table->bytes + bytes <= table->disk_limit;
+	uint64_t needed = table->bytes + bytes;
+
+	if (bytes == 0 || table->quota < table->disk_limit)
+		return true;
+	for (uint32_t i = 0; i < table->count && needed > table->disk_limit; i++)
+		if (is_evictable(table, &table->blobs[i]))
+			needed -= table->blobs[i].id.size;
+	return needed <= table->disk_limit;
+}
+
+void blob_table_trim(struct blob_table *table, struct outbox *outbox)
+{
+	evict(table, 0, outbox);
 }
 
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
 {
-	if (!fits(table, bytes, 1))
-		evict(table, bytes, outbox);
-	if (!fits(table, bytes, 1))
+	evict(table, bytes, outbox);
+	if (!fits(table, table->quota, bytes, 1))
 		return false;
 	table->bytes += bytes;
 	return true;
@@ -176,5 +192,5 @@ void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox
 		    blob.used_us + BLOB_EXPIRY_US < now_us)
 			blob_table_remove(table, &blob.id, outbox);
 	}
-	(void)blob_table_reserve(table, 0, outbox);
+	blob_table_trim(table, outbox);
 }

@@ -54,9 +54,11 @@ struct blob *blob_table_find(const struct blob_table *table, const struct blob_i
 void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us);
 /* Forget the blob, if it is known, and delete its file. */
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox);
-/* Whether `bytes` more fit on the disk, after any eviction for the quota. */
+/* Whether `bytes` more fit on the disk, once all that may be evicted is gone. */
 bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
 /* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
+/* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs. */
+void blob_table_trim(struct blob_table *table, struct outbox *outbox);
 /* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox);

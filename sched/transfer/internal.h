@@ -52,6 +52,7 @@ struct transfer {
 	uint64_t marker_token, next_marker_us; /* see cache.c */
 	bool turn_again;  /* a task has ended, which its callers have yet to see */
 	uint64_t version; /* changes with every step and turn */
+	bool has_new_disk_limit;
 	struct scan scan;
 	/* For transfer_want_input(): a blob that no scheduler has, and the message about it. */
 	struct blob_id lost_blob;

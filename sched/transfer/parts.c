@@ -54,10 +54,17 @@ static uint64_t missing_bytes(const struct transfer *t, const struct part_list *
 	return bytes;
 }
 
-/* Half an upload would only take the space that running jobs need. */
-static bool fits_disk(const struct transfer *t, const struct blob_id *root,
-		      const struct part_list *list)
+static void mark_used(struct blob *blob, void *context)
 {
+	const struct transfer *t = context;
+
+	blob->used_us = t->now_us;
+}
+
+/* Half an upload would only take the space that running jobs need. */
+static bool fits_disk(struct transfer *t, const struct blob_id *root, const struct part_list *list)
+{
+	parts_for_each(t, root, mark_used, t); /* evicting its own parts makes no room for it */
 	return blob_table_fits_disk(&t->table, root->parts_size) ||
 	       blob_table_fits_disk(&t->table, missing_bytes(t, list));
 }

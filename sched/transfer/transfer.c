@@ -126,6 +126,10 @@ void transfer_turn(struct transfer *t, uint64_t now_us, struct outbox *outbox)
 	input_bundles_turn(t);
 	scan_turn(t);
 	blob_fetches_turn(t);
+	/* Only here have the attempts marked what they need. */
+	if (t->has_new_disk_limit)
+		blob_table_trim(&t->table, outbox);
+	t->has_new_disk_limit = false;
 	release_unused(t);
 	t->version++;
 	if (now_us >= t->next_collect_us) {
@@ -194,6 +198,7 @@ const char *transfer_lost_input(struct transfer *t)
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes)
 {
 	t->table.disk_limit = t->table.bytes + bytes;
+	t->has_new_disk_limit = true;
 }
 
 static void mark_suspect(struct blob *blob, void *context)
