@@ -70,6 +70,8 @@ struct blob_request {
 	bool is_early;    /* for a copy: more parts follow, so BLOB_READY need not mean durable */
 	bool is_strict;   /* for a read: the reader has a wrong pack, and wants no other */
 	bool knows_heads; /* for a backup's read of a root whose packs have heads */
+	uint64_t
+		search_age_us; /* for RPC_BLOB_RECEIVE: older failures do not count; 0 if unknown */
 };
 
 MUST_USE enum err blob_request_encode(const struct blob_request *request, struct buffer *out);

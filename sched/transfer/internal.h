@@ -49,10 +49,12 @@ struct transfer {
 	uint64_t next_collect_us;
 	uint64_t leader_since_us; /* UINT64_MAX while no leader is known */
 	uint64_t disk_failed_until_us;
+	uint64_t search_started_us
+		[SEARCHES_MAX];                /* see redirect.c; by a hash of the uid; 0 if none */
 	uint64_t marker_token, next_marker_us; /* see cache.c */
+	bool has_new_disk_limit;
 	bool turn_again;  /* a task has ended, which its callers have yet to see */
 	uint64_t version; /* changes with every step and turn */
-	bool has_new_disk_limit;
 	struct scan scan;
 	/* For transfer_want_input(): a blob that no scheduler has, and the message about it. */
 	struct blob_id lost_blob;
@@ -186,6 +188,11 @@ uint64_t early_copies_deadline_us(const struct transfer *t);
 /* --- redirect.c: where an upload goes --- */
 void redirects_begin_upload(struct transfer *t, const struct caller *caller,
 			    const struct rpc_request *request);
+/* The owner's upload is stored or has failed, so that the next one asks every scheduler again. */
+void redirects_end_search(struct transfer *t, uint32_t uid);
+/* For RPC_BLOB_RECEIVE. */
+void redirects_receive(struct transfer *t, const struct caller *caller,
+		       const struct blob_request *args);
 void redirects_step(struct transfer *t, const struct event *event);
 void redirects_turn(struct transfer *t);
 uint64_t redirects_deadline_us(const struct transfer *t);

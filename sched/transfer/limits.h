@@ -23,8 +23,10 @@
 #define STAGED_MAX      128u
 #define STAGING_IDLE_US (5 * SECOND_US)
 
-/* After a failed write, a scheduler takes uploads only as a last resort for this long. */
+/* After a failed write, the director takes uploads only as a last resort for this long. */
 #define DISK_FAILED_US (60 * SECOND_US)
+/* Owners whose searches for another scheduler are kept apart. */
+#define SEARCHES_MAX 16u
 /* For another scheduler to open such an upload. A client waits 15 s for all of them. */
 #define REDIRECT_TIMEOUT_US (3 * SECOND_US)
 

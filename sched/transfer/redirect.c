@@ -1,4 +1,7 @@
-/* A director whose disk has failed opens new uploads on another scheduler. */
+/* A director whose disk has failed opens new uploads on another scheduler.
+ *
+ * The client starts over after each failed write. Together these tries are a search, in which every
+ * scheduler gets one: it declines only if a write of its own has failed since the search began. */
 #include "core/base/grow.h"
 #include "sched/transfer/internal.h"
 
@@ -10,10 +13,38 @@ struct redirect {
 	bool forwarded;
 };
 
+static uint64_t search_age_us(struct transfer *t, uint32_t uid)
+{
+	uint64_t *started_us = &t->search_started_us[uid % SEARCHES_MAX];
+
+	if (*started_us == 0)
+		*started_us = t->now_us;
+	return max_u64(t->now_us - *started_us, 1);
+}
+
+void redirects_end_search(struct transfer *t, uint32_t uid)
+{
+	t->search_started_us[uid % SEARCHES_MAX] = 0;
+}
+
+void redirects_receive(struct transfer *t, const struct caller *caller,
+		       const struct blob_request *args)
+{
+	const bool has_failed = t->now_us < t->disk_failed_until_us;
+	const uint64_t failure_age_us = t->now_us + DISK_FAILED_US - t->disk_failed_until_us;
+
+	if (has_failed && (args->search_age_us == 0 || failure_age_us < args->search_age_us))
+		caller_respond(caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
+	else
+		uploads_begin(t, caller,
+			      (struct upload_options){.uid = args->id.uid, .forwarded = true});
+}
+
 /* If no scheduler accepts, the director tries its own disk, which may have room again. */
 static void try_next_peer(struct transfer *t, struct redirect *r)
 {
-	const struct blob_request args = {.id = {.uid = r->uid, .size = 1}};
+	const struct blob_request args = {.id = {.uid = r->uid, .size = 1},
+					  .search_age_us = search_age_us(t, r->uid)};
 
 	if (peer_round_next(t, &r->round)) {
 		r->request_id = ++t->last_serial;
@@ -21,6 +52,7 @@ static void try_next_peer(struct transfer *t, struct redirect *r)
 		peer_round_send(&r->round, RPC_BLOB_RECEIVE, r->request_id, &args, t->outbox);
 		return;
 	}
+	redirects_end_search(t, r->uid);
 	uploads_begin(t, &r->caller,
 		      (struct upload_options){
 			      .uid = r->uid, .forwarded = r->forwarded, .is_last_resort = true});

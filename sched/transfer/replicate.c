@@ -246,6 +246,9 @@ static bool answer_poll(struct transfer *t, const struct blob_poll *poll)
 
 	if (status.state == BLOB_PENDING && t->now_us < poll->deadline_us)
 		return false;
+	if (poll->replicated &&
+	    (status.state == BLOB_READY || blob_state_is_storage_failure(status.state)))
+		redirects_end_search(t, poll->id.uid);
 	if (poll->replicated && blob_state_is_storage_failure(status.state))
 		caller_send_failure(&poll->caller, status.state, schedulers_name(t, replica.node),
 				    t->outbox);

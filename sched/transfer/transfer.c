@@ -295,11 +295,8 @@ static void handle_blob_request(struct transfer *t, const struct event *event,
 			      t->outbox);
 	} else if (request->method == RPC_BLOB_COPY) {
 		replicas_poll(t, &caller, &args, false);
-	} else if (t->now_us < t->disk_failed_until_us) {
-		caller_respond(&caller, blob_state_error(BLOB_DISK_FAILED), t->outbox);
 	} else {
-		uploads_begin(t, &caller,
-			      (struct upload_options){.uid = args.id.uid, .forwarded = true});
+		redirects_receive(t, &caller, &args);
 	}
 }
 
