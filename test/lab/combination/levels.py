@@ -38,22 +38,25 @@ def measure(site):
     return sample
 
 
-def is_growing(samples, quantity, node):
-    """The first third of the samples is the warm-up. A node that has restarted opens its connections anew,
-    on demand, so its descriptors may return to their level in the first third."""
-    third = len(samples) // 3
-    values = [sample[quantity][node] for sample in samples]
-    level = statistics.median(values[third:-third])
-    if quantity == "descriptors" and len({sample["pid"][node] for sample in samples}) > 1:
-        level = max(level, statistics.median(values[:third]))
-    return statistics.median(values[-third:]) > level + SLACK[quantity]
+def series(samples, quantity, node):
+    """A worker that was once asked to vote keeps its replica. What it gains in that one round does not count."""
+    values, step = [], 0
+    for previous, sample in zip([samples[0], *samples], samples):
+        if node in sample["replicas"] and node not in previous["replicas"]:
+            step = max(step, sample[quantity][node] - previous[quantity][node])
+        values.append(sample[quantity][node] - step)
+    return values
 
 
 def growing(samples, quantities):
-    """A worker that was once asked to vote keeps its replica, so the samples before and after that are judged apart."""
+    """The first third of the samples is the warm-up. A node that has restarted opens its connections anew,
+    on demand, so its descriptors may return to their level in the first third."""
+    third = len(samples) // 3
     for quantity in quantities:
         for node in samples[0][quantity]:
-            before = [sample for sample in samples if node not in sample["replicas"]]
-            after = [sample for sample in samples if node in sample["replicas"]]
-            if any(len(part) >= 3 and is_growing(part, quantity, node) for part in (before, after)):
+            values = series(samples, quantity, node)
+            level = statistics.median(values[third:-third])
+            if quantity == "descriptors" and len({sample["pid"][node] for sample in samples}) > 1:
+                level = max(level, statistics.median(values[:third]))
+            if statistics.median(values[-third:]) > level + SLACK[quantity]:
                 yield f"{quantity} of {node}: {[sample[quantity][node] for sample in samples]}"
