@@ -132,6 +132,11 @@ static struct copy_outcome look_up_copy(void *context, const struct copy_task *t
 	return outcome;
 }
 
+static void keep_input(void *context, const struct job_files *files)
+{
+	transfer_keep_input(context, files);
+}
+
 void node_files_turn(struct node *n)
 {
 	struct job_files suspect;
@@ -139,8 +144,10 @@ void node_files_turn(struct node *n)
 	uint64_t room;
 
 	/* A scheduler's files are no cache, so it stores them for as long as it can. */
-	if (n->worker && !n->director && worker_take_input_room(n->worker, &room))
+	if (n->worker && !n->director && worker_take_input_room(n->worker, &room)) {
 		transfer_set_disk_room(n->transfer, room);
+		worker_visit_used_inputs(n->worker, keep_input, n->transfer);
+	}
 	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
 		transfer_suspect_input(n->transfer, &suspect);
 	while (n->director && director_take_suspect_upload(n->director, &upload))

@@ -87,7 +87,7 @@ static void load_name(void *context, const char *name)
 void blob_table_init(struct blob_table *table, uint64_t quota, const struct disk_reader *disk,
 		     uint64_t now_us)
 {
-	*table = (struct blob_table){.quota = quota, .disk_limit = UINT64_MAX};
+	*table = (struct blob_table){.quota = quota, .disk_limit = UINT64_MAX, .disk_serial = 1};
 	id_map_init(&table->by_key, BLOBS_MAX + UPLOADS_MAX + TASKS_MAX + 2 * STAGED_MAX);
 	buffer_init(&table->leftovers, INPUT_MAX);
 	/* Whatever cannot be listed is fetched again. */
@@ -124,7 +124,8 @@ static bool fits(const struct blob_table *table, uint64_t limit, uint64_t bytes,
 	return table->bytes + bytes <= limit && table->count + count <= BLOBS_MAX;
 }
 
-/* Does nothing unless `bytes` more would exceed the limit. */
+/* Does nothing unless `bytes` more would exceed the limit. Running attempts have their files open,
+ * so their input can make room for new input. */
 static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
 {
 	const uint64_t limit = min_u64(table->quota, table->disk_limit / 2);
@@ -135,7 +136,8 @@ static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbo
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < table->count; i++)
-		if (is_evictable(table, &table->blobs[i]))
+		if (is_evictable(table, &table->blobs[i]) &&
+		    (bytes > 0 || table->blobs[i].kept_serial != table->disk_serial))
 			victims[count++] = table->blobs[i];
 	qsort(victims, count, sizeof(*victims), compare_value);
 	for (uint32_t i = 0; i < count && i < REMOVALS_MAX; i++) {

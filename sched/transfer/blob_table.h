@@ -12,6 +12,7 @@ struct blob {
 	enum blob_need need;      /* by the last scan, or more by the current one */
 	enum blob_need next_need; /* by the current scan */
 	uint64_t used_us;
+	uint64_t kept_serial;        /* the last `disk_serial` at which a running attempt had it */
 	uint64_t checked_until_us;   /* its file is assumed to exist */
 	uint64_t confirmed_until_us; /* jobs may refer to it */
 	uint64_t verified_us;        /* when its content last matched its id; 0 if unknown */
@@ -37,6 +38,7 @@ struct blob_table {
 	struct id_map by_key;
 	uint64_t quota;
 	uint64_t disk_limit;       /* the most that the disk has room for; UINT64_MAX if unknown */
+	uint64_t disk_serial;      /* counts the values of `disk_limit`, from 1 */
 	uint64_t bytes;            /* stored and reserved */
 	uint64_t protect_since_us; /* blobs used at or after this time are not evicted */
 	bool is_cache;             /* nothing is synced; never on a scheduler */
@@ -58,7 +60,8 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
 /* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
 bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
-/* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs. */
+/* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs.
+ * The input of running attempts stays, because the next element of their array would fetch it again. */
 void blob_table_trim(struct blob_table *table, struct outbox *outbox);
 /* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox);

@@ -198,7 +198,29 @@ const char *transfer_lost_input(struct transfer *t)
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes)
 {
 	t->table.disk_limit = t->table.bytes + bytes;
+	t->table.disk_serial++;
 	t->has_new_disk_limit = true;
+}
+
+static void for_each_input_blob(struct transfer *t, const struct job_files *files,
+				void (*visit)(struct blob *blob, void *context))
+{
+	parts_for_each(t, &files->inputs.bundle, visit, &t->table);
+	parts_for_each(t, &files->upload, visit, &t->table);
+	parts_for_each(t, &files->input, visit, &t->table);
+	parts_for_each(t, &files->checkpoint.blob, visit, &t->table);
+}
+
+static void mark_kept(struct blob *blob, void *context)
+{
+	const struct blob_table *table = context;
+
+	blob->kept_serial = table->disk_serial;
+}
+
+void transfer_keep_input(struct transfer *t, const struct job_files *files)
+{
+	for_each_input_blob(t, files, mark_kept);
 }
 
 static void mark_suspect(struct blob *blob, void *context)
@@ -209,10 +231,7 @@ static void mark_suspect(struct blob *blob, void *context)
 
 void transfer_suspect_input(struct transfer *t, const struct job_files *files)
 {
-	parts_for_each(t, &files->inputs.bundle, mark_suspect, NULL);
-	parts_for_each(t, &files->upload, mark_suspect, NULL);
-	parts_for_each(t, &files->input, mark_suspect, NULL);
-	parts_for_each(t, &files->checkpoint.blob, mark_suspect, NULL);
+	for_each_input_blob(t, files, mark_suspect);
 	t->version++;
 }
 

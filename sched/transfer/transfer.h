@@ -65,6 +65,8 @@ bool transfer_has_any_blob(const struct transfer *t);
 
 /* Stored files may grow by this much from now on. */
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes);
+/* Until the next call of the above, this input is evicted only to make room for other input. */
+void transfer_keep_input(struct transfer *t, const struct job_files *files);
 
 /* An attempt may have failed on damaged input: hash it again before its next use. */
 void transfer_suspect_input(struct transfer *t, const struct job_files *files);

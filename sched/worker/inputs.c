@@ -31,6 +31,18 @@ bool worker_take_suspect_input(struct worker *w, struct job_files *out)
 	return job_files_any(out);
 }
 
+void worker_visit_used_inputs(const struct worker *w,
+			      void (*visit)(void *context, const struct job_files *files),
+			      void *context)
+{
+	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
+		const struct spool_entry *entry = w->spool.entries[i];
+
+		if (spool_entry_is_running(entry) && job_files_any(&entry->input))
+			visit(context, &entry->input);
+	}
+}
+
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox)
 {

@@ -136,6 +136,10 @@ typedef struct input_status input_lookup(void *context, struct id job,
 /* Ask about the uploaded input of each attempt that has yet to start. Call in every turn. */
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox);
+/* Visit the input of each running attempt. */
+void worker_visit_used_inputs(const struct worker *w,
+			      void (*visit)(void *context, const struct job_files *files),
+			      void *context);
 /* How much more input fits on the disk, once after each measurement. */
 bool worker_take_input_room(struct worker *w, uint64_t *bytes);
 /* The input of the latest attempt that ended as if witan-files had failed, once. */
