@@ -66,6 +66,7 @@ void children_read_inotify(struct children *c, uint64_t now_us)
 		struct child *child;
 
 		memcpy(&event, events + offset, sizeof(event));
+		janitor_notify(&c->janitor, event.wd, now_us);
 		if (!(event.mask & (IN_MODIFY | IN_ATTRIB)))
 			continue;
 		LIST_FOREACH (child, &c->running, link) {

@@ -66,7 +66,7 @@ struct self_test children_init_isolation(struct children *c, const struct job_na
 					 const char *data_dir)
 {
 	launcher_set_isolation(c->launcher, ns, data_dir);
-	janitor_init(&c->janitor, ns->fd, data_dir);
+	janitor_init(&c->janitor, ns->fd, c->inotify_fd, data_dir);
 	return self_test_isolation(c->launcher, data_dir);
 }
 

@@ -7,6 +7,7 @@
 #include <linux/capability.h>
 #include <sched.h>
 #include <stdio.h>
+#include <sys/inotify.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -18,8 +19,9 @@
 #include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/owner_table.h"
 
-/* After a job's end. The agent has usually released a shared workdir by then. */
-#define DELAY_US            UINT64_C(1000000)
+/* After a job's end or a rename in the spool, so that one rm serves many jobs. */
+#define DELAY_US UINT64_C(1000000)
+/* In case the spool cannot be watched, or rm has failed. */
 #define IDLE_INTERVAL_US    UINT64_C(60000000)
 #define ATTEMPT_PATTERN     "*.*.*"
 #define AGENT_TRASH_PATTERN ".[!s]*.old" /* not the pool's .stock.N.old */
@@ -37,11 +39,14 @@ static const char *next_match(DIR *directory, const char *pattern)
 	return NULL;
 }
 
-void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_dir)
+void janitor_init(struct janitor *janitor, int namespace_fd, int inotify_fd, const char *data_dir)
 {
 	char path[PATH_MAX];
 
-	*janitor = (struct janitor){.namespace_fd = namespace_fd, .due_us = UINT64_MAX};
+	*janitor = (struct janitor){.namespace_fd = namespace_fd,
+				    .inotify_fd = inotify_fd,
+				    .watch = -1,
+				    .due_us = UINT64_MAX};
 	snprintf(janitor->spool, sizeof(janitor->spool), "%s/spool", data_dir);
 	snprintf(janitor->images, sizeof(janitor->images), "%s/" IMAGE_CACHE_DIRECTORY, data_dir);
 	if (access(janitor->images, F_OK) == 0)
@@ -63,6 +68,12 @@ void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us)
 	janitor->has_trash |= discarded;
 	if (janitor->namespace_fd >= 0 && now_us + DELAY_US < janitor->due_us)
 		janitor->due_us = now_us + DELAY_US;
+}
+
+void janitor_notify(struct janitor *janitor, int watch, uint64_t now_us)
+{
+	if (janitor->watch > 0 && (watch == janitor->watch || watch == -1))
+		janitor_schedule(janitor, false, now_us);
 }
 
 void janitor_schedule_sweep(struct janitor *janitor, uint64_t now_us)
@@ -157,6 +168,10 @@ void janitor_run(struct janitor *janitor, uint64_t now_us)
 	if (now_us < janitor->due_us)
 		return;
 	janitor->due_us = now_us + (janitor->pid != 0 ? DELAY_US : IDLE_INTERVAL_US);
+	/* Before the scan, so that no rename is missed. Every job causes renames, and with one shot
+	 * they wake the keeper only once per DELAY_US. */
+	janitor->watch =
+		inotify_add_watch(janitor->inotify_fd, janitor->spool, IN_MOVED_TO | IN_ONESHOT);
 	if (janitor->pid != 0 || (!janitor->has_trash && !agent_left_trash(janitor)))
 		return;
 	const pid_t pid = fork();

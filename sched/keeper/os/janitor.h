@@ -3,7 +3,8 @@
  *
  * Two kinds of trash collect in the spool: `ATTEMPT/.work.old*` from job_dirs_discard_workdir(), and
  * `.NAME.old`, which the agent has renamed and failed to empty. A child process runs rm on them, so
- * that a large tree does not hold up the keeper.
+ * that a large tree does not hold up the keeper. The agent may release a directory at any time, so
+ * the janitor watches the spool for renames.
  *
  * Another child removes the roots of killed containers, whether or not their jobs were isolated. */
 #pragma once
@@ -16,6 +17,8 @@
 
 struct janitor {
 	int namespace_fd; /* borrowed; -1: no job is isolated */
+	int inotify_fd;   /* borrowed; -1: none */
+	int watch;        /* of the spool; -1: none */
 	pid_t pid;        /* of rm; 0: none */
 	uint64_t due_us;  /* UINT64_MAX until a job has been isolated here */
 	bool has_trash;
@@ -27,9 +30,11 @@ struct janitor {
 };
 
 /* Also discards the private workdirs of an earlier keeper's jobs. */
-void janitor_init(struct janitor *janitor, int namespace_fd, const char *data_dir);
+void janitor_init(struct janitor *janitor, int namespace_fd, int inotify_fd, const char *data_dir);
 /* Call when an isolated job ends. `discarded`: it left such trash. */
 void janitor_schedule(struct janitor *janitor, bool discarded, uint64_t now_us);
+/* Call for each inotify event. A `watch` of -1 means that events were lost. */
+void janitor_notify(struct janitor *janitor, int watch, uint64_t now_us);
 /* Call when a job with an image ends. */
 void janitor_schedule_sweep(struct janitor *janitor, uint64_t now_us);
 uint64_t janitor_deadline_us(const struct janitor *janitor);
