@@ -45,7 +45,8 @@ class Case:
                 (self.folder / name).write_text(text + "\n")
         shutil.copy(Path(__file__).with_name("job.sh"), self.markers)
         warning = (job["warn_signal"] or "TERM") if self.times.warns else "none"
-        orders = [job["ending"], warning, *("yes" if job[name] else "no" for name in ("max_output", "checkpoint"))]
+        flags = (job["max_output"], job["checkpoint"], model.first_steps_must_meet(job))
+        orders = [job["ending"], warning, *("yes" if flag else "no" for flag in flags)]
         (self.markers / "orders").write_text(" ".join(orders) + "\n")
         for rank in model.script_ranks(job):
             path = self.markers / f"release.{rank}"

@@ -5,7 +5,7 @@
 folder=$1 step=$2
 index=${WITAN_INDEX:-0} rank=${RANK:-0}
 key=$index.$step.$rank.$WITAN_ATTEMPT
-read -r ending warning has_filler has_checkpoint <"$folder/orders"
+read -r ending warning has_filler has_checkpoint meets <"$folder/orders"
 umask 0
 
 say() {
@@ -67,6 +67,10 @@ mkdir -p results
 setsid sleep 100000 </dev/null >/dev/null 2>&1 &
 
 if [ "$step" = first ]; then
+	if [ "$meets" = yes ]; then
+		: >"$folder/first.$index"
+		until [ -e "$folder/first.1" ] && [ -e "$folder/first.2" ]; do sleep 0.1; done
+	fi
 	write_result
 	say finished
 	exit 0

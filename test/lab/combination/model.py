@@ -68,6 +68,15 @@ def runs_one_element(job):
     return bool(job["max_parallel"] or (is_array(job) and job["exclusive"] and job["nodes"]))
 
 
+def first_steps_must_meet(job):
+    """Whether the elements' first steps wait for each other, which puts exclusive ones on different workers.
+
+    A later step stays on its first step's worker, where the second element could not pass the one that the lab holds.
+    """
+    is_held = not reasons(INERT, job) and job["ending"] != "timeout"
+    return bool(is_held and job["steps"] and job["exclusive"] and is_array(job) and not runs_one_element(job))
+
+
 def tasks_per_worker(job):
     """A Slurm job has one task of witan's on each node."""
     return 1 if job["route"] == "sbatch" else job["tasks_per_node"] or 1
