@@ -29,8 +29,7 @@
 #include "sched/proto/keeper_protocol.h"
 
 /* Between scans for orphans of ended attempts. */
-#define SWEEP_INTERVAL_US  UINT64_C(200000)
-#define WORKDIR_RELEASE_US UINT64_C(1000000) /* usually, after a job's last step */
+#define SWEEP_INTERVAL_US UINT64_C(200000)
 
 struct children *children_open(const char *user, const char *cgroup, const char **error)
 {
@@ -103,10 +102,12 @@ void children_close(struct children *c)
 		deadline_notice_close(child->notice);
 		part_sender_close(child->parts);
 		usage_sampler_remove(c->sampler, child->probe);
+		free(child->marker);
 		free(child);
 	}
 	for (struct child *child = LIST_FIRST(&c->joining), *next; child != NULL; child = next) {
 		next = LIST_NEXT(child, link);
+		free(child->marker);
 		free(child);
 	}
 	usage_sampler_close(c->sampler);
@@ -129,6 +130,10 @@ static struct child *create_child(const struct spawn_request *spawn)
 			  spawn->max_output);
 	child->isolated = spawn->isolated_owner[0] != '\0';
 	child->shares_workdir = job_dirs_workdir_is_shared(spawn);
+	if (child->shares_workdir && spawn->launch_order.len > 0) {
+		child->marker = strdup(spawn->directory);
+		must(child->marker != NULL);
+	}
 	child->has_files = spawn->files.len > 0;
 	child->has_supervisor = child->has_files || spawn->is_wrapped;
 	child->may_share_results =
@@ -215,6 +220,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 		child->tree.leader = result->pid;
 		LIST_INSERT_HEAD(&c->joining, child, link);
 	} else {
+		free(child->marker);
 		free(child);
 	}
 	return true;
@@ -273,6 +279,7 @@ static void remove_child(struct children *c, struct child *child)
 	if (child->mark == MARK_FOUND)
 		LIST_REMOVE(child, marked_link);
 	LIST_REMOVE(child, link);
+	free(child->marker);
 	free(child);
 	if (LIST_EMPTY(&c->running))
 		c->next_memory_check_us = UINT64_MAX;
@@ -302,6 +309,7 @@ static void forget_joining(struct children *c, pid_t pid)
 	if (child == NULL)
 		return;
 	LIST_REMOVE(child, link);
+	free(child->marker);
 	free(child);
 }
 
@@ -325,8 +333,10 @@ static int read_launcher_exit(struct children *c, struct child *child, uint64_t 
 {
 	struct launcher_reply reply;
 
-	if (child->shares_workdir)
-		launcher_client_schedule_probe(c->launcher_client, now_us + WORKDIR_RELEASE_US);
+	/* The agent removes the marker at any later time, unless it has done so already. */
+	if (child->marker != NULL &&
+	    inotify_add_watch(c->inotify_fd, child->marker, MARKER_EVENTS | IN_ONESHOT) < 0)
+		launcher_client_schedule_probe(c->launcher_client, now_us + MARKER_DELAY_US);
 	out->exited.lost = !launcher_client_finish(c->launcher_client, child->token, &reply);
 	if (out->exited.lost)
 		return SIGKILL;

@@ -1,6 +1,7 @@
 /* The state behind children.h, and what its source files share. */
 #pragma once
 
+#include <sys/inotify.h>
 #include <sys/queue.h>
 
 #include "sched/keeper/os/children.h"
@@ -10,6 +11,11 @@
 #include "sched/keeper/os/process_tree.h"
 #include "sched/keeper/os/resource_limits.h"
 #include "sched/keeper/os/usage_sampler.h"
+
+/* When the marker of a shared workdir is gone, a probe makes witan-launcher delete the workdir. The
+ * delay lets one probe serve many jobs. */
+#define MARKER_EVENTS   (IN_MOVE_SELF | IN_DELETE_SELF)
+#define MARKER_DELAY_US UINT64_C(1000000)
 
 enum child_phase {
 	PHASE_RUNNING,
@@ -26,6 +32,7 @@ enum mark_state { MARK_AWAITED, MARK_FOUND, MARK_REPORTED };
 struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
+	char *marker; /* owned; the path that stands for witan-launcher's shared workdir, or NULL */
 	LIST_ENTRY(child) polled_link;
 	LIST_ENTRY(child) marked_link;
 	enum mark_state mark;
