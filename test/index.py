@@ -26,7 +26,8 @@ FEATURES = {
     "Maintenance and hooks": ("maintenance", "drains* given-back hooks* prolog-* reboots tmpdir-* windows*",
                               "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
-    "Running jobs": ("jobs", "batch-options combinations end-causes followers job-* output* overlapping-endings "
+    "Running jobs": ("jobs", "batch-options combinations combinations-late-release end-causes followers job-* output* "
+                     "overlapping-endings "
                              "logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* moved-warning new-timeout queue scarce-room scheduling",
