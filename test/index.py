@@ -27,8 +27,7 @@ FEATURES = {
                               "hooks reboot", ""),
     "Pools that grow and shrink": ("autoscaling", "demand idle-leave scaling-examples", "", ""),
     "Running jobs": ("jobs", "batch-options combinations combinations-late-release end-causes followers job-* output* "
-                     "overlapping-endings "
-                             "logs-requeued references refused-user safe soak "
+                             "overlapping-endings logs-requeued references refused-user safe soak "
                      "step* supervisor* variables*", "jobs", "sched/job sched/keeper"),
     "Arrays, the queue and listings": ("queue", "array listing* moved-warning new-timeout queue scarce-room scheduling",
                                        "", "sched/api"),
