@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Check that test/security.md quotes the promises of the security page, and that the checks that it names exist."""
+"""Check that test/security.md quotes the promises of the security pages, and that the checks that it names exist."""
 import re
 import sys
 from pathlib import Path
 from typing import Iterator
 
 TOP = Path(__file__).resolve().parents[2]
-PAGE = TOP / "conf/guide/security.md"
+PAGES = [TOP / "conf/design/threat-model.md", TOP / "conf/guide/security.md"]
 INDEX = TOP / "test/security.md"
 
 
@@ -48,11 +48,11 @@ def missing_checks(row: dict[str, str]) -> Iterator[str]:
 
 
 def main() -> bool:
-    page = PAGE.read_text()
+    page = "\n".join(path.read_text() for path in PAGES)
     rows = list(table_rows(INDEX.read_text()))
     quotations = [row["Promise"] for row in rows if row["Promise"]]
     problems = [problem for row in rows for problem in missing_checks(row)]
-    problems += [f"the security page does not say: {text}" for text in quotations if text not in plain(page)]
+    problems += [f"neither security page says: {text}" for text in quotations if text not in plain(page)]
     problems += [f"no row quotes: {promise}" for promise in map(plain, promises(page))
                  if not any(text in promise for text in quotations)]
     for problem in problems:
