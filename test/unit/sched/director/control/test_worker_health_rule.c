@@ -1,5 +1,5 @@
-/* The promises of conf/guide/worker-health.md, on random clusters and workloads. SEED=N runs one
- * seed, and SEEDS=N runs that many. */
+/* The promises of conf/guide/worker-health.md and conf/design/operations.md, on random clusters and
+ * workloads. SEED=N runs one seed, and SEEDS=N runs that many. */
 #define WORLD_WORKERS 8
 
 #include "core/base/rng.h"
