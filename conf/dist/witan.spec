@@ -95,6 +95,7 @@ fi
 /usr/lib/sysusers.d/witan.conf
 /usr/share/bash-completion/completions/witan
 %dir /usr/share/doc/witan
+/usr/share/doc/witan/design
 /usr/share/doc/witan/examples
 /usr/share/doc/witan/guide
 %license /usr/share/doc/witan/LIBRARIES.md
