@@ -1,4 +1,4 @@
-/* The limits and timing of the API. conf/guide/api.md lists them for users. */
+/* The limits and timing of the API. */
 #pragma once
 
 /* How long a repeatable request waits for a director: a few times the length of a failover. */
