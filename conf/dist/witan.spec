@@ -96,6 +96,8 @@ fi
 /usr/share/bash-completion/completions/witan
 %dir /usr/share/doc/witan
 /usr/share/doc/witan/design
+/usr/share/doc/witan/NEWS
+/usr/share/doc/witan/design
 /usr/share/doc/witan/examples
 /usr/share/doc/witan/guide
 %license /usr/share/doc/witan/LIBRARIES.md
