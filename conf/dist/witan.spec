@@ -95,7 +95,6 @@ fi
 /usr/lib/sysusers.d/witan.conf
 /usr/share/bash-completion/completions/witan
 %dir /usr/share/doc/witan
-/usr/share/doc/witan/design
 /usr/share/doc/witan/NEWS
 /usr/share/doc/witan/design
 /usr/share/doc/witan/examples

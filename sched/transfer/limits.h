@@ -1,4 +1,4 @@
-/* The limits of file transfer. conf/guide/files.md lists those that users can meet. */
+/* The limits of file transfer. conf/guide/limits.md lists those that users can meet. */
 #pragma once
 
 /* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */

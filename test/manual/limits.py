@@ -38,6 +38,8 @@ LIMITS = {
         "Services": "SERVICES_MAX",
         "Calendar entries": "CALENDAR_MAX",
         "Event or query: name, payload and `--on` together": "USER_EVENT_SIZE_MAX",
+        "Watchers with `--serf-events` on one node": "EVENT_WATCHERS_MAX",
+        "Events that wait for one handler or watcher": "EVENT_HANDLERS_QUEUE_MAX",
         "Query response": "QUERY_RESPONSE_SIZE_MAX",
         "Events and queries": "USER_EVENTS_PER_SENDER_MAX / 2, USER_EVENTS_MAX / 2, USER_EVENT_TTL_MS / 1000, 75",
     },
@@ -58,6 +60,11 @@ LIMITS = {
         "Running elements of an array whose job exceeds 64 KiB":
             "ACTIVE_SPEC_BYTES_MAX, ACTIVE_SPEC_BYTES_MAX / JOB_SIZE_MAX + 1",
         "Elements of an array that are changed or cancelled before their start": "EARLY_CANCELS_MAX",
+        "`--download` paths of a job": "DOWNLOAD_TEXT_MAX",
+        "Inputs of a job": "INPUT_JOBS_MAX, INPUTS_TEXT_MAX",
+        "Slurm jobs in a dependency with `?` or `aftercorr`": "DEPENDENCY_SHORT_LIST_MAX",
+        "Stored files, on each node": "BLOBS_MAX",
+        "Uploads in progress": "UPLOADS_MAX, UPLOADS_PER_USER_MAX",
     },
     ("limits.md", "Retention"): {
         "Attempts of a job": "ATTEMPT_HISTORY_MAX",
@@ -70,18 +77,25 @@ LIMITS = {
         "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX, FREE_SPACE_MIN",
         "Quota for result files, on each worker":
             "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX",
+        "Unused uploads": "BLOB_EXPIRY_US / SECOND_US",
+        "Job events for watchers": "JOB_EVENTS_MAX",
         "Audit log": "AUDIT_MAX",
         "`witan events`": "EVENT_HISTORY_MAX",
         "`dead` and `left` members": "SWIM_DEAD_RETENTION_MS / 1000, LEFT_RETENTION_US / SECOND_US",
     },
-    ("access.md", "Limits"): {
-        "Users": "USERS_MAX",
-        "Tokens": "NAMED_TOKENS_MAX",
-        "Sessions": "SESSIONS_PER_USER_MAX",
-        "Name": "NAME_MAX_LEN",
-        "Account name": "NAME_MAX_LEN",
-        "Earlier uploads and idempotency keys": "FORMER_LOGINS_MAX",
+    ("limits.md", "Users and access"): {
+        "Users, tokens": "USERS_MAX, NAMED_TOKENS_MAX",
+        "Sessions of one user": "SESSIONS_PER_USER_MAX",
+        "User, token or account name": "NAME_MAX_LEN",
         "Password": "PASSWORD_MIN_LEN, PASSWORD_MAX_LEN",
+        "Linked logins whose earlier uploads and idempotency keys an account keeps": "FORMER_LOGINS_MAX",
+        "Usable invites": "INVITES_MAX, INVITE_USES_MAX",
+        "Users of a login node": "LOGIN_USERS_MAX",
+        "Revoked nodes": "REVOKED_NODES_MAX",
+        "HTTPS request body": "HTTP_BODY_MAX",
+        "HTTPS connections per scheduler": "HTTP_CONNECTIONS_MAX",
+        "Items in a page of the API": "API_PAGE_MAX",
+        "Schedulers in `--address`": "REMOTE_ADDRESSES_MAX",
     },
 }
 
