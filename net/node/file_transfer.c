@@ -146,7 +146,8 @@ void node_files_turn(struct node *n)
 	/* A scheduler's files are no cache, so it stores them for as long as it can. */
 	if (n->worker && !n->director && worker_take_input_room(n->worker, &room)) {
 		transfer_set_disk_room(n->transfer, room);
-		worker_visit_used_inputs(n->worker, keep_input, n->transfer);
+		if (room > 0) /* on a full disk, running jobs need the space more */
+			worker_visit_used_inputs(n->worker, keep_input, n->transfer);
 	}
 	if (n->worker && worker_take_suspect_input(n->worker, &suspect))
 		transfer_suspect_input(n->transfer, &suspect);
