@@ -155,7 +155,7 @@ $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson -lyaml
 
 # The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
-$(addprefix $(B)/sched/,keeper/os/exec.o keeper/os/files_helper.o keeper/os/image_helper.o proto/worker_protocol.o) $(B)/core/os/process.o: \
+$(addprefix $(B)/sched/,spawn/exec.o spawn/files_helper.o spawn/image_helper.o proto/worker_protocol.o) $(B)/core/os/process.o: \
 	ALL_CFLAGS += -ffunction-sections -fdata-sections
 $(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"

@@ -32,7 +32,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 #include "sched/proto/keeper_start.h"
 
 #define NODES_MAX         32u

@@ -29,7 +29,7 @@
 #include "net/os/log_queue.h"
 #include "net/uv/loop.h"
 #include "sched/keeper/os/delegation.h"
-#include "sched/keeper/os/file_owner.h"
+#include "sched/os/file_owner.h"
 
 struct agent {
 	struct log_queue *log;

@@ -14,7 +14,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "sched/director/model/audit.h"
-#include "sched/keeper/os/file_owner.h"
+#include "sched/os/file_owner.h"
 #include "sched/state/backup_file.h"
 #include "sched/state/schema_version.h"
 

@@ -23,7 +23,7 @@
 #include "core/proto/node_info.h"
 #include "net/uv/blob_cache.h"
 #include "sched/director/model/restored_state.h"
-#include "sched/keeper/os/file_owner.h"
+#include "sched/os/file_owner.h"
 #include "sched/state/backup_file.h"
 
 struct restore {

@@ -26,7 +26,7 @@
 #include "sched/director/model/restored_state.h"
 #include "sched/job/codec.h"
 #include "sched/job/state_key.h"
-#include "sched/keeper/os/file_owner.h"
+#include "sched/os/file_owner.h"
 #include "sched/store/embedded/import.h"
 #include "sched/store/embedded/salvage.h"
 

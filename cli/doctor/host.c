@@ -12,7 +12,7 @@
 #include "core/base/text.h"
 #include "core/config/job_rlimits.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 #include "sched/proto/keeper_start.h"
 
 #define SYSTEM_UID_MAX 999u /* logind leaves these alone */

@@ -17,7 +17,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "net/os/data_dir.h"
-#include "sched/keeper/os/file_owner.h"
+#include "sched/os/file_owner.h"
 #include "sched/store/embedded/export.h"
 #include "sched/store/embedded/import.h"
 #include "sched/store/external/external.h"

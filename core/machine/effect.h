@@ -100,7 +100,7 @@ struct spawn_request {
 	uint64_t memory; /* bytes */
 	uint32_t cpu_percent;
 	uint32_t processes;
-	uint64_t denied_gpus; /* see sched/keeper/os/device_filter.h */
+	uint64_t denied_gpus; /* see sched/spawn/device_filter.h */
 	/* A msgpack array [name, value, ...]. The values become open files, from fd 3. */
 	struct bytes secrets;
 	struct bytes files; /* an encoded struct job_files; empty if the job has none */

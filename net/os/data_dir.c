@@ -18,7 +18,7 @@
 #include "net/os/safe_path.h"
 #include "net/os/sockaddr.h"
 #include "net/os/wal_prealloc.h"
-#include "sched/keeper/os/dir_pool.h"
+#include "sched/os/dir_pool.h"
 
 bool data_dir_name_is_valid(const char *name)
 {

@@ -12,7 +12,7 @@
 
 #include "core/base/signal_name.h"
 #include "core/proto/rpc.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 #include "sched/proto/job_image.h"
 #include "sched/proto/session_spec.h"
 

@@ -29,7 +29,7 @@
 #include "net/uv/drivers.h"
 #include "net/uv/host_monitor.h"
 #include "net/uv/https.h"
-#include "sched/keeper/os/job_user.h"
+#include "sched/os/job_user.h"
 
 /* Rounds of deferred events in one turn, before the sockets are polled again. */
 #define TURN_ROUNDS_MAX 4u

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "sched/keeper/os/image_scratch.h"
+#include "sched/os/image_scratch.h"
 
 #define IMAGE_ROOT   "rootfs"
 #define IMAGE_CONFIG "config.json"

@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 #include "sched/image/cdi.h"
-#include "sched/keeper/os/loader_variables.h"
+#include "sched/os/loader_variables.h"
 
 #define DEFAULT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

@@ -6,10 +6,10 @@
 
 #include "core/base/must.h"
 #include "sched/keeper/internal.h"
-#include "sched/keeper/os_error.h"
-#include "sched/keeper/session_argv.h"
 #include "sched/proto/end_reason.h"
 #include "sched/proto/exec_strings.h"
+#include "sched/proto/os_error.h"
+#include "sched/proto/session_argv.h"
 
 #define CODE_NOT_EXECUTED 126 /* as in the shell */
 #define CODE_NOT_FOUND    127

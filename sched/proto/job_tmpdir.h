@@ -3,7 +3,7 @@
  *     spool/tmp-KEY/work
  *
  * The keeper creates it, and the worker removes it. The outer directory is a guard, as for a workdir
- * (sched/keeper/os/job_dirs.h). The name is short, because programs put Unix sockets in TMPDIR. */
+ * (sched/spawn/job_dirs.h). The name is short, because programs put Unix sockets in TMPDIR. */
 #pragma once
 
 #include <inttypes.h>

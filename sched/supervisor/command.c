@@ -19,9 +19,9 @@
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/image/id_filter.h"
-#include "sched/keeper/os/interpreter.h"
-#include "sched/keeper/os/loader_variables.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/interpreter.h"
+#include "sched/os/loader_variables.h"
+#include "sched/os/procfs.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 

@@ -12,7 +12,7 @@
 
 #include "core/base/grow.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 
 /* A millisecond apart. Afterwards the processes are killed even if some still run. */
 #define WALKS_MAX 1000u

@@ -10,7 +10,7 @@
 #include "core/proto/rpc.h"
 #include "sched/image/id_range.h"
 #include "sched/image/upload_overlay.h"
-#include "sched/keeper/os/end_mark.h"
+#include "sched/os/end_mark.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 

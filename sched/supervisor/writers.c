@@ -21,7 +21,7 @@
 #include "core/base/grow.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 

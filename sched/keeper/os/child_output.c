@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "sched/keeper/os/children_internal.h"
-#include "sched/keeper/os/end_mark.h"
+#include "sched/os/end_mark.h"
 
 /* A child gets a pump thread at this age even if it has written nothing. */
 #define PUMP_THREAD_DELAY_US UINT64_C(20000)

@@ -1,8 +1,8 @@
 /* Sends a signal to all processes of a job. */
 #include <signal.h>
 
-#include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/children_internal.h"
+#include "sched/os/cgroup.h"
 
 /* Between scans of /proc for SIGTERM, so that a mass cancellation needs only a few. */
 #define SIGNAL_SCAN_INTERVAL_US UINT64_C(100000)

@@ -16,17 +16,17 @@
 #include "core/os/clock.h"
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/children_internal.h"
-#include "sched/keeper/os/dir_pool.h"
-#include "sched/keeper/os/files_helper.h"
-#include "sched/keeper/os/image_helper.h"
-#include "sched/keeper/os/job_dirs.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/spawn_pool.h"
-#include "sched/keeper/os/upload_parts.h"
+#include "sched/os/cgroup.h"
+#include "sched/os/dir_pool.h"
 #include "sched/proto/exec_options.h"
 #include "sched/proto/keeper_protocol.h"
+#include "sched/spawn/files_helper.h"
+#include "sched/spawn/image_helper.h"
+#include "sched/spawn/job_dirs.h"
+#include "sched/spawn/upload_parts.h"
 
 /* Between scans for orphans of ended attempts. */
 #define SWEEP_INTERVAL_US UINT64_C(200000)

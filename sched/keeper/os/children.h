@@ -17,9 +17,9 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/keeper/keeper.h"
-#include "sched/keeper/os/job_namespace.h"
-#include "sched/keeper/os/launcher_client.h"
+#include "sched/os/job_namespace.h"
 #include "sched/proto/self_test.h"
+#include "sched/spawn/launcher_client.h"
 
 struct children;
 

@@ -5,12 +5,12 @@
 #include <sys/queue.h>
 
 #include "sched/keeper/os/children.h"
-#include "sched/keeper/os/exec.h"
 #include "sched/keeper/os/janitor.h"
 #include "sched/keeper/os/output_watch.h"
-#include "sched/keeper/os/process_tree.h"
-#include "sched/keeper/os/resource_limits.h"
 #include "sched/keeper/os/usage_sampler.h"
+#include "sched/os/process_tree.h"
+#include "sched/spawn/exec.h"
+#include "sched/spawn/resource_limits.h"
 
 /* When the marker of a shared workdir is gone, a probe makes witan-launcher delete the workdir. The
  * delay lets one probe serve many jobs. */

@@ -1,6 +1,6 @@
 /* The keeper process: startup, and the poll loop that drives the keeper core. */
 #include "sched/keeper/os/daemon.h"
-#include "sched/keeper/os/device_filter.h"
+#include "sched/spawn/device_filter.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,15 +32,15 @@
 #include "sched/keeper/keeper.h"
 #include "sched/keeper/os/children.h"
 #include "sched/keeper/os/delegation.h"
-#include "sched/keeper/os/file_owner.h"
-#include "sched/keeper/os/job_user.h"
 #include "sched/keeper/os/keeper_lock.h"
-#include "sched/keeper/os/rlimits.h"
 #include "sched/keeper/os/self_test_run.h"
 #include "sched/keeper/os/service.h"
 #include "sched/keeper/os/socket.h"
+#include "sched/os/file_owner.h"
+#include "sched/os/job_user.h"
 #include "sched/proto/keeper_protocol.h"
 #include "sched/proto/keeper_rlimits.h"
+#include "sched/spawn/rlimits.h"
 
 /* An agent with this many unread bytes is disconnected. It then reconnects. */
 #define SEND_BUFFER_MAX (4u << 20)

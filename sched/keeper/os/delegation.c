@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/keeper/os/cgroup.h"
-#include "sched/keeper/os/resource_limits.h"
+#include "sched/os/cgroup.h"
+#include "sched/spawn/resource_limits.h"
 
 /* Leaves space for the name of a slot. */
 #define PARENT_PATH_MAX (KEEPER_TEXT_MAX - 32)

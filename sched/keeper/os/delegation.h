@@ -15,7 +15,7 @@
 #include <sys/types.h>
 
 #include "core/base/limits.h"
-#include "sched/keeper/os_error.h"
+#include "sched/proto/os_error.h"
 
 struct delegation {
 	char path[KEEPER_TEXT_MAX]; /* "": jobs get no cgroups */

@@ -15,9 +15,9 @@
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/os/process.h"
-#include "sched/keeper/os/image_helper.h"
-#include "sched/keeper/os/job_dirs.h"
-#include "sched/keeper/os/owner_table.h"
+#include "sched/spawn/image_helper.h"
+#include "sched/spawn/job_dirs.h"
+#include "sched/spawn/owner_table.h"
 
 /* After a job's end or a rename in the spool, so that one rm serves many jobs. */
 #define DELAY_US UINT64_C(1000000)

@@ -12,7 +12,7 @@
 
 #include "core/base/limits.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/procfs.h"
+#include "sched/os/procfs.h"
 #include "sched/proto/keeper_start.h"
 
 #define LOCK_FILE "keeper.lock"

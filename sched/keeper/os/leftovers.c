@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
-#include "sched/keeper/os/cgroup.h"
 #include "sched/keeper/os/children.h"
-#include "sched/keeper/os/process_tree.h"
+#include "sched/os/cgroup.h"
+#include "sched/os/process_tree.h"
 
 static void clear_cgroups(const char *cgroup)
 {

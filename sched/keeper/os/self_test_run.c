@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sched/keeper/os/owner_table.h"
 #include "sched/proto/exec_options.h"
+#include "sched/spawn/owner_table.h"
 
 /* `true` ends within milliseconds unless the machine stalls. */
 #define EXIT_TIMEOUT_MS 5000

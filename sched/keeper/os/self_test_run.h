@@ -2,8 +2,8 @@
  * that works. */
 #pragma once
 
-#include "sched/keeper/os/exec.h"
 #include "sched/proto/self_test.h"
+#include "sched/spawn/exec.h"
 
 #define SELF_TEST_NO_CGROUPS "jobs run without cgroups"
 

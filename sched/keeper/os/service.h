@@ -11,8 +11,8 @@
 
 #include "core/base/limits.h"
 #include "sched/keeper/os/delegation.h"
-#include "sched/keeper/os/job_namespace.h"
-#include "sched/keeper/os_error.h"
+#include "sched/os/job_namespace.h"
+#include "sched/proto/os_error.h"
 
 /* Several times what the agent sends. */
 #define KEEPER_SERVICE_ARGS_MAX 16

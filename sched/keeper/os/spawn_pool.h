@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "sched/keeper/os/exec.h"
+#include "sched/spawn/exec.h"
 
 struct spawn_pool;
 

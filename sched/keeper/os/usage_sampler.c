@@ -10,7 +10,7 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "sched/keeper/os/cgroup.h"
+#include "sched/os/cgroup.h"
 
 /* The time between samples is a fraction of the youngest job's age, within these bounds. */
 #define INTERVAL_MIN_US UINT64_C(100000)

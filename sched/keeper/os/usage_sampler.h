@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "sched/keeper/os/process_tree.h"
+#include "sched/os/process_tree.h"
 
 struct usage_sampler;
 struct usage_probe;

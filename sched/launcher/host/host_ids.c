@@ -16,9 +16,9 @@
 #include "core/base/grow.h"
 #include "core/base/text.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/job_namespace.h"
 #include "sched/launcher/host/protected_path.h"
 #include "sched/launcher/name_services.h"
+#include "sched/os/job_namespace.h"
 
 #define ID_FILE_MAX     (64u << 20)
 #define NSSWITCH        "/etc/nsswitch.conf"

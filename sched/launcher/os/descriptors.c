@@ -12,8 +12,8 @@
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
-#include "sched/keeper/os/exec_child.h"
 #include "sched/proto/exec_strings.h"
+#include "sched/spawn/exec_child.h"
 
 struct descriptor {
 	mode_t type; /* 0: it is not the keeper's */

@@ -4,8 +4,8 @@
  * pipes and cgroups, and no program is taken from them. */
 #pragma once
 
-#include "sched/keeper/os/launch_plan.h"
 #include "sched/proto/launcher_protocol.h"
+#include "sched/spawn/launch_plan.h"
 
 /* The plan gets its own copies. It needs its user. On failure, sets plan->error. */
 bool descriptors_adopt(struct launch_plan *plan, const int fds[LAUNCHER_FD_COUNT], uid_t keeper_uid,

@@ -15,8 +15,8 @@
 #include "core/base/minmax.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/process_tree.h"
 #include "sched/launcher/os/job_start.h"
+#include "sched/os/process_tree.h"
 
 #define VARIABLES_MAX 32u
 #define LOCK_FD       10 /* beyond what a shell can redirect */

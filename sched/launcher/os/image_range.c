@@ -10,8 +10,8 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/job_namespace.h"
 #include "sched/launcher/host/host_ids.h"
+#include "sched/os/job_namespace.h"
 
 #define ENVIRONMENT_MAX (4u << 20)
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/config/reserved_ids.h"
-#include "sched/keeper/os/job_user.h"
+#include "sched/os/job_user.h"
 
 struct image_range {
 	int fd; /* the namespace, or else a file that says why there is none; -1: neither */

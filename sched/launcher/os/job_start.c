@@ -17,12 +17,12 @@
 #include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/gpu_detect.h"
-#include "sched/keeper/os/launcher_socket.h"
-#include "sched/keeper/session_argv.h"
 #include "sched/launcher/os/descriptors.h"
 #include "sched/launcher/os/image_range.h"
+#include "sched/os/launcher_socket.h"
 #include "sched/proto/exec_strings.h"
 #include "sched/proto/reserved_variables.h"
+#include "sched/proto/session_argv.h"
 #include "sched/worker/job_environment.h"
 
 /* In memory, like the boot id that each ticket names. */

@@ -3,9 +3,9 @@
 
 #include <sys/socket.h>
 
-#include "sched/keeper/os/exec.h"
 #include "sched/launcher/os/workdirs.h"
 #include "sched/launcher/used_tickets.h"
+#include "sched/spawn/exec.h"
 
 #define ROOT_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

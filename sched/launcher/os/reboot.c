@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "core/os/clock.h"
-#include "sched/keeper/os/launch_plan.h"
+#include "sched/spawn/launch_plan.h"
 
 #define FIRST_SIGNAL_CODE 129 /* as a shell reports a child that was killed */
 

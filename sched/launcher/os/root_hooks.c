@@ -13,10 +13,10 @@
 #include "core/os/clock.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/launch_plan.h"
 #include "sched/launcher/host/protected_path.h"
 #include "sched/launcher/os/hook_process.h"
 #include "sched/proto/node_name.h"
+#include "sched/spawn/launch_plan.h"
 #include "sched/worker/hook_environment.h"
 
 /* For the run of an agent that has just restarted to be killed. */

@@ -16,12 +16,12 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/launcher_socket.h"
-#include "sched/keeper/os/process_tree.h"
-#include "sched/keeper/os/procfs.h"
 #include "sched/launcher/os/job_start.h"
 #include "sched/launcher/os/reboot.h"
 #include "sched/launcher/os/root_hooks.h"
+#include "sched/os/launcher_socket.h"
+#include "sched/os/process_tree.h"
+#include "sched/os/procfs.h"
 #include "sched/proto/slurm_job.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */

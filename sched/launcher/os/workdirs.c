@@ -15,8 +15,8 @@
 #include "core/os/clock.h"
 #include "core/os/directory.h"
 #include "core/os/fd.h"
-#include "sched/keeper/os/image_scratch.h"
 #include "sched/launcher/host/protected_path.h"
+#include "sched/os/image_scratch.h"
 
 #define PRIVATE_MODE    0700
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"

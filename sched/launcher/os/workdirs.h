@@ -11,9 +11,9 @@
  * rename its TMPDIR, but not tmp.PID, which is what gets removed. */
 #pragma once
 
-#include "sched/keeper/os/job_user.h"
-#include "sched/keeper/os_error.h"
 #include "sched/launcher/os/settings.h"
+#include "sched/os/job_user.h"
+#include "sched/proto/os_error.h"
 
 #define IMAGE_CACHE_NAME  "images"
 #define TMPDIR_INNER_NAME "tmp"

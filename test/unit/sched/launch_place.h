@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "core/base/must.h"
-#include "sched/keeper/os/exec.h"
+#include "sched/spawn/exec.h"
 
 struct place {
 	char root[64];

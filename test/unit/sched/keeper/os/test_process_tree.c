@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "sched/keeper/os/process_tree.h"
+#include "sched/os/process_tree.h"
 
 static int ready[2];
 

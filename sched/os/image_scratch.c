@@ -1,0 +1,62 @@
+/* A scratch directory is abandoned if nobody holds its lock. */
+#include "sched/os/image_scratch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/os/directory.h"
+#include "core/os/fd.h"
+
+int directory_lock(int parent, const char *name, int operation)
+{
+	const int fd = directory_open(parent, name);
+	struct stat locked, named;
+
+	if (fd < 0)
+		return -1;
+	if (flock(fd, operation) == 0 && fstat(fd, &locked) == 0 &&
+	    fstatat(parent, name, &named, AT_SYMLINK_NOFOLLOW) == 0) {
+		if (locked.st_ino == named.st_ino)
+			return fd;
+		errno = ENOENT;
+	}
+	fd_close(fd);
+	return -1;
+}
+
+void image_scratch_sweep(int parent, const char *cache, scratch_remover *remove,
+			 const void *context)
+{
+	DIR *directory = directory_list(parent, cache);
+
+	if (!directory)
+		return;
+	for (const struct dirent *entry; (entry = readdir(directory));) {
+		if (strncmp(entry->d_name, SCRATCH_PREFIX, strlen(SCRATCH_PREFIX)) != 0)
+			continue;
+		const int fd = directory_lock(dirfd(directory), entry->d_name, LOCK_EX | LOCK_NB);
+
+		if (fd < 0)
+			continue;
+		remove(context, dirfd(directory), entry->d_name, fd);
+		close(fd);
+	}
+	closedir(directory);
+}
+
+void image_scratch_sweep_account(int parent, const char *account, scratch_remover *remove,
+				 const void *context)
+{
+	DIR *directory = directory_list(parent, account);
+
+	if (!directory)
+		return;
+	for (const struct dirent *entry; (entry = readdir(directory));)
+		if (entry->d_name[0] != '.')
+			image_scratch_sweep(dirfd(directory), entry->d_name, remove, context);
+	closedir(directory);
+}

@@ -1,0 +1,361 @@
+/* Job process creation. The child shares the parent's memory and stack until exec, so the child_*
+ * functions must not allocate or take locks, and report back only through child_status. */
+
+/* On 32-bit targets, SYS_setresuid and its relatives truncate ids to 16 bits. */
+#if defined(__SIZEOF_LONG__) && __SIZEOF_LONG__ != 8
+#error "witan needs a 64-bit target"
+#endif
+
+#include "sched/spawn/exec_child.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/close_range.h>
+#include <linux/sched.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "core/os/clock.h"
+#include "sched/spawn/image_helper.h"
+#include "sched/spawn/job_dirs.h"
+#include "sched/spawn/workdir_adopt.h"
+
+#ifdef __has_feature
+#if __has_feature(thread_sanitizer)
+#define THREAD_SANITIZER
+#endif
+#endif
+
+/* Whether the child can be created by an inline system call, and run on the parent's stack. ASan's
+ * poisoning of the child's frames would persist in the parent, and TSan would mistake the child's
+ * calls for the parent's. */
+#if defined(__SANITIZE_ADDRESS__) || defined(THREAD_SANITIZER) ||                                  \
+	!(defined(__x86_64__) || defined(__aarch64__))
+#define CAN_SHARE_STACK 0
+#else
+#define CAN_SHARE_STACK 1
+#endif
+
+static _Noreturn void child_fail(const struct launch_plan *plan, enum stage stage, const char *call,
+				 const char *path)
+{
+	plan->status->call = call;
+	plan->status->path = path;
+	plan->status->stage = stage;
+	plan->status->errnum = errno;
+	_exit(127);
+}
+
+static void child_check(const struct launch_plan *plan, const char *call, long result)
+{
+	if (result < 0)
+		child_fail(plan, STAGE_SETUP, call, "");
+}
+
+/* Switch user and drop all capabilities, unless the job runs as root. Uses raw system calls: the
+ * libc wrappers signal every other thread, and a vforked child has none of them. */
+static void child_drop_privileges(const struct launch_plan *plan)
+{
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	const struct __user_cap_data_struct none[2] = {{0}};
+	const struct job_user *user = &plan->user;
+
+	if (user->uid == 0)
+		return;
+	if (plan->switches_user) {
+		for (int capability = 0;
+		     !plan->allows_setuid && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
+		     capability++)
+			;
+		child_check(plan, "setgroups",
+			    syscall(SYS_setgroups, (size_t)user->group_count, user->groups));
+		child_check(plan, "setresgid",
+			    syscall(SYS_setresgid, user->gid, user->gid, user->gid));
+		child_check(plan, "setresuid",
+			    syscall(SYS_setresuid, user->uid, user->uid, user->uid));
+	}
+	child_check(plan, "capset", syscall(SYS_capset, &header, none));
+}
+
+static void child_enter_namespaces(const struct launch_plan *plan)
+{
+	if (plan->user_namespace_fd >= 0)
+		child_check(plan, "setns",
+			    syscall(SYS_setns, plan->user_namespace_fd, CLONE_NEWUSER));
+	if (plan->mount_namespace_fd >= 0)
+		child_check(plan, "setns",
+			    syscall(SYS_setns, plan->mount_namespace_fd, CLONE_NEWNS));
+}
+
+/* The guard is opened last, so no job can have changed these paths. */
+static void child_take_tmpdir(const struct launch_plan *plan)
+{
+	child_check(plan, "chown", lchown(plan->tmpdir, plan->user.uid, plan->user.gid));
+	child_check(plan, "chown", lchown(plan->tmpdir_guard, (uid_t)-1, plan->user.gid));
+	child_check(plan, "chmod", chmod(plan->tmpdir_guard, GUARD_MODE));
+}
+
+/* Give the job's user its descriptors, so that it can reopen them through /dev/fd, and the current
+ * directory. The keeper cannot, because it is outside the user namespace. */
+static void child_take_ownership(const struct launch_plan *plan)
+{
+	for (int fd = STDOUT_FILENO; fd < (int)(SECRET_FIRST_FD + plan->secret_count); fd++)
+		child_check(plan, "fchown", fchown(fd, plan->user.uid, plan->user.gid));
+	if (plan->adopts_workdir && !workdir_adopt(plan->user.uid, plan->user.gid))
+		child_fail(plan, STAGE_SETUP, "chown", plan->directory);
+	if (plan->spawn->uses_image_cache)
+		child_check(plan, "chown",
+			    lchown(image_helper_cache(plan), plan->user.uid, plan->user.gid));
+	if (plan->tmpdir[0] != '\0')
+		child_take_tmpdir(plan);
+	if (!plan->takes_workdir)
+		return;
+	child_check(plan, "chown", chown("..", (uid_t)-1, plan->user.gid));
+	child_check(plan, "chmod", chmod("..", GUARD_MODE));
+	child_check(plan, "chown", chown(".", plan->user.uid, (gid_t)-1));
+	child_check(plan, "chmod", chmod(".", ISOLATED_WORKDIR_MODE));
+}
+
+static void child_join_cgroups(const struct launch_plan *plan)
+{
+	for (uint32_t i = 0; i < CONTROLLER_COUNT + 1; i++)
+		if (plan->join_fds[i] >= 0 && write(plan->join_fds[i], "0", 1) != 1)
+			child_fail(plan, STAGE_SETUP, "write cgroup.procs in",
+				   i < CONTROLLER_COUNT ? plan->controllers->v1_paths[i]
+							: plan->spawn->cgroup);
+}
+
+static int highest_fd(int highest, const int *fds, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		highest = fds[i] > highest ? fds[i] : highest;
+	return highest;
+}
+
+/* The child starts on the keeper's descriptor table, which grows with the running jobs. Copy only
+ * the part that this launch uses. No descriptor may be changed before this. */
+static void child_unshare_fds(const struct launch_plan *plan)
+{
+	const int borrowed[] = {plan->null_fd, plan->user_namespace_fd, plan->mount_namespace_fd};
+	int highest = highest_fd(STDERR_FILENO, borrowed, sizeof(borrowed) / sizeof(*borrowed));
+
+	highest = highest_fd(highest, plan->write_fds, STREAM_COUNT);
+	highest = highest_fd(highest, plan->join_fds, CONTROLLER_COUNT + 1);
+	highest = highest_fd(highest, plan->secret_fds, plan->secret_count);
+	highest = highest_fd(highest, plan->helper_fds, HELPER_FD_COUNT);
+	highest = highest_fd(highest, &plan->image_fd, 1);
+	highest = highest_fd(highest, &plan->image_range_fd, 1);
+	child_check(plan, "close_range",
+		    syscall(SYS_close_range, (unsigned)highest + 1, ~0u, CLOSE_RANGE_UNSHARE));
+}
+
+static void child_close_range(const struct launch_plan *plan, unsigned first, unsigned last)
+{
+	child_check(plan, "close_range", syscall(SYS_close_range, first, last, 0u));
+}
+
+static void child_set_up_helper_fds(const struct launch_plan *plan)
+{
+	child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, HIGH_FD - 1);
+	for (int i = 0; i < HELPER_FD_COUNT; i++)
+		if (plan->helper_fds[i] >= 0)
+			child_check(plan, "dup3",
+				    dup3(plan->helper_fds[i], FILES_UPLOAD_FD + i,
+					 i == HELPER_PROGRAM ? O_CLOEXEC : 0));
+	if (plan->image_fd >= 0)
+		child_check(plan, "dup2", dup2(plan->image_fd, IMAGE_HELPER_FD));
+	if (plan->image_range_fd >= 0)
+		child_check(plan, "dup2", dup2(plan->image_range_fd, IMAGE_RANGE_FD));
+	child_close_range(plan, HIGH_FD, ~0u);
+}
+
+static void child_set_up_fds(const struct launch_plan *plan)
+{
+	child_check(plan, "dup2", dup2(plan->null_fd, 0));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_OUT], 1));
+	child_check(plan, "dup2", dup2(plan->write_fds[STREAM_ERR], 2));
+	for (uint32_t i = 0; i < plan->secret_count; i++)
+		child_check(plan, "dup2", dup2(plan->secret_fds[i], (int)(SECRET_FIRST_FD + i)));
+	if (highest_fd(plan->image_fd, plan->helper_fds, HELPER_FD_COUNT) >= 0)
+		child_set_up_helper_fds(plan);
+	else
+		child_close_range(plan, SECRET_FIRST_FD + plan->secret_count, ~0u);
+}
+
+static void child_set_rlimits(const struct launch_plan *plan)
+{
+	struct rlimit core;
+
+	child_check(plan, "getrlimit", getrlimit(RLIMIT_CORE, &core));
+	core.rlim_cur = 0; /* a job that wants core dumps can raise it */
+	child_check(plan, "setrlimit", setrlimit(RLIMIT_CORE, &core));
+	for (uint32_t i = 0; i < JOB_RLIMIT_COUNT; i++)
+		child_check(plan, "setrlimit",
+			    setrlimit(rlimits_resources[i], &plan->rlimits.values[i]));
+}
+
+/* Have the kernel kill the child at the deadline; exec cancels the timer. An unresponsive file
+ * system must not block the spawning thread forever, and a delayed job must not start after the
+ * director has given it up. */
+static void child_arm_timeout(const struct launch_plan *plan)
+{
+	struct sigevent kill = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+	const struct itimerspec expiry = {
+		.it_value = {.tv_sec = (time_t)(plan->deadline_us / 1000000),
+			     .tv_nsec = (long)(plan->deadline_us % 1000000) * 1000}};
+	int timer;
+
+	if (syscall(SYS_timer_create, CLOCK_BOOTTIME, &kill, &timer) == 0)
+		(void)syscall(SYS_timer_settime, timer, TIMER_ABSTIME, &expiry, NULL);
+}
+
+static void child_enter_directory(const struct launch_plan *plan)
+{
+	if (chdir(plan->directory) == 0)
+		return;
+	if (!plan->spawn->only_signals)
+		child_fail(plan, STAGE_CHDIR, "chdir", plan->directory);
+	child_check(plan, "chdir", chdir("/"));
+}
+
+static const char *search_path(const char *const *env)
+{
+	for (; *env != NULL; env++)
+		if (strncmp(*env, "PATH=", 5) == 0)
+			return *env + 5;
+	return "/usr/local/bin:/usr/bin:/bin";
+}
+
+static _Noreturn void child_main(const struct launch_plan *plan)
+{
+	sigset_t none;
+	int errnum = ENOENT;
+	const char *rest = search_path(plan->env), *path;
+	char buffer[PATH_MAX];
+
+	plan->status->pid = (int32_t)syscall(SYS_getpid);
+	sigemptyset(&none);
+	child_arm_timeout(plan);
+	child_unshare_fds(plan);
+	child_check(plan, "setsid", setsid());
+	child_join_cgroups(plan);
+	child_enter_namespaces(plan);
+	child_set_up_fds(plan);
+	child_set_rlimits(plan);
+	/* Our own workdir may be below a directory that only the keeper can enter. A directory that
+	 * the job names must be accessible to the job's user. */
+	if (plan->spawn->create_workdir)
+		child_enter_directory(plan);
+	if (plan->isolated)
+		child_take_ownership(plan);
+	child_drop_privileges(plan);
+	if (!plan->spawn->create_workdir)
+		child_enter_directory(plan);
+	umask(022);
+	/* Changing user clears PDEATHSIG, so set it afterwards. The keeper may be dead by then. */
+	if (!plan->allows_setuid)
+		child_check(plan, "prctl", prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0));
+	child_check(plan, "prctl", prctl(PR_SET_PDEATHSIG, SIGKILL));
+	if (getppid() != plan->keeper_pid)
+		_exit(127);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* In a VM the timer's interrupt can be late enough for exec to cancel an alarm that is
+	 * already due. */
+	if (clock_now_us() >= plan->deadline_us)
+		kill(plan->status->pid, SIGKILL);
+	if (plan->helper_fds[HELPER_PROGRAM] >= 0)
+		child_check(plan, "execveat " FILES_HELPER,
+			    syscall(SYS_execveat, FILES_UPLOAD_FD + HELPER_PROGRAM, "",
+				    plan->spawn->argv, plan->env, AT_EMPTY_PATH));
+	while ((path = search_path_next(&rest, plan->spawn->argv[0], buffer)) != NULL) {
+		execve(path, (char *const *)plan->spawn->argv, (char *const *)plan->env);
+		if (errno != ENOENT && errno != ENOTDIR)
+			errnum = errno;
+	}
+	interpreter_find_fault(plan->spawn->argv[0], search_path(plan->env),
+			       &plan->status->interpreter);
+	errno = errnum;
+	child_fail(plan, STAGE_EXEC, "execve", plan->spawn->argv[0]);
+}
+
+/* Call clone or clone3; returns the pid, 0 in the child, or a negative errno. It is inline because
+ * the child would return from a wrapper function and then overwrite the parent's return address. */
+static inline __attribute__((always_inline)) long raw_clone(long number, long first, long second)
+{
+#if !CAN_SHARE_STACK
+	long result = syscall(number, first, second);
+
+	return result < 0 ? -errno : result;
+#elif defined(__x86_64__)
+	long result;
+
+	__asm__ volatile("syscall"
+			 : "=a"(result)
+			 : "0"(number), "D"(first), "S"(second)
+			 : "rcx", "r11", "memory");
+	return result;
+#else
+	register long x8 __asm__("x8") = number;
+	register long x0 __asm__("x0") = first;
+	register long x1 __asm__("x1") = second;
+
+	__asm__ volatile("svc 0" : "+r"(x0) : "r"(x8), "r"(x1) : "memory");
+	return x0;
+#endif
+}
+
+/* This and start_vfork() need their own stack frames: the child shares the stack, and must not
+ * overwrite the caller's live variables. */
+static __attribute__((noinline)) pid_t start_clone(const struct launch_plan *plan, long number,
+						   long first, long second)
+{
+	long pid = raw_clone(number, first, second);
+
+	if (pid == 0)
+		child_main(plan);
+	if (pid >= 0)
+		return (pid_t)pid;
+	errno = (int)-pid;
+	return -1;
+}
+
+static __attribute__((noinline)) pid_t start_vfork(const struct launch_plan *plan)
+{
+	pid_t pid = vfork();
+
+	if (pid == 0)
+		child_main(plan);
+	return pid;
+}
+
+bool exec_child_has_clone3(void)
+{
+	return syscall(SYS_clone3, NULL, 0L) < 0 && errno != ENOSYS;
+}
+
+pid_t exec_child_start(const struct launch_plan *plan)
+{
+	/* Without CLONE_VM the child gets a copy of the address space, at three times the cost. */
+	const unsigned flags = CLONE_VFORK | CLONE_FILES | (CAN_SHARE_STACK ? CLONE_VM : 0);
+
+	if (plan->cgroup_fd >= 0) {
+		struct clone_args args = {.flags = flags | CLONE_INTO_CGROUP,
+					  .exit_signal = SIGCHLD,
+					  .cgroup = (unsigned int)plan->cgroup_fd};
+
+		return start_clone(plan, SYS_clone3, (long)&args, sizeof(args));
+	}
+	if (CAN_SHARE_STACK) {
+		const pid_t pid = start_clone(plan, SYS_clone, flags | SIGCHLD, 0);
+
+		if (pid >= 0 || errno != EINVAL) /* user-mode emulators reject these flags */
+			return pid;
+	}
+	return start_vfork(plan);
+}

@@ -1,0 +1,10 @@
+/* Creates a job's process and takes it from vfork to exec. */
+#pragma once
+
+#include "sched/spawn/launch_plan.h"
+
+/* False under a filter that hides it, such as systemd's RestrictNamespaces=. */
+bool exec_child_has_clone3(void);
+/* Block until the child has called exec or exited; plan->status tells which. Returns its pid, or -1
+ * with errno. */
+pid_t exec_child_start(const struct launch_plan *plan);

@@ -1,0 +1,88 @@
+/* Finds witan-image and its tools, and creates each account's cache directory. */
+#include "sched/spawn/image_helper.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "core/os/process.h"
+#include "sched/spawn/job_dirs.h"
+
+static_assert(FILES_UPLOAD_FD + HELPER_FD_COUNT < IMAGE_HELPER_FD && IMAGE_HELPER_FD < HIGH_FD,
+	      "the helper's descriptor must not overlap others");
+
+static bool has_tool(const char *name)
+{
+	char path[PATH_MAX];
+
+	for (struct bytes rest = BYTES(IMAGE_TOOL_PATH); rest.len > 0;) {
+		const struct bytes directory = bytes_split(rest, ':', &rest);
+
+		snprintf(path, sizeof(path), "%.*s/%s", BYTES_ARG(directory), name);
+		if (access(path, X_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+uint32_t image_helper_capabilities(void)
+{
+	char path[PATH_MAX], mode[] = "check";
+	int status;
+	pid_t pid;
+
+	helper_find(IMAGE_HELPER, path);
+	if (access(path, X_OK) != 0)
+		return 0;
+	if (!has_tool("skopeo") || !has_tool("umoci"))
+		return EXEC_CAP_SUPERVISION;
+	/* It explains a failure in the keeper's log. */
+	const bool works =
+		posix_spawn(&pid, path, NULL, NULL, (char *[]){path, mode, NULL}, environ) == 0 &&
+		waitpid(pid, &status, 0) == pid && status == 0;
+
+	return EXEC_CAP_SUPERVISION | EXEC_CAP_IMAGE_TOOLS | (works ? EXEC_CAP_IMAGE_KERNEL : 0u);
+}
+
+const char *image_helper_cache(const struct launch_plan *plan)
+{
+	return plan->image_cache + sizeof(IMAGE_CACHE_VARIABLE);
+}
+
+/* DATA/images/UID. The child of an isolated job takes it over itself. */
+static bool create_cache(struct launch_plan *plan)
+{
+	const char *out = plan->spawn->stdout_path;
+	const size_t data_len = job_dirs_data_length(out);
+	const char *cache = image_helper_cache(plan);
+	char parent[KEEPER_TEXT_MAX + sizeof(IMAGE_CACHE_DIRECTORY)];
+
+	snprintf(parent, sizeof(parent), "%.*s/" IMAGE_CACHE_DIRECTORY, (int)data_len, out);
+	snprintf(plan->image_cache, sizeof(plan->image_cache), IMAGE_CACHE_VARIABLE "=%s/%u",
+		 parent, plan->user.uid);
+	if ((mkdir(parent, 0700) != 0 && errno != EEXIST) ||
+	    (mkdir(cache, 0700) != 0 && errno != EEXIST))
+		return os_error_set(&plan->error, "mkdir", cache);
+	if (plan->switches_user)
+		job_dirs_allow_traversal(cache, data_len);
+	return plan->isolated || lchown(cache, plan->user.uid, (gid_t)-1) == 0 ||
+	       os_error_set(&plan->error, "chown", cache);
+}
+
+bool image_helper_prepare(struct launch_plan *plan)
+{
+	char path[PATH_MAX];
+
+	if (!plan->spawn->is_wrapped)
+		return true;
+	helper_find(IMAGE_HELPER, path);
+	if (!open_staged(path, O_PATH, &plan->image_fd, &plan->error))
+		return false;
+	return !plan->spawn->uses_image_cache || create_cache(plan);
+}

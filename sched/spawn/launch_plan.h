@@ -1,0 +1,71 @@
+/* The state of one launch, which exec.c prepares and exec_child.c carries out. */
+#pragma once
+
+#include "sched/os/interpreter.h"
+#include "sched/os/job_user.h"
+#include "sched/proto/exec_options.h"
+#include "sched/proto/job_token.h"
+#include "sched/spawn/exec.h"
+#include "sched/spawn/files_helper.h"
+#include "sched/spawn/rlimits.h"
+
+#define ENV_MAX (ARGV_MAX + 64u)
+/* Secrets and files are staged at or above this descriptor, clear of the child's dup2 targets. */
+#define HIGH_FD 64
+
+/* Where the child failed. */
+enum stage { STAGE_SETUP, STAGE_CHDIR, STAGE_EXEC };
+
+/* Written by the child before exec. It is in a shared mapping because the clone3 fallback does not
+ * share memory. */
+struct child_status {
+	_Atomic int32_t pid;
+	int errnum; /* 0: no failure */
+	enum stage stage;
+	const char *call, *path; /* these pointers are also valid in the parent */
+	struct interpreter_fault interpreter;
+};
+
+/* Everything is computed in advance, so that the child only has to make system calls. */
+struct launch_plan {
+	const struct spawn_request *spawn;
+	const struct cgroup_controllers *controllers;
+	struct job_user user;
+	char lookup_name[NAME_MAX_LEN + 1]; /* key of the one-entry user cache */
+	struct job_user lookup_user;
+	const char *lookup_error; /* NULL if the lookup succeeded */
+	struct child_status *status;
+	struct os_error error;
+	int null_fd;
+	int inotify_fd; /* for output_pump_open() */
+	struct output_pump pump;
+	struct deadline_notice *notice;     /* NULL: none */
+	struct part_sender *parts;          /* likewise */
+	int write_fds[STREAM_COUNT];        /* the child's ends of the output pipes */
+	int cgroup_fd;                      /* for CLONE_INTO_CGROUP; -1: none */
+	int join_fds[CONTROLLER_COUNT + 1]; /* cgroup.procs files to join; -1: none */
+	int secret_fds[SECRETS_MAX];
+	uint32_t secret_count;
+	int helper_fds[HELPER_FD_COUNT];        /* -1: none */
+	int image_fd, image_range_fd;           /* -1: none */
+	char image_cache[KEEPER_TEXT_MAX + 48]; /* an entry of the environment */
+	bool switches_user;                     /* the job's uid differs from the keeper's */
+	bool isolated;          /* the child itself takes over its pipes, secrets and workdir */
+	bool takes_workdir;     /* isolated, and the workdir may not be the job user's yet */
+	bool adopts_workdir;    /* see workdir_adopt.h */
+	int user_namespace_fd;  /* borrowed; -1: none */
+	int mount_namespace_fd; /* -1: none */
+	char directory[KEEPER_TEXT_MAX + 8]; /* the job's working directory */
+	/* If isolated: the guard of the temporary directory, and that itself; else "". */
+	char tmpdir_guard[KEEPER_TEXT_MAX], tmpdir[KEEPER_TEXT_MAX + 8];
+	bool allows_setuid; /* keep the bounding set, and do not set no_new_privs */
+	/* For a job that witan-launcher starts. `join_fds` are then the cgroups' directories. */
+	const struct launcher_client *launcher_client;
+	int launcher_fd;
+	pid_t keeper_pid;
+	uint64_t deadline_us; /* the child is killed unless it has called exec by then */
+	struct launch_rlimits rlimits;
+	const char *env[ENV_MAX + 3];
+	char job_login[JOB_KEY_FILE_MAX + sizeof(struct job_token_text)];
+	char user_env[2][KEEPER_TEXT_MAX + 16];
+};

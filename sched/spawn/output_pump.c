@@ -1,0 +1,249 @@
+/* Moves job output from pipes to files. */
+#include "sched/spawn/output_pump.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/eventfd.h>
+#include <sys/inotify.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "core/base/must.h"
+#include "core/os/fd.h"
+
+#define SPLICE_MAX         (1u << 20)  /* bytes per call */
+#define THREAD_STACK_SIZE  (64u << 10) /* the thread only makes system calls */
+#define DISK_FULL_RETRY_MS 100
+#define DISK_FULL_RETRIES  600u /* one minute; after that, output is discarded */
+
+/* A new child copies the keeper's descriptors up to the highest that it needs (exec_child.c). Those
+ * of running pumps move above this number, which leaves the low ones to launches. */
+#define RUNNING_FD_MIN 256
+
+enum transfer_result { TRANSFER_PROGRESS, TRANSFER_DRAINED, TRANSFER_EOF, TRANSFER_DISK_FULL };
+
+static void close_all(int fds[STREAM_COUNT])
+{
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		fd_close(fds[i]);
+		fds[i] = -1;
+	}
+}
+
+/* The keeper may lack the permission for this once the pipe belongs to the job's user. */
+static void watch_end_mark(struct output_pump *p)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", p->pipe_fds[STREAM_OUT]);
+	p->mark_wd = inotify_add_watch(p->inotify_fd, path, IN_ATTRIB);
+}
+
+static void close_pipes(struct output_pump *p)
+{
+	if (p->mark_wd > 0)
+		inotify_rm_watch(p->inotify_fd, p->mark_wd);
+	p->mark_wd = 0;
+	close_all(p->pipe_fds);
+}
+
+bool output_pump_open(struct output_pump *p, const char *const paths[STREAM_COUNT], uid_t uid,
+		      int inotify_fd, int write_fds[STREAM_COUNT])
+{
+	*p = (struct output_pump){.paths = {paths[0], paths[1]},
+				  .pipe_fds = {-1, -1},
+				  .file_fds = {-1, -1},
+				  .stop_fd = -1,
+				  .inotify_fd = inotify_fd};
+	write_fds[STREAM_OUT] = write_fds[STREAM_ERR] = -1;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		int ends[2];
+
+		if (pipe2(ends, O_CLOEXEC) != 0)
+			goto fail;
+		p->pipe_fds[i] = ends[0];
+		write_fds[i] = ends[1];
+		if (i == STREAM_OUT && inotify_fd >= 0)
+			watch_end_mark(p);
+		if (uid != geteuid() && fchown(ends[1], uid, (gid_t)-1) != 0)
+			goto fail;
+	}
+	return true;
+fail:
+	close_all(write_fds);
+	close_pipes(p);
+	return false;
+}
+
+static bool open_file(struct output_pump *p, uint32_t stream)
+{
+	if (p->file_fds[stream] >= 0)
+		return true;
+	p->file_fds[stream] =
+		open(p->paths[stream], O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	if (p->file_fds[stream] >= 0)
+		(void)lseek(p->file_fds[stream], 0, SEEK_END);
+	return p->file_fds[stream] >= 0;
+}
+
+/* Send the rest of the stream to /dev/null so that the job does not block forever. If errno is
+ * ENOENT, the directory was removed on purpose and the output does not count as lost. */
+static enum transfer_result discard_stream(struct output_pump *p, uint32_t stream)
+{
+	const bool removed = errno == ENOENT;
+	int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
+
+	if (null_fd < 0)
+		return TRANSFER_DISK_FULL;
+	fd_close(p->file_fds[stream]);
+	p->file_fds[stream] = null_fd;
+	p->output_lost = p->output_lost || !removed;
+	return TRANSFER_PROGRESS;
+}
+
+/* Fallback for file systems without splice. Returns what splice would. */
+static ssize_t copy_bytes(int from, int to, size_t budget)
+{
+	struct pollfd readable = {.fd = from, .events = POLLIN};
+	uint8_t bytes[4096];
+
+	if (poll(&readable, 1, 0) == 0) {
+		errno = EAGAIN;
+		return -1;
+	}
+	ssize_t len = read(from, bytes, budget < sizeof(bytes) ? budget : sizeof(bytes));
+	if (len > 0 && write(to, bytes, (size_t)len) != len) {
+		errno = EIO;
+		return -1;
+	}
+	return len;
+}
+
+/* Move up to `*budget` bytes from the pipe to the file, and subtract the amount moved. */
+static enum transfer_result transfer(struct output_pump *p, uint32_t stream, size_t *budget)
+{
+	ssize_t len = -1;
+
+	if (open_file(p, stream))
+		len = splice(p->pipe_fds[stream], NULL, p->file_fds[stream], NULL, *budget,
+			     SPLICE_F_NONBLOCK);
+	if (len < 0 && errno == EINVAL)
+		len = copy_bytes(p->pipe_fds[stream], p->file_fds[stream], *budget);
+	*budget -= len > 0 ? (size_t)len : 0;
+	if (len >= 0)
+		return len > 0 ? TRANSFER_PROGRESS : TRANSFER_EOF;
+	if (errno == EAGAIN || errno == EINTR)
+		return TRANSFER_DRAINED;
+	return errno == ENOSPC || errno == EDQUOT ? TRANSFER_DISK_FULL : discard_stream(p, stream);
+}
+
+static void *pump_thread(void *arg)
+{
+	struct output_pump *p = arg;
+	struct pollfd fds[STREAM_COUNT + 1] = {{.fd = p->pipe_fds[STREAM_OUT], .events = POLLIN},
+					       {.fd = p->pipe_fds[STREAM_ERR], .events = POLLIN},
+					       {.fd = p->stop_fd, .events = POLLIN}};
+
+	uint32_t retries = 0;
+
+	while (fds[STREAM_COUNT].revents == 0) {
+		bool full = false;
+
+		for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+			size_t budget = SPLICE_MAX;
+			enum transfer_result result =
+				fds[i].revents ? transfer(p, i, &budget) : TRANSFER_DRAINED;
+
+			if (result == TRANSFER_DISK_FULL && retries >= DISK_FULL_RETRIES)
+				result = discard_stream(p, i);
+			full = full || result == TRANSFER_DISK_FULL;
+			if (result == TRANSFER_EOF)
+				fds[i].fd = -1; /* all writers have closed the pipe */
+		}
+		retries = full ? retries + 1 : 0;
+		if (full)
+			(void)poll(&fds[STREAM_COUNT], 1, DISK_FULL_RETRY_MS);
+		else
+			(void)poll(fds, STREAM_COUNT + 1, -1);
+	}
+	return NULL;
+}
+
+/* Keeps the descriptor where it is if there is no room. */
+static void move_above_launches(int *fd)
+{
+	const int moved =
+		*fd >= 0 && *fd < RUNNING_FD_MIN ? fcntl(*fd, F_DUPFD_CLOEXEC, RUNNING_FD_MIN) : -1;
+
+	if (moved < 0)
+		return;
+	close(*fd);
+	*fd = moved;
+}
+
+bool output_pump_start(struct output_pump *p)
+{
+	pthread_attr_t attr;
+
+	if (p->running)
+		return true;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		(void)open_file(p, i); /* inotify needs the files; transfer() retries on failure */
+	p->stop_fd = eventfd(0, EFD_CLOEXEC);
+	if (p->stop_fd < 0)
+		return false;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++) {
+		move_above_launches(&p->pipe_fds[i]);
+		move_above_launches(&p->file_fds[i]);
+	}
+	move_above_launches(&p->stop_fd);
+	pthread_attr_init(&attr);
+	(void)pthread_attr_setstacksize(&attr, THREAD_STACK_SIZE);
+	p->running = pthread_create(&p->thread, &attr, pump_thread, p) == 0;
+	pthread_attr_destroy(&attr);
+	if (!p->running)
+		close(p->stop_fd);
+	return p->running;
+}
+
+bool output_pump_is_empty(const struct output_pump *p)
+{
+	struct pollfd fds[STREAM_COUNT] = {{.fd = p->pipe_fds[STREAM_OUT], .events = POLLIN},
+					   {.fd = p->pipe_fds[STREAM_ERR], .events = POLLIN}};
+
+	return poll(fds, STREAM_COUNT, 0) == 0 || !((fds[0].revents | fds[1].revents) & POLLIN);
+}
+
+/* Move only the bytes that are in the pipe now: an orphan of the job could keep writing forever. */
+static void drain_pipe(struct output_pump *p, uint32_t stream)
+{
+	enum transfer_result result = TRANSFER_PROGRESS;
+	int pending = 0;
+	int err = ioctl(p->pipe_fds[stream], FIONREAD, &pending);
+
+	must(err == 0);
+	for (size_t left = (size_t)pending; left > 0 && result == TRANSFER_PROGRESS;)
+		result = transfer(p, stream, &left);
+	p->output_lost = p->output_lost || result == TRANSFER_DISK_FULL;
+}
+
+bool output_pump_close(struct output_pump *p)
+{
+	if (p->running) {
+		int err = eventfd_write(p->stop_fd, 1);
+		must(err == 0);
+		err = pthread_join(p->thread, NULL);
+		must(err == 0);
+		close(p->stop_fd);
+		p->running = false;
+	}
+	for (uint32_t i = 0; i < STREAM_COUNT && p->pipe_fds[i] >= 0; i++)
+		drain_pipe(p, i);
+	const bool has_files = p->file_fds[STREAM_OUT] >= 0 || p->file_fds[STREAM_ERR] >= 0;
+	close_pipes(p);
+	close_all(p->file_fds);
+	return has_files;
+}
