@@ -9,6 +9,7 @@ The lab runs in private network, mount and PID namespaces, so it can reach nothi
 it. Each node has its own network namespace on a bridge, and uses the default ports. The lab itself is at HUB.
 
 With begin("name", secure=True), each node enrols at its first start, with the invite that `init --secure` printed.
+test/README.md has a table of the functions for setting up, waiting and checking.
 """
 import fcntl
 import itertools
@@ -20,11 +21,14 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 HUB = "10.77.0.254"
 SKIPPED = 77
+POLL_S = 0.05
 
 
 def skip(reason):
@@ -62,7 +66,42 @@ def wait_for(description, probe, timeout=60):
             last = error
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting for {description}; last result: {last!r}")
-        time.sleep(0.05)
+        time.sleep(POLL_S)
+
+
+def stays_true(description: str, probe: Callable[[], object], seconds: float) -> None:
+    """Check that probe() is true throughout this time, and once more after it."""
+    deadline = time.monotonic() + seconds
+    while True:
+        is_last = time.monotonic() > deadline
+        result = probe()
+        assert result, f"no longer true: {description}; result: {result!r}"
+        if is_last:
+            return
+        time.sleep(POLL_S)
+
+
+def let_time_pass(seconds: float, reason: str) -> None:
+    """Sleep where the time itself is under test, such as the length of an outage. For an event, use wait_for()."""
+    assert reason
+    time.sleep(seconds)
+
+
+def expect(actual: object, wanted: object) -> None:
+    assert actual == wanted, f"{actual!r} is not {wanted!r}"
+
+
+class Gate:
+    """Keeps jobs running until release(). `command` is a whole job, and `script` is a part of a shell script."""
+    numbers = itertools.count(1)
+
+    def __init__(self) -> None:
+        self.path = Path(f"/run/gate-{next(Gate.numbers)}")  # every account can see the lab's /run
+        self.script = f"until [ -e {self.path} ]; do sleep {POLL_S}; done"
+        self.command = ["sh", "-c", self.script]
+
+    def release(self) -> None:
+        self.path.touch()
 
 
 class CommandError(Exception):
@@ -158,6 +197,34 @@ class Node(Host):
 
     def status(self):
         return self.rows("status")[0]
+
+    def submit(self, *arguments: object, **options: Any) -> str:
+        """Run `witan submit`, and return the job's ID."""
+        return self.witan("submit", *arguments, **options).stdout.strip()
+
+    def show(self, job: str) -> dict[str, Any]:
+        return self.rows("job", "show", job)[0]
+
+    def wait_for_state(self, job: str, state: str, timeout: float = 60) -> dict[str, Any]:
+        """Return the job's row, once it has this state."""
+        def row_in_state() -> dict[str, Any]:
+            row = self.show(job)
+            if row["state"] != state:
+                raise CommandError(f"the job is {row['state']}")
+            return row
+        return wait_for(f"job {job} to be {state}", row_in_state, timeout)
+
+    def wait_for_output(self, job: str, text: str, timeout: float = 60) -> None:
+        wait_for(f"job {job} to print {text!r}", lambda: text in self.witan("logs", job).stdout, timeout)
+
+    def wait_for_log(self, text: str, timeout: float = 60) -> None:
+        """The log includes the node's earlier starts."""
+        wait_for(f"{self.name} to log {text!r}", lambda: text in self.log(), timeout)
+
+    def expect_refusal(self, text: str, *command: object, code: int, **options: Any) -> None:
+        """The witan command must exit with `code`, and have `text` in its error message."""
+        error = self.witan(*command, code=code, **options).stderr
+        assert text in error, f"{text!r} is not in {error!r}"
 
 
 class Lab:
