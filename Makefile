@@ -185,9 +185,9 @@ $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/wi
 
 # ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the tests that depend on it.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process %/keeper/os/test_exec,$(unit)),$(unit))
-# TEST is a shell pattern for the program's name, with or without `test_`, or for the end of its path.
+# TEST has shell patterns for the program's name, with or without `test_`, or for the end of its path.
 ifdef TEST
-selected  := $(shell find test/unit -name 'test_*.c' \( -name 'test_$(TEST).c' -o -path '*/$(TEST).c' \))
+selected  := $(shell find test/unit -name 'test_*.c' \( -false $(foreach t,$(TEST),-o -name 'test_$(t).c' -o -path '*/$(t).c') \))
 unit_here := $(filter $(selected:%.c=$(B)/%),$(unit_here))
 endif
 export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
@@ -243,7 +243,7 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 
 # --- main targets ---
 
-.PHONY: demo check check-ci check-all vm deb dist dist-binaries sim proof mutations lab
+.PHONY: demo check check-changed check-ci check-all vm deb dist dist-binaries sim proof mutations lab
 demo: writable
 	@DEPS=$(DEPS) test/need build
 	@$(MAKE) --no-print-directory MODE=release -j$$(nproc)
@@ -252,6 +252,10 @@ demo: writable
 check: writable
 	@DEPS=$(DEPS) test/need build check
 	@test/check $(CHECK)
+
+check-changed: writable
+	@DEPS=$(DEPS) test/need build check lint $(if $(IS_ROOT),lab)
+	@test/changed/run $(if $(BASE),--base='$(BASE)')
 
 check-ci: writable
 	@DEPS=$(DEPS) test/need build check lint lab vm deb cross
@@ -411,19 +415,21 @@ fuzz:
 
 product_sources := $(call find,$(FOLDERS),*.c)
 all_sources := $(call find,$(FOLDERS) test,*.[ch])
+# LINT_ONLY limits format, lint and the analyzers to the files that it names.
+to_lint = $(if $(LINT_ONLY),$(filter $(LINT_ONLY),$(1)),$(1))
 analyzers := analyzer cppcheck clang-tidy
 LINT_CFLAGS = $(filter-out -W% -O% -g -M% -DWITAN_VERSION%,$(ALL_CFLAGS)) -DWITAN_VERSION=""
 .PHONY: layers format sizes lint tidy clean help $(analyzers)
 layers: $(patsubst %.c,$(B)/%.o,$(call find,$(FOLDERS),*.c))
 	$(Q)test/tidy/layers.py test/tidy/layers.conf $(B) $(filter-out test/%,$(all_sources))
 format:
-	$(Q)clang-format --dry-run -Werror $(all_sources)
+	$(Q)clang-format --dry-run -Werror $(call to_lint,$(all_sources)) </dev/null
 sizes:
 	$(Q)test/tidy/sizes $(all_sources)
 $(analyzers):
-	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/deep $@ $(product_sources)
+	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/deep $@ $(call to_lint,$(product_sources))
 lint:
-	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/lint
+	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/lint $(LINT_ONLY)
 tidy:
 	$(Q)test/check all layers sizes format lint $(analyzers)
 
@@ -438,6 +444,7 @@ clean:
 help:
 	@echo 'make              build build/debug/witan and its helpers (MODE=release, asan or tsan)'
 	@echo 'make demo         run a small cluster on this machine'
+	@echo 'make check-changed run the tests and linters that fit your changes; BASE=commit adds the commits since then'
 	@echo 'make check        run the quick tests, without root; check-ci adds sanitizers, more simulations, linters and labs, check-all the long runs (root)'
 	@echo 'make check-all SHARD=name  run one shard of at most 40 minutes; test/shard list names them'
 	@echo 'make unit         run the unit tests; TEST="lease*" or TEST="gossip/*" for some'
