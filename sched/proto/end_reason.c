@@ -44,11 +44,15 @@ bool end_text_is_unstarted(const char *text)
 	return len >= suffix_len && strcmp(text + len - suffix_len, UNSTARTED_SUFFIX) == 0;
 }
 
+bool end_text_is_missing_result(const char *text)
+{
+	return begins_with(text, END_TEXT_LOST) || strcmp(text, END_TEXT_NO_STATUS) == 0 ||
+	       strcmp(text, "neither keeper nor spool knows its end") == 0; /* from 0.1.0 */
+}
+
 bool end_text_is_loss(const char *text)
 {
-	return strncmp(text, END_TEXT_LOST, strlen(END_TEXT_LOST)) == 0 ||
-	       strcmp(text, END_TEXT_NO_STATUS) == 0 ||
-	       strcmp(text, "neither keeper nor spool knows its end") == 0 || /* from 0.1.0 */
+	return end_text_is_missing_result(text) ||
 	       strcmp(text, end_reason_display_text(END_REASON_LEASE_EXPIRED, "")) == 0 ||
 	       end_reason_is_lost(end_reason_decode(text));
 }

@@ -28,7 +28,9 @@ bool end_text_is_unmet_dependency(const char *text);
 bool end_text_is_out_of_memory(const char *text);
 /* Whether a report's reason says that the attempt was stopped before its command started. */
 bool end_text_is_unstarted(const char *text);
-/* Whether a report's reason says that the attempt was lost, so that on_lost applies. */
+/* Whether a report's reason says that the worker does not know how the attempt ended. */
+bool end_text_is_missing_result(const char *text);
+/* That, or the worker killed it for a fault of the cluster. In both cases on_lost applies. */
 bool end_text_is_loss(const char *text);
 /* Whether a kill with this reason also stops an attempt whose command has ended by itself. */
 bool end_text_interrupts_saving(const char *text);

@@ -115,6 +115,16 @@ void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_los
 	(void)txn_stage_job(d, entry, &job);
 }
 
+void job_attempts_lose_result(struct director *d, struct job_entry *entry, enum job_loss scope,
+			      const char *cause)
+{
+	char reason[JOB_REASON_MAX];
+
+	snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
+		 cause[0] ? ": " : "", cause);
+	job_attempts_lose(d, entry, scope, reason, true);
+}
+
 static void schedule_backoff_end(struct director *d, const struct worker_entry *worker)
 {
 	if (worker->backoff_until_us > d->now_us &&

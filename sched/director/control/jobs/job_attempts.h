@@ -46,6 +46,10 @@ void job_attempts_ack_on_commit(struct pending_batch *batch, struct attempt atte
  * may still be running and is left alone. */
 void job_attempts_lose(struct director *d, struct job_entry *entry, enum job_loss scope,
 		       const char *reason, bool confirmed_gone);
+/* The worker has no result of the attempt, because of `cause`, which may be "". Its inventory or a
+ * report says so, whichever arrives first. */
+void job_attempts_lose_result(struct director *d, struct job_entry *entry, enum job_loss scope,
+			      const char *cause);
 
 /* The worker did not start the attempt. Requeue the job, or fail it after JOB_REFUSALS_MAX refusals.
  * Refusals caused by the worker's machine do not count. Unless the job's input is the cause, back off

@@ -74,7 +74,6 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 	 * the boot counter went back. Only a lease request from that boot tells them apart. */
 	bool from_earlier_boot =
 		attach->boot < entry->worker_boot && attach->boot != worker->confirmed_boot;
-	char reason[JOB_REASON_MAX];
 
 	if (!job_entry_is_committed(entry)) {
 		announce_require_reattach(d, worker);
@@ -111,10 +110,8 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 
 		job_attempts_handle_refusal(d, entry, &refusal, &worker->peer);
 	} else {
-		snprintf(reason, sizeof(reason), "the attempt was lost on its worker%s%.80s",
-			 attach->lost_reason[0] ? ": " : "", attach->lost_reason);
-		(void)job_attempts_lose(d, entry, rebooted ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT,
-					reason, true);
+		job_attempts_lose_result(d, entry, rebooted ? JOB_LOSS_WORKER : JOB_LOSS_ATTEMPT,
+					 attach->lost_reason);
 	}
 }
 

@@ -195,6 +195,8 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	}
 	if (is_drained(report) && (entry->state == JOB_EXECUTING || entry->state == JOB_STOPPING))
 		record_drained(d, entry, report, peer);
+	else if (is_loss(report) && end_text_is_missing_result(report->reason))
+		job_attempts_lose_result(d, entry, JOB_LOSS_ATTEMPT, report->reason);
 	else if (is_loss(report))
 		job_attempts_lose(d, entry, JOB_LOSS_ATTEMPT, report->reason, true);
 	else if (report->kind == REPORT_ENDED)
