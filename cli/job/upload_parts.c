@@ -91,8 +91,7 @@ static int release_held(struct server *s, struct blob_id *next)
 	const bool is_wanted = s->held.len > 0 && !stream->has_part;
 
 	if (code == EXIT_OK && next) {
-		must_ok(has_heads(s) ? blob_parts_encode(next, 1, &list)
-				     : blob_parts_encode_headless(next, 1, &list));
+		must_ok(blob_parts_encode(next, 1, has_heads(s), &list));
 		code = upload_stream_ask(stream, buffer_bytes(&list));
 	}
 	if (code == EXIT_OK && is_wanted)

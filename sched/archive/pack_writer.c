@@ -206,8 +206,7 @@ void pack_writer_flush(struct pack_writer *w)
 enum err pack_writer_encode_list(const struct pack_writer *w, struct blob_id *ids, uint32_t count,
 				 struct buffer *out)
 {
-	return w->format == PACKS_WITH_HEADS ? blob_parts_encode(ids, count, out)
-					     : blob_parts_encode_headless(ids, count, out);
+	return blob_parts_encode(ids, count, w->format == PACKS_WITH_HEADS, out);
 }
 
 void pack_writer_fini(struct pack_writer *w)

@@ -44,19 +44,17 @@ static enum err encode(struct bytes header, struct blob_id *ids, uint32_t count,
 	return OK;
 }
 
-enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out)
+enum err blob_parts_encode(struct blob_id *ids, uint32_t count, bool has_heads, struct buffer *out)
 {
+	if (!has_heads) {
+		uint8_t old_header[OLD_HEADER_SIZE] = OLD_MAGIC;
+
+		put_u32(old_header + MAGIC_SIZE, count);
+		return encode(bytes_of(old_header, sizeof(old_header)), ids, count, out);
+	}
 	uint8_t header[HEADER_SIZE] = MAGIC;
 
 	put_u64(header + MAGIC_SIZE, count);
-	return encode(bytes_of(header, sizeof(header)), ids, count, out);
-}
-
-enum err blob_parts_encode_headless(struct blob_id *ids, uint32_t count, struct buffer *out)
-{
-	uint8_t header[OLD_HEADER_SIZE] = OLD_MAGIC;
-
-	put_u32(header + MAGIC_SIZE, count);
 	return encode(bytes_of(header, sizeof(header)), ids, count, out);
 }
 

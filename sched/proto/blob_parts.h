@@ -19,11 +19,9 @@ struct blob_parts {
 	bool has_heads;
 };
 
-/* Sorts `ids`, which must differ. */
-MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, struct buffer *out);
-/* The same for packs without heads, in the only format that version 0.4.0 reads. */
-MUST_USE enum err blob_parts_encode_headless(struct blob_id *ids, uint32_t count,
-					     struct buffer *out);
+/* Sorts `ids`, which must differ. Version 0.4.0 reads only lists without `has_heads`. */
+MUST_USE enum err blob_parts_encode(struct blob_id *ids, uint32_t count, bool has_heads,
+				    struct buffer *out);
 MUST_USE enum err blob_parts_decode(struct bytes content, struct blob_parts *out);
 /* `has_heads` for those who have only the id, such as the director. Records and trailers are multiples
  * of 8 bytes, so the size of a root tells which header it has. */

@@ -78,7 +78,7 @@ static void check_tree(struct bytes input)
 	else
 		crypto_generichash(id.hash, sizeof(id.hash), pack.data, pack.len, NULL, 0);
 	buffer_init(&root, BLOB_ROOT_SIZE_MAX);
-	must(blob_parts_encode(&id, 1, &root) == OK &&
+	must(blob_parts_encode(&id, 1, true, &root) == OK &&
 	     buffer_append(&root, bytes_of(input.data + 1, extents_len)) == OK);
 	for (size_t offset = root.len - extents_len; offset < root.len; offset += EXTENT_SIZE)
 		memcpy(root.data + offset, id.hash, PACK_KEY_SIZE);

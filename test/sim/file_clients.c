@@ -115,8 +115,7 @@ static struct blob_id add_root(struct rng *rng, struct file_client *client)
 
 	parts[0] = add_pack(client, BYTES("a part of every root"), has_heads);
 	parts[1] = add_pack(client, content, has_heads);
-	must_ok(has_heads ? blob_parts_encode(parts, 2, &root)
-			  : blob_parts_encode_headless(parts, 2, &root));
+	must_ok(blob_parts_encode(parts, 2, has_heads, &root));
 	return add_blob(client, buffer_bytes(&root), parts[0].size + parts[1].size);
 }
 

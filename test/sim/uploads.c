@@ -314,8 +314,7 @@ static struct blob_id encode_pack(enum upload_kind kind, struct bytes body, stru
 static void encode_list(enum upload_kind kind, struct blob_id *parts, uint32_t count,
 			struct buffer *out)
 {
-	must_ok(kind == UPLOAD_PACKS ? blob_parts_encode(parts, count, out)
-				     : blob_parts_encode_headless(parts, count, out));
+	must_ok(blob_parts_encode(parts, count, kind == UPLOAD_PACKS, out));
 }
 
 static bool upload_part(struct sim *s, struct session *session, struct bytes body,

@@ -161,7 +161,7 @@ static struct blob_id root_of(struct blob_id a, struct blob_id b)
 	struct buffer list;
 
 	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
-	assert_int_equal(blob_parts_encode((struct blob_id[]){a, b}, 2, &list), OK);
+	assert_int_equal(blob_parts_encode((struct blob_id[]){a, b}, 2, true, &list), OK);
 	const struct blob_id root = store(buffer_bytes(&list), a.size + b.size);
 
 	buffer_fini(&list);
@@ -171,7 +171,7 @@ static struct blob_id root_of(struct blob_id a, struct blob_id b)
 static int query(struct blob_id id)
 {
 	buffer_clear(&w.body);
-	assert_int_equal(blob_parts_encode(&id, 1, &w.body), OK);
+	assert_int_equal(blob_parts_encode(&id, 1, true, &w.body), OK);
 	return call(
 		RPC_UPLOAD_QUERY,
 		upload_query_encode(&(struct upload_query){buffer_bytes(&w.body)}, &w.arguments));

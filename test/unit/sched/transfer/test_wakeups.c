@@ -115,7 +115,8 @@ static void worker_does_not_check_its_parts_again_while_one_is_missing(void **st
 
 	(void)state;
 	buffer_init(&list, BLOB_ROOT_SIZE_MAX);
-	assert_int_equal(blob_parts_encode((struct blob_id[]){stored, missing}, 2, &list), OK);
+	assert_int_equal(blob_parts_encode((struct blob_id[]){stored, missing}, 2, true, &list),
+			 OK);
 	const struct job_files files = {.upload = {.hash = {3},
 						   .size = list.len,
 						   .parts_size = stored.size + missing.size}};
