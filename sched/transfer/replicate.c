@@ -11,6 +11,7 @@ struct copy_request {
 	uint32_t
 		holders; /* while the blob is not here; two are relied on until the round's deadline */
 	bool has_leaving_holder; /* not counted in `holders` */
+	bool began_without_blob; /* so one holder was not enough, or there was none to copy from */
 	bool counts_holders;     /* for replicas_count_others() */
 	uint32_t unsure_count;   /* schedulers that were asked, and have given no clear answer */
 };
@@ -69,16 +70,29 @@ static void start_copy(struct transfer *t, const struct blob_id *id)
 	struct copy_request *copy = &t->copies[t->copy_count++];
 
 	*copy = (struct copy_request){.args.id = *id,
-				      .round = peer_round_begin(t, BLOB_UNREACHABLE)};
+				      .round = peer_round_begin(t, BLOB_UNREACHABLE),
+				      .began_without_blob = !parts_find_whole(t, id)};
 	/* Ask the same scheduler again next time, and the one that has the owner's other parts. */
 	copy->round.next = id->parts_size > 0 ? id->uid : id->hash[0];
 	try_next_peer(t, copy);
+}
+
+/* For a blob that is here. A round that began before it arrived may have failed only for that. */
+static void forget_early_failure(struct transfer *t, const struct blob_id *id)
+{
+	struct copy_request *copy = find_copy(t, id);
+
+	if (copy && copy->round.failed && copy->began_without_blob)
+		*copy = t->copies[--t->copy_count];
 }
 
 struct replica_state replicas_want(struct transfer *t, const struct blob_id *id)
 {
 	const enum blob_state here = blob_fetches_want(t, id, id_none);
 	const struct blob *blob = parts_find_whole(t, id);
+
+	if (blob)
+		forget_early_failure(t, id);
 	const struct copy_request *copy = find_copy(t, id);
 	const bool needs_two_others = !blob && schedulers_store_instead(t) &&
 				      (here == BLOB_PENDING || here == BLOB_DISK_FAILED);
