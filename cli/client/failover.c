@@ -1,17 +1,16 @@
 /* Decides when a request is sent again. */
 #include "cli/client/failover.h"
 
-#include <poll.h>
 #include <sodium.h>
 #include <string.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "core/os/clock.h"
 #include "sched/job/idempotency.h"
 
 #define SAME_OUTAGE_MS      2000
-#define PAUSE_MS            100
 #define RESPONSE_TIMEOUT_MS 10000 /* long enough for a newly elected director */
 
 struct call {
@@ -30,23 +29,24 @@ void failover_report(struct client *c, struct bytes reason)
 
 	if (found)
 		reason.len = (size_t)(found - reason.data);
-	if (!c->outage.is_reported && monotonic_ms() >= c->outage.quiet_until_ms)
-		fail(EXIT_OK, "%.*s; waiting", BYTES_ARG(reason));
-	c->outage.is_reported = true;
+	if (monotonic_ms() < c->outage.quiet_until_ms)
+		c->outage.retry.is_reported = true;
+	retry_report(&c->outage.retry, "%.*s; waiting", BYTES_ARG(reason));
 }
 
 bool failover_wait(struct client *c, int64_t started_ms)
 {
+	struct retry *retry = &c->outage.retry;
 	char error[sizeof(c->error)];
 
-	if (c->outage.deadline_ms == 0)
-		c->outage.deadline_ms = started_ms + FAILOVER_WAIT_MS;
+	retry_ensure_deadline(retry, started_ms + FAILOVER_WAIT_MS);
+	retry->interrupted = c->interrupted;
 	memcpy(error, c->error, sizeof(error));
 	do {
-		if (client_is_interrupted(c) || monotonic_ms() >= c->outage.deadline_ms)
+		if (retry_is_over(retry))
 			return false;
 		failover_report(c, bytes_str(error));
-		(void)poll(NULL, 0, PAUSE_MS);
+		(void)retry_wait(retry);
 		if (c->fd < 0)
 			(void)client_reconnect(c, 0);
 		memcpy(c->error, error, sizeof(error));
@@ -57,8 +57,8 @@ bool failover_wait(struct client *c, int64_t started_ms)
 void failover_end(struct client *c)
 {
 	/* A new director answers some requests before others, so the command's next one may wait too. */
-	const int64_t quiet_until_ms =
-		c->outage.is_reported ? monotonic_ms() + SAME_OUTAGE_MS : c->outage.quiet_until_ms;
+	const int64_t quiet_until_ms = c->outage.retry.is_reported ? monotonic_ms() + SAME_OUTAGE_MS
+								   : c->outage.quiet_until_ms;
 
 	c->outage = (struct client_outage){.quiet_until_ms = quiet_until_ms};
 }

@@ -20,12 +20,10 @@
 #include "core/os/process.h"
 #include "core/proto/frame_types.h"
 
-#define READ_CHUNK                   65536u
-#define SEND_BATCH_MAX               65536u /* flush once this many bytes are queued */
-#define RECONNECT_INTERVAL_MS        50
-#define REMOTE_RECONNECT_INTERVAL_MS 250
-#define REMOTE_START_TIMEOUT_MS      60000 /* longer than trying every address takes */
-#define HTTPS_PROGRAM                "witan-fetch"
+#define READ_CHUNK              65536u
+#define SEND_BATCH_MAX          65536u /* flush once this many bytes are queued */
+#define REMOTE_START_TIMEOUT_MS 60000  /* longer than trying every address takes */
+#define HTTPS_PROGRAM           "witan-fetch"
 
 bool client_is_retryable(int code)
 {
@@ -153,14 +151,14 @@ int client_connect(struct client *c, const struct config *config)
 
 bool client_reconnect(struct client *c, int timeout_ms)
 {
-	const struct retry retry = retry_begin(timeout_ms, c->remote ? REMOTE_RECONNECT_INTERVAL_MS
-								     : RECONNECT_INTERVAL_MS);
+	struct retry retry = retry_within(c->remote ? RETRY_REQUEST : RETRY_LOCAL, timeout_ms);
 
+	retry.interrupted = c->interrupted;
 	/* Do not spin on a server that claims to be ready but drops every request. */
 	if (c->remote)
-		poll(NULL, 0, RECONNECT_INTERVAL_MS);
+		retry_pause(RETRY_REQUEST);
 	while (reconnect_once(c) != EXIT_OK) {
-		if (client_is_interrupted(c) || !retry_wait(&retry)) {
+		if (!retry_wait(&retry)) {
 			c->error_code = EXIT_UNAVAILABLE;
 			return false;
 		}

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cli/base/retry.h"
 #include "core/base/limits.h"
 #include "core/config/config.h"
 #include "core/proto/rpc.h"
@@ -29,8 +30,7 @@ enum client_wait {
 
 /* See cli/client/failover.h. */
 struct client_outage {
-	int64_t deadline_ms; /* monotonic; 0 until a request has waited */
-	bool is_reported;
+	struct retry retry;     /* has a deadline once a request has waited */
 	int64_t quiet_until_ms; /* a reported outage has just ended, and may go on */
 };
 

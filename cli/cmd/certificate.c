@@ -8,11 +8,10 @@
 
 /* A scheduler is ready slightly before its listener has a certificate. */
 #define START_TIMEOUT_MS 10000
-#define START_POLL_MS    50
 
 int certificate_fetch_status(struct client *client, struct https_status *status)
 {
-	const struct retry retry = retry_begin(START_TIMEOUT_MS, START_POLL_MS);
+	struct retry retry = retry_within(RETRY_IMMINENT, START_TIMEOUT_MS);
 
 	do {
 		struct bytes body;

@@ -1,9 +1,9 @@
 /* `witan drill`: make the director hang, wait for the failover and report its effect on jobs. */
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
@@ -12,7 +12,6 @@
 #include "sched/api/role.h"
 
 #define REQUEST_TIMEOUT_MS   10000
-#define POLL_INTERVAL_MS     50
 #define FAILOVER_TIMEOUT_MS  30000 /* far longer than a failover should take */
 #define RECONNECT_TIMEOUT_MS 20000 /* for workers to reach the new director */
 
@@ -48,9 +47,10 @@ static int wait_for_failover(struct client *c, struct epoch epoch)
 	const struct drill_request request = {.epoch = epoch};
 	struct role_change change;
 	struct bytes body;
-	int code = EXIT_NO_DIRECTOR;
+	struct retry retry = retry_pausing_for(RETRY_REQUEST, FAILOVER_TIMEOUT_MS);
+	int code;
 
-	for (int waited_ms = 0; waited_ms < FAILOVER_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
+	do {
 		code = client_call(c, RPC_DRILL, id_none, ARGUMENTS(drill_request_encode, &request),
 				   REQUEST_TIMEOUT_MS, &body);
 		/* A remote client gives up the hanging director. */
@@ -58,8 +58,7 @@ static int wait_for_failover(struct client *c, struct epoch epoch)
 			continue;
 		if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT)
 			break;
-		poll(NULL, 0, POLL_INTERVAL_MS);
-	}
+	} while (retry_wait(&retry));
 	if (code != EXIT_OK)
 		return fail(code, "no standby took over: %s", c->error);
 	if (drill_result_response_decode(body, &change) != OK)
@@ -75,14 +74,12 @@ static struct bytes fetch_job(void *context, const char *id)
 	struct client *c = context;
 	const struct bytes arguments = ARGUMENTS(job_request_encode, id);
 	struct bytes body = {0};
+	struct retry retry = retry_pausing_for(RETRY_REQUEST, RECONNECT_TIMEOUT_MS);
+	int code;
 
-	int code = EXIT_NO_DIRECTOR;
-	for (int waited_ms = 0; client_is_retryable(code) && waited_ms < RECONNECT_TIMEOUT_MS;
-	     waited_ms += POLL_INTERVAL_MS) {
+	do
 		code = client_call(c, RPC_JOB, id_none, arguments, REQUEST_TIMEOUT_MS, &body);
-		if (client_is_retryable(code))
-			poll(NULL, 0, POLL_INTERVAL_MS);
-	}
+	while (client_is_retryable(code) && retry_wait(&retry));
 	return code == EXIT_OK ? body : (struct bytes){0};
 }
 
@@ -91,9 +88,10 @@ static int report_jobs(struct client *c, struct bytes before)
 {
 	struct drill_report report = {0};
 	AUTO_BUFFER after = BUFFER_INIT(FRAME_MAX);
-	int code = EXIT_OK;
+	struct retry retry = retry_pausing_for(RETRY_REQUEST, RECONNECT_TIMEOUT_MS);
+	int code;
 
-	for (int waited_ms = 0; waited_ms < RECONNECT_TIMEOUT_MS; waited_ms += POLL_INTERVAL_MS) {
+	do {
 		code = fetch_jobs(c, true, &after);
 		if (code == EXIT_OK) {
 			report = drill_report_build(before, buffer_bytes(&after), fetch_job, c);
@@ -102,8 +100,7 @@ static int report_jobs(struct client *c, struct bytes before)
 		} else if (code != EXIT_NO_DIRECTOR && code != EXIT_TIMEOUT) {
 			break;
 		}
-		poll(NULL, 0, POLL_INTERVAL_MS);
-	}
+	} while (retry_wait(&retry));
 	if (code != EXIT_OK) {
 		putchar('\n');
 		return fail(code, "%s", c->error);

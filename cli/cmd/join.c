@@ -36,8 +36,6 @@
 #define CONNECT_TIMEOUT_MS  5000
 #define DISCOVERY_ONLY_MS   20000u /* a joined node sends beacons up to 15 s apart */
 #define ELECTION_TIMEOUT_MS 20000
-#define SEARCH_PAUSE_MS     1000
-#define RETRY_PAUSE_MS      250
 /* New machines become schedulers until there are this many, enough to survive the loss of one. */
 #define SCHEDULERS_WANTED 3u
 
@@ -213,7 +211,7 @@ static bool search_once(struct join *join)
 
 static int find_contact(struct join *join)
 {
-	const struct retry retry = retry_begin(join->wait_ms, SEARCH_PAUSE_MS);
+	struct retry retry = retry_within(RETRY_COSTLY, join->wait_ms);
 	char reported[LOG_LINE_MAX] = "";
 
 	join->search = (struct contact_search){.config = join->config, .invite = &join->invite};
@@ -362,7 +360,7 @@ static int choose_role(struct join *join)
 /* Waits out an election. */
 static int request_credentials(struct join *join, struct credentials *out)
 {
-	const struct retry retry = retry_begin(ELECTION_TIMEOUT_MS, RETRY_PAUSE_MS);
+	struct retry retry = retry_within(RETRY_COSTLY, ELECTION_TIMEOUT_MS);
 	struct identity identity;
 	int code = install_create_identity(&join->install, &identity);
 

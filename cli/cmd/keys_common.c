@@ -9,7 +9,6 @@
 #include "cli/client/arguments.h"
 #include "core/base/text.h"
 
-#define POLL_MS            200
 #define DEFAULT_TIMEOUT_MS 120000
 /* After this long without progress, the command names a node that it is waiting for. */
 #define STALL_MS 6000
@@ -108,7 +107,7 @@ static int wait_for_nodes(struct command_context *ctx, const struct keys_request
 			  int64_t timeout_ms)
 {
 	struct progress progress = {.phase_since_ms = monotonic_ms()};
-	const struct retry retry = retry_begin(timeout_ms, POLL_MS);
+	struct retry retry = retry_within(RETRY_REQUEST, timeout_ms);
 
 	do {
 		struct bytes encoded;

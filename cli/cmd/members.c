@@ -1,8 +1,8 @@
 /* `witan members`: the local node's gossip membership. */
-#include <poll.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/listing.h"
@@ -13,12 +13,10 @@
 #include "core/proto/node_rpc.h"
 #include "core/proto/status_values.h"
 
-#define RETRY_INTERVAL_MS   250  /* without a node, or without a long poll */
-#define LISTING_INTERVAL_MS 50   /* while the members keep changing */
-#define RESPONSE_MIN_MS     1000 /* for the last listing, at the deadline */
-#define RESPONSE_MAX_MS     10000
+#define RESPONSE_MIN_MS 1000 /* for the last listing, at the deadline */
+#define RESPONSE_MAX_MS 10000
 /* A starting agent creates its socket before it sets the permissions. */
-#define DENIED_RETRIES_MAX 4u
+#define DENIED_WAIT_MS 1000
 
 static const char *const view_names[] = {"all", "schedulers", NULL};
 static const enum view views[] = {VIEW_ALL, VIEW_SCHEDULERS};
@@ -33,18 +31,19 @@ static int time_left_ms(int64_t deadline_ms, int min_ms, int max_ms)
 }
 
 /* Return once the members may differ from `known`, and update it. */
-static void await_change(struct client *c, struct membership_status *known, int64_t deadline_ms)
+static void await_change(struct client *c, struct membership_status *known, struct retry *retry)
 {
 	struct bytes body;
 	const bool changed = c->fd >= 0 && !c->remote &&
 			     client_call(c, RPC_MEMBERS_WAIT, id_none,
 					 ARGUMENTS(membership_status_encode, known),
-					 time_left_ms(deadline_ms, 0, (int)LONG_POLL_MAX_MS),
+					 time_left_ms(retry->deadline_ms, 0, (int)LONG_POLL_MAX_MS),
 					 &body) == EXIT_OK &&
 			     membership_status_decode(body, known) == OK;
 
-	poll(NULL, 0,
-	     time_left_ms(deadline_ms, 0, changed ? LISTING_INTERVAL_MS : RETRY_INTERVAL_MS));
+	if (changed)
+		*retry = (struct retry){.pace = retry->pace, .deadline_ms = retry->deadline_ms};
+	(void)retry_wait(retry);
 }
 
 static int read_members(struct client *c, const struct config *config, struct pages *pages,
@@ -65,7 +64,8 @@ static int await_members(struct command_context *ctx, const struct pages *reques
 {
 	struct client *c = ctx->client;
 	struct membership_status known = {0};
-	uint32_t denials = 0;
+	struct retry retry = {.pace = RETRY_REQUEST, .deadline_ms = deadline_ms};
+	struct retry denial = {0};
 	struct bytes listing;
 
 	for (;;) {
@@ -73,20 +73,25 @@ static int await_members(struct command_context *ctx, const struct pages *reques
 
 		pages.timeout_ms = time_left_ms(deadline_ms, RESPONSE_MIN_MS, RESPONSE_MAX_MS);
 		const int code = read_members(c, ctx->config, &pages, &listing);
-		const bool is_last = monotonic_ms() >= deadline_ms;
+		const bool is_last = retry_is_over(&retry);
 
 		if (code == EXIT_OK && pages.row_count >= count)
 			return render_listing(listing, ctx->format, false);
 		if (code == EXIT_OK && is_last)
 			return fail(EXIT_TIMEOUT, "timed out waiting for members: found %u of %u",
 				    pages.row_count, count);
-		denials = code == EXIT_DENIED ? denials + 1 : 0;
-		if (denials > 0 ? denials > DENIED_RETRIES_MAX || is_last
-				: code != EXIT_OK && !client_is_retryable(code))
+		if (code == EXIT_DENIED) {
+			retry_ensure_deadline(&denial, monotonic_ms() + DENIED_WAIT_MS);
+			if (is_last || retry_is_over(&denial))
+				return fail(code, "%s", c->error);
+		} else if (code == EXIT_OK || client_is_retryable(code)) {
+			denial = (struct retry){0};
+		} else {
 			return fail(code, "%s", c->error);
+		}
 		if (is_last)
 			return fail(EXIT_TIMEOUT, "timed out waiting for the node: %s", c->error);
-		await_change(c, &known, deadline_ms);
+		await_change(c, &known, &retry);
 	}
 }
 

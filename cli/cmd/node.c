@@ -1,6 +1,5 @@
 /* `witan node`: administer any worker through the director, or shut down the local node. */
 #include <inttypes.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/cmd/commands.h"
@@ -23,9 +23,7 @@
 #include "sched/api/workers.h"
 
 #define REQUEST_TIMEOUT_MS 10000
-#define DRAIN_POLL_MS      300
-#define REMOVE_RETRIES     20
-#define REMOVE_RETRY_MS    200
+#define REMOVE_WAIT_MS     4000
 
 static int set_deadline(void *target, const char *value)
 {
@@ -81,9 +79,10 @@ static int call_worker_admin(struct client *c, const struct worker_admin_request
 static int wait_until_drained(struct client *c, struct worker_admin_request *request,
 			      struct worker_admin_response *worker)
 {
+	struct retry retry = retry_forever(RETRY_REQUEST);
+
 	request->action = WORKER_ACTION_QUERY;
-	while (worker->draining && worker->job_count > 0) {
-		(void)poll(NULL, 0, DRAIN_POLL_MS);
+	while (worker->draining && worker->job_count > 0 && retry_wait(&retry)) {
 		int code = call_worker_admin(c, request, worker);
 		if (code == EXIT_OK || code == EXIT_NO_DIRECTOR || code == EXIT_TIMEOUT)
 			continue;
@@ -98,12 +97,9 @@ static int wait_until_drained(struct client *c, struct worker_admin_request *req
 
 /* Even with --no-wait a removal is repeated briefly, because a director that loses its quorum first
  * steps down, and then has to sync the pending removal. */
-static bool wait_briefly(const struct client *c, int code, int tries)
+static bool wait_briefly(const struct client *c, int code, struct retry *retry)
 {
-	if (code != EXIT_NO_DIRECTOR || c->fd < 0 || tries > REMOVE_RETRIES)
-		return false;
-	(void)poll(NULL, 0, REMOVE_RETRY_MS);
-	return true;
+	return code == EXIT_NO_DIRECTOR && c->fd >= 0 && retry_wait(retry);
 }
 
 /* The node is named by its id once a director has resolved it: after a lost answer, the name could
@@ -113,13 +109,14 @@ static int request_removal(struct client *c, struct worker_admin_request request
 			   struct worker_admin_response *response)
 {
 	const bool waits = c->wait == WAIT_ALWAYS;
+	struct retry brief = retry_pausing_for(RETRY_REQUEST, REMOVE_WAIT_MS);
 	bool repeats = true, may_be_applied = false;
 	struct id node = id_none;
 	int code = EXIT_OK;
 
 	c->wait = WAIT_IN_CALLER;
 	failover_use_key(c, RPC_WORKER_ADMIN);
-	for (int tries = 1; repeats; tries++) {
+	while (repeats) {
 		const int64_t started_ms = monotonic_ms();
 
 		if (id_is_none(node) && node_results_check_removal(c, &request, &node) != EXIT_OK)
@@ -132,7 +129,7 @@ static int request_removal(struct client *c, struct worker_admin_request request
 		if (!client_is_retryable(code) || !c->was_connected)
 			break;
 		may_be_applied = may_be_applied || c->outcome_unknown;
-		repeats = waits ? failover_wait(c, started_ms) : wait_briefly(c, code, tries);
+		repeats = waits ? failover_wait(c, started_ms) : wait_briefly(c, code, &brief);
 	}
 	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND && !id_is_none(node))
 		return EXIT_OK; /* a try whose answer was lost has removed it */

@@ -1,19 +1,18 @@
 /* Starts, changes and follows rolling reboots, which the director carries out. */
 #include "cli/cmd/node_reboot.h"
 
-#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/cmd/listing.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/reboots.h"
 
-#define POLL_MS            300
 #define REQUEST_TIMEOUT_MS 10000
 
 static int set_parallel(void *target, const char *value)
@@ -103,6 +102,8 @@ static struct id read_id(const struct table *table, uint32_t row, enum reboot_co
  * machine. The table borrows from a buffer that lasts until the next call. */
 static int read_reboots(struct client *c, bool is_patient, struct table *out)
 {
+	struct retry retry = retry_forever(RETRY_REQUEST);
+
 	for (;;) {
 		struct bytes listing;
 		const int code =
@@ -117,7 +118,7 @@ static int read_reboots(struct client *c, bool is_patient, struct table *out)
 
 		if (!is_patient || !is_passing)
 			return fail(code, "%s", c->error);
-		(void)poll(NULL, 0, POLL_MS);
+		(void)retry_wait(&retry);
 	}
 }
 
@@ -193,6 +194,7 @@ static int follow(struct command_context *ctx, struct id request)
 	const bool waits = option_is_set(ctx->line, "--wait");
 	const bool prints = output_format_is_table(ctx->format);
 	struct follower f = {0};
+	struct retry retry = retry_forever(RETRY_REQUEST);
 	int code;
 
 	for (;;) {
@@ -205,7 +207,7 @@ static int follow(struct command_context *ctx, struct id request)
 			f = select_followed(&table, request);
 		if (update_followed(&f, &table, prints) == 0 || !waits)
 			break;
-		(void)poll(NULL, 0, POLL_MS);
+		(void)retry_wait(&retry);
 	}
 	if (code != EXIT_OK)
 		fail(code, "the reboots go on; follow them with `witan node reboots --wait`");

@@ -2,9 +2,9 @@
  * director knows which jobs saved files there. */
 #include "cli/cmd/node_results.h"
 
-#include <poll.h>
 #include <stdio.h>
 
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/format/listing_reader.h"
 #include "core/base/minmax.h"
@@ -16,7 +16,6 @@
 
 #define REQUEST_TIMEOUT_MS 5000
 #define NAMED_JOBS_MAX     10u /* in a warning */
-#define POLL_MS            100
 /* For a node to learn that it is draining. An older one never moves results. */
 #define MOVE_START_US (2 * MOVE_REMINDER_US)
 /* With --force, past the deadline: results that the last jobs saved usually move in this time. */
@@ -126,13 +125,11 @@ int node_results_check_removal(struct client *c, const struct worker_admin_reque
 static void wait_for_hooks(struct client *c, struct id worker)
 {
 	struct held_results results;
-	bool has_explained = false;
+	struct retry retry = retry_forever(RETRY_REQUEST);
 
 	while (call_node(c, worker, list_only, &results) == EXIT_OK && results.runs_hooks) {
-		if (!has_explained)
-			fail(EXIT_OK, "%s has no jobs; waiting for an epilog", results.name);
-		has_explained = true;
-		(void)poll(NULL, 0, POLL_MS);
+		retry_report(&retry, "%s has no jobs; waiting for an epilog", results.name);
+		(void)retry_wait(&retry);
 	}
 }
 
@@ -141,6 +138,7 @@ static int wait_for_moves(struct client *c, struct id worker, uint64_t end_us,
 			  struct held_results *results)
 {
 	struct held_results_request request = {.retry = end_us > 0};
+	struct retry polling = retry_forever(RETRY_REQUEST);
 	uint64_t moving_us = clock_now_us();
 
 	for (;; request.retry = false) {
@@ -154,7 +152,7 @@ static int wait_for_moves(struct client *c, struct id worker, uint64_t end_us,
 		if (results->is_moving ? !held_results_are_pending(results)
 				       : now_us >= moving_us + MOVE_START_US)
 			return EXIT_OK;
-		(void)poll(NULL, 0, POLL_MS);
+		(void)retry_wait(&polling);
 	}
 }
 
@@ -241,8 +239,9 @@ int node_results_follow_leave(struct client *c, struct id node, bool force)
 	const struct held_results_request request = {.of_leave = true};
 	struct held_results results = {0};
 	AUTO_BUFFER last = BUFFER_INIT(FRAME_MAX);
+	struct retry retry = retry_forever(RETRY_IMMINENT);
 
-	for (; !id_is_none(node) && c->fd >= 0; (void)poll(NULL, 0, POLL_MS)) {
+	for (; !id_is_none(node) && c->fd >= 0; (void)retry_wait(&retry)) {
 		const int code = call_node(c, node, request, &results);
 
 		if (code != EXIT_OK && code != EXIT_TIMEOUT)

@@ -1,4 +1,5 @@
 /* `witan store backup`: downloads a backup from the director, which encrypts it. */
+#include "cli/base/retry.h"
 #include "cli/cmd/store_commands.h"
 
 #include <errno.h>
@@ -6,7 +7,6 @@
 #include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -19,8 +19,7 @@
 #include "core/os/fd.h"
 #include "sched/api/backup.h"
 
-#define TRIES_MAX      10u
-#define RETRY_DELAY_MS 500
+#define START_OVER_WAIT_MS 5000
 
 struct download {
 	struct client *client;
@@ -50,7 +49,7 @@ static int request_chunk(struct download *d, struct bytes *body)
 static int download(struct download *d)
 {
 	struct backup_response chunk = {0};
-	uint32_t tries = 0;
+	struct retry retry = retry_pausing_for(RETRY_COSTLY, START_OVER_WAIT_MS);
 
 	while (!chunk.is_last) {
 		struct bytes body;
@@ -62,12 +61,11 @@ static int download(struct download *d)
 
 		if (*d->client->interrupted)
 			return fail(EXIT_INTERRUPTED, "interrupted; %s was not written", d->path);
-		if (may_start_over && ++tries < TRIES_MAX) {
+		if (may_start_over && retry_wait(&retry)) {
 			if (fseek(d->file, 0, SEEK_SET) != 0 || ftruncate(fileno(d->file), 0) != 0)
 				return fail_write(d->path);
 			d->next = (struct backup_request){.with_files = d->next.with_files};
 			buffer_clear(&d->file_list);
-			poll(NULL, 0, RETRY_DELAY_MS);
 			continue;
 		}
 		if (code != EXIT_OK)

@@ -1,7 +1,6 @@
 /* Follows the elements of an array job in index order. */
 #include "cli/job/array_follow.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/base/status_line.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pipeline.h"
@@ -21,7 +21,6 @@
 #include "sched/api/jobs.h"
 #include "sched/proto/output_index.h"
 
-#define OUTAGE_PAUSE_MS     100
 #define REQUEST_TIMEOUT_MS  10000
 #define POLL_INTERVAL_MS    200u /* while waiting for an element to start */
 #define LOOKAHEAD_OUTAGE_MS 1000
@@ -65,6 +64,7 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 			    struct id *out)
 {
 	struct job_status element, array = {.state = JOB_QUEUED};
+	struct retry retry = retry_forever(RETRY_REQUEST);
 
 	for (;;) {
 		int code = fetch_status(c, options->job, &index, 0, &element);
@@ -81,7 +81,7 @@ static int wait_for_element(struct client *c, const struct follow_options *optio
 		if (code == EXIT_ERROR || code == EXIT_DENIED)
 			return code;
 		if (client_is_retryable(code))
-			(void)poll(NULL, 0, OUTAGE_PAUSE_MS);
+			(void)retry_wait(&retry);
 	}
 }
 

@@ -4,13 +4,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
@@ -25,7 +25,6 @@
 #define READ_TIMEOUT_MS    60000
 #define CONFIRM_TIMEOUT_MS 10000
 #define RANGE_TEXT_MAX     64u
-#define RETRY_MS           200
 #define REPORTS_MAX        10u /* of missing archives; the rest are counted */
 /* For a request that is not part of the window, such as that for checksums. */
 #define SINGLE_SLOT WINDOW
@@ -41,7 +40,7 @@ struct downloader {
 	struct download_series *series; /* NULL for a merged download, like `element` */
 	struct element_download *element;
 	struct id_map *unreachable; /* workers not to wait for again */
-	int64_t failing_since_ms;   /* 0 after progress */
+	struct retry retry;         /* starts anew after progress */
 	uint64_t submitted_us;      /* on this machine's clock; 0 if it is unknown */
 	uint32_t missing;
 	uint32_t never_saved;  /* of those; they have nothing to confirm */
@@ -69,12 +68,11 @@ struct downloader {
 
 static bool should_retry(struct downloader *d, int code)
 {
-	if (!client_is_retryable(code) || *d->c->interrupted)
+	if (!client_is_retryable(code))
 		return false;
-	if (d->failing_since_ms == 0)
-		d->failing_since_ms = monotonic_ms();
-	poll(NULL, 0, RETRY_MS);
-	return monotonic_ms() - d->failing_since_ms < AGENT_RESTART_TIMEOUT_MS &&
+	retry_ensure_deadline(&d->retry, monotonic_ms() + AGENT_RESTART_TIMEOUT_MS);
+	d->retry.interrupted = d->c->interrupted;
+	return retry_wait(&d->retry) &&
 	       (d->c->fd >= 0 || client_reconnect(d->c, AGENT_RESTART_TIMEOUT_MS));
 }
 
@@ -208,7 +206,7 @@ static int deliver(struct downloader *d, const struct results_reader *reader, st
 	if (!write_stream(d, entries))
 		return client_fail(d->c, EXIT_ERROR, "");
 	results_reader_scan(reader, entries, d->losses);
-	d->failing_since_ms = 0;
+	d->retry = retry_forever(RETRY_REQUEST);
 	d->meter.total = d->is_single ? reader->end : 0;
 	if (!d->series) /* the status line shows the elements */
 		transfer_meter_add(&d->meter, entries.len);
@@ -352,7 +350,7 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 			report_failure(d, reader, code);
 		return EXIT_OK;
 	}
-	d->failing_since_ms = 0;
+	d->retry = retry_forever(RETRY_REQUEST);
 	int code = read_archive(d, reader);
 	const bool gives_up = d->c->fd >= 0 && results_reader_gives_up(reader);
 

@@ -1,7 +1,6 @@
 /* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
 #include "cli/job/follow.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,11 +8,11 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/job/printer.h"
 #include "cli/job/progress.h"
-#include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "sched/api/job_output.h"
@@ -23,8 +22,6 @@
 /* A remote client has 64 calls in progress at most, so many tasks must take turns. */
 #define LONG_POLLS_MAX 32u
 #define SHORT_POLL_MS  250u
-#define RETRY_MS       100
-#define FIRST_RETRY_MS 4 /* an attempt may be just about to start; doubles up to RETRY_MS */
 /* Requests for output may fail for this long before that is reported. */
 #define SILENT_FAILURES_MS 1000
 /* In flight for one follower. Only a search for a worker needs more than TASK_REQUESTS_MAX. */
@@ -205,7 +202,7 @@ static void drive_reader(struct follower *f)
 				return; /* connection lost */
 			break;
 		case OUTPUT_PAUSE:
-			poll(NULL, 0, RETRY_MS);
+			retry_pause(RETRY_REQUEST);
 			break;
 		case OUTPUT_ATTEMPT_BEGAN:
 			announce_attempt(f);
@@ -446,7 +443,7 @@ static int follow_loop(struct follower *all, uint32_t count)
 	const int timeout_ms = options->report_progress || options->report_waiting
 				       ? PROGRESS_DELAY_MS
 				       : RESPONSE_TIMEOUT_MS;
-	uint32_t retry_ms = 0;
+	struct retry retry = retry_forever(RETRY_IMMINENT); /* an attempt may be about to start */
 
 	while (!all_are_finished(all, count)) {
 		struct rpc_response response;
@@ -465,10 +462,8 @@ static int follow_loop(struct follower *all, uint32_t count)
 			return EXIT_UNAVAILABLE;
 		if (options->interrupted && *options->interrupted)
 			return EXIT_INTERRUPTED;
-		if (back_off) {
-			retry_ms = backoff_next(retry_ms, FIRST_RETRY_MS, RETRY_MS);
-			poll(NULL, 0, (int)retry_ms);
-		}
+		if (back_off)
+			(void)retry_wait(&retry);
 		for (uint32_t i = 0; i < count; i++)
 			drive_reader(&all[i]);
 	}

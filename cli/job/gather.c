@@ -14,6 +14,7 @@
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/base/shell_word.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
@@ -465,7 +466,7 @@ static void pause_for(struct gatherer *g, uint32_t pause_ms)
 	id_format(g->job.job, request.prefix);
 	if (client_try(g->c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
 		       REQUEST_TIMEOUT_MS, NULL) != EXIT_OK)
-		(void)usleep(PAUSE_MIN_MS * 1000);
+		retry_pause(RETRY_REQUEST);
 }
 
 static int follow_to_end(struct gatherer *g)

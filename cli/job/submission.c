@@ -1,12 +1,12 @@
 /* The retry loop of job submission. */
 #include "cli/job/submission.h"
 
-#include <poll.h>
 #include <stdio.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/failover.h"
 #include "cli/format/director_row.h"
 #include "cli/format/listing_reader.h"
@@ -18,7 +18,6 @@
 #include "sched/proto/reserved_variables.h"
 #include "sched/state/schema_version.h"
 
-#define RETRY_MS 100
 /* The status request could delay a submission, so an ordinary failover goes without it. */
 #define FAILOVER_MS 2000
 /* Long enough for the database's own failover. */
@@ -98,6 +97,7 @@ static bool has_scheduler_without_tables(struct client *c)
 
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
+	struct retry retry = retry_forever(RETRY_REQUEST);
 	int64_t down_since_ms = 0;
 	const int64_t start_ms = monotonic_ms();
 
@@ -135,7 +135,7 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 		failover_report(c, bytes_str(c->error));
 		if (disconnected && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
 			return fail_outcome_unknown(submission, code, c->error);
-		poll(NULL, 0, RETRY_MS);
+		(void)retry_wait(&retry);
 	}
 }
 

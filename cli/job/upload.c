@@ -4,27 +4,24 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/job/files_child.h"
 #include "cli/job/transfer_meter.h"
 #include "cli/job/upload_parts.h"
-#include "core/base/backoff.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/api/files.h"
 
 #define CONFIRM_TIMEOUT_MS 15000
-#define RETRY_MIN_MS       50
-#define RETRY_MAX_MS       3200
 /* Outlasts a failover, and the grace period of the uploads that fill a quota. */
 #define RETRY_TOTAL_MS 90000
 
@@ -257,7 +254,9 @@ static int try_upload(struct uploader *u)
 
 static int upload_with_retries(struct uploader *u)
 {
-	for (uint32_t waited_ms = 0, pause_ms = RETRY_MIN_MS;; waited_ms += pause_ms) {
+	struct retry retry = retry_pausing_for(RETRY_COSTLY, RETRY_TOTAL_MS);
+
+	for (;;) {
 		const int code = try_upload(u);
 
 		/* Parallel writes can overflow a slow link, or time out on it. */
@@ -270,13 +269,12 @@ static int upload_with_retries(struct uploader *u)
 		if (*u->c->interrupted)
 			return client_fail(u->c, EXIT_INTERRUPTED, "interrupted");
 		if (!client_is_retryable(code) || u->c->wait == WAIT_DECLINED ||
-		    waited_ms >= RETRY_TOTAL_MS)
+		    retry_is_over(&retry))
 			return code;
 		failover_report(u->c, bytes_str(u->c->error));
 		if (u->c->fd < 0 && !client_reconnect(u->c, AGENT_RESTART_TIMEOUT_MS))
 			return code;
-		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
-		poll(NULL, 0, (int)pause_ms);
+		(void)retry_wait(&retry);
 	}
 }
 

@@ -6,6 +6,7 @@
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
 #include "cli/job/progress.h"
@@ -15,23 +16,6 @@
 #define OPEN_TIMEOUT_MS 30000 /* covers a change of director */
 #define CALL_TIMEOUT_MS 5000
 #define REOPEN_FIRST_MS 500
-#define PAUSE_MAX_MS    250
-
-/* Sleep for a quarter of the time that has passed, which keeps a quick start quick. */
-static void pause_since(int64_t start_ms)
-{
-	const int64_t pause_ms = 1 + (monotonic_ms() - start_ms) / 4;
-
-	poll(NULL, 0, pause_ms < PAUSE_MAX_MS ? (int)pause_ms : PAUSE_MAX_MS);
-}
-
-static bool may_retry(int code, int64_t start_ms)
-{
-	if (!client_is_retryable(code) || monotonic_ms() - start_ms >= OPEN_TIMEOUT_MS)
-		return false;
-	pause_since(start_ms);
-	return true;
-}
 
 static int locate(struct client *c, const char *job, const char *step_name,
 		  struct session_address *address)
@@ -84,6 +68,7 @@ int session_open(struct client *c, const char *job, const char *step,
 {
 	int code = locate(c, job, step, address);
 	int64_t start_ms = monotonic_ms(), reopen_ms = 0;
+	struct retry retry = retry_within(RETRY_IMMINENT, OPEN_TIMEOUT_MS);
 	bool may_appear = true;
 
 	if (code != EXIT_OK)
@@ -91,11 +76,12 @@ int session_open(struct client *c, const char *job, const char *step,
 	request.attempt = address->attempt;
 	request.spec.id = session_id_of(address->key.public_key);
 	/* The director's message to the worker may be lost, or precede the job's start. */
-	for (; may_appear && monotonic_ms() - start_ms < OPEN_TIMEOUT_MS; pause_since(start_ms)) {
+	do {
 		if (monotonic_ms() - start_ms >= reopen_ms) {
 			code = request_helper(c, &request);
 			if (awaits_image(c, code, &request.spec)) {
-				poll(NULL, 0, PAUSE_MAX_MS);
+				retry_pause(RETRY_COSTLY);
+				retry = retry_within(RETRY_IMMINENT, OPEN_TIMEOUT_MS);
 				start_ms = monotonic_ms();
 				continue;
 			}
@@ -107,7 +93,7 @@ int session_open(struct client *c, const char *job, const char *step,
 		code = session_probe(c, address, &may_appear);
 		if (code == EXIT_OK)
 			return code;
-	}
+	} while (may_appear && retry_wait(&retry));
 	return fail(code, "%s%s", c->error,
 		    code == EXIT_USAGE ? "; sessions need all nodes to run this version" : "");
 }
@@ -115,7 +101,8 @@ int session_open(struct client *c, const char *job, const char *step,
 int session_await_job(struct client *c, struct id job, struct session_address *address, bool *ended)
 {
 	struct job_progress progress = {.brief = !isatty(STDERR_FILENO)};
-	int64_t assigned_ms = monotonic_ms(), answered_ms = assigned_ms;
+	struct retry outage = retry_within(RETRY_REQUEST, OPEN_TIMEOUT_MS);
+	struct retry start = retry_forever(RETRY_IMMINENT);
 	char message[PROGRESS_TEXT_MAX];
 	uint64_t cursor = 0;
 
@@ -123,28 +110,28 @@ int session_await_job(struct client *c, struct id job, struct session_address *a
 		struct job_status status;
 		int code = session_read_status(c, id_text(job).s, cursor, &status);
 
-		if (code == EXIT_NO_DIRECTOR)
-			answered_ms = monotonic_ms() - PAUSE_MAX_MS; /* the job waits for one too */
-		if (may_retry(code, answered_ms))
+		/* Without a director there is no time limit, because the job waits for one too. */
+		if (code == EXIT_OK || code == EXIT_NO_DIRECTOR)
+			outage = retry_within(RETRY_REQUEST, OPEN_TIMEOUT_MS);
+		if (client_is_retryable(code) && retry_wait(&outage))
 			continue;
 		*ended = code == EXIT_OK && job_state_is_ended(status.state);
 		if (code != EXIT_OK || *ended)
 			return code;
-		answered_ms = monotonic_ms();
-		if (progress_next_message(&progress, &status, answered_ms, message)) {
+		if (progress_next_message(&progress, &status, monotonic_ms(), message)) {
 			text_sanitize(message, false);
 			fprintf(stderr, "witan: %s\n", message);
 		}
 		cursor = status.cursor;
 		if (!session_locate_step(&status, 0, address)) {
-			assigned_ms = answered_ms;
+			start = retry_forever(RETRY_IMMINENT);
 			continue;
 		}
 		code = address->timeout_ms ? session_probe(c, address, &may_appear) : EXIT_OK;
 		if (code == EXIT_OK || !may_appear)
 			return code;
 		cursor = 0;
-		pause_since(assigned_ms);
+		(void)retry_wait(&start);
 	}
 	return EXIT_INTERRUPTED;
 }

@@ -8,7 +8,6 @@
 
 /* DynamoDB usually takes a few seconds. */
 #define CREATE_TIMEOUT_MS 300000
-#define POLL_INTERVAL_MS  1000
 #define BODY_MAX          1024
 
 #define KEY_NAME          "Table/KeySchema/[]/AttributeName"
@@ -78,7 +77,7 @@ static int create_table(struct database_client *client, const struct config *con
 
 int dynamodb_table_ensure(struct database_client *client, const struct config *config)
 {
-	const struct retry retry = retry_begin(CREATE_TIMEOUT_MS, POLL_INTERVAL_MS);
+	struct retry retry = retry_within(RETRY_COSTLY, CREATE_TIMEOUT_MS);
 	struct dynamodb_table table = dynamodb_table_describe(client, config);
 
 	if (table.result.status == DATABASE_NO_TABLE) {

@@ -28,7 +28,6 @@
 #define CONFIG_FILE       "/etc/witan/witan.conf"
 #define CONFIG_TEXT_MAX   (1u << 20)
 #define STATUS_TIMEOUT_MS 10000
-#define POLL_INTERVAL_MS  100
 
 static bool unit_installed(const char *role)
 {
@@ -323,7 +322,7 @@ bool install_unit_runs_as_witan(const char *unit)
 int install_poll_status(const struct config *c, status_test_fn *is_ready, void *context,
 			int64_t wait_ms, char error[CONFIG_ERROR_MAX])
 {
-	const struct retry retry = retry_begin(wait_ms, POLL_INTERVAL_MS);
+	struct retry retry = retry_within(RETRY_IMMINENT, wait_ms);
 	struct client client;
 	int code;
 

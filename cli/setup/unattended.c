@@ -2,7 +2,6 @@
 #include "cli/setup/unattended.h"
 
 #include <limits.h>
-#include <poll.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -11,15 +10,12 @@
 
 #include "cli/base/fail.h"
 #include "cli/base/files.h"
+#include "cli/base/retry.h"
 #include "cli/client/local.h"
 #include "cli/setup/address_wait.h"
 #include "cli/setup/enrol.h"
 #include "cli/setup/invite_text.h"
 #include "cli/setup/key_files.h"
-#include "core/base/backoff.h"
-
-#define RETRY_MIN_MS 200u
-#define RETRY_MAX_MS 5000u
 
 static void exit_on_signal(int signum)
 {
@@ -119,15 +115,14 @@ int unattended_enrol(const struct config *config, const char *data_dir,
 {
 	struct contact_search search = {.config = config, .fixed_addr = local_addr};
 	char reported[WAIT_STATUS_MAX] = "";
-	uint32_t pause_ms = RETRY_MIN_MS;
+	struct retry retry = retry_forever(RETRY_COSTLY);
 	int code;
 
 	(void)signal(SIGTERM, exit_on_signal);
 	(void)signal(SIGINT, exit_on_signal);
 	while (client_is_retryable(code = attempt(&search, data_dir, identity))) {
 		wait_report(log, "to enrol", search.error, reported);
-		(void)poll(NULL, 0, (int)(pause_ms / 2 + randombytes_uniform(pause_ms / 2)));
-		pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+		(void)retry_wait(&retry);
 	}
 	(void)signal(SIGTERM, SIG_DFL);
 	(void)signal(SIGINT, SIG_DFL);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,13 +10,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/base/retry.h"
 #include "cli/slurm/commands.h"
 #include "cli/slurm/process.h"
 #include "net/session/slurm_context.h"
 
 #define FIFO_SUFFIX   ".end"
 #define CLIENT_WAIT_S 120
-#define POLL_MS       5
 
 struct ending {
 	int code;
@@ -50,7 +49,7 @@ int slurm_await_run(void)
 	if (len != sizeof(ending))
 		return 128 + SIGHUP;
 	while (kill(ending.helper, 0) == 0) /* it still has output for the client */
-		poll(NULL, 0, POLL_MS);
+		retry_pause(RETRY_LOCAL);
 	return ending.code;
 }
 
@@ -83,7 +82,7 @@ int slurm_enter_run(const struct words *command)
 	while ((fd = open(SLURM_ALLOCATION_FILE FIFO_SUFFIX, O_WRONLY | O_CLOEXEC)) < 0) {
 		if (errno != ENOENT)
 			return slurm_fail("cannot reach the job's supervisor: %s", strerror(errno));
-		poll(NULL, 0, POLL_MS);
+		retry_pause(RETRY_LOCAL);
 	}
 	slurm_context_enter("");
 	block_signals_except(SIGHUP); /* the command gets them too, as one of the process group */

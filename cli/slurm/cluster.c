@@ -22,8 +22,6 @@
 #include "sched/job/spec.h"
 #include "sched/proto/job_token.h"
 
-#define PAUSE_MS 100
-
 static struct config config;
 
 /* In a job on a worker with a job key, unless variables name a login or a local node. */
@@ -143,7 +141,7 @@ static bool may_repeat(enum rpc_method method)
 
 static struct rpc_response repeat(enum rpc_method method, struct bytes arguments, int timeout_ms)
 {
-	const struct retry retry = retry_begin(timeout_ms, PAUSE_MS);
+	struct retry retry = retry_within(RETRY_REQUEST, timeout_ms);
 
 	for (;;) {
 		const int64_t left_ms = retry.deadline_ms - monotonic_ms();
@@ -206,7 +204,7 @@ bool slurm_response_table(struct rpc_response response, struct table *out)
 
 void slurm_read_pages(const struct pages *request, struct table *out)
 {
-	const struct retry retry = retry_begin(SLURM_RETRY_MS, PAUSE_MS);
+	struct retry retry = retry_within(RETRY_REQUEST, SLURM_RETRY_MS);
 	struct client *c = slurm_client();
 	struct bytes listing = {0};
 	int code;

@@ -21,7 +21,6 @@
 #define EMPTY_BOX_SIZE (crypto_secretbox_MACBYTES + HEADER_SIZE)
 #define BOX_MAX        (16u << 20) /* above what execve() takes */
 #define CONNECT_MS     60000
-#define RECONNECT_MS   50
 
 void slurm_close(struct slurm_connection *c)
 {
@@ -266,7 +265,7 @@ bool slurm_try_connect(struct slurm_connection *c, struct addr address, const ui
 
 bool slurm_connect(struct slurm_connection *c, struct addr address, const uint8_t *key)
 {
-	const struct retry retry = retry_begin(CONNECT_MS, RECONNECT_MS);
+	struct retry retry = retry_within(RETRY_REQUEST, CONNECT_MS);
 	bool is_connected;
 
 	do

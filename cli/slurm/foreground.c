@@ -15,7 +15,6 @@
 #include "cli/slurm/jobs.h"
 #include "cli/slurm/submit.h"
 
-#define PAUSE_MS              200
 #define DISCONNECT_TIMEOUT_MS 120000 /* as for other sessions */
 #define UNATTENDED_TIMEOUT_MS 900000 /* the outage that a job can survive by default */
 
@@ -82,7 +81,7 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 static bool is_requeued(struct attempt attempt)
 {
 	struct job_status status = {.state = JOB_EXECUTING, .attempt = attempt.number};
-	const struct retry retry = retry_begin(DISCONNECT_TIMEOUT_MS, PAUSE_MS);
+	struct retry retry = retry_within(RETRY_REQUEST, DISCONNECT_TIMEOUT_MS);
 	const volatile sig_atomic_t *interrupted = prompt_catch_interrupts();
 
 	while (job_state_is_assigned(status.state) && status.attempt == attempt.number &&

@@ -16,7 +16,6 @@
 #include "core/os/fd.h"
 
 #define JOIN_TIMEOUT_MS      300000
-#define JOIN_RETRY_MS        20
 #define OTHER_PORTS_AFTER_MS 2000 /* until then, the first node is probably still starting */
 #define REPLY_TIMEOUT_S      60
 #define REPORT_WAIT_MS       10000
@@ -288,7 +287,7 @@ static int judge_unproven_first_node(const struct joiner *j)
 
 static int follow(struct joiner *j)
 {
-	const struct retry retry = retry_begin(JOIN_TIMEOUT_MS, JOIN_RETRY_MS);
+	struct retry retry = retry_within(RETRY_LOCAL, JOIN_TIMEOUT_MS);
 	struct slurm_join *join = j->join;
 	struct slurm_connection *first = &join->peers[0];
 	struct slurm_message message;

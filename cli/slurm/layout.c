@@ -3,17 +3,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "cli/base/retry.h"
 #include "cli/slurm/process.h"
 #include "core/os/fd.h"
 #include "core/proto/resource_set.h"
 
-#define WAIT_MS 20
 /* The bytes to lock: for counting the steps, for searching, for each CPU, GPU and part of the
  * memory of each node, and for queueing behind the waiting steps of the same size. */
 #define COUNTER_OFFSET      0
@@ -233,6 +232,7 @@ static bool wait_for_nodes(const struct search *s)
 	const off_t queue = QUEUES_OFFSET +
 			    (cpus * (RESOURCE_DEVICES_MAX + 1) + (off_t)gpus) * (MEMORY_PARTS + 1) +
 			    memory;
+	struct retry retry = retry_forever(RETRY_LOCAL);
 
 	if (!lock(s->fd, F_OFD_SETLKW, F_WRLCK, queue, 1))
 		return false;
@@ -242,7 +242,7 @@ static bool wait_for_nodes(const struct search *s)
 		(void)lock(s->fd, F_OFD_SETLK, F_UNLCK, SEARCH_OFFSET, 1);
 		if (is_placed)
 			return lock(s->fd, F_OFD_SETLK, F_UNLCK, queue, 1);
-		poll(NULL, 0, WAIT_MS);
+		(void)retry_wait(&retry);
 	}
 	return false;
 }

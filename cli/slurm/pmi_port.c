@@ -3,18 +3,17 @@
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/base/retry.h"
 #include "cli/slurm/pmi.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 
-#define GREETING       "cmd=initack\ncmd=set size=1\ncmd=set rank=0\ncmd=set debug=0"
-#define ERROR_PAUSE_MS 100
+#define GREETING "cmd=initack\ncmd=set size=1\ncmd=set rank=0\ncmd=set debug=0"
 
 static int listener;
 
@@ -79,7 +78,7 @@ static _Noreturn void *accept_programs(void *unused)
 
 		if (fd < 0) {
 			if (errno != EAGAIN)
-				poll(NULL, 0, ERROR_PAUSE_MS);
+				retry_pause(RETRY_REQUEST);
 			continue;
 		}
 		FILE *requests = fdopen(fd, "r");

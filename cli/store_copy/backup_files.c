@@ -4,25 +4,23 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
 #include <search.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "sched/api/files.h"
 #include "sched/proto/blob_parts.h"
 
-#define RETRY_MS 200
 /* For an election, and for a director that first has to fetch or verify the blob. */
-#define PATIENCE_US           UINT64_C(30000000)
-#define PATIENCE_BYTES_PER_US 5u
+#define PATIENCE_MS           30000
+#define PATIENCE_BYTES_PER_MS 5000u
 #define DAMAGED_TRIES_MAX     3u
 /* A scheduler deletes such a file when it starts. */
 #define PARTIAL_PATH BLOB_DIRECTORY "/partial-restore"
@@ -59,11 +57,11 @@ static int write_record(struct appender *a, struct bytes plain)
 
 static int read_chunk(const struct appender *a, struct blob_request *request, struct bytes *out)
 {
-	const uint64_t deadline_us =
-		clock_now_us() + PATIENCE_US + request->id.size / PATIENCE_BYTES_PER_US;
+	struct retry retry = retry_within(
+		RETRY_REQUEST, PATIENCE_MS + (int64_t)(request->id.size / PATIENCE_BYTES_PER_MS));
 	struct client *c = a->client;
 
-	for (bool may_be_missing = true;; poll(NULL, 0, RETRY_MS)) {
+	for (bool may_be_missing = true;; (void)retry_wait(&retry)) {
 		const int code =
 			client_try(c, RPC_BACKUP_READ, id_none,
 				   ARGUMENTS(blob_request_encode, request), BACKUP_IDLE_MS, out);
@@ -78,7 +76,7 @@ static int read_chunk(const struct appender *a, struct blob_request *request, st
 				       ? EXIT_OK
 				       : fail_bad_response();
 		/* A director that has just found its own copy missing asks the others next. */
-		if (may_pass ? clock_now_us() >= deadline_us : !may_be_missing)
+		if (may_pass ? retry_is_over(&retry) : !may_be_missing)
 			return fail_blob(a, code, c->error);
 		may_be_missing = may_be_missing && may_pass;
 	}

@@ -3,13 +3,13 @@
 #include "cli/store_copy/database_copy.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "cli/base/clock.h"
 #include "cli/base/fail.h"
+#include "cli/base/retry.h"
 #include "cli/setup/database_setup.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
@@ -17,15 +17,12 @@
 #include "sched/store/external/reader.h"
 #include "sched/store/external/writer.h"
 
-/* The delay doubles, to 25 s in all, which outlasts throttling and an etcd election. */
-#define RETRIES_MAX      8
-#define RETRY_INITIAL_MS 100
+#define RETRY_TOTAL_MS 25000 /* outlasts throttling and an etcd election */
 /* How long the head must stay unchanged: above an idle leader's heartbeat interval, or the time in
  * which a standby takes a vacant role. Safety rests on the conditional write, not on these. */
 #define QUIET_MS          4000
 #define QUIET_METERED_MS  7000
 #define QUIET_VACANT_MS   1000
-#define QUIET_POLL_MS     250
 #define PROGRESS_EVERY_MS 1000
 
 struct database_copy {
@@ -51,10 +48,11 @@ static bool is_transient(enum database_status status)
 static struct database_result call(struct database_copy *c, struct database_request request)
 {
 	struct database_result result = database_client_call(c->client, &request);
+	struct retry retry = retry_pausing_for(RETRY_COSTLY, RETRY_TOTAL_MS);
 
-	for (int i = 0; i < RETRIES_MAX && is_transient(result.status); i++) {
+	while (is_transient(result.status) && !retry_is_over(&retry)) {
 		store_copy_report("retrying: %s", result.message);
-		poll(NULL, 0, RETRY_INITIAL_MS << i);
+		(void)retry_wait(&retry);
 		result = database_client_call(c->client, &request);
 	}
 	return result;
@@ -155,10 +153,10 @@ static int check_idle(struct store_copy *copy)
 	if (id_is_none(c->head.leader))
 		quiet_ms = QUIET_VACANT_MS;
 	store_copy_report("checking that no scheduler writes to %s", copy->name);
-	for (int ms = 0; ms < quiet_ms && code == EXIT_OK; ms += QUIET_POLL_MS) {
-		poll(NULL, 0, QUIET_POLL_MS);
+	struct retry quiet = retry_pausing_for(RETRY_REQUEST, quiet_ms);
+
+	while (code == EXIT_OK && retry_wait(&quiet))
 		code = expect_head(c, buffer_bytes(&c->head_record));
-	}
 	return code;
 }
 
