@@ -18,8 +18,11 @@ bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_en
 	if (worker_entry_has_left(worker) && !worker->registered &&
 	    worker_entry_job_count(worker) == 0)
 		return true;
-	return worker_admin_drain_expired(d, worker) ||
-	       (!worker_entry_is_attached(worker) && d->now_us >= workdir_expiry_us(d, worker));
+	if (worker_admin_drain_expired(d, worker))
+		return true;
+	if (worker->registered && window_table_covers(&d->windows.table, worker))
+		return false;
+	return !worker_entry_is_attached(worker) && d->now_us >= workdir_expiry_us(d, worker);
 }
 
 /* Apply on_lost to the jobs that wait for a lost worker. */

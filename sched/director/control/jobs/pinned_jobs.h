@@ -9,7 +9,8 @@
 
 struct director;
 
-/* Whether the workdirs on this worker count as lost: its lease or drain deadline has expired. */
+/* Whether the workdirs on this worker count as lost: its drain deadline has expired, or its lease has
+ * and it is not in a maintenance window, during which it may be off. */
 bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_entry *worker);
 
 /* Apply on_lost to those whose worker is lost. */

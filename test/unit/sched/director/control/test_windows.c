@@ -179,6 +179,52 @@ static void worker_may_be_off_only_during_its_window(void **state)
 	assert_true(is_listed(w, PROBLEM_WORKER_DOWN));
 }
 
+/* Its second step waits for w0, which goes off during a window of ten minutes. */
+static struct id job_behind_a_window(struct world *w)
+{
+	const struct job_step steps[] = {
+		{.name = "first", .command = COMMAND},
+		{.name = "second", .command = COMMAND, .pause_before = true}};
+	const struct window_request longer = {.action = WINDOW_ACTION_SET,
+					      .name = "m",
+					      .fields = WINDOW_FIELD_LENGTH,
+					      .length_us = 10 * MINUTE_US};
+	AUTO_BUFFER encoded = BUFFER_INIT(JOB_TEXT_MAX);
+
+	assert_int_equal(job_steps_encode(steps, 2, &encoded), OK);
+	const struct job_entry *job =
+		SUBMIT(ALICE, .steps = buffer_bytes(&encoded), .on_lost = ON_LOST_FAIL);
+
+	report_exit(w, job, 0);
+	assert_int_equal(add_window(w, "m", W0, 0), EXIT_OK);
+	assert_int_equal(change(w, &longer), EXIT_OK);
+	act_good(w, job->id, JOB_ACTION_RESUME, "");
+	disconnect(w, "w1");
+	return job->id;
+}
+
+static void job_keeps_its_directory_while_its_worker_is_off_for_a_window(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct id job = job_behind_a_window(w);
+
+	advance(w, 9 * MINUTE_US);
+	assert_int_equal(find_job(w, job)->state, JOB_QUEUED);
+	connect_worker(w, "w1");
+	advance(w, 2 * MINUTE_US);
+	assert_int_equal(find_job(w, job)->state, JOB_EXECUTING);
+	assert_int_equal(find_job(w, job)->step, 1);
+}
+
+static void directory_is_lost_if_its_worker_stays_off_after_the_window(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct id job = job_behind_a_window(w);
+
+	advance(w, 10 * MINUTE_US + SECOND);
+	assert_int_equal(find_job(w, job)->state, JOB_FAILED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -190,6 +236,8 @@ int main(void)
 		trace_test(new_director_preempts_when_the_window_begins),
 		trace_test(held_job_is_demand_only_if_a_new_worker_could_run_it),
 		trace_test(worker_may_be_off_only_during_its_window),
+		trace_test(job_keeps_its_directory_while_its_worker_is_off_for_a_window),
+		trace_test(directory_is_lost_if_its_worker_stays_off_after_the_window),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
