@@ -1,11 +1,15 @@
 /* `witan limit`: owners' limits and fair share. */
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "sched/api/column_reader.h"
 #include "sched/api/limits.h"
+
+#define LOOKUP_TIMEOUT_MS 10000
 
 static int run_list(struct command_context *ctx)
 {
@@ -118,6 +122,29 @@ static int send_change(struct command_context *ctx, struct limit_set_request *re
 				   ARGUMENTS(limit_set_request_encode, request), NULL);
 }
 
+/* The director takes any name that is no login for a Unix account, so a typo limits nobody. */
+static void warn_of_unknown_account(struct client *c, const char *owner)
+{
+	struct limits_request request = {0};
+	char key[sizeof("account:") + sizeof(request.owner)];
+	AUTO_TABLE table = {0};
+	struct bytes body;
+
+	snprintf(request.owner, sizeof(request.owner), "%s", owner);
+	snprintf(key, sizeof(key), "account:%s", request.owner);
+	if (getpwnam(owner) ||
+	    client_call(c, RPC_LIMITS, id_none, ARGUMENTS(limits_request_encode, &request),
+			LOOKUP_TIMEOUT_MS, &body) != EXIT_OK ||
+	    table_decode(body, &table) != OK)
+		return;
+	if (bytes_equal(column_read(&table, 0, &quota_columns[QUOTA_KEY]).text, bytes_str(key)))
+		fail(EXIT_OK,
+		     "warning: the limits are set for the Unix account `%s`, which this machine "
+		     "does "
+		     "not have; check the spelling",
+		     owner);
+}
+
 static int run_set(struct command_context *ctx)
 {
 	struct limit_set_request request = {.change = owner_limits_empty()};
@@ -128,7 +155,11 @@ static int run_set(struct command_context *ctx)
 	if (code == EXIT_OK && owner_limits_is_empty(&request.change))
 		return fail(EXIT_USAGE,
 			    "name a limit, such as --running 10: see `witan help limit`");
-	return code == EXIT_OK ? send_change(ctx, &request) : code;
+	if (code == EXIT_OK)
+		code = send_change(ctx, &request);
+	if (code == EXIT_OK)
+		warn_of_unknown_account(ctx->client, request.owner);
+	return code;
 }
 
 static int run_unset(struct command_context *ctx)
