@@ -118,10 +118,14 @@ int forward_run(struct client *c, const struct session_address *address, int lis
 	session_connection_init(&f.connection, c, address,
 				(struct channels_owner){.context = &f, .handle = handle_record});
 	const int signal_number = relay(&f, listen_fd, signal_fd);
+	const uint32_t cut_count = channels_count_unfinished(&f.connection.channels);
 
 	channels_fini(&f.connection.channels);
 	session_signals_release();
 	if (signal_number != 0)
 		return 128 + signal_number;
+	if (cut_count > 0)
+		return fail(EXIT_RUN_FAILED, "%s; reset %u open %s, whose data may be incomplete",
+			    c->error, cut_count, cut_count == 1 ? "connection" : "connections");
 	return fail(f.connection.job_ended ? EXIT_OK : EXIT_RUN_FAILED, "%s", c->error);
 }

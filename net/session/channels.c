@@ -145,6 +145,18 @@ bool channels_have_written_all(const struct channels *c)
 	return channel == NULL;
 }
 
+uint32_t channels_count_unfinished(const struct channels *c)
+{
+	const struct channel *channel;
+	uint32_t count = 0;
+
+	TAILQ_FOREACH (channel, &c->list, link) {
+		if (channel->write_fd >= 0)
+			count++;
+	}
+	return count;
+}
+
 void channels_send(struct channels *c, const struct record *record)
 {
 	uint8_t *space = buffer_reserve(&c->control, RECORD_HEADER_LEN + record->data.len);
