@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -21,8 +20,7 @@
 #include "sched/image/files.h"
 #include "sched/report/report.h"
 
-#define IMAGE_SIZE "size"
-#define TRIM_DUE   "over-quota"
+#define TRIM_DUE "over-quota"
 
 struct cached_image {
 	struct cache_key key;
@@ -133,17 +131,12 @@ void cache_sweep(const struct cache *cache)
 /* With the account's uid, because its other jobs can change the tree meanwhile. */
 static void sweep_account(int parent, const char *name)
 {
-	AUTO_FD fd = openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	struct stat st;
+	const int fd = image_account_enter(parent, name);
 
 	if (fd < 0)
 		return;
-	if (fstat(fd, &st) == 0) {
-		(void)setfsuid(st.st_uid);
-		if ((uid_t)setfsuid((uid_t)-1) == st.st_uid) /* that only returns the current one */
-			image_scratch_sweep_account(fd, ".", remove_directory, NULL);
-		(void)setfsuid(geteuid());
-	}
+	image_scratch_sweep_account(fd, ".", remove_directory, NULL);
+	image_account_leave(fd);
 }
 
 bool cache_sweep_accounts(const char *path)
@@ -157,6 +150,10 @@ bool cache_sweep_accounts(const char *path)
 	for (const struct dirent *entry; (entry = readdir(accounts));)
 		if (entry->d_name[0] != '.')
 			sweep_account(dirfd(accounts), entry->d_name);
+	image_caches_trim(&(struct image_caches){.accounts_fd = dirfd(accounts),
+						 .subdirectory = ".",
+						 .acts_as_accounts = true,
+						 .remove = remove_directory});
 	closedir(accounts);
 	return true;
 }
@@ -176,7 +173,7 @@ uint64_t cache_entry_size(int fd)
 {
 	char text[24];
 
-	read_file_string(fd_path(fd, IMAGE_SIZE).s, text, sizeof(text));
+	read_file_string(fd_path(fd, IMAGE_SIZE_FILE).s, text, sizeof(text));
 	return strtoull(text, NULL, 10);
 }
 
@@ -185,21 +182,12 @@ bool cache_entry_set_size(int fd, uint64_t size)
 	char text[24];
 
 	snprintf(text, sizeof(text), "%" PRIu64, size);
-	return file_replace_at(fd, IMAGE_SIZE, bytes_str(text));
+	return file_replace_at(fd, IMAGE_SIZE_FILE, bytes_str(text));
 }
 
 static bool evict(const struct cache *cache, const char *key)
 {
-	AUTO_FD fd = directory_lock(cache->fd, key, LOCK_EX | LOCK_NB);
-	char name[128];
-
-	if (fd < 0)
-		return false;
-	snprintf(name, sizeof(name), SCRATCH_PREFIX "evicted-%d-%s", (int)getpid(), key);
-	if (renameat(cache->fd, key, cache->fd, name) != 0)
-		return false;
-	remove_directory(NULL, cache->fd, name, fd);
-	return true;
+	return image_entry_evict(cache->fd, key, remove_directory, NULL);
 }
 
 int cache_add(const struct cache *cache, const struct scratch *scratch, const char *name,

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "core/base/bytes.h"
-#include "sched/os/image_scratch.h"
+#include "sched/os/image_eviction.h"
 
 #define IMAGE_ROOT   "rootfs"
 #define IMAGE_CONFIG "config.json"
@@ -23,7 +23,7 @@ struct cache {
 };
 
 struct cache_key {
-	char s[65];
+	char s[IMAGE_KEY_LEN + 1];
 };
 
 struct scratch {
@@ -54,8 +54,8 @@ uint32_t cache_trim(const struct cache *cache, uint64_t limit);
 void cache_trim_if_due(const struct cache *cache);
 /* Remove the scratch space of processes that were killed. */
 void cache_sweep(const struct cache *cache);
-/* The same for all caches in the accounts' directories in `path`. Needs CAP_SETUID for other
- * accounts. Reports a failure. */
+/* The same for all caches in the accounts' directories in `path`, followed by
+ * image_caches_trim(). Needs CAP_SETUID for other accounts. Reports a failure. */
 bool cache_sweep_accounts(const char *path);
 
 /* Lock an empty directory. Without `wait`, fails with EWOULDBLOCK if another process has it. */

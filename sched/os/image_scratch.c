@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,6 +27,28 @@ int directory_lock(int parent, const char *name, int operation)
 	}
 	fd_close(fd);
 	return -1;
+}
+
+int image_account_enter(int parent, const char *account)
+{
+	const int fd = openat(parent, account, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+
+	if (fd < 0)
+		return -1;
+	if (fstat(fd, &st) == 0) {
+		(void)setfsuid(st.st_uid);
+		if ((uid_t)setfsuid((uid_t)-1) == st.st_uid) /* that only returns the current one */
+			return fd;
+	}
+	close(fd);
+	return -1;
+}
+
+void image_account_leave(int fd)
+{
+	(void)setfsuid(geteuid());
+	close(fd);
 }
 
 void image_scratch_sweep(int parent, const char *cache, scratch_remover *remove,

@@ -8,6 +8,11 @@
  * lock was granted. */
 int directory_lock(int parent, const char *name, int operation);
 
+/* Open an account's directory as a path, and access files with its owner's uid until
+ * image_account_leave(). Needs CAP_SETUID for another account. Returns -1 on failure. */
+int image_account_enter(int parent, const char *account);
+void image_account_leave(int fd);
+
 /* Gets the directory `name` in `parent`, which is open and locked as `fd`. */
 typedef void scratch_remover(const void *context, int parent, const char *name, int fd);
 

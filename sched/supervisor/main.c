@@ -4,7 +4,7 @@
  *     witan-image run REFERENCE [OPTION]... -- [COMMAND]...    REFERENCE may be empty
  *     witan-image join REFERENCE [OPTION]... -- COMMAND...     in the attempt's container
  *     witan-image resolve REFERENCE [OPTION]...     print the digest
- *     witan-image sweep DIRECTORY                   remove what killed jobs left in its caches
+ *     witan-image sweep DIRECTORY                   remove leftovers from its caches, and trim them
  *     witan-image check                             test the kernel */
 #include <grp.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 #include "core/os/directory.h"
 #include "core/os/fd.h"
 #include "sched/launcher/host/protected_path.h"
-#include "sched/os/image_scratch.h"
+#include "sched/os/image_eviction.h"
 
 #define PRIVATE_MODE    0700
 #define WORKDIR_PATTERN "*-*-*-*-*.[0-9]*"
@@ -233,10 +233,19 @@ static void discard_scratch(const void *context, int parent, const char *name, i
 	discard(context, parent, name);
 }
 
+static void clean_image_caches(const struct workdirs *w)
+{
+	image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
+	image_caches_trim(&(struct image_caches){.accounts_fd = w->work_fd,
+						 .subdirectory = IMAGE_CACHE_NAME,
+						 .remove = discard_scratch,
+						 .context = w});
+}
+
 void workdirs_end_job(struct workdirs *w)
 {
 	if (w->uses_image_cache)
-		image_scratch_sweep_account(w->account_fd, IMAGE_CACHE_NAME, discard_scratch, w);
+		clean_image_caches(w);
 	w->uses_image_cache = false;
 	if (w->tmpdir_name[0] != '\0')
 		discard(w, w->work_fd, w->tmpdir_name);
