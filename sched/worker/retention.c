@@ -5,7 +5,7 @@
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
 
-/* ten minutes; retention is measured in days */
+/* The longest time between checks, in case the wall clock steps. */
 #define RETENTION_INTERVAL_US UINT64_C(600000000)
 #define EVICT_DIVISOR         8u  /* on a full disk, evict at least an eighth */
 #define EVICTIONS_MAX         64u /* per turn */
@@ -118,6 +118,21 @@ static uint64_t size_limit(const struct worker *w)
 	return w->spool_max + max_u64(promised_bytes(&w->spool), quota) - quota;
 }
 
+static uint64_t time_to_next_check_us(const struct worker *w)
+{
+	const uint64_t oldest_us = spool_oldest_end_us(&w->spool);
+	const uint64_t cutoff_us = output_retention_cutoff_us(w);
+
+	if (w->output_keep_us == 0)
+		return RETENTION_INTERVAL_US;
+	/* This covers the attempts that the spool does not list as finished yet. */
+	const uint64_t longest_us = min_u64(RETENTION_INTERVAL_US, w->output_keep_us);
+
+	if (cutoff_us == 0 || oldest_us < cutoff_us)
+		return longest_us;
+	return min_u64(longest_us, oldest_us - cutoff_us + 1);
+}
+
 void output_retention_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->now_us < w->next_retention_us)
@@ -125,7 +140,7 @@ void output_retention_turn(struct worker *w, struct outbox *outbox)
 	const uint32_t count =
 		evict_outputs(w, output_retention_cutoff_us(w), size_limit(w), outbox);
 
-	w->next_retention_us = w->now_us + (count == EVICTIONS_MAX ? 0 : RETENTION_INTERVAL_US);
+	w->next_retention_us = w->now_us + (count == EVICTIONS_MAX ? 0 : time_to_next_check_us(w));
 }
 
 static bool will_save_results(const struct spool_entry *entry)

@@ -7,6 +7,7 @@
 
 #include "core/base/codec.h"
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 
 #define SPOOL_VERSION 1u
@@ -369,6 +370,20 @@ bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct atte
 	*out = oldest->attempt;
 	retained_outputs_remove(&s->promised, 0);
 	return true;
+}
+
+uint64_t spool_oldest_end_us(const struct spool *s)
+{
+	const struct spool_entry *idle = oldest_idle(s);
+	const struct retained_output *plain = retained_outputs_oldest(&s->retained);
+	const struct retained_output *preferred = retained_outputs_oldest(&s->preferred);
+	uint64_t oldest_us = idle ? idle->ended_wall_us : UINT64_MAX;
+
+	if (plain)
+		oldest_us = min_u64(oldest_us, plain->ended_wall_us);
+	if (preferred)
+		oldest_us = min_u64(oldest_us, preferred->ended_wall_us);
+	return oldest_us;
 }
 
 /* --- Paths --- */

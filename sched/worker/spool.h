@@ -237,6 +237,8 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 		      struct attempt *out);
 /* The same for promised results, by age alone. Call it after spool_evict_next(). */
 bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
+/* When the oldest output that spool_evict_next() can return has ended; UINT64_MAX if there is none. */
+uint64_t spool_oldest_end_us(const struct spool *s);
 
 /* Parse the directory name JOB.STEP.NUMBER. Anything else is ERR_MALFORMED. */
 MUST_USE enum err spool_parse_name(const char *name, struct attempt *out);

@@ -81,6 +81,7 @@ struct world {
 	int signal; /* the last sent to it */
 	char log[65536];
 	struct hooks_config hooks;
+	uint32_t output_keep_s;
 	void (*on_fetch)(struct world *w, const struct effect *effect);
 };
 
@@ -452,6 +453,7 @@ static void begin(struct world *w)
 				  .lease_ms = LEASE_MS,
 				  .kill_after_ms = 1000,
 				  .hooks = w->hooks,
+				  .output_keep_s = w->output_keep_s,
 				  .data_dir = "/data"};
 	struct disk_reader disk = {.self = w, .read = disk_read, .list = disk_list};
 	char why[200];
