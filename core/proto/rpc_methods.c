@@ -2,6 +2,7 @@
 #include "core/proto/rpc_methods.h"
 
 #include "core/base/must.h"
+#include "core/proto/rpc.h"
 
 /* A row without a route and a role does not compile, and -Woverride-init finds a reused number. */
 static const struct rpc_method_info methods[UINT8_MAX + 1] = {[RPC_TOKEN_MARKER] = {.known = false},

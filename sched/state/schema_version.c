@@ -13,6 +13,19 @@ void schema_version_init(struct schema_version *schema, uint32_t supported)
 					  .committed = SCHEMA_INITIAL};
 }
 
+const char *schema_version_release(uint32_t version)
+{
+	static const char *const releases[] = {
+		[1] = "0.1.0", [2] = "0.1.0", [3] = "0.1.0", [4] = "0.2.0",
+		[5] = "0.2.0", [6] = "0.3.0", [7] = "0.4.0", [8] = "0.5.0",
+	};
+
+	_Static_assert(sizeof(releases) / sizeof(*releases) == SCHEMA_LATEST + 1,
+		       "every version needs a release");
+	must(version >= SCHEMA_INITIAL && version <= SCHEMA_LATEST);
+	return releases[version];
+}
+
 uint32_t schema_version_for_workers(uint32_t version)
 {
 	/* Users, tokens and certified labels never reach a worker, and a job that uses a feature of

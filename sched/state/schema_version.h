@@ -54,8 +54,6 @@
 #define SCHEMA_LATEST         8u /* the highest version that this build supports */
 #define SCHEMA_INITIAL        1u
 #define SCHEMA_STEPS          2u
-#define SCHEMA_GROUPS         2u
-#define SCHEMA_SERVICES       2u
 #define SCHEMA_ADMIN_STATE    2u
 #define SCHEMA_PARALLEL_STEPS 3u
 #define SCHEMA_MANUAL_RUNS    6u
@@ -68,7 +66,6 @@
 #define SCHEMA_BATCH_OPTIONS  6u
 #define SCHEMA_USAGE          6u
 #define SCHEMA_SESSIONS       6u
-#define SCHEMA_LIMITS         6u
 #define SCHEMA_CERTIFIED      6u
 #define SCHEMA_IMAGES         6u
 #define SCHEMA_PIPELINES      6u
@@ -94,14 +91,14 @@
 #define SCHEMA_DRAINS         8u
 #define SCHEMA_CHANGE_KEYS    8u
 #define SCHEMA_REAL_ENDS      8u
-#define SCHEMA_RERUNS         8u
-#define SCHEMA_WINDOWS        8u
 #define SCHEMA_ELEMENTS       8u
 #define SCHEMA_TABLES         8u
 #define SCHEMA_PACK_HEADS     8u
 /* A multi-node job that must not run twice can have a restart pending while its tasks end. */
 #define SCHEMA_UNSTARTED_TASKS 8u
 
+/* The first release that supports `version`, such as "0.4.0". */
+const char *schema_version_release(uint32_t version);
 /* The version that a worker needs to run the jobs of a cluster at `version`. */
 uint32_t schema_version_for_workers(uint32_t version);
 

@@ -13,8 +13,6 @@
 
 static const char *check_linkable(const struct director *d)
 {
-	if (!schema_upgrade_reached(d, SCHEMA_ACCOUNTS))
-		return "some nodes run a version without links; upgrade them, then try again";
 	if (!accounts_have_space(d))
 		return ERROR_STATE_FULL;
 	return failover_check_writable(d);

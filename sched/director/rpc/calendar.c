@@ -26,8 +26,6 @@ static const char *check_change(const struct director *d, const struct calendar_
 	const char *denied = old ? authorize_change(caller, OWNER_OF(d->map, old)) : NULL;
 
 	*code = EXIT_NO_DIRECTOR;
-	if (!schema_upgrade_reached(d, SCHEMA_SERVICES))
-		return "some schedulers do not support the calendar; upgrade them, then try again";
 	if (failover_check_writable(d))
 		return failover_check_writable(d);
 	if (!old && kv_size(d->map) >= d->config.state_max)

@@ -1,6 +1,8 @@
 /* Routes client requests to their handlers. */
 #include "sched/director/rpc/dispatch.h"
 
+#include <stdio.h>
+
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
 #include "sched/auth/token_check.h"
@@ -110,6 +112,21 @@ static bool identify_caller(struct director *d, struct rpc_request *request,
 	return status == TOKEN_VALID;
 }
 
+static void refuse_below_level(struct director *d, const struct rpc_method_info *method,
+			       const struct reply_target *reply)
+{
+	char reason[REASON_TEXT_MAX];
+
+	snprintf(reason, sizeof(reason),
+		 "this request needs every node to run %s or later; `witan director -o wide` "
+		 "shows which to upgrade",
+		 schema_version_release(method->level));
+	if (method->level_code != EXIT_OK)
+		reply_refuse(d, reply, method->level_code, reason);
+	else
+		reply_conflict(d, reply, reason);
+}
+
 void rpc_dispatch_request(struct director *d, const struct event *event)
 {
 	struct reply_target reply = {.peer = event->frame.peer,
@@ -129,13 +146,17 @@ void rpc_dispatch_request(struct director *d, const struct event *event)
 		return;
 	if (request.key[0] && repetitions_answer(d, &request, &reply))
 		return;
-	if (rpc_method_info(request.method)->role == ACCESS_OPERATOR)
+	const struct rpc_method_info *method = rpc_method_info(request.method);
+
+	if (method->role == ACCESS_OPERATOR)
 		accounts_register_caller(d, &reply.caller);
 	bool has_missed_level = false;
 
 	if (schema_upgrade_is_under_way(d) && failover_may_commit(d))
 		d->schema_upgrade.has_missed_level = &has_missed_level;
-	if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
+	if (!schema_upgrade_reached(d, method->level))
+		refuse_below_level(d, method, &reply);
+	else if (request.method < sizeof(handlers) / sizeof(*handlers) && handlers[request.method])
 		handlers[request.method](d, &request, &reply);
 	else
 		reply_refuse(

@@ -103,11 +103,6 @@ void rpc_handle_group_set(struct director *d, const struct rpc_request *request,
 		error = certified_labels_check_available(d, &code);
 	if (error)
 		reply_refuse(d, reply, code, error);
-	else if (!schema_upgrade_reached(d, SCHEMA_GROUPS))
-		reply_refuse(
-			d, reply, EXIT_ERROR,
-			"groups need a newer version on every scheduler: see `witan director -o "
-			"wide`");
 	else if (record.policy == POLICY_PACK_GPUS && !schema_upgrade_reached(d, SCHEMA_PLANNING))
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "pack-gpus is available once the cluster's upgrade is complete");

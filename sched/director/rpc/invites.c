@@ -72,6 +72,12 @@ static void create_invite(struct director *d, const struct invite_request *args,
 
 	if (args->login_users.len > 0 && !login_nodes_check(d, args->login_users, reply))
 		return;
+	if (args->login_users.len > 0 && !schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
+		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
+			     "some nodes run a version without login nodes; upgrade them, then try "
+			     "again");
+		return;
+	}
 	if (args->login_users.len > 0 && (invite.roles & ROLE_SCHEDULER))
 		refusal = "a scheduler already acts for all its users; login users are for a "
 			  "worker or member";
@@ -112,9 +118,7 @@ static void revoke_invite(struct director *d, struct invite_id id, const struct 
 void rpc_handle_invite_change(struct director *d, const struct rpc_request *request,
 			      const struct reply_target *reply)
 {
-	const char *unavailable = schema_upgrade_reached(d, SCHEMA_SECURE)
-					  ? failover_check_writable(d)
-					  : "some nodes run a version without secure mode";
+	const char *unavailable = failover_check_writable(d);
 	struct invite_request args;
 
 	access_records_begin(d);

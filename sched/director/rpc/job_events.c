@@ -74,11 +74,6 @@ void rpc_handle_job_events(struct director *d, const struct rpc_request *request
 
 	if (!DECODE_OR_REFUSE(d, request, reply, job_event_cursor_decode, &cursor))
 		return;
-	if (!schema_upgrade_reached(d, SCHEMA_NOTIFICATIONS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "jobs can be watched once the cluster's upgrade is complete");
-		return;
-	}
 	if (event_log_request(d, &head))
 		page = read_page(d, &reply->caller, &head, cursor, &events);
 	reply_body(reply, ENCODE_BODY(d, job_events_page_encode, &page), d->outbox);

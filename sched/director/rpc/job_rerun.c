@@ -28,10 +28,8 @@ static const char *check_caller(const struct director *d, const struct job *job,
 	return NULL;
 }
 
-static const char *check_job(const struct director *d, const struct job *job)
+static const char *check_job(const struct job *job)
 {
-	if (!schema_upgrade_reached(d, SCHEMA_RERUNS))
-		return "this needs every node to run 0.5.0 or later; see `witan status -o wide`";
 	if (job_is_element(job))
 		return "the elements of an array share their files; name the whole array";
 	if (job->spec.exec_options.files.upload.size == 0)
@@ -54,7 +52,7 @@ void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 	if (!entry || !authorize_read_own_job(d, entry, &job, reply))
 		return;
 	const char *denial = check_caller(d, &job, &reply->caller);
-	const char *conflict = check_job(d, &job);
+	const char *conflict = check_job(&job);
 
 	if (denial) {
 		reply_refuse(d, reply, EXIT_DENIED, denial);

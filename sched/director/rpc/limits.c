@@ -73,10 +73,6 @@ void rpc_handle_limit_set(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	} else if (!parse_owner(d, args.owner, &owner)) {
 		reply_refuse(d, reply, EXIT_USAGE, OWNER_RULE);
-	} else if (!schema_upgrade_reached(d, SCHEMA_LIMITS)) {
-		reply_refuse(d, reply, EXIT_ERROR,
-			     "limits need a newer version on every node: see `witan director -o "
-			     "wide`");
 	} else if ((error = build_limits(d, &args, owner.key, &limits))) {
 		reply_refuse(d, reply, EXIT_USAGE, error);
 	} else if ((error = failover_check_writable(d))) {

@@ -250,12 +250,6 @@ void rpc_handle_reboot(struct director *d, const struct rpc_request *request,
 			       "see `witan secure`");
 		return;
 	}
-	if (!schema_upgrade_reached(d, SCHEMA_REBOOTS)) {
-		reply_conflict(d, reply,
-			       "reboots need a newer version on every node: see `witan director -o "
-			       "wide` and `witan workers`");
-		return;
-	}
 	bool *selected = must_calloc(d->workers.count + 1, sizeof(*selected));
 
 	text_sanitize(args.options.reason, false);

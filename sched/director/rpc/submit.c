@@ -164,9 +164,7 @@ void rpc_handle_lines_put(struct director *d, const struct rpc_request *request,
 {
 	char text[REASON_TEXT_MAX];
 	struct lines_part part;
-	const char *reason = schema_upgrade_reached(d, SCHEMA_WORKLOADS)
-				     ? admission_check_capacity(d, text)
-				     : ERROR_JOB_NEEDS_UPGRADE;
+	const char *reason = admission_check_capacity(d, text);
 
 	if (!reason && d->batches.unsent_bytes >= PENDING_BYTES_MAX)
 		reason = "too many submissions at once: try again in 1 s";

@@ -274,8 +274,6 @@ void rpc_handle_usage(struct director *d, const struct rpc_request *request,
 		error = ERROR_MALFORMED_REQUEST;
 	else if (args.owner[0] && !owner_parse(d->map, args.owner, &owner))
 		error = "invalid owner: " OWNER_RULE;
-	else if (!schema_upgrade_reached(d, SCHEMA_USAGE))
-		error = "usage is not recorded until all nodes are upgraded";
 	if (error) {
 		reply_refuse(d, reply, EXIT_USAGE, error);
 		return;

@@ -331,9 +331,6 @@ static const char *read_arguments(struct bytes body, uint32_t takes, struct acce
  * cluster. */
 static const char *check_writable(const struct director *d)
 {
-	if (!schema_upgrade_reached(d, SCHEMA_ACCESS))
-		return "some nodes run a version without users and tokens; upgrade them, then try "
-		       "again";
 	if (!access_records_has_space(d))
 		return ERROR_STATE_FULL;
 	return failover_check_writable(d);

@@ -138,12 +138,6 @@ void rpc_handle_window_change(struct director *d, const struct rpc_request *requ
 
 	if (!DECODE_OR_REFUSE(d, request, reply, window_request_decode, &args))
 		return;
-	if (!schema_upgrade_reached(d, SCHEMA_WINDOWS)) {
-		reply_conflict(d, reply,
-			       "maintenance windows need a newer version on every node: see `witan "
-			       "director -o wide` and `witan workers`");
-		return;
-	}
 	const char *refusal = failover_check_writable(d);
 
 	if (!refusal && windows_are_changing(d))

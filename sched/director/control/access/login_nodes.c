@@ -29,10 +29,6 @@ bool login_nodes_check(struct director *d, struct bytes users, const struct repl
 		reply_conflict(d, reply,
 			       "login nodes need secure mode; with a shared key, every node "
 			       "already acts for all its users");
-	} else if (!schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
-			     "some nodes run a version without login nodes; upgrade them, then try "
-			     "again");
 	} else {
 		return true;
 	}

@@ -42,7 +42,7 @@ static struct world *world_of(uint32_t slots)
 		tell_labels(w, i, i < 2 ? "disk=ssd" : "disk=hdd");
 		world_connect(w, i);
 	}
-	announce(w, SCHEMA_GROUPS);
+	announce(w, rpc_method_info(RPC_GROUP_SET)->level);
 	return w;
 }
 
@@ -114,7 +114,7 @@ static void no_group_is_set_before_everybody_can_read_one(void **state)
 	(void)state;
 	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_ERROR);
 	assert_int_equal(w->commits, 0);
-	announce(w, SCHEMA_GROUPS);
+	announce(w, rpc_method_info(RPC_GROUP_SET)->level);
 	assert_int_equal(set_group(w, "g", POLICY_ROUND_ROBIN, "w0", 0)->code, EXIT_OK);
 	world_close(w);
 }

@@ -89,7 +89,7 @@ static void rerun_is_refused_until_every_node_is_upgraded(void **state)
 {
 	struct world *w = *state = world_open(100);
 
-	w->level = SCHEMA_RERUNS - 1;
+	w->level = rpc_method_info(RPC_JOB_RERUN)->level - 1;
 	w->worker[0].can_hold = EXEC_CAP_FILES;
 	world_lead(w, 1);
 	add_worker(w, 0, 2, 2);
