@@ -569,11 +569,7 @@ void rpc_handle_job_cancel(struct director *d, const struct rpc_request *request
 void rpc_handle_job_requeue(struct director *d, const struct rpc_request *request,
 			    const struct reply_target *reply)
 {
-	if (schema_upgrade_reached(d, SCHEMA_BATCH_OPTIONS))
-		handle_job_request(d, request, &(struct job_action_request){.requeue = true},
-				   reply);
-	else
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
+	handle_job_request(d, request, &(struct job_action_request){.requeue = true}, reply);
 }
 
 void rpc_handle_job_action(struct director *d, const struct rpc_request *request,
@@ -584,10 +580,6 @@ void rpc_handle_job_action(struct director *d, const struct rpc_request *request
 	if (job_action_request_decode(request->arguments, &args) != OK ||
 	    args.action == JOB_ACTION_CANCEL) {
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
-		return;
-	}
-	if (!schema_upgrade_reached(d, SCHEMA_STEPS)) {
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 		return;
 	}
 	run_or_defer(d, args.prefix, &args, reply);
@@ -602,8 +594,6 @@ void rpc_handle_job_set(struct director *d, const struct rpc_request *request,
 		reply_refuse(d, reply, EXIT_USAGE, ERROR_MALFORMED_REQUEST);
 	else if (!args.set.has_priority && args.set.timeout_ms == 0)
 		reply_refuse(d, reply, EXIT_USAGE, "specify a priority or a timeout");
-	else if (!schema_upgrade_reached(d, SCHEMA_PLANNING))
-		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_ACTION_NEEDS_UPGRADE);
 	else
 		run_or_defer(d, args.set.prefix, &args, reply);
 }
