@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "sched/director/control/context.h"
 #include "sched/job/parallel_steps.h"
 #include "sched/proto/node_name.h"
 
@@ -74,4 +75,39 @@ void task_environment_add(const struct task_nodes *nodes, const struct job *job,
 	launch_add(out, "PET_NODE_RANK=%u", job->step);
 	launch_add(out, "PET_MASTER_ADDR=%.*s", first_len, nodes->addresses.s);
 	launch_add(out, "PET_MASTER_PORT=%u", port);
+}
+
+/* Each attempt has other ports, in case a program on the worker has taken the last ones. An older
+ * director, which may send some of the tasks, does not know that. */
+uint32_t task_port_seed(const struct director *d, const struct job *job, uint32_t attempt)
+{
+	const uint32_t stride = 1237; /* far from the ports of the following jobs */
+	const uint32_t number = job_numbers_of(d, job);
+
+	if (!schema_upgrade_reached(d, SCHEMA_COMBINATIONS))
+		return number;
+	return number + stride * (attempt - 1);
+}
+
+void task_ports_skip_taken(const struct director *d, const struct worker_entry *worker,
+			   struct job *job)
+{
+	if (!has_tasks(job))
+		return;
+	bool is_taken[PORT_PAIRS] = {false};
+	struct job_entry *entry;
+	struct job other;
+
+	LIST_FOREACH (entry, &worker->jobs, worker_link) {
+		if (entry->step != 0 || txn_read_job(d, job_entry_root(entry), &other) != OK)
+			continue;
+		if (has_tasks(&other))
+			is_taken[task_port_seed(d, &other, entry->attempt) % PORT_PAIRS] = true;
+	}
+	for (uint32_t skipped = 0; skipped < PORT_PAIRS; skipped++) {
+		if (!is_taken[task_port_seed(d, job, job->attempt + skipped + 1) % PORT_PAIRS]) {
+			job_skip_attempts(job, job->attempt + skipped);
+			return;
+		}
+	}
 }

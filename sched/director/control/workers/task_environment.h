@@ -4,6 +4,8 @@
 #include "sched/director/model/worker_table.h"
 #include "sched/job/launch.h"
 
+struct director;
+
 struct node_list {
 	char s[STEPS_MAX * (NAME_MAX_LEN + 1)];
 	size_t len;
@@ -20,3 +22,10 @@ void task_nodes_list(const struct worker_table *workers, const struct job *job,
 /* `job` is a view of one task if it has several. */
 void task_environment_add(const struct task_nodes *nodes, const struct job *job, uint32_t port_seed,
 			  struct launch_variables *out);
+
+/* Decides the ports of the job's attempt with this number. */
+uint32_t task_port_seed(const struct director *d, const struct job *job, uint32_t attempt);
+/* Call before assigning a job. Skips the attempt numbers whose ports another job has on `worker`,
+ * which is to run rank 0. The ports thus still follow from the record, for every director. */
+void task_ports_skip_taken(const struct director *d, const struct worker_entry *worker,
+			   struct job *job);
