@@ -11,6 +11,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/workers/preassign.h"
+#include "sched/director/control/workers/task_environment.h"
 #include "sched/job/codec.h"
 #include "sched/job/gang.h"
 #include "sched/proto/blob_parts.h"
@@ -48,6 +49,7 @@ struct pending_batch *job_attempts_assign(struct director *d, struct job_entry *
 	const struct job_size size = job_size_of(&job->spec, &named);
 
 	skip_forgotten_attempts(d, job);
+	task_ports_skip_taken(d, worker, job);
 	job_assign(job, worker->id, worker->boot, txn_stamp(d));
 	job->devices = allocations_pick_devices(&worker->allocations, &worker->capacity, &size);
 	if (job_size_exceeds(&size, &worker->capacity))
@@ -74,6 +76,7 @@ struct pending_batch *job_attempts_assign_gang(struct director *d, struct job_en
 	if (job->spec.exec_options.image.reference[0] &&
 	    schema_upgrade_reached(d, SCHEMA_IMAGE_OPTIONS))
 		job->spec.exec_options.image.awaits_pulls = true;
+	task_ports_skip_taken(d, worker_table_find(&d->workers, tasks[0].worker), job);
 	gang_assign(job, tasks, txn_stamp(d), txn_step_buffers(d));
 	struct pending_batch *batch = txn_stage_job(d, entry, job);
 
