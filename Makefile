@@ -177,9 +177,9 @@ $(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_n
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(call link,net) $(PKG_LIBS) $(HTTP_LIBS)
 
-# This test gives the same job to the CLI and to the API.
-$(B)/test/unit/cli/job/test_attribute_inputs: $(HTTP)
-$(B)/test/unit/cli/job/test_attribute_inputs: test_libs = $(HTTP) $(call link,net) $(HTTP_LIBS)
+# These tests give the same job to the CLI and to the API.
+$(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compound_attributes: $(HTTP)
+$(B)/test/unit/cli/job/test_attribute_inputs $(B)/test/unit/cli/job/test_compound_attributes: test_libs = $(HTTP) $(call link,net) $(HTTP_LIBS)
 
 $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/witan-fetch
 
