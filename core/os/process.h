@@ -1,4 +1,4 @@
-/* Finds, starts and reaps helper programs. The keeper starts jobs (sched/keeper/os/exec). */
+/* Finds, starts and reaps helper programs. The keeper starts jobs (sched/spawn/exec.h). */
 #pragma once
 
 #include <limits.h>
