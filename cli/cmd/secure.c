@@ -6,6 +6,10 @@
 #include "cli/cmd/keys_common.h"
 #include "core/proto/node_columns.h"
 
+#define ISOLATION_NOTICE                                                                           \
+	"Under the systemd units, queued jobs, services and calendar entries will be isolated "    \
+	"too: they fail if they need --user, the node's socket or its user's files."
+
 /* A worker's socket would lose the right to follow the conversion. */
 static int require_scheduler(struct command_context *ctx)
 {
@@ -24,17 +28,16 @@ static int require_scheduler(struct command_context *ctx)
 static int confirm(struct command_context *ctx, struct bytes listing)
 {
 	if (option_is_set(ctx->line, "--yes"))
-		return EXIT_OK;
+		return fail(EXIT_OK, "warning: " ISOLATION_NOTICE);
 	int code = render_with_header(listing, FORMAT_TABLE, KEYS_HEADER_COLUMNS);
 
 	fflush(stdout);
-	return code != EXIT_OK
-		       ? code
-		       : prompt_confirm("These nodes will get certificates for the roles shown, "
-					"and the shared key will stop working. This cannot be "
-					"undone. Jobs that are already running on a scheduler are "
-					"not isolated and could read the new keys; drain the "
-					"schedulers first unless you trust them.");
+	if (code != EXIT_OK)
+		return code;
+	return prompt_confirm("These nodes will get certificates for the roles shown, and the "
+			      "shared key will stop working. This cannot be undone.\n"
+			      "Running jobs stay unisolated and could read the new keys; drain "
+			      "their nodes first unless you trust them.\n" ISOLATION_NOTICE);
 }
 
 static int run_secure(struct command_context *ctx)

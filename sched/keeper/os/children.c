@@ -40,6 +40,7 @@ struct children *children_open(const char *user, const char *cgroup, const char 
 	LIST_INIT(&c->polled);
 	LIST_INIT(&c->joining);
 	LIST_INIT(&c->marked);
+	LIST_INIT(&c->unisolated_steps);
 	controllers_init(&c->controllers, cgroup, "/sys/fs/cgroup", proc_cgroup);
 	free(proc_cgroup);
 	c->sampler = usage_sampler_open();
@@ -91,6 +92,15 @@ uint32_t children_capabilities(const struct children *c)
 			: 0);
 }
 
+static void child_free(struct child *child)
+{
+	if (child->unisolated_workdir != NULL)
+		LIST_REMOVE(child, unisolated_link);
+	free(child->unisolated_workdir);
+	free(child->marker);
+	free(child);
+}
+
 void children_close(struct children *c)
 {
 	if (c == NULL)
@@ -102,13 +112,11 @@ void children_close(struct children *c)
 		deadline_notice_close(child->notice);
 		part_sender_close(child->parts);
 		usage_sampler_remove(c->sampler, child->probe);
-		free(child->marker);
-		free(child);
+		child_free(child);
 	}
 	for (struct child *child = LIST_FIRST(&c->joining), *next; child != NULL; child = next) {
 		next = LIST_NEXT(child, link);
-		free(child->marker);
-		free(child);
+		child_free(child);
 	}
 	usage_sampler_close(c->sampler);
 	free(c->trees);
@@ -145,12 +153,42 @@ static struct child *create_child(const struct spawn_request *spawn)
 	return child;
 }
 
+/* Whether it is a step that witan-launcher does not start, in its job's shared workdir. */
+static bool is_plain_step(const struct spawn_request *spawn)
+{
+	return !spawn->joins_attempt && spawn->launch_order.len == 0 &&
+	       job_dirs_workdir_is_shared(spawn);
+}
+
+static bool has_unisolated_step(const struct children *c, const char *workdir)
+{
+	const struct child *step = LIST_FIRST(&c->unisolated_steps);
+
+	while (step != NULL && strcmp(step->unisolated_workdir, workdir) != 0)
+		step = LIST_NEXT(step, unisolated_link);
+	return step != NULL;
+}
+
+static void add_unisolated_step(struct children *c, struct child *child, const char *workdir)
+{
+	child->unisolated_workdir = strdup(workdir);
+	must(child->unisolated_workdir != NULL);
+	LIST_INSERT_HEAD(&c->unisolated_steps, child, unisolated_link);
+}
+
 void children_spawn(struct children *c, const struct spawn_request *spawn, uint64_t now_us)
 {
 	const char *refusal = spawn->joins_attempt ? children_refuse_session(c, spawn) : NULL;
-	struct child *child = create_child(spawn);
 	struct spawn_request request = *spawn;
 
+	/* Isolating this step would take the workdir from a parallel one that started before isolation
+	 * did. It would protect nothing either, because the job runs as the node's user already. */
+	if (is_plain_step(spawn) && has_unisolated_step(c, spawn->directory))
+		request.isolated_owner[0] = '\0';
+	struct child *child = create_child(&request);
+
+	if (is_plain_step(spawn) && !child->isolated)
+		add_unisolated_step(c, child, spawn->directory);
 	if (refusal != NULL) {
 		spawn_pool_refuse(c->spawn_pool, child, refusal);
 		return;
@@ -220,8 +258,7 @@ bool children_next_spawned(struct children *c, struct event *out)
 		child->tree.leader = result->pid;
 		LIST_INSERT_HEAD(&c->joining, child, link);
 	} else {
-		free(child->marker);
-		free(child);
+		child_free(child);
 	}
 	return true;
 }
@@ -279,8 +316,7 @@ static void remove_child(struct children *c, struct child *child)
 	if (child->mark == MARK_FOUND)
 		LIST_REMOVE(child, marked_link);
 	LIST_REMOVE(child, link);
-	free(child->marker);
-	free(child);
+	child_free(child);
 	if (LIST_EMPTY(&c->running))
 		c->next_memory_check_us = UINT64_MAX;
 }
@@ -309,8 +345,7 @@ static void forget_joining(struct children *c, pid_t pid)
 	if (child == NULL)
 		return;
 	LIST_REMOVE(child, link);
-	free(child->marker);
-	free(child);
+	child_free(child);
 }
 
 static void reap_orphan(struct children *c, pid_t pid)

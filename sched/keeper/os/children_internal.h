@@ -33,6 +33,8 @@ struct child {
 	struct process_tree tree; /* first, so that a process's mark is also its child */
 	LIST_ENTRY(child) link;
 	char *marker; /* owned; the path that stands for witan-launcher's shared workdir, or NULL */
+	char *unisolated_workdir; /* owned; NULL unless it is among the `unisolated_steps` */
+	LIST_ENTRY(child) unisolated_link;
 	LIST_ENTRY(child) polled_link;
 	LIST_ENTRY(child) marked_link;
 	enum mark_state mark;
@@ -67,10 +69,12 @@ struct child {
 };
 
 struct children {
-	LIST_HEAD(, child) running;  /* children that have called exec */
-	LIST_HEAD(, child) polled;   /* those with an output check scheduled */
-	LIST_HEAD(, child) joining;  /* first processes of session helpers, until they are reaped */
-	LIST_HEAD(, child) marked;   /* those in MARK_FOUND */
+	LIST_HEAD(, child) running; /* children that have called exec */
+	LIST_HEAD(, child) polled;  /* those with an output check scheduled */
+	LIST_HEAD(, child) joining; /* first processes of session helpers, until they are reaped */
+	LIST_HEAD(, child) marked;  /* those in MARK_FOUND */
+	/* Those that are starting or running in a shared workdir, without isolation. */
+	LIST_HEAD(, child) unisolated_steps;
 	struct process_tree **trees; /* scratch for children_list_trees() */
 	uint32_t tree_capacity;
 	uint32_t draining_count;
