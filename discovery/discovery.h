@@ -23,6 +23,7 @@
 #include "discovery/provider.h"
 
 #define DISCOVERY_PROVIDERS_MAX 5u /* one of each kind */
+#define DISCOVERY_ERROR_MAX     256u
 
 /* A mechanism from a higher layer. It gets every event, and ignores fetch tokens not its own. */
 struct discovery_extension {
@@ -53,6 +54,10 @@ struct discovery_config {
 	uint32_t provider_count;
 	struct discovery_extension *extension; /* likewise; may be NULL */
 	uint32_t poll_interval_ms;             /* after a join; large clusters poll less often */
+	/* For the listing: if connections to `addr` keep the node from joining, writes why and returns
+	 * true. May be NULL. */
+	bool (*describe_failure)(void *context, struct addr addr, char out[DISCOVERY_ERROR_MAX]);
+	void *context;
 };
 
 struct discovery;

@@ -323,21 +323,36 @@ uint64_t seed_list_deadline_us(const struct seed_list *s)
 	return earliest_us;
 }
 
+/* The error of the last lookup, or else that of a connection to one of the addresses. */
+static const char *seed_error(const struct seed_list *s, const struct seed *seed,
+			      char text[DISCOVERY_ERROR_MAX])
+{
+	const struct discovery_config *config = s->config;
+
+	if (seed->error != OK)
+		return error_text(seed->error);
+	for (uint32_t i = 0; config->describe_failure && i < seed->addr_count; i++)
+		if (config->describe_failure(config->context, seed->addrs[i], text))
+			return text;
+	return "";
+}
+
 void seed_list_status(const struct seed_list *s, uint64_t now_us, struct listing_builder *listing)
 {
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct seed *seed = &s->seeds[i];
 		const char *state = seed->joined ? "joined" : DISCOVERY_TEXT_TRYING;
+		char error[DISCOVERY_ERROR_MAX];
 
 		if (seed_is_self(s, seed))
 			state = DISCOVERY_TEXT_SELF;
 		else if (seed->state == SEED_RESOLVING)
 			state = DISCOVERY_TEXT_RESOLVING;
-		discovery_status_add(
-			listing,
-			(struct discovery_status){s->mechanism, host_spec_text(&seed->host).s,
-						  state, seed->last_response_us, seed->due_us,
-						  seed->error == OK ? "" : error_text(seed->error)},
-			now_us);
+		discovery_status_add(listing,
+				     (struct discovery_status){s->mechanism,
+							       host_spec_text(&seed->host).s, state,
+							       seed->last_response_us, seed->due_us,
+							       seed_error(s, seed, error)},
+				     now_us);
 	}
 }

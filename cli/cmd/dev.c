@@ -235,6 +235,10 @@ static int prepare_nodes(struct dev_cluster *d)
 		build_path(d, node->name, "", path);
 		if (directory_create(path, 0700) != OK)
 			return fail(EXIT_CONFIG, "cannot create %s: %s", path, strerror(errno));
+		build_path(d, node->name, DEV_MARKER_FILE, path);
+		if (file_write(path, BYTES("`witan dev` starts this node\n"), 0640, (gid_t)-1) !=
+		    OK)
+			return fail(EXIT_CONFIG, "cannot write %s: %s", path, strerror(errno));
 		build_path(d, node->name, "log", path);
 		node->log_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 		if (node->log_fd < 0)

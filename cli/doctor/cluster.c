@@ -16,15 +16,21 @@
 #define CHECK_HEALTH   "worker's health"
 #define CHECK_WORKERS  "workers"
 
-/* `witan agent` has no command that starts a scheduler: a new machine becomes one if one is missing. */
+/* Neither `witan dev` nor `witan agent` has a command that starts one scheduler. With the latter, a
+ * new machine becomes one if one is missing. */
 static const char *remedy_for(const struct doctor *d, const struct problem *problem,
 			      char out[PROBLEM_TEXT_MAX])
 {
-	if (d->is_agent && problem->kind == PROBLEM_NO_DIRECTOR)
+	const bool lacks_director = problem->kind == PROBLEM_NO_DIRECTOR;
+	const bool lacks_scheduler = problem->kind == PROBLEM_VOTER_DOWN ||
+				     problem->kind == PROBLEM_NO_STANDBY ||
+				     problem->kind == PROBLEM_NO_REDUNDANCY;
+
+	if (d->starter == STARTER_DEV && (lacks_director || lacks_scheduler))
+		return "restart `witan dev`, with --schedulers=3";
+	if (d->starter == STARTER_AGENT && lacks_director)
 		return "start `witan agent` on the cluster's other machines";
-	if (d->is_agent &&
-	    (problem->kind == PROBLEM_VOTER_DOWN || problem->kind == PROBLEM_NO_STANDBY ||
-	     problem->kind == PROBLEM_NO_REDUNDANCY))
+	if (d->starter == STARTER_AGENT && lacks_scheduler)
 		return "start the missing scheduler again, or add one: run `witan agent --key-file "
 		       "FILE` on a new machine; if the old one is gone: witan node remove NAME";
 	return problem_remedy(problem, out);

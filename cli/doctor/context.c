@@ -27,7 +27,9 @@ struct remedy_text doctor_restart_command(const struct doctor *d)
 {
 	struct remedy_text command = {"restart `witan agent`"};
 
-	if (!d->is_agent)
+	if (d->starter == STARTER_DEV)
+		snprintf(command.s, sizeof(command.s), "restart `witan dev`");
+	else if (d->starter == STARTER_UNIT)
 		snprintf(command.s, sizeof(command.s), "sudo systemctl restart %s", d->unit);
 	return command;
 }
@@ -36,13 +38,17 @@ struct remedy_text doctor_log_command(const struct doctor *d)
 {
 	struct remedy_text command = {"the log of `witan agent`"};
 
-	if (!d->is_agent)
+	if (d->starter == STARTER_DEV)
+		snprintf(command.s, sizeof(command.s),
+			 "the file `log` in the node's data directory");
+	else if (d->starter == STARTER_UNIT)
 		snprintf(command.s, sizeof(command.s), "journalctl -u %s", d->unit);
 	return command;
 }
 
 const char *doctor_wrong_key_remedy(const struct doctor *d)
 {
-	return d->is_agent ? "On the node with the wrong key: witan agent --key-file FILE"
-			   : "On the node with the wrong key: sudo witan join INVITE";
+	return d->starter == STARTER_AGENT
+		       ? "On the node with the wrong key: witan agent --key-file FILE"
+		       : "On the node with the wrong key: sudo witan join INVITE";
 }

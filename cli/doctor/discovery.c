@@ -116,8 +116,8 @@ static bool report_row(struct doctor *d, const struct discovery_check_result *re
 			       ? "the name does not resolve: "
 			       : "",
 		       error);
-	buffer_must_append(&d->failed_targets, bytes_str(check));
-	buffer_must_append(&d->failed_targets, BYTES("\n"));
+	buffer_must_append(&d->reported, bytes_str(check));
+	buffer_must_append(&d->reported, BYTES("\n"));
 	return true;
 }
 
@@ -161,9 +161,12 @@ static void check_mechanism(struct doctor *d, const char *name, enum config_disc
 	buffer_fini(&result.listing);
 }
 
-/* Report the running node's discovery errors that doctor did not reproduce. The node may have a
- * different user or environment. */
-static void report_node_errors(struct doctor *d)
+static bool is_reported(const struct doctor *d, const char *line)
+{
+	return d->reported.len > 0 && memmem(d->reported.data, d->reported.len, line, strlen(line));
+}
+
+void doctor_report_discovery_errors(struct doctor *d)
 {
 	char name[64], target[256], error[FINDING_MAX], check[384], fix[64];
 	struct bytes listing;
@@ -181,8 +184,7 @@ static void report_node_errors(struct doctor *d)
 		(void)row_text(listing, row, discovery_columns[DISCOVERY_TARGET].name, target,
 			       sizeof(target));
 		snprintf(check, sizeof(check), "%s %s\n", name, target);
-		if (d->failed_targets.len > 0 &&
-		    memmem(d->failed_targets.data, d->failed_targets.len, check, strlen(check)))
+		if (is_reported(d, check) || is_reported(d, error))
 			continue;
 		snprintf(check, sizeof(check), "%s %s", name, target);
 		finding_failed(&d->findings, check, fix, "the node reports: %s", error);
@@ -197,5 +199,4 @@ void doctor_check_discovery(struct doctor *d)
 	for (uint32_t i = 0; names[i]; i++)
 		if (enabled & 1u << i)
 			check_mechanism(d, names[i], (enum config_discovery)(1u << i));
-	report_node_errors(d);
 }

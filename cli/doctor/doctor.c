@@ -18,6 +18,7 @@ static void check_machine(struct doctor *d)
 	if (d->has_ring && !addr_is_none(d->local_addr)) {
 		doctor_check_discovery(d);
 		doctor_check_peers(d);
+		doctor_report_discovery_errors(d);
 	} else {
 		finding_skipped(&d->findings, "other nodes",
 				"needs a cluster key and a private address");
@@ -27,7 +28,7 @@ static void check_machine(struct doctor *d)
 static void run_checks(struct doctor *d)
 {
 	buffer_init(&d->director_status, FRAME_MAX);
-	buffer_init(&d->failed_targets, FRAME_MAX);
+	buffer_init(&d->reported, FRAME_MAX);
 	if (!doctor_check_named_node(d))
 		check_machine(d);
 	if (d->node_responds && d->has_director)
@@ -36,7 +37,7 @@ static void run_checks(struct doctor *d)
 	if (d->node_responds)
 		client_close(&d->client);
 	buffer_fini(&d->director_status);
-	buffer_fini(&d->failed_targets);
+	buffer_fini(&d->reported);
 	keyring_wipe(&d->ring);
 	keyring_wipe(&d->scheduler_ring);
 	keyring_wipe(&d->contact_ring);
@@ -66,8 +67,8 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;
-	d.is_agent = doctor_node_is_agent(&d);
-	d.install.has_systemd &= !d.is_agent;
+	d.starter = doctor_find_starter(&d);
+	d.install.has_systemd &= d.starter == STARTER_UNIT;
 	run_checks(&d);
 	code = findings_finish(&d.findings);
 	fflush(stdout);

@@ -135,6 +135,9 @@ static bool check_limits_applied(struct doctor *d, const struct job_rlimits *wan
 
 static void check_limits(struct doctor *d, const char *running, bool has_old_keeper)
 {
+	static const char *const setting_commands[] = {[STARTER_UNIT] = "sudo witan config set",
+						       [STARTER_AGENT] = "witan agent",
+						       [STARTER_DEV] = "witan dev"};
 	const struct job_rlimits wanted = job_rlimits_of(d->config);
 	struct keeper_limits keeper;
 
@@ -156,7 +159,7 @@ static void check_limits(struct doctor *d, const char *running, bool has_old_kee
 			&d->findings, "process limits",
 			"this machine has an RDMA device, but jobs can lock little memory for "
 			"it; run `%s --job_locked_memory=unlimited`",
-			d->is_agent ? "witan agent" : "sudo witan config set");
+			setting_commands[d->starter]);
 }
 
 /* The user of jobs that are not isolated: job_user, or else the node's own. */

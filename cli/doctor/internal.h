@@ -13,6 +13,13 @@
 	"replace the keeper: `witan node drain NAME --wait --force`, restart the node, `witan "    \
 	"node enable NAME`"
 
+/* What starts the node. The remedies depend on it. */
+enum node_starter {
+	STARTER_UNIT,  /* a systemd unit, or the same command by hand */
+	STARTER_AGENT, /* `witan agent` */
+	STARTER_DEV,   /* `witan dev` */
+};
+
 struct doctor {
 	struct config *config;
 	struct findings findings;
@@ -25,8 +32,8 @@ struct doctor {
 	struct addr local_addr;      /* the private address and port; none if selection failed */
 	struct addr advertised_addr; /* where peers reach a responding node, else local_addr */
 	bool is_scheduler;           /* as the node reports it, else as configured */
-	bool is_agent;               /* the node is the user's `witan agent`, which has no unit */
-	const char *unit;            /* the systemd unit: node_role_name() */
+	enum node_starter starter;
+	const char *unit; /* the systemd unit: node_role_name() */
 
 	/* The local node. */
 	bool node_running; /* something listens on its socket, or has its data directory */
@@ -41,8 +48,9 @@ struct doctor {
 	struct buffer director_status;
 	uint64_t member_count; /* according to the local node, else that peer */
 
-	/* discovery errors already reported, one `mechanism target` per line */
-	struct buffer failed_targets;
+	/* What has been reported, one per line: `mechanism target` for a failed lookup, and the problem
+	 * of a failed connection. */
+	struct buffer reported;
 
 	/* Peer addresses to check. */
 	struct addr candidates[DOCTOR_CANDIDATES_MAX];
@@ -70,6 +78,9 @@ void doctor_check_discovery(struct doctor *d);
 /* Check connectivity and clock skew against a few candidates and known members. If the local node
  * does not respond, also fetch d->director_status from one of them. */
 void doctor_check_peers(struct doctor *d);
+/* Report the running node's discovery errors that those two did not reproduce. The node may have a
+ * different user or environment. */
+void doctor_report_discovery_errors(struct doctor *d);
 /* Returns whether jobs are to run as their submitters, so that isolation is not the question. */
 bool doctor_check_launcher(struct doctor *d, struct bytes status);
 /* Report the result of the local node's self-test, from its RPC_STATUS listing. */
@@ -96,8 +107,8 @@ MUST_USE int doctor_request(struct doctor *d, enum rpc_method method, struct byt
 /* Ignores duplicates, and addresses beyond DOCTOR_CANDIDATES_MAX. */
 void doctor_add_candidate(struct doctor *d, struct addr addr);
 
-/* Whether the settings name the node of a `witan agent`. Needs d->install. */
-bool doctor_node_is_agent(const struct doctor *d);
+/* Needs d->install. */
+enum node_starter doctor_find_starter(const struct doctor *d);
 /* The remedy for a node that is not running. */
 void doctor_start_advice(const struct doctor *d, char out[FINDING_MAX]);
 
@@ -105,7 +116,7 @@ struct remedy_text {
 	char s[64];
 };
 
-/* Parts of remedies that differ between a service and `witan agent`. */
+/* Parts of remedies that depend on d->starter. */
 struct remedy_text doctor_restart_command(const struct doctor *d);
 struct remedy_text doctor_log_command(const struct doctor *d);
 const char *doctor_wrong_key_remedy(const struct doctor *d);

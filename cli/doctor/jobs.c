@@ -89,7 +89,7 @@ void doctor_check_self_test(struct doctor *d, struct bytes status)
 	} else if (row_number(status, 0, status_columns[STATUS_UPTIME_S].name) < KEEPER_START_S) {
 		finding_skipped(f, "jobs", "the keeper is starting");
 	} else {
-		if (d->is_agent)
+		if (d->starter != STARTER_UNIT)
 			snprintf(fix, sizeof(fix), "see %s/keeper.sock.log", d->install.data_dir);
 		else
 			snprintf(fix, sizeof(fix),

@@ -139,7 +139,8 @@ static void check_duplicate_identity(struct doctor *d, struct bytes status)
 	snprintf(fix, sizeof(fix),
 		 "stop the cloned node, empty its data directory (here %s) and run %s on it",
 		 d->install.data_dir,
-		 d->is_agent ? "witan agent --key-file FILE" : "sudo witan join INVITE");
+		 d->starter == STARTER_AGENT ? "witan agent --key-file FILE"
+					     : "sudo witan join INVITE");
 	finding_failed(&d->findings, "identity", fix,
 		       "the node at %s has the same identity and has displaced this one: a data "
 		       "directory was copied",
@@ -265,7 +266,7 @@ bool doctor_check_named_node(struct doctor *d)
 	const struct config *config = d->config;
 	struct bytes status;
 
-	if (d->is_agent || config->origin[SETTING_socket] <= ORIGIN_FILE ||
+	if (d->starter == STARTER_AGENT || config->origin[SETTING_socket] <= ORIGIN_FILE ||
 	    config->path[0] != '\0' || config->origin[SETTING_data_dir] != ORIGIN_DEFAULT)
 		return false;
 	if (client_open(&d->client, config) != EXIT_OK ||

@@ -10,6 +10,7 @@
 #include "cli/doctor/port_check.h"
 #include "cli/format/listing_reader.h"
 #include "cli/setup/cluster_store.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/proto/node_columns.h"
@@ -164,6 +165,11 @@ static void check_peer(struct doctor *d, struct peer_list *peers, struct addr ad
 	*peer = (struct checked_peer){.addr = addr};
 	enum connect_result result =
 		remote_open(&peer->remote, &d->ring, d->local_addr, addr, DOCTOR_TIMEOUT_MS);
+	if (result != CONNECT_OK) {
+		buffer_must_append(&d->reported,
+				   bytes_str(hint_for_connect_error(result, addr).problem));
+		buffer_must_append(&d->reported, BYTES("\n"));
+	}
 	if (result == CONNECT_HANDSHAKE_REJECTED && d->is_secure) {
 		finding_failed(
 			&d->findings, check, "start this node and read its log",

@@ -6,6 +6,7 @@
 #include "cli/base/files.h"
 #include "cli/base/shell_word.h"
 #include "cli/doctor/internal.h"
+#include "cli/setup/key_files.h"
 #include "core/base/text.h"
 #include "sched/store/embedded/embedded.h"
 
@@ -17,7 +18,7 @@ static bool has_file(const struct doctor *d, const char *name)
 	return file_exists(path);
 }
 
-bool doctor_node_is_agent(const struct doctor *d)
+static bool is_agent(const struct doctor *d)
 {
 	const struct config *config = d->config;
 
@@ -28,6 +29,13 @@ bool doctor_node_is_agent(const struct doctor *d)
 	       config->origin[SETTING_role] <= ORIGIN_FILE && !config->invite_file[0] &&
 	       has_file(d, "keyring") &&
 	       (has_file(d, FOUNDED_MARKER_FILE) || has_file(d, WORKER_MARKER_FILE));
+}
+
+enum node_starter doctor_find_starter(const struct doctor *d)
+{
+	if (has_file(d, DEV_MARKER_FILE))
+		return STARTER_DEV;
+	return is_agent(d) ? STARTER_AGENT : STARTER_UNIT;
 }
 
 static bool is_started_by_unit(const struct doctor *d)
@@ -59,14 +67,17 @@ static void append_flags(const struct config *config, char out[FINDING_MAX])
 
 void doctor_start_advice(const struct doctor *d, char out[FINDING_MAX])
 {
-	if (agent_dir_is_selected(d->config)) {
+	if (d->starter == STARTER_DEV) {
+		snprintf(out, FINDING_MAX, "start `witan dev` again");
+	} else if (agent_dir_is_selected(d->config)) {
 		snprintf(out, FINDING_MAX, "start `witan agent` again");
 	} else if (is_started_by_unit(d)) {
 		snprintf(out, FINDING_MAX, "sudo systemctl start %s; journalctl -u %s", d->unit,
 			 d->unit);
 	} else {
-		snprintf(out, FINDING_MAX, "witan %s", d->is_agent ? "agent" : d->unit);
-		if (!d->is_agent && d->config->path[0])
+		snprintf(out, FINDING_MAX, "witan %s",
+			 d->starter == STARTER_AGENT ? "agent" : d->unit);
+		if (d->starter != STARTER_AGENT && d->config->path[0])
 			text_append(out, FINDING_MAX, " --config=%s",
 				    shell_word(d->config->path).s);
 		append_flags(d->config, out);

@@ -404,6 +404,17 @@ static void init_credentials(struct node *n, const struct node_options *options)
 	must(n->keyring->count > 0);
 }
 
+static bool describe_join_failure(void *context, struct addr addr, char out[DISCOVERY_ERROR_MAX])
+{
+	const struct node *n = context;
+	const enum connect_result result = links_join_failure(n->links, addr);
+
+	if (result == CONNECT_OK)
+		return false;
+	snprintf(out, DISCOVERY_ERROR_MAX, "%s", hint_for_connect_error(result, addr).problem);
+	return true;
+}
+
 enum err node_open(const struct node_options *options, struct node **out, char error[200])
 {
 	struct node *n = must_calloc(1, sizeof(*n));
@@ -449,6 +460,8 @@ enum err node_open(const struct node_options *options, struct node **out, char e
 					  options->environment ? options->environment
 							       : empty_environment,
 					  STORE_DISCOVERY_REGISTER);
+		discovery_config.describe_failure = describe_join_failure;
+		discovery_config.context = n;
 		n->discovery = discovery_open(&discovery_config, options->now_us);
 		open_view(n, options, VIEW_ALL);
 		if (options->config->role & ROLE_SCHEDULER)

@@ -25,11 +25,27 @@ void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
 		return;
 	struct join_log_failure *failure = find_or_add_failure(log, now_us, addr, result);
 
-	if (!failure || failure->is_logged || now_us - failure->first_us < GRACE_US)
+	if (!failure)
+		return;
+	failure->last_us = now_us;
+	if (failure->is_logged || now_us - failure->first_us < GRACE_US)
 		return;
 	failure->is_logged = true;
 	outbox_log(outbox, LOG_LEVEL_WARN, "cannot join, trying on: %s",
 		   hint_describe_failure(result, addr).s);
+}
+
+enum connect_result join_log_last_failure(const struct join_log *log, struct addr addr)
+{
+	const struct join_log_failure *last = NULL;
+
+	for (uint32_t i = 0; i < log->failure_count; i++) {
+		const struct join_log_failure *failure = &log->failures[i];
+
+		if (addr_equal(failure->addr, addr) && (!last || failure->last_us >= last->last_us))
+			last = failure;
+	}
+	return last && !log->has_peer ? last->result : CONNECT_OK;
 }
 
 void join_log_source(struct join_log *log, struct addr peer, struct addr source,

@@ -20,7 +20,7 @@ struct join_log {
 	struct join_log_failure {
 		struct addr addr;
 		enum connect_result result;
-		uint64_t first_us;
+		uint64_t first_us, last_us;
 		bool is_logged;
 	} failures[JOIN_LOG_FAILURES_MAX];
 };
@@ -28,6 +28,8 @@ struct join_log {
 /* A gossip connection to `addr` has failed. Logs each lasting cause once for each address. */
 void join_log_failure(struct join_log *log, uint64_t now_us, struct addr addr,
 		      enum connect_result result, struct outbox *outbox);
+/* Why the latest connection to `addr` failed. CONNECT_OK if none has, or the node has a peer. */
+enum connect_result join_log_last_failure(const struct join_log *log, struct addr addr);
 /* `peer` has reported that our connection came from `source`. */
 void join_log_source(struct join_log *log, struct addr peer, struct addr source,
 		     struct outbox *outbox);

@@ -296,6 +296,11 @@ const struct hello *links_peer_hello(const struct links *l, uint64_t conn)
 								      : NULL;
 }
 
+enum connect_result links_join_failure(const struct links *l, struct addr addr)
+{
+	return join_log_last_failure(&l->join_log, addr);
+}
+
 struct links_stats links_stats(const struct links *l)
 {
 	struct links_stats stats = l->stats;

@@ -137,4 +137,6 @@ bool links_is_connected(const struct links *l, struct id node);
 /* The peer's hello, or NULL if the link is unknown, not yet up, or local. Valid until the next call
  * that modifies `l`. */
 const struct hello *links_peer_hello(const struct links *l, uint64_t conn);
+/* See join_log_last_failure(). */
+enum connect_result links_join_failure(const struct links *l, struct addr addr);
 struct links_stats links_stats(const struct links *l);

@@ -62,6 +62,21 @@ static void member_logs_nothing(void **state)
 	assert_string_equal(fail_at(w, 60, CONNECT_REFUSED), "");
 }
 
+static void latest_cause_is_kept_until_the_node_has_a_peer(void **state)
+{
+	struct world *w = *state;
+	const struct addr seed = addr_v4(10, 0, 0, 1, 8081);
+
+	(void)fail_at(w, 1, CONNECT_REFUSED);
+	(void)fail_at(w, 2, CONNECT_TIMEOUT);
+	assert_int_equal(join_log_last_failure(&w->log, seed), CONNECT_TIMEOUT);
+	(void)fail_at(w, 3, CONNECT_REFUSED);
+	assert_int_equal(join_log_last_failure(&w->log, seed), CONNECT_REFUSED);
+	assert_int_equal(join_log_last_failure(&w->log, addr_v4(10, 0, 0, 2, 8081)), CONNECT_OK);
+	w->log.has_peer = true;
+	assert_int_equal(join_log_last_failure(&w->log, seed), CONNECT_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -69,6 +84,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(one_dropped_handshake_is_not_called_a_wrong_key,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(member_logs_nothing, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(latest_cause_is_kept_until_the_node_has_a_peer,
+						set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
