@@ -8,7 +8,7 @@ const char *const job_event_names[JOB_EVENT_TYPE_COUNT] = {
 	[JOB_EVENT_CANCEL] = "cancel", [JOB_EVENT_REQUEUE] = "requeue", [JOB_EVENT_GAP] = "gap",
 };
 
-CODEC(job_event_cursor, FIELD_U64(log), FIELD_U64(position));
+CODEC(job_event_cursor, FIELD_U64(log), FIELD_U64(position), FIELDS_IF_SET(FIELD_U64(time_us)));
 
 CODEC(job_event,
       FIELD_RECORD(cursor, job_event_cursor),

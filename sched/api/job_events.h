@@ -25,6 +25,9 @@ extern const char *const job_event_names[JOB_EVENT_TYPE_COUNT];
 struct job_event_cursor {
 	uint64_t log; /* 0 for a new reader, which starts at the end */
 	uint64_t position;
+	/* Only a reader's: the time of the event at `position`, or 0. A scheduler that returns to a
+	 * snapshot of its disk uses positions again, for events with other times. */
+	uint64_t time_us;
 };
 
 /* It describes the job as it was then, so it outlives the job's record. */
