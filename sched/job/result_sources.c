@@ -80,6 +80,14 @@ static uint32_t last_shared_step(const struct job *job, uint32_t count,
 	return last;
 }
 
+static struct result_source source_of(const struct job *job, const struct past_attempt *past)
+{
+	return (struct result_source){.attempt = {job->id, past->step, past->number},
+				      .worker = past->worker,
+				      .index = job->array_index,
+				      .was_lost = past->cause == ATTEMPT_LOST};
+}
+
 static uint32_t list_steps(const struct job *job, uint32_t count, struct result_source *out)
 {
 	struct lost_attempts lost = {0};
@@ -107,34 +115,96 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 		const struct past_attempt *past = &lost.history[i];
 
 		if (past->step < count && lost.of_step[past->step] == past)
-			out[found++] = (struct result_source){
-				.attempt = {job->id, past->step, past->number},
-				.worker = past->worker,
-				.index = job->array_index,
-				.was_lost = true};
+			out[found++] = source_of(job, past);
 	}
 	return found;
+}
+
+static bool find_attempt(const struct job *job, uint32_t number, struct past_attempt *out)
+{
+	struct past_attempt history[ATTEMPT_HISTORY_MAX];
+
+	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;) {
+		if (history[i].number == number) {
+			*out = history[i];
+			return true;
+		}
+	}
+	return false;
 }
 
 /* A job that ends while it waits to run again has no worker, but keeps what its last attempt saved. */
 static struct id worker_of_last_attempt(const struct job *job)
 {
-	struct past_attempt history[ATTEMPT_HISTORY_MAX];
+	struct past_attempt last;
 
 	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) || job->results.bytes == 0)
 		return job->worker;
-	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;)
-		if (history[i].number == job->attempt)
-			return history[i].worker;
-	return id_none;
+	return find_attempt(job, job->attempt, &last) ? last.worker : id_none;
+}
+
+static bool has_run(const struct past_attempt *past)
+{
+	return past->ended_us > past->started_us;
+}
+
+/* A worker before 0.5.0 does not report what it has saved, and a lost one may return with an archive. */
+static bool last_attempt_may_have_saved(const struct job *job)
+{
+	struct past_attempt last;
+
+	if (job->results.bytes > 0)
+		return true;
+	return job->results.keep_s == 0 && !id_is_none(job->worker) &&
+	       find_attempt(job, job->attempt, &last) && has_run(&last);
+}
+
+/* The attempt that saved the job's checkpoint, if its results stand in for the last attempt's. */
+static bool find_stand_in(const struct job *job, struct past_attempt *out)
+{
+	if (job->checkpoint.attempt == 0 || job->checkpoint.attempt == job->attempt)
+		return false;
+	if (!job_state_is_ended(job->state) || job_succeeded(job) ||
+	    last_attempt_may_have_saved(job))
+		return false;
+	return find_attempt(job, job->checkpoint.attempt, out);
+}
+
+bool result_sources_have_stand_in(const struct job *job)
+{
+	struct past_attempt stand_in;
+
+	return find_stand_in(job, &stand_in);
+}
+
+bool result_sources_find_unsaved(const struct job *job, struct result_source *out)
+{
+	struct past_attempt history[ATTEMPT_HISTORY_MAX];
+
+	if (!result_sources_have_stand_in(job))
+		return false;
+	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;) {
+		const struct past_attempt *past = &history[i];
+
+		if (past->number > job->checkpoint.attempt && has_run(past)) {
+			*out = source_of(job, past);
+			return true;
+		}
+	}
+	return false;
 }
 
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX])
 {
 	const uint32_t count = job_spec_step_count(&job->spec);
+	struct past_attempt stand_in;
 
 	if (count > 1)
 		return list_steps(job, count, out);
+	if (find_stand_in(job, &stand_in)) {
+		out[0] = source_of(job, &stand_in);
+		return 1;
+	}
 	const struct id worker = worker_of_last_attempt(job);
 
 	if (id_is_none(worker))

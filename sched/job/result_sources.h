@@ -10,7 +10,7 @@ struct result_source {
 	bool succeeded;      /* otherwise it may have been killed before it saved any */
 	uint32_t index;      /* of an array element; 0 from older directors */
 	struct id copy_node; /* serves a copy, if the director knows of one */
-	bool was_lost;       /* set only for one of several steps or tasks */
+	bool was_lost;       /* set only beside the source of another attempt */
 	bool keeps_promise;  /* reading it must not count as a confirmation */
 	/* Confirmed before the rest of its array. If it is gone, the rest can still be confirmed. */
 	bool was_confirmed;
@@ -22,3 +22,8 @@ struct result_source {
 /* Returns their number, which is at most one for each step: copies are recorded by step.
  * Later ones override earlier ones. An array itself has none. */
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
+/* If the last attempt of a resumed job saved nothing, the attempt that saved its checkpoint stands in. */
+bool result_sources_have_stand_in(const struct job *job);
+/* Find the last attempt that ran after the stand-in. A download lists it too, and so tells that its
+ * files are missing. */
+bool result_sources_find_unsaved(const struct job *job, struct result_source *out);

@@ -14,6 +14,7 @@
 #include "sched/director/model/worker_group.h"
 #include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/result_sources.h"
 #include "sched/job/state_key.h"
 
 /* Of a job's record and key, apart from its longer fields. */
@@ -123,8 +124,9 @@ static void update_allocation(struct job_entry *entry, const struct job *job)
 static enum results_fate results_fate_of(const struct job *job)
 {
 	const bool saved_nothing =
-		job->attempt == 0 || (job_spec_step_count(&job->spec) == 1 &&
-				      job->results.keep_s > 0 && job->results.bytes == 0);
+		job->attempt == 0 ||
+		(job_spec_step_count(&job->spec) == 1 && job->results.keep_s > 0 &&
+		 job->results.bytes == 0 && !result_sources_have_stand_in(job));
 
 	if (job->spec.exec_options.files.download.len == 0 || !job_state_is_ended(job->state))
 		return RESULTS_ABSENT;

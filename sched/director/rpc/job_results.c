@@ -16,8 +16,10 @@ static void add_job(const struct director *d, struct results_page *page, const s
 {
 	struct result_source *source = &page->sources[page->count];
 
-	for (page->count += result_sources_list(job, source); source < &page->sources[page->count];
-	     source++) {
+	page->count += result_sources_list(job, source);
+	if (result_sources_find_unsaved(job, &page->sources[page->count]))
+		page->count++;
+	for (; source < &page->sources[page->count]; source++) {
 		result_copies_locate(d, job, confirms, source);
 		source->worker_is_removed = id_is_none(source->copy_node) &&
 					    worker_table_is_removed(&d->workers, source->worker);

@@ -99,15 +99,15 @@ static bool has_lost_source(const struct result_source *sources, uint32_t count)
 }
 
 /* A worker may have released an archive that turns out to be the job's result after all:
- *  - for a drain, if the job then ends in the queue;
+ *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
  *  - for that of a later step, if that step is then retried and lost. */
 static void promise_released_archives(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (!entry->ended || (!entry->has_steps && !id_is_none(entry->worker_id)) ||
-	    !results_await_owner(d, entry) || txn_read_job(d, entry, &job) != OK)
+	if (!entry->ended || results_are_in_last_attempt(entry) || !results_await_owner(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
 		return;
 	const uint32_t count = result_sources_list(&job, sources);
 
@@ -423,13 +423,13 @@ static void add_sources(const struct director *d, const struct job_entry *entry,
 		add_archive(d, entry, sources[i].attempt, sources[i].worker, places);
 }
 
-/* The last attempt stands for the element, so its record is read only if it ended in the queue. */
+/* The last attempt stands for the element, unless it has a checkpoint or ended in the queue. */
 static void add_element(const struct director *d, const struct job_entry *entry,
 			struct places *places)
 {
 	struct job job;
 
-	if (!id_is_none(entry->worker_id))
+	if (!id_is_none(entry->worker_id) && !entry->has_checkpoint)
 		add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, places);
 	else if (entry->results_fate != RESULTS_ABSENT && txn_read_job(d, entry, &job) == OK)
 		add_sources(d, entry, &job, places);

@@ -19,6 +19,12 @@ struct director;
 const struct job_list *results_element_list(const struct array_state *array, uint32_t position);
 uint32_t results_element_count(const struct array_state *array);
 
+/* Whether the entry alone tells where the job's results are: in its last attempt's archive. */
+static inline bool results_are_in_last_attempt(const struct job_entry *entry)
+{
+	return !entry->has_steps && !entry->has_checkpoint && !id_is_none(entry->worker_id);
+}
+
 /* --- The rule, for a job, an element or an array --- */
 
 /* That of its own record, or of its array's. */

@@ -166,13 +166,13 @@ static void mark_worker(struct worker_entry *worker, uint32_t keep_s)
 		worker->sole_copy_keep_s = keep_s;
 }
 
-/* Reads the job's record only if it has steps or ended in the queue. Returns the number of sources. */
+/* Reads the job's record only if it must. Returns the number of sources. */
 static uint32_t list_sources(const struct director *d, const struct job_entry *entry,
 			     struct result_source out[STEPS_MAX])
 {
 	struct job job;
 
-	if (entry->has_steps || id_is_none(entry->worker_id))
+	if (!results_are_in_last_attempt(entry))
 		return txn_read_job(d, entry, &job) == OK ? result_sources_list(&job, out) : 0;
 	out[0] = (struct result_source){.attempt = job_entry_attempt(entry),
 					.worker = entry->worker_id};
