@@ -80,8 +80,13 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 		return false;
 	}
 	id_format(status.job, job->request.prefix); /* a prefix can become ambiguous */
-	if (!job_state_is_ended(status.state))
+	if (!job_state_is_ended(status.state) || status.copy_is_pending)
 		return false;
+	if (status.copy_has_failed && job_status_succeeded(&status))
+		fail(EXIT_OK,
+		     "warning: the results of job %.8s are not replicated; `witan job show %.8s` "
+		     "says why",
+		     id_text(status.job).s, id_text(status.job).s);
 	job->state = status.state;
 	job->code = report_result(&status);
 	job->failure = job_status_failure(&status);
@@ -139,7 +144,8 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 		struct job_wait_request *request = &awaited[i].request;
 
 		*request = (struct job_wait_request){.cursor = JOB_CURSOR_UNTIL_ENDED,
-						     .wait_ms = LONG_POLL_MS};
+						     .wait_ms = LONG_POLL_MS,
+						     .awaits_copy = true};
 		snprintf(request->prefix, sizeof(request->prefix), "%s", jobs[i]);
 	}
 	struct live_progress *progress = live_progress_open(c, jobs, count);

@@ -88,7 +88,8 @@ CODEC(job_list_request,
 CODEC(job_wait_request,
       FIELD_STR(prefix),
       FIELD_U64(cursor),
-      FIELD_U32(wait_ms));
+      FIELD_U32(wait_ms),
+      FIELDS_IF_SET(FIELD_BOOL(awaits_copy)));
 
 static struct bytes decode_parallel_steps(struct unpack *u)
 {
@@ -124,7 +125,8 @@ CODEC(job_status,
       FIELDS_OPTIONAL(FIELD_BOOL(is_array)),
       FIELDS_IF_SET(FIELD_BOOL(archived_unsuccessful)),
       FIELDS_IF_SET(FIELD_BOOL(is_gang)),
-      FIELDS_IF_SET(FIELD_BOOL(worker_is_removed)));
+      FIELDS_IF_SET(FIELD_BOOL(worker_is_removed)),
+      FIELDS_IF_SET(FIELD_BOOL(copy_is_pending), FIELD_BOOL(copy_has_failed)));
 
 const char *job_status_step_name(const struct job_status *status, uint32_t step,
 				 char out[NAME_MAX_LEN + 1])

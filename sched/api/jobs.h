@@ -96,6 +96,8 @@ struct job_wait_request {
 	 * With 0 it also responds at once, but finds no array element that lacks a record. */
 	uint64_t cursor;
 	uint32_t wait_ms;
+	/* Also wait for the copy that `replicate` asks for. Repeat it while `copy_is_pending`. */
+	bool awaits_copy;
 };
 
 struct job_status {
@@ -126,6 +128,8 @@ struct job_status {
 	bool archived_unsuccessful;
 	bool is_gang;           /* its steps are tasks. Encoded only if true. */
 	bool worker_is_removed; /* so waiting for it is pointless; likewise */
+	/* Of an ended job with `replicate`, and only for a request with `awaits_copy`. */
+	bool copy_is_pending, copy_has_failed;
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */

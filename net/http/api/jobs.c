@@ -188,8 +188,15 @@ static void on_status(struct api_call *call, struct bytes body)
 
 	if (job_status_decode(body, &status) != OK) {
 		api_fail_bad_response(call);
-	} else if (job_state_is_ended(status.state) || call->x->now_us >= waiter->deadline_us) {
-		api_respond(call, jobs_status_source(&status));
+		return;
+	}
+	const bool is_over = job_state_is_ended(status.state) && !status.copy_is_pending;
+
+	if (is_over || call->x->now_us >= waiter->deadline_us) {
+		json_t *source = jobs_status_source(&status);
+
+		json_object_set_new(source, "replicating", json_boolean(status.copy_is_pending));
+		api_respond(call, source);
 	} else {
 		id_format(status.job, waiter->request.prefix); /* a prefix can become ambiguous */
 		poll_job(call->x);
@@ -224,6 +231,7 @@ static void wait_for_job(struct api_call *call)
 	struct waiter *waiter = api_state_new(call, sizeof(*waiter), NULL);
 
 	waiter->request.cursor = JOB_CURSOR_UNTIL_ENDED;
+	waiter->request.awaits_copy = true;
 	waiter->deadline_us =
 		call->x->now_us + 1000 * value_u64(call->input, "timeout_ms", WAIT_DEFAULT_MS);
 	call->failed = on_wait_failure;
@@ -235,13 +243,18 @@ static API_SCHEMA(wait_schema, NULL, NULL,
 		  FIELD("timeout_ms", INTEGER, "Then respond with `ended` false (default: 25000)",
 			.max = WAIT_MAX_MS));
 
+static API_SCHEMA(wait_response_schema, "WaitStatus", &job_status_schema,
+		  FIELD("replicating", BOOL,
+			"It has ended, but the copy that `replicate` asks for is pending",
+			.required = true));
+
 const struct api_operation api_job_wait = {
 	.id = "waitForJob",
-	.summary = "Wait until a job has ended",
+	.summary = "Wait until a job has ended, and `replicate` has copied its results",
 	.handler = wait_for_job,
 	.rpc = RPC_JOB_WAIT,
 	.query = &wait_schema,
-	.response = &job_status_schema,
+	.response = &wait_response_schema,
 };
 
 /* --- actions --- */

@@ -15,7 +15,8 @@ struct waiter {
 	struct reply_target reply;
 	uint64_t cursor; /* see job_cursor */
 	uint64_t deadline_us;
-	uint32_t slot; /* set by waiters_add */
+	bool awaits_copy; /* see struct job_wait_request */
+	uint32_t slot;    /* set by waiters_add */
 };
 
 struct waiters {

@@ -16,6 +16,9 @@
 
 /* What users see of a waiting element changes with its array, whose commits do not wake it. */
 #define WAITING_ELEMENT_POLL_MS 1000u
+/* Nor do the commits of copies. For an array, each look reads the records of all its elements. */
+#define COPY_POLL_MS       50u
+#define ARRAY_COPY_POLL_MS 1000u
 
 void job_watch_init(struct director *d)
 {
@@ -81,9 +84,19 @@ static void set_reason(struct job_status *status, struct id job, const char *rea
 	memcpy(status->reason + len, advice, (size_t)advice_len + 1);
 }
 
-static void send_status(struct director *d, const struct job_view *view,
-			const struct reply_target *reply)
+static struct replication awaited_copies(const struct director *d, const struct job_view *view,
+					 const struct waiter *waiter)
 {
+	if (!waiter->awaits_copy || !view->job.spec.replicate || !view->entry->ended)
+		return (struct replication){0};
+	return result_copies_describe(d, view->entry);
+}
+
+static void send_status(struct director *d, const struct job_view *view,
+			const struct waiter *waiter)
+{
+	const struct reply_target *reply = &waiter->reply;
+	const struct replication copies = awaited_copies(d, view, waiter);
 	const struct job_entry *entry = view->entry;
 	const struct job job = view->job;
 	struct job_status status = {.job = entry->id, .unknown = job_entry_is_unknown(entry)};
@@ -109,6 +122,8 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.archived_unsuccessful = job.archived_unsuccessful;
 	status.is_gang = job_spec_is_gang(&job.spec) && !job_is_array(&job);
 	status.is_array = job_is_array(&job);
+	status.copy_is_pending = copies.has_pending;
+	status.copy_has_failed = copies.has_failed;
 	if (!id_is_none(job.worker)) {
 		status.worker_is_removed = worker_table_is_removed(&d->workers, job.worker);
 		failover_node_name(d, job.worker, status.worker_name);
@@ -157,14 +172,22 @@ void job_watch_add(struct director *d, struct id job, const struct job_wait_requ
 	struct waiter waiter = {.job = job,
 				.reply = *reply,
 				.cursor = args->cursor,
-				.deadline_us = d->now_us + wait_ms * 1000};
+				.deadline_us = d->now_us + wait_ms * 1000,
+				.awaits_copy = args->awaits_copy};
+	const uint64_t cursor = current_cursor(d, view.entry, &view.job);
 
+	if (awaited_copies(d, &view, &waiter).has_pending) {
+		const uint64_t poll_ms =
+			job_is_array(&view.job) ? ARRAY_COPY_POLL_MS : COPY_POLL_MS;
+
+		waiter.cursor = cursor;
+		waiter.deadline_us = d->now_us + min_u64(wait_ms, poll_ms) * 1000;
+	}
 	if (is_hidden(d, &view, args->cursor))
 		reply_not_found(d, reply, "element %s did not start before the array ended",
 				job_name_text(&view.job).s);
-	else if (wait_ms == 0 ||
-		 job_cursor_changed(current_cursor(d, view.entry, &view.job), args->cursor))
-		send_status(d, &view, reply);
+	else if (wait_ms == 0 || job_cursor_changed(cursor, waiter.cursor))
+		send_status(d, &view, &waiter);
 	else if (waiters_add(&d->job_watch.waiters, &waiter) != OK)
 		refuse_at_limit(d, reply);
 }
@@ -186,7 +209,7 @@ void job_watch_notify(struct director *d, const struct job_entry *entry)
 		waiter = waiters_take_changed(&d->job_watch.waiters, entry->id, cursor);
 		if (!waiter)
 			return;
-		send_status(d, &view, &waiter->reply);
+		send_status(d, &view, waiter);
 		free(waiter);
 	}
 	waiters_expire_changed(&d->job_watch.waiters, entry->id, cursor, d->now_us);
@@ -200,7 +223,7 @@ void job_watch_turn(struct director *d)
 		AUTO_JOB_VIEW view = {0};
 
 		if (read_visible_job(d, waiter->job, &view))
-			send_status(d, &view, &waiter->reply);
+			send_status(d, &view, waiter);
 		else
 			reply_job_gone(d, &waiter->reply);
 		free(waiter);

@@ -668,6 +668,8 @@ struct replication result_copies_describe(const struct director *d, const struct
 		worst = COPY_PENDING;
 	if (entry->ended && tally.total == 0)
 		return out;
+	out.has_pending = tally.counts[COPY_PENDING] > 0;
+	out.has_failed = worst > COPY_SINGLE;
 	out.is_lost = entry->ended && tally.counts[COPY_LOST] == tally.total;
 	out.state = worst == COPY_PENDING      ? "pending"
 		    : worst == COPY_REPLICATED ? "replicated"

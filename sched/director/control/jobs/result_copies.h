@@ -85,7 +85,8 @@ void result_copies_locate(const struct director *d, const struct job *job, bool 
 struct replication {
 	const char *state; /* pending, replicated, copied or failed; empty if no copy is needed */
 	char reason[160];
-	bool is_lost; /* the workers have none of the archives either */
+	bool is_lost;                 /* the workers have none of the archives either */
+	bool has_pending, has_failed; /* at least one archive */
 };
 
 struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
