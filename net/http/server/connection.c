@@ -143,6 +143,15 @@ static void drop(struct connection *c)
 	close(c->fd);
 }
 
+/* Unlike SO_LINGER, this takes effect before libmicrohttpd sends TLS's close_notify. */
+void connection_reset(struct connection *c)
+{
+	const struct sockaddr nowhere = {.sa_family = AF_UNSPEC};
+
+	(void)connect(c->fd, &nowhere, sizeof nowhere);
+	c->dropped = true;
+}
+
 static void start_draining(struct connection *c)
 {
 	handshake_stop(c);

@@ -73,6 +73,9 @@ void connection_enter(struct connection *c, enum connection_state state);
 void connection_suspend(struct connection *c);
 /* Does nothing unless the connection is suspended. */
 void connection_resume(struct connection *c);
+/* End it with a TCP reset, for a client that would take an orderly close for the end of the response.
+ * What has not been sent is lost. */
+void connection_reset(struct connection *c);
 /* Write an error response in the middle of a request, where libmicrohttpd accepts none. The strings
  * must not need escaping. The connection must be closed next. */
 void connection_send_error(struct connection *c, unsigned status, const char *code,

@@ -139,12 +139,12 @@ enum MHD_Result receive_request(void *server, struct MHD_Connection *mhd, const 
 	struct request *r = *request;
 	struct bytes part = bytes_of(data, *data_len);
 
-	(void)version;
 	*data_len = 0;
 	if (c->dropped)
 		return MHD_NO;
 	if (!r) {
 		*request = r = request_open(server, c);
+		r->is_http_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
 		return accept_headers(r) ? MHD_YES : MHD_NO;
 	}
 	if (part.len > 0)

@@ -247,9 +247,13 @@ static ssize_t read_stream(void *context, uint64_t position, char *out, size_t m
 	}
 	if (r->output.len > 0)
 		return (ssize_t)take_output(r, out, max);
-	if (r->finished || r->connection->peer_left)
-		return r->stream_complete ? MHD_CONTENT_READER_END_OF_STREAM
-					  : MHD_CONTENT_READER_END_WITH_ERROR;
+	if (r->stream_complete)
+		return MHD_CONTENT_READER_END_OF_STREAM;
+	if (r->finished || r->connection->peer_left) {
+		if (r->is_http_1_0)
+			connection_reset(r->connection);
+		return MHD_CONTENT_READER_END_WITH_ERROR;
+	}
 	connection_suspend(r->connection);
 	if (r->drained)
 		connection_resume(r->connection);

@@ -12,6 +12,7 @@ struct request {
 	bool finished; /* the handler gets no more callbacks, and can start nothing */
 
 	bool is_head;
+	bool is_http_1_0; /* its response has no chunks, and ends with the connection */
 	struct addr_text client;
 	struct http_field fields[HTTP_FIELDS_MAX]; /* the query, then the headers */
 	struct buffer body;
