@@ -43,6 +43,11 @@ static bool worker_is_saving(const struct node *n)
 	return n->worker && worker_will_save_results(n->worker);
 }
 
+static uint32_t count_pending_checkpoints(const struct node *n)
+{
+	return n->worker ? worker_pending_checkpoints(n->worker) : 0;
+}
+
 static bool may_keep_copies(const struct node *n)
 {
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
@@ -63,7 +68,7 @@ static bool may_keep_copies(const struct node *n)
 
 bool leave_check_is_needed(const struct node *n)
 {
-	return worker_has_results(n) || may_keep_copies(n);
+	return worker_has_results(n) || count_pending_checkpoints(n) > 0 || may_keep_copies(n);
 }
 
 bool leave_check_has_withdrawn(const struct node *n)
@@ -121,6 +126,20 @@ static enum leave_verdict stop_waiting(struct node *n)
 	return LEAVE_STAY;
 }
 
+/* The node has waited for them already, before its first poll. */
+static enum leave_verdict stop_for_checkpoints(struct node *n)
+{
+	struct held_results results = {.worker = n->identity->id,
+				       .running = count_pending_checkpoints(n)};
+
+	memcpy(results.name, n->info.name, sizeof(results.name));
+	outbox_log(n->effects, LOG_LEVEL_WARN, "checkpoints were not stored: jobs=%u",
+		   results.running);
+	buffer_clear(&n->leave_check.results);
+	must_ok(held_results_encode(&results, &n->leave_check.results));
+	return stop_waiting(n);
+}
+
 static void ask_director(struct node *n)
 {
 	const struct node_info *info = swim_node_info(n->views[VIEW_ALL], n->lifecycle.leader);
@@ -160,6 +179,8 @@ static enum leave_verdict decide(struct node *n)
 		worker_encode_results(n->worker, &check->results);
 		return stop_waiting(n);
 	}
+	if (count_pending_checkpoints(n) > 0)
+		return stop_for_checkpoints(n);
 	if (check->round == 0) {
 		check->round = n->wall_us; /* so that it differs after a restart */
 		check->answered_us = n->now_us;

@@ -437,7 +437,7 @@ static void enter_stopping_worker(struct node *n)
 
 static bool is_saving_checkpoint(const struct node *n)
 {
-	return n->lifecycle.shutdown.drain && worker_holds_checkpoint(n->worker) &&
+	return n->lifecycle.shutdown.drain && worker_pending_checkpoints(n->worker) > 0 &&
 	       n->now_us < n->lifecycle.phase_deadline_us + CHECKPOINT_TIMEOUT_US;
 }
 

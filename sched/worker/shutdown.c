@@ -67,11 +67,13 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 	attempts_turn(w, outbox);
 }
 
-bool worker_holds_checkpoint(const struct worker *w)
+uint32_t worker_pending_checkpoints(const struct worker *w)
 {
+	uint32_t count = 0;
+
 	for (uint32_t i = 0; i < w->spool.count; i++)
 		if (w->spool.entries[i]->state == SPOOL_ENDED &&
 		    w->spool.entries[i]->checkpoint_bytes > 0)
-			return true;
-	return false;
+			count++;
+	return count;
 }

@@ -147,8 +147,8 @@ bool worker_take_suspect_input(struct worker *w, struct job_files *out);
 
 /* Append the response to RPC_NODE_RESULTS. */
 void worker_encode_results(const struct worker *w, struct buffer *out);
-/* Whether the director has yet to copy the checkpoint of an attempt that has ended. */
-bool worker_holds_checkpoint(const struct worker *w);
+/* Count the ended attempts whose checkpoint the director has yet to copy. */
+uint32_t worker_pending_checkpoints(const struct worker *w);
 /* Have the promised results copied to the schedulers from now on, because the node leaves. */
 void worker_move_results(struct worker *w, uint64_t now_us);
 /* Whether it is worth waiting for that. */

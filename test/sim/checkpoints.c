@@ -1,6 +1,7 @@
 /* Each round runs a job whose attempts save a checkpoint and fail, until the last saves results. Its
  * worker is then drained. Agents crash at random moments of both. Every attempt must start from the
- * checkpoint of the one before, and the worker may release the results only once a scheduler has them. */
+ * checkpoint of the one before, and the worker may release the results only once a scheduler has them.
+ * At the end, a worker tries to leave with a checkpoint that no scheduler has. */
 #include "test/sim/checkpoints.h"
 
 #include <inttypes.h>
@@ -81,7 +82,7 @@ static struct bytes ask_director(struct sim *s, enum rpc_method method, struct b
 	return body;
 }
 
-static struct id submit_retried_job(struct sim *s)
+static struct id submit_retried_job(struct sim *s, struct bytes download)
 {
 	/* Runs for 30 ms, and exits with 1 before attempt 5. */
 	const struct job_step step = {.command = BYTES("\x94\xa4work\xa2"
@@ -91,7 +92,7 @@ static struct id submit_retried_job(struct sim *s)
 				      .retries = 8,
 				      .backoff_ms = 10};
 	struct submit_request request = {
-		.spec = {.checkpoint = "state", .exec_options.files.download = BYTES("f\n")}};
+		.spec = {.checkpoint = "state", .exec_options.files.download = download}};
 	struct submit_response response = {0};
 	struct buffer steps, arguments;
 
@@ -175,7 +176,7 @@ static void run_round(struct sim *s)
 	struct job job = {0};
 
 	latest.checkpoint = (struct blob_id){0};
-	const struct id id = submit_retried_job(s);
+	const struct id id = submit_retried_job(s, BYTES("f\n"));
 
 	for (uint32_t i = 0;
 	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job_succeeded(&job)); i++)
@@ -184,6 +185,37 @@ static void run_round(struct sim *s)
 		check_drain(s, &job);
 	else
 		sim_break(s, "a job with a checkpoint succeeds", "%s", job.reason);
+}
+
+static void check_leave_without_schedulers(struct sim *s)
+{
+	struct host *worker = &s->host[SCHEDULERS];
+	struct job job = {0};
+
+	for (struct host *h = worker + 1; h < s->host + HOSTS; h++)
+		administer(s, h->identity.id, WORKER_ACTION_DRAIN);
+	latest.checkpoint = (struct blob_id){0};
+	const struct id id = submit_retried_job(s, (struct bytes){0});
+
+	for (uint32_t i = 0; i < 20 * STEPS && !s->broken && latest.checkpoint.size == 0; i++)
+		(void)sim_run(s, s->now_us + STEP_US / 20);
+	for (struct host *h = s->host; h < worker; h++)
+		host_kill(s, h);
+	(void)sim_run(s, s->now_us + SECOND_US);
+	leave(s, worker);
+	(void)sim_run(s, s->now_us + 120 * SECOND_US);
+	if (!worker->node) {
+		sim_break(s, "a worker does not leave with the only copy of a checkpoint", "job %s",
+			  id_text(id).s);
+		return;
+	}
+	for (struct host *h = s->host; h < worker; h++)
+		host_start(s, h);
+	for (uint32_t i = 0;
+	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job_succeeded(&job)); i++)
+		(void)sim_run(s, s->now_us + STEP_US);
+	if (!job_succeeded(&job))
+		sim_break(s, "a job continues after a leave that failed", "%s", job.reason);
 }
 
 bool checkpoints_run(uint64_t seed, const char *store, bool loud)
@@ -200,6 +232,8 @@ bool checkpoints_run(uint64_t seed, const char *store, bool loud)
 	uploads_client_open(s);
 	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++)
 		run_round(s);
+	if (!s->broken)
+		check_leave_without_schedulers(s);
 	uploads_client_close();
 	if (latest.restored_count < ROUNDS)
 		sim_break(s, "checkpoints are restored", "only %u", latest.restored_count);
