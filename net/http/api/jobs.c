@@ -148,12 +148,15 @@ const struct api_operation api_job_why = {
 
 /* --- wait --- */
 
-API_SCHEMA(job_status_schema, "JobStatus", &outcome_schema,
-	   FIELD("ended", BOOL, "It has ended", .required = true),
-	   FIELD("signal", INTEGER, "The signal that ended it"),
-	   FIELD("failure", STRING,
-		 "How it ended, unless it succeeded. Here `reason` is null if its command ended by "
-		 "itself"));
+API_SCHEMA(
+	job_status_schema, "JobStatus", &outcome_schema,
+	FIELD("ended", BOOL, "It has ended", .required = true),
+	FIELD("replicating", BOOL,
+	      "Only from a wait: it has ended, but the copy that `replicate` asks for is pending"),
+	FIELD("signal", INTEGER, "The signal that ended it"),
+	FIELD("failure", STRING,
+	      "How it ended, unless it succeeded. Here `reason` is null if its command ended by "
+	      "itself"));
 
 /* A negative number is rendered as null. */
 json_t *jobs_status_source(const struct job_status *status)
@@ -243,18 +246,13 @@ static API_SCHEMA(wait_schema, NULL, NULL,
 		  FIELD("timeout_ms", INTEGER, "Then respond with `ended` false (default: 25000)",
 			.max = WAIT_MAX_MS));
 
-static API_SCHEMA(wait_response_schema, "WaitStatus", &job_status_schema,
-		  FIELD("replicating", BOOL,
-			"It has ended, but the copy that `replicate` asks for is pending",
-			.required = true));
-
 const struct api_operation api_job_wait = {
 	.id = "waitForJob",
 	.summary = "Wait until a job has ended, and `replicate` has copied its results",
 	.handler = wait_for_job,
 	.rpc = RPC_JOB_WAIT,
 	.query = &wait_schema,
-	.response = &wait_response_schema,
+	.response = &job_status_schema,
 };
 
 /* --- actions --- */
