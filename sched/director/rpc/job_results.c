@@ -148,11 +148,7 @@ static struct job_entry *find_ended(struct director *d, const char *prefix, stru
 
 	if (!job_lookup_view(d, prefix, &view, reply) || !authorize_own_job(d, &view.job, reply))
 		return NULL;
-	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
-		reply_conflict(
-			d, reply,
-			"this needs every node to run 0.5.0 or later; see `witan status -o wide`");
-	else if (!job_state_is_ended(view.job.state))
+	if (!job_state_is_ended(view.job.state))
 		reply_conflict(d, reply, ERROR_NOT_ENDED);
 	else if (!job_view_is_committed(d, &view) || !failover_may_commit(d))
 		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
