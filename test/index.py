@@ -45,7 +45,8 @@ FEATURES = {
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),
     "Accounts and isolation": ("accounts", "*accounts* isolation launcher-*", "accounts isolation", "sched/launcher"),
     "Secure mode": ("security", "access convert flood invites revoke rotate *secur* worker-rights", "", "sched/auth"),
-    "API, dashboard and remote CLI": ("api", "api dashboard* haproxy https password-keys remote", "", "net/http"),
+    "API, dashboard and remote CLI": ("api", "api api-cut-transfers dashboard* haproxy https password-keys remote",
+                                      "", "net/http"),
     "Python": ("python", "python*", "", ""),
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice descriptor-shortage doctor* health mistakes *problem* "
