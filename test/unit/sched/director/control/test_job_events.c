@@ -420,6 +420,22 @@ static void watcher_that_is_ahead_of_the_log_is_told(void **state)
 	expect_events(w, "start fail");
 }
 
+/* By the time that the watcher returns, that scheduler's log may have passed its position. */
+static void watcher_gets_the_events_that_reuse_its_positions(void **state)
+{
+	struct world *w = watched_world(state);
+
+	run_job(w, 0);
+	expect_events(w, "start succeed");
+	/* As if it had read another job, which the snapshot lacks. */
+	cursor.position += 2;
+	advance(w, SECOND_US);
+	run_job(w, 1);
+	run_job(w, 0);
+	expect_events(w, "gap start fail start succeed");
+	expect_events(w, "");
+}
+
 static void reader_finds_its_place_in_a_restored_log(void **state)
 {
 	const struct event_log_head head = {
@@ -429,11 +445,11 @@ static void reader_finds_its_place_in_a_restored_log(void **state)
 		uint64_t position;
 		bool is_complete;
 	} cases[] = {
-		{{10, 40}, 40, true},  /* it was behind the backup */
-		{{10, 60}, 50, true},  /* it has seen positions that are now used again */
-		{{10, 2}, 5, false},   /* its events are deleted */
-		{{20, 60}, 50, false}, /* it followed an earlier restore of the same backup */
-		{{40, 1}, 70, false},  /* it followed another cluster */
+		{{10, 40, 0}, 40, true},  /* it was behind the backup */
+		{{10, 60, 0}, 50, true},  /* it has seen positions that are now used again */
+		{{10, 2, 0}, 5, false},   /* its events are deleted */
+		{{20, 60, 0}, 50, false}, /* it followed an earlier restore of the same backup */
+		{{40, 1, 0}, 70, false},  /* it followed another cluster */
 	};
 
 	(void)state;
@@ -471,6 +487,7 @@ int main(void)
 		trace_test(watcher_that_falls_behind_is_told),
 		trace_test(old_events_expire_without_a_gap_for_their_reader),
 		trace_test(recording_ends_without_a_watcher_and_the_next_is_told),
+		trace_test(watcher_gets_the_events_that_reuse_its_positions),
 		trace_test(watcher_that_is_ahead_of_the_log_is_told),
 		cmocka_unit_test(reader_finds_its_place_in_a_restored_log),
 	};
