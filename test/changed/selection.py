@@ -10,7 +10,7 @@ from source_tree import PRODUCT, SourceTree, is_c
 # The labs get this much time, so that a whole run takes under five minutes on two cores.
 LAB_SECONDS = 90
 LABS_AT_ONCE = 3
-SCENARIO_PARTS_MAX = 3
+SCENARIO_PARTS_MAX = 1  # each can take a minute with the debug build
 
 
 @dataclass
