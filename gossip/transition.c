@@ -267,11 +267,12 @@ void transition_to_left(struct swim *s, uint32_t slot, const struct member_leave
 	broadcast_queue_remove(&s->broadcasts, slot);
 	swim_broadcast(s, slot, BROADCAST_DOWN);
 	arm_timer(s, TIMER_REAP, s->now_us + REAP_INTERVAL_US);
-	if (!was_live)
-		return;
 	node_info_cache_expand(member->info, &info);
-	member_log_event(&s->log, LOG_EVENT_LEFT, &info, s->now_us, s->outbox);
-	member_log_left(&s->log, &info, s->now_us);
+	if (was_live) {
+		member_log_event(&s->log, LOG_EVENT_LEFT, &info, s->now_us, s->outbox);
+		member_log_left(&s->log, &info, s->now_us);
+	}
+	/* Also for a member that was taken for dead, or the director would keep it listed as down. */
 	notify_state(s, MEMBER_LEFT, &info);
 }
 
