@@ -7,10 +7,12 @@
 #include "cli/client/arguments.h"
 #include "sched/job/parallel_steps.h"
 
-#define CALL_TIMEOUT_MS 3000
-#define STATUS_WAIT_MS  1000u
+#define CALL_TIMEOUT_MS  10000 /* as for the request of any other command */
+#define CHECK_TIMEOUT_MS 3000  /* short, because an open session stands still meanwhile */
+#define STATUS_WAIT_MS   1000u
 
-int session_read_status(struct client *c, const char *job, uint64_t cursor, struct job_status *out)
+static int read_status(struct client *c, const char *job, uint64_t cursor, int timeout_ms,
+		       struct job_status *out)
 {
 	struct job_wait_request request = {.cursor = cursor, .wait_ms = STATUS_WAIT_MS};
 	struct bytes body;
@@ -20,11 +22,16 @@ int session_read_status(struct client *c, const char *job, uint64_t cursor, stru
 	snprintf(request.prefix, sizeof(request.prefix), "%s", job);
 	const int code =
 		client_try(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
-			   CALL_TIMEOUT_MS, &body);
+			   timeout_ms, &body);
 
 	if (code != EXIT_OK || job_status_decode(body, out) == OK)
 		return code;
 	return client_fail(c, EXIT_ERROR, BAD_RESPONSE_MESSAGE);
+}
+
+int session_read_status(struct client *c, const char *job, uint64_t cursor, struct job_status *out)
+{
+	return read_status(c, job, cursor, CALL_TIMEOUT_MS, out);
 }
 
 bool session_locate_step(const struct job_status *status, uint32_t step,
@@ -67,8 +74,8 @@ const char *session_find_attempt_end(struct client *c, struct attempt attempt, b
 
 	memcpy(error, c->error, sizeof(error));
 	for (int tries = wait ? 2 : 1; tries > 0 && !end; tries--)
-		if (session_read_status(c, id_text(attempt.job).s, status.cursor, &status) ==
-		    EXIT_OK)
+		if (read_status(c, id_text(attempt.job).s, status.cursor, CHECK_TIMEOUT_MS,
+				&status) == EXIT_OK)
 			end = describe_end(&status, attempt);
 	memcpy(c->error, error, sizeof(error));
 	return end;
