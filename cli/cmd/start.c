@@ -28,6 +28,7 @@
 #include "core/proto/rpc.h"
 #include "net/os/log_queue.h"
 #include "net/uv/loop.h"
+#include "net/uv/stream.h"
 #include "sched/keeper/os/delegation.h"
 #include "sched/os/file_owner.h"
 
@@ -38,6 +39,7 @@ struct agent {
 	struct gpu_list *gpus;             /* found at the start with `resources = auto`, or NULL */
 	const struct command_context *ctx; /* a reload applies the same flags again */
 	const struct start_options *start;
+	struct held_ports held_ports;
 };
 
 static void write_log(void *context, enum log_level level, uint64_t wall_us, const char *fields,
@@ -228,6 +230,7 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 {
 	char text[2 * ADDR_TEXT_LEN + 64];
 
+	options->held_ports = &agent->held_ports;
 	for (;;) {
 		options->addr = agent->address.current.addr;
 		if (!clone_check_passes(options))
@@ -240,6 +243,7 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 		options->self_restarted = addr_equal(options->addr, agent->address.current.addr);
 		if (options->self_restarted)
 			continue;
+		held_ports_close(&agent->held_ports); /* the check for a clone asks that address */
 		snprintf(text, sizeof(text),
 			 "the private address changed; restarting: from=%s to=%s",
 			 addr_ip_text(options->addr).s,

@@ -185,6 +185,8 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 	d->verifier = verifier_open(&d->loop, sink);
 	d->keeper = keeper_link_open(&d->loop, options->root, options->identity->id,
 				     options->config, sink);
+	if (options->held_ports)
+		held_ports_close(options->held_ports);
 	err = open_ports(d, options, error);
 	if (err == OK)
 		err = open_local_socket(d, options, error);

@@ -462,13 +462,13 @@ static struct event_loop *loop_open(const struct loop_options *options,
 
 static void loop_close(struct event_loop *loop)
 {
-	struct held_ports ports = {.count = 0};
+	struct held_ports *held = loop->options->held_ports;
 
 	loop->closing = true;
-	/* Closing waits for the disk, and peers would take a refused connection for a failure. */
-	if (loop->exit_code == EXIT_RESTART)
-		ports = streams_hold_ports(loop->drivers.streams);
-	else /* after STOPPING=1, systemd expects the process to exit */
+	/* A restart can take long, and peers would take a refused connection for a failure. */
+	if (loop->exit_code == EXIT_RESTART && held)
+		*held = streams_hold_ports(loop->drivers.streams);
+	if (loop->exit_code != EXIT_RESTART) /* systemd then expects the process to exit */
 		systemd_notify_stopping();
 	close_signals_and_timers(loop);
 	https_supervisor_close(&loop->https);
@@ -480,7 +480,6 @@ static void loop_close(struct event_loop *loop)
 	outbox_close(loop->outbox);
 	free(loop->deferred);
 	free(loop);
-	held_ports_close(&ports);
 }
 
 static void tune_malloc(int mmap_threshold, int top_pad)

@@ -25,6 +25,8 @@ struct loop_ops {
 
 extern const struct loop_ops loop_node_ops; /* the real node; see node_adapter.c */
 
+struct held_ports;
+
 struct loop_options {
 	const struct loop_ops *ops;
 	const struct config *config;
@@ -55,6 +57,9 @@ struct loop_options {
 	 * with the reason in `error`, if a reload would be refused. */
 	bool (*check_config)(void *context, char error[CONFIG_ERROR_MAX]);
 	struct log_queue *log_queue; /* the queue behind `log`, or NULL */
+	/* A run that returns EXIT_RESTART leaves its ports open here, until the next binds them. May be
+	 * NULL. */
+	struct held_ports *held_ports;
 };
 
 /* Ignore SIGHUP and SIGUSR1, which would kill the process while no loop runs. A loop does this
