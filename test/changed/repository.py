@@ -25,6 +25,11 @@ def git(root: Path, *arguments: str) -> str:
     return result.stdout
 
 
+def git_paths(root: Path, *arguments: str) -> set[str]:
+    """The paths that the command prints. Without -z, git would quote some."""
+    return set(git(root, *arguments, "-z").split("\0")) - {""}
+
+
 def find_base(root: Path, name: str | None) -> str:
     """The commit where HEAD left `name`. The default is the upstream branch, or HEAD if there is none."""
     if name:
@@ -49,19 +54,20 @@ def phrases(diff: str, sign: str) -> set[str]:
 
 def read_change(root: Path, base: str, commit: str | None = None) -> Change:
     """The difference from `base` to `commit`, or to the working tree with its new files."""
-    compare = ["diff", "--no-renames", "--no-color", "--no-ext-diff", base, *([commit] if commit else [])]
-    paths = git(root, *compare, "--name-only", "--").splitlines()
+    compare = ["diff", "--relative", "--no-renames", "--no-color", "--no-ext-diff", base, *([commit] if commit else [])]
+    paths = git_paths(root, *compare, "--name-only")
     if not commit:
-        paths += git(root, "ls-files", "--others", "--exclude-standard").splitlines()
+        paths |= git_paths(root, "ls-files", "--others", "--exclude-standard")
     diff = git(root, *compare, "--unified=0", "--", "*.[ch]", ":!test")
-    return Change(set(paths), phrases(diff, "-") - phrases(diff, "+"))
+    return Change(paths, phrases(diff, "-") - phrases(diff, "+"))
 
 
 def read_history(root: Path, base: str) -> list[set[str]]:
     """The files of each commit up to `base`, under the names that they have at `base`."""
     commits = []
     renamed: dict[str, str] = {}
-    for commit in git(root, "log", "--find-renames", "--name-status", "--format=%x00", base, "--").split("\0"):
+    log = git(root, "log", "--relative", "--find-renames", "--name-status", "--format=%x00", base, "--")
+    for commit in log.split("\0"):
         rows = [line.split("\t") for line in commit.splitlines() if line]
         commits.append({renamed.get(row[-1], row[-1]) for row in rows})
         renamed |= {row[1]: renamed.get(row[2], row[2]) for row in rows if row[0].startswith("R")}

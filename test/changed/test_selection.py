@@ -171,6 +171,20 @@ class SmallRepository(unittest.TestCase):
         self.assertEqual(result.returncode, 3)
         self.assertEqual(self.run_program("--list").returncode, 0)
 
+    def test_lint_receives_any_file_name_unchanged(self) -> None:
+        self.write("test/check", f"#!/bin/sh\nMAKEFLAGS= make --silent --directory='{self.root}' lint\n")
+        self.write("Makefile", "lint:\n\tprintf '<%s>' $(LINT_ONLY)\n")
+        self.install_program()
+        files = sorted(["a b.py", "notes (1).txt", "it's", 'a "b"', "$HOME", "#draft#", "*"])
+        for name in files:
+            self.write(name, "")
+        self.assertIn("".join(f"<{name}>" for name in files), self.run_program().stdout)
+
+    def test_tree_may_be_a_folder_of_a_larger_repository(self) -> None:
+        self.edit("sched/worker/lease.c", "cli/cmd/logs.c")
+        self.assertEqual(read_change(self.root / "sched", "HEAD").paths, {"worker/lease.c"})
+        self.assertIn("worker/lease.c", set().union(*read_history(self.root / "sched", "HEAD")))
+
     def test_program_fails_without_a_change_or_with_an_unknown_base(self) -> None:
         self.install_program()
         for base, message in (("HEAD", "nothing has changed"), ("nowhere", "cannot find the changes")):
