@@ -46,6 +46,19 @@ class Runners(unittest.TestCase):
         self.script("vm/run", "echo no qemu; exit 77")
         self.assertEqual(self.run_script("check", "vm").returncode, 1)
 
+    def test_second_check_does_not_erase_a_failure_of_the_first(self):
+        self.script("dashboard/lint", "exit 0")
+        self.script("vm/run", "echo failed >>build/check/ended; test/check dashboard-lint 2>second; exit 0")
+        self.assertEqual(self.run_script("check", "vm").returncode, 1)
+        self.assertIn("another check is using", (self.root / "second").read_text())
+        self.assertEqual(self.run_script("check", "dashboard-lint").returncode, 0)
+
+    def test_check_runs_nothing_if_it_cannot_record_the_results(self):
+        (self.root / "build/check/ended").mkdir(parents=True)  # not even root can write this
+        self.script("vm/run", "touch ran")
+        self.assertIn("cannot write to build/check", self.run_script("check", "vm").stdout)
+        self.assertFalse((self.root / "ran").exists())
+
     def test_ci_allows_only_listed_skips(self):
         self.script("vm/run", "echo 'skipped reboot: no time'")
         self.assertEqual(self.run_script("check", "vm").returncode, 0)
