@@ -17,7 +17,7 @@ static bool may_act_for_owner(const struct job *job)
 	if (secrets_list(job->spec.exec_options.secrets, secrets) == 0)
 		return false; /* the key alone would do */
 	return job->uid != 0 && !job->spec.service[0] && !job->spec.user[0] &&
-	       is_slurm_command(job->spec.command);
+	       slurm_invocation_parse(job->spec.command).role != SLURM_ROLE_NONE;
 }
 
 /* The job's submitter as of today, with no higher role than the key has. */

@@ -74,8 +74,9 @@ bool gang_task_was_given_back(const struct job *view)
 
 bool gang_script_awaits_tasks(const struct job *job)
 {
-	return slurm_command_has_option(job_spec_step(&job->spec, 0).command,
-					BYTES(SLURM_SUPERVISE));
+	const struct bytes command = job_spec_step(&job->spec, 0).command;
+
+	return slurm_invocation_parse(command).role == SLURM_ROLE_SUPERVISOR;
 }
 
 /* Returns the number of tasks that are still assigned. */

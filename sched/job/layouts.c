@@ -107,26 +107,21 @@ const char *job_layouts_validate(const struct job_spec *spec)
 }
 
 /* Every version of the supervisor and of the listing commands reads the layout from this option. */
-static struct bytes set_slurm_nodes(struct bytes command, uint32_t nodes, struct buffer *storage)
+static struct bytes set_slurm_nodes(struct bytes command, uint32_t nodes_index, uint32_t nodes,
+				    struct buffer *storage)
 {
 	char option[sizeof(SLURM_NODES_OPTION) + 10];
 	struct unpack u;
 	const uint32_t count = unpack_init_array(&u, command);
-	bool is_option = true;
 
 	snprintf(option, sizeof(option), SLURM_NODES_OPTION "%u", nodes);
 	buffer_clear(storage);
 	struct pack p = pack_message(storage, count);
 
 	for (uint32_t i = 0; i < count; i++) {
-		struct bytes word = unpack_text(&u, SIZE_MAX);
+		const struct bytes word = unpack_text(&u, SIZE_MAX);
 
-		if (is_option && bytes_has_prefix(word, BYTES(SLURM_NODES_OPTION))) {
-			word = bytes_str(option);
-			is_option = false;
-		}
-		is_option &= !bytes_equal(word, BYTES("--"));
-		pack_text(&p, word);
+		pack_text(&p, i == nodes_index ? bytes_str(option) : word);
 	}
 	must_ok(pack_end(&p));
 	return buffer_bytes(storage);
@@ -155,6 +150,8 @@ void job_layouts_apply(struct job *job, uint32_t nodes, struct buffer *storage)
 	}
 	spec->nodes = nodes > 1 ? nodes : 0;
 	job->step_results = (struct bytes){0}; /* of an earlier attempt's tasks */
-	if (is_slurm_command(spec->command))
-		spec->command = set_slurm_nodes(spec->command, nodes, storage);
+	const struct slurm_invocation slurm = slurm_invocation_parse(spec->command);
+
+	if (slurm.nodes_index > 0)
+		spec->command = set_slurm_nodes(spec->command, slurm.nodes_index, nodes, storage);
 }

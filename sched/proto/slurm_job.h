@@ -24,28 +24,28 @@
 
 #define SLURM_GRACE_MS             30000u /* from SIGTERM to SIGKILL, as by default in Slurm */
 
-static inline bool is_slurm_command(struct bytes argv)
-{
-	struct unpack u;
+enum slurm_role {
+	SLURM_ROLE_NONE,       /* another program: the job is not a Slurm job */
+	SLURM_ROLE_SUPERVISOR, /* of a batch script or an allocation */
+	SLURM_ROLE_OTHER,      /* any other use of SLURM_JOB_PROGRAM */
+};
 
-	(void)unpack_init_array(&u, argv);
-	return bytes_equal(unpack_text(&u, SIZE_MAX), BYTES(SLURM_JOB_PROGRAM));
-}
+/* The value of --kill-on-invalid-dep. */
+enum slurm_invalid_dependency {
+	SLURM_INVALID_DEPENDENCY_DEFAULT,
+	SLURM_INVALID_DEPENDENCY_KILL,
+	SLURM_INVALID_DEPENDENCY_WAIT,
+};
 
-/* Whether the job is a Slurm job with this option, such as `--requeue`. */
-static inline bool slurm_command_has_option(struct bytes argv, struct bytes option)
-{
-	struct unpack u;
+/* What a job's command says. Nothing else about Slurm is stored, so the words are wire format. */
+struct slurm_invocation {
+	enum slurm_role role; /* with SLURM_ROLE_NONE, the other members are zero */
+	enum slurm_invalid_dependency on_invalid_dependency;
+	bool has_signal;      /* --signal: the supervisor warns the job before its timeout */
+	uint32_t nodes_index; /* the position of SLURM_NODES_OPTION in the command, or 0 */
+};
 
-	if (!is_slurm_command(argv))
-		return false;
-	for (uint32_t left = unpack_init_array(&u, argv); left > 0; left--) {
-		const struct bytes word = unpack_text(&u, SIZE_MAX);
-
-		if (bytes_equal(word, option))
-			return true;
-		if (bytes_equal(word, BYTES("--"))) /* the script's arguments follow */
-			break;
-	}
-	return false;
-}
+/* `command` is an encoded argv, or empty. */
+struct slurm_invocation slurm_invocation_parse(struct bytes command);
+/* `argv` has a program, and ends with NULL. */
+enum slurm_role slurm_role_of_argv(const char *const *argv);

@@ -385,7 +385,7 @@ static bool was_killed_by_timeout(pid_t pid, uint64_t deadline_us)
 
 static bool is_slurm_job(const struct spawn_request *spawn)
 {
-	return strcmp(spawn->argv[0], SLURM_JOB_PROGRAM) == 0;
+	return slurm_role_of_argv(spawn->argv) != SLURM_ROLE_NONE;
 }
 
 static struct launch_result start_child(struct launch_plan *plan)

@@ -16,8 +16,7 @@
 static bool runs_slurm_supervisor(const char *const *argv)
 {
 	for (; argv[1] != NULL; argv++)
-		if (strcmp(argv[0], SLURM_JOB_PROGRAM) == 0 &&
-		    strcmp(argv[1], SLURM_SUPERVISE) == 0)
+		if (slurm_role_of_argv(argv) == SLURM_ROLE_SUPERVISOR)
 			return true;
 	return false;
 }

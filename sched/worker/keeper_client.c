@@ -306,6 +306,13 @@ static void apply_launch_order(const struct job_host *host, const struct assignm
 	spawn->spawn.options.secrets = (struct bytes){0};
 }
 
+static uint32_t min_grace_ms(const struct assignment *assignment)
+{
+	const enum slurm_role role = slurm_invocation_parse(assignment->command).role;
+
+	return role == SLURM_ROLE_NONE ? 0 : SLURM_GRACE_MS;
+}
+
 static void send_spawn(struct worker *w, const struct spool_entry *entry,
 		       const struct assignment *assignment, struct outbox *outbox)
 {
@@ -346,8 +353,7 @@ static void send_spawn(struct worker *w, const struct spool_entry *entry,
 			  .create_workdir = create_workdir,
 			  .is_early = entry->early == EARLY_UNPACKING,
 			  .require_workdir = assignment->run && !assignment->creates_workdir,
-			  .min_grace_ms =
-				  is_slurm_command(assignment->command) ? SLURM_GRACE_MS : 0,
+			  .min_grace_ms = min_grace_ms(assignment),
 			  .denied_gpus = device_env_denied_gpus(&assignment->resources, w->gpus),
 			  .options = assignment->options}};
 	if (message.spawn.timeout_ms != assignment->timeout_ms) {

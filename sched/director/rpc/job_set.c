@@ -16,10 +16,7 @@
 
 static bool has_slurm_signal(const struct job_spec *spec)
 {
-	const struct bytes command = job_spec_step(spec, 0).command, option = BYTES("--signal=");
-
-	return is_slurm_command(command) &&
-	       memmem(command.data, command.len, option.data, option.len);
+	return slurm_invocation_parse(job_spec_step(spec, 0).command).has_signal;
 }
 
 /* A worker that cannot confirm a timeout neither moves a warning nor says that it is too late. */

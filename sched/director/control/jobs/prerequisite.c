@@ -9,17 +9,22 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/slurm_job.h"
 
+static struct slurm_invocation slurm_of(const struct job *job)
+{
+	return slurm_invocation_parse(job->spec.command);
+}
+
 /* Slurm would keep such a job pending for ever, so its end here meets no condition of a Slurm job.
  * With --kill-on-invalid-dep=yes, Slurm cancels it too, and that counts like any other cancel. */
 static bool would_stay_pending_in_slurm(const struct job *job)
 {
 	return end_text_is_unmet_dependency(job->reason) &&
-	       !slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=yes"));
+	       slurm_of(job).on_invalid_dependency != SLURM_INVALID_DEPENDENCY_KILL;
 }
 
 bool prerequisite_failure_keeps_pending(const struct job *job)
 {
-	return slurm_command_has_option(job->spec.command, BYTES("--kill-on-invalid-dep=no"));
+	return slurm_of(job).on_invalid_dependency == SLURM_INVALID_DEPENDENCY_WAIT;
 }
 
 static bool needs_result(enum dependency_condition condition)
@@ -33,7 +38,7 @@ static enum prerequisite_status check_result(const struct job *dependent,
 					     enum dependency_condition condition,
 					     const struct job *job, char reason[JOB_REASON_MAX])
 {
-	if (condition != DEPENDENCY_SINGLETON && is_slurm_command(dependent->spec.command) &&
+	if (condition != DEPENDENCY_SINGLETON && slurm_of(dependent).role != SLURM_ROLE_NONE &&
 	    would_stay_pending_in_slurm(job)) {
 		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran",
 			 job_name_text(job).s);

@@ -63,7 +63,8 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 
 	if (number > 0)
 		launch_add(&variables, JOB_NUMBER_VARIABLE "%u", number);
-	if (job->spec.timeout_ms > 0 && is_slurm_command(step.command))
+	if (job->spec.timeout_ms > 0 &&
+	    slurm_invocation_parse(step.command).role != SLURM_ROLE_NONE)
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
 	task_environment_add(nodes, job, number + port_offset(d, job), &variables);
