@@ -10,9 +10,6 @@
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
 
-#define REMOVAL_NAME     BYTES("witan.remove")
-#define REMOVAL_SELECTOR BYTES("role=none")
-
 enum err member_removal_decode(struct bytes payload, struct member_removal *out)
 {
 	char text[USER_EVENT_SIZE_MAX + 1], id[ID_TEXT_LEN + 1];
@@ -23,25 +20,15 @@ enum err member_removal_decode(struct bytes payload, struct member_removal *out)
 	return id_parse(id, &out->id);
 }
 
-bool member_removal_is_event(const struct user_event *event)
+void member_removal_apply(struct swim *view, const struct member_removal *removal)
 {
-	return bytes_equal(event->name, REMOVAL_NAME) &&
-	       bytes_equal(event->selector, REMOVAL_SELECTOR);
-}
-
-void member_removal_apply(struct swim *view, struct bytes payload)
-{
-	struct member_removal removal;
-
-	if (member_removal_decode(payload, &removal) != OK)
-		return;
-	const struct member *member = swim_find(view, removal.id);
+	const struct member *member = swim_find(view, removal->id);
 
 	if (!member || member->info->roles != ROLE_MEMBER)
 		return;
-	if (removal.boot == 0 ? !member_is_live(member) : member->boot <= removal.boot)
-		swim_remove_member(view, removal.id, member->boot,
-				   min_u64(removal.incarnation, member->incarnation));
+	if (removal->boot == 0 ? !member_is_live(member) : member->boot <= removal->boot)
+		swim_remove_member(view, removal->id, member->boot,
+				   min_u64(removal->incarnation, member->incarnation));
 }
 
 uint8_t member_removal_send(void *context, const char *name, const char **error)
@@ -75,8 +62,9 @@ uint8_t member_removal_send(void *context, const char *name, const char **error)
 		return EXIT_USAGE;
 	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(removal.id).s, removal.boot,
 		 removal.incarnation);
-	struct user_event event = {
-		.name = REMOVAL_NAME, .selector = REMOVAL_SELECTOR, .payload = bytes_str(text)};
+	struct user_event event = {.name = MEMBER_REMOVAL_NAME,
+				   .selector = MEMBER_REMOVAL_SELECTOR,
+				   .payload = bytes_str(text)};
 
 	if (swim_send_user_event(view, &event, n->now_us, n->effects) == OK)
 		return EXIT_OK;

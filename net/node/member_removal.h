@@ -4,6 +4,9 @@
 
 #include "gossip/swim.h"
 
+#define MEMBER_REMOVAL_NAME     BYTES("witan.remove")
+#define MEMBER_REMOVAL_SELECTOR BYTES("role=none")
+
 /* Encoded as "ID BOOT INCARNATION", because the payload of an event cannot contain NUL. */
 struct member_removal {
 	struct id id;
@@ -11,7 +14,6 @@ struct member_removal {
 };
 
 MUST_USE enum err member_removal_decode(struct bytes payload, struct member_removal *out);
-bool member_removal_is_event(const struct user_event *event);
-void member_removal_apply(struct swim *view, struct bytes payload);
+void member_removal_apply(struct swim *view, const struct member_removal *removal);
 /* See `remove_member` in sched/director/director.h. `context` is the node. */
 uint8_t member_removal_send(void *context, const char *name, const char **error);

@@ -9,9 +9,9 @@
 #include "core/config/selector.h"
 #include "core/proto/node_rpc.h"
 #include "gossip/swim.h"
+#include "net/node/builtin_event.h"
 #include "net/node/dispatch.h"
 #include "net/node/internal.h"
-#include "net/node/member_removal.h"
 #include "net/node/reload.h"
 #include "net/node/routing.h"
 #include "sched/worker/worker.h"
@@ -171,14 +171,14 @@ static void handle_user_event(struct node *n, const struct event *event)
 	const struct user_event *user_event = &event->notification.user_event;
 	const struct node_info *origin = swim_node_info(n->views[VIEW_ALL], user_event->origin);
 	const struct selector_node self = selector_node_from_info(&n->info);
-	const struct bytes query = user_event_is_query(user_event) ? user_event->name : BYTES("");
+	const struct builtin_event builtin = builtin_event_parse(user_event);
 	struct user_events *state = &n->user_events;
 
 	if (user_event->lamport_time > state->lamport_time + 1 && state->held.count == 0)
 		state->held_until_us = n->now_us + REORDER_WAIT_US;
 	state->lamport_time = max_u64(state->lamport_time, user_event->lamport_time);
-	if (member_removal_is_event(user_event))
-		member_removal_apply(n->views[VIEW_ALL], user_event->payload);
+	if (builtin.kind == BUILTIN_REMOVAL)
+		member_removal_apply(n->views[VIEW_ALL], &builtin.removal);
 	if (!selector_matches_all(&self, user_event->selector))
 		return;
 	const struct event_handler_run run = event_handler_run_make(
@@ -189,13 +189,13 @@ static void handle_user_event(struct node *n, const struct event *event)
 		if (event_handlers_enqueue(&state->held, &run))
 			return;
 	}
-	if (bytes_equal(query, BYTES("ping")))
+	if (builtin.kind == BUILTIN_PING)
 		respond(n, user_event, 0, "", false);
-	else if (bytes_equal(query, BYTES("version")))
+	else if (builtin.kind == BUILTIN_VERSION)
 		respond_version(n, user_event);
-	else if (bytes_equal(query, BYTES("load")))
+	else if (builtin.kind == BUILTIN_LOAD)
 		start_load_query(n, user_event);
-	else if (bytes_equal(query, BYTES("view")))
+	else if (builtin.kind == BUILTIN_VIEW)
 		respond_view(n, user_event);
 	else
 		run_handlers(n, &run);
@@ -371,7 +371,7 @@ static void add_target_if_matching(void *context, const struct member *member)
 /* Returns false, having responded, if the event cannot be sent. */
 static bool broadcast(struct node *n, const struct event *event, struct user_event *user_event)
 {
-	if (member_removal_is_event(user_event)) {
+	if (builtin_event_parse(user_event).kind == BUILTIN_REMOVAL) {
 		router_respond_error(event, EXIT_DENIED,
 				     "only `witan node remove` sends that event", n->effects);
 		return false;
