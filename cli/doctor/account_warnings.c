@@ -7,9 +7,9 @@
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/client/pages.h"
+#include "cli/format/worker_row.h"
 #include "sched/api/limits.h"
 #include "sched/api/record_columns.h"
-#include "sched/api/worker_columns.h"
 
 #define TIMEOUT_MS   4000
 #define WARNINGS_MAX 20u /* for each listing */
@@ -30,14 +30,9 @@ static bool read_table(struct client *client, enum rpc_method method, struct byt
 bool account_warnings_apply(struct client *client)
 {
 	AUTO_TABLE workers = {0};
-	bool found = false;
 
-	if (!read_table(client, RPC_WORKERS, RPC_NO_ARGUMENTS, &workers))
-		return false;
-	for (uint32_t row = 0; !found && row < workers.row_count; row++)
-		found = strstr(table_string(&workers, row, &worker_columns[WORKER_RUNS_AS]).s,
-			       "submitter") != NULL;
-	return found;
+	return read_table(client, RPC_WORKERS, RPC_NO_ARGUMENTS, &workers) &&
+	       worker_rows_run_as_submitter(&workers);
 }
 
 static void report(struct findings *findings, const char *text)

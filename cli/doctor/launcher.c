@@ -5,6 +5,7 @@
 #include "cli/doctor/internal.h"
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
+#include "sched/api/column_compat.h"
 #include "sched/proto/self_test.h"
 
 static void check_setting(struct doctor *d, const char *check, bool wanted, bool works,
@@ -29,16 +30,16 @@ bool doctor_check_launcher(struct doctor *d, struct bytes status)
 	(void)row_text(status, 0, status_columns[STATUS_RUNS_AS].name, runs_as, sizeof(runs_as));
 	(void)row_text(status, 0, status_columns[STATUS_LAUNCHER_PROBLEM].name, problem,
 		       sizeof(problem));
-	const bool has_accounts = strstr(runs_as, "submitter") != NULL;
+	const struct launcher_accounts accounts = column_compat_accounts(bytes_str(runs_as));
 
-	check_setting(d, "accounts", wants_accounts, has_accounts, problem,
+	check_setting(d, "accounts", wants_accounts, accounts.submitter, problem,
 		      "jobs run as their submitters");
-	check_setting(d, "root jobs", d->config->job_root, strstr(runs_as, "root") != NULL, problem,
+	check_setting(d, "root jobs", d->config->job_root, accounts.root, problem,
 		      "admins may run jobs as root here");
 	check_setting(d, "reboots", d->config->reboot_command[0] != '\0',
 		      row_number(status, 0, status_columns[STATUS_CAN_REBOOT].name) != 0, problem,
 		      "admins may reboot this machine");
-	return wants_accounts || has_accounts;
+	return wants_accounts || accounts.submitter;
 }
 
 void doctor_check_accounts(struct doctor *d)

@@ -1,6 +1,8 @@
 /* Decodes the cells of a worker's row. */
 #include "cli/format/worker_row.h"
 
+#include "sched/api/column_compat.h"
+
 bool worker_row_has_status(const struct table *table, uint32_t row, enum worker_status status)
 {
 	return bytes_equal(column_read(table, row, &worker_columns[WORKER_STATUS]).text,
@@ -11,4 +13,16 @@ bool worker_row_accepts_jobs(const struct table *table, uint32_t row)
 {
 	return worker_row_has_status(table, row, WORKER_STATUS_CONNECTED) &&
 	       column_read(table, row, &worker_columns[WORKER_ENABLED]).number != 0;
+}
+
+bool worker_rows_run_as_submitter(const struct table *table)
+{
+	for (uint32_t row = 0; row < table->row_count; row++) {
+		const struct listing_cell cell =
+			column_read(table, row, &worker_columns[WORKER_RUNS_AS]);
+
+		if (column_compat_accounts(cell.text).submitter)
+			return true;
+	}
+	return false;
 }

@@ -14,6 +14,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
+#include "cli/format/worker_row.h"
 #include "cli/job/idempotency_key.h"
 #include "cli/slurm/account_key.h"
 #include "cli/slurm/cluster.h"
@@ -190,17 +191,12 @@ static bool cluster_runs_jobs_as_submitters(void)
 {
 	struct principal caller;
 	AUTO_TABLE workers = {0};
-	bool found = false;
 
 	slurm_read_pages(&(struct pages){.method = RPC_WORKERS}, &workers);
-	for (uint32_t row = 0; !found && row < workers.row_count; row++)
-		found = strstr(slurm_cell_text(&workers, row, &worker_columns[WORKER_RUNS_AS]),
-			       "submitter") != NULL;
-	if (workers.row_count == 0) {
-		slurm_read_caller(&caller);
-		found = caller.account[0] != '\0';
-	}
-	return found;
+	if (workers.row_count > 0)
+		return worker_rows_run_as_submitter(&workers);
+	slurm_read_caller(&caller);
+	return caller.account[0] != '\0';
 }
 
 /* Whether --export has the variable of this NAME=VALUE by name. */

@@ -46,6 +46,24 @@ struct listing_cell column_compat_parse(struct listing_cell cell, const struct c
 	return cell_if(err == OK, parsed);
 }
 
+/* --- Accounts --- */
+
+/* `submitter,root` */
+struct launcher_accounts column_compat_accounts(struct bytes runs_as)
+{
+	struct launcher_accounts accounts = {0};
+
+	while (runs_as.len > 0) {
+		const struct bytes name = bytes_split(runs_as, ',', &runs_as);
+
+		if (bytes_equal(name, BYTES("submitter")))
+			accounts.submitter = true;
+		else if (bytes_equal(name, BYTES("root")))
+			accounts.root = true;
+	}
+	return accounts;
+}
+
 /* --- Missing columns --- */
 
 /* The text of `source` before the first `separator`. Nil if that is missing and `required`. */

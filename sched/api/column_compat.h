@@ -13,3 +13,11 @@ struct listing_cell column_compat_parse(struct listing_cell cell, const struct c
 /* The value of a column that the table lacks, from its other columns. Nil if they do not have it. */
 struct listing_cell column_compat_derive(const struct table *table, uint32_t row,
 					 const struct column *column);
+
+/* Whom a worker's launcher may run jobs as. */
+struct launcher_accounts {
+	bool submitter, root;
+};
+
+/* From a cell of WORKER_RUNS_AS or STATUS_RUNS_AS, which nodes of all versions send as text. */
+struct launcher_accounts column_compat_accounts(struct bytes runs_as);

@@ -7,8 +7,10 @@
 #include <cmocka.h>
 
 #include "core/proto/node_columns.h"
+#include "sched/api/column_compat.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/worker_columns.h"
+#include "sched/proto/exec_options.h"
 
 /* Read `column` from a listing that has only the column `name`. */
 static struct listing_cell derive(const struct column *column, const char *name,
@@ -96,6 +98,21 @@ static void numbers_give_times_and_durations(void **state)
 		    CELL_DURATION, 0);
 }
 
+static void accounts_are_read_as_they_are_written(void **state)
+{
+	static const uint32_t cases[] = {0, EXEC_CAP_ACCOUNTS, EXEC_CAP_ROOT,
+					 EXEC_CAP_ACCOUNTS | EXEC_CAP_ROOT};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct launcher_accounts accounts =
+			column_compat_accounts(bytes_str(exec_capabilities_accounts(cases[i])));
+
+		assert_int_equal(accounts.submitter, (cases[i] & EXEC_CAP_ACCOUNTS) != 0);
+		assert_int_equal(accounts.root, (cases[i] & EXEC_CAP_ROOT) != 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -103,6 +120,7 @@ int main(void)
 		cmocka_unit_test(pairs_give_two_numbers),
 		cmocka_unit_test(kinds_give_a_list),
 		cmocka_unit_test(numbers_give_times_and_durations),
+		cmocka_unit_test(accounts_are_read_as_they_are_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
