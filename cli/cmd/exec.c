@@ -31,8 +31,8 @@
 struct exec {
 	struct client *client;
 	struct submit_request submission; /* with the constraints from --on */
-	struct buffer command, env, constraints;
-	struct buffer plan_request; /* `submission`, encoded */
+	struct job_builder builder;       /* `submission` borrows from it */
+	struct buffer plan_request;       /* `submission`, encoded */
 	enum output_format format;
 	struct exec_task *tasks;
 	struct exec_result *results;
@@ -48,36 +48,43 @@ struct exec {
 
 static int set_timeout(void *target, const char *value)
 {
-	struct job_spec *spec = target;
+	struct job_builder *builder = target;
 
-	return limit_flag_timeout(&spec->timeout_ms, value);
+	return limit_flag_timeout(&builder->spec->timeout_ms, value);
+}
+
+static int add_env(void *target, const char *value)
+{
+	return env_list_add(target, value);
+}
+
+static int add_constraint(void *target, const char *value)
+{
+	if (job_builder_add(target, job_attribute_named("on"), value).status != ITEM_ADDED)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	return EXIT_OK;
 }
 
 static int build_submission(struct exec *exec, const struct command_line *line)
 {
 	struct job_spec *spec = &exec->submission.spec;
-	const char *constraints[VALUES_MAX];
-	const uint32_t constraint_count = option_values(line, "--on", constraints);
-	int code = options_apply(line, spec);
+	AUTO_BUFFER command = BUFFER_INIT(FRAME_MAX);
+	const int code = options_apply(line, &exec->builder);
 
-	if (code == EXIT_OK)
-		code = env_list_encode(line, &exec->env);
 	if (code != EXIT_OK)
 		return code;
 	if (line->job_argc == 0)
 		return fail(EXIT_USAGE, "missing command: witan exec -- COMMAND...");
-	const char *error = job_command_encode((const char *const *)line->job_argv, line->job_argc,
-					       &exec->command);
+	const char *error =
+		job_command_encode((const char *const *)line->job_argv, line->job_argc, &command);
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	if (string_array_encode(constraints, constraint_count, &exec->constraints) != OK)
+	job_builder_set_command(&exec->builder,
+				&(struct job_step){.command = buffer_bytes(&command)});
+	if (job_builder_finish(&exec->builder) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	option_copy(line, "--group", spec->group, sizeof(spec->group));
 	option_copy(line, "--user", spec->user, sizeof(spec->user));
-	spec->command = buffer_bytes(&exec->command);
-	spec->env = buffer_bytes(&exec->env);
-	if (constraint_count > 0)
-		spec->constraints = buffer_bytes(&exec->constraints);
 	spec->on_lost = ON_LOST_FAIL; /* at most once per worker */
 	spec->priority = JOB_PRIORITY_MAX;
 	spec->is_exec = true;
@@ -408,11 +415,9 @@ static int follow_tasks(struct exec *exec)
 static int run_exec(struct command_context *ctx)
 {
 	struct exec exec = {.client = ctx->client, .format = ctx->format};
-	struct buffer *const buffers[] = {&exec.command, &exec.env, &exec.constraints,
-					  &exec.plan_request, NULL};
 
-	for (size_t i = 0; buffers[i]; i++)
-		buffer_init(buffers[i], FRAME_MAX);
+	buffer_init(&exec.plan_request, FRAME_MAX);
+	job_builder_init(&exec.builder, &exec.submission.spec);
 	int code = build_submission(&exec, ctx->line);
 	if (code == EXIT_OK)
 		code = select_workers(&exec);
@@ -429,8 +434,8 @@ static int run_exec(struct command_context *ctx)
 		exec_task_fini(&exec.tasks[i]);
 	free(exec.tasks);
 	free(exec.results);
-	for (size_t i = 0; buffers[i]; i++)
-		buffer_fini(buffers[i]);
+	job_builder_fini(&exec.builder);
+	buffer_fini(&exec.plan_request);
 	return code;
 }
 
@@ -438,7 +443,8 @@ static const struct command_option options[] = {
 	{.name = "--on",
 	 .value = "LABEL=VALUE",
 	 .help = "Run only on workers with this label",
-	 .max_count = VALUES_MAX},
+	 .max_count = VALUES_MAX,
+	 .set = add_constraint},
 	{.name = "--group",
 	 .value = "NAME",
 	 .help = "Run only on workers of this group",
@@ -448,7 +454,7 @@ static const struct command_option options[] = {
 	 .value = "NAME",
 	 .help = "For admins: run as this account; root needs job_root on the worker",
 	 .max_len = NAME_MAX_LEN},
-	ENV_OPTION,
+	ENV_OPTION(add_env),
 	UPLOAD_OPTION,
 	REREAD_OPTION,
 	STDIN_OPTION,

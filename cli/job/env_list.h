@@ -2,19 +2,17 @@
 #pragma once
 
 #include "cli/base/options.h"
-#include "core/base/bytes.h"
-#include "sched/job/spec.h"
+#include "sched/job/builder.h"
 
-#define ENV_OPTION                                                                                 \
+#define ENV_OPTION(setter)                                                                         \
 	{                                                                                          \
 		.name = "--env", .value = "NAME[=VALUE]",                                          \
 		.help = "Set an environment variable; without a value, copy it from this "         \
 			"environment",                                                             \
-		.max_count = UNLIMITED                                                             \
+		.max_count = UNLIMITED, .set = (setter)                                            \
 	}
 
-/* Encode the command line's variables for a job spec. A later value replaces an earlier one of the
- * same name. Prints any error and returns the exit code. */
-int env_list_encode(const struct command_line *line, struct buffer *out);
+/* Add the value of one --env. Prints any error and returns the exit code. */
+int env_list_add(struct job_builder *builder, const char *value);
 /* Refuse the job, or warn, if it would not get some of its variables. Returns the exit code. */
 int env_list_check(const struct job_spec *spec);

@@ -11,7 +11,6 @@
 #include "core/base/bytes_ops.h"
 #include "sched/job/job_file.h"
 #include "sched/job/stored_upload.h"
-#include "sched/proto/job_inputs.h"
 
 static void read_listed(const struct job_file_uploads *listed, struct upload_origin *out)
 {
@@ -86,40 +85,22 @@ int file_options_send_input(const struct command_line *line, const struct job_fi
 	return code;
 }
 
-/* `files` then borrows from `list`. */
-static int add_downloads(const struct command_line *line, struct buffer *list,
-			 struct job_files *files)
+/* The values of --download or --input, which follow those of the job file. */
+static int add_paths(const struct command_line *line, const char *name, struct job_builder *builder)
 {
-	if (buffer_append(list, files->download) != OK)
-		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	const struct job_attribute *attribute = job_attribute_named(name);
+	const struct attribute_text flag = job_attribute_flag(attribute);
+
 	for (uint32_t i = 0; i < line->option_count; i++) {
 		const struct option_use *use = &line->options[i];
-		const char *error = strcmp(use->option->name, "--download")
-					    ? NULL
-					    : job_files_add_download(list, use->value);
 
-		if (error)
-			return fail(EXIT_USAGE, "--download %s: %s", use->value, error);
+		if (strcmp(use->option->name, flag.s) != 0)
+			continue;
+		const struct item_result result = job_builder_add(builder, attribute, use->value);
+
+		if (result.status != ITEM_ADDED)
+			return fail(EXIT_USAGE, "%s %.100s: %s", flag.s, use->value, result.text);
 	}
-	files->download = buffer_bytes(list);
-	return EXIT_OK;
-}
-
-/* They follow those of the job file. `spec` then borrows from `text`. */
-static int add_inputs(const struct command_line *line, struct buffer *text, struct job_spec *spec)
-{
-	if (buffer_append(text, spec->exec_options.files.inputs.text) != OK)
-		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	for (uint32_t i = 0; i < line->option_count; i++) {
-		const struct option_use *use = &line->options[i];
-		const char *error = strcmp(use->option->name, "--input") != 0
-					    ? NULL
-					    : job_inputs_add(text, bytes_str(use->value));
-
-		if (error)
-			return fail(EXIT_USAGE, "--input %.100s: %s", use->value, error);
-	}
-	spec->exec_options.files.inputs.text = buffer_bytes(text);
 	return EXIT_OK;
 }
 
@@ -168,8 +149,7 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 		       bool *has_results)
 {
 	struct buffer original = *request;
-	AUTO_BUFFER downloads = BUFFER_INIT(DOWNLOAD_TEXT_MAX);
-	AUTO_BUFFER inputs = BUFFER_INIT(INPUTS_TEXT_MAX);
+	struct job_builder builder;
 	struct submit_request job;
 	struct job_files *files = &job.spec.exec_options.files;
 
@@ -179,19 +159,23 @@ int file_options_apply(const struct command_line *line, const struct job_file_up
 	if (submit_request_decode(buffer_bytes(&original), &job) != OK)
 		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	buffer_init(request, original.limit);
+	job_builder_init(&builder, &job.spec);
 	int code = check_upload(line, listed, &job.spec);
 
 	if (code == EXIT_OK)
-		code = add_downloads(line, &downloads, files);
+		code = add_paths(line, "download", &builder);
 	if (code == EXIT_OK)
-		code = add_inputs(line, &inputs, &job.spec);
+		code = add_paths(line, "input", &builder);
+	if (code == EXIT_OK && job_builder_finish(&builder) != OK)
+		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	if (code == EXIT_OK)
 		code = file_options_send_input(line, listed, c, files);
 	if (code == EXIT_OK && submit_request_encode(&job, request) != OK)
 		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
 	if (code == EXIT_OK)
 		warn_if_results_may_expire(&job.spec);
-	*has_results = downloads.len > 0;
+	*has_results = files->download.len > 0;
+	job_builder_fini(&builder);
 	buffer_fini(&original);
 	return code;
 }

@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -44,42 +42,16 @@ static int read_secret(const char *path, struct buffer *out)
 
 int secret_list_add(struct secret_list *secrets, const char *value)
 {
-	const char *equals = strchr(value, '=');
-	struct secret *secret = &secrets->items[secrets->count];
-	size_t len = equals ? (size_t)(equals - value) : 0;
+	const struct bytes name = bytes_before(bytes_str(value), '=');
+	struct buffer *contents;
+	const enum err err = secret_list_append(secrets, name, JOB_TEXT_MAX, &contents);
 
-	if (secrets->count == SECRETS_MAX)
-		return fail(EXIT_USAGE, "a job has at most %u secrets", SECRETS_MAX);
-	if (len < sizeof(secret->name))
-		snprintf(secret->name, sizeof(secret->name), "%.*s", (int)len, value);
-	if (!equals || len >= sizeof(secret->name) || !secret_name_is_valid(secret->name))
+	if (err == ERR_USAGE || value[name.len] != '=')
 		return fail(EXIT_USAGE, "--secret takes NAME=FILE, or NAME=- for standard input; "
 					"NAME may contain letters, digits and _");
-	for (uint32_t i = 0; i < secrets->count; i++)
-		if (!strcmp(secrets->items[i].name, secret->name))
-			return fail(EXIT_USAGE, "secret `%s` is given twice", secret->name);
-	buffer_init(&secrets->values[secrets->count], JOB_TEXT_MAX);
-	return read_secret(equals + 1, &secrets->values[secrets->count++]);
-}
-
-enum err secret_list_encode(const struct secret_list *secrets, struct buffer *out)
-{
-	if (secrets->count == 0)
-		return OK;
-	struct pack p = pack_message(out, 2 * secrets->count);
-	for (uint32_t i = 0; i < secrets->count; i++) {
-		pack_str(&p, secrets->items[i].name);
-		pack_bin(&p, buffer_bytes(&secrets->values[i]));
-	}
-	return pack_end(&p);
-}
-
-void secret_list_wipe(struct secret_list *secrets)
-{
-	for (uint32_t i = 0; i < secrets->count; i++) {
-		if (secrets->values[i].data)
-			sodium_memzero(secrets->values[i].data, secrets->values[i].capacity);
-		buffer_fini(&secrets->values[i]);
-	}
-	secrets->count = 0;
+	if (err == ERR_EXISTS)
+		return fail(EXIT_USAGE, "secret `%.*s` is given twice", BYTES_ARG(name));
+	if (err != OK)
+		return fail(EXIT_USAGE, "a job has at most %u secrets", SECRETS_MAX);
+	return read_secret(value + name.len + 1, contents);
 }

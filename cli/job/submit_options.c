@@ -1,6 +1,7 @@
 /* Turns the options of `run`, `submit` and `plan` into a submit request. */
 #include "cli/job/submit_options.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/base/fail.h"
@@ -14,39 +15,22 @@
 #include "cli/job/table_input.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
-#include "core/base/text_value.h"
 #include "core/os/clock.h"
+#include "sched/job/builder.h"
 #include "sched/job/columns.h"
-#include "sched/job/dependency.h"
 #include "sched/job/submit_request.h"
 
-enum {
-	PART_ARGV,
-	PART_STEPS,
-	PART_ENV,
-	PART_CONSTRAINTS,
-	PART_SECRETS,
-	PART_DEPENDENCIES,
-	PART_MOUNTS,
-	PART_COUNT
-};
-
 /* The target of the options' `set` functions. */
-struct job_builder {
+struct job_draft {
 	struct submit_request request;
 	struct job_source source;
-	struct buffer parts[PART_COUNT], indexes; /* the request borrows from these */
-	const char *constraints[ARGV_MAX];
-	uint32_t constraint_count;
-	struct dependency_list dependencies;
-	struct secret_list secrets;
-	struct job_step step; /* its retries and backoff */
+	struct job_builder builder; /* the request borrows from it */
+	struct job_step step;       /* its retries and backoff */
 };
 
 /* --- option values --- */
 
-static struct job_spec *spec_of(struct job_builder *job)
+static struct job_spec *spec_of(struct job_draft *job)
 {
 	return &job->request.spec;
 }
@@ -64,23 +48,31 @@ static int add_mail_type(void *target, const char *value)
 	return EXIT_OK;
 }
 
-static int set_gpus(void *target, const char *value)
+/* For a compound attribute whose flag has no messages of its own. */
+static int add_item(struct job_draft *job, const struct job_attribute *attribute, const char *value)
 {
-	uint32_t count;
+	const struct item_result result = job_builder_add(&job->builder, attribute, value);
+	const struct attribute_text flag = job_attribute_flag(attribute);
 
-	if (text_to_u32(value, &count) != OK || count > RESOURCE_DEVICES_MAX)
-		return fail(EXIT_USAGE, "--gpus takes a number up to %u, not `%s`",
-			    RESOURCE_DEVICES_MAX, value);
-	const char *error = resource_request_add(spec_of(target)->resources, RESOURCE_GPU, count);
-
-	return error ? fail(EXIT_USAGE, "--gpus: %s", error) : EXIT_OK;
+	if (result.status == ITEM_ADDED)
+		return EXIT_OK;
+	if (result.status == ITEM_TOO_LARGE)
+		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+	if (result.status == ITEM_MALFORMED)
+		return fail(EXIT_USAGE, "%s takes %s, not `%.100s`", flag.s, result.text, value);
+	return fail(EXIT_USAGE, "%s `%s`: %s", flag.s, value, result.text);
 }
 
-static int add_resource(void *target, const char *value)
+static int set_gpus(void *target, const char *value)
 {
-	const char *error = resource_request_add_list(spec_of(target)->resources, value);
+	struct job_draft *job = target;
+	const struct item_result result =
+		job_builder_add(&job->builder, job_attribute_named("gpus"), value);
 
-	return error ? fail(EXIT_USAGE, "--resource `%s`: %s", value, error) : EXIT_OK;
+	if (result.status == ITEM_MALFORMED)
+		return fail(EXIT_USAGE, "--gpus takes a number up to %u, not `%s`",
+			    RESOURCE_DEVICES_MAX, value);
+	return result.status == ITEM_ADDED ? EXIT_OK : fail(EXIT_USAGE, "--gpus: %s", result.text);
 }
 
 static int set_start_time(void *target, const char *value)
@@ -95,69 +87,62 @@ static int set_start_time(void *target, const char *value)
 	return EXIT_OK;
 }
 
-static int set_array(void *target, const char *value)
+static int add_env(void *target, const char *value)
 {
-	struct job_builder *job = target;
-	const char *expected =
-		job_array_parse_list(bytes_str(value), &job->indexes, &spec_of(job)->array);
+	struct job_draft *job = target;
 
-	return expected ? fail(EXIT_USAGE, "--array takes %s, not `%.100s`", expected, value)
-			: EXIT_OK;
+	return env_list_add(&job->builder, value);
 }
 
 static int add_secret(void *target, const char *value)
 {
-	struct job_builder *job = target;
+	struct job_draft *job = target;
 
-	return secret_list_add(&job->secrets, value);
+	return secret_list_add(&job->builder.secrets, value);
 }
 
 static int add_constraint(void *target, const char *value)
 {
-	struct job_builder *job = target;
-
 	if (!constraint_option_check(value))
 		return EXIT_USAGE;
-	job->constraints[job->constraint_count++] = value;
-	return EXIT_OK;
+	return add_item(target, job_attribute_named("on"), value);
 }
 
-static int add_dependency(struct job_builder *job, const char *value, bool must_succeed)
+/* `value` may have several lines, as from `--after "$(witan jobs -o name)"`. */
+static int add_dependencies(struct job_draft *job, const char *name, const char *value)
 {
-	const uint32_t count_before = job->dependencies.count;
-	struct bytes lines = bytes_str(value), rest, item;
-	enum err err = OK;
+	const struct job_attribute *attribute = job_attribute_named(name);
+	const uint32_t count_before = job->builder.dependencies.count;
+	char *lines = must_strdup(value), *rest = lines;
+	enum item_status status = ITEM_ADDED;
 
-	while (err == OK && lines.len > 0) { /* as from `--after "$(witan jobs -o name)"` */
-		rest = bytes_split(lines, '\n', &lines);
-		while (err == OK && text_list_next(&rest, LIST_COMMAS_OR_BLANKS, &item))
-			err = dependency_list_add(&job->dependencies, item,
-						  must_succeed ? DEPENDENCY_SUCCEEDED
-							       : DEPENDENCY_ENDED);
-	}
-	if (err == ERR_TOO_BIG)
+	while (status == ITEM_ADDED && rest)
+		status = job_builder_add(&job->builder, attribute, strsep(&rest, "\n")).status;
+	free(lines);
+	if (status == ITEM_TOO_MANY)
 		return fail(EXIT_USAGE, "a job can depend on at most %u others", DEPENDENCIES_MAX);
-	if (err != OK || job->dependencies.count == count_before)
-		return fail(EXIT_USAGE, "--after%s takes a job id or a prefix of one, not `%.100s`",
-			    must_succeed ? "-ok" : "", value);
+	if (status != ITEM_ADDED || job->builder.dependencies.count == count_before)
+		return fail(EXIT_USAGE, "%s takes a job id or a prefix of one, not `%.100s`",
+			    job_attribute_flag(attribute).s, value);
 	return EXIT_OK;
 }
 
 static int add_after(void *target, const char *value)
 {
-	return add_dependency(target, value, false);
+	return add_dependencies(target, "after", value);
 }
 
 static int add_after_ok(void *target, const char *value)
 {
-	return add_dependency(target, value, true);
+	return add_dependencies(target, "after_ok", value);
 }
 
 /* --- option tables --- */
 
-/* The flags of attributes that are not scalars, or whose values add up. */
+/* The flags of attributes that are not scalars, or whose values add up. One without `set` goes
+ * to the parser in its attribute's row. */
 static const struct command_option own_options[] = {
-	ENV_OPTION,
+	ENV_OPTION(add_env),
 	{.name = "--secret",
 	 .value = "NAME=FILE",
 	 .help = "Pass the contents of FILE (- for stdin) as a secret; the job reads it from the "
@@ -186,13 +171,11 @@ static const struct command_option own_options[] = {
 	{.name = "--resource",
 	 .value = "NAME=N",
 	 .help = "Reserve N units of a resource from the worker's `resources` setting",
-	 .max_count = JOB_RESOURCES_MAX,
-	 .set = add_resource},
+	 .max_count = JOB_RESOURCES_MAX},
 	{.name = "--array",
 	 .value = "INDEXES",
 	 .help = "Run once for each index, passed in $WITAN_INDEX: 1-1000, 1,3,7-9, or 0-30:10 for "
-		 "0, 10, 20 and 30",
-	 .set = set_array},
+		 "0, 10, 20 and 30"},
 	{.name = "--each-line",
 	 .value = "FILE",
 	 .help = "Run once for each line of FILE (- for stdin) that is not blank, passed in "
@@ -253,7 +236,7 @@ const struct command_option submit_options[] = {
 };
 
 struct command_option job_spec_options[JOB_ATTRIBUTES_MAX];
-/* By row of the attribute table. The options of scalars point to these. */
+/* By row of the attribute table. The names in job_spec_options point to these. */
 static struct attribute_text flag_names[JOB_ATTRIBUTES_MAX];
 
 static const struct command_option *find_option(const struct command_option *table,
@@ -278,23 +261,24 @@ __attribute__((constructor)) static void build_job_spec_options(void)
 		const struct command_option *own = find_option(own_options, flag->s);
 
 		must(own || job_attribute_is_scalar(a));
-		*option++ = own ? *own
-				: (struct command_option){
-					  .name = flag->s,
-					  .alias = a->alias,
-					  .value = a->value,
-					  .help = a->help,
-					  .choices = a->choices,
-					  .max_len = a->type == ATTRIBUTE_TEXT ? a->max : 0,
-					  .kind = strcmp(a->name, "group") == 0 ? VALUE_GROUP
-										: VALUE_TEXT};
+		*option = own ? *own
+			      : (struct command_option){
+					.alias = a->alias,
+					.value = a->value,
+					.help = a->help,
+					.choices = a->choices,
+					.max_len = a->type == ATTRIBUTE_TEXT ? a->max : 0,
+					.kind = strcmp(a->name, "group") == 0 ? VALUE_GROUP
+									      : VALUE_TEXT};
+		option->name = flag->s;
+		option++;
 	}
 }
 
 /* --- reading the command line --- */
 
-/* NULL unless `option` is the flag of a scalar attribute. */
-static const struct job_attribute *scalar_for(const struct command_option *option)
+/* NULL unless `option` is in job_spec_options. */
+static const struct job_attribute *attribute_for(const struct command_option *option)
 {
 	for (const struct job_attribute *a = job_attributes; a->name; a++)
 		if (option->name == flag_names[a - job_attributes].s)
@@ -303,13 +287,15 @@ static const struct job_attribute *scalar_for(const struct command_option *optio
 }
 
 static int apply_option(const struct command_line *line, const struct option_use *use,
-			struct job_builder *job)
+			struct job_draft *job)
 {
 	if (use->option->set)
 		return use->option->set(job, use->value);
-	const struct job_attribute *attribute = scalar_for(use->option);
+	const struct job_attribute *attribute = attribute_for(use->option);
 
-	if (!attribute)
+	if (attribute && attribute->parser != PARSER_NONE)
+		return add_item(job, attribute, use->value);
+	if (!attribute || !job_attribute_is_scalar(attribute))
 		return EXIT_OK;
 	void *owner = attribute->scope == OF_JOB ? (void *)spec_of(job) : &job->step;
 	uint64_t number = true; /* for a flag without a value */
@@ -363,21 +349,11 @@ static int read_source(const struct command_line *line, struct job_source *sourc
 	return EXIT_OK;
 }
 
-static void job_builder_fini(struct job_builder *job)
-{
-	for (int i = 0; i < PART_COUNT; i++)
-		buffer_fini(&job->parts[i]);
-	buffer_fini(&job->indexes);
-	dependency_list_fini(&job->dependencies);
-	secret_list_wipe(&job->secrets);
-}
-
 /* Call job_builder_fini() in either case. */
-static int read_options(const struct command_line *line, struct job_builder *job)
+static int read_options(const struct command_line *line, struct job_draft *job)
 {
-	*job = (struct job_builder){.step.backoff_ms = STEP_BACKOFF_MS};
-	for (int i = 0; i < PART_COUNT; i++)
-		buffer_init(&job->parts[i], JOB_SIZE_MAX);
+	*job = (struct job_draft){.step.backoff_ms = STEP_BACKOFF_MS};
+	job_builder_init(&job->builder, spec_of(job));
 	option_copy(line, "--key", job->request.key, sizeof(job->request.key));
 	int code = read_source(line, &job->source);
 
@@ -388,55 +364,33 @@ static int read_options(const struct command_line *line, struct job_builder *job
 
 /* --- encoding --- */
 
-/* Retries are a property of a step, so a command with --retries becomes a one-step job. */
-static int encode_argv(const struct command_line *line, struct job_builder *job)
+static int finish_lists(struct job_draft *job)
 {
-	const char *error = job_command_encode((const char *const *)line->job_argv, line->job_argc,
-					       &job->parts[PART_ARGV]);
+	return job_builder_finish(&job->builder) == OK ? EXIT_OK
+						       : fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
+}
+
+static int set_command(const struct command_line *line, struct job_draft *job)
+{
+	AUTO_BUFFER argv = BUFFER_INIT(JOB_SIZE_MAX);
+	struct job_step step = job->step;
+	const char *error =
+		job_command_encode((const char *const *)line->job_argv, line->job_argc, &argv);
 
 	if (error)
 		return fail(EXIT_USAGE, "%s", error);
-	job->step.command =
-		line->job_argc > 0 ? buffer_bytes(&job->parts[PART_ARGV]) : IMAGE_COMMAND;
-	if (job->step.retries == 0)
-		spec_of(job)->command = job->step.command;
-	else if (job_steps_encode(&job->step, 1, &job->parts[PART_STEPS]) != OK)
-		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	spec_of(job)->steps = buffer_bytes(&job->parts[PART_STEPS]);
+	if (line->job_argc > 0)
+		step.command = buffer_bytes(&argv);
+	job_builder_set_command(&job->builder, &step);
 	return EXIT_OK;
 }
 
-static int encode_lists(const struct command_line *line, struct job_builder *job)
+static int complete_image(const struct command_line *line, struct job_image *image)
 {
-	struct job_spec *spec = spec_of(job);
-	int code = env_list_encode(line, &job->parts[PART_ENV]);
-
-	if (code != EXIT_OK)
-		return code;
-	if (string_array_encode(job->constraints, job->constraint_count,
-				&job->parts[PART_CONSTRAINTS]) != OK ||
-	    secret_list_encode(&job->secrets, &job->parts[PART_SECRETS]) != OK)
-		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	spec->env = buffer_bytes(&job->parts[PART_ENV]);
-	spec->exec_options.secrets = buffer_bytes(&job->parts[PART_SECRETS]);
-	if (job->constraint_count)
-		spec->constraints = buffer_bytes(&job->parts[PART_CONSTRAINTS]);
-	return encode_argv(line, job);
-}
-
-static int encode_image(const struct command_line *line, struct job_builder *job)
-{
-	struct job_image *image = &spec_of(job)->exec_options.image;
-	const char *mounts[IMAGE_MOUNTS_MAX];
-	const uint32_t count = option_values(line, "--mount", mounts);
-
 	if (option_is_set(line, "--image") && !image->reference[0])
 		return fail(EXIT_USAGE, "--image is empty");
 	if (option_is_set(line, "--entrypoint") && !image->entrypoint[0]) /* as in Docker */
 		memcpy(image->entrypoint, NO_ENTRYPOINT, sizeof(NO_ENTRYPOINT));
-	if (count > 0 && string_array_encode(mounts, count, &job->parts[PART_MOUNTS]) != OK)
-		return fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	image->mounts = buffer_bytes(&job->parts[PART_MOUNTS]);
 	const char *error = job_image_validate(image);
 
 	return error ? fail(EXIT_USAGE, "%s", error) : EXIT_OK;
@@ -453,7 +407,7 @@ static int read_table(const struct command_line *line, struct job_spec *spec, st
 	return table_input_read(out, option_value(line, "--each-row"), buffer_bytes(&lists), spec);
 }
 
-static int encode_command(const struct command_line *line, struct job_builder *job,
+static int encode_command(const struct command_line *line, struct job_draft *job,
 			  struct submission *out)
 {
 	const char *each_line = option_value(line, "--each-line");
@@ -470,10 +424,12 @@ static int encode_command(const struct command_line *line, struct job_builder *j
 			    "--max-parallel requires --array, --each-line, --each-row or --each");
 	if (each_line && has_table)
 		return fail(EXIT_USAGE, "--each-line cannot be combined with --each-row or --each");
-	int code = encode_image(line, job);
+	int code = set_command(line, job);
 
 	if (code == EXIT_OK)
-		code = encode_lists(line, job);
+		code = finish_lists(job);
+	if (code == EXIT_OK)
+		code = complete_image(line, &spec->exec_options.image);
 	if (code == EXIT_OK && each_line)
 		code = line_file_read(&out->line_file, each_line, spec);
 	if (code == EXIT_OK && has_table)
@@ -484,49 +440,48 @@ static int encode_command(const struct command_line *line, struct job_builder *j
 }
 
 /* Leaves the idempotency key that was used in job->request.key. */
-static int encode_job(const struct command_line *line, struct job_builder *job,
+static int encode_job(const struct command_line *line, struct job_draft *job,
 		      struct submission *out)
 {
 	struct job_source *source = &job->source;
 
+	if (!source->file && !job->request.key[0])
+		idempotency_key_random(job->request.key);
+	if (!source->file && !source->service)
+		return encode_command(line, job, out);
+	const int code = finish_lists(job);
+
+	if (code != EXIT_OK)
+		return code;
 	source->not_before_us = job->request.spec.not_before_us;
 	source->dependencies = job->request.spec.dependencies;
 	if (source->file)
 		return source_encode_submit(source, job->request.key, out);
-	if (!job->request.key[0])
-		idempotency_key_random(job->request.key);
-	if (source->service)
-		return source_encode_service_submit(source, job->request.key, &out->request);
-	return encode_command(line, job, out);
+	return source_encode_service_submit(source, job->request.key, &out->request);
 }
 
 int submit_options_encode(const struct command_line *line, struct submission *out)
 {
-	struct job_builder job;
-	struct buffer *dependencies = &job.parts[PART_DEPENDENCIES];
+	struct job_draft job;
 	int code = read_options(line, &job);
 
 	*out = (struct submission){.method = job.source.service ? RPC_SERVICE_SUBMIT : RPC_SUBMIT,
 				   .has_explicit_key = job.request.key[0] != '\0',
 				   .rereads = option_is_set(line, "--reread")};
 	buffer_init(&out->request, JOB_SIZE_MAX);
-	if (code == EXIT_OK &&
-	    dependencies_encode(job.dependencies.items, job.dependencies.count, dependencies) != OK)
-		code = fail(EXIT_USAGE, ERROR_JOB_TOO_LARGE);
-	job.request.spec.dependencies = buffer_bytes(dependencies);
 	if (code == EXIT_OK)
 		code = encode_job(line, &job, out);
 	memcpy(out->key, job.request.key, sizeof(out->key));
-	job_builder_fini(&job);
+	job_builder_fini(&job.builder);
 	return code;
 }
 
 int submit_options_check_file(const struct command_line *line)
 {
-	struct job_builder job;
+	struct job_draft job;
 	int code = read_options(line, &job);
 
-	job_builder_fini(&job);
+	job_builder_fini(&job.builder);
 	if (code != EXIT_OK)
 		return code;
 	return job.source.file ? source_check(&job.source)

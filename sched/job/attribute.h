@@ -1,7 +1,7 @@
 /* Job attributes. One row of the table in attribute_table.c declares an attribute to the spec's
  * codec and schema gate (spec.c), job files (job_file_keys.c), flags (cli/job/submit_options.c),
- * API requests (net/http/api/job_request.c), the views of a job
- * (sched/director/rpc/job_attributes.c) and the manual (`make cli-docs`). */
+ * API requests (net/http/api/job_request.c), the builder behind those three (builder.c), the views
+ * of a job (sched/director/rpc/job_attributes.c) and the manual (`make cli-docs`). */
 #pragma once
 
 #include "core/base/pack.h"
@@ -9,7 +9,7 @@
 #define JOB_ATTRIBUTES_MAX 96u
 
 enum attribute_type {
-	/* Each input has its own code for these. The row gives their names, order and encoding. */
+	/* The compound types. The row gives their names, order, encoding and parser. */
 	ATTRIBUTE_INDIRECT, /* encoded as part of another row, or directly by spec.c */
 	ATTRIBUTE_LIST,     /* an encoded array in a struct bytes */
 	ATTRIBUTE_RESOURCES,
@@ -53,6 +53,20 @@ enum attribute_quoting {
 /* Each is narrower than the one before. Admins count as the owner. */
 enum attribute_audience { SHOWN_TO_ALL, SHOWN_TO_OWNER, SHOWN_TO_NOBODY };
 
+/* How the builder (sched/job/builder.h) reads one value of a compound attribute. */
+enum attribute_parser {
+	PARSER_NONE,   /* a scalar, or a value that the front end has to fetch, such as a secret */
+	PARSER_STRING, /* for an encoded array of strings, which job_spec_validate() checks */
+	PARSER_VARIABLE, /* NAME=value, which replaces an earlier value of that name */
+	PARSER_AFTER,    /* jobs, separated by commas or blanks */
+	PARSER_AFTER_OK,
+	PARSER_GPUS,
+	PARSER_RESOURCES,
+	PARSER_INDEXES,
+	PARSER_DOWNLOAD,
+	PARSER_INPUT,
+};
+
 struct job_attribute {
 	const char *name;
 	/* Set these only for a name that was released differently, or to "" if that input does not
@@ -75,6 +89,7 @@ struct job_attribute {
 	uint32_t stored_max;
 
 	enum attribute_type type;
+	enum attribute_parser parser;
 	enum attribute_unit unit;
 	enum attribute_scope scope;
 	enum attribute_quoting quoting;
@@ -82,6 +97,7 @@ struct job_attribute {
 	uint16_t offset, size; /* of the member */
 	uint8_t tag;        /* of its extension; 0 if it is encoded otherwise. Never reuse one. */
 	uint8_t since;      /* the schema version that introduced the tag */
+	bool repeatable;    /* a job file may give its key several times */
 	bool api_with_file; /* a request may combine it with a job file, which it overrides */
 };
 

@@ -19,6 +19,7 @@
 #define BOOL                 .type = ATTRIBUTE_BOOL, .max = true
 #define NUMBER(of, from, to) .type = ATTRIBUTE_NUMBER, .unit = UNIT_##of, .min = (from), .max = (to)
 #define CHOICE(names)        NUMBER(CHOICE, 0, sizeof(names) / sizeof(*(names)) - 2), .choices = (names)
+#define ITEMS(kind)          .parser = (kind), .repeatable = true
 
 /* Tags 1 and 2 are the command and the steps. A unit test checks that tags are unique. */
 #define EXTENSION(number, version) .tag = (number), .since = (version)
@@ -39,7 +40,7 @@ const struct job_attribute job_attributes[] = {
 	 .api_with_file = true,
 	 .help = "Name in listings (default: the command)",
 	 .api_help = "Shown in listings"},
-	{.name = "env", .audience = SHOWN_TO_OWNER},
+	{.name = "env", JOB(env), ITEMS(PARSER_VARIABLE), .audience = SHOWN_TO_OWNER},
 	{.name = "secret", JOB(exec_options.secrets), .type = ATTRIBUTE_LIST,
 	 .decode = secrets_decode, EXTENSION(12, SCHEMA_STEPS),
 	 .api = "secrets", .api_with_file = true, .audience = SHOWN_TO_OWNER},
@@ -62,7 +63,7 @@ const struct job_attribute job_attributes[] = {
 	 .min = 1, .value = "PROGRAM",
 	 .help = "Replace the image's entry point; `none` removes it"},
 	{.name = "mount", JOB(exec_options.image.mounts), .type = ATTRIBUTE_LIST,
-	 EXTENSION(32, SCHEMA_IMAGES), .api = "mounts"},
+	 ITEMS(PARSER_STRING), EXTENSION(32, SCHEMA_IMAGES), .api = "mounts"},
 	{.name = "workdir", TEXT(exec_options.image.workdir), EXTENSION(33, SCHEMA_IMAGES),
 	 .audience = SHOWN_TO_OWNER,
 	 .value = "PATH", .alias = "--image-workdir",
@@ -75,7 +76,7 @@ const struct job_attribute job_attributes[] = {
 
 	/* Placement. */
 	{.name = "on", JOB(constraints), .type = ATTRIBUTE_LIST, EXTENSION(4, SCHEMA_STEPS),
-	 .api = "constraints"},
+	 ITEMS(PARSER_STRING), .api = "constraints"},
 	{.name = "group", TEXT(group), EXTENSION(3, SCHEMA_STEPS), .value = "NAME",
 	 .help = "Run only on workers of this group"},
 	{.name = "affinity", TEXT(affinity), EXTENSION(5, SCHEMA_STEPS), .value = "KEY",
@@ -114,9 +115,9 @@ const struct job_attribute job_attributes[] = {
 	 .help = "Run no other job on the worker at the same time"},
 	{.name = "preemptible", JOB(preemptible), BOOL, EXTENSION(51, SCHEMA_PLANNING),
 	 .help = "Be preemptible: start in any gap, and queue again if another job needs the room"},
-	{.name = "gpus", .api = ""},
+	{.name = "gpus", .parser = PARSER_GPUS, .api = ""},
 	{.name = "resources", JOB(resources), .type = ATTRIBUTE_RESOURCES,
-	 EXTENSION(18, SCHEMA_WORKLOADS), .flag = "resource"},
+	 .parser = PARSER_RESOURCES, EXTENSION(18, SCHEMA_WORKLOADS), .flag = "resource"},
 	{.name = "processes", JOB(exec_options.limits.processes), NUMBER(COUNT, 0, UINT32_MAX),
 	 EXTENSION(11, SCHEMA_STEPS), .value = "N", .api_object = "limits",
 	 .help = "Limit on the number of processes and threads",
@@ -178,7 +179,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "overlay", JOB(overlay), BOOL, EXTENSION(57, SCHEMA_IMAGE_OPTIONS),
 	 .help = "Unpack the upload once on each worker, and give each job a private layer over it"},
 	{.name = "stdin", .key = "", .api = "stdin_id", .api_with_file = true},
-	{.name = "array", JOB(array), .type = ATTRIBUTE_ARRAY, EXTENSION(15, SCHEMA_ARRAYS)},
+	{.name = "array", JOB(array), .type = ATTRIBUTE_ARRAY, .parser = PARSER_INDEXES,
+	 EXTENSION(15, SCHEMA_ARRAYS)},
 	{.name = "each_line", JOB(lines), .type = ATTRIBUTE_LINES, EXTENSION(17, SCHEMA_WORKLOADS),
 	 .api_with_file = true},
 	{.name = "each_row", JOB(columns), .type = ATTRIBUTE_LIST, .decode = columns_decode,
@@ -198,8 +200,8 @@ const struct job_attribute job_attributes[] = {
 	 .api_help = "A category, such as deployment or control"},
 	/* Its extension also holds the upload and standard input. */
 	{.name = "download", JOB(exec_options.files), .type = ATTRIBUTE_FILES,
-	 EXTENSION(19, SCHEMA_WORKLOADS)},
-	{.name = "input", .api = "inputs", .api_with_file = true},
+	 ITEMS(PARSER_DOWNLOAD), EXTENSION(19, SCHEMA_WORKLOADS)},
+	{.name = "input", ITEMS(PARSER_INPUT), .api = "inputs", .api_with_file = true},
 	{.name = "replicate", JOB(replicate), BOOL, EXTENSION(25, SCHEMA_PIPELINES),
 	 .help = "Copy the result files to the schedulers, so that they outlive the worker"},
 	{.name = "checkpoint", TEXT(checkpoint), EXTENSION(34, SCHEMA_CHECKPOINTS), .value = "PATH",
@@ -216,8 +218,8 @@ const struct job_attribute job_attributes[] = {
 	{.name = "noop", JOB(noop), BOOL, EXTENSION(8, SCHEMA_STEPS), .flag = "",
 	 .help = "Start no process; for measuring overhead"},
 	{.name = "after", JOB(dependencies), .type = ATTRIBUTE_LIST, .decode = dependencies_decode,
-	 EXTENSION(14, SCHEMA_ARRAYS), .api_with_file = true},
-	{.name = "after_ok", .api_with_file = true},
+	 ITEMS(PARSER_AFTER), EXTENSION(14, SCHEMA_ARRAYS), .api_with_file = true},
+	{.name = "after_ok", ITEMS(PARSER_AFTER_OK), .api_with_file = true},
 	{.name = "hold", JOB(hold), BOOL, EXTENSION(52, SCHEMA_PLANNING),
 	 .flag = "", .key = "", .api = ""},
 	{.name = "terminal", TEXT(terminal), EXTENSION(28, SCHEMA_SESSIONS),

@@ -22,9 +22,6 @@ static struct step_draft *add_draft(struct job_file_parser *parser)
 	struct step_draft *draft = &parser->drafts[parser->draft_count++];
 	*draft = (struct step_draft){0};
 	buffer_init(&draft->run, JOB_SIZE_MAX);
-	buffer_init(&draft->command, JOB_SIZE_MAX);
-	buffer_init(&draft->constraints, JOB_TEXT_MAX);
-	buffer_init(&draft->encoded_constraints, JOB_TEXT_MAX);
 	return draft;
 }
 
@@ -175,20 +172,12 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 		.options = options, .out = out, .error = error, .ini.line = 1};
 
 	*out = (struct job_file){0};
-	buffer_init(&out->steps, JOB_SIZE_MAX);
-	buffer_init(&out->env, JOB_SIZE_MAX);
-	buffer_init(&out->constraints, JOB_TEXT_MAX);
+	job_builder_init(&out->builder, &out->submit.spec);
 	buffer_init(&out->uploads, JOB_SIZE_MAX);
 	buffer_init(&out->each, JOB_SIZE_MAX);
-	buffer_init(&out->downloads, DOWNLOAD_TEXT_MAX);
-	buffer_init(&out->mounts, JOB_TEXT_MAX);
-	buffer_init(&out->inputs, INPUTS_TEXT_MAX);
 	buffer_init(&out->warnings, JOB_FILE_WARNINGS_MAX);
 	buffer_init(&out->secrets, JOB_TEXT_MAX);
-	buffer_init(&out->dependencies, JOB_SIZE_MAX);
 	buffer_init(&parser.value, JOB_SIZE_MAX);
-	buffer_init(&parser.constraints, JOB_TEXT_MAX);
-	buffer_init(&parser.mounts, IMAGE_MOUNTS_SIZE);
 	add_draft(&parser)->step.backoff_ms = STEP_BACKOFF_MS;
 	enum err err = read_parameters(&parser, text);
 	if (err == OK)
@@ -197,18 +186,10 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 		err = job_file_build(&parser);
 	for (uint32_t i = 0; i < parser.draft_count; i++) {
 		buffer_fini(&parser.drafts[i].run);
-		buffer_fini(&parser.drafts[i].command);
-		buffer_fini(&parser.drafts[i].constraints);
-		buffer_fini(&parser.drafts[i].encoded_constraints);
+		string_list_fini(&parser.drafts[i].constraints);
 	}
-	for (uint32_t i = 0; i < parser.env_count; i++)
-		free((char *)(uintptr_t)parser.env[i]);
-	free(parser.env);
-	dependency_list_fini(&parser.dependencies);
 	free(parser.drafts);
 	buffer_fini(&parser.value);
-	buffer_fini(&parser.constraints);
-	buffer_fini(&parser.mounts);
 	if (err != OK)
 		job_file_fini(out);
 	return err;
@@ -217,18 +198,10 @@ enum err job_file_parse(struct bytes text, const struct job_file_options *option
 void job_file_fini(struct job_file *file)
 {
 	parameters_fini(&file->parameters);
-	buffer_fini(&file->command);
-	buffer_fini(&file->steps);
-	buffer_fini(&file->env);
-	buffer_fini(&file->constraints);
+	job_builder_fini(&file->builder);
 	buffer_fini(&file->secrets);
-	buffer_fini(&file->indexes);
 	buffer_fini(&file->uploads);
 	buffer_fini(&file->each);
-	buffer_fini(&file->downloads);
-	buffer_fini(&file->mounts);
-	buffer_fini(&file->inputs);
 	buffer_fini(&file->warnings);
-	buffer_fini(&file->dependencies);
 	*file = (struct job_file){0};
 }

@@ -22,6 +22,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/err.h"
+#include "sched/job/builder.h"
 #include "sched/job/parameter.h"
 #include "sched/job/submit_request.h"
 
@@ -33,16 +34,14 @@
 struct job_file {
 	struct submit_request submit;
 	struct parameters parameters; /* with their values bound */
-	struct buffer command, steps, env, constraints, dependencies, indexes;
+	struct job_builder builder;   /* the spec borrows from it */
 	/* NUL-terminated NAME=FILE strings. The submitting client reads the files. */
 	struct buffer secrets;
 	uint32_t secret_count;
 	struct buffer uploads; /* NUL-terminated paths, which that client packs */
-	struct buffer mounts;
-	struct buffer downloads, inputs;
-	char each_line[4096]; /* a path that the submitting client reads, or "" */
-	char each_row[4096];  /* likewise */
-	struct buffer each;   /* NUL-terminated NAME=A,B,... lists */
+	char each_line[4096];  /* a path that the submitting client reads, or "" */
+	char each_row[4096];   /* likewise */
+	struct buffer each;    /* NUL-terminated NAME=A,B,... lists */
 	/* Lines of the form `FILE:LINE: message`, for values that may not mean what was intended. */
 	struct buffer warnings;
 };

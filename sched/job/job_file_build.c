@@ -11,13 +11,14 @@
 
 /* Shell scripts run with -e, so that no failure is ignored, and -u, to catch misspelt
  * parameters. */
-static enum err build_command(struct job_file_parser *parser, struct step_draft *draft)
+static enum err build_command(struct job_file_parser *parser, struct step_draft *draft,
+			      struct buffer *out)
 {
 	const struct bytes run = draft->run.len ? buffer_bytes(&draft->run) : BYTES("");
 	char error[PARAMETER_ERROR_MAX];
 
 	if (!draft->run_line) /* the image has one */
-		return buffer_append(&draft->command, IMAGE_COMMAND);
+		return OK;
 	parser->error_line = draft->run_line;
 	job_file_check_command(parser, draft);
 	if (draft->shell) {
@@ -26,7 +27,7 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 		enum err err;
 
 		err = draft->run.len > JOB_TEXT_MAX ? ERR_TOO_BIG
-						    : string_array_encode(argv, 3, &draft->command);
+						    : string_array_encode(argv, 3, out);
 		free(script);
 		return err == OK ? OK
 				 : job_file_error(parser, "run: longer than %u KiB",
@@ -39,7 +40,7 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 		return job_file_error(
 			parser, "run is given twice: a script of several lines needs shell = yes%s",
 			hint);
-	if (parameters_split_command(&parser->out->parameters, run, &draft->command, error) != OK)
+	if (parameters_split_command(&parser->out->parameters, run, out, error) != OK)
 		return job_file_error(parser, "run: %s%s", error, hint);
 	if (ignores_job_shell)
 		job_file_warn(parser, draft->run_line, "run",
@@ -47,93 +48,61 @@ static enum err build_command(struct job_file_parser *parser, struct step_draft 
 	return OK;
 }
 
-/* Encode consecutive NUL-terminated strings as an array. */
-static enum err encode_constraints(struct job_file_parser *parser, const struct buffer *strings,
-				   struct buffer *out)
-{
-	const char *items[ARGV_MAX];
-	uint32_t count = 0;
-
-	for (size_t i = 0; i < strings->len; i += strlen((const char *)strings->data + i) + 1) {
-		if (count == ARGV_MAX)
-			return job_file_error(parser, "on: more than %u labels", ARGV_MAX);
-		items[count++] = (const char *)strings->data + i;
-	}
-	if (count > 0 && string_array_encode(items, count, out) != OK)
-		return job_file_error(parser, "on: too long");
-	return OK;
-}
-
-static enum err build_mounts(struct job_file_parser *parser)
-{
-	if (encode_constraints(parser, &parser->mounts, &parser->out->mounts) != OK)
-		return job_file_error(parser, "mount: more than %u", IMAGE_MOUNTS_MAX);
-	parser->out->submit.spec.exec_options.image.mounts = buffer_bytes(&parser->out->mounts);
-	return OK;
-}
-
 static enum err build_step(struct job_file_parser *parser, struct step_draft *draft)
 {
-	if (!draft->run_line && draft != parser->drafts)
-		return job_file_error(parser, "step %s has no `run`", draft->step.name);
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER constraints = BUFFER_INIT(JOB_TEXT_MAX);
+	struct job_step step = draft->step;
+
+	if (!draft->run_line)
+		return job_file_error(parser, "step %s has no `run`", step.name);
 	for (const struct job_attribute *a = job_attributes; a->name; a++)
 		if (a->scope == OF_EACH_STEP && !draft->has_attribute[a - job_attributes])
-			job_attribute_set(a, &draft->step,
-					  job_attribute_get(a, &parser->drafts[0].step));
-	enum err err = build_command(parser, draft);
-	if (err == OK)
-		err = encode_constraints(parser, &draft->constraints, &draft->encoded_constraints);
-	draft->step.command = buffer_bytes(&draft->command);
-	draft->step.constraints = buffer_bytes(&draft->encoded_constraints);
-	return err;
+			job_attribute_set(a, &step, job_attribute_get(a, &parser->drafts[0].step));
+	const enum err err = build_command(parser, draft, &command);
+
+	if (err != OK)
+		return err;
+	if (string_list_encode(&draft->constraints, &constraints) != OK)
+		return job_file_error(parser, "on: too long");
+	step.command = buffer_bytes(&command);
+	step.constraints = buffer_bytes(&constraints);
+	job_builder_add_step(&parser->out->builder, &step);
+	return OK;
 }
 
-/* Encode the [step] sections. If there are none, the job's command becomes a single step, because
- * only steps have retries. */
 static enum err build_steps(struct job_file_parser *parser)
 {
-	uint32_t first = parser->draft_count > 1 ? 1 : 0, count = parser->draft_count - first;
-	struct job_step *steps = must_calloc(count, sizeof(*steps));
 	enum err err = OK;
 
-	job_file_check_step_names(parser);
-	for (uint32_t i = 0; i < count && err == OK; i++) {
-		err = build_step(parser, &parser->drafts[first + i]);
-		steps[i] = parser->drafts[first + i].step;
-	}
-	parser->error_line = 0;
-	if (err == OK && job_steps_encode(steps, count, &parser->out->steps) != OK)
-		err = job_file_error(parser, "the steps are longer than %u KiB",
-				     JOB_SIZE_MAX >> 10);
-	free(steps);
-	return err;
-}
-
-static enum err build_command_or_steps(struct job_file_parser *parser)
-{
-	struct step_draft *job_draft = &parser->drafts[0];
-	struct job_spec *spec = &parser->out->submit.spec;
-	enum err err;
-
-	if (job_draft->run_line && parser->draft_count > 1) {
-		parser->error_line = job_draft->run_line;
+	if (parser->drafts[0].run_line) {
+		parser->error_line = parser->drafts[0].run_line;
 		return job_file_error(parser,
 				      "run: not allowed under [job] when the job has steps");
 	}
-	if (!job_draft->run_line && parser->draft_count == 1 &&
-	    !spec->exec_options.image.reference[0])
+	job_file_check_step_names(parser);
+	for (uint32_t i = 1; i < parser->draft_count && err == OK; i++)
+		err = build_step(parser, &parser->drafts[i]);
+	return err;
+}
+
+/* For a file without [step] sections. */
+static enum err build_only_command(struct job_file_parser *parser)
+{
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	struct step_draft *draft = &parser->drafts[0];
+	struct job_step step = draft->step;
+
+	if (!draft->run_line && !parser->out->submit.spec.exec_options.image.reference[0])
 		return job_file_error(parser, "there is nothing to run: add `run = …` under [job], "
 					      "or a [step NAME] section");
-	if (parser->draft_count > 1 || job_draft->step.retries) {
-		err = build_steps(parser);
-		spec->steps = buffer_bytes(&parser->out->steps);
+	const enum err err = build_command(parser, draft, &command);
+
+	if (err != OK)
 		return err;
-	}
-	err = build_command(parser, job_draft);
-	parser->out->command = job_draft->command;
-	job_draft->command = (struct buffer){0};
-	spec->command = buffer_bytes(&parser->out->command);
-	return err;
+	step.command = buffer_bytes(&command);
+	job_builder_set_command(&parser->out->builder, &step);
+	return OK;
 }
 
 static enum err build_environment(struct job_file_parser *parser)
@@ -152,11 +121,16 @@ static enum err build_environment(struct job_file_parser *parser)
 	}
 	if (err == OK && parser->options->env)
 		err = job_file_add_env(parser, parser->options->env);
-	if (err == OK && parser->env_count &&
-	    string_array_encode(parser->env, parser->env_count, &parser->out->env) != OK)
-		err = job_file_error(parser, "the environment is longer than %u KiB",
-				     JOB_SIZE_MAX >> 10);
-	parser->out->submit.spec.env = buffer_bytes(&parser->out->env);
+	return err;
+}
+
+static enum err build_constraints(struct job_file_parser *parser)
+{
+	const struct string_list *labels = &parser->drafts[0].constraints;
+	enum err err = OK;
+
+	for (uint32_t i = 0; i < labels->count && err == OK; i++)
+		err = job_file_add_item(parser, job_attribute_named("on"), labels->items[i]);
 	return err;
 }
 
@@ -178,23 +152,19 @@ enum err job_file_build(struct job_file_parser *parser)
 {
 	struct job_spec *spec = &parser->out->submit.spec;
 	AUTO_BUFFER packed = BUFFER_INIT(JOB_SIZE_MAX);
-	enum err err = build_command_or_steps(parser);
+	enum err err = parser->draft_count > 1 ? build_steps(parser) : build_only_command(parser);
 
 	parser->error_line = 0;
 	if (err == OK)
 		err = build_environment(parser);
 	if (err == OK)
-		err = encode_constraints(parser, &parser->constraints, &parser->out->constraints);
-	if (err == OK)
-		err = build_mounts(parser);
-	if (err == OK && dependencies_encode(parser->dependencies.items, parser->dependencies.count,
-					     &parser->out->dependencies) != OK)
-		err = job_file_error(parser, "after: too long");
+		err = build_constraints(parser);
 	if (err != OK)
 		return err;
-	spec->dependencies = buffer_bytes(&parser->out->dependencies);
-	spec->constraints = buffer_bytes(&parser->out->constraints);
-	const char *problem = validate(parser->out);
+	const char *problem = job_builder_finish(&parser->out->builder) == OK
+				      ? validate(parser->out)
+				      : ERROR_JOB_TOO_LARGE;
+
 	if (parser->out->uploads.len > 0 && spec->exec_options.files.upload.size == 0 &&
 	    !parser->options->allow_secrets && !parser->options->stores_uploads)
 		problem = "upload: the files are not stored; use the witan command, or add "

@@ -3,10 +3,8 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "core/base/grow.h"
 #include "core/base/must.h"
 
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
@@ -22,31 +20,25 @@ enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	return ERR_USAGE;
 }
 
-/* Of two entries with one name, a shell would use the last, and getenv() the first. */
-static void remove_env(struct job_file_parser *parser, const char *entry)
+enum err job_file_add_item(struct job_file_parser *parser, const struct job_attribute *attribute,
+			   const char *value)
 {
-	const size_t name_len = strcspn(entry, "=");
+	const struct item_result result = job_builder_add(&parser->out->builder, attribute, value);
+	const char *key = job_attribute_key(attribute);
 
-	for (uint32_t i = 0; i < parser->env_count; i++) {
-		if (strncmp(parser->env[i], entry, name_len + 1) != 0)
-			continue;
-		free((char *)(uintptr_t)parser->env[i]);
-		parser->env[i] = parser->env[--parser->env_count];
-		return;
-	}
+	if (result.status == ITEM_ADDED)
+		return OK;
+	if (result.status == ITEM_MALFORMED)
+		return job_file_error(parser, "%s: expected %s, not `%.64s`", key, result.text,
+				      value);
+	return job_file_error(parser, "%s: %s", key, result.text);
 }
 
 enum err job_file_add_env(struct job_file_parser *parser, const char *value)
 {
-	if (value[0] == '=' || !strchr(value, '='))
-		return job_file_error(parser, "env: expected NAME=value, not `%.64s`", value);
-	if (strlen(value) > JOB_TEXT_MAX)
+	const enum err err = job_file_add_item(parser, job_attribute_named("env"), value);
+
+	if (err == OK && strlen(value) > JOB_TEXT_MAX)
 		return job_file_error(parser, "env: longer than %u KiB", JOB_TEXT_MAX >> 10);
-	remove_env(parser, value);
-	if (parser->env_count == ARGV_MAX)
-		return job_file_error(parser, "env: more than %u variables", ARGV_MAX);
-	char *copy = must_strdup(value);
-	parser->env = grow_resize(parser->env, parser->env_count + 1, sizeof(*parser->env));
-	parser->env[parser->env_count++] = copy;
-	return OK;
+	return err;
 }

@@ -3,7 +3,6 @@
 
 #include "core/config/ini.h"
 #include "sched/job/attribute.h"
-#include "sched/job/dependency.h"
 #include "sched/job/job_file.h"
 
 enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP };
@@ -14,7 +13,7 @@ enum section_kind { SECTION_NONE, SECTION_JOB, SECTION_PARAMETER, SECTION_STEP }
 struct step_draft {
 	struct job_step step;
 	struct buffer run; /* the `run` lines, joined by newlines */
-	struct buffer command, constraints, encoded_constraints;
+	struct string_list constraints;
 	uint32_t header_line, run_line;
 	bool shell, has_shell;
 	bool has_attribute[JOB_ATTRIBUTES_MAX]; /* by row of the attribute table */
@@ -32,18 +31,18 @@ struct job_file_parser {
 	struct step_draft *drafts;    /* [0] is the job's own command */
 	uint32_t draft_count;
 	struct parameter *parameter;
-	uint32_t default_line; /* of that parameter's `default` */
-	const char **env;
-	uint32_t env_count;
-	struct dependency_list dependencies;
-	struct buffer constraints, mounts;
-	const char *key;     /* the current key */
-	struct buffer value; /* the current value, expanded and NUL-terminated */
+	uint32_t default_line;           /* of that parameter's `default` */
+	struct secret_list secret_names; /* without values */
+	const char *key;                 /* the current key */
+	struct buffer value;             /* the current value, expanded and NUL-terminated */
 };
 
 /* Store an error message, prefixed with file and line. Returns ERR_USAGE. */
 enum err job_file_error(struct job_file_parser *parser, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Add one value of a compound attribute to the job. */
+enum err job_file_add_item(struct job_file_parser *parser, const struct job_attribute *attribute,
+			   const char *value);
 /* Add a copy of `NAME=value` to the job's environment. */
 enum err job_file_add_env(struct job_file_parser *parser, const char *value);
 /* Parse the `name = value` line in parser->ini. */

@@ -1,4 +1,4 @@
-/* The keys of a job file: the scalars of the attribute table, and those with code of their own. */
+/* The keys of a job file: the rows of the attribute table, and those with code of their own. */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -9,7 +9,6 @@
 #include "core/base/text_value.h"
 #include "sched/job/certified_label.h"
 #include "sched/job/job_file_internal.h"
-#include "sched/proto/job_inputs.h"
 
 enum {
 	IN_JOB = 1 << SECTION_JOB,
@@ -27,7 +26,7 @@ struct key {
 	const struct job_attribute *attribute; /* instead of `parse` */
 };
 
-/* Under [job], this is the job's own command and the defaults for its steps. */
+/* Under [job], this is the job's own command and constraints, and the defaults for its steps. */
 static struct step_draft *current_draft(const struct job_file_parser *parser)
 {
 	return &parser->drafts[parser->section == SECTION_STEP ? parser->draft_count - 1 : 0];
@@ -52,7 +51,7 @@ static enum err append_string(struct job_file_parser *parser, struct buffer *lis
 	return OK;
 }
 
-/* --- scalars --- */
+/* --- rows of the attribute table --- */
 
 static enum err parse_text(struct job_file_parser *parser, const char *value, char *out,
 			   size_t size)
@@ -119,6 +118,8 @@ static enum err parse_attribute(struct job_file_parser *parser,
 	uint64_t number = 0;
 
 	draft->has_attribute[attribute - job_attributes] = true;
+	if (attribute->parser != PARSER_NONE)
+		return job_file_add_item(parser, attribute, value);
 	if (attribute->type == ATTRIBUTE_TEXT)
 		return parse_text(parser, value, member, attribute->size);
 	if (attribute->type == ATTRIBUTE_BOOL)
@@ -139,45 +140,22 @@ static enum err parse_key(struct job_file_parser *parser, const char *value)
 
 static enum err parse_gpus(struct job_file_parser *parser, const char *value)
 {
-	uint32_t count;
-
-	if (text_to_u32(value, &count) != OK || count > RESOURCE_DEVICES_MAX)
-		return job_file_error(parser, "gpus: expected a number from 0 to %u, not `%.64s`",
-				      RESOURCE_DEVICES_MAX, value);
-	return report(parser, resource_request_add(parser->out->submit.spec.resources, RESOURCE_GPU,
-						   count));
+	return job_file_add_item(parser, job_attribute_named("gpus"), value);
 }
 
-static enum err parse_resources(struct job_file_parser *parser, const char *value)
+static enum err add_constraint(struct job_file_parser *parser, struct bytes label)
 {
-	return report(parser, resource_request_add_list(parser->out->submit.spec.resources, value));
-}
+	const enum err err =
+		string_list_add(&current_draft(parser)->constraints, label, JOB_TEXT_MAX);
 
-/* Append a list such as `7f3a, 21bc` to the job's dependencies. */
-static enum err parse_dependencies(struct job_file_parser *parser, const char *value)
-{
-	const bool must_succeed = !strcmp(parser->key, "after_ok");
-	struct bytes left = bytes_str(value), item;
-
-	while (text_list_next(&left, LIST_COMMAS_OR_BLANKS, &item)) {
-		enum err err =
-			dependency_list_add(&parser->dependencies, item,
-					    must_succeed ? DEPENDENCY_SUCCEEDED : DEPENDENCY_ENDED);
-
-		if (err == ERR_TOO_BIG)
-			return job_file_error(parser, "%s: more than %u jobs", parser->key,
-					      DEPENDENCIES_MAX);
-		if (err != OK)
-			return unexpected(parser, "a job id or id prefix", value);
-	}
-	return OK;
+	if (err == ERR_FULL)
+		return job_file_error(parser, "on: more than %u labels", ARGV_MAX);
+	return err == OK ? OK : report(parser, "too long");
 }
 
 /* Append a list such as `a=b, c=d` to the constraints of the job or the step. */
 static enum err parse_constraints(struct job_file_parser *parser, const char *value)
 {
-	struct buffer *out = parser->section == SECTION_STEP ? &current_draft(parser)->constraints
-							     : &parser->constraints;
 	/* Older directors refuse `a=` when they parse a stored file. */
 	const size_t min_len = parser->options->allow_secrets ? 2 : 3;
 	struct bytes left = bytes_str(value), item;
@@ -189,7 +167,7 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 			return job_file_error(parser, "on: expected label=value, not `%.*s`",
 					      (int)(item.len < 64 ? item.len : 64),
 					      (const char *)item.data);
-		err = append_string(parser, out, item);
+		err = add_constraint(parser, item);
 	}
 	return err;
 }
@@ -199,25 +177,23 @@ static enum err parse_constraints(struct job_file_parser *parser, const char *va
 static enum err parse_secret(struct job_file_parser *parser, const char *value)
 {
 	struct job_file *file = parser->out;
-	size_t len = strcspn(value, "=");
-	char name[NAME_MAX_LEN + 1] = "";
+	struct bytes path;
+	const struct bytes name = bytes_split(bytes_str(value), '=', &path);
+	struct buffer *contents;
 
 	if (!parser->options->allow_secrets)
 		return job_file_error(
 			parser,
 			"secret: not allowed in a service or calendar entry; use `witan submit`, "
 			"or have the job read the secret from a file on its worker");
-	if (len < sizeof(name))
-		memcpy(name, value, len);
-	if (!secret_name_is_valid(name) || value[len] == '\0' || value[len + 1] == '\0' ||
-	    !strcmp(value + len, "=-"))
+	const enum err err = secret_list_append(&parser->secret_names, name, 0, &contents);
+
+	if (err == ERR_USAGE || path.len == 0 || bytes_equal(path, BYTES("-")))
 		return unexpected(parser, "NAME=FILE, with only letters, digits and _ in NAME",
 				  value);
-	for (size_t offset = 0; offset < file->secrets.len;
-	     offset += strlen((char *)file->secrets.data + offset) + 1)
-		if (!strncmp((char *)file->secrets.data + offset, value, len + 1))
-			return job_file_error(parser, "duplicate secret %s", name);
-	if (file->secret_count == SECRETS_MAX)
+	if (err == ERR_EXISTS)
+		return job_file_error(parser, "duplicate secret %.*s", BYTES_ARG(name));
+	if (err != OK)
 		return job_file_error(parser, "secret: more than %u secrets", SECRETS_MAX);
 	file->secret_count++;
 	return append_string(parser, &file->secrets, bytes_str(value));
@@ -263,42 +239,21 @@ static enum err parse_upload_id(struct job_file_parser *parser, const char *valu
 	return OK;
 }
 
-static enum err parse_download(struct job_file_parser *parser, const char *value)
-{
-	struct job_file *file = parser->out;
-	const char *problem = job_files_add_download(&file->downloads, value);
-
-	file->submit.spec.exec_options.files.download = buffer_bytes(&file->downloads);
-	return report(parser, problem);
-}
-
 static enum err parse_mount(struct job_file_parser *parser, const char *value)
 {
 	const char *problem = image_mount_parse(bytes_str(value), &(struct image_mount){0});
 
 	return problem ? report(parser, problem)
-		       : append_string(parser, &parser->mounts, bytes_str(value));
+		       : job_file_add_item(parser, job_attribute_named("mount"), value);
 }
 
 static enum err parse_input(struct job_file_parser *parser, const char *value)
 {
-	struct job_file *file = parser->out;
 	/* The placeholder for a text parameter is `/1`, of which `1` passes as a job. */
 	const bool is_placeholder = parser->options->validate_only && value[0] == '/' &&
 				    bytes_has_prefix(parser->ini.value, BYTES("$"));
-	const char *problem = job_inputs_add(&file->inputs, bytes_str(value + is_placeholder));
 
-	file->submit.spec.exec_options.files.inputs.text = buffer_bytes(&file->inputs);
-	return report(parser, problem);
-}
-
-static enum err parse_array(struct job_file_parser *parser, const char *value)
-{
-	struct job_file *file = parser->out;
-	const char *expected =
-		job_array_parse_list(bytes_str(value), &file->indexes, &file->submit.spec.array);
-
-	return expected ? unexpected(parser, expected, value) : OK;
+	return job_file_add_item(parser, job_attribute_named("input"), value + is_placeholder);
 }
 
 static enum err parse_shell(struct job_file_parser *parser, const char *value)
@@ -350,18 +305,13 @@ static enum err parse_parameter_text(struct job_file_parser *parser, const char 
 
 static const struct key own_keys[] = {
 	{"key", IN_JOB, .parse = parse_key, .quoting = QUOTING_WARN},
-	{"after", IN_JOB, .parse = parse_dependencies, .repeatable = true},
-	{"after_ok", IN_JOB, .parse = parse_dependencies, .repeatable = true},
-	{"array", IN_JOB, .parse = parse_array},
 	{"each_line", IN_JOB, .parse = parse_each},
 	{"each_row", IN_JOB, .parse = parse_each},
 	{"each", IN_JOB, .parse = parse_each, .repeatable = true},
 	{"env", IN_JOB, .parse = job_file_add_env, .quoting = QUOTING_WARN, .repeatable = true},
-	{"gpus", IN_JOB, .parse = parse_gpus},
-	{"resources", IN_JOB, .parse = parse_resources},
+	{"gpus", IN_JOB, .parse = parse_gpus}, /* here, it is suggested before `cpu` */
 	{"upload", IN_JOB, .parse = parse_upload, .repeatable = true},
 	{"upload_id", IN_JOB, .parse = parse_upload_id, .quoting = QUOTING_KEEP},
-	{"download", IN_JOB, .parse = parse_download, .repeatable = true},
 	{"mount", IN_JOB, .parse = parse_mount, .repeatable = true},
 	{"input", IN_JOB, .parse = parse_input, .repeatable = true},
 	{"secret", IN_JOB, .parse = parse_secret, .quoting = QUOTING_IF_QUOTED, .repeatable = true},
@@ -381,7 +331,8 @@ _Static_assert(OWN_KEY_COUNT + JOB_ATTRIBUTES_MAX <= KEYS_MAX, "key_lines has an
 /* --- reading a line --- */
 
 /* The own keys, then a key for each row of the attribute table, which is valid in no section unless
- * the row is a scalar with a key. Returns false after the last one. */
+ * the row has a key, and is a scalar or has a parser. An own key hides a row's key of the same name.
+ * Returns false after the last one. */
 static bool key_at(size_t index, struct key *out)
 {
 	static const int sections[] = {
@@ -393,8 +344,11 @@ static bool key_at(size_t index, struct key *out)
 	}
 	const struct job_attribute *a = &job_attributes[index - OWN_KEY_COUNT];
 
-	*out = (struct key){.name = job_attribute_key(a), .quoting = a->quoting, .attribute = a};
-	if (job_attribute_is_scalar(a) && out->name[0])
+	*out = (struct key){.name = job_attribute_key(a),
+			    .quoting = a->quoting,
+			    .repeatable = a->repeatable,
+			    .attribute = a};
+	if ((job_attribute_is_scalar(a) || a->parser != PARSER_NONE) && out->name[0])
 		out->sections = sections[a->scope];
 	return a->name != NULL;
 }

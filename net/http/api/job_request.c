@@ -8,11 +8,9 @@
 #include "core/base/text_file.h"
 #include "net/http/api/job_table.h"
 #include "net/http/api/value.h"
-#include "sched/job/attribute.h"
-#include "sched/job/dependency.h"
+#include "sched/job/builder.h"
 #include "sched/job/job_file.h"
 #include "sched/job/variables.h"
-#include "sched/proto/job_inputs.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-fn][0-9A-Fa-f.-]*$"
 
@@ -146,52 +144,57 @@ __attribute__((constructor)) static void build_schemas(void)
 			  "Place this step on its own, on a worker with these labels"));
 }
 
-/* --- building the request --- */
+/* --- reading the request --- */
 
-struct builder {
+struct request_reader {
 	struct api_call *call;
-	struct job_file file; /* holds the request, even if there is no file */
-	/* The encoded parts, which the request borrows. Allocated in full, so they never move. */
-	struct buffer parts;
-	size_t part_start;
-	struct buffer steps; /* encoded from parts */
-	struct buffer indexes, file_text;
+	struct job_file file;                /* holds the request, even if there is no file */
+	struct job_builder builder;          /* for what the JSON adds to it */
+	struct buffer file_text, parameters; /* the file borrows from these */
 	struct job_extras *extras;
-	bool too_large, has_long_string;
+	bool too_large, has_long_string; /* reported after any invalid field */
 };
 
-/* The part that an encoder has just appended. */
-static struct bytes take_part(struct builder *b, enum err encoded)
+static void check_lengths(struct request_reader *r, const json_t *strings)
 {
-	struct bytes part = bytes_of(b->parts.data + b->part_start, b->parts.len - b->part_start);
-
-	b->part_start = b->parts.len;
-	b->too_large = b->too_large || encoded != OK;
-	return part;
+	for (size_t i = 0; i < json_array_size(strings); i++)
+		if (json_string_length(json_array_get(strings, i)) > JOB_TEXT_MAX)
+			r->too_large = r->has_long_string = true;
 }
 
-static struct bytes add_strings(struct builder *b, const json_t *object, const char *key)
+/* Returns the contents of `out`. */
+static struct bytes encode_strings(struct request_reader *r, const json_t *object, const char *key,
+				   struct buffer *out)
 {
 	const json_t *strings = json_object_get(object, key);
 
-	for (size_t i = 0; i < json_array_size(strings); i++)
-		if (json_string_length(json_array_get(strings, i)) > JOB_TEXT_MAX)
-			b->too_large = b->has_long_string = true;
-	return take_part(b, value_encode_strings(strings, &b->parts));
+	check_lengths(r, strings);
+	if (value_encode_strings(strings, out) != OK)
+		r->too_large = true;
+	return buffer_bytes(out);
 }
 
-static struct bytes add_map(struct builder *b, const char *key)
+static bool fail_too_large(const struct request_reader *r)
 {
-	return take_part(b, value_encode_map(json_object_get(b->call->input, key), &b->parts));
-}
-
-static bool fail_too_large(const struct builder *b)
-{
-	if (b->has_long_string)
-		return api_fail(b->call, 413, NULL,
+	if (r->has_long_string)
+		return api_fail(r->call, 413, NULL,
 				"an argument or constraint is longer than the limit of %u KiB",
 				JOB_TEXT_MAX >> 10);
-	return api_fail(b->call, 413, NULL, ERROR_JOB_TOO_LARGE);
+	return api_fail(r->call, 413, NULL, ERROR_JOB_TOO_LARGE);
+}
+
+static bool add_item(struct request_reader *r, const struct job_attribute *attribute,
+		     const char *field, const char *text)
+{
+	const struct item_result result = job_builder_add(&r->builder, attribute, text);
+
+	if (result.status == ITEM_TOO_LARGE)
+		r->too_large = true;
+	else if (result.status == ITEM_MALFORMED)
+		return api_fail(r->call, 400, field, "`%s` takes %s", field, result.text);
+	else if (result.status != ITEM_ADDED)
+		return api_fail(r->call, 400, field, "`%s`: %s", field, result.text);
+	return true;
 }
 
 /* Copy the scalar attributes of one scope from a validated request or step. Those that are absent
@@ -222,90 +225,99 @@ static void read_scalars(const json_t *input, enum attribute_scope scope, void *
 
 /* --- a job in JSON --- */
 
-static struct job_step read_step(struct builder *b, const json_t *object, struct job_step step)
+static bool read_step(struct request_reader *r, const json_t *list, size_t index,
+		      struct job_step step)
 {
+	const json_t *object = json_array_get(list, index);
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+	AUTO_BUFFER constraints = BUFFER_INIT(JOB_SIZE_MAX);
+
 	value_copy(object, "name", step.name, sizeof(step.name));
-	step.command = add_strings(b, object, "command");
-	step.constraints = add_strings(b, object, "constraints");
+	step.command = encode_strings(r, object, "command", &command);
+	step.constraints = encode_strings(r, object, "constraints", &constraints);
 	read_scalars(object, OF_STEP, &step);
 	read_scalars(object, OF_EACH_STEP, &step);
-	return step;
-}
-
-static struct bytes read_command(struct builder *b, const json_t *input)
-{
-	return value_has(input, "command") ? add_strings(b, input, "command") : IMAGE_COMMAND;
-}
-
-static bool read_steps(struct builder *b, const json_t *input, struct job_spec *spec)
-{
-	struct job_step defaults = {.backoff_ms = STEP_BACKOFF_MS};
-	const json_t *list = json_object_get(input, "steps");
-	struct job_step steps[STEPS_MAX];
-	uint32_t count = 0;
-
-	read_scalars(input, OF_EACH_STEP, &defaults);
-	for (; count < json_array_size(list); count++) {
-		steps[count] = read_step(b, json_array_get(list, count), defaults);
-		for (uint32_t i = 0; i < count; i++)
-			if (strcmp(steps[i].name, steps[count].name) == 0)
-				return api_fail(b->call, 400, "steps", "two steps are called `%s`",
-						steps[i].name);
-		if (steps[count].with_previous && (count == 0 || steps[count].pause_before))
-			return api_fail(b->call, 400, "steps",
-					"step `%s` cannot be parallel: it is the first, or has "
-					"`pause_before`",
-					steps[count].name);
-	}
-	if (count == 0 && defaults.retries > 0) { /* only steps have retries */
-		steps[0] = defaults;
-		steps[count++].command = read_command(b, input);
-	}
-	if (count == 0)
-		spec->command = read_command(b, input);
-	else if (job_steps_encode(steps, count, &b->steps) != OK)
-		b->too_large = true;
-	spec->steps = buffer_bytes(&b->steps);
+	for (size_t i = 0; i < index; i++)
+		if (strcmp(value_string(json_array_get(list, i), "name"), step.name) == 0)
+			return api_fail(r->call, 400, "steps", "two steps are called `%s`",
+					step.name);
+	if (step.with_previous && (index == 0 || step.pause_before))
+		return api_fail(r->call, 400, "steps",
+				"step `%s` cannot be parallel: it is the first, or has "
+				"`pause_before`",
+				step.name);
+	job_builder_add_step(&r->builder, &step);
 	return true;
 }
 
-static bool read_range(struct builder *b, const json_t *object, struct job_array *array)
+static bool read_command_or_steps(struct request_reader *r, const json_t *input)
+{
+	struct job_step defaults = {.backoff_ms = STEP_BACKOFF_MS};
+	const json_t *list = json_object_get(input, "steps");
+	AUTO_BUFFER command = BUFFER_INIT(JOB_SIZE_MAX);
+
+	read_scalars(input, OF_EACH_STEP, &defaults);
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (!read_step(r, list, i, defaults))
+			return false;
+	if (value_has(input, "command"))
+		defaults.command = encode_strings(r, input, "command", &command);
+	if (json_array_size(list) == 0)
+		job_builder_set_command(&r->builder, &defaults);
+	return true;
+}
+
+/* Sorted, so that the order of an object's members does not change the request. */
+static bool read_env(struct request_reader *r, json_t *env)
+{
+	const char **names = value_sorted_keys(env);
+	bool valid = true;
+
+	for (size_t i = 0; valid && names[i]; i++) {
+		json_auto_t *entry = json_sprintf("%s=%s", names[i], value_string(env, names[i]));
+
+		valid = add_item(r, job_attribute_named("env"), "env", json_string_value(entry));
+	}
+	free(names);
+	return valid;
+}
+
+static bool read_range(struct request_reader *r, const json_t *object, struct job_array *array)
 {
 	const char *missing = !value_has(object, "first")  ? "array.first"
 			      : !value_has(object, "last") ? "array.last"
 							   : NULL;
 
 	if (missing)
-		return api_fail(b->call, 400, missing, "`%s` is required", missing);
+		return api_fail(r->call, 400, missing, "`%s` is required", missing);
 	array->first = value_u32(object, "first", 0);
 	array->last = value_u32(object, "last", 0);
 	array->step = value_u32(object, "step", 1);
 	if (array->last < array->first)
-		return api_fail(b->call, 400, "array.last", "`array.last` is below `array.first`");
+		return api_fail(r->call, 400, "array.last", "`array.last` is below `array.first`");
 	array->last -= (array->last - array->first) % array->step;
 	return true;
 }
 
-static bool read_array(struct builder *b, const json_t *object, struct job_array *array)
+static bool read_array(struct request_reader *r, const json_t *object, struct job_array *array)
 {
 	const bool has_range = value_has(object, "first") || value_has(object, "last") ||
 			       value_has(object, "step");
-	const bool has_inputs = value_has(b->call->input, "each_line") ||
-				job_table_is_requested(b->call->input, &b->file);
+	const bool has_inputs = value_has(r->call->input, "each_line") ||
+				job_table_is_requested(r->call->input, &r->file);
 
 	if (json_object_size(object) == 0)
 		return true;
 	if (!value_has(object, "indexes"))
-		return (!has_range && has_inputs) || read_range(b, object, array);
-	const char *expected = has_range ? "no `first`, `last` or `step` beside it"
-					 : job_array_parse_list(value_bytes(object, "indexes"),
-								&b->indexes, array);
-
-	return !expected ||
-	       api_fail(b->call, 400, "array.indexes", "`array.indexes` takes %s", expected);
+		return (!has_range && has_inputs) || read_range(r, object, array);
+	if (has_range)
+		return api_fail(r->call, 400, "array.indexes",
+				"`array.indexes` takes no `first`, `last` or `step` beside it");
+	return add_item(r, job_attribute_named("array"), "array.indexes",
+			value_string(object, "indexes"));
 }
 
-static bool read_resources(const struct builder *b, json_t *resources, struct job_spec *spec)
+static bool read_resources(const struct request_reader *r, json_t *resources, struct job_spec *spec)
 {
 	for (void *item = json_object_iter(resources); item;
 	     item = json_object_iter_next(resources, item)) {
@@ -320,206 +332,180 @@ static bool read_resources(const struct builder *b, json_t *resources, struct jo
 					  : "expected a whole number up to 1000000000";
 
 		if (error)
-			return api_fail(b->call, 400, "resources", "`resources`: %s", error);
+			return api_fail(r->call, 400, "resources", "`resources`: %s", error);
 	}
 	return true;
 }
 
-static bool read_spec(struct builder *b, const json_t *input, struct job_spec *spec)
+static bool read_spec(struct request_reader *r, const json_t *input, struct job_spec *spec)
 {
 	if (value_has(input, "command") == value_has(input, "steps") &&
 	    (value_has(input, "command") || !value_has_content(input, "image")))
-		return api_fail(b->call, 400, "command",
+		return api_fail(r->call, 400, "command",
 				"give exactly one of `command`, `steps` and `file`");
 	if (value_has_content(input, "parameters"))
-		return api_fail(b->call, 400, "parameters", "`parameters` requires `file`");
+		return api_fail(r->call, 400, "parameters", "`parameters` requires `file`");
 	read_scalars(input, OF_JOB, spec);
-	spec->env = add_map(b, "env");
-	spec->constraints = add_strings(b, input, "constraints");
-	if (value_has_content(input, "mounts"))
-		spec->exec_options.image.mounts = add_strings(b, input, "mounts");
-	return read_array(b, json_object_get(input, "array"), &spec->array) &&
-	       read_resources(b, json_object_get(input, "resources"), spec) &&
-	       read_steps(b, input, spec);
+	return read_env(r, json_object_get(input, "env")) &&
+	       read_array(r, json_object_get(input, "array"), &spec->array) &&
+	       read_resources(r, json_object_get(input, "resources"), spec) &&
+	       read_command_or_steps(r, input);
 }
 
 /* --- a job file --- */
 
 /* The paths in a job file are the client's, so the request must supply the contents. */
-static bool check_file_secrets(const struct builder *b)
+static bool check_file_secrets(const struct request_reader *r)
 {
-	const char *entry = (const char *)b->file.secrets.data;
+	const char *entry = (const char *)r->file.secrets.data;
 	char name[NAME_MAX_LEN + 1];
 
-	for (uint32_t i = 0; i < b->file.secret_count; i++, entry += strlen(entry) + 1) {
+	for (uint32_t i = 0; i < r->file.secret_count; i++, entry += strlen(entry) + 1) {
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(entry, "="), entry);
-		if (!value_has(json_object_get(b->call->input, "secrets"), name))
+		if (!value_has(json_object_get(r->call->input, "secrets"), name))
 			return api_fail(
-				b->call, 400, "secrets",
+				r->call, 400, "secrets",
 				"the job file needs the secret %s; give its contents in `secrets`",
 				name);
 	}
 	return true;
 }
 
-static bool read_file(struct builder *b, const json_t *input)
+static bool read_file(struct request_reader *r, const json_t *input)
 {
-	const struct job_file_options options = {
-		.path = "file", .settings = add_map(b, "parameters"), .allow_secrets = true};
+	struct job_file_options options = {.path = "file", .allow_secrets = true};
 	char error[JOB_FILE_ERROR_MAX];
 
 	for (const struct api_field *field = spec_fields; field->name; field++)
 		if (value_has_content(input, field->name))
 			return api_fail(
-				b->call, 400, field->name,
+				r->call, 400, field->name,
 				"`%s` cannot be combined with `file`; set it in the job file",
 				field->name);
-	if (b->too_large)
-		return fail_too_large(b);
-	const char *problem = text_file_copy(value_bytes(input, "file"), &b->file_text);
+	if (value_encode_map(json_object_get(input, "parameters"), &r->parameters) != OK)
+		return fail_too_large(r);
+	options.settings = buffer_bytes(&r->parameters);
+	const char *problem = text_file_copy(value_bytes(input, "file"), &r->file_text);
 
 	if (problem)
-		return api_fail(b->call, 400, "file", "%s", problem);
-	if (job_file_parse(buffer_bytes(&b->file_text), &options, &b->file, error) != OK)
-		return api_fail(b->call, 400, "file", "%s", error);
-	value_append_lines(b->extras->warnings, buffer_bytes(&b->file.warnings));
-	read_scalars(input, OF_JOB, &b->file.submit.spec); /* only those that override the file */
-	return check_file_secrets(b);
+		return api_fail(r->call, 400, "file", "%s", problem);
+	if (job_file_parse(buffer_bytes(&r->file_text), &options, &r->file, error) != OK)
+		return api_fail(r->call, 400, "file", "%s", error);
+	value_append_lines(r->extras->warnings, buffer_bytes(&r->file.warnings));
+	read_scalars(input, OF_JOB, &r->file.submit.spec); /* only those that override the file */
+	return check_file_secrets(r);
 }
 
 /* --- fields for both --- */
 
-static bool read_secrets(struct builder *b, json_t *secrets, struct job_spec *spec)
+static bool read_secrets(struct request_reader *r, json_t *secrets)
 {
+	const char **names = value_sorted_keys(secrets);
 	bool valid = true;
 
-	if (json_object_size(secrets) == 0)
-		return true;
-	const char **names = value_sorted_keys(secrets);
+	for (size_t i = 0; valid && names[i]; i++) {
+		struct buffer *contents;
 
-	struct pack p = pack_message(&b->parts, 2 * (uint32_t)json_object_size(secrets));
-	for (size_t i = 0; names[i]; i++) {
-		valid = valid && strlen(names[i]) <= NAME_MAX_LEN && secret_name_is_valid(names[i]);
-		pack_str(&p, names[i]);
-		pack_bin(&p, value_bytes(secrets, names[i]));
+		/* The schema has limited their number, and an object has no duplicates. */
+		valid = secret_list_append(&r->builder.secrets, bytes_str(names[i]), JOB_SIZE_MAX,
+					   &contents) == OK;
+		if (valid && buffer_append(contents, value_bytes(secrets, names[i])) != OK)
+			r->too_large = true;
 	}
 	free(names);
-	spec->exec_options.secrets = take_part(b, pack_end(&p));
 	return valid ||
-	       api_fail(b->call, 400, "secrets",
+	       api_fail(r->call, 400, "secrets",
 			"a secret's name has up to 64 letters, digits and _, and no leading digit");
 }
 
-static bool add_dependencies(const struct builder *b, const json_t *input, const char *field,
-			     struct dependency_list *list)
+/* Unlike in flags and job files, an item is exactly one job. */
+static bool check_dependencies(const struct request_reader *r, const json_t *input)
 {
-	const json_t *jobs = json_object_get(input, field);
+	static const char *const fields[] = {"after", "after_ok", NULL};
+	size_t count = 0;
 
-	for (size_t i = 0; i < json_array_size(jobs); i++) {
-		const char *job = json_string_value(json_array_get(jobs, i));
+	for (const char *const *field = fields; *field; field++) {
+		const json_t *jobs = json_object_get(input, *field);
 
-		if (job[strspn(job, "0123456789abcdefABCDEF-.n")])
-			return api_fail(b->call, 400, field, "`%s` is not a job id", job);
-		if (dependency_list_add(list, bytes_str(job),
-					strcmp(field, "after_ok") == 0 ? DEPENDENCY_SUCCEEDED
-								       : DEPENDENCY_ENDED) != OK)
-			return api_fail(b->call, 400, "after",
-					"a job can depend on at most %u others", DEPENDENCIES_MAX);
+		for (size_t i = 0; i < json_array_size(jobs); i++) {
+			const char *job = json_string_value(json_array_get(jobs, i));
+
+			if (job[strspn(job, "0123456789abcdefABCDEF-.n")])
+				return api_fail(r->call, 400, *field, "`%s` is not a job id", job);
+		}
+		count += json_array_size(jobs);
+	}
+	return count <= DEPENDENCIES_MAX ||
+	       api_fail(r->call, 400, "after", "a job can depend on at most %u others",
+			DEPENDENCIES_MAX);
+}
+
+/* The compound attributes whose field is an array of strings. */
+static bool read_lists(struct request_reader *r, const json_t *input)
+{
+	for (const struct job_attribute *a = job_attributes; a->name; a++) {
+		const char *field = job_attribute_api_name(a);
+		const json_t *items =
+			a->parser != PARSER_NONE ? json_object_get(input, field) : NULL;
+
+		if (a->type == ATTRIBUTE_LIST)
+			check_lengths(r, items);
+		for (size_t i = 0; i < json_array_size(items); i++)
+			if (!add_item(r, a, field, json_string_value(json_array_get(items, i))))
+				return false;
 	}
 	return true;
 }
 
-static bool read_dependencies(struct builder *b, const json_t *input, struct job_spec *spec)
+static bool read_table(struct request_reader *r)
 {
-	struct dependency_list list = {0};
-	const bool valid = add_dependencies(b, input, "after", &list) &&
-			   add_dependencies(b, input, "after_ok", &list);
-
-	if (valid && list.count > 0)
-		spec->dependencies =
-			take_part(b, dependencies_encode(list.items, list.count, &b->parts));
-	dependency_list_fini(&list);
-	return valid;
-}
-
-static bool read_table(struct builder *b)
-{
-	struct input_table *table = &b->extras->table;
+	struct input_table *table = &r->extras->table;
 
 	input_table_init(table);
-	if (!job_table_read(b->call, &b->file, table))
+	if (!job_table_read(r->call, &r->file, table))
 		return false;
-	value_append_lines(b->extras->warnings, buffer_bytes(&table->warnings));
-	b->extras->lines = (struct lines_part){table->lines.hash, 1, buffer_bytes(&table->rows)};
+	value_append_lines(r->extras->warnings, buffer_bytes(&table->warnings));
+	r->extras->lines = (struct lines_part){table->lines.hash, 1, buffer_bytes(&table->rows)};
 	return true;
 }
 
-static bool read_lines(struct builder *b, const json_t *input, struct job_spec *spec)
+static bool read_lines(struct request_reader *r, const json_t *input, struct job_spec *spec)
 {
-	struct buffer *text = &b->extras->line_text;
+	struct buffer *text = &r->extras->line_text;
 	char error[LINES_ERROR_MAX];
 	struct job_lines lines;
 
-	if (job_table_is_requested(input, &b->file))
-		return read_table(b);
+	if (job_table_is_requested(input, &r->file))
+		return read_table(r);
 	if (!value_has(input, "each_line"))
-		return !b->file.each_line[0] || api_fail(b->call, 400, "each_line",
+		return !r->file.each_line[0] || api_fail(r->call, 400, "each_line",
 							 "the job file needs a list of lines; give "
 							 "its contents in `each_line`");
 	buffer_init(text, LINES_SIZE_MAX);
 	must_ok(buffer_append(text, value_bytes(input, "each_line"))); /* a body is far smaller */
 	if (!lines_prepare(text, &lines, error))
-		return api_fail(b->call, 400, "each_line", "`each_line`: %s", error);
+		return api_fail(r->call, 400, "each_line", "`each_line`: %s", error);
 	job_spec_set_lines(spec, lines);
-	b->extras->lines = (struct lines_part){lines.hash, 1, buffer_bytes(text)};
+	r->extras->lines = (struct lines_part){lines.hash, 1, buffer_bytes(text)};
 	return true;
 }
 
-static bool read_blob_id(struct builder *b, const char *field, struct blob_id *out)
+static bool read_blob_id(struct request_reader *r, const char *field, struct blob_id *out)
 {
-	return !value_has(b->call->input, field) ||
-	       blob_id_parse(value_bytes(b->call->input, field), out) == OK ||
-	       api_fail(b->call, 400, field, "`%s` is not an id from /v1/uploads", field);
+	return !value_has(r->call->input, field) ||
+	       blob_id_parse(value_bytes(r->call->input, field), out) == OK ||
+	       api_fail(r->call, 400, field, "`%s` is not an id from /v1/uploads", field);
 }
 
-static bool read_files(struct builder *b, const json_t *input, struct job_files *files)
+static bool read_uploads(struct request_reader *r, struct job_files *files)
 {
-	const json_t *paths = json_object_get(input, "download");
-
-	if (json_array_size(paths) > 0) /* so there is no job file */
-		buffer_init(&b->file.downloads, DOWNLOAD_TEXT_MAX);
-	for (size_t i = 0; i < json_array_size(paths); i++) {
-		const char *error = job_files_add_download(
-			&b->file.downloads, json_string_value(json_array_get(paths, i)));
-
-		if (error)
-			return api_fail(b->call, 400, "download", "`download`: %s", error);
-	}
-	files->download = buffer_bytes(&b->file.downloads);
-	if (!read_blob_id(b, "upload_id", &files->upload) ||
-	    !read_blob_id(b, "stdin_id", &files->input))
+	if (!read_blob_id(r, "upload_id", &files->upload) ||
+	    !read_blob_id(r, "stdin_id", &files->input))
 		return false;
-	return b->file.uploads.len == 0 || files->upload.size > 0 ||
-	       api_fail(b->call, 400, "upload_id",
+	return r->file.uploads.len == 0 || files->upload.size > 0 ||
+	       api_fail(r->call, 400, "upload_id",
 			"the job file has `upload`; send the files to /v1/uploads, and give "
 			"`upload_id`");
-}
-
-/* They follow those of the job file. */
-static bool read_inputs(struct builder *b, const json_t *input, struct job_inputs *inputs)
-{
-	const json_t *values = json_object_get(input, "inputs");
-
-	b->file.inputs.limit = INPUTS_TEXT_MAX;
-	for (size_t i = 0; i < json_array_size(values); i++) {
-		const char *error = job_inputs_add(
-			&b->file.inputs, bytes_str(json_string_value(json_array_get(values, i))));
-
-		if (error)
-			return api_fail(b->call, 400, "inputs", "`inputs`: %s", error);
-	}
-	inputs->text = buffer_bytes(&b->file.inputs);
-	return true;
 }
 
 bool job_request_check_variables(struct api_call *call, const struct job_spec *spec,
@@ -535,38 +521,38 @@ bool job_request_check_variables(struct api_call *call, const struct job_spec *s
 	return is_accepted;
 }
 
-static bool read_job(struct builder *b, const json_t *input)
+static bool read_job(struct request_reader *r, const json_t *input)
 {
-	struct job_spec *spec = &b->file.submit.spec;
+	struct job_spec *spec = &r->file.submit.spec;
 
-	if (!(value_has(input, "file") ? read_file(b, input) : read_spec(b, input, spec)) ||
-	    !read_secrets(b, json_object_get(input, "secrets"), spec) ||
-	    !read_dependencies(b, input, spec) || !read_lines(b, input, spec) ||
-	    !read_files(b, input, &spec->exec_options.files) ||
-	    !read_inputs(b, input, &spec->exec_options.files.inputs))
+	if (!(value_has(input, "file") ? read_file(r, input) : read_spec(r, input, spec)) ||
+	    !read_secrets(r, json_object_get(input, "secrets")) || !check_dependencies(r, input) ||
+	    !read_lists(r, input) || !read_uploads(r, &spec->exec_options.files))
 		return false;
-	if (b->too_large)
-		return fail_too_large(b);
+	if (r->too_large || job_builder_finish(&r->builder) != OK)
+		return fail_too_large(r);
+	if (!read_lines(r, input, spec))
+		return false;
 	value_copy(input, "session", spec->terminal, sizeof(spec->terminal));
 	if (value_has(input, "session") && id_parse(spec->terminal, &(struct id){0}) != OK)
-		return api_fail(b->call, 400, "session", "`session` must be a UUID");
+		return api_fail(r->call, 400, "session", "`session` must be a UUID");
 	const char *error = job_spec_validate(spec);
 
 	if (error)
-		return api_fail(b->call, 400, NULL, "%s", error);
-	return job_request_check_variables(b->call, spec, value_has(input, "file") ? "file" : "env",
-					   b->extras->warnings);
+		return api_fail(r->call, 400, NULL, "%s", error);
+	return job_request_check_variables(r->call, spec, value_has(input, "file") ? "file" : "env",
+					   r->extras->warnings);
 }
 
-static bool encode_job(struct builder *b, const char *key, bool is_generated)
+static bool encode_job(struct request_reader *r, const char *key, bool is_generated)
 {
-	struct submit_request *request = &b->file.submit;
+	struct submit_request *request = &r->file.submit;
 
 	if (!is_generated || !request->key[0])
 		snprintf(request->key, sizeof(request->key), "%s", key);
-	if (submit_request_encode(request, api_arguments(b->call)) != OK ||
-	    b->call->arguments.len > JOB_SIZE_MAX)
-		return fail_too_large(b);
+	if (submit_request_encode(request, api_arguments(r->call)) != OK ||
+	    r->call->arguments.len > JOB_SIZE_MAX)
+		return fail_too_large(r);
 	return true;
 }
 
@@ -580,21 +566,17 @@ void job_extras_fini(struct job_extras *extras)
 bool job_request_build(struct api_call *call, const char *key, bool is_generated,
 		       struct job_extras *extras)
 {
-	struct builder b = {.call = call, .extras = extras};
+	struct request_reader r = {.call = call, .extras = extras};
 
 	extras->warnings = json_array();
-	buffer_init(&b.steps, JOB_SIZE_MAX);
-	buffer_init(&b.parts, JOB_SIZE_MAX);
-	const uint8_t *storage = buffer_reserve(&b.parts, b.parts.limit);
+	buffer_init(&r.parameters, JOB_SIZE_MAX);
+	job_builder_init(&r.builder, &r.file.submit.spec);
+	bool valid = read_job(&r, call->input) && encode_job(&r, key, is_generated);
 
-	must(storage);
-	bool valid = read_job(&b, call->input) && encode_job(&b, key, is_generated);
-
-	job_file_fini(&b.file);
+	job_file_fini(&r.file);
 	api_release_input(call);
-	buffer_fini(&b.parts);
-	buffer_fini(&b.steps);
-	buffer_fini(&b.indexes);
-	buffer_fini(&b.file_text);
+	job_builder_fini(&r.builder);
+	buffer_fini(&r.parameters);
+	buffer_fini(&r.file_text);
 	return valid;
 }
