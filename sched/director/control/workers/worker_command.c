@@ -15,15 +15,6 @@
 #include "sched/proto/end_reason.h"
 #include "sched/proto/slurm_job.h"
 
-/* Each attempt has other ports, in case a program on the worker has taken the last ones. An older
- * director, which may send some of the tasks, does not know that. */
-static uint32_t port_offset(const struct director *d, const struct job *job)
-{
-	const uint32_t stride = 1237; /* far from the ports of the following jobs */
-
-	return schema_upgrade_reached(d, SCHEMA_COMBINATIONS) ? stride * (job->attempt - 1) : 0;
-}
-
 /* Without a digest, the attempt only resolves the tag (control/jobs/image_pin.h). */
 static void complete_image(const struct director *d, const struct job *job,
 			   struct assignment *assignment)
@@ -67,7 +58,7 @@ static void build_assignment(struct director *d, const struct worker_entry *work
 	    slurm_invocation_parse(step.command).role != SLURM_ROLE_NONE)
 		launch_add(&variables, SLURM_TIMEOUT_VARIABLE "=%" PRIu64,
 			   job->spec.timeout_ms / 1000);
-	task_environment_add(nodes, job, number + port_offset(d, job), &variables);
+	task_environment_add(nodes, job, task_port_seed(d, job, job->attempt), &variables);
 	*assignment = (struct assignment){
 		.fence = d->fence,
 		.serial = worker->attach_serial,
