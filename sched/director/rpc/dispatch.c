@@ -118,8 +118,8 @@ static void refuse_below_level(struct director *d, const struct rpc_method_info 
 	char reason[REASON_TEXT_MAX];
 
 	snprintf(reason, sizeof(reason),
-		 "this request needs every node to run %s or later; `witan director -o wide` "
-		 "shows which to upgrade",
+		 "this request needs every node to run %s or later; `witan members -o wide` "
+		 "has their versions",
 		 schema_version_release(method->level));
 	if (method->level_code != EXIT_OK)
 		reply_refuse(d, reply, method->level_code, reason);
