@@ -15,10 +15,8 @@
 static const struct {
 	uint32_t shortest_ms, longest_ms;
 } paces[] = {
-	[RETRY_REQUEST] = {100, 200},
-	[RETRY_IMMINENT] = {4, 100},
-	[RETRY_LOCAL] = {4, 20},
-	[RETRY_COSTLY] = {200, 5000},
+	[RETRY_REQUEST] = {50, 100},  [RETRY_IMMINENT] = {4, 100},   [RETRY_LOCAL] = {4, 20},
+	[RETRY_PROGRESS] = {50, 250}, [RETRY_OUTSIDE] = {200, 1000}, [RETRY_COSTLY] = {200, 5000},
 };
 
 struct retry retry_forever(enum retry_pace pace)

@@ -19,7 +19,9 @@ enum retry_pace {
 	RETRY_REQUEST,  /* asks the cluster, which may be busy or changing its director */
 	RETRY_IMMINENT, /* asks the cluster for something that is about to start */
 	RETRY_LOCAL,    /* looks only at this machine, or at the processes of the same job */
-	RETRY_COSTLY,   /* repeats a transfer or an enrolment, or calls an outside service */
+	RETRY_PROGRESS, /* follows something slow, or makes a connection for each try */
+	RETRY_OUTSIDE,  /* searches the network or asks an outside service, while a user waits */
+	RETRY_COSTLY,   /* repeats a transfer, or a try that many unattended machines make */
 };
 
 /* All zero is the same as retry_forever(RETRY_REQUEST). */

@@ -151,7 +151,7 @@ int client_connect(struct client *c, const struct config *config)
 
 bool client_reconnect(struct client *c, int timeout_ms)
 {
-	struct retry retry = retry_within(c->remote ? RETRY_REQUEST : RETRY_LOCAL, timeout_ms);
+	struct retry retry = retry_within(c->remote ? RETRY_PROGRESS : RETRY_LOCAL, timeout_ms);
 
 	retry.interrupted = c->interrupted;
 	/* Do not spin on a server that claims to be ready but drops every request. */

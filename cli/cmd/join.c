@@ -211,7 +211,7 @@ static bool search_once(struct join *join)
 
 static int find_contact(struct join *join)
 {
-	struct retry retry = retry_within(RETRY_COSTLY, join->wait_ms);
+	struct retry retry = retry_within(RETRY_OUTSIDE, join->wait_ms);
 	char reported[LOG_LINE_MAX] = "";
 
 	join->search = (struct contact_search){.config = join->config, .invite = &join->invite};
@@ -360,7 +360,7 @@ static int choose_role(struct join *join)
 /* Waits out an election. */
 static int request_credentials(struct join *join, struct credentials *out)
 {
-	struct retry retry = retry_within(RETRY_COSTLY, ELECTION_TIMEOUT_MS);
+	struct retry retry = retry_within(RETRY_PROGRESS, ELECTION_TIMEOUT_MS);
 	struct identity identity;
 	int code = install_create_identity(&join->install, &identity);
 

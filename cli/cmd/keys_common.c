@@ -107,7 +107,7 @@ static int wait_for_nodes(struct command_context *ctx, const struct keys_request
 			  int64_t timeout_ms)
 {
 	struct progress progress = {.phase_since_ms = monotonic_ms()};
-	struct retry retry = retry_within(RETRY_REQUEST, timeout_ms);
+	struct retry retry = retry_within(RETRY_PROGRESS, timeout_ms);
 
 	do {
 		struct bytes encoded;

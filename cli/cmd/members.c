@@ -64,7 +64,7 @@ static int await_members(struct command_context *ctx, const struct pages *reques
 {
 	struct client *c = ctx->client;
 	struct membership_status known = {0};
-	struct retry retry = {.pace = RETRY_REQUEST, .deadline_ms = deadline_ms};
+	struct retry retry = {.pace = RETRY_PROGRESS, .deadline_ms = deadline_ms};
 	struct retry denial = {0};
 	struct bytes listing;
 

@@ -102,7 +102,7 @@ static struct id read_id(const struct table *table, uint32_t row, enum reboot_co
  * machine. The table borrows from a buffer that lasts until the next call. */
 static int read_reboots(struct client *c, bool is_patient, struct table *out)
 {
-	struct retry retry = retry_forever(RETRY_REQUEST);
+	struct retry retry = retry_forever(RETRY_PROGRESS);
 
 	for (;;) {
 		struct bytes listing;
@@ -194,7 +194,7 @@ static int follow(struct command_context *ctx, struct id request)
 	const bool waits = option_is_set(ctx->line, "--wait");
 	const bool prints = output_format_is_table(ctx->format);
 	struct follower f = {0};
-	struct retry retry = retry_forever(RETRY_REQUEST);
+	struct retry retry = retry_forever(RETRY_PROGRESS);
 	int code;
 
 	for (;;) {

@@ -1,5 +1,4 @@
 /* `witan store backup`: downloads a backup from the director, which encrypts it. */
-#include "cli/base/retry.h"
 #include "cli/cmd/store_commands.h"
 
 #include <errno.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/base/prompt.h"
+#include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/store_copy/backup_files.h"
 #include "core/base/must.h"

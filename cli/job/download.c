@@ -206,7 +206,7 @@ static int deliver(struct downloader *d, const struct results_reader *reader, st
 	if (!write_stream(d, entries))
 		return client_fail(d->c, EXIT_ERROR, "");
 	results_reader_scan(reader, entries, d->losses);
-	d->retry = retry_forever(RETRY_REQUEST);
+	d->retry = retry_forever(RETRY_PROGRESS);
 	d->meter.total = d->is_single ? reader->end : 0;
 	if (!d->series) /* the status line shows the elements */
 		transfer_meter_add(&d->meter, entries.len);
@@ -350,7 +350,7 @@ static int copy_archive(struct downloader *d, struct results_reader *reader)
 			report_failure(d, reader, code);
 		return EXIT_OK;
 	}
-	d->retry = retry_forever(RETRY_REQUEST);
+	d->retry = retry_forever(RETRY_PROGRESS);
 	int code = read_archive(d, reader);
 	const bool gives_up = d->c->fd >= 0 && results_reader_gives_up(reader);
 

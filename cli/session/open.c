@@ -112,7 +112,7 @@ int session_await_job(struct client *c, struct id job, struct session_address *a
 
 		/* Without a director there is no time limit, because the job waits for one too. */
 		if (code == EXIT_OK || code == EXIT_NO_DIRECTOR)
-			outage = retry_within(RETRY_REQUEST, OPEN_TIMEOUT_MS);
+			outage.deadline_ms = monotonic_ms() + OPEN_TIMEOUT_MS;
 		if (client_is_retryable(code) && retry_wait(&outage))
 			continue;
 		*ended = code == EXIT_OK && job_state_is_ended(status.state);

@@ -77,7 +77,7 @@ static int create_table(struct database_client *client, const struct config *con
 
 int dynamodb_table_ensure(struct database_client *client, const struct config *config)
 {
-	struct retry retry = retry_within(RETRY_COSTLY, CREATE_TIMEOUT_MS);
+	struct retry retry = retry_within(RETRY_OUTSIDE, CREATE_TIMEOUT_MS);
 	struct dynamodb_table table = dynamodb_table_describe(client, config);
 
 	if (table.result.status == DATABASE_NO_TABLE) {

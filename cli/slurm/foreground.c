@@ -81,7 +81,7 @@ enum attach_end slurm_run_in_job(const char *job, const struct words *command,
 static bool is_requeued(struct attempt attempt)
 {
 	struct job_status status = {.state = JOB_EXECUTING, .attempt = attempt.number};
-	struct retry retry = retry_within(RETRY_REQUEST, DISCONNECT_TIMEOUT_MS);
+	struct retry retry = retry_within(RETRY_PROGRESS, DISCONNECT_TIMEOUT_MS);
 	const volatile sig_atomic_t *interrupted = prompt_catch_interrupts();
 
 	while (job_state_is_assigned(status.state) && status.attempt == attempt.number &&

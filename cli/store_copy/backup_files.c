@@ -58,7 +58,7 @@ static int write_record(struct appender *a, struct bytes plain)
 static int read_chunk(const struct appender *a, struct blob_request *request, struct bytes *out)
 {
 	struct retry retry = retry_within(
-		RETRY_REQUEST, PATIENCE_MS + (int64_t)(request->id.size / PATIENCE_BYTES_PER_MS));
+		RETRY_PROGRESS, PATIENCE_MS + (int64_t)(request->id.size / PATIENCE_BYTES_PER_MS));
 	struct client *c = a->client;
 
 	for (bool may_be_missing = true;; (void)retry_wait(&retry)) {

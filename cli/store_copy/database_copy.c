@@ -153,7 +153,7 @@ static int check_idle(struct store_copy *copy)
 	if (id_is_none(c->head.leader))
 		quiet_ms = QUIET_VACANT_MS;
 	store_copy_report("checking that no scheduler writes to %s", copy->name);
-	struct retry quiet = retry_pausing_for(RETRY_REQUEST, quiet_ms);
+	struct retry quiet = retry_pausing_for(RETRY_PROGRESS, quiet_ms);
 
 	while (code == EXIT_OK && retry_wait(&quiet))
 		code = expect_head(c, buffer_bytes(&c->head_record));

@@ -21,15 +21,15 @@ static void zero_timeout_allows_no_retry(void **state)
 static void pauses_between_attempts_until_the_deadline(void **state)
 {
 	const int64_t start_ms = monotonic_ms();
-	struct retry retry = retry_within(RETRY_REQUEST, 120);
+	struct retry retry = retry_within(RETRY_REQUEST, 60);
 	int retries = 0;
 
 	(void)state;
 	while (retry_wait(&retry))
 		retries++;
 	assert_true(retries <= 3);
-	assert_true(retry.paused_ms <= 120);
-	assert_true(monotonic_ms() - start_ms >= 120);
+	assert_true(retry.paused_ms <= 60);
+	assert_true(monotonic_ms() - start_ms >= 60);
 }
 
 static void pauses_grow_up_to_the_longest_of_the_pace(void **state)
@@ -44,6 +44,24 @@ static void pauses_grow_up_to_the_longest_of_the_pace(void **state)
 		assert_true(retry_wait(&retry));
 		assert_int_equal(retry.step_ms, steps_ms[i]);
 		assert_in_range(retry.paused_ms - before_ms, steps_ms[i] / 2, steps_ms[i]);
+	}
+}
+
+/* A command notices a new director, or a cluster to join, at most this much too late. */
+static void a_long_wait_keeps_its_pauses_short(void **state)
+{
+	static const struct {
+		enum retry_pace pace;
+		uint32_t longest_ms;
+	} limits[] = {{RETRY_REQUEST, 100}, {RETRY_PROGRESS, 250}, {RETRY_OUTSIDE, 1000}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(limits) / sizeof(*limits); i++) {
+		struct retry retry = retry_forever(limits[i].pace);
+
+		retry.step_ms = limits[i].longest_ms;
+		assert_true(retry_wait(&retry));
+		assert_int_equal(retry.step_ms, limits[i].longest_ms);
 	}
 }
 
@@ -106,6 +124,7 @@ int main(void)
 		cmocka_unit_test(zero_timeout_allows_no_retry),
 		cmocka_unit_test(pauses_between_attempts_until_the_deadline),
 		cmocka_unit_test(pauses_grow_up_to_the_longest_of_the_pace),
+		cmocka_unit_test(a_long_wait_keeps_its_pauses_short),
 		cmocka_unit_test(slow_tries_do_not_use_up_a_limit_on_pauses),
 		cmocka_unit_test(the_first_deadline_stays),
 		cmocka_unit_test(an_interrupt_ends_the_wait),
