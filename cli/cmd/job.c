@@ -338,7 +338,7 @@ static const struct command_option set_options[] = {
 	{.name = "--priority", .value = "N", .help = "From 0 to 100; higher runs first"},
 	{.name = "--timeout", .value = "DURATION", .help = "For each attempt, from its start"},
 	{.name = "--all-elements",
-	 .help = "For an array, also change the elements that have started"},
+	 .help = "For an array, also the elements that have started or been changed"},
 	{0},
 };
 
@@ -350,7 +350,8 @@ static int set_started_elements(struct command_context *ctx, struct job_set_requ
 						     &(struct job_list_request){.all = true}),
 			      .query.states = job_action_default_states(JOB_ACTION_STOP) |
 					      1u << JOB_STOPPING | 1u << JOB_STOPPED |
-					      1u << JOB_FAILING | 1u << JOB_ABORTING};
+					      1u << JOB_FAILING | 1u << JOB_ABORTING |
+					      1u << JOB_FAILED | 1u << JOB_ABORTED};
 
 	snprintf(pages.query.array, sizeof(pages.query.array), "%s", change.prefix);
 	change.all_elements = false;

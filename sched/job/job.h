@@ -123,8 +123,8 @@ struct job {
 	struct id array_id;             /* parent of an array element, otherwise id_none */
 	uint32_t array_index;
 	/* Of an element; see sched/director/control/jobs/elements.h. They need SCHEMA_ELEMENTS. */
-	bool awaits_turn;      /* it is pending or stopped, and only its array can start it */
-	bool has_own_settings; /* its priority and timeout no longer follow its array's */
+	bool awaits_turn; /* it is pending or stopped, and only its array can start it */
+	bool has_own_priority, has_own_timeout; /* that value no longer follows its array's */
 };
 
 /* An array never runs itself; its elements do. See sched/job/array.h. */

@@ -135,7 +135,8 @@ enum element_wait element_wait_of(const struct job *job)
 		return ELEMENT_NOT_WAITING;
 	if (job->state == JOB_STOPPED || job->spec.dependencies.len > 0)
 		return ELEMENT_BLOCKED;
-	if (job->attempt == 0 && (job->has_own_settings || job->step_results.len > 0))
+	if (job->attempt == 0 &&
+	    (job->has_own_priority || job->has_own_timeout || job->step_results.len > 0))
 		return ELEMENT_CHANGED;
 	return ELEMENT_READY;
 }

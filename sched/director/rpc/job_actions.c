@@ -260,11 +260,11 @@ static void retry_element(struct director *d, struct job_view *view)
 	job->attempt = old.attempt;
 	job->history = old.history;
 	job->usage = old.usage;
-	job->has_own_settings = old.has_own_settings;
-	if (old.has_own_settings) {
-		job->spec.priority = old.spec.priority;
-		job->spec.timeout_ms = old.spec.timeout_ms;
-	}
+	job->has_own_priority = old.has_own_priority;
+	job->has_own_timeout = old.has_own_timeout;
+	job->spec.priority = old.spec.priority;
+	job->spec.timeout_ms = old.spec.timeout_ms;
+	elements_inherit_settings(job, &array);
 }
 
 /* The attempt is already being terminated. The action decides only what follows it. */
@@ -485,10 +485,8 @@ static void follow_array(struct director *d, struct job_view *view)
 	if (!elements_awaits_array(d, view->entry) || !schema_upgrade_reached(d, SCHEMA_ELEMENTS))
 		return;
 	must_ok(txn_read_job(d, job_index_parent_array(&d->jobs, view->entry)->entry, &array));
-	if (view->entry->ended || (job->attempt == 0 && !job->has_own_settings)) {
-		job->spec.priority = array.spec.priority;
-		job->spec.timeout_ms = array.spec.timeout_ms;
-	}
+	if (view->entry->ended || job->attempt == 0)
+		elements_inherit_settings(job, &array);
 	if (view->entry->ended)
 		retry_element(d, view);
 }

@@ -11,6 +11,7 @@
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/job_change.h"
+#include "sched/job/codec.h"
 #include "sched/job/launch.h"
 #include "sched/proto/slurm_job.h"
 
@@ -152,6 +153,20 @@ static bool refuse_set(struct director *d, const struct job_entry *entry, const 
 	return reason != NULL;
 }
 
+/* An element that is given its array's value follows the array again. */
+static void mark_own_settings(const struct director *d, const struct job_set_request *args,
+			      struct job *element)
+{
+	struct job array;
+
+	if (!job_record_read(d->map, element->array_id, &array))
+		return;
+	if (args->has_priority)
+		element->has_own_priority = args->priority != array.spec.priority;
+	if (args->timeout_ms > 0)
+		element->has_own_timeout = args->timeout_ms != array.spec.timeout_ms;
+}
+
 static struct pending_batch *stage_set(struct director *d, const struct job_entry *entry,
 				       const struct job *job, const struct job_set_request *args,
 				       const struct reply_target *reply)
@@ -159,8 +174,8 @@ static struct pending_batch *stage_set(struct director *d, const struct job_entr
 	struct job changed = changed_job(job, args);
 	char text[REASON_TEXT_MAX];
 
-	changed.has_own_settings =
-		job_is_element(job) && schema_upgrade_reached(d, SCHEMA_ELEMENTS);
+	if (job_is_element(job) && schema_upgrade_reached(d, SCHEMA_ELEMENTS))
+		mark_own_settings(d, args, &changed);
 	struct pending_batch *batch = job_change_stage(d, entry, &changed);
 
 	job_change_audit(d, batch, job, "set", reply);

@@ -98,8 +98,8 @@ static struct pending_batch *start_recorded(struct director *d, struct array_sta
 	if (job.attempt == 0 && job.awaits_turn) {
 		/* The array may have got its inputs or its image's digest since. */
 		elements_derive(d, elements, array, job.array_index, &derived);
-		if (job.has_own_settings)
-			copy_settings(&derived.job.spec, &job.spec);
+		elements_inherit_settings(&job, array);
+		copy_settings(&derived.job.spec, &job.spec);
 		job.spec = derived.job.spec;
 	}
 	if (job.awaits_turn) {
@@ -107,7 +107,7 @@ static struct pending_batch *start_recorded(struct director *d, struct array_sta
 	} else {
 		steps_replace_upload(d, &job, &array->spec.exec_options.files.upload);
 		steps_retry_job(d, &job);
-		copy_settings(&job.spec, &array->spec);
+		elements_inherit_settings(&job, array);
 	}
 	job_layouts_apply(&job, job_spec_task_count(&array->spec), &command);
 	/* The place was planned with the array's settings. */

@@ -147,6 +147,14 @@ void elements_derive(const struct director *d, const struct array_state *element
 	view->entry = &view->stand_in;
 }
 
+void elements_inherit_settings(struct job *element, const struct job *array)
+{
+	if (!element->has_own_priority)
+		element->spec.priority = array->spec.priority;
+	if (!element->has_own_timeout)
+		element->spec.timeout_ms = array->spec.timeout_ms;
+}
+
 struct job_entry *elements_add_entry(struct director *d, struct job *job)
 {
 	job->submitted_us = txn_stamp(d);
@@ -274,10 +282,8 @@ void job_view_present(const struct director *d, struct job_view *view)
 
 	if (!is_retried && !job->awaits_turn)
 		return;
-	if (is_retried || (job->attempt == 0 && !job->has_own_settings)) {
-		job->spec.priority = array.spec.priority;
-		job->spec.timeout_ms = array.spec.timeout_ms;
-	}
+	if (is_retried || job->attempt == 0)
+		elements_inherit_settings(job, &array);
 	if (is_retried) {
 		job_retry(job);
 		job->real_end_us = 0;

@@ -52,6 +52,8 @@ void job_view_present(const struct director *d, struct job_view *view);
 /* The element as it would be if nothing distinguished it, whether or not it has a record. */
 void elements_derive(const struct director *d, const struct array_state *elements,
 		     const struct job *array, uint32_t index, struct job_view *view);
+/* Give the element its array's priority and timeout, except where it has its own. */
+void elements_inherit_settings(struct job *element, const struct job *array);
 /* Add the entry for a derived element, which the caller must then stage. Stamps `job`. */
 struct job_entry *elements_add_entry(struct director *d, struct job *job);
 /* NULL unless `id` is that of an element which has not been pruned. Visits every array. */

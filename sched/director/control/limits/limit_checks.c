@@ -7,6 +7,7 @@
 #include "core/base/minmax.h"
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/elements.h"
 
 static const char *refuse(const struct director *d, const struct owner *owner,
 			  const struct limit_excess *excess, const char *what,
@@ -158,12 +159,37 @@ const char *limit_checks_change(const struct director *d, const struct job *job,
 	return NULL;
 }
 
+/* A retry of an array keeps the priorities and timeouts that its failed elements were given. */
+static const char *check_failed_elements(const struct director *d, const struct job_entry *entry,
+					 const struct job *array, const struct principal *caller,
+					 char text[RPC_ERROR_MAX])
+{
+	const struct array_state *elements = job_index_as_array(&d->jobs, entry);
+	const struct job_entry *failed;
+	char reason[REASON_TEXT_MAX];
+	struct job element;
+
+	TAILQ_FOREACH (failed, &elements->ended[ELEMENT_FAILED].entries, link) {
+		if (failed->state == JOB_CANCELLED || txn_read_job(d, failed, &element) != OK)
+			continue;
+		elements_inherit_settings(&element, array);
+		if (limit_checks_change(d, array, &element.spec, caller, reason)) {
+			snprintf(text, RPC_ERROR_MAX, "element %" PRIu32 ": %s",
+				 element.array_index, reason);
+			return text;
+		}
+	}
+	return NULL;
+}
+
 uint8_t limit_checks_retry(const struct director *d, const struct job_entry *entry, struct job *job,
 			   const struct principal *caller, char text[RPC_ERROR_MAX])
 {
 	const struct owner owner = OWNER_OF(d->map, job);
 
 	if (check_spec(d, owner, &job->spec, authorize_job_extension(caller) == NULL, text))
+		return EXIT_DENIED;
+	if (job_is_array(job) && check_failed_elements(d, entry, job, caller, text))
 		return EXIT_DENIED;
 	if (entry->ended && !job_is_element(job) && check_queued(d, owner, text))
 		return EXIT_DENIED;

@@ -258,7 +258,7 @@ static void act_on_array(struct model *m, struct array *array)
 	array->has_ended = !has_failed;
 	for (struct element *element = array->elements; element < array->elements + SIZE; element++)
 		if (element->phase == FAILED)
-			*element = (struct element){.phase = WAITS};
+			*element = (struct element){.phase = WAITS, .priority = element->priority};
 }
 
 static void add_dependent(struct model *m, struct array *array, uint32_t i)
@@ -607,6 +607,7 @@ static void changed_elements_stay_in_order_of_priority(void **state)
 {
 	struct world *w = empty_world(state);
 	const struct job_spec spec = {.array = {0, 39, 1, 0, {0}},
+				      .priority = 1, /* which no element is given */
 				      .not_before_us = w->wall_us + DAY_US};
 	const struct id array = submit_spec(w, spec, NULL, 0);
 	struct rng rng;
