@@ -79,7 +79,7 @@ static int call_worker_admin(struct client *c, const struct worker_admin_request
 static int wait_until_drained(struct client *c, struct worker_admin_request *request,
 			      struct worker_admin_response *worker)
 {
-	struct retry retry = retry_forever(RETRY_REQUEST);
+	struct retry retry = retry_forever(RETRY_PROGRESS);
 
 	request->action = WORKER_ACTION_QUERY;
 	while (worker->draining && worker->job_count > 0 && retry_wait(&retry)) {
