@@ -203,6 +203,14 @@ void blob_table_trim(struct blob_table *table, struct outbox *outbox)
 	evict(table, 0, outbox);
 }
 
+/* The store is on the same disk, and a large quota was set to leave it room. */
+static uint64_t shares_limit(const struct blob_table *table)
+{
+	const uint64_t limit = SHARES_QUOTA_FACTOR * table->quota;
+
+	return table->disk_size > 0 ? min_u64(limit, table->disk_size / 2) : limit;
+}
+
 static bool fits_share(const struct blob_table *table, uint32_t uid, uint64_t bytes)
 {
 	const struct owner_bytes *owner = find_owner(table, uid);
@@ -210,7 +218,7 @@ static bool fits_share(const struct blob_table *table, uint32_t uid, uint64_t by
 	const uint64_t own_bytes = owner ? owner->bytes : 0;
 
 	return !table->is_cache && own_bytes + bytes <= table->quota / owner_count &&
-	       fits(table, SHARES_QUOTA_FACTOR * table->quota, bytes, 1);
+	       fits(table, shares_limit(table), bytes, 1);
 }
 
 bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,

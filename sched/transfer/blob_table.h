@@ -44,6 +44,7 @@ struct blob_table {
 	struct owner_bytes *owners;
 	uint32_t owner_count, owner_capacity;
 	uint64_t quota;
+	uint64_t disk_size;        /* of the file system; 0 if unknown */
 	uint64_t disk_limit;       /* the most that the disk has room for; UINT64_MAX if unknown */
 	uint64_t disk_serial;      /* counts the values of `disk_limit`, from 1 */
 	uint64_t bytes;            /* stored and reserved */

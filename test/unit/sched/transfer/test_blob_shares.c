@@ -96,6 +96,23 @@ static void shares_end_at_twice_the_quota(void **state)
 	assert_in_range(table.bytes, QUOTA * 3 / 2, 2 * QUOTA);
 }
 
+static void shares_end_at_half_of_the_disk(void **state)
+{
+	(void)state;
+	table.disk_size = 2 * QUOTA + 20;
+	store_needed(ALICE, QUOTA);
+	assert_true(reserve(BOB, 10));
+	assert_false(reserve(BOB, 1));
+}
+
+static void quota_may_exceed_half_of_the_disk(void **state)
+{
+	(void)state;
+	table.disk_size = QUOTA + 1;
+	assert_true(reserve(ALICE, QUOTA));
+	assert_false(reserve(BOB, 1));
+}
+
 static void cache_never_exceeds_the_quota(void **state)
 {
 	(void)state;
@@ -113,6 +130,8 @@ int main(void)
 		TEST(others_get_an_equal_share_of_a_full_quota),
 		TEST(owner_without_files_has_no_share),
 		TEST(shares_end_at_twice_the_quota),
+		TEST(shares_end_at_half_of_the_disk),
+		TEST(quota_may_exceed_half_of_the_disk),
 		TEST(cache_never_exceeds_the_quota),
 	};
 
