@@ -26,6 +26,7 @@ struct awaited_job {
 	/* An element has no record until it starts. Requests for it then alternate with short waits
 	 * for its array. */
 	bool polls_array, array_ended;
+	bool copy_is_pending, copy_has_failed; /* see struct job_status */
 };
 
 static enum err encode_request(void *context, uint32_t item, struct buffer *arguments)
@@ -54,6 +55,13 @@ static int report_result(const struct job_status *status)
 		    code_says_all ? "" : job_status_failure(status).s);
 }
 
+static void note_copy(struct awaited_job *job, const struct job_status *status)
+{
+	job->request.cursor = status->cursor;
+	job->copy_is_pending = status->copy_is_pending;
+	job->copy_has_failed = status->copy_has_failed;
+}
+
 static bool handle_status(void *context, uint32_t item, const struct rpc_response *response)
 {
 	struct awaited_job *job = (struct awaited_job *)context + item;
@@ -80,19 +88,67 @@ static bool handle_status(void *context, uint32_t item, const struct rpc_respons
 		return false;
 	}
 	id_format(status.job, job->request.prefix); /* a prefix can become ambiguous */
-	if (!job_state_is_ended(status.state) || status.copy_is_pending)
+	if (!job_state_is_ended(status.state))
 		return false;
-	if (status.copy_has_failed && job_status_succeeded(&status))
-		fail(EXIT_OK,
-		     "warning: the results of job %.8s are not replicated; `witan job show %.8s` "
-		     "says why",
-		     id_text(status.job).s, id_text(status.job).s);
+	note_copy(job, &status);
 	job->state = status.state;
 	job->code = report_result(&status);
 	job->failure = job_status_failure(&status);
 	if (status.is_array && status.state == JOB_FAILED)
 		job->failed_array = status.job;
 	return true;
+}
+
+static enum err encode_copy_request(void *context, uint32_t item, struct buffer *arguments)
+{
+	struct awaited_job *const *jobs = context;
+
+	return job_wait_request_encode(&jobs[item]->request, arguments);
+}
+
+/* If the job is gone or runs again, its copy stays pending. */
+static bool handle_copy_status(void *context, uint32_t item, const struct rpc_response *response)
+{
+	struct awaited_job *const *jobs = context;
+	struct job_status status;
+
+	if (response->code != EXIT_OK || job_status_decode(response->body, &status) != OK ||
+	    !job_state_is_ended(status.state))
+		return true;
+	note_copy(jobs[item], &status);
+	return !status.copy_is_pending;
+}
+
+/* The jobs have ended, and their outcome is the exit code. A copy that is missing is only a warning,
+ * so this fails only if it is interrupted. */
+static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t count,
+			   int64_t deadline_ms)
+{
+	struct awaited_job **pending = must_calloc(count, sizeof(struct awaited_job *));
+	struct pipeline pipeline = {.method = RPC_JOB_WAIT,
+				    .deadline_ms = deadline_ms,
+				    .context = pending,
+				    .encode = encode_copy_request,
+				    .handle = handle_copy_status};
+
+	for (uint32_t i = 0; i < count; i++)
+		if (jobs[i].copy_is_pending)
+			pending[pipeline.item_count++] = &jobs[i];
+	const int code = pipeline_run(&pipeline, c);
+
+	free(pending);
+	return code == EXIT_INTERRUPTED ? code : EXIT_OK;
+}
+
+/* A job that failed may have saved nothing to copy. */
+static void warn_of_missing_copies(const struct awaited_job *jobs, uint32_t count)
+{
+	for (const struct awaited_job *job = jobs; job < jobs + count; job++)
+		if (job->copy_is_pending || (job->copy_has_failed && job->code == EXIT_OK))
+			fail(EXIT_OK,
+			     "warning: the results of job %.8s are not replicated; `witan job show "
+			     "%.8s` says why",
+			     job->request.prefix, job->request.prefix);
 }
 
 static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
@@ -152,6 +208,9 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 	int code = pipeline_run(&pipeline, c);
 
 	live_progress_close(progress);
+	if (code == EXIT_OK)
+		code = wait_for_copies(c, awaited, count, pipeline.deadline_ms);
+	warn_of_missing_copies(awaited, count);
 	if (code == EXIT_OK && summarize_arrays)
 		report_failed_arrays(c, awaited, count);
 	if (code != EXIT_OK)

@@ -96,7 +96,7 @@ struct job_wait_request {
 	 * With 0 it also responds at once, but finds no array element that lacks a record. */
 	uint64_t cursor;
 	uint32_t wait_ms;
-	/* Also wait for the copy that `replicate` asks for. Repeat it while `copy_is_pending`. */
+	/* Report on the copy that `replicate` asks for. While it is pending, repeat with the new cursor. */
 	bool awaits_copy;
 };
 

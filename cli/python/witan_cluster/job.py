@@ -55,21 +55,22 @@ class Job:
         return dict(self._transport.get(f"{self._path}/wait", timeout_ms=round(timeout_s * 1000)))
 
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
-        """Return the job's state once it has ended, and `replicate` has copied its results.
+        """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError.
 
-        Raises TimeoutError, and with `check`, JobError.
+        Within `timeout`, it also waits until the copy for `replicate` is made or has failed.
         """
         deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         while True:
             poll_s = max(0.0, min(POLL_S, deadline - time.monotonic()))
             status = self._poll(poll_s)
             replicating = status.get("replicating", False)  # an older scheduler does not say
-            if status["ended"] and not replicating:
+            is_late = time.monotonic() >= deadline
+            if status["ended"] and (is_late or not replicating):
                 if check and not status["succeeded"]:
                     raise JobError(describe_failure(status), status)
                 return status
-            if time.monotonic() >= deadline:
-                raise TimeoutError(f"job {self.id} is still {'being replicated' if replicating else status['state']}")
+            if is_late:
+                raise TimeoutError(f"job {self.id} is still {status['state']}")
 
     def cancel(self) -> None:
         """Cancel the job, unless it has ended."""

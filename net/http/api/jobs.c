@@ -202,6 +202,8 @@ static void on_status(struct api_call *call, struct bytes body)
 		api_respond(call, source);
 	} else {
 		id_format(status.job, waiter->request.prefix); /* a prefix can become ambiguous */
+		waiter->request.cursor =
+			status.copy_is_pending ? status.cursor : JOB_CURSOR_UNTIL_ENDED;
 		poll_job(call->x);
 	}
 }
@@ -248,7 +250,7 @@ static API_SCHEMA(wait_schema, NULL, NULL,
 
 const struct api_operation api_job_wait = {
 	.id = "waitForJob",
-	.summary = "Wait until a job has ended, and `replicate` has copied its results",
+	.summary = "Wait until a job has ended, and the copy for `replicate` is not pending",
 	.handler = wait_for_job,
 	.rpc = RPC_JOB_WAIT,
 	.query = &wait_schema,

@@ -157,6 +157,14 @@ static bool is_hidden(const struct director *d, const struct job_view *view, uin
 	       job_index_parent_array(&d->jobs, view->entry)->entry->ended;
 }
 
+static uint64_t longest_wait_ms(const struct director *d, const struct job_view *view,
+				const struct job_wait_request *args)
+{
+	if (args->awaits_copy && job_state_is_ended(view->job.state))
+		return job_is_array(&view->job) ? ARRAY_COPY_POLL_MS : COPY_POLL_MS;
+	return elements_awaits_array(d, view->entry) ? WAITING_ELEMENT_POLL_MS : LONG_POLL_MAX_MS;
+}
+
 void job_watch_add(struct director *d, struct id job, const struct job_wait_request *args,
 		   const struct reply_target *reply)
 {
@@ -166,23 +174,14 @@ void job_watch_add(struct director *d, struct id job, const struct job_wait_requ
 		reply_job_gone(d, reply);
 		return;
 	}
-	const uint64_t wait_ms = min_u64(args->wait_ms, elements_awaits_array(d, view.entry)
-								? WAITING_ELEMENT_POLL_MS
-								: LONG_POLL_MAX_MS);
-	struct waiter waiter = {.job = job,
-				.reply = *reply,
-				.cursor = args->cursor,
-				.deadline_us = d->now_us + wait_ms * 1000,
-				.awaits_copy = args->awaits_copy};
+	const uint64_t wait_ms = min_u64(args->wait_ms, longest_wait_ms(d, &view, args));
 	const uint64_t cursor = current_cursor(d, view.entry, &view.job);
+	const struct waiter waiter = {.job = job,
+				      .reply = *reply,
+				      .cursor = args->cursor,
+				      .deadline_us = d->now_us + wait_ms * 1000,
+				      .awaits_copy = args->awaits_copy};
 
-	if (awaited_copies(d, &view, &waiter).has_pending) {
-		const uint64_t poll_ms =
-			job_is_array(&view.job) ? ARRAY_COPY_POLL_MS : COPY_POLL_MS;
-
-		waiter.cursor = cursor;
-		waiter.deadline_us = d->now_us + min_u64(wait_ms, poll_ms) * 1000;
-	}
 	if (is_hidden(d, &view, args->cursor))
 		reply_not_found(d, reply, "element %s did not start before the array ended",
 				job_name_text(&view.job).s);
