@@ -188,6 +188,25 @@ void channels_reset(struct channels *c, struct channel *channel, const char *mes
 					  .data = bytes_str(message)});
 }
 
+static bool is_idle_connection(const struct channel *channel)
+{
+	uint8_t byte;
+
+	if (channel->kind != CHANNEL_SOCKET || channel->read_fd < 0 || unwritten_len(channel) > 0)
+		return false;
+	return recv(channel->read_fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+}
+
+void channels_reset_idle(struct channels *c)
+{
+	struct channel *channel;
+
+	TAILQ_FOREACH (channel, &c->list, link) {
+		if (is_idle_connection(channel))
+			channels_reset(c, channel, "");
+	}
+}
+
 /* --- Writing --- */
 
 static void fail_write(struct channels *c, struct channel *channel)

@@ -79,6 +79,8 @@ struct channel *channels_find(const struct channels *c, uint32_t id);
 void channel_drain(struct channel *channel);
 /* Abort a connection. The peer shows `message` to the user. */
 void channels_reset(struct channels *c, struct channel *channel, const char *message);
+/* Reset the connections with nothing to read or write, so the peer knows that it has all their data. */
+void channels_reset_idle(struct channels *c);
 /* Read no more input, because the session is over. What has arrived can still be written. */
 void channels_stop_reading(struct channels *c);
 /* Whether no channel has anything left to read, or to write. */

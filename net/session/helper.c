@@ -104,6 +104,8 @@ static void serve(struct helper *h)
 			await_sigterm(h);
 		if (fds[2].revents || fds[3].revents)
 			handle_signals(h);
+		if (h->job_ended && h->spec.kind == SESSION_FORWARD)
+			channels_reset_idle(&h->channels);
 	}
 }
 
