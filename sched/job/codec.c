@@ -171,7 +171,8 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_U32(progress.cancelled_count),
 			  FIELD_U64(progress.started_us),
 			  FIELD_BOOL(progress.follows),
-			  FIELD_BOOL(progress.rest_cancelled)));
+			  FIELD_BOOL(progress.rest_cancelled)),
+	    FIELDS_IF_SET(FIELD_U32(port_shift)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

@@ -71,6 +71,7 @@ struct job {
 	char account[NAME_MAX_LEN + 1]; /* see sched/auth/owner.h */
 
 	struct device_masks devices; /* of the latest attempt */
+	uint32_t port_shift;         /* how many taken ports the latest attempt has skipped */
 	bool fits_workers; /* its running attempts were not oversize when they were assigned */
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
 	struct job_losses losses;    /* since submission or the last `job retry` */

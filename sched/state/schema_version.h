@@ -94,6 +94,7 @@
 #define SCHEMA_ELEMENTS       8u
 #define SCHEMA_TABLES         8u
 #define SCHEMA_PACK_HEADS     8u
+#define SCHEMA_PORT_SHIFTS    8u
 /* A multi-node job that must not run twice can have a restart pending while its tasks end. */
 #define SCHEMA_UNSTARTED_TASKS 8u
 

@@ -233,6 +233,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->name_hash = job_name_hash(job->spec.name) % 128;
 	entry->step = job->step;
 	entry->attempt = job->attempt;
+	entry->port_shift = (uint8_t)job->port_shift;
 	entry->worker_id = job->state != JOB_QUEUED ? job->worker
 			   : entry->own_placement   ? id_none
 						    : job->workdir_worker;

@@ -97,7 +97,8 @@ struct job_entry {
 	unsigned name_hash : 7;
 	unsigned element_wait : 2; /* enum element_wait */
 	bool counts_as_queued;     /* in its owner's `queued` */
-	uint32_t array_slot;       /* in the array index, for arrays and elements; otherwise 0 */
+	uint8_t port_shift;
+	uint32_t array_slot; /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 static inline uint32_t job_name_hash(const char *name)

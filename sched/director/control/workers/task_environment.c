@@ -9,8 +9,9 @@
 #include "sched/proto/node_name.h"
 
 /* Below Linux's ephemeral ports. Each job has two, and its number keeps them apart from others'. */
-#define FIRST_PORT 20000u
-#define PORT_PAIRS 5000u
+#define FIRST_PORT  20000u
+#define PORT_PAIRS  5000u
+#define PAIR_STRIDE 1237u /* far from the ports of the following jobs */
 
 static void append(struct node_list *list, const char *item)
 {
@@ -29,6 +30,12 @@ static const char *safe_name(const struct worker_entry *worker, char out[NAME_MA
 static bool has_tasks(const struct job *job)
 {
 	return job->spec.nodes || job->spec.tasks_per_node;
+}
+
+/* A shift moves down and an attempt up, so a retry does not get the ports that a shift gave. */
+static uint32_t port_pair(uint32_t port_seed, uint32_t port_shift)
+{
+	return (port_seed % PORT_PAIRS + (PORT_PAIRS - PAIR_STRIDE) * port_shift) % PORT_PAIRS;
 }
 
 void task_nodes_list(const struct worker_table *workers, const struct job *job,
@@ -58,7 +65,7 @@ void task_environment_add(const struct task_nodes *nodes, const struct job *job,
 		return;
 	const uint32_t count = job_spec_task_count(&job->spec);
 	const uint32_t per_node = MAX(job->spec.tasks_per_node, 1);
-	const uint32_t port = FIRST_PORT + 2 * (port_seed % PORT_PAIRS);
+	const uint32_t port = FIRST_PORT + 2 * port_pair(port_seed, job->port_shift);
 	const int first_len = (int)strcspn(nodes->addresses.s, ",");
 
 	launch_add(out, "WITAN_NODES=%s", nodes->names.s);
@@ -81,19 +88,19 @@ void task_environment_add(const struct task_nodes *nodes, const struct job *job,
  * director, which may send some of the tasks, does not know that. */
 uint32_t task_port_seed(const struct director *d, const struct job *job, uint32_t attempt)
 {
-	const uint32_t stride = 1237; /* far from the ports of the following jobs */
 	const uint32_t number = job_numbers_of(d, job);
 
 	if (!schema_upgrade_reached(d, SCHEMA_COMBINATIONS))
 		return number;
-	return number + stride * (attempt - 1);
+	return number + PAIR_STRIDE * (attempt - 1);
 }
 
 void task_ports_skip_taken(const struct director *d, const struct worker_entry *worker,
 			   struct job *job)
 {
-	if (!has_tasks(job))
+	if (!has_tasks(job) || !schema_upgrade_reached(d, SCHEMA_PORT_SHIFTS))
 		return;
+	const uint32_t seed = task_port_seed(d, job, job->attempt + 1);
 	bool is_taken[PORT_PAIRS] = {false};
 	struct job_entry *entry;
 	struct job other;
@@ -101,13 +108,14 @@ void task_ports_skip_taken(const struct director *d, const struct worker_entry *
 	LIST_FOREACH (entry, &worker->jobs, worker_link) {
 		if (entry->step != 0 || txn_read_job(d, job_entry_root(entry), &other) != OK)
 			continue;
-		if (has_tasks(&other))
-			is_taken[task_port_seed(d, &other, entry->attempt) % PORT_PAIRS] = true;
+		if (!has_tasks(&other))
+			continue;
+		/* Unlike the record, the entry shows an assignment that is not committed yet. */
+		const uint32_t other_seed = task_port_seed(d, &other, entry->attempt);
+
+		is_taken[port_pair(other_seed, entry->port_shift)] = true;
 	}
-	for (uint32_t skipped = 0; skipped < PORT_PAIRS; skipped++) {
-		if (!is_taken[task_port_seed(d, job, job->attempt + skipped + 1) % PORT_PAIRS]) {
-			job_skip_attempts(job, job->attempt + skipped);
-			return;
-		}
-	}
+	job->port_shift = 0;
+	while (job->port_shift < UINT8_MAX && is_taken[port_pair(seed, job->port_shift)])
+		job->port_shift++;
 }

@@ -23,9 +23,9 @@ void task_nodes_list(const struct worker_table *workers, const struct job *job,
 void task_environment_add(const struct task_nodes *nodes, const struct job *job, uint32_t port_seed,
 			  struct launch_variables *out);
 
-/* Decides the ports of the job's attempt with this number. */
+/* With the job's `port_shift`, it decides the ports of the attempt with this number. */
 uint32_t task_port_seed(const struct director *d, const struct job *job, uint32_t attempt);
-/* Call before assigning a job. Skips the attempt numbers whose ports another job has on `worker`,
- * which is to run rank 0. The ports thus still follow from the record, for every director. */
+/* Call before assigning a job. Sets its `port_shift` to skip the ports that other jobs have on
+ * `worker`, which is to run rank 0. It is in the record, because another director may send some tasks. */
 void task_ports_skip_taken(const struct director *d, const struct worker_entry *worker,
 			   struct job *job);

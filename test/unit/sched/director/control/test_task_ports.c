@@ -2,16 +2,30 @@
 #include "sched/director/control/workers/task_environment.h"
 #include "test/unit/sched/director_queue.h"
 
-#define PORT_PAIRS 5000u
+#define PORT_PAIRS  5000u
+#define PORT_PREFIX "MASTER_PORT="
 
+/* MASTER_PORT, as a director would send it that has only the job's record. */
 static uint32_t ports_of(struct world *w, const struct job_entry *entry)
 {
+	static struct task_nodes nodes;
 	const struct director *d = w->director[w->leader];
+	struct launch_variables variables = {0};
+	uint32_t port = 0;
 	struct job job;
 
 	assert_int_equal(txn_read_job(d, entry, &job), OK);
 	assert_int_equal(job.state, JOB_EXECUTING);
-	return task_port_seed(d, &job, job.attempt) % PORT_PAIRS;
+	task_nodes_list(&d->workers, &job, &nodes);
+	task_environment_add(&nodes, &job, task_port_seed(d, &job, job.attempt), &variables);
+	for (uint32_t i = 0; i < variables.count; i++) {
+		if (strncmp(variables.entries[i], PORT_PREFIX, strlen(PORT_PREFIX)) == 0)
+			port = (uint32_t)strtoul(variables.entries[i] + strlen(PORT_PREFIX), NULL,
+						 10);
+		free(variables.entries[i]);
+	}
+	assert_int_not_equal(port, 0);
+	return port;
 }
 
 static void job_whose_number_gives_taken_ports_gets_others(void **state)
@@ -25,18 +39,39 @@ static void job_whose_number_gives_taken_ports_gets_others(void **state)
 
 	*next_number += PORT_PAIRS - 1;
 	const struct job_entry *single = SUBMIT(BOB, .nodes = 1);
-	const struct job_entry *unaffected = SUBMIT(BOB, .nodes = 1);
+	const struct job_entry *next = SUBMIT(BOB, .nodes = 1);
 
 	assert_int_not_equal(ports_of(w, second), ports_of(w, first));
 	assert_int_not_equal(ports_of(w, single), ports_of(w, first));
 	assert_int_not_equal(ports_of(w, single), ports_of(w, second));
-	assert_int_equal(unaffected->attempt, 1);
+	assert_int_not_equal(ports_of(w, next), ports_of(w, second));
+	assert_int_not_equal(ports_of(w, next), ports_of(w, single));
+	/* A script may take any other number for a restart. */
+	assert_int_equal(second->attempt, 1);
+	assert_int_equal(single->attempt, 1);
+}
+
+static void older_cluster_stores_no_shift(void **state)
+{
+	struct world *w = *state = world_open(100);
+
+	memset(&trace, 0, sizeof(trace));
+	w->level = SCHEMA_PORT_SHIFTS - 1;
+	world_lead(w, 0);
+	add_worker(w, 0, 8, 8);
+	const struct job_entry *first = SUBMIT(ALICE, .nodes = 1);
+
+	w->director[w->leader]->job_numbers.numbering.next += PORT_PAIRS - 1;
+	const struct job_entry *second = SUBMIT(BOB, .nodes = 1);
+
+	assert_int_equal(ports_of(w, second), ports_of(w, first));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(job_whose_number_gives_taken_ports_gets_others),
+		trace_test(older_cluster_stores_no_shift),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
