@@ -146,8 +146,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (code == EXIT_NO_DIRECTOR)
 		return fail(code,
 			    "%s\nA removal needs a director: start the stopped schedulers, and try "
-			    "again. For a migration, run `witan store migrate --check` on the last "
-			    "director first.",
+			    "again.",
 			    c->error);
 	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND)
 		return fail(code,
@@ -164,7 +163,7 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 	if (request->force && text_has_prefix(request->node, UNLISTED_MEMBER_PREFIX))
 		fail(EXIT_OK, "warning: the removal was sent without checking the id; see whether "
 			      "`witan members` on the other nodes still lists it");
-	/* Only after `witan store migrate --check`. The migration completes the removal. */
+	/* The released migration procedure relies on the exit code 0. */
 	if (response.removal_is_pending)
 		fail(EXIT_OK,
 		     "warning: the removal of %s is pending, because there is no quorum. The last "

@@ -2,11 +2,9 @@
  * cli/store_copy/README.md. */
 #include "cli/cmd/store_commands.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/base/files.h"
@@ -15,7 +13,6 @@
 #include "cli/store_copy/embedded_copy.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
-#include "net/node/host_status.h"
 #include "sched/director/model/audit.h"
 #include "sched/os/file_owner.h"
 #include "sched/state/backup_file.h"
@@ -100,18 +97,6 @@ static int open_source(struct migration *m)
 	return EXIT_OK;
 }
 
-/* The running scheduler then accepts removals without a quorum; see cli/store_copy/README.md. */
-static void announce_migration(const struct migration *m)
-{
-	char path[PATH_MAX + sizeof(MIGRATION_MARKER_FILE)];
-
-	snprintf(path, sizeof(path), "%s/" MIGRATION_MARKER_FILE, m->install.data_dir);
-	if (file_write(path, BYTES("the next step is a migration\n"), 0644, (gid_t)-1) != OK)
-		fail(EXIT_OK,
-		     "warning: cannot write %s: %s; `witan node remove` will need a quorum", path,
-		     strerror(errno));
-}
-
 /* The target comes first, so that its settings can be checked while the cluster still runs. */
 static int open_both(struct migration *m)
 {
@@ -125,8 +110,6 @@ static int open_both(struct migration *m)
 		return code;
 	store_copy_report("%s is writable%s", m->target->name,
 			  m->target->state == COPY_EMPTY ? " and empty" : ", but not empty");
-	if (m->check && m->from == CONFIG_STORE_EMBEDDED)
-		announce_migration(m);
 	return open_source(m);
 }
 

@@ -6,9 +6,6 @@
 
 #include "core/config/config.h"
 
-/* `witan store migrate --check` creates this in the data directory, and the node deletes it. */
-#define MIGRATION_MARKER_FILE "migration-checked"
-
 /* The data directory's file system. A total is 0 if it states none. */
 struct host_disk {
 	uint64_t total_bytes, free_bytes;
@@ -22,6 +19,5 @@ struct host_status {
 	bool lacks_address;
 	bool lacks_descriptors; /* this and the next: lately */
 	bool drops_log_entries;
-	bool expects_migration; /* MIGRATION_MARKER_FILE has appeared since the node started */
 	char config_error[CONFIG_ERROR_MAX]; /* why the files would not load now; else "" */
 };

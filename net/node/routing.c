@@ -252,17 +252,13 @@ void routing_hold_request(struct node *n, const struct event *event,
 	router_hold(n->router, event, question, &view, n->effects);
 }
 
-/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. Only a
- * migration is sure to complete such a removal, so it otherwise fails like any change without a
- * director. */
+/* Answer `witan node remove` for a standby whose stop has cost this node its quorum. */
 static bool answer_pending_removal(struct node *n, const struct event *event,
 				   const struct rpc_request *request)
 {
 	const struct worker_admin_response response = {.removal_is_pending = true};
 	struct worker_admin_request args;
 
-	if (!n->host || !n->host->expects_migration)
-		return false;
 	/* Only a director verifies a relayed token. */
 	if (request->method != RPC_WORKER_ADMIN || request->has_token || !n->embedded ||
 	    worker_admin_request_decode(request->arguments, &args) != OK ||

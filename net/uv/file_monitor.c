@@ -1,13 +1,9 @@
-/* Measures the disk, checks the configuration file when it has changed, and looks for the marker of
- * a migration. */
+/* Measures the disk, and checks the configuration file when it has changed. */
 #include "net/uv/file_monitor.h"
 
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "core/base/must.h"
 
@@ -20,7 +16,6 @@ struct measurement {
 	char *data_dir, *config_path; /* copies, because a hung thread outlives the loop */
 	struct host_disk disk;
 	uint64_t config_stamp;
-	bool had_migration_marker;
 };
 
 static struct host_disk measure_disk(const char *path)
@@ -46,36 +41,24 @@ static uint64_t stamp_of(const char *path)
 	       (uint64_t)st.st_size;
 }
 
-static bool take_migration_marker(const char *data_dir)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/" MIGRATION_MARKER_FILE, data_dir);
-	return access(path, F_OK) == 0 && unlink(path) == 0;
-}
-
 static void measure(struct blocking_task *task)
 {
 	struct measurement *measurement = (struct measurement *)task;
 
 	measurement->disk = measure_disk(measurement->data_dir);
 	measurement->config_stamp = stamp_of(measurement->config_path);
-	measurement->had_migration_marker = take_migration_marker(measurement->data_dir);
 }
 
 static void apply(struct file_monitor *monitor, const struct measurement *measurement)
 {
 	const struct loop_options *options = monitor->options;
 	struct host_status *status = monitor->status;
-	const bool is_first = monitor->config_stamp == 0;
-	const bool has_changed = !is_first && monitor->config_stamp != measurement->config_stamp;
+	const bool has_changed =
+		monitor->config_stamp != 0 && monitor->config_stamp != measurement->config_stamp;
 
 	monitor->measurement = NULL;
 	monitor->config_stamp = measurement->config_stamp;
 	status->disk = measurement->disk;
-	/* The first measurement finds what was left before the start. */
-	if (!is_first && measurement->had_migration_marker)
-		status->expects_migration = true;
 	if (options->check_config && (has_changed || status->config_error[0] != '\0') &&
 	    options->check_config(options->log_context, status->config_error))
 		status->config_error[0] = '\0';
