@@ -85,7 +85,6 @@ struct transfer *node_files_open(const struct node *n, const struct node_options
 		.is_leaving = is_leaving,
 		.context = n,
 		.quota = n->config->files_max ? n->config->files_max : options->disk_size / 10,
-		.disk_size = options->disk_size,
 		.stored_files_limit = stored_files_limit,
 		.workers_take_parts = workers_take_parts,
 		.map = n->director ? store_map(n->store) : NULL};

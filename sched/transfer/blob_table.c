@@ -13,8 +13,6 @@
 #define EVICT_AHEAD_DIVISOR 64u
 /* Per call, so that the outbox does not fill. */
 #define REMOVALS_MAX 4096u
-/* Shares shrink as owners arrive, but their sum has no bound. It ends at this multiple of the quota. */
-#define SHARES_QUOTA_FACTOR 2u
 
 static struct id key_of(const struct blob_id *id)
 {
@@ -24,40 +22,6 @@ static struct id key_of(const struct blob_id *id)
 	put_u32(key.b, get_u32(key.b) ^ id->uid);
 	put_u64(key.b + 8, get_u64(key.b + 8) ^ id->size ^ (id->parts_size << 19));
 	return key;
-}
-
-static struct owner_bytes *find_owner(const struct blob_table *table, uint32_t uid)
-{
-	for (uint32_t i = 0; i < table->owner_count; i++)
-		if (table->owners[i].uid == uid)
-			return &table->owners[i];
-	return NULL;
-}
-
-static void charge(struct blob_table *table, uint32_t uid, uint64_t bytes)
-{
-	struct owner_bytes *owner = find_owner(table, uid);
-
-	table->bytes += bytes;
-	if (owner) {
-		owner->bytes += bytes;
-	} else if (bytes > 0) {
-		GROW(table->owners, table->owner_capacity, table->owner_count + 1, 4);
-		table->owners[table->owner_count++] = (struct owner_bytes){uid, bytes};
-	}
-}
-
-void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes)
-{
-	if (bytes == 0)
-		return;
-	struct owner_bytes *owner = find_owner(table, uid);
-
-	must(owner && owner->bytes >= bytes);
-	table->bytes -= bytes;
-	owner->bytes -= bytes;
-	if (owner->bytes == 0)
-		*owner = table->owners[--table->owner_count];
 }
 
 void blob_mark_needed(struct blob *blob, enum blob_need need)
@@ -88,7 +52,7 @@ void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t
 		return;
 	GROW(table->blobs, table->capacity, table->count + 1, 16);
 	table->blobs[table->count++] = (struct blob){.id = *id, .used_us = now_us};
-	charge(table, id->uid, id->size);
+	table->bytes += id->size;
 }
 
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox)
@@ -101,7 +65,7 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 		outbox_remove_lazy(outbox, blob_id_path(id).s);
 	else
 		outbox_remove(outbox, blob_id_path(id).s, 0);
-	blob_table_release(table, id->uid, id->size);
+	table->bytes -= id->size;
 	if (slot == --table->count)
 		return;
 	table->blobs[slot] = table->blobs[table->count];
@@ -137,7 +101,6 @@ void blob_table_fini(struct blob_table *table)
 	id_map_fini(&table->by_key);
 	buffer_fini(&table->leftovers);
 	free(table->blobs);
-	free(table->owners);
 }
 
 static bool is_evictable(const struct blob_table *table, const struct blob *blob)
@@ -203,31 +166,12 @@ void blob_table_trim(struct blob_table *table, struct outbox *outbox)
 	evict(table, 0, outbox);
 }
 
-/* The store is on the same disk, and a large quota was set to leave it room. */
-static uint64_t shares_limit(const struct blob_table *table)
-{
-	const uint64_t limit = SHARES_QUOTA_FACTOR * table->quota;
-
-	return table->disk_size > 0 ? min_u64(limit, table->disk_size / 2) : limit;
-}
-
-static bool fits_share(const struct blob_table *table, uint32_t uid, uint64_t bytes)
-{
-	const struct owner_bytes *owner = find_owner(table, uid);
-	const uint32_t owner_count = owner ? table->owner_count : table->owner_count + 1;
-	const uint64_t own_bytes = owner ? owner->bytes : 0;
-
-	return !table->is_cache && own_bytes + bytes <= table->quota / owner_count &&
-	       fits(table, shares_limit(table), bytes, 1);
-}
-
-bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
-			struct outbox *outbox)
+bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
 {
 	evict(table, bytes, outbox);
-	if (!fits(table, table->quota, bytes, 1) && !fits_share(table, uid, bytes))
+	if (!fits(table, table->quota, bytes, 1))
 		return false;
-	charge(table, uid, bytes);
+	table->bytes += bytes;
 	return true;
 }
 

@@ -32,19 +32,11 @@ static inline bool blob_is_usable(const struct blob *blob)
 void blob_mark_needed(struct blob *blob, enum blob_need need);
 void blob_mark_verified(struct blob *blob, uint64_t now_us);
 
-struct owner_bytes {
-	uint32_t uid;
-	uint64_t bytes; /* stored and reserved; never 0 */
-};
-
 struct blob_table {
 	struct blob *blobs;
 	uint32_t count, capacity;
 	struct id_map by_key;
-	struct owner_bytes *owners;
-	uint32_t owner_count, owner_capacity;
 	uint64_t quota;
-	uint64_t disk_size;        /* of the file system; 0 if unknown */
 	uint64_t disk_limit;       /* the most that the disk has room for; UINT64_MAX if unknown */
 	uint64_t disk_serial;      /* counts the values of `disk_limit`, from 1 */
 	uint64_t bytes;            /* stored and reserved */
@@ -66,12 +58,8 @@ void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox);
 /* Whether `bytes` more fit on the disk, once all that may be evicted is gone. */
 bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
-/* Count `bytes` against the quota, evicting if necessary. A scheduler cannot evict what jobs need, so
- * it grants an owner an equal share of the quota even if others have filled it. */
-bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
-			struct outbox *outbox);
-/* End a reservation. */
-void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes);
+/* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
+bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
 /* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs.
  * The input of running attempts stays, because the next element of their array would fetch it again. */
 void blob_table_trim(struct blob_table *table, struct outbox *outbox);

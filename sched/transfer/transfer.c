@@ -24,7 +24,6 @@ struct transfer *transfer_open(const struct transfer_config *config, const struc
 	t->scan.stale = true;
 	buffer_init(&t->scan.cursor, BATCH_MAX);
 	blob_table_init(&t->table, config->quota ? config->quota : BLOB_SIZE_MAX, disk, now_us);
-	t->table.disk_size = config->disk_size;
 	cache_load(t, disk);
 	return t;
 }

@@ -21,7 +21,6 @@ struct transfer_config {
 	const char *name; /* borrowed: this node's */
 	uint64_t seed;
 	uint64_t quota;       /* bytes; 0 for none */
-	uint64_t disk_size;   /* of the file system; 0 if unknown */
 	const struct kv *map; /* borrowed: the replicated state on a scheduler, else NULL */
 	/* Optional: whether every worker that takes uploads also takes such roots. */
 	bool (*workers_take_parts)(const void *context, bool have_heads);
