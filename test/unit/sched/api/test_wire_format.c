@@ -144,7 +144,7 @@ static void job_bytes(void **state)
 {
 	struct job_action_request action = {.prefix = "ab", .action = JOB_ACTION_SKIP, .step = "s"};
 	struct job_list_request list = {.all = true, .limit = 4};
-	struct job_wait_request wait = {"ab", 3, 6};
+	struct job_wait_request wait = {.prefix = "ab", .cursor = 3, .wait_ms = 6};
 	struct submit_request submit = {.key = "k",
 					.spec = {.command = BYTES("\221\242ls"), .priority = 7}};
 	struct submit_response response = {.position = 1};
