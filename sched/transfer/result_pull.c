@@ -17,7 +17,7 @@
 #include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 
-/* Copies may take this part of the quota. Nothing evicts them, and uploads need the rest. */
+/* Copies of results may take this part of the quota. Nothing evicts them, and input needs the rest. */
 #define QUOTA_DIVISOR 2u
 /* A new director may not have heard of every scheduler yet. */
 #define MEMBERS_KNOWN_US (30 * SECOND_US)
@@ -94,6 +94,11 @@ static void fail_pull(struct transfer *t, struct result_pull *pull, enum copy_st
 	end_pull(t, pull, state);
 }
 
+static bool is_checkpoint(const struct result_pull *pull)
+{
+	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
+}
+
 static bool has_room(const struct transfer *t, const struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
@@ -110,7 +115,11 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
 		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
 			own_bytes += t->table.blobs[i].id.size;
-	return own_bytes <= task->owner_limit && bytes <= t->table.quota / QUOTA_DIVISOR &&
+	if (own_bytes > task->owner_limit)
+		return false;
+	if (is_checkpoint(pull))
+		return size <= t->table.quota / 2; /* the next one must fit beside it */
+	return bytes <= t->table.quota / QUOTA_DIVISOR &&
 	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
@@ -205,11 +214,6 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
 	return COPY_PENDING;
-}
-
-static bool is_checkpoint(const struct result_pull *pull)
-{
-	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
 static void fail_damaged(struct transfer *t, struct result_pull *pull)
