@@ -11,6 +11,7 @@
 #include "sched/api/problem_access.h"
 #include "sched/api/problem_listing.h"
 #include "sched/director/director.h"
+#include "sched/transfer/transfer.h"
 #include "sched/worker/worker.h"
 
 /* A check is due after the first. A node that nothing else wakes sleeps until the second. */
@@ -39,6 +40,7 @@ static void ask_sources(struct node *n, struct problem_list *list)
 		worker_list_problems(n->worker, n->now_us, n->wall_us, lacks_director(n), list);
 	if (n->director) {
 		director_list_problems(n->director, list);
+		transfer_list_problems(n->transfer, list);
 		problem_reports_list_missing(n, list);
 	}
 }

@@ -83,6 +83,9 @@
 	X(PROBLEM_STORE_RESERVE, "store-reserve", NODE, ERROR, \
 	  "its replica stops once the reserved log space is used up", \
 	  "free some space on the disk of its data directory now") \
+	X(PROBLEM_FILES_FULL, "files-full", NODE, WARNING, \
+	  "it is near its limit of stored files, where it refuses uploads and checkpoints", \
+	  "raise files_max there, let jobs with uploads end, or fetch replicated results") \
 	X(PROBLEM_DATA_DIR_FAILED, "data-dir-failed", NODE, ERROR, \
 	  "its data directory is read-only, hangs or has failed", \
 	  "see `dmesg` there, and repair or remount the file system") \

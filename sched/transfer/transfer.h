@@ -13,6 +13,7 @@
 #include "core/machine/disk.h"
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
+#include "sched/api/problem.h"
 #include "sched/proto/part_order.h"
 #include "sched/state/kv.h"
 
@@ -62,6 +63,8 @@ struct part_progress transfer_input_progress(const struct transfer *t);
 
 bool transfer_has_blob(struct transfer *t, const struct blob_id *id);
 bool transfer_has_any_blob(const struct transfer *t);
+/* For a scheduler. */
+void transfer_list_problems(const struct transfer *t, struct problem_list *list);
 
 /* Stored files may grow by this much from now on. */
 void transfer_set_disk_room(struct transfer *t, uint64_t bytes);

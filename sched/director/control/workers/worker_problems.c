@@ -94,9 +94,17 @@ void worker_problems_list_nodes(const struct director *d, struct problem_list *l
 		const enum problem_kind kind =
 			node->is_scheduler ? PROBLEM_SCHEDULER_DOWN : PROBLEM_WORKER_DOWN;
 
-		if (is_down(node) && is_expected(node) && !is_in_maintenance(d, node))
-			worker_problems_add(list, kind, node, "")->since_us =
-				node->absence.since_us;
+		if (!is_down(node) || !is_expected(node) || is_in_maintenance(d, node))
+			continue;
+		struct problem *problem = worker_problems_add(list, kind, node, "");
+
+		problem->since_us = node->absence.since_us;
+		/* After a restore on a new machine, it may run and not know this address. */
+		if (!node->has_node_info)
+			snprintf(problem->remedy, sizeof(problem->remedy),
+				 "if it runs, add its address to this scheduler's seeds; otherwise "
+				 "start it, or if it is gone: witan node remove %.*s",
+				 (int)SHORT_ID_LEN, id_text(node->id).s);
 	}
 	list_versions(d, list);
 }
