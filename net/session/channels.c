@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/sockios.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -178,14 +180,21 @@ static void send_for(struct channels *c, const struct channel *channel, enum rec
 		c, &(struct record){.type = (uint8_t)type, .channel = channel->id, .value = value});
 }
 
-void channels_reset(struct channels *c, struct channel *channel, const char *message)
+static void reset_channel(struct channels *c, struct channel *channel, enum reset_cause cause,
+			  const char *message)
 {
 	channel->reset = true;
 	close_fd(channel, &channel->read_fd);
 	close_fd(channel, &channel->write_fd);
 	channels_send(c, &(struct record){.type = RECORD_RESET,
 					  .channel = channel->id,
+					  .value = cause,
 					  .data = bytes_str(message)});
+}
+
+void channels_reset(struct channels *c, struct channel *channel, const char *message)
+{
+	reset_channel(c, channel, RESET_BY_CONNECTION, message);
 }
 
 static bool is_idle_connection(const struct channel *channel)
@@ -203,7 +212,7 @@ void channels_reset_idle(struct channels *c)
 
 	TAILQ_FOREACH (channel, &c->list, link) {
 		if (is_idle_connection(channel))
-			channels_reset(c, channel, "");
+			reset_channel(c, channel, RESET_BY_SESSION_END, "");
 	}
 }
 
@@ -255,6 +264,13 @@ static void grant_credit(struct channels *c, struct channel *channel)
 	channel->granted += channel->window - used;
 }
 
+static bool has_unsent_data(int socket_fd)
+{
+	int len = 0;
+
+	return ioctl(socket_fd, SIOCOUTQNSD, &len) == 0 && len > 0;
+}
+
 static void after_write(struct channels *c, struct channel *channel)
 {
 	if (channel->write_fd < 0 || channel->kind == CHANNEL_CONNECTING)
@@ -262,6 +278,9 @@ static void after_write(struct channels *c, struct channel *channel)
 	if (!channel->end_received)
 		grant_credit(c, channel);
 	if (!channel->end_received || unwritten_len(channel) > 0)
+		return;
+	/* A reset discards what the kernel holds for a slow reader, so the channel is unfinished. */
+	if (channel->ends_with_session && has_unsent_data(channel->write_fd))
 		return;
 	if (channel->kind == CHANNEL_SOCKET && !channel->reset) {
 		set_reset_on_close(channel->write_fd, false);
@@ -324,7 +343,10 @@ static bool receive_record(struct channels *c, const struct record *record)
 	if (record->type == RECORD_CREDIT)
 		channel->credit =
 			(uint32_t)min_u64((uint64_t)channel->credit + record->value, UINT32_MAX);
-	channel->reset |= record->type == RECORD_RESET;
+	if (record->type == RECORD_RESET) {
+		channel->reset = true;
+		channel->ends_with_session = record->value == RESET_BY_SESSION_END;
+	}
 	channel->end_received |= record->type == RECORD_END || record->type == RECORD_RESET;
 	if (record->type == RECORD_STOP || record->type == RECORD_RESET)
 		close_fd(channel, &channel->read_fd);

@@ -37,7 +37,8 @@ struct channel {
 	struct buffer unwritten;
 	size_t unwritten_start;
 	bool end_received;
-	bool reset; /* by either side */
+	bool reset;             /* by either side */
+	bool ends_with_session; /* the peer has reset it only because the session ends */
 };
 
 struct channels_owner {
@@ -86,7 +87,7 @@ void channels_stop_reading(struct channels *c);
 /* Whether no channel has anything left to read, or to write. */
 bool channels_have_read_all(const struct channels *c);
 bool channels_have_written_all(const struct channels *c);
-/* The number of channels that have yet to write the end of the peer's data. */
+/* The number of channels that have yet to deliver the end of the peer's data. */
 uint32_t channels_count_unfinished(const struct channels *c);
 
 /* Queue a record, after all data that has been read. Its data is at most RECORD_TEXT_MAX long. */

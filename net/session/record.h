@@ -29,6 +29,9 @@ enum record_type {
 	RECORD_CLOSE_IS_TAGGED, /* from the client, before RECORD_START; see input_key.h */
 };
 
+/* The `value` of RECORD_RESET. */
+enum reset_cause { RESET_BY_CONNECTION, RESET_BY_SESSION_END };
+
 /* The channels of a command. With a terminal, there is only the first. */
 enum { CHANNEL_STDIO, CHANNEL_STDERR };
 
