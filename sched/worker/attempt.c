@@ -115,11 +115,36 @@ static const char *job_refusal(const struct worker *w, const struct assignment *
 	return exec_options_reject_reason(&assignment->options, worker_offered_capabilities(w));
 }
 
+/* A task that is refused with these codes may be sent again, once its refusal is no longer listed.
+ * A removal can wait long behind others, so the refusal stays until it is complete. */
+static void remove_refused_files(struct worker *w, struct spool_entry *entry, struct outbox *outbox)
+{
+	const struct spool_path path = spool_path(entry->attempt, "");
+	const bool may_return =
+		entry->code == REFUSAL_WORKER_FAULT || entry->code == REFUSAL_UNSTARTED;
+	const struct effect removal = {
+		.kind = EFFECT_REMOVE,
+		.disk = {.file = path.s, .lazy = true, .token = may_return ? ++w->last_token : 0}};
+
+	entry->write_token = removal.disk.token;
+	tmpdir_remove(entry, outbox);
+	outbox_add(outbox, &removal);
+}
+
+static void forget_refusal_if_settled(struct worker *w, struct spool_entry *entry)
+{
+	const bool is_acknowledged = entry->next_report_us == UINT64_MAX;
+
+	if (is_acknowledged && entry->write_token == 0)
+		spool_remove(&w->spool, entry);
+}
+
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
 		    struct outbox *outbox)
 {
+	if (entry->state != SPOOL_NEW)
+		remove_refused_files(w, entry, outbox);
 	spool_entry_move(entry, SPOOL_REFUSED);
-	tmpdir_remove(entry, outbox);
 	workdirs_step_ended(w, entry->attempt.job);
 	entry->next_report_us = w->now_us + REPORT_RETRY_US;
 	buffer_clear(&entry->assignment);
@@ -188,7 +213,6 @@ void attempt_give_back(struct worker *w, struct spool_entry *entry, const char *
 {
 	must(spool_entry_is_unstarted(entry));
 	entry->code = REFUSAL_WORKER_FAULT;
-	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 	attempt_refuse(w, entry, reason, outbox);
 }
 
@@ -300,7 +324,8 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 	if (entry == NULL)
 		return;
 	if (entry->state == SPOOL_REFUSED) {
-		spool_remove(&w->spool, entry);
+		entry->next_report_us = UINT64_MAX;
+		forget_refusal_if_settled(w, entry);
 	} else if (entry->state == SPOOL_ENDED && spool_entry_is_unstarted(entry) &&
 		   !entry->assignment_written) {
 		spool_remove(&w->spool, entry); /* it has no files */
@@ -548,6 +573,10 @@ void attempt_handle_write(struct worker *w, const struct event *event, struct ou
 		return;
 	struct spool_entry *entry = w->spool.entries[i];
 	entry->write_token = 0;
+	if (entry->state == SPOOL_REFUSED) {
+		forget_refusal_if_settled(w, entry);
+		return;
+	}
 	if (entry->state >= SPOOL_ENDED) {
 		status_written(w, entry, event->disk.err, outbox);
 	} else if (entry->state == SPOOL_WRITING && event->disk.err == OK) {

@@ -20,7 +20,6 @@ static void handle_failure(struct worker *w, struct spool_entry *entry,
 		entry->code = REFUSAL_LOST_INPUT;
 	else
 		entry->code = status->lacks_room ? REFUSAL_NO_ROOM : REFUSAL_UNSTARTED;
-	outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 	attempt_refuse(w, entry, reason, outbox);
 }
 

@@ -212,7 +212,7 @@ uint64_t attempts_deadline_us(const struct worker *w);
 void attempt_send_report(struct worker *w, const struct spool_entry *entry, struct outbox *outbox);
 /* A director has accepted the inventory. Schedules the reports of the lost attempts. */
 void attempts_inventory_accepted(struct worker *w);
-/* Report that the attempt has not started and never will. The caller sets `entry->code`. */
+/* Report that the attempt has not started, and remove its files. The caller sets `entry->code`. */
 void attempt_refuse(struct worker *w, struct spool_entry *entry, const char *reason,
 		    struct outbox *outbox);
 /* Record that the keeper is running the attempt, and report that. */

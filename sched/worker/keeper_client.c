@@ -393,7 +393,6 @@ void keeper_client_spawn(struct worker *w, struct spool_entry *entry, struct out
 	const char *reason = prepare_options(w, entry, &assignment);
 	if (reason != NULL) {
 		entry->code = REFUSAL_UNSTARTED;
-		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		attempt_refuse(w, entry, reason, outbox);
 		return;
 	}
@@ -679,7 +678,6 @@ static void handle_refused(struct worker *w, struct spool_entry *entry,
 		return;
 	spool_entry_move_custody(entry, CUSTODY_AGENT);
 	if (no_workdir || ++entry->refusals == REFUSALS_MAX) {
-		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
 		entry->code = no_workdir ? REFUSAL_NO_WORKDIR : REFUSAL_WORKER_FAULT;
 		attempt_refuse(w, entry, reason, outbox);
 		return;

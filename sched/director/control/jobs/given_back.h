@@ -11,7 +11,8 @@
  *
  * The attempt keeps its number. While the record has GANG_BOOT_NONE no director sends the task, so
  * every director knows that it has not started. The worker lists its refusal until it has the
- * acknowledgement, so that inventory follows all copies of the refusal on the same link. */
+ * acknowledgement and has removed the task's files, so that inventory follows all copies of the
+ * refusal on the same link. */
 #pragma once
 
 #include "sched/director/model/job_index.h"
