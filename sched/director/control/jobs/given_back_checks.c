@@ -60,6 +60,14 @@ static void end_wait(struct director *d, struct job_entry *entry, struct job *ta
 	(void)txn_stage_job(d, entry, task);
 }
 
+void given_back_checks_give_up(struct director *d, struct job_entry *entry)
+{
+	struct job task;
+
+	if (txn_read_job(d, entry, &task) == OK)
+		end_wait(d, entry, &task);
+}
+
 /* A deadline that is too far ahead is from before the clock was set back. */
 static bool is_overdue(const struct director *d, const struct job *task)
 {

@@ -80,6 +80,8 @@ static void reconcile_attempt(struct director *d, struct worker_entry *worker,
 	} else if (job_entry_is_given_back(entry)) {
 		if (!item && attach->complete)
 			given_back_checks_resume(d, entry);
+		else if (item && item->state != HELD_ENDED)
+			given_back_checks_give_up(d, entry);
 	} else if (item) {
 		delivery_acknowledge(entry);
 		if ((entry->state == JOB_CANCELLING || entry->state == JOB_ABORTING) &&

@@ -147,6 +147,26 @@ static void task_that_was_sent_again_can_be_lost(void **state)
 	assert_int_equal(w->worker[0].begun, 1);
 }
 
+/* The agent exited before it had removed the assignment. The next would start it with a lease. */
+static void task_that_is_still_in_the_spool_is_stopped(void **state)
+{
+	struct world *w = world_with_waiting_task(state, ON_LOST_RESTART);
+	struct fake *f = &w->worker[0];
+	const struct attempt task = f->ordered;
+
+	f->held[f->count++] = (struct held_attempt){task, HELD_ACCEPTED};
+	w->store = STORE_SLOW;
+	f->leases = 0;
+	start_agent(w, 0);
+	fake_ask(w, f);
+	world_pump(w);
+	assert_int_equal(f->leases, 0);
+	world_release(w, STORE_GOOD);
+	assert_null(fake_find(f, task));
+	advance(w, 2 * SECOND);
+	assert_int_equal(the_job(w)->attempt, 2);
+}
+
 static void task_waits_for_each_restart(void **state)
 {
 	struct world *w = world_with_waiting_task(state, ON_LOST_FAIL);
@@ -226,6 +246,7 @@ int main(void)
 		trace_test(restarted_agent_gets_the_secrets_again),
 		trace_test(delayed_refusal_does_not_end_the_task),
 		trace_test(task_that_was_sent_again_can_be_lost),
+		trace_test(task_that_is_still_in_the_spool_is_stopped),
 		trace_test(task_waits_for_each_restart),
 		trace_test(task_does_not_wait_again_for_a_fault),
 		trace_test(wait_ends_if_the_agent_stays_away),
