@@ -52,7 +52,6 @@ static void try_next_peer(struct transfer *t, struct redirect *r)
 		peer_round_send(&r->round, RPC_BLOB_RECEIVE, r->request_id, &args, t->outbox);
 		return;
 	}
-	redirects_end_search(t, r->uid);
 	uploads_begin(t, &r->caller,
 		      (struct upload_options){
 			      .uid = r->uid, .forwarded = r->forwarded, .is_last_resort = true});

@@ -229,6 +229,9 @@ static void fail_upload(struct transfer *t, struct upload *upload)
 		t->disk_failed_until_us = t->now_us + DISK_FAILED_US;
 		t->turn_again = true; /* waiting copies may now go to the other schedulers */
 	}
+	/* Not when the session opens, because a client may discard one and open another. */
+	if (upload->is_last_resort)
+		redirects_end_search(t, upload->writer->id.uid);
 	const bool can_move =
 		state == BLOB_DISK_FAILED && !upload->is_last_resort && schedulers_store_instead(t);
 
