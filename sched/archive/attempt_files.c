@@ -159,6 +159,12 @@ static bool compare_files(struct submitted_files *files, struct bytes patterns,
 	return ok;
 }
 
+/* After SIGTERM, the time that they take could cost the job its results. */
+static bool has_time_for_digests(void)
+{
+	return command_sigterm_us() == 0;
+}
+
 static bool write_results(struct submitted_files *files, struct earlier_results earlier,
 			  bool *complete)
 {
@@ -171,9 +177,8 @@ static bool write_results(struct submitted_files *files, struct earlier_results 
 	uploaded_files_init(&uploaded);
 	const bool is_compared = compare_files(files, patterns, &uploaded);
 
-	/* After SIGTERM, the time that this takes could cost the job its results. */
-	if (files->tree && command_sigterm_us() == 0)
-		content_digests_compute(&uploaded, files->tree);
+	if (files->tree)
+		content_digests_compute(&uploaded, files->tree, has_time_for_digests);
 	bool ok = create_results(writer, &sources, &changed_size, complete);
 
 	if (!is_compared) /* no reason to discard the job's work */

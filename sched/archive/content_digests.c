@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -10,8 +11,8 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/os/fd.h"
-#include "sched/archive/digest.h"
 #include "sched/proto/path_pattern.h"
 #include "sched/report/disk_room.h"
 
@@ -26,6 +27,7 @@ struct assembly {
 	struct pack_ranges ranges;
 	uint64_t size;
 	int fd;
+	bool (*has_time)(void);
 };
 
 bool content_digests_need_packs(const struct tree *tree, struct bytes patterns)
@@ -95,19 +97,46 @@ static bool write_piece(void *context, const struct pack_piece *piece)
 	const struct assembly *a = context;
 	const uint64_t offset = a->files[piece->file].start + piece->file_offset;
 
+	if (!a->has_time())
+		return false;
 	return disk_room_take(piece->data.len) && pwrite(a->fd, piece->data.data, piece->data.len,
 							 (off_t)offset) == (ssize_t)piece->data.len;
 }
 
-void content_digests_compute(struct uploaded_files *files, const struct tree *tree)
+/* Like digest_path(). */
+static struct id digest_file(const struct assembly *a, const struct changed_file *file)
 {
-	struct assembly a = {.fd = -1};
-	const bool is_assembled = tree->packs.parts.has_heads && tree->packs.fds &&
+	static uint8_t block[64 << 10];
+	const uint64_t end = file->start + file->size;
+	crypto_generichash_state hash;
+	struct id digest;
+
+	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
+	for (uint64_t offset = file->start; offset < end;) {
+		if (!a->has_time())
+			return id_none;
+		const ssize_t n =
+			pread(a->fd, block, min_u64(end - offset, sizeof(block)), (off_t)offset);
+
+		if (n <= 0)
+			return id_none;
+		crypto_generichash_update(&hash, block, (size_t)n);
+		offset += (uint64_t)n;
+	}
+	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
+	return digest;
+}
+
+void content_digests_compute(struct uploaded_files *files, const struct tree *tree,
+			     bool (*has_time)(void))
+{
+	struct assembly a = {.fd = -1, .has_time = has_time};
+	const bool is_assembled = has_time() && tree->packs.parts.has_heads && tree->packs.fds &&
 				  list_changed(&a, files, tree) && create_temporary(&a) &&
 				  pack_set_read(&tree->packs, &a.ranges, write_piece, &a);
 
 	for (uint32_t i = 0; is_assembled && i < a.count; i++) {
-		const struct id digest = digest_range(a.fd, a.files[i].start, a.files[i].size);
+		const struct id digest = digest_file(&a, &a.files[i]);
 
 		if (!id_is_none(digest))
 			files->items[a.files[i].item].digest = digest;

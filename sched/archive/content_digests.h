@@ -8,5 +8,7 @@
 /* Whether results with these patterns may need the packs. */
 bool content_digests_need_packs(const struct tree *tree, struct bytes patterns);
 /* Replace the digests of the changed files. That takes a temporary file in the current directory.
- * After a failure they stay as they are, and an older client keeps a needless local copy. */
-void content_digests_compute(struct uploaded_files *files, const struct tree *tree);
+ * After a failure, or once `has_time` returns false, they stay as they are, and an older client keeps a
+ * needless local copy. */
+void content_digests_compute(struct uploaded_files *files, const struct tree *tree,
+			     bool (*has_time)(void));

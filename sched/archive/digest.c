@@ -37,25 +37,6 @@ static struct id digest_content(int fd)
 	return n == 0 ? digest : id_none;
 }
 
-struct id digest_range(int fd, uint64_t offset, uint64_t len)
-{
-	crypto_generichash_state hash;
-	struct id digest;
-
-	crypto_generichash_init(&hash, NULL, 0, sizeof(digest.b));
-	for (const uint64_t end = offset + len; offset < end;) {
-		const ssize_t n =
-			pread(fd, block, min_u64(end - offset, sizeof(block)), (off_t)offset);
-
-		if (n <= 0)
-			return id_none;
-		crypto_generichash_update(&hash, block, (size_t)n);
-		offset += (uint64_t)n;
-	}
-	crypto_generichash_final(&hash, digest.b, sizeof(digest.b));
-	return digest;
-}
-
 struct id digest_path(const char *path)
 {
 	char target[PATH_MAX];

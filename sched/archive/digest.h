@@ -7,7 +7,5 @@
 struct id digest_name(const char *name, size_t len);
 /* Of a file's content or a link's target. id_none if it is something else, or unreadable. */
 struct id digest_path(const char *path);
-/* The digest of a file that has these bytes; id_none if they cannot be read. */
-struct id digest_range(int fd, uint64_t offset, uint64_t len);
 /* The same for the reader's current entry, whose content it consumes. */
 struct id digest_entry(struct tar_reader *reader, const struct tar_entry *entry);
