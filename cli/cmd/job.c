@@ -485,7 +485,8 @@ static const struct command subcommands[] = {
 		.summary = "Download the result files of an ended job",
 		.description =
 			"Copies the paths that the job was given with --download, and "
-			"replaces local files of the same names. For an array, the files of "
+			"replaces local files of the same names, except with uploaded files that "
+			"the job did not change. For an array, the files of "
 			"all elements are merged, unless you use --results, which "
 			"also waits for the job, and stores each element when it ends. After a "
 			"complete download by the job's owner, the cluster need not keep "
