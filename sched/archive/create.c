@@ -41,6 +41,7 @@ struct creator {
 	struct bytes excluded;    /* download patterns that names must not match */
 	struct name_set *written; /* if set, it gets the files' names instead of the archive */
 	struct name_set earlier;  /* what has been copied from earlier attempts */
+	struct name_set dropped;  /* their files that this attempt's displace */
 	void (*result_visitor)(void *context, const struct stat *st); /* instead of the archive */
 	void (*name_visitor)(void *context, const char *name);        /* likewise */
 	struct upload_check *check; /* if set, it gets the entries instead of the archive */
@@ -85,6 +86,7 @@ static void describe(struct creator *c, enum tar_kind kind, const char *name, co
 	entry->mtime = (struct timespec){st->st_mtime > 0 ? st->st_mtime : 0, st->st_mtim.tv_nsec};
 	entry->was_uploaded = uploaded && !uploaded->unchanged && !uploaded->is_input;
 	entry->uploaded = entry->was_uploaded ? uploaded->digest : id_none;
+	entry->overwrote = kind != TAR_DIRECTORY && name_set_excludes(&c->dropped, name, false);
 	c->ranges.count = 0;
 }
 
@@ -359,6 +361,7 @@ static void creator_init(struct creator *c, struct tar_writer archive)
 {
 	*c = (struct creator){.archive = archive};
 	name_set_init(&c->earlier);
+	name_set_init(&c->dropped);
 }
 
 static bool creator_finish(struct creator *c, bool ok)
@@ -366,6 +369,7 @@ static bool creator_finish(struct creator *c, bool ok)
 	ok = ok && tar_writer_finish(&c->archive);
 	free(c->ranges.items);
 	name_set_fini(&c->earlier);
+	name_set_fini(&c->dropped);
 	return ok;
 }
 
@@ -521,8 +525,9 @@ static bool add_earlier_results(struct creator *c, const struct result_sources *
 	const bool is_listed = add_results(c, sources->patterns);
 
 	c->written = NULL;
-	const bool ok = is_listed && earlier_results_copy(&sources->earlier, sources->patterns,
-							  &written, &c->archive, &c->earlier);
+	const bool ok =
+		is_listed && earlier_results_copy(&sources->earlier, sources->patterns, &written,
+						  &c->archive, &c->earlier, &c->dropped);
 
 	name_set_fini(&written);
 	return ok;

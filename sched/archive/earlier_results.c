@@ -103,7 +103,7 @@ void earlier_results_list(const struct earlier_results *earlier, struct name_set
 
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,
 			  const struct name_set *newer, struct tar_writer *out,
-			  struct name_set *copied)
+			  struct name_set *copied, struct name_set *dropped)
 {
 	struct tar_reader *in = open_results(earlier);
 	bool ok = true;
@@ -111,10 +111,13 @@ bool earlier_results_copy(const struct earlier_results *earlier, struct bytes pa
 	for (const struct tar_entry *entry; ok && (entry = tar_reader_next(in));) {
 		const bool is_directory = entry->kind == TAR_DIRECTORY;
 
-		ok = is_result(entry, patterns);
-		if (ok && !name_set_excludes(newer, entry->name, is_directory))
+		if (!is_result(entry, patterns))
+			ok = false;
+		else if (!name_set_excludes(newer, entry->name, is_directory))
 			ok = name_set_add(copied, entry->name, is_directory) &&
 			     copy_entry(in, entry, out);
+		else if (!is_directory)
+			ok = name_set_add(dropped, entry->name, false);
 	}
 	if (tar_reader_error(in))
 		ok = report("cannot read the files of earlier attempts: %s", tar_reader_error(in));

@@ -29,8 +29,8 @@ bool name_set_excludes(const struct name_set *set, const char *name, bool is_dir
 
 /* Add their names, up to any damage, which earlier_results_copy() reports. */
 void earlier_results_list(const struct earlier_results *earlier, struct name_set *names);
-/* Copy the entries that `newer` does not exclude to `out`, and add them to `copied`. After a failure,
- * `out` is unusable. */
+/* Copy the entries that `newer` does not exclude to `out`, and add them to `copied`. The other files
+ * and links are added to `dropped`. After a failure, `out` is unusable. */
 bool earlier_results_copy(const struct earlier_results *earlier, struct bytes patterns,
 			  const struct name_set *newer, struct tar_writer *out,
-			  struct name_set *copied);
+			  struct name_set *copied, struct name_set *dropped);

@@ -15,6 +15,8 @@
 #define LINK_BYTES_PER_NAME 16u
 /* Of trying one pattern, in the units of `match_cost_max`. */
 #define MATCH_COST_MIN UINT64_C(50)
+/* A job may write all its files again on purpose, so the rest are only counted. */
+#define OVERWRITTEN_NAMED_MAX 5u
 
 struct pattern {
 	char *text;
@@ -35,6 +37,7 @@ struct result_losses {
 	uint64_t changed_size;
 	uint64_t not_run_count;
 	uint64_t released_count;
+	uint64_t overwritten_count;
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -52,7 +55,7 @@ const char *loss_kind_name(enum loss_kind kind)
 		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
 		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
 		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
-		[LOSS_RELEASED] = "released",
+		[LOSS_RELEASED] = "released",   [LOSS_OVERWRITTEN] = "overwritten",
 	};
 
 	return names[kind];
@@ -231,12 +234,24 @@ static void add_link(struct result_losses *l, const struct tar_entry *link)
 	l->links.len += sizeof(target) + name_size;
 }
 
+static void add_overwritten(struct result_losses *l, const char *name)
+{
+	l->overwritten_count++;
+	if (l->overwritten_count <= OVERWRITTEN_NAMED_MAX)
+		report(l, LOSS_OVERWRITTEN, name,
+		       "%s replaces what an earlier attempt wrote there; to continue such a file, "
+		       "put it inside the job's checkpoint path",
+		       name);
+}
+
 static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 {
 	const bool is_unchanged = entry->position >= l->changed_size;
 
 	if (!match_patterns(l, entry->name, is_unchanged || entry->was_uploaded))
 		return;
+	if (entry->overwrote)
+		add_overwritten(l, entry->name);
 	add_parents(l, entry->name);
 	struct version *version = find_or_add(l, entry->name, strlen(entry->name));
 
@@ -289,6 +304,10 @@ void result_losses_add_released(struct result_losses *l, uint32_t archive_count)
 
 void result_losses_finish(struct result_losses *l)
 {
+	if (l->overwritten_count > OVERWRITTEN_NAMED_MAX)
+		report(l, LOSS_OVERWRITTEN, "",
+		       "%" PRIu64 " more file(s) replace what an earlier attempt wrote",
+		       l->overwritten_count - OVERWRITTEN_NAMED_MAX);
 	if (l->released_count > 0)
 		report(l, LOSS_RELEASED, "",
 		       "the files of %" PRIu64 " of the array's elements or steps are left out: "

@@ -14,8 +14,9 @@ enum loss_kind {
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */
-	LOSS_LINK,       /* the link's target is not in the results; it may exist where they go */
-	LOSS_UNCHECKED,  /* further losses may go unreported */
+	LOSS_OVERWRITTEN, /* `path` has displaced an earlier attempt's file; reported only a few times */
+	LOSS_LINK,        /* the link's target is not in the results; it may exist where they go */
+	LOSS_UNCHECKED, /* further losses may go unreported */
 	LOSS_KIND_COUNT,
 };
 

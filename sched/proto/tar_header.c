@@ -11,6 +11,7 @@
 #include "core/base/text.h"
 
 #define UPLOADED_KEY      "SCHILY.xattr." UPLOADED_ATTRIBUTE
+#define OVERWROTE_KEY     "SCHILY.xattr." OVERWROTE_ATTRIBUTE
 #define OCTAL_FIELD_MAX   UINT64_C(077777777777) /* of a size or time */
 #define FILE_SIZE_MAX     (INT64_MAX - TAR_BLOCK_SIZE)
 #define NANOSECOND_DIGITS 9u
@@ -138,6 +139,8 @@ static bool take_attribute(struct tar_decoder *d, struct bytes key, struct bytes
 	}
 	if (bytes_equal(key, BYTES(UPLOADED_KEY)))
 		take_uploaded(entry, value);
+	if (bytes_equal(key, BYTES(OVERWROTE_KEY)))
+		entry->overwrote = true;
 	/* The sparse files of Solaris and star. */
 	return !bytes_equal(key, BYTES("SUN.holesdata")) &&
 	       !bytes_equal(key, BYTES("SCHILY.realsize"));
@@ -179,7 +182,7 @@ bool tar_is_ustar_header(const uint8_t block[TAR_BLOCK_SIZE])
 static void begin_entry(struct tar_decoder *d, uint64_t position)
 {
 	d->entry.name[0] = d->entry.target[0] = '\0';
-	d->entry.is_sparse = d->entry.was_uploaded = false;
+	d->entry.is_sparse = d->entry.was_uploaded = d->entry.overwrote = false;
 	d->entry.uploaded = id_none;
 	d->entry.position = position;
 	d->has_size = d->has_real_size = d->has_mtime = false;
@@ -356,6 +359,8 @@ static void append_attributes(struct buffer *out, const struct tar_entry *entry,
 	}
 	if (entry->was_uploaded)
 		append_record(out, UPLOADED_KEY, id_text(entry->uploaded).s);
+	if (entry->overwrote)
+		append_record(out, OVERWROTE_KEY, "1");
 }
 
 void tar_entry_encode(const struct tar_entry *entry, struct buffer *out)

@@ -16,6 +16,8 @@
 /* In a result archive, this extended attribute marks a file that the job changed. It holds the
  * digest of the uploaded version, as text. */
 #define UPLOADED_ATTRIBUTE "user.witan.uploaded"
+/* This one marks a file that has displaced a result of an earlier attempt. */
+#define OVERWROTE_ATTRIBUTE "user.witan.overwrote"
 
 /* witan writes only the first three. */
 enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_HARD_LINK, TAR_SPECIAL };
@@ -30,6 +32,7 @@ struct tar_entry {
 	/* Of the content in the archive. If `is_sparse`, that is a list of ranges, and their data. */
 	uint64_t stored_size;
 	bool is_sparse;
+	bool overwrote;     /* it has OVERWROTE_ATTRIBUTE */
 	bool was_uploaded;  /* it has UPLOADED_ATTRIBUTE */
 	struct id uploaded; /* its value, or id_none */
 	uint64_t position;  /* of its first header, in the archive */

@@ -57,14 +57,17 @@ static bool append(void *output, struct bytes data)
 static bool merge(struct verified_file *file, struct buffer *output)
 {
 	struct tar_writer out = {.write = append, .context = output};
-	struct name_set newer, copied;
+	struct name_set newer, copied, dropped;
 
 	name_set_init(&newer);
 	name_set_init(&copied);
+	name_set_init(&dropped);
 	must(name_set_add(&newer, NEWER_FILE, false));
 	const struct earlier_results earlier = {.file = file};
-	const bool is_copied = earlier_results_copy(&earlier, PATTERNS, &newer, &out, &copied);
+	const bool is_copied =
+		earlier_results_copy(&earlier, PATTERNS, &newer, &out, &copied, &dropped);
 
+	name_set_fini(&dropped);
 	name_set_fini(&copied);
 	name_set_fini(&newer);
 	return is_copied && tar_writer_finish(&out);

@@ -18,7 +18,7 @@ from .transport import Transport, with_query
 
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
-HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link")
+HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten")
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -155,6 +155,8 @@ class Job:
     def _take(self, name: str) -> bytes:
         """Like read(), but confirms the results if they have no other file."""
         with self._results() as (archive, losses, receipt):
+            # Each attempt of a call writes its outcome, and only the last counts.
+            losses = [loss for loss in losses if (loss["kind"], loss["path"]) != ("overwritten", name)]
             content = self._read_entry(archive, losses, name)
             is_all = len(files.list_entries(archive)) == 1
         if is_all:

@@ -36,6 +36,7 @@ struct results_call {
 	struct result_losses *losses; /* NULL unless the client wants the warnings */
 	uint32_t names_max;
 	json_t *warnings;
+	uint32_t warnings_max;
 	uint64_t omitted_count; /* of warnings */
 };
 
@@ -61,8 +62,11 @@ static void add_warning(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
+	/* These few take no room, because an omitted warning keeps a client from confirming. */
+	if (loss->kind == LOSS_OVERWRITTEN)
+		r->warnings_max++;
 	/* Clients fail for a lost archive, so the first is never left out. */
-	if (json_array_size(r->warnings) < r->names_max / NAMES_PER_WARNING ||
+	if (json_array_size(r->warnings) < r->warnings_max ||
 	    (loss->kind == LOSS_LOST && !r->first_lost.s[0]))
 		append_warning(r, loss);
 	else
@@ -74,6 +78,7 @@ static void begin_warnings(struct results_call *r)
 	r->names_max = large_download_count < LARGE_DOWNLOADS_MAX ? NAMES_LARGE : NAMES_SMALL;
 	large_download_count += r->names_max == NAMES_LARGE;
 	r->warnings = json_array();
+	r->warnings_max = r->names_max / NAMES_PER_WARNING;
 	r->losses = result_losses_open(&(struct result_losses_config){
 		.patterns = r->page.download,
 		.names_max = r->names_max,
