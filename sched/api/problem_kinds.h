@@ -166,6 +166,9 @@
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
 	  "jobs that save results wait for room", \
 	  "fetch or delete results: see `witan node results`") \
+	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \
+	  "jobs wait for their owner, because their only checkpoint could not be stored", \
+	  "fix the cause, then resume or retry them; they start over") \
 	X(PROBLEM_STATE_FULL, "state-full", DIRECTOR, ERROR, \
 	  "the cluster is near its limit of jobs or of state, where it refuses submissions", \
 	  "let the queue drain, or cancel jobs") \

@@ -1,6 +1,7 @@
 /* Asks the director's modules for their entries of the problem list. */
 #include "sched/api/problem.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoint_problems.h"
 #include "sched/director/control/jobs/queue_problems.h"
 #include "sched/director/control/services/calendar_problems.h"
 #include "sched/director/control/services/service_failures.h"
@@ -17,6 +18,7 @@ void director_list_problems(const struct director *d, struct problem_list *list)
 	reboots_list_problems(d, list);
 	window_problems_list(d, list);
 	queue_problems_list(d, list);
+	checkpoint_problems_list(d, list);
 	calendar_problems_list(d, list);
 	service_failures_list_problems(d, list);
 }

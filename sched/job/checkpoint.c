@@ -3,6 +3,21 @@
 
 #include <stdio.h>
 
+#include "sched/job/job.h"
+
+bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t attempt)
+{
+	return checkpoint->checked_attempt == attempt && checkpoint->outcome != CHECKPOINT_STORED &&
+	       checkpoint->outcome != CHECKPOINT_NOT_SAVED;
+}
+
+bool checkpoint_blocks_job(const struct job *job)
+{
+	return (job->state == JOB_STOPPED || job->state == JOB_ABORTED) &&
+	       job->checkpoint.blob.size == 0 &&
+	       checkpoint_is_unstored(&job->checkpoint, job->attempt);
+}
+
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint)
 {
 	static const char *const reasons[CHECKPOINT_OUTCOME_COUNT] = {
@@ -17,5 +32,15 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 	if (checkpoint->outcome != CHECKPOINT_STORED)
 		snprintf(text.s, sizeof(text.s), "attempt %u %s", checkpoint->checked_attempt,
 			 reasons[checkpoint->outcome]);
+	return text;
+}
+
+struct checkpoint_text checkpoint_remedy(const struct job *job)
+{
+	struct checkpoint_text text;
+
+	snprintf(text.s, sizeof(text.s),
+		 "`witan job %s %s` starts it over, without its work so far",
+		 job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s);
 	return text;
 }

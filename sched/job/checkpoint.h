@@ -30,9 +30,19 @@ struct job_checkpoint {
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
 };
 
+/* Whether the attempt has saved a checkpoint that only its worker has. */
+bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t attempt);
+
+struct job;
+
+/* Whether the job is stopped or aborted, and would start over because its only checkpoint is unstored. */
+bool checkpoint_blocks_job(const struct job *job);
+
 struct checkpoint_text {
 	char s[128];
 };
 
 /* For users: why the latest attempt left no new checkpoint, or "". */
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint);
+/* For a blocked job: the command that runs it again, and its cost. */
+struct checkpoint_text checkpoint_remedy(const struct job *job);

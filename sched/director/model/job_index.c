@@ -66,6 +66,13 @@ static void update_queued_count(struct job_index *index, const struct job_entry 
 	index->queued_count -= entry->state == JOB_QUEUED;
 }
 
+static void set_lacks_checkpoint(struct job_index *index, struct job_entry *entry, bool lacks)
+{
+	index->lacks_checkpoint_count += lacks;
+	index->lacks_checkpoint_count -= entry->lacks_checkpoint;
+	entry->lacks_checkpoint = lacks;
+}
+
 /* Apply an array's record. A retry, its rollback or a cancellation changes which list the failed
  * elements belong in, so they are taken out and added again. */
 static void update_array(struct job_index *index, struct array_state *array, const struct job *job)
@@ -225,6 +232,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
+	set_lacks_checkpoint(index, entry, checkpoint_blocks_job(job));
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
 	entry->element_wait = element_wait_of(job);
@@ -267,6 +275,7 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	job_slots_release(index, entry);
 	job_links_leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);
+	set_lacks_checkpoint(index, entry, false);
 	job_history_update(&index->history, &entry->history, JOB_NONE);
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }

@@ -96,7 +96,8 @@ struct job_entry {
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
 	unsigned element_wait : 2; /* enum element_wait */
-	bool counts_as_queued;     /* in its owner's `queued` */
+	bool lacks_checkpoint : 1; /* see checkpoint_blocks_job() */
+	bool counts_as_queued : 1; /* in its owner's `queued` */
 	uint8_t port_shift;
 	uint32_t array_slot; /* in the array index, for arrays and elements; otherwise 0 */
 };
@@ -119,6 +120,7 @@ struct job_index {
 	size_t count;
 	struct fair_queue fair_queue;
 	uint32_t queued_count; /* jobs in JOB_QUEUED */
+	uint32_t lacks_checkpoint_count;
 	struct timer_heap timers;
 	struct timer_heap retry_timers; /* on the monotonic clock */
 	struct dependency_index dependencies;

@@ -328,6 +328,10 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job_entry_command_has_ended(entry)
 				 ? "; its command has ended, and it is finishing"
 				 : "");
+	else if (checkpoint_blocks_job(job))
+		snprintf(out, size, "it is %s, and has no checkpoint: %s; %s",
+			 job_state_name(job->state), checkpoint_reason(&job->checkpoint).s,
+			 checkpoint_remedy(job).s);
 	else if (job_succeeded(job))
 		snprintf(out, size, "it has succeeded");
 	else if (job->state == JOB_DONE)

@@ -41,11 +41,6 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	return true;
 }
 
-static bool is_unstored(enum checkpoint_outcome outcome)
-{
-	return outcome != CHECKPOINT_STORED && outcome != CHECKPOINT_NOT_SAVED;
-}
-
 static enum checkpoint_outcome outcome_of(const struct director *d, enum copy_state state)
 {
 	if (copy_state_is_stored(state))
@@ -71,7 +66,7 @@ static void record_outcome(const struct director *d, struct job *job,
 		checkpoint->attempt = job->attempt;
 	}
 	/* Its user decides whether the job starts from nothing. */
-	if ((is_unstored(checkpoint->outcome) || outcome->state == COPY_DAMAGED) &&
+	if ((checkpoint_is_unstored(checkpoint, job->attempt) || outcome->state == COPY_DAMAGED) &&
 	    checkpoint->blob.size == 0) {
 		job->requeue = false;
 		if (job->state == JOB_EXECUTING)
@@ -104,6 +99,5 @@ bool checkpoints_is_unstored(const struct director *d, struct attempt attempt)
 	struct job job;
 
 	return entry && entry->has_checkpoint && txn_read_job(d, entry, &job) == OK &&
-	       job.checkpoint.checked_attempt == attempt.number &&
-	       is_unstored(job.checkpoint.outcome);
+	       checkpoint_is_unstored(&job.checkpoint, attempt.number);
 }

@@ -131,6 +131,10 @@ static void send_status(struct director *d, const struct job_view *view,
 	memcpy(status.reason, job.reason, sizeof(status.reason));
 	if (job.state == JOB_QUEUED && !status.reason[0])
 		set_reason(&status, job.id, wait_reason_queued(d, entry, text));
+	if (checkpoint_blocks_job(&job))
+		snprintf(status.reason, sizeof(status.reason),
+			 "its checkpoint could not be stored: see `witan why %s`",
+			 job_name_text(&job).s);
 	if (job.state == JOB_PENDING)
 		set_reason(&status, job.id, wait_reason_pending(d, &job, text));
 	if (job.state == JOB_QUEUED && job_is_array(&job) &&
