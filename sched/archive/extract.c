@@ -87,6 +87,11 @@ static bool extract(struct extractor *e)
 		if (!e->download || !destination_is_abandoned())
 			report("cannot unpack the files: %s", tar_reader_error(e->reader));
 	}
+	const bool is_upload = e->source.tar.formats == TAR_ANY_FORMAT_OR_GZIP;
+
+	if (ok && is_upload && tar_reader_lacks_end_blocks(e->reader))
+		report("warning: the uploaded tar archive has no end marker; if it was cut, files "
+		       "are missing");
 	workdir_writer_fini(&e->workdir);
 	tar_reader_close(e->reader);
 	return ok;

@@ -13,6 +13,10 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
+#include "sched/archive/gzip_reader.h"
+
+/* An archive may have been compressed again on its way. */
+#define GZIP_LAYERS_MAX 4u
 
 /* `make dist` gives its copy another name. */
 #ifndef LIBARCHIVE_NAME
@@ -35,7 +39,6 @@
 	X(read_new)                                                                                \
 	X(read_next_header)                                                                        \
 	X(read_open)                                                                               \
-	X(read_support_filter_gzip)                                                                \
 	X(read_support_format_tar)
 
 static struct {
@@ -46,18 +49,26 @@ static struct {
 } libarchive;
 
 struct foreign_tar {
-	struct tar_source source;
+	struct gzip_reader *layers[GZIP_LAYERS_MAX]; /* the outermost first */
+	uint32_t layer_count;
+	struct tar_source source; /* the content of the last layer, if there is one */
+	struct bytes peeked;      /* read from `source`, but not yet passed to libarchive */
+	uint64_t passed_bytes;
 	uint64_t start;
 	struct archive *archive; /* NULL if the library is missing */
 	struct tar_entry entry;
 	uint64_t offset; /* of the end of the last piece */
 	bool has_ended;
+	bool lacks_end_blocks;
 	char error[512]; /* empty if there is none */
 };
 
-/* `why` may be NULL. Returns false. */
+/* `why` may be NULL. An error of gzip replaces it, because that is the cause. Returns false. */
 static bool fail(struct foreign_tar *t, const char *why)
 {
+	for (uint32_t i = t->layer_count; i > 0; i--)
+		if (gzip_reader_error(t->layers[i - 1]))
+			why = gzip_reader_error(t->layers[i - 1]);
 	snprintf(t->error, sizeof(t->error), "%s", why && why[0] ? why : TAR_DAMAGED);
 	return false;
 }
@@ -76,7 +87,7 @@ static bool open_library(void)
 		return false;
 	LIBARCHIVE_FUNCTIONS(X)
 #undef X
-	return true;
+	return gzip_reader_load(library);
 }
 
 /* The loader must not see the current directory, which has the archive's earlier entries. It would
@@ -102,10 +113,39 @@ static bool load_library(struct foreign_tar *t)
 
 static la_ssize_t read_source(struct archive *archive, void *context, const void **data)
 {
-	const struct foreign_tar *t = context;
+	struct foreign_tar *t = context;
+	ssize_t len = (ssize_t)t->peeked.len;
 
 	(void)archive;
-	return t->source.read(t->source.context, data);
+	if (len > 0)
+		*data = t->peeked.data;
+	else
+		len = t->source.read(t->source.context, data);
+	t->peeked.len = 0;
+	if (len > 0)
+		t->passed_bytes += (uint64_t)len;
+	return len;
+}
+
+static bool open_gzip_layers(struct foreign_tar *t)
+{
+	while (t->layer_count < GZIP_LAYERS_MAX) {
+		const void *data = NULL;
+		const ssize_t len = t->source.read(t->source.context, &data);
+
+		if (len < 0)
+			return fail(t, TAR_UNREADABLE);
+		const struct bytes start = bytes_of(data, (size_t)len);
+		struct gzip_reader *layer = gzip_reader_open(t->source, start);
+
+		if (!layer) {
+			t->peeked = start;
+			break;
+		}
+		t->layers[t->layer_count++] = layer;
+		t->source = gzip_reader_content(layer);
+	}
+	return true;
 }
 
 struct foreign_tar *foreign_tar_open(struct tar_source source, uint64_t position)
@@ -116,11 +156,11 @@ struct foreign_tar *foreign_tar_open(struct tar_source source, uint64_t position
 	t->start = position;
 	if (!load_library(t))
 		return t;
+	if (source.formats == TAR_ANY_FORMAT_OR_GZIP && !open_gzip_layers(t))
+		return t;
 	t->archive = libarchive.read_new();
 	must(t->archive);
 	libarchive.read_support_format_tar(t->archive);
-	if (source.formats == TAR_ANY_FORMAT_OR_GZIP)
-		libarchive.read_support_filter_gzip(t->archive);
 	if (libarchive.read_open(t->archive, t, NULL, read_source, NULL) != ARCHIVE_OK)
 		(void)fail(t, libarchive.error_string(t->archive));
 	return t;
@@ -128,9 +168,18 @@ struct foreign_tar *foreign_tar_open(struct tar_source source, uint64_t position
 
 void foreign_tar_close(struct foreign_tar *t)
 {
-	if (t && t->archive)
+	if (!t)
+		return;
+	if (t->archive)
 		libarchive.read_free(t->archive);
+	for (uint32_t i = 0; i < t->layer_count; i++)
+		gzip_reader_close(t->layers[i]);
 	free(t);
+}
+
+bool foreign_tar_lacks_end_blocks(const struct foreign_tar *t)
+{
+	return t->lacks_end_blocks;
 }
 
 const char *foreign_tar_error(const struct foreign_tar *t)
@@ -179,6 +228,17 @@ static bool take_header(struct foreign_tar *t, struct archive_entry *header)
 	return true;
 }
 
+/* gzip's last checksum follows the end of the tar archive. Garbage after that is harmless if the
+ * archive is complete. Otherwise it may be a gzip member whose header is damaged. */
+static void check_end(struct foreign_tar *t)
+{
+	t->lacks_end_blocks =
+		(uint64_t)libarchive.read_header_position(t->archive) == t->passed_bytes;
+	for (uint32_t i = t->layer_count; i > 0; i--)
+		if (!gzip_reader_finish(t->layers[i - 1], !t->lacks_end_blocks))
+			(void)fail(t, NULL);
+}
+
 const struct tar_entry *foreign_tar_next(struct foreign_tar *t)
 {
 	struct archive_entry *header;
@@ -190,7 +250,9 @@ const struct tar_entry *foreign_tar_next(struct foreign_tar *t)
 	if (status == ARCHIVE_OK || status == ARCHIVE_WARN)
 		return take_header(t, header) ? &t->entry : NULL;
 	t->has_ended = true;
-	if (status != ARCHIVE_EOF)
+	if (status == ARCHIVE_EOF)
+		check_end(t);
+	else
 		(void)fail(t, libarchive.error_string(t->archive));
 	return NULL;
 }

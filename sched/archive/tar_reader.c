@@ -53,6 +53,13 @@ const char *tar_reader_error(const struct tar_reader *r)
 	return r->foreign ? foreign_tar_error(r->foreign) : r->error;
 }
 
+bool tar_reader_lacks_end_blocks(const struct tar_reader *r)
+{
+	if (r->foreign)
+		return foreign_tar_lacks_end_blocks(r->foreign);
+	return r->has_ended && r->position == r->entry_end;
+}
+
 const struct tar_ranges *tar_reader_ranges(const struct tar_reader *r)
 {
 	must(r->source.formats == TAR_OWN_FORMAT);
@@ -71,7 +78,7 @@ static bool has_input(struct tar_reader *r)
 	if (len > 0)
 		r->unread = bytes_of(data, (size_t)len);
 	if (len < 0)
-		r->error = "the archive cannot be read";
+		r->error = TAR_UNREADABLE;
 	return len > 0;
 }
 

@@ -7,6 +7,7 @@
 
 #define TAR_ENDED_EARLY "the archive ends early"
 #define TAR_DAMAGED     "the archive is damaged"
+#define TAR_UNREADABLE  "the archive cannot be read"
 
 enum tar_formats { TAR_ANY_FORMAT, TAR_ANY_FORMAT_OR_GZIP, TAR_OWN_FORMAT };
 
@@ -35,5 +36,7 @@ const struct tar_entry *tar_reader_next(struct tar_reader *reader);
 bool tar_reader_read(struct tar_reader *reader, struct tar_piece *piece);
 /* Of the current entry, if only TAR_OWN_FORMAT is accepted. */
 const struct tar_ranges *tar_reader_ranges(const struct tar_reader *reader);
+/* Whether the archive has ended without its empty blocks, as one that is cut between entries does. */
+bool tar_reader_lacks_end_blocks(const struct tar_reader *reader);
 /* Why a call has failed, or NULL. */
 const char *tar_reader_error(const struct tar_reader *reader);
