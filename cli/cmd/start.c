@@ -16,6 +16,7 @@
 #include "cli/client/clone_check.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
+#include "cli/doctor/node_settings.h"
 #include "cli/setup/address_tracker.h"
 #include "cli/setup/address_wait.h"
 #include "cli/setup/gpu_settings.h"
@@ -235,6 +236,7 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 		options->addr = agent->address.current.addr;
 		if (!clone_check_passes(options))
 			return EXIT_CONFIG;
+		node_settings_record(agent->config, options->root);
 		int code = loop_run(options);
 		if (code != EXIT_RESTART)
 			return code;

@@ -6,6 +6,7 @@
 
 #include "cli/base/fail.h"
 #include "cli/doctor/internal.h"
+#include "cli/doctor/node_settings.h"
 #include "core/proto/node_info.h"
 
 static void check_machine(struct doctor *d)
@@ -43,6 +44,28 @@ static void run_checks(struct doctor *d)
 	keyring_wipe(&d->contact_ring);
 }
 
+static void adopt_node_settings(struct doctor *d)
+{
+	struct config *config = d->config;
+	char error[CONFIG_ERROR_MAX];
+	/* The default data directory may then be another node's. */
+	const bool names_only_socket = config->origin[SETTING_socket] > ORIGIN_FILE &&
+				       config->origin[SETTING_data_dir] == ORIGIN_DEFAULT;
+	const enum err err = names_only_socket
+				     ? ERR_NOT_FOUND
+				     : node_settings_adopt(config, d->install.data_dir, error);
+	const char *without_file =
+		err == OK ? "no file, the running node's flags" : "no file, defaults";
+	/* A service has its own user, and its settings are in the file. */
+	const bool is_service = err == ERR_DENIED && d->starter == STARTER_UNIT;
+
+	finding_ok(&d->findings, "configuration", "%s",
+		   config->path[0] ? config->path : without_file);
+	if (err != OK && err != ERR_NOT_FOUND && !is_service)
+		finding_warning(&d->findings, "node's settings",
+				"not used: %s; give doctor the same flags as the node", error);
+}
+
 int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],
 	       enum output_format output_format)
 {
@@ -60,15 +83,14 @@ int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX
 		finding_failed(&d.findings, "configuration", fix, "%s", error);
 		return findings_finish(&d.findings);
 	}
-	finding_ok(&d.findings, "configuration", "%s",
-		   config->path[0] ? config->path : "no file, defaults");
-	d.is_scheduler = config->role & ROLE_SCHEDULER;
-	d.unit = node_role_name(config->role);
 	code = install_locate(&d.install, config, NULL);
 	if (code != EXIT_OK)
 		return code;
 	d.starter = doctor_find_starter(&d);
 	d.install.has_systemd &= d.starter == STARTER_UNIT;
+	adopt_node_settings(&d);
+	d.is_scheduler = config->role & ROLE_SCHEDULER;
+	d.unit = node_role_name(config->role);
 	run_checks(&d);
 	code = findings_finish(&d.findings);
 	fflush(stdout);
