@@ -147,13 +147,28 @@ bool channels_have_written_all(const struct channels *c)
 	return channel == NULL;
 }
 
+static bool has_unsent_data(int socket_fd)
+{
+	int len = 0;
+
+	return ioctl(socket_fd, SIOCOUTQNSD, &len) == 0 && len > 0;
+}
+
+/* A reset discards what the kernel holds for a slow reader. */
+static bool has_delivered_all(const struct channel *channel)
+{
+	if (!channel->end_received || unwritten_len(channel) > 0)
+		return false;
+	return !channel->ends_with_session || !has_unsent_data(channel->write_fd);
+}
+
 uint32_t channels_count_unfinished(const struct channels *c)
 {
 	const struct channel *channel;
 	uint32_t count = 0;
 
 	TAILQ_FOREACH (channel, &c->list, link) {
-		if (channel->write_fd >= 0)
+		if (channel->write_fd >= 0 && !has_delivered_all(channel))
 			count++;
 	}
 	return count;
@@ -264,23 +279,13 @@ static void grant_credit(struct channels *c, struct channel *channel)
 	channel->granted += channel->window - used;
 }
 
-static bool has_unsent_data(int socket_fd)
-{
-	int len = 0;
-
-	return ioctl(socket_fd, SIOCOUTQNSD, &len) == 0 && len > 0;
-}
-
 static void after_write(struct channels *c, struct channel *channel)
 {
 	if (channel->write_fd < 0 || channel->kind == CHANNEL_CONNECTING)
 		return;
 	if (!channel->end_received)
 		grant_credit(c, channel);
-	if (!channel->end_received || unwritten_len(channel) > 0)
-		return;
-	/* A reset discards what the kernel holds for a slow reader, so the channel is unfinished. */
-	if (channel->ends_with_session && has_unsent_data(channel->write_fd))
+	if (!has_delivered_all(channel))
 		return;
 	if (channel->kind == CHANNEL_SOCKET && !channel->reset) {
 		set_reset_on_close(channel->write_fd, false);
