@@ -16,6 +16,7 @@ static const char *const wire_texts[] = {
 	[END_REASON_NO_WORKDIR] = "the directory of its steps is not here any more",
 	[END_REASON_DRAINED] = DRAINED,
 	[END_REASON_DRAINED_UNSTARTED] = (DRAINED UNSTARTED_SUFFIX),
+	[END_REASON_NO_ROOM] = "its worker had no room to unpack its files",
 };
 
 #define REASON_COUNT (sizeof(wire_texts) / sizeof(wire_texts[0]))

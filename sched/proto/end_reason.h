@@ -49,6 +49,9 @@ enum end_reason {
 	END_REASON_DRAINED,
 	/* In the REPORT instead, if the attempt had not started. It is always requeued. */
 	END_REASON_DRAINED_UNSTARTED,
+	/* In the REPORT of an end with 125: there was no room to unpack the job's files, so the command
+	 * has not started. Directors before 0.5.0 see an ordinary failure. */
+	END_REASON_NO_ROOM,
 };
 
 /* Classify a received reason. Unknown text is END_REASON_OTHER. */

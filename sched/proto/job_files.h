@@ -83,8 +83,9 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
 #define FILES_SAVE_FD    28
 /* Only with a checkpoint: the id of the blob to restore, if any, a newline, and the path. */
 #define CHECKPOINT_VARIABLE "WITAN_FILES_CHECKPOINT"
-/* The ids of the upload and the input (or `-`), with a space between them. */
+/* The ids of the upload and the input (or `-`), and since 0.5.0 the word, with spaces between them. */
 #define FILES_HASHES_VARIABLE "WITAN_FILES_HASHES"
+#define FILES_NO_ROOM_WORD    "signal-no-room"
 /* The same from a launcher of version 0.3.0, which may outlast an upgrade. A path follows. */
 #define FILES_EXPECTED_VARIABLE "WITAN_FILES_EXPECTED"
 /* If the helper has FILES_HASHES_VARIABLE and finds damage before the command starts, it prints this
@@ -92,6 +93,8 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
  * because the helper may have become the command, which must not do the same by accident. */
 #define FILES_DAMAGE_TEXT   "-* does not match its hash"
 #define FILES_DAMAGE_SIGNAL 57
+/* With FILES_NO_ROOM_WORD, the same signal and this text say that the files have found no room. */
+#define FILES_NO_ROOM_TEXT "the worker's disk is full"
 
 enum unpack_mode {
 	UNPACK_NOTHING = '-',

@@ -54,5 +54,5 @@ bool report_has_seen_damage(void)
 bool report_errno(const char *action, const char *path)
 {
 	return report("cannot %s%s: %s", action, path,
-		      errno == ENOSPC ? "the worker's disk is full" : strerror(errno));
+		      errno == ENOSPC ? FILES_NO_ROOM_TEXT : strerror(errno));
 }

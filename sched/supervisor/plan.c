@@ -153,6 +153,10 @@ bool plan_take_variables(struct files_plan *files)
 		return false;
 	if (!ids)
 		return true;
-	return read_id(bytes_split(bytes_str(ids), ' ', &rest), &files->upload_id) &&
-	       read_id(bytes_split(rest, ' ', &rest), &files->stdin_id);
+	const struct bytes upload = bytes_split(bytes_str(ids), ' ', &rest);
+	const struct bytes input = bytes_split(rest, ' ', &rest);
+
+	files->signals_no_room =
+		bytes_equal(bytes_split(rest, ' ', &rest), BYTES(FILES_NO_ROOM_WORD));
+	return read_id(upload, &files->upload_id) && read_id(input, &files->stdin_id);
 }

@@ -11,6 +11,7 @@
 #include "sched/image/id_range.h"
 #include "sched/image/upload_overlay.h"
 #include "sched/os/end_mark.h"
+#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -118,8 +119,11 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		id_range_enter(); /* an earlier step may have left files of other users */
 	if (files && !files->prepare(plan)) {
 		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
+		const bool lacks_room =
+			plan->files.signals_no_room && disk_room_has_reached_reserve();
 
-		exit_like(is_damaged ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL) : STATUS_FAILED);
+		exit_like(is_damaged || lacks_room ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL)
+						   : STATUS_FAILED);
 	}
 	if (!plan_has_later_steps(plan) && !plan->warn_signal)
 		command_exec(plan, NULL);

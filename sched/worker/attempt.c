@@ -397,12 +397,12 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	tmpdir_remove(entry, outbox);
 }
 
-static bool has_found_damage(const struct spool_entry *entry)
+/* Whether the supervisor has ended before the command, for the fault that `text` names. */
+static bool has_signalled(const struct spool_entry *entry, const char *text)
 {
 	return entry->signal == FILES_DAMAGE_SIGNAL && !end_reason_is_lost(entry->end_reason) &&
 	       entry->kill == KILL_NONE && entry->out_size == 0 && entry->err_tail.len > 0 &&
-	       memmem(entry->err_tail.data, entry->err_tail.len, FILES_DAMAGE_TEXT,
-		      strlen(FILES_DAMAGE_TEXT));
+	       memmem(entry->err_tail.data, entry->err_tail.len, text, strlen(text));
 }
 
 /* Turns an end for damaged files into a refusal. */
@@ -410,7 +410,7 @@ static void check_for_damage(struct worker *w, struct spool_entry *entry)
 {
 	if (!job_files_any(&entry->input))
 		return;
-	if (has_found_damage(entry)) {
+	if (has_signalled(entry, FILES_DAMAGE_TEXT)) {
 		w->suspect_input = entry->input;
 		entry->code = REFUSAL_DAMAGED_FILES;
 		entry->signal = 0;
@@ -422,6 +422,18 @@ static void check_for_damage(struct worker *w, struct spool_entry *entry)
 		w->suspect_input = entry->input;
 		w->suspect_input.inputs.bundle = (struct blob_id){0};
 	}
+}
+
+/* This stays an end, because it is the job's result unless the director has another worker. */
+static void check_for_no_room(struct spool_entry *entry)
+{
+	if (!has_signalled(entry, FILES_NO_ROOM_TEXT))
+		return;
+	entry->code = EXIT_RUN_FAILED;
+	entry->signal = 0;
+	entry->end_reason = END_REASON_NO_ROOM;
+	snprintf(entry->reason, sizeof(entry->reason), "%s",
+		 end_reason_wire_text(END_REASON_NO_ROOM));
 }
 
 /* Report the result as soon as both output tails are read. The status file is written later: on the
@@ -438,6 +450,7 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	    entry->checkpoint_token != 0)
 		return;
 	check_for_damage(w, entry);
+	check_for_no_room(entry);
 	if (entry->code != 0 && entry->kill == KILL_NONE)
 		w->health_check.job_failed = true;
 	spool_entry_move(entry, is_lost ? SPOOL_LOST : SPOOL_ENDED);

@@ -102,8 +102,8 @@ static void encode_files_variable(struct pack *p, const struct assignment *assig
 	snprintf(text, sizeof(text), FILES_VARIABLE "=%c%c%.*s", unpack_mode_of(assignment),
 		 files->input.size > 0 ? 'i' : '-', BYTES_ARG(files->download));
 	pack_str(p, text);
-	snprintf(text, sizeof(text), FILES_HASHES_VARIABLE "=%s %s", blob_or_dash(&files->upload).s,
-		 blob_or_dash(&files->input).s);
+	snprintf(text, sizeof(text), FILES_HASHES_VARIABLE "=%s %s " FILES_NO_ROOM_WORD,
+		 blob_or_dash(&files->upload).s, blob_or_dash(&files->input).s);
 	pack_str(p, text);
 	job_inputs_variable(&files->inputs, inputs);
 	pack_str(p, inputs);

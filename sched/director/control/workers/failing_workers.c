@@ -276,9 +276,16 @@ bool failing_workers_observe(struct director *d, const struct job_entry *entry,
 bool failing_workers_observe_input_refusal(struct director *d, struct job_entry *entry,
 					   const struct job *job)
 {
-	struct job_entry *whole = is_task(entry) ? entry->parent : entry;
+	const struct job_entry *whole = is_task(entry) ? entry->parent : entry;
 
 	(void)record_failure(d, entry, whole->flow, entry->worker_id);
+	return failing_workers_add_refuser(d, entry, job);
+}
+
+bool failing_workers_add_refuser(struct director *d, struct job_entry *entry, const struct job *job)
+{
+	struct job_entry *whole = is_task(entry) ? entry->parent : entry;
+
 	if (!is_task(entry) && (job_workdir_exists(job) || parallel_sibling_uses_workdir(job)))
 		return false;
 	job_index_add_refuser(&d->jobs, whole, entry->worker_id);

@@ -38,6 +38,9 @@ void failing_workers_observe_gang_success(struct director *d, const struct job_e
  * Returns whether the job can wait for a worker that has not refused it. */
 bool failing_workers_observe_input_refusal(struct director *d, struct job_entry *entry,
 					   const struct job *job);
+/* The same for an attempt that failing_workers_observe() has counted already. */
+bool failing_workers_add_refuser(struct director *d, struct job_entry *entry,
+				 const struct job *job);
 /* Call for each new attempt, which may be the worker's trial. */
 void failing_workers_assigned(struct director *d, const struct job_entry *entry);
 /* The worker may have been repaired: give it a trial now. */

@@ -56,6 +56,14 @@ static void record_task_results(struct director *d, struct job_entry *root, stru
 	d->stats.finished += count;
 }
 
+/* The other tasks of a multi-node job may have started their commands. A command can imitate this
+ * report, so it is accounted like any failure, and keeps no other owner from the worker. */
+static bool may_seek_room(const struct job *job, const struct attempt_report *report)
+{
+	return report->end_reason == END_REASON_NO_ROOM && job->state == JOB_EXECUTING &&
+	       !job_spec_is_gang(&job->spec);
+}
+
 static void record_result(struct director *d, struct job_entry *entry,
 			  const struct attempt_report *report, const struct peer *peer)
 {
@@ -72,6 +80,11 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(d, &job, report);
+	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
+		job_requeue(&job, report->reason);
+		job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
+		return;
+	}
 	if (entry->parent && job_spec_is_gang(&job.spec))
 		gangs_task_ended(d, entry);
 	batch = entry->resolves_image ? image_pin_record(d, entry, &job, report)

@@ -11,7 +11,7 @@
 #include "sched/proto/keeper_protocol.h"
 #include "sched/proto/worker_protocol.h"
 
-/* The strings of version 0.1.0. Changing one breaks rolling upgrades. */
+/* Changing one of these strings breaks rolling upgrades. */
 static const struct {
 	const char *text;
 	enum end_reason reason;
@@ -22,6 +22,7 @@ static const struct {
 	{"the directory of its steps is not here any more", END_REASON_NO_WORKDIR, false, false},
 	{"its worker is drained", END_REASON_DRAINED, false, true},
 	{"its worker is drained before it began", END_REASON_DRAINED_UNSTARTED, false, true},
+	{"its worker had no room to unpack its files", END_REASON_NO_ROOM, false, false},
 };
 
 #define FROZEN_COUNT (sizeof(frozen) / sizeof(frozen[0]))
