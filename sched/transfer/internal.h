@@ -189,7 +189,10 @@ uint64_t early_copies_deadline_us(const struct transfer *t);
 void redirects_begin_upload(struct transfer *t, const struct caller *caller,
 			    const struct rpc_request *request);
 /* The owner's upload is stored or has failed, so that the next one asks every scheduler again. */
-void redirects_end_search(struct transfer *t, uint32_t uid);
+static inline void redirects_end_search(struct transfer *t, uint32_t uid)
+{
+	t->search_started_us[uid % SEARCHES_MAX] = 0;
+}
 /* For RPC_BLOB_RECEIVE. */
 void redirects_receive(struct transfer *t, const struct caller *caller,
 		       const struct blob_request *args);

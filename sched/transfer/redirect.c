@@ -22,11 +22,6 @@ static uint64_t search_age_us(struct transfer *t, uint32_t uid)
 	return max_u64(t->now_us - *started_us, 1);
 }
 
-void redirects_end_search(struct transfer *t, uint32_t uid)
-{
-	t->search_started_us[uid % SEARCHES_MAX] = 0;
-}
-
 void redirects_receive(struct transfer *t, const struct caller *caller,
 		       const struct blob_request *args)
 {
