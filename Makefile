@@ -77,7 +77,7 @@ link = -Wl,--start-group $(foreach f,$(deps_$(1)),$(call archive,$(f))) -Wl,--en
 all: $(B)/witan $(B)/witan-fetch $(B)/witan-http $(B)/witan-files $(B)/witan-image $(B)/witan-launcher $(B)/witan-slurm
 
 missing_tools = $(shell for t in $(firstword $(CC)) pkg-config; do command -v $$t >/dev/null || echo $$t; done)
-missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive libzstd yaml-0.1 pmix; do pkg-config --exists $$p || echo $$p; done)
+missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnutls libarchive zlib libzstd yaml-0.1 pmix; do pkg-config --exists $$p || echo $$p; done)
 # libcsv has no pkg-config file.
 missing_libs += $(shell $(CC) $(CPPFLAGS) -E -include csv.h -x c /dev/null >/dev/null 2>&1 || echo libcsv)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
@@ -396,7 +396,7 @@ $(B)/fuzz_upload_parts: READER_LIBS += -lzstd
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
 $(B)/fuzz_input_bundle: READER_LIBS += -lzstd
 $(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
-$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar tar_reader tar_writer)
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar gzip_reader tar_reader tar_writer)
 $(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += -larchive
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
