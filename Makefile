@@ -402,7 +402,7 @@ $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += -lyaml
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol request script strings values)
-$(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/retry)
+$(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/fail base/retry base/status_line)
 $(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,element_names results_index upload_origin)
 $(B)/fuzz_problem_tracker: $(B)/cli/watcher/problem_tracker.o
 $(B)/fuzz_error_line: $(B)/cli/job/error_line.o
