@@ -99,7 +99,8 @@ struct job_entry {
 	bool lacks_checkpoint : 1; /* see checkpoint_blocks_job() */
 	bool counts_as_queued : 1; /* in its owner's `queued` */
 	uint8_t port_shift;
-	uint32_t array_slot; /* in the array index, for arrays and elements; otherwise 0 */
+	uint8_t wait_doublings; /* see retry_waits_lengthen() */
+	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */
 };
 
 static inline uint32_t job_name_hash(const char *name)

@@ -19,6 +19,7 @@ struct workload {
 	bool fails_everywhere;    /* after run_us */
 	bool first_task_launches; /* it fails for a fault on any node, as with srun */
 	bool lacks_room;          /* a broken worker refuses it instead */
+	bool fills_disk;          /* a broken worker has no room to unpack its files */
 	bool runs_anywhere;       /* also on a broken worker */
 	const char *affinity;
 	uint32_t steps;
@@ -33,7 +34,7 @@ struct run {
 	struct attempt attempt;
 	uint64_t started_wall_us, ends_us;
 	int32_t code;
-	bool has_ended, is_refused;
+	bool has_ended, is_refused, has_filled_disk;
 	uint32_t workload;
 };
 
@@ -153,14 +154,17 @@ static void report(const struct run *run)
 	struct fake *f = &t.w->worker[run->worker];
 	const enum report_kind first = run->is_refused ? REPORT_ACCEPTED : REPORT_STARTED;
 	const enum report_kind last = run->is_refused ? REPORT_REFUSED : REPORT_ENDED;
-	const struct attempt_report message = {.node = f->id,
-					       .attempt = run->attempt,
-					       .kind = run->has_ended ? last : first,
-					       .code = run->has_ended ? run->code : 0,
-					       .started_wall_us = run->started_wall_us,
-					       .ended_wall_us = run->has_ended ? t.w->wall_us : 0};
+	struct attempt_report message = {.node = f->id,
+					 .attempt = run->attempt,
+					 .kind = run->has_ended ? last : first,
+					 .code = run->has_ended ? run->code : 0,
+					 .started_wall_us = run->started_wall_us,
+					 .ended_wall_us = run->has_ended ? t.w->wall_us : 0};
 	struct buffer body;
 
+	if (run->has_ended && run->has_filled_disk)
+		snprintf(message.reason, sizeof(message.reason), "%s",
+			 end_reason_wire_text(END_REASON_NO_ROOM));
 	buffer_init(&body, FRAME_MAX);
 	fake_say(t.w, f, FRAME_REPORT, attempt_report_encode(&message, &body), &body);
 }
@@ -236,6 +240,7 @@ static void begin_run(int worker, struct attempt attempt)
 		run->is_refused = true;
 		run->code = REFUSAL_NO_ROOM;
 	}
+	run->has_filled_disk = load->fills_disk && is_broken;
 	t.starts[number][worker]++;
 	t.most_attempts[number] = MAX(t.most_attempts[number], attempt.number);
 	report(run);

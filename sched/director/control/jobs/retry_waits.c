@@ -4,6 +4,13 @@
 #include "sched/director/control/context.h"
 
 #define RETRY_WAIT_US UINT64_C(60000000)
+#define DOUBLINGS_MAX 6u
+
+void retry_waits_lengthen(struct job_entry *entry)
+{
+	if (entry->wait_doublings < DOUBLINGS_MAX)
+		entry->wait_doublings++;
+}
 
 void retry_waits_turn(struct director *d)
 {
@@ -11,11 +18,14 @@ void retry_waits_turn(struct director *d)
 	struct timer_node *timer;
 
 	while ((timer = timer_heap_first(timers)) && timer->due_us <= d->now_us) {
+		struct job_entry *entry = job_entry_from_timer(timer);
+
 		if (timer->due_us == RETRY_TIMER_UNSET) {
 			timer_heap_remove(timers, timer);
-			timer_heap_add(timers, timer, d->now_us + RETRY_WAIT_US);
+			timer_heap_add(timers, timer,
+				       d->now_us + (RETRY_WAIT_US << entry->wait_doublings));
 		} else {
-			job_index_end_retry_wait(&d->jobs, job_entry_from_timer(timer));
+			job_index_end_retry_wait(&d->jobs, entry);
 		}
 	}
 }

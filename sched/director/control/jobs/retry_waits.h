@@ -8,6 +8,10 @@
 #include <stdint.h>
 
 struct director;
+struct job_entry;
 
+/* Double the job's waits, up to about an hour. This is for attempts that use no retry, but fill a
+ * worker's disk. */
+void retry_waits_lengthen(struct job_entry *entry);
 void retry_waits_turn(struct director *d);
 uint64_t retry_waits_deadline_us(const struct director *d);

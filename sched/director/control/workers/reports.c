@@ -10,6 +10,7 @@
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/given_back.h"
 #include "sched/director/control/jobs/image_pin.h"
+#include "sched/director/control/jobs/retry_waits.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/worker_command.h"
@@ -81,6 +82,7 @@ static void record_result(struct director *d, struct job_entry *entry,
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(d, &job, report);
 	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
+		retry_waits_lengthen(entry);
 		job_requeue(&job, report->reason);
 		job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 		return;

@@ -269,6 +269,21 @@ static void refused_job_asks_again_once_a_minute(void **state)
 	assert_int_equal(t.succeeded[1], 1);
 }
 
+static void job_that_fills_a_disk_asks_again_less_and_less_often(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	start((struct workload){.count = 1, .separate = true, .fills_disk = true});
+	run_for(31 * MINUTE);
+	assert_int_equal(t.starts[1][1], 5); /* after 0, 2, 6, 14 and 30 minutes */
+	t.broken_for[1] = 0;
+	run_for(32 * MINUTE);
+	assert_int_equal(t.succeeded[1], 1);
+	assert_int_equal(t.starts[1][1], 6);
+}
+
 static void worker_is_not_its_own_reference(void **state)
 {
 	char text[WORKER_ENTRY_REASON_MAX];
@@ -702,6 +717,7 @@ int main(void)
 		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
 		cluster_test(job_waits_for_the_only_worker_with_room),
 		cluster_test(refused_job_asks_again_once_a_minute),
+		cluster_test(job_that_fills_a_disk_asks_again_less_and_less_often),
 		cluster_test(worker_is_not_its_own_reference),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
 		cluster_test(job_with_layouts_remembers_its_refusals),
