@@ -119,10 +119,9 @@ static bool unpack_with_marker(struct submitted_files *files)
 	AUTO_FD fd = open(UNPACK_MARKER, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
-		return report("cannot create " UNPACK_MARKER ": %s", strerror(errno));
+		return report_errno("create ", UNPACK_MARKER);
 	return unpack_files(files) &&
-	       (ftruncate(fd, 1) == 0 ||
-		report("cannot write " UNPACK_MARKER ": %s", strerror(errno)));
+	       (ftruncate(fd, 1) == 0 || report_errno("write ", UNPACK_MARKER));
 }
 
 static bool unpack(struct submitted_files *files, enum unpack_mode mode)

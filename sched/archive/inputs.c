@@ -180,8 +180,7 @@ static bool enter_directory(const struct unpacker *u)
 		snprintf(name, sizeof(name), "%u", numbers[i]);
 		ok = (mkdir(name, 0777) == 0 || errno == EEXIST) && chdir(name) == 0;
 	}
-	return ok || report("cannot create a directory for input job %s: %s", source_name(u).s,
-			    strerror(errno));
+	return ok || report_errno("create a directory for input job ", source_name(u).s);
 }
 
 static bool unpack_entries(struct unpacker *u, struct bytes header)
@@ -324,7 +323,7 @@ static bool move_into_place(const struct unpacker *u)
 
 	(void)mkdir(INPUTS_DIRECTORY, 0777);
 	AUTO_FD fd = open(INPUTS_DIRECTORY, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	bool ok = fd >= 0 || report("cannot create " INPUTS_DIRECTORY "/: %s", strerror(errno));
+	bool ok = fd >= 0 || report_errno("create ", INPUTS_DIRECTORY "/");
 
 	for (uint32_t i = 1; ok && i <= u->input_count; i++) {
 		snprintf(name, sizeof(name), "%u", i);
@@ -375,8 +374,7 @@ bool inputs_unpack(int fd, const char *plan)
 	u->staging_fd = workdir >= 0 && mkdir(STAGING_DIRECTORY, 0700) == 0
 				? open(STAGING_DIRECTORY, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 				: -1;
-	bool ok = u->staging_fd >= 0 ||
-		  report("cannot create " STAGING_DIRECTORY ": %s", strerror(errno));
+	bool ok = u->staging_fd >= 0 || report_errno("create ", STAGING_DIRECTORY);
 
 	ok = ok && read_all(u, plan);
 	if (fchdir(workdir) == 0) {

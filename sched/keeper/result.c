@@ -34,8 +34,7 @@ static void record_oom_kill(struct slot *slot)
 /* A job whose output could not be stored has failed, even if it exited with 0. */
 static void record_output_loss(struct slot *slot)
 {
-	snprintf(slot->reason, sizeof(slot->reason),
-		 "job output is incomplete: the worker's disk is full");
+	snprintf(slot->reason, sizeof(slot->reason), END_TEXT_OUTPUT_LOST);
 	slot->result.code = slot->result.code != 0 ? slot->result.code : CODE_OUTPUT_LOST;
 }
 

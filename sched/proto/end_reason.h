@@ -15,6 +15,9 @@
 #define END_TEXT_LOST          "lost " /* this and the next decide; see end_text_is_loss() */
 #define END_TEXT_NO_STATUS     "the worker restarted with no recorded exit status"
 
+/* From the keeper to the agent, which may be newer. Do not reword. */
+#define END_TEXT_OUTPUT_LOST "job output is incomplete: the worker's disk is full"
+
 /* From the director to the keeper; see end_text_interrupts_saving(). Do not reword. */
 #define END_TEXT_CANCELLED "cancelled"
 #define END_TEXT_ABORTED   "aborted"

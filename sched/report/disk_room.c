@@ -8,8 +8,6 @@
 
 #define UNCHECKED_BYTES_MAX (128u << 10)
 
-static bool has_reached_reserve;
-
 static bool fits(const struct statvfs *disk, uint64_t size)
 {
 	const uint64_t disk_size = (uint64_t)disk->f_blocks * disk->f_frsize;
@@ -38,13 +36,5 @@ bool disk_room_take(uint64_t size)
 	if (unchecked_bytes <= UNCHECKED_BYTES_MAX)
 		return true;
 	unchecked_bytes = 0;
-	if (statvfs(".", &disk) != 0 || fits(&disk, size))
-		return true;
-	has_reached_reserve = disk.f_bavail > 0;
-	return false;
-}
-
-bool disk_room_has_reached_reserve(void)
-{
-	return has_reached_reserve;
+	return statvfs(".", &disk) != 0 || fits(&disk, size);
 }

@@ -9,5 +9,3 @@ bool disk_has_room(int fd, uint64_t size);
 /* The same for the current directory, before each write. Other jobs write meanwhile, so one check at
  * the start would not do. It looks at the disk only once for many small writes. */
 bool disk_room_take(uint64_t size);
-/* Whether disk_room_take() has failed, on a disk that still had room for the error message. */
-bool disk_room_has_reached_reserve(void);

@@ -10,7 +10,7 @@
 #include "core/base/text.h"
 #include "sched/proto/job_files.h"
 
-static bool has_seen_damage;
+static bool has_seen_damage, has_seen_full_disk;
 static void (*await_release)(void);
 
 void report_hold(void (*await)(void))
@@ -53,6 +53,12 @@ bool report_has_seen_damage(void)
 
 bool report_errno(const char *action, const char *path)
 {
+	has_seen_full_disk = has_seen_full_disk || errno == ENOSPC;
 	return report("cannot %s%s: %s", action, path,
 		      errno == ENOSPC ? FILES_NO_ROOM_TEXT : strerror(errno));
+}
+
+bool report_has_seen_full_disk(void)
+{
+	return has_seen_full_disk;
 }

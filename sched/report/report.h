@@ -9,6 +9,7 @@
 __attribute__((format(printf, 1, 2))) bool report(const char *format, ...);
 /* "cannot ACTION" and PATH, with errno as a worker's error. Returns false. */
 bool report_errno(const char *action, const char *path);
+bool report_has_seen_full_disk(void);
 /* Report that a blob in the worker's cache does not match its `hash`. Returns false. */
 bool report_damage(const char *what, const uint8_t *hash);
 bool report_has_seen_damage(void);

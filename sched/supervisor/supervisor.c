@@ -11,7 +11,6 @@
 #include "sched/image/id_range.h"
 #include "sched/image/upload_overlay.h"
 #include "sched/os/end_mark.h"
-#include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -119,8 +118,7 @@ void supervise(const struct job_plan *plan, const struct file_steps *files)
 		id_range_enter(); /* an earlier step may have left files of other users */
 	if (files && !files->prepare(plan)) {
 		const bool is_damaged = plan->files.signals_damage && report_has_seen_damage();
-		const bool lacks_room =
-			plan->files.signals_no_room && disk_room_has_reached_reserve();
+		const bool lacks_room = plan->files.signals_no_room && report_has_seen_full_disk();
 
 		exit_like(is_damaged || lacks_room ? W_EXITCODE(0, FILES_DAMAGE_SIGNAL)
 						   : STATUS_FAILED);

@@ -397,11 +397,17 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	tmpdir_remove(entry, outbox);
 }
 
-/* Whether the supervisor has ended before the command, for the fault that `text` names. */
-static bool has_signalled(const struct spool_entry *entry, const char *text)
+/* Whether the supervisor has ended before the command, for a fault that its message names. */
+static bool has_signalled(const struct spool_entry *entry)
 {
-	return entry->signal == FILES_DAMAGE_SIGNAL && !end_reason_is_lost(entry->end_reason) &&
-	       entry->kill == KILL_NONE && entry->out_size == 0 && entry->err_tail.len > 0 &&
+	return job_files_any(&entry->input) && entry->signal == FILES_DAMAGE_SIGNAL &&
+	       !end_reason_is_lost(entry->end_reason) && entry->kill == KILL_NONE &&
+	       entry->out_size == 0;
+}
+
+static bool has_printed(const struct spool_entry *entry, const char *text)
+{
+	return entry->err_tail.len > 0 &&
 	       memmem(entry->err_tail.data, entry->err_tail.len, text, strlen(text));
 }
 
@@ -410,7 +416,7 @@ static void check_for_damage(struct worker *w, struct spool_entry *entry)
 {
 	if (!job_files_any(&entry->input))
 		return;
-	if (has_signalled(entry, FILES_DAMAGE_TEXT)) {
+	if (has_signalled(entry) && has_printed(entry, FILES_DAMAGE_TEXT)) {
 		w->suspect_input = entry->input;
 		entry->code = REFUSAL_DAMAGED_FILES;
 		entry->signal = 0;
@@ -427,7 +433,9 @@ static void check_for_damage(struct worker *w, struct spool_entry *entry)
 /* This stays an end, because it is the job's result unless the director has another worker. */
 static void check_for_no_room(struct spool_entry *entry)
 {
-	if (!has_signalled(entry, FILES_NO_ROOM_TEXT))
+	const bool is_message_lost = strcmp(entry->reason, END_TEXT_OUTPUT_LOST) == 0;
+
+	if (!has_signalled(entry) || !(is_message_lost || has_printed(entry, FILES_NO_ROOM_TEXT)))
 		return;
 	entry->code = EXIT_RUN_FAILED;
 	entry->signal = 0;
