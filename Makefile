@@ -405,6 +405,7 @@ $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol req
 $(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/fail base/retry base/status_line)
 $(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,element_names results_index upload_origin)
 $(B)/fuzz_problem_tracker: $(B)/cli/watcher/problem_tracker.o
+$(B)/fuzz_settings_record: $(B)/cli/doctor/settings_record.o
 $(B)/fuzz_error_line: $(B)/cli/job/error_line.o
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:

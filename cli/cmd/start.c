@@ -219,6 +219,13 @@ static bool check_address(void *context, uint32_t missing_s)
 	return address_tracker_check(&agent->address, agent->config, missing_s);
 }
 
+static void record_settings(void *context, const char *root)
+{
+	const struct agent *agent = context;
+
+	node_settings_record(agent->config, root);
+}
+
 static void set_role(struct loop_options *options)
 {
 	const struct config *config = options->config;
@@ -236,7 +243,6 @@ static int run_with_restarts(struct agent *agent, struct loop_options *options)
 		options->addr = agent->address.current.addr;
 		if (!clone_check_passes(options))
 			return EXIT_CONFIG;
-		node_settings_record(agent->config, options->root);
 		int code = loop_run(options);
 		if (code != EXIT_RESTART)
 			return code;
@@ -327,6 +333,7 @@ int start_node(struct command_context *ctx, const struct start_options *start)
 		.automatic_role = start->automatic_role,
 		.expected_machines = start->expected_machines,
 		.log_context = &agent,
+		.on_locked = record_settings,
 		.log = write_log,
 		.reload = reload,
 		.check_address = check_address,

@@ -48,12 +48,13 @@ static void adopt_node_settings(struct doctor *d)
 {
 	struct config *config = d->config;
 	char error[CONFIG_ERROR_MAX];
+	const char *secret = NULL;
 	/* The default data directory may then be another node's. */
 	const bool names_only_socket = config->origin[SETTING_socket] > ORIGIN_FILE &&
 				       config->origin[SETTING_data_dir] == ORIGIN_DEFAULT;
-	const enum err err = names_only_socket
-				     ? ERR_NOT_FOUND
-				     : node_settings_adopt(config, d->install.data_dir, error);
+	const enum err err = names_only_socket ? ERR_NOT_FOUND
+					       : node_settings_adopt(config, d->install.data_dir,
+								     &secret, error);
 	const char *without_file =
 		err == OK ? "no file, the running node's flags" : "no file, defaults";
 	/* A service has its own user, and its settings are in the file. */
@@ -64,6 +65,9 @@ static void adopt_node_settings(struct doctor *d)
 	if (err != OK && err != ERR_NOT_FOUND && !is_service)
 		finding_warning(&d->findings, "node's settings",
 				"not used: %s; give doctor the same flags as the node", error);
+	if (err == OK && secret)
+		finding_warning(&d->findings, "node's settings",
+				"its %s is from a flag or variable; give doctor the same", secret);
 }
 
 int doctor_run(struct config *config, int load_code, char error[CONFIG_ERROR_MAX],

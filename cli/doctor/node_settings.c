@@ -13,8 +13,8 @@
 #include "cli/base/files.h"
 #include "cli/base/settings.h"
 #include "cli/doctor/data_lock.h"
+#include "cli/doctor/settings_record.h"
 #include "core/base/must.h"
-#include "core/base/text.h"
 #include "core/os/fd.h"
 
 #define RECORD_FILE "node.settings"
@@ -22,7 +22,7 @@
 
 static bool is_recorded(const struct config *config, const struct setting *setting)
 {
-	if (setting->flags & SECRET || setting->id == SETTING_config)
+	if (setting->id == SETTING_config)
 		return false;
 	return setting->id == SETTING_role || config->origin[setting->id] > ORIGIN_FILE;
 }
@@ -48,6 +48,10 @@ static void print_record(FILE *file, const struct config *config)
 
 		if (!is_recorded(config, setting))
 			continue;
+		if (setting->flags & SECRET) {
+			fprintf(file, "%s\n", setting->name);
+			continue;
+		}
 		must_ok(config_get(config, setting->name, value, VALUE_MAX));
 		fprintf(file, "%s=%s\n", setting->name, value);
 	}
@@ -57,11 +61,8 @@ static void print_record(FILE *file, const struct config *config)
 /* The file needs no sync, because it means nothing after a reboot. */
 void node_settings_record(const struct config *config, const char *data_dir)
 {
-	const uint32_t holder = data_lock_holder(data_dir);
 	char path[PATH_MAX + sizeof(RECORD_FILE)];
 
-	if (holder != 0 && holder != (uint32_t)getpid()) /* this start is about to fail */
-		return;
 	snprintf(path, sizeof(path), "%s/" RECORD_FILE, data_dir);
 	(void)unlink(path);
 	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -132,25 +133,10 @@ static enum err apply_overrides(struct config *merged, const struct config *own,
 	return err;
 }
 
-/* Skips unknown names, which a later version may have written. */
-static enum err apply_lines(struct config *merged, char *lines, char error[CONFIG_ERROR_MAX])
+static enum err merge(struct config *config, struct settings_record *record, const char **secret,
+		      char error[CONFIG_ERROR_MAX])
 {
-	enum err err = OK;
-
-	while (err == OK && lines) {
-		char *value = strsep(&lines, "\n");
-		const struct setting *setting = config_find(strsep(&value, "="));
-
-		if (setting && value && merged->origin[setting->id] <= ORIGIN_FILE)
-			err = config_set(merged, setting->name, value, ORIGIN_ENVIRONMENT, error);
-	}
-	return err;
-}
-
-static enum err merge(struct config *config, char *lines, char error[CONFIG_ERROR_MAX])
-{
-	const char *node_path = strsep(&lines, "\n");
-	const char *path = config->config[0] ? config->path : node_path;
+	const char *path = config->config[0] ? config->path : record->path;
 	struct config *merged = must_malloc(sizeof(*merged));
 
 	config_init(merged);
@@ -159,7 +145,7 @@ static enum err merge(struct config *config, char *lines, char error[CONFIG_ERRO
 	if (err == OK)
 		err = apply_overrides(merged, config, error);
 	if (err == OK)
-		err = apply_lines(merged, lines, error);
+		err = settings_record_apply(record, merged, secret, error);
 	if (err == OK)
 		err = config_check(merged, error);
 	if (err == OK)
@@ -168,19 +154,17 @@ static enum err merge(struct config *config, char *lines, char error[CONFIG_ERRO
 	return err;
 }
 
-enum err node_settings_adopt(struct config *config, const char *data_dir,
+enum err node_settings_adopt(struct config *config, const char *data_dir, const char **secret,
 			     char error[CONFIG_ERROR_MAX])
 {
-	AUTO_BUFFER record = BUFFER_INIT(CONFIG_FILE_MAX);
+	AUTO_BUFFER text = BUFFER_INIT(CONFIG_FILE_MAX);
 	const uint32_t holder = data_lock_holder(data_dir);
-	const enum err err = holder ? read_record(data_dir, &record, error) : ERR_NOT_FOUND;
-	uint32_t pid;
+	const enum err err = holder ? read_record(data_dir, &text, error) : ERR_NOT_FOUND;
+	struct settings_record record;
 
 	if (err != OK)
 		return err;
-	char *lines = (char *)record.data;
-
-	if (text_to_u32(strsep(&lines, "\n"), &pid) != OK || pid != holder || !lines)
+	if (settings_record_decode((char *)text.data, &record) != OK || record.pid != holder)
 		return ERR_NOT_FOUND;
-	return merge(config, lines, error);
+	return merge(config, &record, secret, error);
 }

@@ -163,6 +163,8 @@ enum err drivers_open(struct drivers *d, const struct loop_options *options, str
 
 	if (err != OK)
 		return err;
+	if (options->on_locked)
+		options->on_locked(options->log_context, options->root);
 	if ((options->roles & ROLE_SCHEDULER) && !blob_cache_discard(options->root)) {
 		snprintf(error, DRIVERS_ERROR_MAX,
 			 "cannot delete the files that this node has cached as a worker, in "

@@ -47,6 +47,8 @@ struct loop_options {
 	/* Write one log entry. `fields` is "NAME=value\n..." or "". */
 	void (*log)(void *context, enum log_level level, uint64_t wall_us, const char *fields,
 		    const char *text);
+	/* Called with `log_context` once the data directory is locked; may be NULL. */
+	void (*on_locked)(void *context, const char *root);
 	/* Called with `log_context` on SIGHUP; may be NULL. Reopens the log, updates `config` in
 	 * place and logs the outcome. Returns true if the node must get SIGNAL_RELOAD. */
 	bool (*reload)(void *context, uint64_t wall_us);
