@@ -74,8 +74,8 @@ void pack_writer_init(struct pack_writer *w, struct upload_index *index, enum pa
 			 sizeof(int));
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
 	ZSTD_CCtx_setParameter(w->zstd, ZSTD_c_windowLog, PACK_WINDOW_LOG);
-	buffer_init(&w->aligned.body, PREPARE_MESSAGE_MAX);
-	buffer_init(&w->aligned.segments, PACK_HEAD_SIZE_MAX);
+	buffer_init(&w->raw.body, PREPARE_MESSAGE_MAX);
+	buffer_init(&w->raw.segments, PACK_HEAD_SIZE_MAX);
 	buffer_init(&w->mixed.body, PREPARE_MESSAGE_MAX);
 	buffer_init(&w->mixed.segments, PACK_HEAD_SIZE_MAX);
 	buffer_init(&w->frame, PREPARE_MESSAGE_MAX);
@@ -119,13 +119,13 @@ static void end_pack(struct pack_writer *w, struct open_pack *pack)
 
 	if (!pack->is_open)
 		return;
-	const bool is_aligned = pack == &w->aligned;
-	const struct bytes body = is_aligned ? buffer_bytes(&pack->body) : try_to_compress(w, pack);
+	const bool is_raw = pack == &w->raw;
+	const struct bytes body = is_raw ? buffer_bytes(&pack->body) : try_to_compress(w, pack);
 	struct indexed_pack *indexed = &w->index->packs[pack->number];
 
 	if (w->format == PACKS_WITH_HEADS)
 		pack_head_encode(buffer_bytes(&pack->segments), body,
-				 is_aligned ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
+				 is_raw ? PACK_ALIGNMENT : PACK_HEAD_ALIGNMENT, &head);
 	const struct bytes named = head.len > 0 ? buffer_bytes(&head) : body;
 
 	*indexed = (struct indexed_pack){.size = head.len + body.len, .raw_size = pack->raw_size};
@@ -137,13 +137,31 @@ static void end_pack(struct pack_writer *w, struct open_pack *pack)
 	pack->is_open = false;
 }
 
-static bool compresses(struct pack_writer *w, struct bytes data)
+/* Far cheaper than a trial. Among 512 random bytes, 221 differ on average. */
+static bool has_few_byte_values(const uint8_t sample[SAMPLE_BYTES])
 {
-	uint8_t out[SAMPLE_BYTES];
-	const size_t len = data.len < SAMPLE_BYTES ? data.len : SAMPLE_BYTES;
+	bool is_seen[256] = {false};
+	unsigned count = 0;
 
-	return !ZSTD_isError(ZSTD_compressCCtx(w->trial, out, len - len / SAVING_DIVISOR,
-					       data.data + (data.len - len) / 2, len, ZSTD_LEVEL));
+	for (size_t i = 0; i < SAMPLE_BYTES; i += SAMPLE_BYTES / 512)
+		is_seen[sample[i]] = true;
+	for (size_t value = 0; value < 256; value++)
+		count += is_seen[value];
+	return count <= 128;
+}
+
+/* A short chunk may compress with its neighbours, even if it does not alone. */
+static bool may_compress(struct pack_writer *w, struct bytes data)
+{
+	uint8_t out[SAMPLE_BYTES - SAMPLE_BYTES / SAVING_DIVISOR];
+
+	if (data.len < SAMPLE_BYTES)
+		return true;
+	const uint8_t *sample = data.data + (data.len - SAMPLE_BYTES) / 2;
+
+	return has_few_byte_values(sample) ||
+	       !ZSTD_isError(ZSTD_compressCCtx(w->trial, out, sizeof(out), sample, SAMPLE_BYTES,
+					       ZSTD_LEVEL));
 }
 
 static void append_segment(struct open_pack *pack, const struct pack_segment *segment,
@@ -175,8 +193,8 @@ void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 		     const struct pack_segment *segment, const uint8_t *data, bool of_large_file)
 {
 	static const uint8_t zeros[PACK_ALIGNMENT];
-	const bool is_aligned = of_large_file && !compresses(w, bytes_of(data, chunk->len));
-	struct open_pack *pack = is_aligned ? &w->aligned : &w->mixed;
+	const bool is_raw = !may_compress(w, bytes_of(data, chunk->len));
+	struct open_pack *pack = is_raw ? &w->raw : &w->mixed;
 	const uint32_t size_min = w->average_size / 4;
 
 	if (!pack->is_open) {
@@ -184,7 +202,7 @@ void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 		pack->is_open = true;
 		append_filler(pack, BYTES(RAW_PACK_MAGIC));
 	}
-	if (is_aligned)
+	if (is_raw && of_large_file)
 		append_filler(pack, bytes_of(zeros, (size_t)((chunk->file_offset - pack->body.len) %
 							     PACK_ALIGNMENT)));
 	chunk->pack = pack->number;
@@ -200,7 +218,7 @@ void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 void pack_writer_flush(struct pack_writer *w)
 {
 	end_pack(w, &w->mixed);
-	end_pack(w, &w->aligned);
+	end_pack(w, &w->raw);
 }
 
 enum err pack_writer_encode_list(const struct pack_writer *w, struct blob_id *ids, uint32_t count,
@@ -213,8 +231,8 @@ void pack_writer_fini(struct pack_writer *w)
 {
 	ZSTD_freeCCtx(w->zstd);
 	ZSTD_freeCCtx(w->trial);
-	buffer_fini(&w->aligned.body);
-	buffer_fini(&w->aligned.segments);
+	buffer_fini(&w->raw.body);
+	buffer_fini(&w->raw.segments);
 	buffer_fini(&w->mixed.body);
 	buffer_fini(&w->mixed.segments);
 	buffer_fini(&w->frame);

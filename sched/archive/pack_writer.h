@@ -21,9 +21,9 @@ struct pack_writer {
 	struct upload_index *index;
 	enum pack_format format;
 	uint32_t average_size;
-	struct open_pack aligned; /* chunks of large files that do not compress */
-	struct open_pack mixed;   /* the others; it is compressed if that pays */
-	struct buffer frame;      /* the compressed body */
+	struct open_pack raw;   /* chunks that do not compress */
+	struct open_pack mixed; /* the others; it is compressed if that pays */
+	struct buffer frame;    /* the compressed body */
 	ZSTD_CCtx *zstd, *trial;
 };
 
@@ -31,7 +31,7 @@ struct pack_writer {
 uint32_t pack_average_size(uint64_t upload_size);
 void pack_writer_init(struct pack_writer *w, struct upload_index *index, enum pack_format format,
 		      uint32_t average_size);
-/* Sets the chunk's place. A chunk `of_large_file` is stored raw unless it compresses.
+/* Sets the chunk's place. A raw chunk `of_large_file` is aligned, so that it can be cloned.
  * Only a head needs the hash in `segment`. */
 void pack_writer_add(struct pack_writer *w, struct indexed_chunk *chunk,
 		     const struct pack_segment *segment, const uint8_t *data, bool of_large_file);
