@@ -99,7 +99,7 @@ struct job_entry {
 	bool lacks_checkpoint : 1; /* see checkpoint_blocks_job() */
 	bool counts_as_queued : 1; /* in its owner's `queued` */
 	uint8_t port_shift;
-	uint8_t wait_doublings; /* see retry_waits_lengthen() */
+	uint8_t wait_doublings; /* for retry_waits.c */
 	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */
 };
 

@@ -6,9 +6,12 @@
 #define RETRY_WAIT_US UINT64_C(60000000)
 #define DOUBLINGS_MAX 6u
 
-void retry_waits_lengthen(struct job_entry *entry)
+void retry_waits_observe_end(struct job_entry *entry, bool lacked_room)
 {
-	if (entry->wait_doublings < DOUBLINGS_MAX)
+	if (!lacked_room)
+		entry->wait_doublings = 0;
+	else if (job_class_was_refused_by(entry->flow->job_class, entry->worker_id) &&
+		 entry->wait_doublings < DOUBLINGS_MAX)
 		entry->wait_doublings++;
 }
 

@@ -2,16 +2,19 @@
  * job whose input was refused for one that has not refused it.
  *
  * Such a job is queued in a class that excludes that worker (job_index.h). After a minute it moves
- * to its ordinary class. A new director starts the minute again. */
+ * to its ordinary class. A new director starts the minute again.
+ *
+ * An attempt that finds no room to unpack uses no retry, but fills its worker's disk. So each time
+ * that happens again on the same worker, the wait doubles, up to about an hour. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct director;
 struct job_entry;
 
-/* Double the job's waits, up to about an hour. This is for attempts that use no retry, but fill a
- * worker's disk. */
-void retry_waits_lengthen(struct job_entry *entry);
+/* Call when an attempt has ended, before its worker is added to those that refused the job. */
+void retry_waits_observe_end(struct job_entry *entry, bool lacked_room);
 void retry_waits_turn(struct director *d);
 uint64_t retry_waits_deadline_us(const struct director *d);

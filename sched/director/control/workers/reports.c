@@ -81,8 +81,8 @@ static void record_result(struct director *d, struct job_entry *entry,
 		return;
 	job.failed_trial = failing_workers_observe(d, entry, &job, report);
 	result_retention_record_report(d, &job, report);
+	retry_waits_observe_end(entry, may_seek_room(&job, report));
 	if (may_seek_room(&job, report) && failing_workers_add_refuser(d, entry, &job)) {
-		retry_waits_lengthen(entry);
 		job_requeue(&job, report->reason);
 		job_attempts_ack_on_commit(txn_stage_job(d, entry, &job), report->attempt, peer);
 		return;

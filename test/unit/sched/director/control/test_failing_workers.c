@@ -276,10 +276,10 @@ static void job_that_fills_a_disk_asks_again_less_and_less_often(void **state)
 	start_workers(2);
 	t.broken_for[1] = ALICE;
 	start((struct workload){.count = 1, .separate = true, .fills_disk = true});
-	run_for(31 * MINUTE);
-	assert_int_equal(t.starts[1][1], 5); /* after 0, 2, 6, 14 and 30 minutes */
+	run_for(16 * MINUTE);
+	assert_int_equal(t.starts[1][1], 5); /* after 0, 1, 3, 7 and 15 minutes */
 	t.broken_for[1] = 0;
-	run_for(32 * MINUTE);
+	run_for(16 * MINUTE);
 	assert_int_equal(t.succeeded[1], 1);
 	assert_int_equal(t.starts[1][1], 6);
 }
