@@ -321,17 +321,22 @@ static bool move_into_place(const struct unpacker *u)
 {
 	char name[16];
 
-	(void)mkdir(INPUTS_DIRECTORY, 0777);
+	if (mkdir(INPUTS_DIRECTORY, 0777) != 0 && errno != EEXIST)
+		return report_errno("create ", INPUTS_DIRECTORY "/");
 	AUTO_FD fd = open(INPUTS_DIRECTORY, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	bool ok = fd >= 0 || report_errno("create ", INPUTS_DIRECTORY "/");
 
-	for (uint32_t i = 1; ok && i <= u->input_count; i++) {
+	if (fd < 0)
+		return report_errno("create ", INPUTS_DIRECTORY "/");
+	for (uint32_t i = 1; i <= u->input_count; i++) {
 		snprintf(name, sizeof(name), "%u", i);
-		ok = renameat(u->staging_fd, name, fd, name) == 0 ||
-		     report("cannot create " INPUTS_DIRECTORY "/%s: %s; does the upload have it?",
-			    name, strerror(errno));
+		if (renameat(u->staging_fd, name, fd, name) == 0)
+			continue;
+		if (errno == ENOSPC)
+			return report_errno("create " INPUTS_DIRECTORY "/", name);
+		return report("cannot create " INPUTS_DIRECTORY "/%s: %s; does the upload have it?",
+			      name, strerror(errno));
 	}
-	return ok;
+	return true;
 }
 
 static struct unpacker *unpacker_open(int fd)

@@ -77,8 +77,7 @@ bool cache_open(struct cache *cache, const char *owner)
 	cache->fd = mkdirat(parent, key.s, 0700) == 0 || errno == EEXIST
 			    ? directory_open(parent, key.s)
 			    : -1;
-	return cache->fd >= 0 ||
-	       report("cannot create the image cache in %s: %s", directory, strerror(errno));
+	return cache->fd >= 0 || report_errno("create the image cache in ", directory);
 }
 
 int cache_reopen(const struct cache *cache)

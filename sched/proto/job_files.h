@@ -93,7 +93,8 @@ const char *job_files_add_download(struct buffer *list, const char *pattern);
  * because the helper may have become the command, which must not do the same by accident. */
 #define FILES_DAMAGE_TEXT   "-* does not match its hash"
 #define FILES_DAMAGE_SIGNAL 57
-/* With FILES_NO_ROOM_WORD, the same signal and this text say that the files have found no room. */
+/* With FILES_NO_ROOM_WORD, the same signal and this text say that the files have found no room. So
+ * does the signal alone if the disk was too full for any output. */
 #define FILES_NO_ROOM_TEXT "the worker's disk is full"
 
 enum unpack_mode {

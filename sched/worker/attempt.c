@@ -397,12 +397,20 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	tmpdir_remove(entry, outbox);
 }
 
+/* An attempt that an earlier agent has started has no `input`. */
+static bool may_have_files(const struct spool_entry *entry)
+{
+	struct assignment assignment;
+
+	return assignment_decode(buffer_bytes(&entry->assignment), &assignment) != OK ||
+	       job_files_any(&assignment.options.files);
+}
+
 /* Whether the supervisor has ended before the command, for a fault that its message names. */
 static bool has_signalled(const struct spool_entry *entry)
 {
-	return job_files_any(&entry->input) && entry->signal == FILES_DAMAGE_SIGNAL &&
-	       !end_reason_is_lost(entry->end_reason) && entry->kill == KILL_NONE &&
-	       entry->out_size == 0;
+	return entry->signal == FILES_DAMAGE_SIGNAL && !end_reason_is_lost(entry->end_reason) &&
+	       entry->kill == KILL_NONE && entry->out_size == 0 && may_have_files(entry);
 }
 
 static bool has_printed(const struct spool_entry *entry, const char *text)
@@ -457,8 +465,8 @@ static void finish_if_tails_read(struct worker *w, struct spool_entry *entry, st
 	if (entry->out_token != 0 || entry->err_token != 0 || entry->results_token != 0 ||
 	    entry->checkpoint_token != 0)
 		return;
+	check_for_no_room(entry); /* first, because a lost message may have been about damage */
 	check_for_damage(w, entry);
-	check_for_no_room(entry);
 	if (entry->code != 0 && entry->kill == KILL_NONE)
 		w->health_check.job_failed = true;
 	spool_entry_move(entry, is_lost ? SPOOL_LOST : SPOOL_ENDED);
