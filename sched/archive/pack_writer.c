@@ -21,6 +21,7 @@
 #define PACKS_WANTED     256u
 #define ZSTD_LEVEL       1
 #define SAMPLE_BYTES     4096u
+#define SAMPLE_PIECES    4u
 /* Compression has to save this fraction. */
 #define SAVING_DIVISOR 16u
 
@@ -137,14 +138,15 @@ static void end_pack(struct pack_writer *w, struct open_pack *pack)
 	pack->is_open = false;
 }
 
-/* Far cheaper than a trial. Among 512 random bytes, 221 differ on average. */
+/* Far cheaper than a trial. Among 512 random bytes, 221 differ on average. The stride is odd, so that
+ * it meets every byte of the numbers in an array. */
 static bool has_few_byte_values(const uint8_t sample[SAMPLE_BYTES])
 {
 	bool is_seen[256] = {false};
 	unsigned count = 0;
 
-	for (size_t i = 0; i < SAMPLE_BYTES; i += SAMPLE_BYTES / 512)
-		is_seen[sample[i]] = true;
+	for (size_t i = 0; i < 512; i++)
+		is_seen[sample[7 * i]] = true;
 	for (size_t value = 0; value < 256; value++)
 		count += is_seen[value];
 	return count <= 128;
@@ -153,12 +155,14 @@ static bool has_few_byte_values(const uint8_t sample[SAMPLE_BYTES])
 /* A short chunk may compress with its neighbours, even if it does not alone. */
 static bool may_compress(struct pack_writer *w, struct bytes data)
 {
-	uint8_t out[SAMPLE_BYTES - SAMPLE_BYTES / SAVING_DIVISOR];
+	uint8_t sample[SAMPLE_BYTES], out[SAMPLE_BYTES - SAMPLE_BYTES / SAVING_DIVISOR];
+	const size_t piece = SAMPLE_BYTES / SAMPLE_PIECES;
 
 	if (data.len < SAMPLE_BYTES)
 		return true;
-	const uint8_t *sample = data.data + (data.len - SAMPLE_BYTES) / 2;
-
+	for (size_t i = 0; i < SAMPLE_PIECES; i++) /* from its start to its end */
+		memcpy(sample + i * piece, data.data + (data.len - piece) * i / (SAMPLE_PIECES - 1),
+		       piece);
 	return has_few_byte_values(sample) ||
 	       !ZSTD_isError(ZSTD_compressCCtx(w->trial, out, sizeof(out), sample, SAMPLE_BYTES,
 					       ZSTD_LEVEL));
