@@ -1,6 +1,9 @@
 /* The timers of queued retries. */
 #include "sched/director/control/jobs/retry_waits.h"
 
+#include <stdlib.h>
+
+#include "core/base/must.h"
 #include "sched/director/control/context.h"
 
 #define RETRY_WAIT_US UINT64_C(60000000)
@@ -13,6 +16,29 @@ void retry_waits_observe_end(struct job_entry *entry, bool lacked_room)
 	else if (job_class_was_refused_by(entry->flow->job_class, entry->worker_id) &&
 		 entry->wait_doublings < DOUBLINGS_MAX)
 		entry->wait_doublings++;
+}
+
+static bool avoids(const struct job_entry *entry, struct id worker)
+{
+	const struct job_class *job_class = entry->flow->job_class;
+
+	return id_equal(job_class->failed_worker, worker) ||
+	       job_class_was_refused_by(job_class, worker);
+}
+
+/* In two passes, because each end reorders the heap. */
+void retry_waits_end(struct director *d, struct id worker)
+{
+	const struct timer_heap *timers = &d->jobs.retry_timers;
+	struct job_entry **ended = must_calloc(timers->count + 1, sizeof(*ended));
+	uint32_t count = 0;
+
+	for (uint32_t i = 1; i <= timers->count; i++)
+		if (avoids(job_entry_from_timer(timers->nodes[i]), worker))
+			ended[count++] = job_entry_from_timer(timers->nodes[i]);
+	for (uint32_t i = 0; i < count; i++)
+		job_index_end_retry_wait(&d->jobs, ended[i]);
+	free(ended);
 }
 
 void retry_waits_turn(struct director *d)

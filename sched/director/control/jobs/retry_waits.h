@@ -8,13 +8,14 @@
  * that happens again on the same worker, the wait doubles, up to about an hour. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "core/base/id.h"
 
 struct director;
 struct job_entry;
 
 /* Call when an attempt has ended, before its worker is added to those that refused the job. */
 void retry_waits_observe_end(struct job_entry *entry, bool lacked_room);
+/* End the waits of the jobs that avoid this worker. */
+void retry_waits_end(struct director *d, struct id worker);
 void retry_waits_turn(struct director *d);
 uint64_t retry_waits_deadline_us(const struct director *d);

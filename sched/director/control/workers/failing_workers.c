@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/retry_waits.h"
 #include "sched/director/control/workers/pause_records.h"
 #include "sched/director/placement/placement.h"
 #include "sched/job/parallel_steps.h"
@@ -588,6 +589,7 @@ void failing_workers_forget(struct director *d, struct worker_entry *worker)
 		if (streak)
 			end_streak(d, owner, streak);
 	}
+	retry_waits_end(d, worker->id);
 	if (worker_entry_is_attached(worker) && worker->unhealthy)
 		announce_to_worker(d, worker);
 }

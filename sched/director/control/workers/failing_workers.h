@@ -45,8 +45,8 @@ bool failing_workers_add_refuser(struct director *d, struct job_entry *entry,
 void failing_workers_assigned(struct director *d, const struct job_entry *entry);
 /* The worker may have been repaired: give it a trial now. */
 void failing_workers_try_again(struct director *d, const struct worker_entry *worker);
-/* An operator says that it has been repaired: end its pauses. If it is unhealthy, an announcement
- * makes it run its health check. */
+/* An operator says that it has been repaired: end its pauses, and the waits of the jobs that avoid it.
+ * If it is unhealthy, an announcement makes it run its health check. */
 void failing_workers_forget(struct director *d, struct worker_entry *worker);
 /* Describe the worker's pauses for operators. Returns false if it has none. */
 bool failing_workers_describe(const struct director *d, const struct worker_entry *worker,

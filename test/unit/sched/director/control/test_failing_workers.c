@@ -284,6 +284,20 @@ static void job_that_fills_a_disk_asks_again_less_and_less_often(void **state)
 	assert_int_equal(t.starts[1][1], 6);
 }
 
+static void enable_ends_the_waits_of_refused_jobs(void **state)
+{
+	(void)state;
+	fill_first_worker_with_older_jobs();
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	start((struct workload){.count = 2, .separate = true, .fills_disk = true});
+	run_for(20 * MINUTE);
+	t.broken_for[1] = 0;
+	assert_int_equal(decide(t.w, "enable", "w1")->code, EXIT_OK);
+	run_for(SECOND);
+	assert_int_equal(t.succeeded[1], 2);
+}
+
 static void worker_is_not_its_own_reference(void **state)
 {
 	char text[WORKER_ENTRY_REASON_MAX];
@@ -717,6 +731,7 @@ int main(void)
 		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
 		cluster_test(job_waits_for_the_only_worker_with_room),
 		cluster_test(refused_job_asks_again_once_a_minute),
+		cluster_test(enable_ends_the_waits_of_refused_jobs),
 		cluster_test(job_that_fills_a_disk_asks_again_less_and_less_often),
 		cluster_test(worker_is_not_its_own_reference),
 		cluster_test(input_that_fits_nowhere_fails_its_jobs),
