@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 
 #include "core/base/text.h"
 #include "sched/proto/job_files.h"
@@ -51,11 +52,20 @@ bool report_has_seen_damage(void)
 	return has_seen_damage;
 }
 
+static bool lacks_inodes(void)
+{
+	struct statvfs disk;
+
+	return statvfs(".", &disk) == 0 && disk.f_files > 0 && disk.f_favail == 0;
+}
+
 bool report_errno(const char *action, const char *path)
 {
-	has_seen_full_disk = has_seen_full_disk || errno == ENOSPC;
-	return report("cannot %s%s: %s", action, path,
-		      errno == ENOSPC ? FILES_NO_ROOM_TEXT : strerror(errno));
+	if (errno != ENOSPC)
+		return report("cannot %s%s: %s", action, path, strerror(errno));
+	has_seen_full_disk = true;
+	return report("cannot %s%s: " FILES_NO_ROOM_TEXT "%s", action, path,
+		      lacks_inodes() ? ": it has no free inodes" : "");
 }
 
 bool report_has_seen_full_disk(void)
