@@ -57,7 +57,7 @@ class Job:
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
         """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError.
 
-        Within `timeout`, it also waits until the copy for `replicate` is made or has failed.
+        Within `timeout`, it also waits until the copy for `replicate` is made, and warns if it is not.
         """
         deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         while True:
@@ -68,6 +68,9 @@ class Job:
             if status["ended"] and (is_late or not replicating):
                 if check and not status["succeeded"]:
                     raise JobError(describe_failure(status), status)
+                # A job that failed may have saved nothing to copy.
+                if replicating or (status["succeeded"] and status.get("replication_failed")):
+                    warnings.warn(f"job {self.id}: its results are not replicated; status() says why", stacklevel=2)
                 return status
             if is_late:
                 raise TimeoutError(f"job {self.id} is still {status['state']}")

@@ -153,6 +153,7 @@ API_SCHEMA(
 	FIELD("ended", BOOL, "It has ended", .required = true),
 	FIELD("replicating", BOOL,
 	      "Only from a wait: it has ended, but the copy that `replicate` asks for is pending"),
+	FIELD("replication_failed", BOOL, "Only from a wait: that copy could not be made"),
 	FIELD("signal", INTEGER, "The signal that ended it"),
 	FIELD("failure", STRING,
 	      "How it ended, unless it succeeded. Here `reason` is null if its command ended by "
@@ -199,6 +200,8 @@ static void on_status(struct api_call *call, struct bytes body)
 		json_t *source = jobs_status_source(&status);
 
 		json_object_set_new(source, "replicating", json_boolean(status.copy_is_pending));
+		json_object_set_new(source, "replication_failed",
+				    json_boolean(status.copy_has_failed));
 		api_respond(call, source);
 	} else {
 		id_format(status.job, waiter->request.prefix); /* a prefix can become ambiguous */
