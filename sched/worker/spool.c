@@ -305,8 +305,8 @@ static uint32_t retained_count(const struct spool *s)
 	return retained_outputs_count(&s->retained) + retained_outputs_count(&s->preferred);
 }
 
-/* The queue whose oldest output has to go, or NULL. Plain successes go first, but keep their latest
- * and a tenth of each limit, so that clients can still read what has just ended. */
+/* The queue whose oldest output has to go, or NULL. Plain successes go first, but keep a tenth of
+ * each limit, so that a client can still read the latest. */
 static struct retained_outputs *queue_to_evict(struct spool *s, uint64_t cutoff_wall_us,
 					       bool over_size)
 {
@@ -321,37 +321,21 @@ static struct retained_outputs *queue_to_evict(struct spool *s, uint64_t cutoff_
 		return NULL;
 	if (!plain || !preferred)
 		return plain ? &s->retained : &s->preferred;
-	const uint32_t plain_count = retained_outputs_count(&s->retained);
 	const bool over_share =
-		over_size ? plain_count > 1 && s->retained.bytes > s->preferred.bytes / 9
-			  : plain_count > RETAINED_OUTPUTS_MAX / 10;
+		over_size ? s->retained.bytes > s->preferred.bytes / 9
+			  : retained_outputs_count(&s->retained) > RETAINED_OUTPUTS_MAX / 10;
 
 	return over_share || plain->ended_wall_us <= preferred->ended_wall_us ? &s->retained
 									      : &s->preferred;
-}
-
-/* So that queue_to_evict() chooses among all output, and not only among the oldest. */
-static void queue_idle_output(struct spool *s)
-{
-	for (uint32_t i = 0; i < s->idle_count;) {
-		if (s->entries[i]->clean)
-			i++;
-		else
-			retain_output_only(s, s->entries[i]);
-	}
 }
 
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      struct attempt *out)
 {
 	spool_park_idle(s);
-	const bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
-
-	if (over_limit)
-		queue_idle_output(s);
 	struct spool_entry *entry = oldest_idle(s);
-
-	while (entry != NULL && entry->clean && has_too_many_finished(s)) {
+	bool over_limit = bytes_max > 0 && spool_retained_bytes(s) > bytes_max;
+	while (entry != NULL && entry->clean && (over_limit || has_too_many_finished(s))) {
 		spool_remove(s, entry);
 		entry = oldest_idle(s);
 	}
@@ -363,7 +347,8 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	trim_finished(s, false);
 	entry = oldest_idle(s);
 
-	while (retained_count(s) == 0 && entry != NULL && entry->ended_wall_us < cutoff_wall_us) {
+	while (retained_count(s) == 0 && entry != NULL &&
+	       (over_limit || entry->ended_wall_us < cutoff_wall_us)) {
 		retain_output_only(s, entry);
 		entry = oldest_idle(s);
 	}
