@@ -397,7 +397,7 @@ void attempt_clear_workdir(struct spool_entry *entry, struct outbox *outbox)
 	tmpdir_remove(entry, outbox);
 }
 
-/* An attempt that an earlier agent has started has no `input`. */
+/* An attempt that an earlier agent has started has no `input`, and perhaps no assignment. */
 static bool may_have_files(const struct spool_entry *entry)
 {
 	struct assignment assignment;
