@@ -5,6 +5,7 @@
  *   hooks.c          prolog and epilog
  *   inputs.c         waiting for uploaded input
  *   early_start.c    unpacking an upload while it arrives
+ *   file_faults.c    damaged files, and those that found no room
  *   workdirs.c       workdirs shared by a job's steps
  *   tmpdirs.c        temporary directories
  *   keeper_client.c  keeper connection and inventory reconciliation
@@ -293,6 +294,10 @@ static inline bool keeper_client_is_ready(const struct worker *w)
 {
 	return w->keeper_state == KEEPER_READY && w->stray_count == 0 && !w->leaving;
 }
+
+/* --- file_faults.c --- */
+/* Call once the attempt's output tails are read. It may change the attempt's code and reason. */
+void file_faults_check(struct worker *w, struct spool_entry *entry);
 
 /* --- early_start.c --- */
 bool early_start_is_due(const struct spool_entry *entry);
