@@ -27,15 +27,15 @@
 #include "sched/spawn/workdir_adopt.h"
 
 #ifdef __has_feature
-#if __has_feature(thread_sanitizer)
-#define THREAD_SANITIZER
+#if __has_feature(thread_sanitizer) || __has_feature(address_sanitizer)
+#define CLANG_SANITIZER
 #endif
 #endif
 
 /* Whether the child can be created by an inline system call, and run on the parent's stack. ASan's
  * poisoning of the child's frames would persist in the parent, and TSan would mistake the child's
  * calls for the parent's. */
-#if defined(__SANITIZE_ADDRESS__) || defined(THREAD_SANITIZER) ||                                  \
+#if defined(__SANITIZE_ADDRESS__) || defined(CLANG_SANITIZER) ||                                   \
 	!(defined(__x86_64__) || defined(__aarch64__))
 #define CAN_SHARE_STACK 0
 #else

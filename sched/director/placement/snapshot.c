@@ -374,9 +374,12 @@ struct resource_total *snapshot_owner_totals(const struct snapshot *s)
 {
 	struct resource_total *totals = must_calloc(s->owner_count + 1, sizeof(*totals));
 
-	for (const struct plan_task *task = s->tasks; task < s->tasks + s->task_count; task++)
+	for (uint32_t i = 0; i < s->task_count; i++) {
+		const struct plan_task *task = &s->tasks[i];
+
 		if (!task->size->preemptible)
 			resource_total_add(&totals[task->owner], task->slots, task->held);
+	}
 	return totals;
 }
 

@@ -81,7 +81,7 @@ static void worker_protocol(void **state)
 	       .node = a, .boot = 1, .machine_boot = {2}, .highest_fence = fence, .slots = 3,
 	       .serial = 4, .complete = true, .schema_version = 5, .held_count = 1,
 	       .held = {{attempt, HELD_ENDED}}, .capabilities = 6, .lost_reason = "l",
-	       .shared_settings = "s", .self_test = {SELF_TEST_PASSED, "d", false},
+	       .shared_settings = "s", .self_test = {SELF_TEST_PASSED, "d", false, 0},
 	       .capacity = {.cpu_percent = 7, .memory = 8});
 	EXPECT(attach_response, "99c410ff0000000000000000000000000000006566c3c201a17202a164",
 	       .fence = fence, .accepted = true, .lease_ms = 1, .serial = 2, .reason = "r",
@@ -162,8 +162,8 @@ static void keeper_protocol(void **state)
 			    .count = 4,
 			    .pid = 5,
 			    .capabilities = 6,
-			    .self_test = {SELF_TEST_PASSED, "s", false},
-			    .isolation_test = {SELF_TEST_FAILED, "i", false}});
+			    .self_test = {SELF_TEST_PASSED, "s", false, 0},
+			    .isolation_test = {SELF_TEST_FAILED, "i", false, 0}});
 	EXPECT(keeper_message, "950dc410ee0000000000000000000000000000006768a172",
 	       .type = KEEPER_REFUSED, .attempt = attempt, .refused.reason = "r");
 	EXPECT(keeper_message, "9e0ec410ee0000000000000000000000000000006768010203040506a172c30708",

@@ -99,7 +99,7 @@ static void expect_trace_lines(struct world *w, const char *const *lines)
 
 static int worker_index(const char *name)
 {
-	assert_true(name[0] == 'w' && name[1] >= '1' && name[1] < '1' + WORKERS);
+	assert_true(name[0] == 'w' && name[1] >= '1' && name[1] - '1' < WORKERS);
 	return name[1] - '1';
 }
 

@@ -297,7 +297,7 @@ static void read_for(struct world *w, const struct effect *f)
 
 	e.read.err = file == NULL ? ERR_NOT_FOUND : OK;
 	e.read.free_bytes = f->disk.len == 0 ? w->room : 0;
-	queue(w, &e, bytes_of(all.data + at, len));
+	queue(w, &e, len > 0 ? bytes_of(all.data + at, len) : BYTES(""));
 }
 
 static void note_serial(struct world *w, const struct said *s)

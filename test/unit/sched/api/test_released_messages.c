@@ -90,7 +90,11 @@ static void file_messages_keep_their_bytes(void **state)
 		results_page,
 		"\226" ID("j") "\241d\001\002\221\226" ID("e") "\003\004" ID("w") "\303\005\006",
 		.job.b = "j", .download = BYTES("d"), .cursor = 1, .forgotten = 2, .count = 1,
-		.sources = {{{{"e"}, 3, 4}, {"w"}, true, 5, {""}, false}}, .age_us = 6);
+		.sources = {{.attempt = {{"e"}, 3, 4},
+			     .worker = {"w"},
+			     .succeeded = true,
+			     .index = 5}},
+		.age_us = 6);
 }
 
 static void missing_fields_take_their_defaults(void **state)

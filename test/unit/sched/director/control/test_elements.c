@@ -58,7 +58,7 @@ static uint8_t request_action(struct world *w, const char *job, enum job_action 
 	struct buffer body = BUFFER_INIT(FRAME_MAX);
 	const enum err err = job_action_encode(action, job, &body);
 
-	return answer_of(w, ask(w, job_action_method(action), 0, err, &body))->code;
+	return answer_of(w, ask(w, (uint8_t)job_action_method(action), 0, err, &body))->code;
 }
 
 static uint8_t set_priority(struct world *w, const char *job, uint32_t priority)

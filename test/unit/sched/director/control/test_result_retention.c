@@ -262,7 +262,8 @@ static void a_lost_retry_promises_the_previous_step_again(void **state)
 	assert_true(attempt_equal(kept, previous));
 
 	/* A worker that has missed the request checks its promised archives when it attaches. */
-	const struct result_checks checks = {.count = 1, .items = {{failed, RESULT_PROMISED}}};
+	const struct result_checks checks = {
+		.count = 1, .items = {{.attempt = failed, .state = RESULT_PROMISED}}};
 	struct buffer frame = BUFFER_INIT(FRAME_MAX);
 
 	kept = (struct attempt){0};

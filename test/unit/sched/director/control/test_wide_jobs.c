@@ -144,9 +144,11 @@ static void job_that_can_never_fit_gets_a_warning(void **state)
 	assert_non_null(
 		strstr(WARNING(ALICE, .nodes = 2, .tasks_per_node = 5), "needs 5 slots, has 4"));
 	assert_non_null(strstr(WARNING(ALICE, .reserved_cpu_percent = 500), "runs there alone"));
-	assert_string_equal(WARNING(ALICE, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800), "");
-	assert_non_null(strstr(WARNING(ALICE, .layouts = {9, 1, 3}, .reserved_cpu_percent = 900),
-			       "waits until more workers join"));
+	assert_string_equal(
+		WARNING(ALICE, .layouts = {8, 1, 3, false}, .reserved_cpu_percent = 800), "");
+	assert_non_null(
+		strstr(WARNING(ALICE, .layouts = {9, 1, 3, false}, .reserved_cpu_percent = 900),
+		       "waits until more workers join"));
 }
 
 static void set_labels(struct world *w, int i, const char *labels)
@@ -171,8 +173,9 @@ static void job_that_needs_a_gpu_only_worker_gets_a_warning(void **state)
 	assert_string_equal(WARNING(ALICE, .priority = 0), "");
 	assert_non_null(strstr(WARNING(ALICE, .nodes = 2),
 			       "it needs 2, and only 1 can run it (w0: kept for GPU jobs)"));
-	assert_non_null(strstr(WARNING(ALICE, .layouts = {8, 1, 3}, .reserved_cpu_percent = 800),
-			       "waits until more workers join"));
+	assert_non_null(
+		strstr(WARNING(ALICE, .layouts = {8, 1, 3, false}, .reserved_cpu_percent = 800),
+		       "waits until more workers join"));
 	set_labels(w, 1, "gpu_only=yes");
 	assert_non_null(strstr(WARNING(ALICE, .priority = 0),
 			       "no eligible worker can run it (w1: kept for GPU jobs)"));
@@ -204,7 +207,9 @@ static void why_counts_the_tasks_for_each_worker(void **state)
 
 	SUBMIT(ALICE, .nodes = 2, .exclusive = true);
 	assert_true(why_says(
-		w, SUBMIT(ALICE, .nodes = 2, .layouts = {7, 2, 7}, .reserved_cpu_percent = 400)->id,
+		w,
+		SUBMIT(ALICE, .nodes = 2, .layouts = {7, 2, 7, false}, .reserved_cpu_percent = 400)
+			->id,
 		"needs 2 workers with room for 4 tasks each;"));
 	assert_true(why_says(w, SUBMIT(ALICE, .nodes = 2, .tasks_per_node = 3)->id,
 			     "needs 2 workers with room for 3 tasks each;"));

@@ -19,7 +19,7 @@ static struct world *world_with_cores(void **state, const uint32_t cores[3])
 #define WORLD(...) world_with_cores(state, (const uint32_t[]){__VA_ARGS__})
 
 /* Of one core each, on one to three nodes. */
-#define PROCESSES(count) .layouts = {count, 1, 3}, .reserved_cpu_percent = 100 * (count)
+#define PROCESSES(count) .layouts = {count, 1, 3, false}, .reserved_cpu_percent = 100 * (count)
 
 static struct job_spec spec_of(struct world *w, const struct job_entry *entry)
 {
@@ -242,7 +242,7 @@ static void new_director_knows_the_last_layout(void **state)
 static void uneven_shares_are_refused(void **state)
 {
 	struct world *w = WORLD(4, 4, 4);
-	const struct job_spec spec = {.layouts = {3, 1, 3}, .reserved_cpu_percent = 400};
+	const struct job_spec spec = {.layouts = {3, 1, 3, false}, .reserved_cpu_percent = 400};
 
 	assert_int_equal(answer_of(w, send_spec(w, RPC_SUBMIT, ALICE, &spec))->code, EXIT_USAGE);
 }
@@ -251,7 +251,7 @@ static void plan_refuses_uneven_shares(void **state)
 {
 	struct world *w = WORLD(4, 4, 4);
 	const struct submit_request request = {.spec = {.command = BYTES("\x91\xa4true"),
-							.layouts = {3, 1, 3},
+							.layouts = {3, 1, 3, false},
 							.reserved_cpu_percent = 400}};
 	struct buffer body;
 

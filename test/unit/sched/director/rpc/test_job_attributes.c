@@ -100,7 +100,7 @@ static struct job job_with_everything(void)
 				   .resources = "gpu=2",
 				   .array = {.first = 1, .last = 3, .step = 1},
 				   .lines.count = 3,
-				   .layouts = {4, 1, 3},
+				   .layouts = {4, 1, 3, false},
 				   .mail_user = "ann@example.org"}};
 
 	job.spec.exec_options.secrets = BYTES("\222\243KEY\304\002pw");

@@ -38,7 +38,8 @@ static struct heard_answer ask_at_level(enum rpc_method method, uint32_t level)
 	world_lead(w, 0);
 	world_pass(w, 20 * SECOND);
 	assert_int_equal(schema_version_read(w->kv), level);
-	const struct heard_answer answer = *answer_of(w, ask(w, method, 0, OK, &arguments));
+	const struct heard_answer answer =
+		*answer_of(w, ask(w, (uint8_t)method, 0, OK, &arguments));
 
 	world_close(w);
 	assert_true(answer.came);
