@@ -138,18 +138,22 @@ static void end_pack(struct pack_writer *w, struct open_pack *pack)
 	pack->is_open = false;
 }
 
-/* Far cheaper than a trial. Among 512 random bytes, 221 differ on average. The stride is odd, so that
- * it meets every byte of the numbers in an array. */
+/* Far cheaper than a trial. */
 static bool has_few_byte_values(const uint8_t sample[SAMPLE_BYTES])
 {
-	bool is_seen[256] = {false};
+	enum {
+		PROBES = 512,
+		STRIDE = 7,       /* odd, so that it meets every byte of the numbers in an array */
+		FEW_VALUES = 128, /* random bytes have 221 on average */
+	};
+	bool is_seen[UINT8_MAX + 1] = {false};
 	unsigned count = 0;
 
-	for (size_t i = 0; i < 512; i++)
-		is_seen[sample[7 * i]] = true;
-	for (size_t value = 0; value < 256; value++)
+	for (size_t i = 0; i < PROBES; i++)
+		is_seen[sample[STRIDE * i]] = true;
+	for (size_t value = 0; value <= UINT8_MAX; value++)
 		count += is_seen[value];
-	return count <= 128;
+	return count <= FEW_VALUES;
 }
 
 /* A short chunk may compress with its neighbours, even if it does not alone. */
