@@ -28,13 +28,18 @@ static bool has_printed(const struct spool_entry *entry, const char *text)
 	       memmem(entry->err_tail.data, entry->err_tail.len, text, strlen(text));
 }
 
+/* An adopted attempt has no `input`. The next attempt then finds the damage again. */
+static void suspect(struct worker *w, struct job_files files)
+{
+	if (job_files_any(&files))
+		w->suspect_input = files;
+}
+
 /* Turns an end for damaged files into a refusal. */
 static void check_for_damage(struct worker *w, struct spool_entry *entry)
 {
-	if (!job_files_any(&entry->input))
-		return;
 	if (has_signalled(entry) && has_printed(entry, FILES_DAMAGE_TEXT)) {
-		w->suspect_input = entry->input;
+		suspect(w, entry->input);
 		entry->code = REFUSAL_DAMAGED_FILES;
 		entry->signal = 0;
 		snprintf(entry->reason, sizeof(entry->reason),
@@ -42,8 +47,10 @@ static void check_for_damage(struct worker *w, struct spool_entry *entry)
 	} else if (entry->code == EXIT_RUN_FAILED) {
 		/* Damage may also show while the command runs. A suspect bundle is deleted
 		 * unchecked, so it is left out. */
-		w->suspect_input = entry->input;
-		w->suspect_input.inputs.bundle = (struct blob_id){0};
+		struct job_files files = entry->input;
+
+		files.inputs.bundle = (struct blob_id){0};
+		suspect(w, files);
 	}
 }
 
