@@ -73,6 +73,19 @@ static uint32_t find_expendable(const struct past_attempt *attempts, uint32_t la
 	return 0;
 }
 
+bool attempt_history_find(struct bytes history, uint32_t number, struct past_attempt *out)
+{
+	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
+
+	for (uint32_t i = attempt_history_list(history, attempts); i-- > 0;) {
+		if (attempts[i].number == number) {
+			*out = attempts[i];
+			return true;
+		}
+	}
+	return false;
+}
+
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch)
 {

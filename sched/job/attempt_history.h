@@ -46,6 +46,8 @@ static inline bool attempt_was_interrupted(const struct past_attempt *attempt)
 struct bytes attempt_history_decode(struct unpack *u);
 /* `history` must be valid or empty. Returns the number of attempts. */
 uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTEMPT_HISTORY_MAX]);
+/* The latest with this number. */
+bool attempt_history_find(struct bytes history, uint32_t number, struct past_attempt *out);
 /* The result borrows from `scratch`, as `history` may. */
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "sched/job/attempt_history.h"
 #include "sched/job/job.h"
 
 bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t attempt)
@@ -18,6 +19,24 @@ bool checkpoint_blocks_job(const struct job *job)
 	       checkpoint_is_unstored(&job->checkpoint, job->attempt);
 }
 
+static bool lacked_room(const struct job_checkpoint *checkpoint)
+{
+	return checkpoint->outcome == CHECKPOINT_NO_QUOTA ||
+	       checkpoint->outcome == CHECKPOINT_DISK_FAILED;
+}
+
+struct id checkpoint_holder(const struct job *job)
+{
+	const bool awaits_user =
+		job->state == JOB_STOPPED || job->state == JOB_ABORTED || job->state == JOB_FAILED;
+	struct past_attempt last;
+
+	if (!awaits_user || !lacked_room(&job->checkpoint) ||
+	    job->checkpoint.checked_attempt != job->attempt)
+		return id_none;
+	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : job->worker;
+}
+
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint)
 {
 	static const char *const reasons[CHECKPOINT_OUTCOME_COUNT] = {
@@ -25,7 +44,8 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 		[CHECKPOINT_NO_QUOTA] =
 			"saved one, but there was no room in files_max or the owner's limit",
 		[CHECKPOINT_DISK_FAILED] = "saved one, but the director's disk was full",
-		[CHECKPOINT_DAMAGED] = "saved one, but out.checkpoint is damaged on its worker",
+		[CHECKPOINT_DAMAGED] =
+			"saved one, but out.checkpoint is damaged on its worker, or gone",
 	};
 	struct checkpoint_text text = {""};
 
@@ -39,8 +59,10 @@ struct checkpoint_text checkpoint_remedy(const struct job *job)
 {
 	struct checkpoint_text text;
 
-	snprintf(text.s, sizeof(text.s),
-		 "`witan job %s %s` starts it over, without its work so far",
-		 job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s);
+	snprintf(text.s, sizeof(text.s), "`witan job %s %s` %s",
+		 job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s,
+		 lacked_room(&job->checkpoint) ? "continues it if the checkpoint can be stored by "
+						 "then, or else starts it over"
+					       : "starts it over, without its work so far");
 	return text;
 }

@@ -8,7 +8,10 @@
  *
  * The attempt thus counts as running until the copy has succeeded or failed. No later attempt can
  * start before that, a drain waits for it, and a new director starts over with the next report.
- * Other jobs get its slot, its resources and its share of limits from the first report. */
+ * Other jobs get its slot, its resources and its share of limits from the first report.
+ *
+ * If there is no room for it and the job does not run again by itself, the worker keeps the file
+ * like results. The director tries again at each audit, for a drain, and before a resume or retry. */
 #pragma once
 
 #include "sched/proto/job_files.h"
@@ -37,12 +40,15 @@ struct job;
 
 /* Whether the job is stopped or aborted, and would start over because its only checkpoint is unstored. */
 bool checkpoint_blocks_job(const struct job *job);
+/* For a job that awaits a resume or retry: the worker that has its latest checkpoint, for which the
+ * schedulers had no room. Otherwise id_none. */
+struct id checkpoint_holder(const struct job *job);
 
 struct checkpoint_text {
-	char s[128];
+	char s[160];
 };
 
 /* For users: why the latest attempt left no new checkpoint, or "". */
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint);
-/* For a blocked job: the command that runs it again, and its cost. */
+/* For a blocked job: the command that runs it again, and from where it continues. */
 struct checkpoint_text checkpoint_remedy(const struct job *job);

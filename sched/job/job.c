@@ -1,6 +1,7 @@
 /* The job state machine: assignment, results, retries, losses and operator actions. */
 #include "sched/job/job.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -147,6 +148,13 @@ bool job_workdir_exists(const struct job *job)
 	return false;
 }
 
+/* A worker before 0.5.0 reports neither figure. After any other end, no bytes mean an empty archive. */
+static bool has_saved_nothing(const struct attempt_report *report)
+{
+	return report->results_keep_s > 0 && report->results_bytes == 0 &&
+	       (report->signal == SIGKILL || report->code == EXIT_RUN_FAILED);
+}
+
 static struct step_result step_result_of(const struct job *job, const struct attempt_report *report)
 {
 	struct step_result result = {.state = report->code == 0 && report->signal == 0 &&
@@ -161,8 +169,9 @@ static struct step_result step_result_of(const struct job *job, const struct att
 				     .out_size = report->out_size,
 				     .err_size = report->err_size};
 
-	if (job->orders_steps && job->is_step_view && !job_step_has_own_placement(job, job->step))
+	if (job->tracks_results && job->is_step_view && !job_step_has_own_placement(job, job->step))
 		result.last_attempt = job->last_attempt;
+	result.saved_nothing = job->tracks_results && has_saved_nothing(report);
 	return result;
 }
 

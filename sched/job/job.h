@@ -115,8 +115,8 @@ struct job {
 	bool was_drained;  /* not stored: job_mark_drained() has just ended its attempt */
 	bool was_given_back; /* not stored: just refused for a fault of the worker, or during a stop */
 	bool failed_trial; /* not stored: the attempt that has just failed tried a paused worker */
-	bool orders_steps; /* not stored: the next step result is to have `last_attempt` */
-	bool ended_first;  /* not stored: this task's command ended before the job was stopped */
+	bool tracks_results; /* not stored: the next step result is to have its level 8 fields */
+	bool ended_first;    /* not stored: this task's command ended before the job was stopped */
 	uint32_t last_attempt; /* in a step view: the whole job's latest attempt */
 
 	bool archived_unsuccessful;     /* JOB_DONE, but did not succeed */

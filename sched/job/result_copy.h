@@ -51,6 +51,7 @@ struct copy_task {
 	uint32_t uid;            /* of the job */
 	bool worker_removed;     /* it is not expected back */
 	bool is_scheduler_down;  /* one that may return with the copy */
+	bool waits_for_room;     /* a checkpoint whose attempt has just ended */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;

@@ -8,6 +8,7 @@
 struct lost_attempts {
 	struct past_attempt history[ATTEMPT_HISTORY_MAX];
 	const struct past_attempt *of_step[STEPS_MAX];
+	bool includes_unsaved; /* steps that ended without saving are left out too */
 };
 
 static void find_lost(const struct job *job, struct lost_attempts *lost)
@@ -39,8 +40,11 @@ static void find_lost(const struct job *job, struct lost_attempts *lost)
 static bool has_shared_result(const struct job *job, uint32_t step,
 			      const struct lost_attempts *lost)
 {
-	return !id_is_none(step_results_at(job->step_results, step).worker) &&
-	       !lost->of_step[step] && !job_step_has_own_placement(job, step);
+	const struct step_result result = step_results_at(job->step_results, step);
+
+	return !id_is_none(result.worker) && !lost->of_step[step] &&
+	       !(lost->includes_unsaved && result.saved_nothing) &&
+	       !job_step_has_own_placement(job, step);
 }
 
 static uint32_t newest_shared_attempt(const struct job *job, uint32_t count,
@@ -95,14 +99,20 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 
 	if (!job_succeeded(job))
 		find_lost(job, &lost);
-	const uint32_t shared = last_shared_step(job, count, &lost);
+	const uint32_t last = last_shared_step(job, count, &lost);
+
+	/* If that step saved nothing, it is listed as missing, beside the last one that did. */
+	lost.includes_unsaved = true;
+	const uint32_t last_saved = step_results_at(job->step_results, last).saved_nothing
+					    ? last_shared_step(job, count, &lost)
+					    : last;
 
 	for (uint32_t i = 0; i < count; i++) {
 		const struct step_result result = step_results_at(job->step_results, i);
 
 		if (lost.of_step[i])
 			continue;
-		if (i == shared ||
+		if (i == last || i == last_saved ||
 		    (!id_is_none(result.worker) && job_step_has_own_placement(job, i)))
 			out[found++] =
 				(struct result_source){.attempt = {job->id, i, result.attempt},
@@ -120,19 +130,6 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 	return found;
 }
 
-static bool find_attempt(const struct job *job, uint32_t number, struct past_attempt *out)
-{
-	struct past_attempt history[ATTEMPT_HISTORY_MAX];
-
-	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;) {
-		if (history[i].number == number) {
-			*out = history[i];
-			return true;
-		}
-	}
-	return false;
-}
-
 /* A job that ends while it waits to run again has no worker, but keeps what its last attempt saved. */
 static struct id worker_of_last_attempt(const struct job *job)
 {
@@ -140,7 +137,7 @@ static struct id worker_of_last_attempt(const struct job *job)
 
 	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) || job->results.bytes == 0)
 		return job->worker;
-	return find_attempt(job, job->attempt, &last) ? last.worker : id_none;
+	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : id_none;
 }
 
 static bool has_run(const struct past_attempt *past)
@@ -156,7 +153,7 @@ static bool last_attempt_may_have_saved(const struct job *job)
 	if (job->results.bytes > 0)
 		return true;
 	return job->results.keep_s == 0 && !id_is_none(job->worker) &&
-	       find_attempt(job, job->attempt, &last) && has_run(&last);
+	       attempt_history_find(job->history, job->attempt, &last) && has_run(&last);
 }
 
 /* The attempt that saved the job's checkpoint, if its results stand in for the last attempt's. */
@@ -167,7 +164,7 @@ static bool find_stand_in(const struct job *job, struct past_attempt *out)
 	if (!job_state_is_ended(job->state) || job_succeeded(job) ||
 	    last_attempt_may_have_saved(job))
 		return false;
-	return find_attempt(job, job->checkpoint.attempt, out);
+	return attempt_history_find(job->history, job->checkpoint.attempt, out);
 }
 
 bool result_sources_have_stand_in(const struct job *job)

@@ -31,6 +31,7 @@ struct step_result {
 	/* The job's highest attempt number when this result was recorded: higher ones ran later,
 	 * whatever the clock says. 0 unless the step is parallel and the job has result files. */
 	uint32_t last_attempt;
+	bool saved_nothing; /* the job has result files, but this attempt ended before it saved them */
 };
 
 #define STEP_RESULTS_SIZE_MAX (STEPS_MAX * 80u) /* encoded bytes */

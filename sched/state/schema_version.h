@@ -37,7 +37,7 @@
  *              arrays of multi-node jobs, and `warn_before` with an image or for only some steps;
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
- *        8     confirmed and deleted results; the records and removals of schedulers;
+ *        8     confirmed and deleted results, and steps that saved none; the records and removals of schedulers;
  *              reboots in worker records; maintenance windows;
  *              records of array elements that wait for their turn;
  *              the job attributes `exec`, `layouts` and `columns`;

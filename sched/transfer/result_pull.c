@@ -188,7 +188,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	send_reads(t, pull);
 }
 
-/* The first chunk tells the size. Returns COPY_PENDING if the header is valid. */
+/* The first chunk tells the size. Returns COPY_PENDING if the rest is to be read. */
 static enum copy_state take_header(struct transfer *t, struct result_pull *pull, struct bytes data)
 {
 	const uint64_t archive_end = results_archive_end(data);
@@ -213,7 +213,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
-	return COPY_PENDING;
+	return is_checkpoint(pull) ? pull->unstored : COPY_PENDING; /* nothing needs its hash */
 }
 
 static void fail_damaged(struct transfer *t, struct result_pull *pull)
@@ -398,7 +398,7 @@ static void advance(struct transfer *t, struct result_pull *pull)
 		pull->phase = PULL_CONFIRMING;
 	} else if (written == BLOB_DAMAGED) {
 		fail_damaged(t, pull);
-	} else if (lacks_room && is_checkpoint(pull) &&
+	} else if (lacks_room && pull->task.waits_for_room &&
 		   t->now_us < pull->started_us + ROOM_WAIT_US) {
 		close_writer(pull, t->outbox);
 		pull->phase = PULL_WAITING;

@@ -337,7 +337,9 @@ void attempt_handle_report_ack(struct worker *w, const struct event *event, stru
 		buffer_fini(&entry->err_tail);
 		if (entry->results.state == RESULT_REFUSED)
 			promised_set_state(&w->spool, entry->attempt, RESULT_NONE, outbox);
-		if (entry->checkpoint_bytes > 0 && !ack.keep_checkpoint) {
+		if (ack.keep_checkpoint) {
+			promised_add_checkpoint(&w->spool, entry, outbox);
+		} else if (entry->checkpoint_bytes > 0) {
 			outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
 			entry->disk_bytes -= entry->checkpoint_bytes;
 			entry->checkpoint_bytes = 0;

@@ -230,6 +230,16 @@ void promised_add(struct spool *s, struct spool_entry *entry, struct bytes heade
 	s->results_changed = true;
 }
 
+void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox)
+{
+	/* A director before 0.5.0 would never release it. */
+	if (!s->director_expires_results || stored_result_is_promised(&entry->results))
+		return;
+	if (entry->results.end == 0)
+		entry->results.end = UINT64_MAX; /* the status records a promise by a nonzero end */
+	change_state(s, entry->attempt, &entry->results, RESULT_PROMISED, outbox);
+}
+
 void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes header,
 		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox)
 {

@@ -15,6 +15,8 @@ void promised_admit(struct spool *s, struct spool_entry *entry, struct bytes hea
 		    const uint64_t *spool_max, const char *worker_name, struct outbox *outbox);
 /* The same without any limit, for an archive that is found after its status was lost. */
 void promised_add(struct spool *s, struct spool_entry *entry, struct bytes header);
+/* Promise the attempt's directory, for a checkpoint that the director could not store. */
+void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct outbox *outbox);
 /* Apply the `use` of a request for which `len` bytes were sent. */
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			  uint64_t wall_us, struct outbox *outbox);

@@ -233,6 +233,9 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->resolves_image = job_attempt(job).step & ATTEMPT_RESOLVES_IMAGE;
 	update_queued_count(index, entry, job->state);
 	set_lacks_checkpoint(index, entry, checkpoint_blocks_job(job));
+	entry->has_checkpoint_holder = !id_is_none(checkpoint_holder(job));
+	if (!entry->has_checkpoint_holder)
+		entry->checkpoint_retry = 0;
 	entry->state = job->state;
 	entry->ended = job_state_is_ended(job->state);
 	entry->element_wait = element_wait_of(job);

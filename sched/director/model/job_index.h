@@ -95,9 +95,11 @@ struct job_entry {
 	bool has_steps : 1;        /* more than one */
 	bool has_affinity : 1;
 	unsigned name_hash : 7;
-	unsigned element_wait : 2; /* enum element_wait */
-	bool lacks_checkpoint : 1; /* see checkpoint_blocks_job() */
-	bool counts_as_queued : 1; /* in its owner's `queued` */
+	unsigned element_wait : 2;      /* enum element_wait */
+	bool lacks_checkpoint : 1;      /* see checkpoint_blocks_job() */
+	bool has_checkpoint_holder : 1; /* see checkpoint_holder() */
+	unsigned checkpoint_retry : 2;  /* enum copy_retry */
+	bool counts_as_queued : 1;      /* in its owner's `queued` */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */
 	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */

@@ -11,6 +11,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -521,6 +522,19 @@ static bool is_settled(const struct director *d, const struct job_view *view)
 	       (!array || !array->entry || is_active || job_entry_is_committed(array->entry));
 }
 
+static bool runs_job_again(const struct job_action_request *args)
+{
+	return args->requeue || args->action == JOB_ACTION_RESUME ||
+	       args->action == JOB_ACTION_RETRY;
+}
+
+static bool awaits_checkpoint(struct director *d, const struct job_view *view,
+			      const struct job_action_request *args)
+{
+	return runs_job_again(args) && !job_view_is_derived(view) &&
+	       checkpoints_retry_once(d, job_index_find(&d->jobs, view->job.id));
+}
+
 /* Returns false if the request has to wait for a commit. */
 static bool try_request(struct director *d, struct id job, const struct job_action_request *args,
 			const struct reply_target *reply)
@@ -529,7 +543,7 @@ static bool try_request(struct director *d, struct id job, const struct job_acti
 
 	if (!job_view_find(d, job, &view))
 		reply_job_gone(d, reply);
-	else if (is_settled(d, &view))
+	else if (is_settled(d, &view) && !awaits_checkpoint(d, &view, args))
 		run_request(d, &view, args, reply);
 	else
 		return false;
@@ -541,8 +555,11 @@ static void run_or_defer(struct director *d, const char *reference,
 {
 	AUTO_JOB_VIEW view = {0};
 
-	if (job_lookup_view(d, reference, &view, reply) &&
-	    !try_request(d, view.job.id, args, reply))
+	if (!job_lookup_view(d, reference, &view, reply))
+		return;
+	if (runs_job_again(args) && !job_view_is_derived(&view)) /* there may be room by now */
+		checkpoints_forget_retry(d, job_index_find(&d->jobs, view.job.id));
+	if (!try_request(d, view.job.id, args, reply))
 		deferred_actions_add(d, view.job.id, args, reply);
 }
 

@@ -6,6 +6,7 @@
 
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/elements.h"
 
 /* Job records read in one check. */
@@ -21,19 +22,6 @@ struct blocked_owners {
 	struct blocked_owner items[PROBLEMS_PER_KIND_MAX];
 	uint32_t count;
 };
-
-/* An aborted element's record stays as it is when its array is retried, cancelled or archived. */
-static bool awaits_owner(const struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
-
-	if (!array || !entry->ended)
-		return true;
-	if (!array->entry || array->progress.cancelled)
-		return false;
-	return (!array->entry->ended || array->entry->state == JOB_FAILED) &&
-	       entry->ended_us >= array->progress.retried_us;
-}
 
 /* Returns false if there are too many owners. */
 static bool count_job(const struct director *d, const struct job_entry *entry,
@@ -68,7 +56,7 @@ static bool find_owners(const struct director *d, struct blocked_owners *owners)
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 
 		if (!entry || !entry->lacks_checkpoint || !job_entry_is_committed(entry) ||
-		    !awaits_owner(d, entry))
+		    !checkpoints_job_may_continue(d, entry))
 			continue;
 		if (read_count == READS_MAX || !count_job(d, entry, owners))
 			return false;
@@ -89,8 +77,7 @@ static void list_owner(const struct director *d, const struct blocked_owner *own
 		"%u job(s) have no checkpoint to continue from, such as %s: %s", owner->job_count,
 		job_name_text(&job).s, checkpoint_reason(&job.checkpoint).s);
 
-	snprintf(problem->remedy, sizeof(problem->remedy),
-		 "fix the cause; then %s. To keep that work, see Checkpoints in the manual",
+	snprintf(problem->remedy, sizeof(problem->remedy), "fix the cause; then %s",
 		 checkpoint_remedy(&job).s);
 }
 

@@ -25,17 +25,27 @@ bool checkpoints_delay_report(const struct director *d, const struct job_entry *
 	       report->end_reason != END_REASON_DRAINED_UNSTARTED && read_unchecked(d, entry, &job);
 }
 
+static bool read_awaiting_room(const struct director *d, const struct job_entry *entry,
+			       struct job *job)
+{
+	return entry && entry->has_checkpoint_holder && job_entry_is_committed(entry) &&
+	       txn_read_job(d, entry, job) == OK;
+}
+
 bool checkpoints_prepare_task(const struct director *d, const struct job_entry *entry,
 			      struct copy_task *out)
 {
 	struct job job;
+	const bool is_first_try = read_unchecked(d, entry, &job);
 
-	if (!read_unchecked(d, entry, &job))
+	if (!is_first_try && !read_awaiting_room(d, entry, &job))
 		return false;
 	const struct owner owner = OWNER_OF(d->map, &job);
+	const struct id worker = is_first_try ? job.worker : checkpoint_holder(&job);
 
-	*out = (struct copy_task){.copy = {.attempt = job_attempt(&job), .worker = job.worker},
+	*out = (struct copy_task){.copy = {.attempt = job_attempt(&job), .worker = worker},
 				  .uid = job.uid,
+				  .waits_for_room = is_first_try,
 				  .owner_limit = owner_limits_stored_files(d->map, &owner)};
 	out->copy.attempt.step |= ATTEMPT_CHECKPOINT;
 	return true;
@@ -65,32 +75,66 @@ static void record_outcome(const struct director *d, struct job *job,
 		checkpoint->blob = outcome->blob;
 		checkpoint->attempt = job->attempt;
 	}
-	/* Its user decides whether the job starts from nothing. */
-	if ((checkpoint_is_unstored(checkpoint, job->attempt) || outcome->state == COPY_DAMAGED) &&
-	    checkpoint->blob.size == 0) {
-		job->requeue = false;
-		if (job->state == JOB_EXECUTING)
-			job_stop(job);
-	}
 }
 
-void checkpoints_finish_task(struct director *d, const struct copy_task *task,
+static void finish_first_try(struct director *d, struct job_entry *entry,
 			     const struct copy_outcome *outcome)
 {
-	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 	struct job job;
 
 	/* The worker's next report starts another task. */
-	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job) ||
-	    job.attempt != task->copy.attempt.number)
+	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job))
 		return;
 	record_outcome(d, &job, outcome);
+	/* Its user decides whether the job starts from nothing. */
+	if ((checkpoint_is_unstored(&job.checkpoint, job.attempt) ||
+	     outcome->state == COPY_DAMAGED) &&
+	    job.checkpoint.blob.size == 0) {
+		job.requeue = false;
+		if (job.state == JOB_EXECUTING)
+			job_stop(&job);
+	}
 	/* Either command makes the worker repeat its report at once. */
 	pending_batch_on_commit(txn_stage_job(d, entry, &job),
 				&(struct commit_action){.kind = job.state == JOB_ABORTING
 									? ON_COMMIT_END_ATTEMPT
 									: ON_COMMIT_START_ATTEMPT,
 							.attempt = job_attempt(&job)});
+}
+
+static void finish_later_try(struct director *d, struct job_entry *entry,
+			     struct copy_outcome outcome)
+{
+	struct job job;
+
+	if (!read_awaiting_room(d, entry, &job))
+		return; /* a commit starts another task */
+	const enum checkpoint_outcome before = job.checkpoint.outcome;
+	const bool is_awaited = entry->checkpoint_retry == COPY_RETRY_QUEUED;
+
+	if (outcome.state == COPY_LOST)
+		outcome.state = COPY_DAMAGED; /* it did exist */
+	if (outcome.state != COPY_UNREACHABLE)
+		record_outcome(d, &job, &outcome);
+	if (is_awaited)
+		entry->checkpoint_retry = COPY_RETRY_FAILED;
+	if (is_awaited || job.checkpoint.outcome != before)
+		pending_batch_on_commit(txn_stage_job(d, entry, &job),
+					&(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,
+								.subject = job.id});
+}
+
+void checkpoints_finish_task(struct director *d, const struct copy_task *task,
+			     const struct copy_outcome *outcome)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+
+	if (!entry || entry->attempt != task->copy.attempt.number)
+		return;
+	if (entry->has_checkpoint_holder)
+		finish_later_try(d, entry, *outcome);
+	else
+		finish_first_try(d, entry, outcome);
 }
 
 bool checkpoints_is_unstored(const struct director *d, struct attempt attempt)
@@ -100,4 +144,67 @@ bool checkpoints_is_unstored(const struct director *d, struct attempt attempt)
 
 	return entry && entry->has_checkpoint && txn_read_job(d, entry, &job) == OK &&
 	       checkpoint_is_unstored(&job.checkpoint, attempt.number);
+}
+
+/* --- Checkpoints for which there was no room --- */
+
+bool checkpoints_job_may_continue(const struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	if (!array || !entry->ended)
+		return true;
+	if (!array->entry || array->progress.cancelled)
+		return false;
+	return (!array->entry->ended || array->entry->state == JOB_FAILED) &&
+	       entry->ended_us >= array->progress.retried_us;
+}
+
+bool checkpoints_await_room(const struct director *d, const struct job_entry *entry)
+{
+	return entry->has_checkpoint_holder && checkpoints_job_may_continue(d, entry);
+}
+
+bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,
+				struct attempt attempt)
+{
+	return attempt.number == entry->attempt && checkpoints_await_room(d, entry);
+}
+
+/* Iterates over a job and then, if it is an array, over its failed elements. */
+static struct job_entry *next_with_elements(const struct director *d, const struct job_entry *job,
+					    const struct job_entry *current)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, job);
+
+	if (!array)
+		return NULL;
+	return current == job ? job_list_first(&array->ended[ELEMENT_FAILED])
+			      : job_list_next(current);
+}
+
+bool checkpoints_retry_once(struct director *d, struct job_entry *job)
+{
+	bool is_under_way = false;
+
+	if (!job->has_checkpoint)
+		return false;
+	for (struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry)) {
+		if (!checkpoints_await_room(d, entry) ||
+		    entry->checkpoint_retry == COPY_RETRY_FAILED)
+			continue;
+		if (entry->checkpoint_retry == COPY_RETRY_NONE)
+			result_copies_queue_checkpoint(d, entry);
+		entry->checkpoint_retry = COPY_RETRY_QUEUED;
+		is_under_way = true;
+	}
+	return is_under_way;
+}
+
+void checkpoints_forget_retry(struct director *d, struct job_entry *job)
+{
+	if (!job->has_checkpoint)
+		return;
+	for (struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry))
+		entry->checkpoint_retry = COPY_RETRY_NONE;
 }

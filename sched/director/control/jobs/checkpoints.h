@@ -17,3 +17,18 @@ void checkpoints_finish_task(struct director *d, const struct copy_task *task,
 			     const struct copy_outcome *outcome);
 /* Whether only its worker has the checkpoint of this attempt. */
 bool checkpoints_is_unstored(const struct director *d, struct attempt attempt);
+
+/* --- Checkpoints for which there was no room --- */
+
+/* False for an ended element whose array was since retried, cancelled or archived. */
+bool checkpoints_job_may_continue(const struct director *d, const struct job_entry *entry);
+/* Whether the job's latest checkpoint is on its worker, and is still to be stored. */
+bool checkpoints_await_room(const struct director *d, const struct job_entry *entry);
+/* Likewise, and it is that of this attempt. */
+bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,
+				struct attempt attempt);
+/* Try once more to store the checkpoints of a job, or of an array's failed elements. Returns true
+ * while that is under way; a commit follows its end. */
+bool checkpoints_retry_once(struct director *d, struct job_entry *job);
+/* Let the next call of that try again. */
+void checkpoints_forget_retry(struct director *d, struct job_entry *job);

@@ -1,4 +1,4 @@
-/* Operator actions that wait because their job has an uncommitted change. */
+/* The queue of operator actions that wait for a commit. */
 #include "sched/director/control/jobs/deferred_actions.h"
 
 #include <stdlib.h>

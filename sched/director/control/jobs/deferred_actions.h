@@ -1,4 +1,5 @@
-/* Operator actions that wait because their job has an uncommitted change. */
+/* Operator actions that wait because their job has an uncommitted change, or for the copy of
+ * its checkpoint. */
 #pragma once
 
 #include <stdint.h>

@@ -26,6 +26,14 @@ static struct copy_item *push(struct copy_stack *stack, struct id job, uint32_t 
 	return &stack->items[stack->count++];
 }
 
+static struct copy_item *push_checkpoint(struct copy_stack *stack, const struct job_entry *entry)
+{
+	struct copy_item *item = push(stack, entry->id, ATTEMPT_CHECKPOINT);
+
+	item->attempt = entry->attempt;
+	return item;
+}
+
 void result_copies_fini(struct director *d)
 {
 	free(d->result_copies.fresh.items);
@@ -100,6 +108,10 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 		    !(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
 			state->tasks[i] = state->tasks[--state->task_count];
 	queue_if_needed(d, entry);
+	if (entry->checkpoint_retry == COPY_RETRY_QUEUED)
+		result_copies_queue_checkpoint(d, entry);
+	if (entry->has_checkpoint_holder && state->audit_us == UINT64_MAX)
+		state->audit_us = d->now_us + AUDIT_PAUSE_US;
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
@@ -111,7 +123,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
 {
-	push(&d->result_copies.fresh, entry->id, ATTEMPT_CHECKPOINT)->attempt = entry->attempt;
+	(void)push_checkpoint(&d->result_copies.fresh, entry);
 }
 
 void result_copies_sweep_soon(struct director *d)
@@ -194,7 +206,7 @@ bool result_copies_have_replaced(const struct director *d, const struct job_entr
 	struct result_copy copy;
 
 	if (!entry->has_copy || !is_needed(d, entry) || !result_copy_find(d->map, attempt, &copy) ||
-	    !copy.needed)
+	    !copy.needed || checkpoints_await_room_for(d, entry, attempt))
 		return false;
 	/* A copy on the node that is drained moves nothing. */
 	if (entry->has_moved_results && copy.state == COPY_SINGLE &&
@@ -312,7 +324,7 @@ static uint32_t sweep_records(struct director *d)
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
 	struct result_copy copy;
 	uint32_t count = 0;
-	bool complete = true;
+	bool complete = true, has_skipped = false;
 
 	state->pinned_bytes = state->pinned_count = 0;
 	for (; kv_next(d->map, key, &key, &record) == OK &&
@@ -327,6 +339,12 @@ static uint32_t sweep_records(struct director *d)
 		if (entry && (!copy.needed || is_needed(d, entry) ||
 			      outlasts_retry(d, entry, copy.attempt))) {
 			count_if_pinned(state, &copy);
+			continue;
+		}
+		if (entry && result_copies_may_be_staged(d, entry->id)) {
+			/* This record may be outdated, and must not overwrite its successor. */
+			count_if_pinned(state, &copy);
+			has_skipped = true;
 			continue;
 		}
 		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
@@ -345,7 +363,7 @@ static uint32_t sweep_records(struct director *d)
 		}
 	}
 	state->next_sweep_us = d->now_us + SHORT_PAUSE_US + count * SHORT_PAUSE_PER_COPY_US;
-	state->sweep_us = complete ? UINT64_MAX : state->next_sweep_us;
+	state->sweep_us = complete && !has_skipped ? UINT64_MAX : state->next_sweep_us;
 	return count;
 }
 
@@ -360,10 +378,14 @@ static void begin_audit(struct director *d)
 	for (uint32_t i = 0; i < state->task_count; i++)
 		if (!(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
 			state->tasks[i].origin = COPY_ORIGIN_OUTDATED;
-	for (uint32_t i = 0; i < order->count; i++)
-		if (order->slots[i].entry && is_needed(d, order->slots[i].entry))
-			push(&state->audit, order->slots[i].entry->id, 0)->origin =
-				COPY_ORIGIN_AUDIT;
+	for (uint32_t i = 0; i < order->count; i++) {
+		const struct job_entry *entry = order->slots[i].entry;
+
+		if (entry && is_needed(d, entry))
+			push(&state->audit, entry->id, 0)->origin = COPY_ORIGIN_AUDIT;
+		if (entry && checkpoints_await_room(d, entry))
+			push_checkpoint(&state->audit, entry)->origin = COPY_ORIGIN_AUDIT;
+	}
 	state->audit_us =
 		record_count + state->audit.count == 0
 			? UINT64_MAX

@@ -8,7 +8,9 @@
 #include "core/base/minmax.h"
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/workers/worker_command.h"
+#include "sched/job/attempt_history.h"
 #include "sched/proto/job_inputs.h"
 #include "sched/proto/result_checks.h"
 
@@ -25,7 +27,7 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	if (job->spec.exec_options.files.download.len == 0 ||
 	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return;
-	job->orders_steps = true;
+	job->tracks_results = true;
 	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
 	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
 		results->bytes = 0; /* the attempt replaces the only archive */
@@ -78,6 +80,8 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const bool awaits_copy =
 		entry->replicate && fate != RESULTS_ABSENT && !result_copies_has_stored(d, attempt);
 
+	if (checkpoints_await_room_for(d, entry, attempt) && !has_expired)
+		return RESULT_PROMISED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
 	if (result_copies_have_replaced(d, entry, attempt))
@@ -90,17 +94,19 @@ static enum result_state wanted_state(const struct director *d, const struct job
 								       : RESULT_RELEASED;
 }
 
-static bool has_lost_source(const struct result_source *sources, uint32_t count)
+static bool has_unsaved_source(const struct job *job, const struct result_source *sources,
+			       uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
-		if (sources[i].was_lost)
+		if (sources[i].was_lost ||
+		    step_results_at(job->step_results, sources[i].attempt.step).saved_nothing)
 			return true;
 	return false;
 }
 
 /* A worker may have released an archive that turns out to be the job's result after all:
  *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
- *  - for that of a later step, if that step is then retried and lost. */
+ *  - for that of a later step, if that step is then retried, and is lost or saves nothing. */
 static void promise_released_archives(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
@@ -111,7 +117,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 		return;
 	const uint32_t count = result_sources_list(&job, sources);
 
-	if (entry->has_steps && !has_lost_source(sources, count))
+	if (entry->has_steps && !has_unsaved_source(&job, sources, count))
 		return;
 	for (const struct result_source *source = sources; source < sources + count; source++) {
 		const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
@@ -123,6 +129,18 @@ static void promise_released_archives(struct director *d, const struct job_entry
 								     RESULTS_KEEP},
 					      d->outbox);
 	}
+}
+
+/* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
+ * since been stored or given up. */
+static bool is_needless_checkpoint(const struct director *d, const struct job_entry *entry,
+				   struct attempt attempt)
+{
+	struct job job;
+
+	return entry->has_checkpoint && !checkpoints_await_room_for(d, entry, attempt) &&
+	       job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
+	       job.spec.exec_options.files.download.len == 0;
 }
 
 /* A download by a client that cannot confirm counts for each archive, and for the record if that is
@@ -137,7 +155,8 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	if (!entry)
 		return RESULT_RELEASED;
 	if (!entry->ended)
-		return check->state;
+		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
+									: check->state;
 	const enum results_fate fate = results_fate(d, entry);
 
 	/* Most checks are about a job's last attempt, and need not read its record. */
@@ -247,6 +266,22 @@ static void notify_job(struct director *d, const struct job_entry *entry)
 		notify_source(d, entry, &sources[i]);
 }
 
+static void notify_last_worker(struct director *d, const struct job_entry *entry)
+{
+	const struct attempt attempt = job_entry_attempt(entry);
+	struct past_attempt last;
+	struct job job;
+
+	if (!is_needless_checkpoint(d, entry, attempt) || txn_read_job(d, entry, &job) != OK ||
+	    !attempt_history_find(job.history, attempt.number, &last))
+		return;
+	const struct worker_entry *worker = worker_table_find(&d->workers, last.worker);
+
+	if (worker && worker_entry_is_accepted(worker) &&
+	    worker->schema_version >= SCHEMA_RETENTION)
+		send_states(d, worker, &(struct result_checks){.check_again = CHECK_PROMISED});
+}
+
 static void notify_all_workers(struct director *d, enum check_scope scope)
 {
 	for (uint32_t i = 0; i < d->workers.count; i++) {
@@ -267,7 +302,9 @@ void result_retention_notify(struct director *d, struct id job)
 
 	if (array || entry->has_copy || entry->replicate)
 		result_copies_sweep_soon(d);
-	if (!array) {
+	if (!array && !entry->ended) {
+		notify_last_worker(d, entry);
+	} else if (!array) {
 		notify_job(d, entry);
 	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX) {
 		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
@@ -382,6 +419,8 @@ void result_retention_fini(struct director *d)
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
 {
+	if (checkpoints_await_room(d, entry))
+		return true;
 	if (results_fate(d, entry) == RESULTS_ABSENT)
 		return false;
 	return results_await_owner(d, entry) ||

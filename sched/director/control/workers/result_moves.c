@@ -2,6 +2,7 @@
 #include "sched/director/control/workers/result_moves.h"
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/result_moves.h"
@@ -69,6 +70,14 @@ static enum move_state state_for_old_worker(const struct director *d, struct att
 	return state == MOVE_UNREACHABLE ? MOVE_PENDING : state;
 }
 
+static enum move_state state_of_checkpoint(struct director *d, struct job_entry *entry,
+					   const struct job *job, const struct result_move *move)
+{
+	if (move->state == MOVE_PENDING && checkpoints_retry_once(d, entry))
+		return MOVE_PENDING;
+	return job->checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
+}
+
 static bool needs_copy(const struct director *d, const struct job_entry *entry)
 {
 	return results_are_promised(d, entry) ||
@@ -87,6 +96,8 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 		return MOVE_DONE;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return MOVE_PENDING;
+	if (checkpoints_await_room_for(d, entry, move->attempt))
+		return state_of_checkpoint(d, entry, &job, move);
 	if (!entry->ended && job_has_shared_workdir(&job))
 		return MOVE_NOT_ENDED;
 	if (!is_source(&job, move->attempt, worker->id))
@@ -114,6 +125,8 @@ static void forget_retries(struct director *d)
 
 		if (entry && entry->copy_retry != COPY_RETRY_NONE)
 			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
+		if (entry && entry->checkpoint_retry == COPY_RETRY_FAILED)
+			checkpoints_forget_retry(d, job_index_find(&d->jobs, entry->id));
 	}
 }
 

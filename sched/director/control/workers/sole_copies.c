@@ -4,6 +4,7 @@
 #include "core/base/minmax.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/held_results.h"
@@ -91,11 +92,22 @@ static enum move_state state_of_source(const struct search *search, const struct
 					    : state_for_removal(search, &copy);
 }
 
+static bool holds_checkpoint(const struct search *search, const struct job_entry *entry)
+{
+	struct job job;
+
+	return checkpoints_await_room(search->d, entry) &&
+	       txn_read_job(search->d, entry, &job) == OK &&
+	       id_equal(checkpoint_holder(&job), search->node->id);
+}
+
 static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
+	if (search->kind == SEARCH_REMOVAL && holds_checkpoint(search, entry))
+		return MOVE_NO_QUOTA;
 	if (!entry->ended || !results_are_promised(search->d, entry) ||
 	    txn_read_job(search->d, entry, &job) != OK || job_is_array(&job))
 		return MOVE_DONE;

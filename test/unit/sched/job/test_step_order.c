@@ -16,7 +16,7 @@ struct fixture {
 	struct buffer command, steps, step_results, parallel_steps;
 	struct buffer records[2]; /* the job borrows from one */
 	uint32_t commit_count;
-	bool orders_steps;
+	bool tracks_results;
 	struct job job;
 };
 
@@ -39,7 +39,7 @@ static int set_up(void **state)
 		steps[i].command = buffer_bytes(&f->command);
 	assert_int_equal(job_steps_encode(steps, STEP_COUNT, &f->steps), OK);
 	f->job = (struct job){.id = {{1}}, .spec.steps = buffer_bytes(&f->steps)};
-	f->orders_steps = true;
+	f->tracks_results = true;
 	job_submit(&f->job);
 	*state = f;
 	return 0;
@@ -93,7 +93,7 @@ static void end_step(struct fixture *f, uint32_t step, int32_t code, uint64_t wa
 					      .code = code,
 					      .ended_wall_us = wall_us};
 
-	view.orders_steps = f->orders_steps;
+	view.tracks_results = f->orders_steps;
 	(void)job_finish_attempt(&view, &report, 1, &f->step_results);
 	parallel_merge_step(&f->job, &view, 1, buffers_of(f));
 	commit(f);
@@ -143,12 +143,12 @@ static void times_order_results_from_before_an_upgrade(void **state)
 {
 	struct fixture *f = *state;
 
-	f->orders_steps = false;
+	f->tracks_results = false;
 	for (uint32_t step = 0; step < STEP_COUNT; step++)
 		start_step(f, step);
 	end_step(f, 0, 0, 102);
 	assert_int_equal(step_results_at(f->job.step_results, 0).last_attempt, 0);
-	f->orders_steps = true;
+	f->tracks_results = true;
 	end_step(f, 1, 0, 101);
 	end_step(f, 2, 0, 100);
 	assert_int_equal(step_with_results(f), 0);
