@@ -1,6 +1,8 @@
 /* `witan agent`: a node that needs neither root nor a configuration file. This file prepares its data
  * directory and defaults. The store founds the cluster (majority.c) and chooses the role
  * (role_choice.c). */
+#include "cli/cmd/agent.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <sodium.h>
@@ -255,6 +257,23 @@ static void configure(const void *context, struct config *config)
 		set_default(config, SETTING_job_user, "root");
 	if (setup->key.address[0])
 		set_default(config, SETTING_seeds, setup->key.address);
+}
+
+int agent_select_cluster(struct config *config, const char *key_file, struct credentials *out)
+{
+	struct setup setup = {.has_key = true};
+
+	key_files_forbid_core_dumps();
+	int code = read_key(key_file, &setup.key);
+
+	if (code == EXIT_OK)
+		code = choose_directory(&setup, config);
+	if (code == EXIT_OK) {
+		set_default(config, SETTING_data_dir, setup.data_dir);
+		credentials_from_keyring(out, &setup.key.ring);
+	}
+	keyring_wipe(&setup.key.ring);
+	return code;
 }
 
 /* The node would report this too, but without the causes that are usual here. */

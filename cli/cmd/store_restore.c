@@ -8,11 +8,13 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/files.h"
 #include "cli/base/prompt.h"
+#include "cli/cmd/agent.h"
 #include "cli/setup/install.h"
 #include "cli/setup/key_files.h"
 #include "cli/store_copy/backup_files.h"
@@ -29,6 +31,7 @@
 struct restore {
 	struct install install;
 	struct credentials credentials;
+	const char *key_file; /* for a cluster of `witan agent`; otherwise NULL */
 	const char *path;
 	struct backup_reader backup;
 	struct store_copy *target;
@@ -37,10 +40,12 @@ struct restore {
 static int fail_backup(const char *path, enum err err)
 {
 	if (err == ERR_WRONG_KEY)
-		return fail(EXIT_CONFIG,
-			    "%s was encrypted with another key; install the keyring of the cluster "
-			    "that it was taken from, or in secure mode pass its --credentials",
-			    path);
+		return fail(
+			EXIT_CONFIG,
+			"%s was encrypted with another key; install the keyring of the cluster "
+			"that it was taken from, or pass its --key-file or, in secure mode, its "
+			"--credentials",
+			path);
 	if (err == ERR_VERSION)
 		return fail(EXIT_CONFIG, "%s needs a newer version of witan", path);
 	if (err == ERR_MALFORMED)
@@ -164,6 +169,17 @@ static int write_target(struct restore *r, bool overwrite)
 	return code == EXIT_OK ? r->target->ops->activate(r->target) : code;
 }
 
+static int prepare_agent_dir(const struct restore *r)
+{
+	char path[PATH_MAX + sizeof("/keyring")];
+
+	if (directory_create(r->install.data_dir, 0700) != OK)
+		return fail(EXIT_CONFIG, "cannot create %s: %s; choose another --data_dir",
+			    r->install.data_dir, strerror(errno));
+	snprintf(path, sizeof(path), "%s/keyring", r->install.data_dir);
+	return key_files_write_private_keyring(path, &r->credentials.keyring);
+}
+
 /* Saved credentials are installed with a certificate for this node's key. */
 static int prepare_data_dir(struct restore *r)
 {
@@ -194,12 +210,17 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 		code = prompt_confirm("Once started, this scheduler replaces the state of every "
 				      "node of the original cluster that it can reach.");
 	if (code == EXIT_OK)
-		code = prepare_data_dir(r);
+		code = r->key_file ? prepare_agent_dir(r) : prepare_data_dir(r);
 	if (code == EXIT_OK)
 		code = embedded_copy_open(&r->install, &r->credentials.keyring, &r->target);
 	if (code == EXIT_OK)
 		code = write_target(r, option_is_set(ctx->line, "--overwrite"));
-	if (code == EXIT_OK)
+	if (code == EXIT_OK && r->key_file)
+		printf("restored into %s as generation %" PRIu64
+		       ". Run `witan agent` with this key "
+		       "and without --expect, here and on the other machines.\n",
+		       r->install.data_dir, r->target->identity.epoch.generation);
+	else if (code == EXIT_OK)
 		printf("restored into %s as generation %" PRIu64 ". Start this scheduler%s, then "
 		       "add the others with `witan invite` and `witan join`.\n",
 		       r->install.data_dir, r->target->identity.epoch.generation,
@@ -260,13 +281,36 @@ static int load_keys(struct restore *r, const struct command_context *ctx)
 		return fail(
 			code,
 			"%s; a restore needs to read the original cluster's keyring at %s, or in "
-			"secure mode --credentials",
+			"secure mode --credentials; for a cluster of `witan agent`, give "
+			"--key-file",
 			error, r->install.keyring_path);
 	if (saved && memcmp(saved_ca, r->credentials.trust.ca_key, sizeof(saved_ca)) != 0)
 		return fail(EXIT_CONFIG,
 			    "%s has the credentials of another cluster; move that directory away",
 			    r->install.data_dir);
 	return EXIT_OK;
+}
+
+static int locate_service(struct restore *r, const struct command_context *ctx)
+{
+	const int code = install_locate(&r->install, ctx->config, "scheduler");
+
+	return code == EXIT_OK ? load_keys(r, ctx) : code;
+}
+
+static int locate_agent(struct restore *r, const struct command_context *ctx)
+{
+	if (option_is_set(ctx->line, "--credentials"))
+		return fail(EXIT_USAGE, "give either --key-file or --credentials");
+	if (ctx->config->store != CONFIG_STORE_EMBEDDED)
+		return fail(EXIT_USAGE, "--key-file is for `witan agent`, which uses no database");
+	int code = agent_select_cluster(ctx->config, r->key_file, &r->credentials);
+
+	if (code == EXIT_OK)
+		code = install_locate(&r->install, ctx->config, NULL);
+	r->install.user = geteuid(); /* not user witan, even for root */
+	r->install.group = getegid();
+	return code;
 }
 
 static int run_restore(struct restore *r, const struct command_context *ctx)
@@ -295,11 +339,9 @@ static int run_restore(struct restore *r, const struct command_context *ctx)
 
 int store_restore_run(struct command_context *ctx)
 {
-	struct restore r = {0};
-	int code = install_locate(&r.install, ctx->config, "scheduler");
+	struct restore r = {.key_file = option_value(ctx->line, "--key-file")};
+	int code = r.key_file ? locate_agent(&r, ctx) : locate_service(&r, ctx);
 
-	if (code == EXIT_OK)
-		code = load_keys(&r, ctx);
 	if (code == EXIT_OK)
 		code = run_restore(&r, ctx);
 	credentials_wipe(&r.credentials);
