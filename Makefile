@@ -186,9 +186,13 @@ $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/wi
 # ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the tests that depend on it.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process %/keeper/os/test_exec,$(unit)),$(unit))
 # TEST has shell patterns for the program's name, with or without `test_`, or for the end of its path.
+# LONG=no leaves out those in test/unit/long.
 ifdef TEST
 selected  := $(shell find test/unit -name 'test_*.c' \( -false $(foreach t,$(TEST),-o -name 'test_$(t).c' -o -path '*/$(t).c') \))
 unit_here := $(filter $(selected:%.c=$(B)/%),$(unit_here))
+endif
+ifeq ($(LONG),no)
+unit_here := $(filter-out $(addprefix $(B)/,$(file <test/unit/long)),$(unit_here))
 endif
 export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
 .PHONY: unit unit-build
@@ -270,11 +274,14 @@ vm: writable
 	@test/vm/run $(VM)
 
 # Built in a copy: dpkg-buildpackage cleans its source tree and writes beside it.
+# DEB_OBJECTS names a release build whose objects are used instead, to test only the packaging.
 deb: writable
 	@DEPS=$(DEPS) test/need build deb
 	$(Q)rm -rf build/deb build/witan_*.deb build/witan-slurm_*.deb && mkdir -p build/deb/witan
 	$(Q)cp -R Makefile README.md LICENSE $(FOLDERS) conf test debian build/deb/witan
-	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign
+	$(if $(DEB_OBJECTS),$(Q)mkdir -p build/deb/witan/build/release && cd $(DEB_OBJECTS) && \
+		find $(FOLDERS) -name '*.o' -exec cp --parents -t $(CURDIR)/build/deb/witan/build/release {} +)
+	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign $(if $(DEB_OBJECTS),--no-pre-clean)
 	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
 
 dist dist-binaries: writable
