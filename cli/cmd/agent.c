@@ -266,6 +266,11 @@ int agent_select_cluster(struct config *config, const char *key_file, struct cre
 	key_files_forbid_core_dumps();
 	int code = read_key(key_file, &setup.key);
 
+	/* The agent reads no file, and its last directory may be that of another key. */
+	if (config->origin[SETTING_data_dir] == ORIGIN_FILE || agent_dir_is_selected(config)) {
+		config->data_dir[0] = '\0';
+		config->origin[SETTING_data_dir] = ORIGIN_DEFAULT;
+	}
 	if (code == EXIT_OK)
 		code = choose_directory(&setup, config);
 	if (code == EXIT_OK) {

@@ -254,11 +254,14 @@ static int apply_action(struct client *c, enum job_action action, const char *jo
 	snprintf(request.step, sizeof(request.step), "%s", step);
 	const struct bytes arguments = cancels ? ARGUMENTS(job_request_encode, job)
 					       : ARGUMENTS(job_action_request_encode, &request);
+	struct bytes body;
 	const int code = client_call(c, job_action_method(action), id_none, arguments,
-				     ACTION_TIMEOUT_MS, NULL);
+				     ACTION_TIMEOUT_MS, &body);
 
-	if (code == EXIT_OK)
+	if (code == EXIT_OK) {
+		set_warning_print(job, body);
 		return code;
+	}
 	return one_of_several ? fail(code, "%s: %s", job, c->error) : fail(code, "%s", c->error);
 }
 
@@ -330,8 +333,13 @@ static int run_requeue(struct command_context *ctx)
 
 	if (strlen(job) > JOB_REF_LEN)
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
-	return client_call_or_fail(ctx->client, RPC_JOB_REQUEUE, ARGUMENTS(job_request_encode, job),
-				   NULL);
+	struct bytes body;
+	const int code = client_call_or_fail(ctx->client, RPC_JOB_REQUEUE,
+					     ARGUMENTS(job_request_encode, job), &body);
+
+	if (code == EXIT_OK)
+		set_warning_print(job, body);
+	return code;
 }
 
 static const struct command_option set_options[] = {

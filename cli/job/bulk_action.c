@@ -71,8 +71,7 @@ static bool handle_response(void *context, uint32_t item, const struct rpc_respo
 	if (response->code == EXIT_OK) {
 		print_changed(selection, selection->jobs[item]);
 		selection->changed++;
-		if (selection->change)
-			set_warning_print(id_text(selection->jobs[item]).s, response->body);
+		set_warning_print(id_text(selection->jobs[item]).s, response->body);
 	} else if (selection->change || !job_action_was_needless(selection->action, response)) {
 		fail(response->code, "%s: %.*s", id_text(selection->jobs[item]).s,
 		     BYTES_ARG(response->error));

@@ -4,7 +4,7 @@
 #include "cli/base/fail.h"
 #include "sched/api/jobs.h"
 
-/* `body` is that of a successful RPC_JOB_SET, and is usually empty. */
+/* `body` is that of a successful change or action, and is usually empty. */
 static inline void set_warning_print(const char *job, struct bytes body)
 {
 	struct job_set_response response;

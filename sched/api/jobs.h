@@ -41,6 +41,7 @@ struct job_set_request {
 MUST_USE enum err job_set_request_encode(const struct job_set_request *request, struct buffer *out);
 MUST_USE enum err job_set_request_decode(struct bytes body, struct job_set_request *out);
 
+/* Also that of a job action that has a warning. */
 struct job_set_response {
 	char warning[192];
 };

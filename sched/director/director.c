@@ -296,6 +296,7 @@ void director_turn(struct director *d, uint64_t now_us, uint64_t wall_us, struct
 	failing_workers_turn(d);
 	retry_waits_turn(d);
 	rpc_job_actions_turn(d);
+	deferred_actions_turn(d);
 	announce_turn(d);
 	key_rotation_turn(d);
 	failover_turn(d);
@@ -340,6 +341,7 @@ uint64_t director_deadline_us(const struct director *d)
 	deadline_us = min_u64(deadline_us, worker_admin_deadline_us(d));
 	deadline_us = min_u64(deadline_us, reboots_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_watch_deadline_us(d));
+	deadline_us = min_u64(deadline_us, deferred_actions_deadline_us(d));
 	deadline_us = min_u64(deadline_us, job_attempts_deadline_us(d));
 	deadline_us = min_u64(deadline_us, failing_workers_deadline_us(d));
 	deadline_us = min_u64(deadline_us, retry_waits_deadline_us(d));

@@ -59,10 +59,11 @@ struct checkpoint_text checkpoint_remedy(const struct job *job)
 {
 	struct checkpoint_text text;
 
-	snprintf(text.s, sizeof(text.s), "`witan job %s %s` %s",
-		 job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s,
-		 lacked_room(&job->checkpoint) ? "continues it if the checkpoint can be stored by "
-						 "then, or else starts it over"
-					       : "starts it over, without its work so far");
+	snprintf(
+		text.s, sizeof(text.s), "`witan job %s %s` %s",
+		job->state == JOB_STOPPED ? "resume" : "retry", id_text(job->id).s,
+		lacked_room(&job->checkpoint)
+			? "continues it, but starts it over if the checkpoint still exceeds a limit"
+			: "starts it over, without its work so far");
 	return text;
 }

@@ -409,7 +409,12 @@ static void advance(struct transfer *t, struct result_pull *pull)
 		begin_reading(t, pull);
 	} else if (written != BLOB_PENDING) {
 		pull->unstored = written == BLOB_DISK_FAILED ? COPY_DISK_FAILED : COPY_NO_QUOTA;
-		begin_reading(t, pull);
+		if (is_checkpoint(pull)) {
+			pull->outcome.may_improve = lacks_room;
+			end_pull(t, pull, pull->unstored);
+		} else {
+			begin_reading(t, pull);
+		}
 	} else if (pull->in_flight > 0 && t->now_us >= pull->route.deadline_us) {
 		try_next_route(t, pull);
 	}

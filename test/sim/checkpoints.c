@@ -1,6 +1,7 @@
 /* Each round runs a job whose attempts save a checkpoint and fail, until the last saves results. Its
  * worker is then drained. Agents crash at random moments of both. Every attempt must start from the
  * checkpoint of the one before, and the worker may release the results only once a scheduler has them.
+ * In every other round, the first checkpoint finds no room, and the job is resumed once there is some.
  * At the end, a worker tries to leave with a checkpoint that no scheduler has. */
 #include "test/sim/checkpoints.h"
 
@@ -10,6 +11,7 @@
 #include "core/base/must.h"
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
+#include "sched/api/limits.h"
 #include "sched/api/workers.h"
 #include "sched/proto/spool_path.h"
 #include "sched/worker/spool.h"
@@ -170,14 +172,50 @@ static void check_drain(struct sim *s, const struct job *job)
 	administer(s, job->worker, WORKER_ACTION_ENABLE);
 }
 
-static void run_round(struct sim *s)
+static void limit_stored_files(struct sim *s, uint64_t bytes)
+{
+	struct limit_set_request request = {.owner = LIMITS_DEFAULT_OWNER,
+					    .change = owner_limits_empty()};
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+
+	request.change.values[LIMIT_STORED_FILES] = bytes;
+	must_ok(limit_set_request_encode(&request, &arguments));
+	(void)ask_director(s, RPC_LIMIT_SET, &arguments);
+}
+
+static void resume_with_room(struct sim *s, struct id id)
+{
+	struct job_action_request resume = {.action = JOB_ACTION_RESUME};
+	struct buffer arguments = BUFFER_INIT(FRAME_MAX);
+	uint32_t crashes_left = CRASHES;
+	struct job job = {0};
+
+	for (uint32_t i = 0;
+	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job.state == JOB_STOPPED); i++)
+		advance(s, &crashes_left);
+	if (job.state != JOB_STOPPED)
+		sim_break(s, "a job stops if its only checkpoint finds no room", "%s", job.reason);
+	limit_stored_files(s, LIMIT_UNLIMITED);
+	crashes_left = CRASHES;
+	for (uint64_t steps = rng_below(&s->rng, 20); steps > 0; steps--)
+		advance(s, &crashes_left);
+	id_format(id, resume.prefix);
+	must_ok(job_action_request_encode(&resume, &arguments));
+	(void)ask_director(s, RPC_JOB_ACTION, &arguments);
+}
+
+static void run_round(struct sim *s, bool lacks_room)
 {
 	uint32_t crashes_left = CRASHES;
 	struct job job = {0};
 
 	latest.checkpoint = (struct blob_id){0};
+	if (lacks_room)
+		limit_stored_files(s, 1);
 	const struct id id = submit_retried_job(s, BYTES("f\n"));
 
+	if (lacks_room)
+		resume_with_room(s, id);
 	for (uint32_t i = 0;
 	     i < STEPS && !s->broken && !(truth_job(s, id, &job) && job_succeeded(&job)); i++)
 		advance(s, &crashes_left);
@@ -231,7 +269,7 @@ bool checkpoints_run(uint64_t seed, const char *store, bool loud)
 	(void)sim_run(s, s->now_us + 3000 * STEP_US);
 	uploads_client_open(s);
 	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++)
-		run_round(s);
+		run_round(s, round % 2 == 1);
 	if (!s->broken)
 		check_leave_without_schedulers(s);
 	uploads_client_close();

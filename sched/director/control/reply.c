@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/machine/respond.h"
+#include "sched/api/jobs.h"
 #include "sched/director/control/context.h"
 
 static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_error_kind kind,
@@ -21,6 +22,19 @@ static void reply_send(const struct reply_target *reply, uint8_t code, enum rpc_
 void reply_ok(const struct reply_target *reply, struct outbox *outbox)
 {
 	reply_body(reply, (struct bytes){0}, outbox);
+}
+
+void reply_ok_with_warning(struct director *d, const struct reply_target *reply,
+			   const char *warning)
+{
+	struct job_set_response response;
+
+	if (!warning) {
+		reply_ok(reply, d->outbox);
+		return;
+	}
+	snprintf(response.warning, sizeof(response.warning), "%s", warning);
+	reply_body(reply, ENCODE_BODY(d, job_set_response_encode, &response), d->outbox);
 }
 
 void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *reply)

@@ -25,6 +25,10 @@ struct director;
 /* Report success with an empty body. */
 void reply_ok(const struct reply_target *reply, struct outbox *outbox);
 
+/* Report success with a job_set_response, unless `warning` is NULL. */
+void reply_ok_with_warning(struct director *d, const struct reply_target *reply,
+			   const char *warning);
+
 /* Report success once `batch` commits, or a retryable error if it does not. */
 void reply_ok_on_commit(struct pending_batch *batch, const struct reply_target *reply);
 

@@ -399,3 +399,15 @@ uint32_t array_state_count_remaining(const struct array_state *array)
 		return 0;
 	return count_derived(array) + array_state_count_waiting_records(array);
 }
+
+bool array_state_has_stopped_element(const struct array_state *array)
+{
+	const struct job_list *const lists[] = {&array->active, &array->blocked};
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		for (const struct job_entry *entry = job_list_first(lists[i]); entry;
+		     entry = job_list_next(entry))
+			if (entry->state == JOB_STOPPED)
+				return true;
+	return false;
+}

@@ -170,3 +170,5 @@ static inline struct array_state *array_history_next(const struct array_state *a
 {
 	return TAILQ_NEXT(array, history_link[outcome]);
 }
+/* Whether an element is stopped, which resuming its array does not change. */
+bool array_state_has_stopped_element(const struct array_state *array);

@@ -33,7 +33,7 @@ struct reply_target {
 
 enum commit_action_kind {
 	ON_COMMIT_REPLY_SUBMITTED, /* send a submit_response */
-	ON_COMMIT_REPLY_OK,        /* send an empty success response */
+	ON_COMMIT_REPLY_OK,        /* send a success response */
 	ON_COMMIT_START_ATTEMPT,   /* send the assignment to the worker */
 	ON_COMMIT_START_STEPS,     /* likewise for each assigned step of the attempt's job */
 	ON_COMMIT_END_ATTEMPT,     /* tell the worker to kill the attempt */
@@ -54,6 +54,7 @@ struct commit_action {
 	struct id subject; /* a job, or a worker for the kinds that write its record */
 	struct attempt attempt;
 	struct reply_target reply;
+	const char *warning; /* for ON_COMMIT_REPLY_OK; static, or NULL */
 };
 
 struct pending_batch {

@@ -13,7 +13,11 @@ static bool needs_result_room(const struct job *job)
 	const bool has_started =
 		job->is_step_view ? job->last_attempt > 0 || job_is_element(job) : job->attempt > 0;
 
-	return job->spec.exec_options.files.download.len > 0 && !has_started;
+	/* A checkpoint that cannot be stored takes the same room. */
+	const bool saves_files =
+		job->spec.exec_options.files.download.len > 0 || job->spec.checkpoint[0];
+
+	return saves_files && !has_started;
 }
 
 static uint32_t result_room_bits(const struct job *job)

@@ -269,6 +269,9 @@ static void describe_full_array(const struct director *d, const struct job_entry
 		 array->active.count,
 		 array->active.count == array->range.max_parallel ? " because of --max-parallel"
 								  : "");
+	if (array_state_has_stopped_element(array))
+		text_append(out, size, "; some are stopped: witan job resume --array %.8s",
+			    id_text(array->job).s);
 	append_expected_start(result, start_us, out, size);
 }
 

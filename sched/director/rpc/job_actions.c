@@ -24,14 +24,23 @@
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
 	"some nodes run a version that does not support this action; upgrade them, then try again"
 
-static void commit_action(struct director *d, const struct job_entry *entry, const struct job *job,
-			  const char *action, const struct reply_target *reply)
+static void commit_with_warning(struct director *d, const struct job_entry *entry,
+				const struct job *job, const char *action, const char *warning,
+				const struct reply_target *reply)
 {
 	struct pending_batch *batch = job_change_stage(d, entry, job);
 
-	reply_ok_on_commit(batch, reply);
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_REPLY_OK,
+							       .reply = *reply,
+							       .warning = warning});
 	txn_end_attempts_on_commit(batch, entry);
 	job_change_audit(d, batch, job, action, reply);
+}
+
+static void commit_action(struct director *d, const struct job_entry *entry, const struct job *job,
+			  const char *action, const struct reply_target *reply)
+{
+	commit_with_warning(d, entry, job, action, NULL, reply);
 }
 
 static bool is_running_gang(const struct job *job)
@@ -358,6 +367,26 @@ static bool refuse_while_awaited(struct director *d, const struct job_entry *ent
 	return true;
 }
 
+/* What the action leaves undone or gives up, or NULL. Call it before the action. */
+static const char *action_warning(const struct director *d, const struct job_view *view,
+				  enum job_action action)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, view->entry);
+
+	if (action == JOB_ACTION_RESUME && array)
+		return array_state_has_stopped_element(array)
+			       ? "some of its elements stay stopped; resume them with `witan job "
+				 "resume --array ID`"
+			       : NULL;
+	if (action != JOB_ACTION_RESUME && action != JOB_ACTION_RETRY)
+		return NULL;
+	return checkpoints_any_await_room(d, view->entry) || view->entry->lacks_checkpoint
+		       ? "the work since its last stored checkpoint is given up, because the "
+			 "latest "
+			 "one cannot be stored"
+		       : NULL;
+}
+
 static void run_action(struct director *d, struct job_view *view,
 		       const struct job_action_request *args, const struct reply_target *reply)
 {
@@ -365,9 +394,10 @@ static void run_action(struct director *d, struct job_view *view,
 	struct job *job = &view->job;
 	char text[REASON_TEXT_MAX];
 	const char *reason = check_action(d, entry, job, args->action, text);
+	const char *warning = action_warning(d, view, args->action);
 
 	if (reason && !reason[0]) {
-		reply_ok(reply, d->outbox);
+		reply_ok_with_warning(d, reply, warning);
 		return;
 	}
 	if (!reason && args->action == JOB_ACTION_RETRY && refuse_over_limit(d, entry, job, reply))
@@ -378,7 +408,7 @@ static void run_action(struct director *d, struct job_view *view,
 		reply_conflict(d, reply, reason);
 		return;
 	}
-	commit_action(d, entry, job, job_action_name(args->action), reply);
+	commit_with_warning(d, entry, job, job_action_name(args->action), warning, reply);
 }
 
 void job_actions_retry(struct director *d, struct job_entry *entry, struct job *job,
@@ -522,17 +552,18 @@ static bool is_settled(const struct director *d, const struct job_view *view)
 	       (!array || !array->entry || is_active || job_entry_is_committed(array->entry));
 }
 
-static bool runs_job_again(const struct job_action_request *args)
+/* The entry whose checkpoints the request must try to store first, or NULL. */
+static struct job_entry *find_checkpointed(struct director *d, const struct job_view *view,
+					   const struct job_action_request *args,
+					   const struct reply_target *reply)
 {
-	return args->requeue || args->action == JOB_ACTION_RESUME ||
-	       args->action == JOB_ACTION_RETRY;
-}
+	const bool runs_again = args->requeue || args->action == JOB_ACTION_RESUME ||
+				args->action == JOB_ACTION_RETRY;
 
-static bool awaits_checkpoint(struct director *d, const struct job_view *view,
-			      const struct job_action_request *args)
-{
-	return runs_job_again(args) && !job_view_is_derived(view) &&
-	       checkpoints_retry_once(d, job_index_find(&d->jobs, view->job.id));
+	if (!runs_again || job_view_is_derived(view) || !view->entry->has_checkpoint ||
+	    !owner_allows_job(d->map, &view->job, &reply->caller))
+		return NULL;
+	return job_index_find(&d->jobs, view->job.id);
 }
 
 /* Returns false if the request has to wait for a commit. */
@@ -541,13 +572,21 @@ static bool try_request(struct director *d, struct id job, const struct job_acti
 {
 	AUTO_JOB_VIEW view = {0};
 
-	if (!job_view_find(d, job, &view))
+	if (!job_view_find(d, job, &view)) {
 		reply_job_gone(d, reply);
-	else if (is_settled(d, &view) && !awaits_checkpoint(d, &view, args))
-		run_request(d, &view, args, reply);
-	else
+		return true;
+	}
+	if (!is_settled(d, &view))
 		return false;
-	return true;
+	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
+	const enum copy_retry retry =
+		checkpointed ? checkpoints_retry_once(d, checkpointed) : COPY_RETRY_NONE;
+
+	if (retry == COPY_RETRY_POSTPONED)
+		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_CHECKPOINT_POSTPONED, d->outbox);
+	else if (retry == COPY_RETRY_NONE)
+		run_request(d, &view, args, reply);
+	return retry != COPY_RETRY_QUEUED;
 }
 
 static void run_or_defer(struct director *d, const char *reference,
@@ -557,10 +596,12 @@ static void run_or_defer(struct director *d, const char *reference,
 
 	if (!job_lookup_view(d, reference, &view, reply))
 		return;
-	if (runs_job_again(args) && !job_view_is_derived(&view)) /* there may be room by now */
-		checkpoints_forget_retry(d, job_index_find(&d->jobs, view.job.id));
+	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
+
+	if (checkpointed)
+		checkpoints_forget_retry(d, checkpointed); /* there may be room by now */
 	if (!try_request(d, view.job.id, args, reply))
-		deferred_actions_add(d, view.job.id, args, reply);
+		deferred_actions_add(d, view.job.id, args, reply, checkpointed != NULL);
 }
 
 /* For the methods whose only argument is the job. */

@@ -4,6 +4,7 @@
 
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/reply.h"
@@ -39,6 +40,21 @@ static const char *check_job(const struct job *job)
 	return job_action_check(JOB_ACTION_RETRY, job->state);
 }
 
+/* The client repeats the request, and so collects the outcome of the try. */
+static bool refuse_for_checkpoint(struct director *d, struct job_entry *entry,
+				  const struct reply_target *reply)
+{
+	const enum copy_retry retry = checkpoints_retry_once(d, entry);
+
+	if (retry == COPY_RETRY_NONE)
+		return false;
+	reply_error(reply, EXIT_NO_DIRECTOR,
+		    retry == COPY_RETRY_QUEUED ? ERROR_STORING_CHECKPOINT
+					       : ERROR_CHECKPOINT_POSTPONED,
+		    d->outbox);
+	return true;
+}
+
 void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 			  const struct reply_target *reply)
 {
@@ -61,7 +77,7 @@ void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,
 			    d->outbox);
 	} else if (conflict) {
 		reply_conflict(d, reply, conflict);
-	} else {
+	} else if (!refuse_for_checkpoint(d, entry, reply)) {
 		steps_replace_upload(d, &job, &args.upload);
 		job_actions_retry(d, entry, &job, reply);
 	}

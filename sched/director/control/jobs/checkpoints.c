@@ -117,7 +117,9 @@ static void finish_later_try(struct director *d, struct job_entry *entry,
 	if (outcome.state != COPY_UNREACHABLE)
 		record_outcome(d, &job, &outcome);
 	if (is_awaited)
-		entry->checkpoint_retry = COPY_RETRY_FAILED;
+		entry->checkpoint_retry = outcome.may_improve && job.checkpoint.blob.size == 0
+						  ? COPY_RETRY_POSTPONED
+						  : COPY_RETRY_FAILED;
 	if (is_awaited || job.checkpoint.outcome != before)
 		pending_batch_on_commit(txn_stage_job(d, entry, &job),
 					&(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,
@@ -162,7 +164,8 @@ bool checkpoints_job_may_continue(const struct director *d, const struct job_ent
 
 bool checkpoints_await_room(const struct director *d, const struct job_entry *entry)
 {
-	return entry->has_checkpoint_holder && checkpoints_job_may_continue(d, entry);
+	return entry->has_checkpoint_holder && checkpoints_job_may_continue(d, entry) &&
+	       !(entry->ended && results_have_expired(d, entry, d->config.output_keep_s));
 }
 
 bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,
@@ -183,28 +186,49 @@ static struct job_entry *next_with_elements(const struct director *d, const stru
 			      : job_list_next(current);
 }
 
-bool checkpoints_retry_once(struct director *d, struct job_entry *job)
+static bool has_retry_in_state(const struct director *d, const struct job_entry *job,
+			       enum copy_retry state)
 {
-	bool is_under_way = false;
-
 	if (!job->has_checkpoint)
 		return false;
+	for (const struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry))
+		if (entry->checkpoint_retry == state && checkpoints_await_room(d, entry))
+			return true;
+	return false;
+}
+
+enum copy_retry checkpoints_retry_once(struct director *d, struct job_entry *job)
+{
+	if (!job->has_checkpoint)
+		return COPY_RETRY_NONE;
 	for (struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry)) {
-		if (!checkpoints_await_room(d, entry) ||
-		    entry->checkpoint_retry == COPY_RETRY_FAILED)
+		if (entry->checkpoint_retry != COPY_RETRY_NONE || !checkpoints_await_room(d, entry))
 			continue;
-		if (entry->checkpoint_retry == COPY_RETRY_NONE)
-			result_copies_queue_checkpoint(d, entry);
 		entry->checkpoint_retry = COPY_RETRY_QUEUED;
-		is_under_way = true;
+		result_copies_queue_checkpoint(d, entry);
 	}
-	return is_under_way;
+	if (has_retry_in_state(d, job, COPY_RETRY_QUEUED))
+		return COPY_RETRY_QUEUED;
+	const bool is_postponed = has_retry_in_state(d, job, COPY_RETRY_POSTPONED);
+
+	checkpoints_forget_retry(d, job);
+	return is_postponed ? COPY_RETRY_POSTPONED : COPY_RETRY_NONE;
 }
 
 void checkpoints_forget_retry(struct director *d, struct job_entry *job)
 {
-	if (!job->has_checkpoint)
+	if (!job->has_checkpoint || has_retry_in_state(d, job, COPY_RETRY_QUEUED))
 		return;
 	for (struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry))
 		entry->checkpoint_retry = COPY_RETRY_NONE;
+}
+
+bool checkpoints_any_await_room(const struct director *d, const struct job_entry *job)
+{
+	if (!job->has_checkpoint)
+		return false;
+	for (const struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry))
+		if (checkpoints_await_room(d, entry))
+			return true;
+	return false;
 }

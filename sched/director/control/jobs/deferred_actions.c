@@ -4,13 +4,17 @@
 #include <stdlib.h>
 
 #include "core/base/grow.h"
+#include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/reply.h"
 
+#define CHECKPOINT_WAIT_US (2 * SECOND_US)
+
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
-			  const struct reply_target *reply)
+			  const struct reply_target *reply, bool may_await_checkpoint)
 {
 	if (d->deferred_actions.count == DEFERRED_REQUESTS_MAX) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
@@ -19,8 +23,36 @@ void deferred_actions_add(struct director *d, struct id job, const struct job_ac
 	}
 	GROW(d->deferred_actions.items, d->deferred_actions.capacity, d->deferred_actions.count + 1,
 	     16);
-	d->deferred_actions.items[d->deferred_actions.count++] =
-		(struct deferred_action){.job = job, .args = *args, .reply = *reply};
+	d->deferred_actions.items[d->deferred_actions.count++] = (struct deferred_action){
+		.job = job,
+		.args = *args,
+		.reply = *reply,
+		.deadline_us = may_await_checkpoint ? d->now_us + CHECKPOINT_WAIT_US : UINT64_MAX};
+}
+
+void deferred_actions_turn(struct director *d)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < d->deferred_actions.count; i++) {
+		const struct deferred_action *deferred = &d->deferred_actions.items[i];
+
+		if (d->now_us >= deferred->deadline_us)
+			reply_error(&deferred->reply, EXIT_NO_DIRECTOR, ERROR_STORING_CHECKPOINT,
+				    d->outbox);
+		else
+			d->deferred_actions.items[kept++] = *deferred;
+	}
+	d->deferred_actions.count = kept;
+}
+
+uint64_t deferred_actions_deadline_us(const struct director *d)
+{
+	uint64_t deadline_us = UINT64_MAX;
+
+	for (uint32_t i = 0; i < d->deferred_actions.count; i++)
+		deadline_us = min_u64(deadline_us, d->deferred_actions.items[i].deadline_us);
+	return deadline_us;
 }
 
 void deferred_actions_run(struct director *d, job_action_fn *run)

@@ -14,6 +14,7 @@ struct deferred_action {
 	struct id job;
 	struct job_action_request args;
 	struct reply_target reply;
+	uint64_t deadline_us; /* UINT64_MAX unless it may wait for a checkpoint */
 };
 
 struct deferred_actions {
@@ -29,7 +30,12 @@ typedef bool job_action_fn(struct director *d, struct id job, const struct job_a
 
 /* Queue an action, or refuse it with a retryable error if the queue is full. */
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
-			  const struct reply_target *reply);
+			  const struct reply_target *reply, bool may_await_checkpoint);
+
+/* A large checkpoint takes longer than a client waits. So such an action is refused after a short
+ * time, and does not take effect after its client has given up. The copy continues. */
+void deferred_actions_turn(struct director *d);
+uint64_t deferred_actions_deadline_us(const struct director *d);
 
 /* Call `run` for each action, in order. */
 void deferred_actions_run(struct director *d, job_action_fn *run);

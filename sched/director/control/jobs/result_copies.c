@@ -259,11 +259,23 @@ void result_copies_locate(const struct director *d, const struct job *job, bool 
 
 /* --- Records --- */
 
+static uint32_t token_slot(struct id job)
+{
+	return (uint32_t)(id_hash(job) % COPY_TOKEN_SLOTS);
+}
+
+static bool is_slot_staged(const struct director *d, uint32_t slot)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return oldest && oldest->token <= d->result_copies.batch_tokens[slot];
+}
+
 static void stage_copy(struct director *d, const struct result_copy *copy)
 {
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 
-	d->result_copies.batch_tokens[id_hash(copy->attempt.job) % COPY_TOKEN_SLOTS] = batch->token;
+	d->result_copies.batch_tokens[token_slot(copy->attempt.job)] = batch->token;
 	stage_put(d, batch, result_copy_key(copy->attempt),
 		  ENCODE_RECORD(d, result_copy_encode, copy));
 }
@@ -325,7 +337,10 @@ static uint32_t sweep_records(struct director *d)
 	struct result_copy copy;
 	uint32_t count = 0;
 	bool complete = true, has_skipped = false;
+	bool was_staged[COPY_TOKEN_SLOTS]; /* before this sweep, which stages each record once */
 
+	for (uint32_t slot = 0; slot < COPY_TOKEN_SLOTS; slot++)
+		was_staged[slot] = is_slot_staged(d, slot);
 	state->pinned_bytes = state->pinned_count = 0;
 	for (; kv_next(d->map, key, &key, &record) == OK &&
 	       state_key_kind(key, &name) == STATE_RESULT_COPY;
@@ -341,7 +356,7 @@ static uint32_t sweep_records(struct director *d)
 			count_if_pinned(state, &copy);
 			continue;
 		}
-		if (entry && result_copies_may_be_staged(d, entry->id)) {
+		if (entry && was_staged[token_slot(entry->id)]) {
 			/* This record may be outdated, and must not overwrite its successor. */
 			count_if_pinned(state, &copy);
 			has_skipped = true;
@@ -540,10 +555,7 @@ static bool is_fresh_next(const struct result_copies_state *state)
 
 bool result_copies_may_be_staged(const struct director *d, struct id job)
 {
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
-
-	return oldest &&
-	       oldest->token <= d->result_copies.batch_tokens[id_hash(job) % COPY_TOKEN_SLOTS];
+	return is_slot_staged(d, token_slot(job));
 }
 
 /* A task starts from the committed record, so its outcome would overwrite one that is staged. */

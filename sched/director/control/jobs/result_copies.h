@@ -16,7 +16,12 @@
 #define COPY_TASKS_MAX   16u
 #define COPY_TOKEN_SLOTS 256u
 
-enum copy_retry { COPY_RETRY_NONE, COPY_RETRY_QUEUED, COPY_RETRY_FAILED };
+enum copy_retry {
+	COPY_RETRY_NONE,
+	COPY_RETRY_QUEUED,
+	COPY_RETRY_FAILED,
+	COPY_RETRY_POSTPONED, /* a job's only checkpoint has failed for a cause that may pass */
+};
 
 struct copy_stack {
 	struct copy_item {

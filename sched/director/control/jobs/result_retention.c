@@ -80,7 +80,7 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const bool awaits_copy =
 		entry->replicate && fate != RESULTS_ABSENT && !result_copies_has_stored(d, attempt);
 
-	if (checkpoints_await_room_for(d, entry, attempt) && !has_expired)
+	if (checkpoints_await_room_for(d, entry, attempt))
 		return RESULT_PROMISED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
@@ -138,9 +138,14 @@ static bool is_needless_checkpoint(const struct director *d, const struct job_en
 {
 	struct job job;
 
-	return entry->has_checkpoint && !checkpoints_await_room_for(d, entry, attempt) &&
-	       job_entry_is_committed(entry) && txn_read_job(d, entry, &job) == OK &&
-	       job.spec.exec_options.files.download.len == 0;
+	if (!entry->has_checkpoint || checkpoints_await_room_for(d, entry, attempt) ||
+	    !job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return false;
+	const bool saved_no_results = attempt.number == job.attempt &&
+				      !job_state_is_assigned(job.state) && job.results.keep_s > 0 &&
+				      job.results.bytes == 0;
+
+	return job.spec.exec_options.files.download.len == 0 || saved_no_results;
 }
 
 /* A download by a client that cannot confirm counts for each archive, and for the record if that is

@@ -70,22 +70,14 @@ static enum move_state state_for_old_worker(const struct director *d, struct att
 	return state == MOVE_UNREACHABLE ? MOVE_PENDING : state;
 }
 
-static enum move_state state_of_checkpoint(struct director *d, struct job_entry *entry,
-					   const struct job *job, const struct result_move *move)
-{
-	if (move->state == MOVE_PENDING && checkpoints_retry_once(d, entry))
-		return MOVE_PENDING;
-	return job->checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
-}
-
 static bool needs_copy(const struct director *d, const struct job_entry *entry)
 {
 	return results_are_promised(d, entry) ||
 	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 
-static enum move_state advance(struct director *d, const struct result_move *move,
-			       const struct worker_entry *worker)
+static enum move_state move_results(struct director *d, const struct result_move *move,
+				    const struct worker_entry *worker)
 {
 	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
 	struct job job;
@@ -96,8 +88,6 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 		return MOVE_DONE;
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return MOVE_PENDING;
-	if (checkpoints_await_room_for(d, entry, move->attempt))
-		return state_of_checkpoint(d, entry, &job, move);
 	if (!entry->ended && job_has_shared_workdir(&job))
 		return MOVE_NOT_ENDED;
 	if (!is_source(&job, move->attempt, worker->id))
@@ -117,6 +107,28 @@ static enum move_state advance(struct director *d, const struct result_move *mov
 	return MOVE_PENDING;
 }
 
+static enum move_state move_checkpoint(struct director *d, const struct result_move *move)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
+	struct job job;
+
+	if (!entry || !checkpoints_await_room_for(d, entry, move->attempt))
+		return MOVE_DONE;
+	if (txn_read_job(d, entry, &job) != OK ||
+	    (move->state == MOVE_PENDING && checkpoints_retry_once(d, entry) == COPY_RETRY_QUEUED))
+		return MOVE_PENDING;
+	checkpoints_forget_retry(d, entry); /* that of a request that overlapped */
+	return job.checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
+}
+
+static enum move_state advance(struct director *d, const struct result_move *move,
+			       const struct worker_entry *worker)
+{
+	const enum move_state state = move_results(d, move, worker);
+
+	return state == MOVE_DONE ? move_checkpoint(d, move) : state;
+}
+
 /* The outcome of a retry in an earlier round must not pass for that of a new one. */
 static void forget_retries(struct director *d)
 {
@@ -125,7 +137,7 @@ static void forget_retries(struct director *d)
 
 		if (entry && entry->copy_retry != COPY_RETRY_NONE)
 			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
-		if (entry && entry->checkpoint_retry == COPY_RETRY_FAILED)
+		if (entry && entry->checkpoint_retry != COPY_RETRY_NONE)
 			checkpoints_forget_retry(d, job_index_find(&d->jobs, entry->id));
 	}
 }

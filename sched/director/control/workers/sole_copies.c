@@ -92,13 +92,14 @@ static enum move_state state_of_source(const struct search *search, const struct
 					    : state_for_removal(search, &copy);
 }
 
-static bool holds_checkpoint(const struct search *search, const struct job_entry *entry)
+/* id_none unless the job's checkpoint is only on a worker. */
+static struct id find_checkpoint(const struct director *d, const struct job_entry *entry)
 {
 	struct job job;
 
-	return checkpoints_await_room(search->d, entry) &&
-	       txn_read_job(search->d, entry, &job) == OK &&
-	       id_equal(checkpoint_holder(&job), search->node->id);
+	if (!checkpoints_await_room(d, entry) || txn_read_job(d, entry, &job) != OK)
+		return id_none;
+	return checkpoint_holder(&job);
 }
 
 static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
@@ -106,7 +107,8 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (search->kind == SEARCH_REMOVAL && holds_checkpoint(search, entry))
+	if (search->kind == SEARCH_REMOVAL &&
+	    id_equal(find_checkpoint(search->d, entry), search->node->id))
 		return MOVE_NO_QUOTA;
 	if (!entry->ended || !results_are_promised(search->d, entry) ||
 	    txn_read_job(search->d, entry, &job) != OK || job_is_array(&job))
@@ -218,12 +220,17 @@ void sole_copies_mark_workers(struct director *d)
 	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
 		const struct job_entry *entry = d->jobs.order.slots[i].entry;
 
-		if (!entry || !entry->ended || job_index_as_array(&d->jobs, entry) ||
-		    !results_are_promised(d, entry))
+		if (!entry)
 			continue;
 		const uint32_t keep_s = entry->results_keep_s ? entry->results_keep_s
 							      : (uint32_t)d->config.output_keep_s;
 
+		if (entry->has_checkpoint_holder)
+			mark_worker(worker_table_find(&d->workers, find_checkpoint(d, entry)),
+				    keep_s);
+		if (!entry->ended || job_index_as_array(&d->jobs, entry) ||
+		    !results_are_promised(d, entry))
+			continue;
 		schedulers_keep_s =
 			(uint32_t)max_u64(schedulers_keep_s, mark_sources(d, entry, keep_s));
 	}

@@ -93,7 +93,7 @@ static void end_step(struct fixture *f, uint32_t step, int32_t code, uint64_t wa
 					      .code = code,
 					      .ended_wall_us = wall_us};
 
-	view.tracks_results = f->orders_steps;
+	view.tracks_results = f->tracks_results;
 	(void)job_finish_attempt(&view, &report, 1, &f->step_results);
 	parallel_merge_step(&f->job, &view, 1, buffers_of(f));
 	commit(f);
