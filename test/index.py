@@ -51,7 +51,7 @@ FEATURES = {
     "Slurm's commands": ("slurm", "slurm*", "slurm", ""),
     "Monitoring and errors": ("monitoring", "advice descriptor-shortage doctor* health mistakes *problem* "
                               "prometheus stuck wrong", "", "cli/doctor"),
-    "Installation and settings": ("installation", "agent-cluster agent-restore agent-roles config-* dev dist-scripts hosts "
+    "Installation and settings": ("installation", "agent-cluster agent-r* config-* dev dist-scripts hosts "
                                   "readme-dev reload",
                                   "agent dist fleet image package quick_start source three_machines", "core/config"),
     "Upgrades": ("upgrading", "*-mixed *-previous *-versions rolling *upgrade*", "member_upgrade upgrade", ""),

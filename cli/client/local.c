@@ -271,6 +271,8 @@ static bool next_buffered_response(struct client *c, uint64_t *request_id,
 {
 	struct frame frame;
 
+	if (!c->in.data)
+		return false; /* nothing has been read yet */
 	for (;;) {
 		struct bytes unread =
 			bytes_of(c->in.data + c->in_consumed, c->in.len - c->in_consumed);

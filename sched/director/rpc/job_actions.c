@@ -11,7 +11,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/limits/limit_checks.h"
@@ -380,7 +380,7 @@ static const char *action_warning(const struct director *d, const struct job_vie
 			       : NULL;
 	if (action != JOB_ACTION_RESUME && action != JOB_ACTION_RETRY)
 		return NULL;
-	return checkpoints_any_await_room(d, view->entry) || view->entry->lacks_checkpoint
+	return checkpoint_retry_is_needed(d, view->entry) || view->entry->lacks_checkpoint
 		       ? "the work since its last stored checkpoint is given up, because the "
 			 "latest "
 			 "one cannot be stored"
@@ -580,7 +580,7 @@ static bool try_request(struct director *d, struct id job, const struct job_acti
 		return false;
 	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
 	const enum copy_retry retry =
-		checkpointed ? checkpoints_retry_once(d, checkpointed) : COPY_RETRY_NONE;
+		checkpointed ? checkpoint_retry_once(d, checkpointed) : COPY_RETRY_NONE;
 
 	if (retry == COPY_RETRY_POSTPONED)
 		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_CHECKPOINT_POSTPONED, d->outbox);
@@ -599,7 +599,7 @@ static void run_or_defer(struct director *d, const char *reference,
 	struct job_entry *checkpointed = find_checkpointed(d, &view, args, reply);
 
 	if (checkpointed)
-		checkpoints_forget_retry(d, checkpointed); /* there may be room by now */
+		checkpoint_retry_forget(d, checkpointed); /* there may be room by now */
 	if (!try_request(d, view.job.id, args, reply))
 		deferred_actions_add(d, view.job.id, args, reply, checkpointed != NULL);
 }

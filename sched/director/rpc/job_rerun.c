@@ -4,7 +4,7 @@
 
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/reply.h"
@@ -44,7 +44,7 @@ static const char *check_job(const struct job *job)
 static bool refuse_for_checkpoint(struct director *d, struct job_entry *entry,
 				  const struct reply_target *reply)
 {
-	const enum copy_retry retry = checkpoints_retry_once(d, entry);
+	const enum copy_retry retry = checkpoint_retry_once(d, entry);
 
 	if (retry == COPY_RETRY_NONE)
 		return false;

@@ -458,7 +458,7 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 		return NULL;
 	array.progress.next_index = arrays_first_uncommitted(d, elements);
 	for (struct job_entry *entry = job_list_first(list), *next;
-	     entry && count < MIN(max, list->count) && !results_need_record(d, entry);
+	     entry && count < MIN(max, list->count) && !result_retention_needs_record(d, entry);
 	     entry = next) {
 		next = job_list_next(entry);
 		if (may_prune(d, &array, entry, is_purge)) {
@@ -521,7 +521,7 @@ static struct pending_batch *sweep_elements(struct director *d, const struct arr
 	     elements = array_history_next(elements, kind), left--) {
 		const struct job_entry *oldest = job_list_first(&elements->ended[kind]);
 
-		if (results_need_record(d, oldest))
+		if (result_retention_needs_record(d, oldest))
 			continue;
 		const bool expired =
 			oldest->ended_us + rule.keep_us < clock_step_expiry_us(&d->wall_clock.step);

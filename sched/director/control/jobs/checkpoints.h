@@ -2,15 +2,8 @@
  * among those of result_copies.h. */
 #pragma once
 
-#include "sched/director/control/jobs/result_copies.h"
 #include "sched/director/model/job_index.h"
 #include "sched/job/result_copy.h"
-
-#define ERROR_STORING_CHECKPOINT "the job's checkpoint is being stored; try again"
-#define ERROR_CHECKPOINT_POSTPONED                                                                 \
-	"the job's checkpoint cannot be stored now: the director's storage is full, or its "       \
-	"worker is "                                                                               \
-	"down; try again, or cancel the job and submit it again"
 
 struct director;
 
@@ -35,11 +28,3 @@ bool checkpoints_await_room(const struct director *d, const struct job_entry *en
 /* Likewise, and it is that of this attempt. */
 bool checkpoints_await_room_for(const struct director *d, const struct job_entry *entry,
 				struct attempt attempt);
-/* For a job, or any failed element of an array. */
-bool checkpoints_any_await_room(const struct director *d, const struct job_entry *job);
-/* Try once more to store those. Returns COPY_RETRY_QUEUED while that is under way; a commit follows
- * its end. Then it returns COPY_RETRY_POSTPONED if a later try may save a job from starting over, or
- * else COPY_RETRY_NONE, and the next call tries again. */
-enum copy_retry checkpoints_retry_once(struct director *d, struct job_entry *job);
-/* Drop the outcome of a try that has ended, and that its caller has not collected. */
-void checkpoints_forget_retry(struct director *d, struct job_entry *job);

@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/reply.h"
 
 #define CHECKPOINT_WAIT_US (2 * SECOND_US)

@@ -422,6 +422,11 @@ void result_retention_fini(struct director *d)
 
 /* --- Reporting --- */
 
+bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
+{
+	return results_await_owner(d, entry) || checkpoints_await_room(d, entry);
+}
+
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
 {
 	if (checkpoints_await_room(d, entry))

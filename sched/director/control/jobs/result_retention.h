@@ -31,6 +31,8 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 void result_retention_turn(struct director *d);
 void result_retention_fini(struct director *d);
 
+/* The history must keep the job's record: for its results, or for a checkpoint on its worker. */
+bool result_retention_needs_record(const struct director *d, const struct job_entry *entry);
 /* Whether the results of a job or element count towards its worker's quota, or that for records. */
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry);
 /* Whether any of the results are on a node that has not been removed. */

@@ -3,7 +3,6 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoints.h"
 
 const struct job_list *results_element_list(const struct array_state *array, uint32_t position)
 {
@@ -81,11 +80,6 @@ bool results_await_dependent(const struct director *d, const struct job_entry *e
 {
 	return (entry->state == JOB_DONE || entry->state == JOB_EXECUTED) &&
 	       inputs_has_dependents(d, entry);
-}
-
-bool results_need_record(const struct director *d, const struct job_entry *entry)
-{
-	return results_await_owner(d, entry) || checkpoints_await_room(d, entry);
 }
 
 bool results_are_promised(const struct director *d, const struct job_entry *entry)

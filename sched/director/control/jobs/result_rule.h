@@ -40,6 +40,4 @@ bool results_have_expired(const struct director *d, const struct job_entry *entr
 bool results_await_owner(const struct director *d, const struct job_entry *entry);
 /* It has succeeded, and is an input of a job that may still run. */
 bool results_await_dependent(const struct director *d, const struct job_entry *entry);
-/* The history must keep the job's record: for its results, or for a checkpoint on its worker. */
-bool results_need_record(const struct director *d, const struct job_entry *entry);
 bool results_are_promised(const struct director *d, const struct job_entry *entry);

@@ -41,7 +41,7 @@ static void evict(struct director *d, struct job_entry *entry)
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_AWAITED);
 		return;
 	}
-	if (results_need_record(d, entry)) {
+	if (result_retention_needs_record(d, entry)) {
 		job_history_move(&d->jobs.history, &entry->history, HISTORY_PROMISED);
 		return;
 	}

@@ -2,6 +2,7 @@
 #include "sched/director/control/workers/result_moves.h"
 
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
@@ -115,9 +116,9 @@ static enum move_state move_checkpoint(struct director *d, const struct result_m
 	if (!entry || !checkpoints_await_room_for(d, entry, move->attempt))
 		return MOVE_DONE;
 	if (txn_read_job(d, entry, &job) != OK ||
-	    (move->state == MOVE_PENDING && checkpoints_retry_once(d, entry) == COPY_RETRY_QUEUED))
+	    (move->state == MOVE_PENDING && checkpoint_retry_once(d, entry) == COPY_RETRY_QUEUED))
 		return MOVE_PENDING;
-	checkpoints_forget_retry(d, entry); /* that of a request that overlapped */
+	checkpoint_retry_forget(d, entry); /* that of a request that overlapped */
 	return job.checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
 }
 
@@ -138,7 +139,7 @@ static void forget_retries(struct director *d)
 		if (entry && entry->copy_retry != COPY_RETRY_NONE)
 			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
 		if (entry && entry->checkpoint_retry != COPY_RETRY_NONE)
-			checkpoints_forget_retry(d, job_index_find(&d->jobs, entry->id));
+			checkpoint_retry_forget(d, job_index_find(&d->jobs, entry->id));
 	}
 }
 

@@ -94,7 +94,7 @@ static void answer(struct world *w, const struct output_request *ask)
 		uint64_t len = limit > at ? limit - at : 0;
 		len = len < ask->len[s] ? len : ask->len[s];
 		piece.offset[s] = at;
-		piece.body[s] = bytes_of(w->file[s].data + at, (size_t)len);
+		piece.body[s] = len > 0 ? bytes_of(w->file[s].data + at, (size_t)len) : BYTES("");
 		piece.eof = piece.eof && (ask->len[s] == 0 || at + len == w->file[s].len);
 	}
 	with.context = w;
