@@ -30,8 +30,7 @@ static int send_change(const char *verb, const char *id, enum rpc_method method,
 
 	if (response.code != EXIT_OK)
 		return slurm_fail("cannot %s job %s: %s", verb, id, slurm_copy(response.error));
-	if (method == RPC_JOB_SET)
-		set_warning_print(id, response.body);
+	set_warning_print(id, response.body);
 	return 0;
 }
 

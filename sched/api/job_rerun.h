@@ -1,4 +1,4 @@
-/* RPC_JOB_RERUN: [prefix, upload] -> empty. A retry that replaces the job's upload. */
+/* RPC_JOB_RERUN: [prefix, upload] -> empty or [warning]. A retry with another upload. */
 #pragma once
 
 #include "sched/job/array.h"

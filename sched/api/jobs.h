@@ -50,7 +50,7 @@ MUST_USE enum err job_set_response_encode(const struct job_set_response *respons
 					  struct buffer *out);
 MUST_USE enum err job_set_response_decode(struct bytes body, struct job_set_response *out);
 
-/* --- RPC_JOB_ACTION: [prefix, action, step] -> empty --- */
+/* --- RPC_JOB_ACTION: [prefix, action, step] -> empty or [warning] --- */
 
 struct job_action_request {
 	char prefix[JOB_REF_LEN + 1];

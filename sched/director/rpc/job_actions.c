@@ -380,10 +380,8 @@ static const char *action_warning(const struct director *d, const struct job_vie
 			       : NULL;
 	if (action != JOB_ACTION_RESUME && action != JOB_ACTION_RETRY)
 		return NULL;
-	return checkpoint_retry_is_needed(d, view->entry) || view->entry->lacks_checkpoint
-		       ? "the work since its last stored checkpoint is given up, because the "
-			 "latest "
-			 "one cannot be stored"
+	return checkpoint_retry_gives_up(d, view->entry, &view->job)
+		       ? "its latest checkpoint cannot be stored, and is given up"
 		       : NULL;
 }
 
@@ -557,8 +555,9 @@ static struct job_entry *find_checkpointed(struct director *d, const struct job_
 					   const struct job_action_request *args,
 					   const struct reply_target *reply)
 {
-	const bool runs_again = args->requeue || args->action == JOB_ACTION_RESUME ||
-				args->action == JOB_ACTION_RETRY;
+	const bool retries = args->requeue || args->action == JOB_ACTION_RETRY;
+	const bool resumes = args->action == JOB_ACTION_RESUME && !job_is_array(&view->job);
+	const bool runs_again = job_state_is_ended(view->job.state) ? retries : resumes;
 
 	if (!runs_again || job_view_is_derived(view) || !view->entry->has_checkpoint ||
 	    !owner_allows_job(d->map, &view->job, &reply->caller))
@@ -583,7 +582,7 @@ static bool try_request(struct director *d, struct id job, const struct job_acti
 		checkpointed ? checkpoint_retry_once(d, checkpointed) : COPY_RETRY_NONE;
 
 	if (retry == COPY_RETRY_POSTPONED)
-		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_CHECKPOINT_POSTPONED, d->outbox);
+		reply_conflict(d, reply, ERROR_CHECKPOINT_POSTPONED);
 	else if (retry == COPY_RETRY_NONE)
 		run_request(d, &view, args, reply);
 	return retry != COPY_RETRY_QUEUED;

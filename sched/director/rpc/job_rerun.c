@@ -46,13 +46,11 @@ static bool refuse_for_checkpoint(struct director *d, struct job_entry *entry,
 {
 	const enum copy_retry retry = checkpoint_retry_once(d, entry);
 
-	if (retry == COPY_RETRY_NONE)
-		return false;
-	reply_error(reply, EXIT_NO_DIRECTOR,
-		    retry == COPY_RETRY_QUEUED ? ERROR_STORING_CHECKPOINT
-					       : ERROR_CHECKPOINT_POSTPONED,
-		    d->outbox);
-	return true;
+	if (retry == COPY_RETRY_QUEUED)
+		reply_error(reply, EXIT_NO_DIRECTOR, ERROR_STORING_CHECKPOINT, d->outbox);
+	else if (retry == COPY_RETRY_POSTPONED)
+		reply_conflict(d, reply, ERROR_CHECKPOINT_POSTPONED);
+	return retry != COPY_RETRY_NONE;
 }
 
 void rpc_handle_job_rerun(struct director *d, const struct rpc_request *request,

@@ -31,6 +31,8 @@ enum copy_retry checkpoint_retry_once(struct director *d, struct job_entry *job)
 {
 	if (!job->has_checkpoint)
 		return COPY_RETRY_NONE;
+	if (d->now_us > d->result_copies.checkpoint_tried_us + CHECKPOINT_RETRY_WAIT_US)
+		checkpoint_retry_forget(d, job); /* there may be room by now */
 	for (struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry)) {
 		if (entry->checkpoint_retry != COPY_RETRY_NONE || !checkpoints_await_room(d, entry))
 			continue;
@@ -59,6 +61,19 @@ bool checkpoint_retry_is_needed(const struct director *d, const struct job_entry
 		return false;
 	for (const struct job_entry *entry = job; entry; entry = next_with_elements(d, job, entry))
 		if (checkpoints_await_room(d, entry))
+			return true;
+	return false;
+}
+
+bool checkpoint_retry_gives_up(const struct director *d, const struct job_entry *entry,
+			       const struct job *job)
+{
+	if (!job_is_array(job))
+		return (entry->ended || entry->state == JOB_STOPPED) &&
+		       checkpoint_is_unstored(&job->checkpoint, job->attempt);
+	for (const struct job_entry *element = entry; element && entry->has_checkpoint;
+	     element = next_with_elements(d, entry, element))
+		if (element->has_checkpoint_holder || element->lacks_checkpoint)
 			return true;
 	return false;
 }

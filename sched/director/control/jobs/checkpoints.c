@@ -116,10 +116,12 @@ static void finish_later_try(struct director *d, struct job_entry *entry,
 		outcome.state = COPY_DAMAGED; /* it did exist */
 	if (outcome.state != COPY_UNREACHABLE)
 		record_outcome(d, &job, &outcome);
-	if (is_awaited)
+	if (is_awaited) {
 		entry->checkpoint_retry = outcome.may_improve && job.checkpoint.blob.size == 0
 						  ? COPY_RETRY_POSTPONED
 						  : COPY_RETRY_FAILED;
+		d->result_copies.checkpoint_tried_us = d->now_us;
+	}
 	if (is_awaited || job.checkpoint.outcome != before)
 		pending_batch_on_commit(txn_stage_job(d, entry, &job),
 					&(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,

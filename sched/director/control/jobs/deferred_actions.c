@@ -11,8 +11,6 @@
 #include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/reply.h"
 
-#define CHECKPOINT_WAIT_US (2 * SECOND_US)
-
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
 			  const struct reply_target *reply, bool may_await_checkpoint)
 {
@@ -27,7 +25,8 @@ void deferred_actions_add(struct director *d, struct id job, const struct job_ac
 		.job = job,
 		.args = *args,
 		.reply = *reply,
-		.deadline_us = may_await_checkpoint ? d->now_us + CHECKPOINT_WAIT_US : UINT64_MAX};
+		.deadline_us =
+			may_await_checkpoint ? d->now_us + CHECKPOINT_RETRY_WAIT_US : UINT64_MAX};
 }
 
 void deferred_actions_turn(struct director *d)

@@ -44,6 +44,7 @@ struct result_copies_state {
 	uint64_t next_sweep_us;                  /* the earliest */
 	bool is_audit_wanted; /* the records may be outdated, and no audit has begun since */
 	uint64_t audit_token; /* of the last record that an audit has staged */
+	uint64_t checkpoint_tried_us; /* when a try of checkpoint_retry.h last ended */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
 	uint64_t batch_tokens[COPY_TOKEN_SLOTS]; /* of the last staged record, by job hash */

@@ -8,6 +8,7 @@
 #include "core/base/minmax.h"
 #include "sched/api/results_reader.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/job/attempt_history.h"
@@ -424,7 +425,7 @@ void result_retention_fini(struct director *d)
 
 bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
 {
-	return results_await_owner(d, entry) || checkpoints_await_room(d, entry);
+	return results_await_owner(d, entry) || checkpoint_retry_is_needed(d, entry);
 }
 
 bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
