@@ -87,19 +87,18 @@ class Runners(unittest.TestCase):
         self.script("lab/late", "seq 100; echo ok late")
         self.assertIn("early: the cause", self.run_script("lab/all", "witan").stdout.splitlines()[-4:])
 
-    def test_long_unit_tests_run_once_and_their_failures_count(self):
+    def test_serial_and_parallel_unit_tests_run_once_and_their_failures_count(self):
         self.script("unit/test_a", "")  # creates the folder
         shutil.copy(TESTS / "unit/run", self.root / "test/unit/run")
-        (self.root / "test/unit/long").write_text("# a comment\ntest/unit/test_a\n")
-        programs = [self.root / "test/unit" / name for name in ("test_a", "test_a_b")]
+        programs = [self.root / "test/unit" / name for name in ("test_a", "gossip/test_b")]
         for failing in programs:
             for program in programs:
-                self.script(f"unit/{program.name}", 'echo >>"$0.ran"; echo "[==========] 1 test(s) run."\n'
+                self.script(program, 'echo >>"$0.ran"; echo "[==========] 1 test(s) run."\n'
                             f'echo "[  PASSED  ] 1 test(s)."; exit {int(program == failing)}')
             result = self.run_script("unit/run", self.root / "logs", *programs)
             self.assertEqual(result.returncode, 1)
-            self.assertEqual(re.findall(r"--- (\w+): code 1", result.stdout), [failing.name])
-        self.assertEqual([path.read_text() for path in self.root.glob("test/unit/*.ran")], ["\n\n", "\n\n"])
+            self.assertEqual(re.findall(r"--- \S*(test_.): code 1", result.stdout), [failing.name])
+        self.assertEqual([path.read_text() for path in self.root.rglob("*.ran")], ["\n\n", "\n\n"])
 
     def test_long_unit_tests_exist(self):
         names = [line for line in (TESTS / "unit/long").read_text().splitlines() if not line.startswith("#")]
