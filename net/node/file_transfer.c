@@ -109,6 +109,9 @@ static struct input_status look_up_input(void *context, struct id job,
 	node_dispatch_effects(n, COMPONENT_TRANSFER);
 	if (state == BLOB_MISSING && lost)
 		return (struct input_status){.error = lost, .permanent = true, .is_lost = true};
+	if (state == BLOB_MISSING) /* it may be a checkpoint, which cannot be sent again */
+		return (struct input_status){
+			.error = "no running scheduler has its files; submit the job again"};
 	if (!bundle.ready && state <= BLOB_PENDING)
 		return (struct input_status){.error = bundle.error,
 					     .permanent = bundle.permanent,

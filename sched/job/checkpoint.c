@@ -12,10 +12,14 @@ bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t at
 	       checkpoint->outcome != CHECKPOINT_NOT_SAVED;
 }
 
+static bool awaits_user(const struct job *job)
+{
+	return job->state == JOB_STOPPED || job->state == JOB_ABORTED || job->state == JOB_FAILED;
+}
+
 bool checkpoint_blocks_job(const struct job *job)
 {
-	return (job->state == JOB_STOPPED || job->state == JOB_ABORTED) &&
-	       job->checkpoint.blob.size == 0 &&
+	return awaits_user(job) && job->checkpoint.blob.size == 0 &&
 	       checkpoint_is_unstored(&job->checkpoint, job->attempt);
 }
 
@@ -27,11 +31,9 @@ static bool lacked_room(const struct job_checkpoint *checkpoint)
 
 struct id checkpoint_holder(const struct job *job)
 {
-	const bool awaits_user =
-		job->state == JOB_STOPPED || job->state == JOB_ABORTED || job->state == JOB_FAILED;
 	struct past_attempt last;
 
-	if (!awaits_user || !lacked_room(&job->checkpoint) ||
+	if (!awaits_user(job) || !lacked_room(&job->checkpoint) ||
 	    job->checkpoint.checked_attempt != job->attempt)
 		return id_none;
 	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : job->worker;

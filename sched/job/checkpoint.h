@@ -38,7 +38,7 @@ bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t at
 
 struct job;
 
-/* Whether the job is stopped or aborted, and would start over because its only checkpoint is unstored. */
+/* Whether the job awaits a resume or retry, and would start over because its only checkpoint is unstored. */
 bool checkpoint_blocks_job(const struct job *job);
 /* For a job that awaits a resume or retry: the worker that has its latest checkpoint, for which the
  * schedulers had no room. Otherwise id_none. */

@@ -56,7 +56,9 @@ struct copy_task {
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
-	enum copy_origin origin; /* only for the director */
+	/* Only for the director. */
+	enum copy_origin origin;
+	uint64_t reserved_bytes; /* room that the copy must leave, which counts as pinned */
 };
 
 struct copy_outcome {

@@ -8,8 +8,9 @@
 struct lost_attempts {
 	struct past_attempt history[ATTEMPT_HISTORY_MAX];
 	const struct past_attempt *of_step[STEPS_MAX];
-	bool includes_unsaved; /* steps that ended without saving are left out too */
 };
+
+enum step_filter { ANY_STEP, STEP_THAT_SAVED };
 
 static void find_lost(const struct job *job, struct lost_attempts *lost)
 {
@@ -38,22 +39,22 @@ static void find_lost(const struct job *job, struct lost_attempts *lost)
 }
 
 static bool has_shared_result(const struct job *job, uint32_t step,
-			      const struct lost_attempts *lost)
+			      const struct lost_attempts *lost, enum step_filter filter)
 {
 	const struct step_result result = step_results_at(job->step_results, step);
 
 	return !id_is_none(result.worker) && !lost->of_step[step] &&
-	       !(lost->includes_unsaved && result.saved_nothing) &&
+	       !(filter == STEP_THAT_SAVED && result.saved_nothing) &&
 	       !job_step_has_own_placement(job, step);
 }
 
 static uint32_t newest_shared_attempt(const struct job *job, uint32_t count,
-				      const struct lost_attempts *lost)
+				      const struct lost_attempts *lost, enum step_filter filter)
 {
 	uint32_t newest = 0;
 
 	for (uint32_t i = 0; i < count; i++)
-		if (has_shared_result(job, i, lost))
+		if (has_shared_result(job, i, lost, filter))
 			newest = (uint32_t)max_u64(newest,
 						   step_results_at(job->step_results, i).attempt);
 	return newest;
@@ -63,9 +64,9 @@ static uint32_t newest_shared_attempt(const struct job *job, uint32_t count,
  * The worker's times order only the attempts that ran together: it keeps those in order across a
  * clock step, but may have forgotten one that ended earlier. */
 static uint32_t last_shared_step(const struct job *job, uint32_t count,
-				 const struct lost_attempts *lost)
+				 const struct lost_attempts *lost, enum step_filter filter)
 {
-	const uint32_t newest = newest_shared_attempt(job, count, lost);
+	const uint32_t newest = newest_shared_attempt(job, count, lost, filter);
 	uint32_t last = count, block_end = 0;
 	uint64_t ended_us = 0;
 
@@ -74,7 +75,7 @@ static uint32_t last_shared_step(const struct job *job, uint32_t count,
 		const bool ended_before_newest =
 			result.last_attempt > 0 && result.last_attempt < newest;
 
-		if (!has_shared_result(job, i, lost) || ended_before_newest ||
+		if (!has_shared_result(job, i, lost, filter) || ended_before_newest ||
 		    (i < block_end && result.ended_us < ended_us))
 			continue;
 		last = i;
@@ -99,12 +100,11 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 
 	if (!job_succeeded(job))
 		find_lost(job, &lost);
-	const uint32_t last = last_shared_step(job, count, &lost);
+	const uint32_t last = last_shared_step(job, count, &lost, ANY_STEP);
 
 	/* If that step saved nothing, it is listed as missing, beside the last one that did. */
-	lost.includes_unsaved = true;
 	const uint32_t last_saved = step_results_at(job->step_results, last).saved_nothing
-					    ? last_shared_step(job, count, &lost)
+					    ? last_shared_step(job, count, &lost, STEP_THAT_SAVED)
 					    : last;
 
 	for (uint32_t i = 0; i < count; i++) {
@@ -211,4 +211,36 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 					.succeeded = job_succeeded(job),
 					.index = job->array_index};
 	return 1;
+}
+
+bool result_sources_find_interim(const struct job *job, struct result_source *out)
+{
+	const bool has_last = !job_state_is_assigned(job->state) && job->results.bytes > 0;
+	struct past_attempt past;
+
+	if (job_state_is_ended(job->state) || job->checkpoint.attempt == 0 ||
+	    job->spec.exec_options.files.download.len == 0 ||
+	    !attempt_history_find(job->history, has_last ? job->attempt : job->checkpoint.attempt,
+				  &past))
+		return false;
+	*out = source_of(job, &past);
+	return true;
+}
+
+bool result_sources_may_include(const struct job *job, struct attempt attempt)
+{
+	struct result_source sources[STEPS_MAX];
+
+	if (job_state_is_ended(job->state)) {
+		for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+			if (attempt_equal(sources[i].attempt, attempt))
+				return true;
+		return false;
+	}
+	if (job->checkpoint.attempt > 0)
+		return attempt.number == job->checkpoint.attempt || attempt.number == job->attempt;
+	/* A retry does not repeat the steps that have succeeded. */
+	const struct step_result result = step_results_at(job->step_results, attempt.step);
+
+	return result.state == STEP_SUCCEEDED && result.attempt == attempt.number;
 }

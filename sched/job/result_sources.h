@@ -27,3 +27,9 @@ bool result_sources_have_stand_in(const struct job *job);
 /* Find the last attempt that ran after the stand-in. A download lists it too, and so tells that its
  * files are missing. */
 bool result_sources_find_unsaved(const struct job *job, struct result_source *out);
+
+/* The interim results of a job that has a stored checkpoint and has not ended: the archive that it
+ * would deliver if it ended without saving another. */
+bool result_sources_find_interim(const struct job *job, struct result_source *out);
+/* Whether the attempt's archive is part of the results, or can be once the job has ended. */
+bool result_sources_may_include(const struct job *job, struct attempt attempt);

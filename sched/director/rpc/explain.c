@@ -331,6 +331,10 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 			 job_entry_command_has_ended(entry)
 				 ? "; its command has ended, and it is finishing"
 				 : "");
+	else if (checkpoint_blocks_job(job) && job->state == JOB_FAILED)
+		snprintf(out, size, "it has failed%s%s, and has no checkpoint: %s; %s",
+			 job->reason[0] ? ", " : "", job->reason,
+			 checkpoint_reason(&job->checkpoint).s, checkpoint_remedy(job).s);
 	else if (checkpoint_blocks_job(job))
 		snprintf(out, size, "it is %s, and has no checkpoint: %s; %s",
 			 job_state_name(job->state), checkpoint_reason(&job->checkpoint).s,

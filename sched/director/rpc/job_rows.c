@@ -11,6 +11,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
+#include "sched/director/control/jobs/replication.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
@@ -584,11 +585,9 @@ static struct listing_cell job_cell(struct buffer *scratch, const void *context,
 	case JOB_COLUMN_RESULTS_UNTIL:
 		return results_until_cell(row);
 	case JOB_COLUMN_REPLICATION:
-		return cell_optional_text(scratch,
-					  result_copies_describe(row->d, row->entry).state);
+		return cell_optional_text(scratch, replication_describe(row->d, row->entry).state);
 	case JOB_COLUMN_REPLICATION_REASON:
-		return cell_optional_text(scratch,
-					  result_copies_describe(row->d, row->entry).reason);
+		return cell_optional_text(scratch, replication_describe(row->d, row->entry).reason);
 	case JOB_COLUMN_CHECKPOINT:
 		return cell_optional_text(scratch, spec->checkpoint);
 	case JOB_COLUMN_CHECKPOINT_ATTEMPT:

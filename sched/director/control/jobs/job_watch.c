@@ -12,6 +12,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/elements.h"
+#include "sched/director/control/jobs/replication.h"
 #include "sched/director/control/reply.h"
 
 /* What users see of a waiting element changes with its array, whose commits do not wake it. */
@@ -89,7 +90,7 @@ static struct replication awaited_copies(const struct director *d, const struct 
 {
 	if (!waiter->awaits_copy || !view->job.spec.replicate || !view->entry->ended)
 		return (struct replication){0};
-	return result_copies_describe(d, view->entry);
+	return replication_describe(d, view->entry);
 }
 
 static void send_status(struct director *d, const struct job_view *view,
@@ -131,7 +132,7 @@ static void send_status(struct director *d, const struct job_view *view,
 	memcpy(status.reason, job.reason, sizeof(status.reason));
 	if (job.state == JOB_QUEUED && !status.reason[0])
 		set_reason(&status, job.id, wait_reason_queued(d, entry, text));
-	if (checkpoint_blocks_job(&job))
+	if (checkpoint_blocks_job(&job) && job.state != JOB_FAILED) /* a failure keeps its cause */
 		snprintf(status.reason, sizeof(status.reason),
 			 "its checkpoint could not be stored: see `witan why %s`",
 			 job_name_text(&job).s);

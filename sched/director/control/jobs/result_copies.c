@@ -1,7 +1,6 @@
 /* The copies of result archives: what to copy, confirm and release. */
 #include "sched/director/control/jobs/result_copies.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"
@@ -19,19 +18,18 @@
 #define SHORT_PAUSE_US          UINT64_C(1000000)
 #define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
 
-static struct copy_item *push(struct copy_stack *stack, struct id job, uint32_t source)
+static void push_job(struct copy_stack *stack, struct id job, enum copy_origin origin)
 {
-	GROW(stack->items, stack->capacity, stack->count + 1, 64);
-	stack->items[stack->count] = (struct copy_item){.job = job, .source = source};
-	return &stack->items[stack->count++];
+	copy_stack_push(stack, (struct copy_item){.job = job, .origin = origin});
 }
 
-static struct copy_item *push_checkpoint(struct copy_stack *stack, const struct job_entry *entry)
+static void push_checkpoint(struct copy_stack *stack, const struct job_entry *entry,
+			    enum copy_origin origin)
 {
-	struct copy_item *item = push(stack, entry->id, ATTEMPT_CHECKPOINT);
-
-	item->attempt = entry->attempt;
-	return item;
+	copy_stack_push(stack, (struct copy_item){.job = entry->id,
+						  .kind = COPY_KIND_CHECKPOINT,
+						  .attempt = entry->attempt,
+						  .origin = origin});
 }
 
 void result_copies_fini(struct director *d)
@@ -39,6 +37,7 @@ void result_copies_fini(struct director *d)
 	free(d->result_copies.fresh.items);
 	free(d->result_copies.audit.items);
 	free(d->result_copies.delayed.items);
+	copy_backlog_clear(&d->result_copies.backlog);
 	free(d->result_copies.tasks);
 }
 
@@ -56,7 +55,7 @@ void result_copies_start(struct director *d)
 /* --- What is needed --- */
 
 /* The worker may have dropped its archive since, so a copy takes over the promise. */
-static bool is_needed(const struct director *d, const struct job_entry *entry)
+bool result_copies_are_needed(const struct director *d, const struct job_entry *entry)
 {
 	if (!entry->ended || job_index_as_array(&d->jobs, entry))
 		return false;
@@ -67,12 +66,55 @@ static bool is_needed(const struct director *d, const struct job_entry *entry)
 	return (entry->has_copy || entry->has_moved_results) && results_await_owner(d, entry);
 }
 
+/* Whether the schedulers are to keep a copy of this archive, if they have one. */
+static bool keeps_copy(const struct director *d, const struct job_entry *entry,
+		       struct attempt attempt)
+{
+	struct job job;
+
+	if (entry->ended && !entry->has_checkpoint)
+		return result_copies_are_needed(d, entry);
+	return txn_read_job(d, entry, &job) == OK && result_sources_may_include(&job, attempt) &&
+	       (!entry->ended || result_copies_are_needed(d, entry));
+}
+
+/* Call for each record that is marked as needed. Interim results may have been replaced. */
+static void note_copy(const struct director *d, struct job_entry *entry, struct attempt attempt)
+{
+	struct job job;
+
+	if (!entry->ended || entry->has_copy)
+		return;
+	entry->has_copy = !entry->has_checkpoint || (txn_read_job(d, entry, &job) == OK &&
+						     result_sources_may_include(&job, attempt));
+}
+
+/* With any change of its job, a copy of interim results may become final or outdated. */
+static void review_interim_copy(struct director *d, struct job_entry *entry)
+{
+	struct result_copy copy;
+	struct bytes record;
+
+	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
+	    result_copy_decode(record, &copy) != OK || !copy.needed)
+		return;
+	note_copy(d, entry, copy.attempt);
+	if (!keeps_copy(d, entry, copy.attempt))
+		result_copies_sweep_soon(d);
+}
+
+static void schedule_audit(struct director *d)
+{
+	if (d->result_copies.audit_us == UINT64_MAX)
+		d->result_copies.audit_us = d->now_us + AUDIT_PAUSE_US;
+}
+
 static void queue_if_needed(struct director *d, struct job_entry *entry)
 {
-	if (!entry || entry->copy_queued || !is_needed(d, entry))
+	if (!entry || entry->copy_queued || !result_copies_are_needed(d, entry))
 		return;
 	entry->copy_queued = true;
-	push(&d->result_copies.fresh, entry->id, 0);
+	push_job(&d->result_copies.fresh, entry->id, COPY_ORIGIN_REQUEST);
 }
 
 static void queue_inputs(struct director *d, struct bytes text)
@@ -102,16 +144,21 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 	struct result_copies_state *state = &d->result_copies;
 	struct job job;
 
+	if (entry->has_checkpoint)
+		review_interim_copy(d, entry);
 	/* A task of an earlier attempt would overwrite the next record. Checkpoints have none. */
-	for (uint32_t i = state->task_count; !entry->ended && i-- > 0;)
-		if (id_equal(state->tasks[i].copy.attempt.job, entry->id) &&
-		    !(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
+	for (uint32_t i = state->task_count; i-- > 0;) {
+		const struct attempt attempt = state->tasks[i].copy.attempt;
+
+		if (id_equal(attempt.job, entry->id) && !(attempt.step & ATTEMPT_CHECKPOINT) &&
+		    !keeps_copy(d, entry, attempt))
 			state->tasks[i] = state->tasks[--state->task_count];
+	}
 	queue_if_needed(d, entry);
 	if (entry->checkpoint_retry == COPY_RETRY_QUEUED)
 		result_copies_queue_checkpoint(d, entry);
-	if (entry->has_checkpoint_holder && state->audit_us == UINT64_MAX)
-		state->audit_us = d->now_us + AUDIT_PAUSE_US;
+	if (entry->has_checkpoint_holder)
+		schedule_audit(d);
 	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
 		return;
 	if (entry->ended)
@@ -123,7 +170,16 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
 {
-	(void)push_checkpoint(&d->result_copies.fresh, entry);
+	push_checkpoint(&d->result_copies.fresh, entry, COPY_ORIGIN_REQUEST);
+}
+
+void result_copies_queue_interim(struct director *d, struct attempt attempt)
+{
+	if (!find_task(&d->result_copies, attempt))
+		copy_stack_push(&d->result_copies.fresh,
+				(struct copy_item){.job = attempt.job,
+						   .kind = COPY_KIND_INTERIM,
+						   .attempt = attempt.number});
 }
 
 void result_copies_sweep_soon(struct director *d)
@@ -141,14 +197,12 @@ void result_copies_audit_soon(struct director *d)
 	state->is_audit_wanted = true;
 }
 
-/* Those that check a copy which is recorded. A new copy is confirmed when it has arrived. */
 static uint32_t count_audit_tasks(const struct result_copies_state *state)
 {
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < state->task_count; i++)
-		count += state->tasks[i].origin != COPY_ORIGIN_REQUEST &&
-			 result_copy_is_pinned(&state->tasks[i].copy);
+		count += copy_task_is_check(&state->tasks[i]);
 	return count;
 }
 
@@ -205,8 +259,9 @@ bool result_copies_have_replaced(const struct director *d, const struct job_entr
 {
 	struct result_copy copy;
 
-	if (!entry->has_copy || !is_needed(d, entry) || !result_copy_find(d->map, attempt, &copy) ||
-	    !copy.needed || checkpoints_await_room_for(d, entry, attempt))
+	if (!entry->has_copy || !result_copies_are_needed(d, entry) ||
+	    !result_copy_find(d->map, attempt, &copy) || !copy.needed ||
+	    checkpoints_await_room_for(d, entry, attempt))
 		return false;
 	/* A copy on the node that is drained moves nothing. */
 	if (entry->has_moved_results && copy.state == COPY_SINGLE &&
@@ -220,8 +275,9 @@ bool result_copies_will_replace(const struct director *d, const struct job_entry
 {
 	struct result_copy copy;
 
-	return is_needed(d, entry) && (!result_copy_find(d->map, attempt, &copy) || !copy.needed ||
-				       replaces_original(d, &copy, entry->replicate));
+	return result_copies_are_needed(d, entry) &&
+	       (!result_copy_find(d->map, attempt, &copy) || !copy.needed ||
+		replaces_original(d, &copy, entry->replicate));
 }
 
 /* The response is ignored. A lost release only keeps the archive for longer, and each audit repeats
@@ -298,7 +354,8 @@ void result_copies_apply(struct director *d, struct bytes record)
 	if (!entry)
 		return;
 	mark_dependents(d, entry);
-	entry->has_copy = entry->has_copy || (copy.needed && entry->ended);
+	if (copy.needed)
+		note_copy(d, entry, copy.attempt);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
 	if (!copy.needed)
@@ -313,19 +370,6 @@ static void count_if_pinned(struct result_copies_state *state, const struct resu
 		state->pinned_bytes += copy->blob.size;
 		state->pinned_count++;
 	}
-}
-
-/* A retry does not repeat the steps that have succeeded, so their archives stay part of the results. */
-static bool outlasts_retry(const struct director *d, const struct job_entry *entry,
-			   struct attempt attempt)
-{
-	struct job job;
-
-	if (entry->ended || txn_read_job(d, entry, &job) != OK)
-		return false;
-	const struct step_result result = step_results_at(job.step_results, attempt.step);
-
-	return result.state == STEP_SUCCEEDED && result.attempt == attempt.number;
 }
 
 /* Delete the records of jobs that are gone, and release the copies that are no longer needed.
@@ -349,10 +393,9 @@ static uint32_t sweep_records(struct director *d)
 		struct job_entry *entry =
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
-		if (entry && entry->ended && copy.needed)
-			entry->has_copy = true; /* the index may have been rebuilt */
-		if (entry && (!copy.needed || is_needed(d, entry) ||
-			      outlasts_retry(d, entry, copy.attempt))) {
+		if (entry && copy.needed)
+			note_copy(d, entry, copy.attempt); /* the index may have been rebuilt */
+		if (entry && (!copy.needed || keeps_copy(d, entry, copy.attempt))) {
 			count_if_pinned(state, &copy);
 			continue;
 		}
@@ -390,16 +433,18 @@ static void begin_audit(struct director *d)
 
 	state->is_audit_wanted = false;
 	state->audit.count = state->delayed.count = 0;
+	/* What the audit does not queue again, a worker's next report or request does. */
+	copy_backlog_clear(&state->backlog);
 	for (uint32_t i = 0; i < state->task_count; i++)
 		if (!(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
 			state->tasks[i].origin = COPY_ORIGIN_OUTDATED;
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && is_needed(d, entry))
-			push(&state->audit, entry->id, 0)->origin = COPY_ORIGIN_AUDIT;
+		if (entry && result_copies_are_needed(d, entry))
+			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
 		if (entry && checkpoints_await_room(d, entry))
-			push_checkpoint(&state->audit, entry)->origin = COPY_ORIGIN_AUDIT;
+			push_checkpoint(&state->audit, entry, COPY_ORIGIN_AUDIT);
 	}
 	state->audit_us =
 		record_count + state->audit.count == 0
@@ -409,60 +454,124 @@ static void begin_audit(struct director *d)
 
 /* --- Tasks --- */
 
-static void start_checkpoint_task(struct director *d, struct copy_item item)
+/* `item` stands for the task while its worker has too many. */
+static void add_task(struct director *d, const struct copy_task *task, struct copy_item item)
 {
 	struct result_copies_state *state = &d->result_copies;
+
+	if (copy_task_is_check(task) ||
+	    copy_tasks_admit_worker(state->tasks, state->task_count, task->copy.worker)) {
+		state->tasks[state->task_count++] = *task;
+		return;
+	}
+	copy_backlog_add(&state->backlog, task->copy.worker, item);
+	schedule_audit(d); /* which drops the repetitions */
+}
+
+static void start_checkpoint_task(struct director *d, struct copy_item item)
+{
 	struct copy_task task;
 
 	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
-	    task.copy.attempt.number == item.attempt && !find_task(state, task.copy.attempt))
-		state->tasks[state->task_count++] = task;
+	    task.copy.attempt.number == item.attempt &&
+	    !find_task(&d->result_copies, task.copy.attempt))
+		add_task(d, &task, item);
 }
 
-/* Start tasks for the job on top of `stack`, and put it back if they do not all fit. */
-static void start_tasks(struct director *d, struct copy_stack *stack)
+static struct copy_task task_for_source(const struct director *d, const struct job *job,
+					const struct result_source *source, enum copy_origin origin)
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+	struct copy_task task = {.copy = {.attempt = source->attempt, .worker = source->worker},
+				 .uid = job->uid,
+				 .origin = origin,
+				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
+
+	(void)result_copy_find(d->map, source->attempt, &task.copy);
+	return task;
+}
+
+static void start_interim_task(struct director *d, struct copy_item item)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, item.job);
+	struct result_source source;
+	struct job job;
+
+	if (!entry || txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_find_interim(&job, &source) || source.attempt.number != item.attempt)
+		return;
+	struct copy_task task = task_for_source(d, &job, &source, item.origin);
+
+	/* Only the next checkpoint releases this copy, so that one must still fit. */
+	task.reserved_bytes = job.checkpoint.blob.size;
+	if (task.owner_limit != UINT64_MAX)
+		task.owner_limit -= min_u64(task.owner_limit, task.reserved_bytes);
+	schedule_audit(d);
+	if (!task.copy.needed && !find_task(&d->result_copies, source.attempt))
+		add_task(d, &task, item);
+}
+
+/* If the tasks do not all fit, the rest goes back on the stack. */
+static void start_source_tasks(struct director *d, struct copy_item item, bool is_fresh)
 {
 	struct result_copies_state *state = &d->result_copies;
-	const struct copy_item item = stack->items[--stack->count];
 	struct job_entry *entry = job_index_find(&d->jobs, item.job);
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
-	if (!state->tasks)
-		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
-	if (item.source == ATTEMPT_CHECKPOINT) {
-		start_checkpoint_task(d, item);
-		return;
-	}
-	if (entry && stack == &state->fresh)
+	if (entry && is_fresh)
 		entry->copy_queued = false;
-	if (!entry || !job_entry_is_committed(entry) || !is_needed(d, entry) ||
+	if (!entry || !job_entry_is_committed(entry) || !result_copies_are_needed(d, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
-	const struct owner owner = OWNER_OF(d->map, &job);
+	uint32_t end = result_sources_list(&job, sources);
 
-	if (state->audit_us == UINT64_MAX)
-		state->audit_us = d->now_us + AUDIT_PAUSE_US;
-	for (uint32_t i = item.source, count = result_sources_list(&job, sources); i < count; i++) {
-		struct copy_task task = {
-			.copy = {.attempt = sources[i].attempt, .worker = sources[i].worker},
-			.uid = job.uid,
-			.origin = item.origin,
-			.owner_limit = owner_limits_stored_files(d->map, &owner)};
-
-		(void)result_copy_find(d->map, sources[i].attempt, &task.copy);
+	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
+		end = item.source + 1;
+	schedule_audit(d);
+	for (; item.source < end; item.source++) {
+		const struct copy_task task =
+			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
 		const bool is_settled = task.copy.needed &&
 					!(entry->has_moved_results && lacks_copy(task.copy.state));
+		struct copy_item single = item;
 
-		if ((is_settled && stack == &state->fresh) || find_task(state, task.copy.attempt))
+		if ((is_settled && is_fresh) || find_task(state, task.copy.attempt))
 			continue;
 		if (state->task_count == COPY_TASKS_MAX) {
-			push(stack, item.job, i)->origin = item.origin;
+			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
 			return;
 		}
-		state->tasks[state->task_count++] = task;
+		single.kind = COPY_KIND_ONE_SOURCE;
+		add_task(d, &task, single);
 	}
+}
+
+static struct copy_item pop_item(struct result_copies_state *state, const struct copy_stack *stack)
+{
+	if (stack == &state->fresh)
+		return state->fresh.items[--state->fresh.count];
+	if (stack == &state->audit)
+		return state->audit.items[--state->audit.count];
+	return copy_backlog_pop(&state->backlog, stack);
+}
+
+/* For the item on top of `stack`. */
+static void start_tasks(struct director *d, const struct copy_stack *stack)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const bool is_fresh = stack == &state->fresh;
+	const struct copy_item item = pop_item(state, stack);
+
+	if (!state->tasks)
+		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
+	if (item.kind == COPY_KIND_CHECKPOINT)
+		start_checkpoint_task(d, item);
+	else if (item.kind == COPY_KIND_INTERIM)
+		start_interim_task(d, item);
+	else
+		start_source_tasks(d, item, is_fresh);
 }
 
 static void finish_task(struct director *d, const struct copy_task *task,
@@ -473,17 +582,17 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
 					 outcome->state, true};
 
-	if (!entry || !is_needed(d, entry))
+	if (!entry || !keeps_copy(d, entry, copy.attempt))
 		return;
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
 		entry->copy_retry = COPY_RETRY_FAILED;
 	if (outcome->may_improve) {
-		push(&state->delayed, entry->id, 0);
+		push_job(&state->delayed, entry->id, COPY_ORIGIN_REQUEST);
 		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
 	}
 	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
-		push(&state->audit, entry->id, 0)->origin = COPY_ORIGIN_AUDIT;
+		push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
 	/* The worker may have released its archive for the copy that is now given up. */
 	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
 				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
@@ -542,15 +651,21 @@ void result_copies_turn(struct director *d)
 	for (uint32_t i = 0; i < state->delayed.count; i++)
 		if (i == 0 ||
 		    !id_equal(state->delayed.items[i].job, state->delayed.items[i - 1].job))
-			push(&state->audit, state->delayed.items[i].job, 0);
+			copy_stack_push(&state->audit, state->delayed.items[i]);
 	state->delayed.count = 0;
 }
 
 /* New copies come first, but leave half of the tasks to an audit. */
-static bool is_fresh_next(const struct result_copies_state *state)
+static const struct copy_stack *next_stack(const struct result_copies_state *state)
 {
-	return state->fresh.count > 0 &&
-	       (!has_audit_items(state) || count_audit_tasks(state) >= COPY_TASKS_MAX / 2);
+	if (has_audit_items(state) && count_audit_tasks(state) < COPY_TASKS_MAX / 2)
+		return &state->audit;
+	if (state->fresh.count > 0)
+		return &state->fresh;
+	const struct copy_stack *held =
+		copy_backlog_next(&state->backlog, state->tasks, state->task_count);
+
+	return held ? held : &state->audit;
 }
 
 bool result_copies_may_be_staged(const struct director *d, struct id job)
@@ -562,7 +677,7 @@ bool result_copies_may_be_staged(const struct director *d, struct id job)
 static bool can_start_task(const struct director *d)
 {
 	const struct result_copies_state *state = &d->result_copies;
-	const struct copy_stack *stack = is_fresh_next(state) ? &state->fresh : &state->audit;
+	const struct copy_stack *stack = next_stack(state);
 
 	return state->task_count < COPY_TASKS_MAX && stack->count > 0 &&
 	       !result_copies_may_be_staged(d, stack->items[stack->count - 1].job);
@@ -583,6 +698,12 @@ static void keep_source(const struct director *d, struct worker_entry *worker, s
 		worker->uncopied_until_us = worker->source_until_us;
 }
 
+static bool may_be_queued(const struct result_copies_state *state, struct id worker)
+{
+	return state->fresh.count + state->audit.count > 0 ||
+	       copy_backlog_find(&state->backlog, worker);
+}
+
 bool result_copies_may_read(const struct director *d, const struct worker_entry *worker)
 {
 	const struct result_copies_state *state = &d->result_copies;
@@ -590,13 +711,12 @@ bool result_copies_may_read(const struct director *d, const struct worker_entry 
 	for (uint32_t i = 0; i < state->task_count; i++)
 		if (id_equal(state->tasks[i].copy.worker, worker->id))
 			return true;
-	return state->fresh.count + state->audit.count > 0;
+	return may_be_queued(state, worker->id);
 }
 
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker)
 {
-	return d->now_us < worker->source_until_us ||
-	       d->result_copies.fresh.count + d->result_copies.audit.count > 0;
+	return d->now_us < worker->source_until_us || may_be_queued(&d->result_copies, worker->id);
 }
 
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
@@ -604,7 +724,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 	struct result_copies_state *state = &d->result_copies;
 
 	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(d) && may_stage(d); left--)
-		start_tasks(d, is_fresh_next(state) ? &state->fresh : &state->audit);
+		start_tasks(d, next_stack(state));
 	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
 		struct copy_task task = state->tasks[i];
 		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
@@ -613,7 +733,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		task.worker_removed = !worker || !worker->registered;
 		task.is_scheduler_down =
 			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
-		task.pinned_bytes = state->pinned_bytes;
+		task.pinned_bytes = state->pinned_bytes + task.reserved_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&
@@ -645,76 +765,4 @@ uint64_t result_copies_deadline_us(const struct director *d)
 	if (can_start_task(d))
 		return d->now_us;
 	return min_u64(state->audit_us, min_u64(state->sweep_us, state->delayed_us));
-}
-
-/* --- Reporting --- */
-
-struct copy_tally {
-	uint32_t counts[COPY_STATE_COUNT];
-	uint32_t total;
-};
-
-static void tally_job(const struct director *d, const struct job_entry *entry,
-		      struct copy_tally *tally)
-{
-	struct result_source sources[STEPS_MAX];
-	struct result_copy copy;
-	struct job job;
-
-	if (!is_needed(d, entry) || txn_read_job(d, entry, &job) != OK)
-		return;
-	for (uint32_t i = result_sources_list(&job, sources); i-- > 0; tally->total++)
-		tally->counts[result_copy_find(d->map, sources[i].attempt, &copy) && copy.needed
-				      ? copy.state
-				      : COPY_PENDING]++;
-}
-
-static struct copy_tally tally_copies(const struct director *d, const struct job_entry *entry)
-{
-	const struct array_state *array = job_index_as_array(&d->jobs, entry);
-	struct copy_tally tally = {0};
-
-	tally_job(d, entry, &tally);
-	for (uint32_t i = 0; array && i < RESULTS_ELEMENT_LISTS; i++)
-		for (entry = job_list_first(results_element_list(array, i)); entry;
-		     entry = job_list_next(entry))
-			tally_job(d, entry, &tally);
-	if (array) { /* elements that have left the history */
-		tally.counts[COPY_LOST] += array->progress.succeeded;
-		tally.total += array->progress.succeeded;
-	}
-	return tally;
-}
-
-struct replication result_copies_describe(const struct director *d, const struct job_entry *entry)
-{
-	struct replication out = {.state = ""};
-
-	if (!entry->replicate && !entry->has_moved_results && !entry->has_copy &&
-	    !inputs_has_dependents(d, entry))
-		return out;
-	const struct copy_tally tally = tally_copies(d, entry);
-	enum copy_state worst = COPY_STATE_COUNT - 1;
-
-	while (worst > COPY_PENDING && tally.counts[worst] == 0)
-		worst--;
-	if (worst <= COPY_SINGLE && (!entry->ended || tally.counts[COPY_PENDING] > 0))
-		worst = COPY_PENDING;
-	if (entry->ended && tally.total == 0)
-		return out;
-	out.has_pending = tally.counts[COPY_PENDING] > 0;
-	out.has_failed = worst > COPY_SINGLE;
-	out.is_lost = entry->ended && tally.counts[COPY_LOST] == tally.total;
-	out.state = worst == COPY_PENDING      ? "pending"
-		    : worst == COPY_REPLICATED ? "replicated"
-		    : worst == COPY_SINGLE     ? "copied"
-					       : "failed";
-	if (worst == COPY_PENDING && !entry->ended)
-		snprintf(out.reason, sizeof(out.reason), "the job has not ended");
-	else if (worst != COPY_REPLICATED && tally.total > 1)
-		snprintf(out.reason, sizeof(out.reason), "%u of %u: %s", tally.counts[worst],
-			 tally.total, copy_state_reason(worst));
-	else
-		snprintf(out.reason, sizeof(out.reason), "%s", copy_state_reason(worst));
-	return out;
 }

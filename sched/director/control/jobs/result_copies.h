@@ -3,17 +3,17 @@
  *
  * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
  * input. Once a dependent or a drain has asked for a copy, that stays for as long as the results are
- * promised (result_rule.h).
+ * promised (result_rule.h). For a job that has not ended, it stays while it can become part of them.
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #pragma once
 
+#include "sched/director/control/jobs/copy_queue.h"
 #include "sched/director/director.h"
 #include "sched/director/model/job_index.h"
 #include "sched/job/result_copy.h"
 #include "sched/job/result_sources.h"
 
-#define COPY_TASKS_MAX   16u
 #define COPY_TOKEN_SLOTS 256u
 
 enum copy_retry {
@@ -23,21 +23,12 @@ enum copy_retry {
 	COPY_RETRY_POSTPONED, /* a job's only checkpoint has failed for a cause that may pass */
 };
 
-struct copy_stack {
-	struct copy_item {
-		struct id job;
-		uint32_t source;  /* the first to look at; for a checkpoint, ATTEMPT_CHECKPOINT */
-		uint32_t attempt; /* for a checkpoint */
-		enum copy_origin origin;
-	} * items;
-	uint32_t count, capacity;
-};
-
 struct result_copies_state {
 	struct copy_stack fresh;   /* may lack a record */
 	struct copy_stack audit;   /* to confirm or retry */
 	struct copy_stack delayed; /* to try again at `delayed_us` */
-	struct copy_task *tasks;   /* COPY_TASKS_MAX, from the first use */
+	struct copy_backlog backlog;
+	struct copy_task *tasks; /* COPY_TASKS_MAX, from the first use */
 	uint32_t task_count;
 	uint32_t running_count; /* tasks that were still pending when they last ran */
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
@@ -66,6 +57,9 @@ void result_copies_sweep_soon(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of the entry's current attempt, which has ended. */
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
+/* Copy the interim results that the attempt has saved (result_sources.h). Repeat the call until
+ * their record is committed. */
+void result_copies_queue_interim(struct director *d, struct attempt attempt);
 void result_copies_apply(struct director *d, struct bytes record);
 /* Try a failed move again, once until `copy_retry` is reset. Returns true while that is under way. */
 bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt);
@@ -76,6 +70,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 /* Also applies to a node that has stopped serving. */
 uint64_t result_copies_deadline_us(const struct director *d);
 
+bool result_copies_are_needed(const struct director *d, const struct job_entry *entry);
 /* Whether a scheduler has a copy that it must keep. */
 bool result_copies_has_stored(const struct director *d, struct attempt attempt);
 /* Whether the worker may drop this archive of the job because of its copy: now, or probably soon. */
@@ -87,15 +82,6 @@ bool result_copies_will_replace(const struct director *d, const struct job_entry
 void result_copies_locate(const struct director *d, const struct job *job, bool will_confirm,
 			  struct result_source *source);
 
-/* The state of all copies of a job or array. */
-struct replication {
-	const char *state; /* pending, replicated, copied or failed; empty if no copy is needed */
-	char reason[160];
-	bool is_lost;                 /* the workers have none of the archives either */
-	bool has_pending, has_failed; /* at least one archive */
-};
-
-struct replication result_copies_describe(const struct director *d, const struct job_entry *entry);
 /* Whether the worker may have the only copy of a waiting job's input. During a backlog, any may. */
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker);
 /* Whether a result or checkpoint of the worker is being copied. During a backlog, any may be. */

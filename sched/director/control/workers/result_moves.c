@@ -77,6 +77,25 @@ static bool needs_copy(const struct director *d, const struct job_entry *entry)
 	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 
+static bool is_interim(const struct job *job, struct attempt attempt, struct id worker)
+{
+	struct result_source source;
+
+	return result_sources_find_interim(job, &source) &&
+	       attempt_equal(source.attempt, attempt) && id_equal(source.worker, worker);
+}
+
+/* A failure does not keep the worker: the job's next attempt has these files from the checkpoint, and
+ * until the job ends nobody could fetch or delete them. */
+static enum move_state move_interim(struct director *d, struct attempt attempt)
+{
+	if (state_of_copy(d, attempt) != MOVE_PENDING)
+		return MOVE_DONE;
+	if (result_moves_can_commit(d))
+		result_copies_queue_interim(d, attempt);
+	return MOVE_PENDING;
+}
+
 static enum move_state move_results(struct director *d, const struct result_move *move,
 				    const struct worker_entry *worker)
 {
@@ -91,6 +110,8 @@ static enum move_state move_results(struct director *d, const struct result_move
 		return MOVE_PENDING;
 	if (!entry->ended && job_has_shared_workdir(&job))
 		return MOVE_NOT_ENDED;
+	if (is_interim(&job, move->attempt, worker->id))
+		return move_interim(d, move->attempt);
 	if (!is_source(&job, move->attempt, worker->id))
 		return MOVE_DONE;
 	if (!entry->ended)
