@@ -144,7 +144,7 @@ def pick_scenario_parts(tree: SourceTree, change: Change, history: list[set[str]
 
 
 def pick_parts(tree: SourceTree, change: Change, history: list[set[str]]) -> dict[str, str]:
-    picked = dict.fromkeys(["gcc", "links", "runners", "lab-index", "sizes", "lint"], "always")
+    picked = dict.fromkeys(["gcc", "links", "runners", "lab-index", "mutation-patterns", "sizes", "lint"], "always")
 
     def pick(parts: str, paths: Iterable[str]) -> None:
         cause = min(paths, default=None)
