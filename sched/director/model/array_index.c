@@ -33,8 +33,17 @@ static void free_array(struct array_state *array)
 	free(array);
 }
 
+static void history_fini(struct array_history *history)
+{
+	owner_shares_fini(&history->elements);
+	owner_shares_fini(&history->spec_bytes);
+}
+
 void array_index_fini(struct array_index *index)
 {
+	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
+		history_fini(&index->history[outcome]);
+	history_fini(&index->kept);
 	for (uint32_t i = 0; i < index->capacity; i++)
 		free_array(index->slots[i]);
 	free(index->slots);
@@ -227,13 +236,32 @@ static void sync_history(struct array_index *index, struct array_state *array,
 			 enum element_outcome outcome, uint32_t from, uint32_t to)
 {
 	struct array_history *history = history_of(index, array, outcome);
+	const int64_t delta = (int64_t)to - from;
 
-	history->element_count += to - from;
-	history->spec_bytes += ((uint64_t)to - from) * array->spec_size;
-	if (from == 0 && to > 0)
-		TAILQ_INSERT_TAIL(&history->arrays, array, history_link[outcome]);
-	else if (from > 0 && to == 0)
+	if (from > 0 && to == 0) {
+		struct owner_share *share =
+			owner_shares_find(&history->elements, array->owner_hash);
+
+		TAILQ_REMOVE(&share->items, &array->share_items[outcome], link);
 		TAILQ_REMOVE(&history->arrays, array, history_link[outcome]);
+	}
+	history->element_count += to - from;
+	owner_shares_add(&history->elements, array->owner_hash, delta);
+	owner_shares_add(&history->spec_bytes, array->owner_hash,
+			 delta * (int64_t)array->spec_size);
+	if (from == 0 && to > 0) {
+		struct owner_share *share =
+			owner_shares_find(&history->elements, array->owner_hash);
+
+		TAILQ_INSERT_TAIL(&share->items, &array->share_items[outcome], link);
+		TAILQ_INSERT_TAIL(&history->arrays, array, history_link[outcome]);
+	}
+}
+
+struct array_state *array_state_of_share_item(struct share_item *item, enum element_outcome outcome)
+{
+	return (struct array_state *)((char *)(item - outcome) -
+				      offsetof(struct array_state, share_items));
 }
 
 void array_index_list_changed(struct array_index *index, struct array_state *array,
@@ -266,6 +294,7 @@ static void update_retention(struct array_index *index, struct array_state *arra
 	array->spec_size = job_spec_size(spec) - spec->array.runs.len - spec->dependencies.len;
 	if (job_spec_is_gang(spec))
 		array->spec_size += (size_t)job_spec_task_count(spec) * BYTES_PER_TASK;
+	array->owner_hash = array->entry->owner_hash;
 	array->keeps_elements = spec->keep || spec->exec_options.files.download.len > 0;
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		sync_history(index, array, outcome, 0, array->ended[outcome].count);

@@ -2,8 +2,9 @@
  *
  * An element has an ordinary job_entry, but is linked into its array's lists. Records of ended
  * elements are kept while the history has space. Failures have a separate history so that successes
- * never evict them, and so do the successes of arrays with --keep or result files. The array that
- * has been in a history longest is pruned first, and pruned elements are counted in its progress.
+ * never evict them, and so do the successes of arrays with --keep or result files. The owner who
+ * has the most in a history loses elements, first from the array that has been there longest. Pruned
+ * elements are counted in their array's progress.
  *
  * Invariants:
  *  1. Each index is created once. Every index below next_index has or had an entry, and none below
@@ -17,6 +18,7 @@
 
 #include "core/base/id.h"
 #include "core/base/id_map.h"
+#include "sched/auth/owner_shares.h"
 #include "sched/job/job.h"
 
 struct job_entry;
@@ -91,6 +93,8 @@ struct array_state {
 	struct job_list to_retry; /* those that are ready, and have run before */
 	struct job_list active, ended[ELEMENT_OUTCOME_COUNT];
 	TAILQ_ENTRY(array_state) history_link[ELEMENT_OUTCOME_COUNT];
+	struct share_item share_items[ELEMENT_OUTCOME_COUNT];
+	uint32_t owner_hash; /* 0 until its record is loaded */
 	TAILQ_ENTRY(array_state) dirty_link;
 	bool dirty;
 	uint32_t plan_limit; /* while a snapshot is taken, the index of its limit plus 1; else 0 */
@@ -99,7 +103,8 @@ struct array_state {
 struct array_history {
 	TAILQ_HEAD(, array_state) arrays;
 	uint32_t element_count;
-	uint64_t spec_bytes;
+	struct owner_shares elements; /* its items are arrays, in the same order */
+	struct owner_shares spec_bytes;
 };
 
 struct array_index {
@@ -159,7 +164,7 @@ static inline bool array_index_has_dirty(const struct array_index *index)
 	return !TAILQ_EMPTY(&index->dirty);
 }
 
-/* Iteration over the arrays in a history, in the order in which they should be pruned. */
+/* Iteration over the arrays in a history, in the order in which they entered it. */
 static inline struct array_state *array_history_first(const struct array_history *history)
 {
 	return TAILQ_FIRST(&history->arrays);
@@ -170,5 +175,8 @@ static inline struct array_state *array_history_next(const struct array_state *a
 {
 	return TAILQ_NEXT(array, history_link[outcome]);
 }
+
+struct array_state *array_state_of_share_item(struct share_item *item,
+					      enum element_outcome outcome);
 /* Whether an element is stopped, which resuming its array does not change. */
 bool array_state_has_stopped_element(const struct array_state *array);

@@ -49,6 +49,7 @@ void job_index_fini(struct job_index *index)
 	timer_heap_fini(&index->retry_timers);
 	dependency_index_fini(&index->dependencies);
 	dependency_index_fini(&index->inputs);
+	job_history_fini(&index->history);
 	array_index_fini(&index->arrays);
 	run_estimates_fini(&index->estimates);
 	job_index_init(index, index->workers);
@@ -151,8 +152,7 @@ static enum results_fate results_fate_of(const struct job *job)
 	return saved_nothing && !job_is_element(job) ? RESULTS_ABSENT : RESULTS_UNCLAIMED;
 }
 
-static void copy_results(const struct job_index *index, struct job_entry *entry,
-			 const struct job *job)
+static void copy_results(struct job_entry *entry, const struct job *job)
 {
 	const uint64_t moved_us =
 		max_u64(job->results_kept_until_us, job->ended_us) - job->ended_us;
@@ -163,7 +163,6 @@ static void copy_results(const struct job_index *index, struct job_entry *entry,
 	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(job->results.keep_s, moved_s) : 0;
 	if (entry->results_fate == RESULTS_ABSENT)
 		return;
-	entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
 	entry->record_size =
 		(uint32_t)(RECORD_BASE_SIZE + job->spec.command.len + job->spec.steps.len +
 			   job->spec.env.len + job->step_results.len + job->history.len +
@@ -191,15 +190,15 @@ static uint64_t run_start_us(const struct job *job)
 }
 
 /* A job that was cancelled says nothing about how long it would have run. */
-static void record_run(struct job_index *index, const struct job *job)
+static void record_run(struct job_index *index, const struct job_entry *entry,
+		       const struct job *job)
 {
 	if (!job_state_is_ended(job->state) || job->state == JOB_CANCELLED || job->is_step_view ||
 	    job->assigned_us == 0 || job->spec.timeout_ms > 0 || job->spec.preemptible ||
 	    job_size_duration_us(&job->spec, 0) > 0)
 		return;
-	run_estimates_record(&index->estimates,
-			     owner_key_hash(OWNER_OF(index->workers->map, job).key),
-			     run_start_us(job), job_ended_us(job));
+	run_estimates_record(&index->estimates, entry->owner_hash, run_start_us(job),
+			     job_ended_us(job));
 }
 
 static void copy_from_record(struct job_index *index, struct job_entry *entry,
@@ -268,8 +267,10 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->run_start_us = run_start_us(job);
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
-	copy_results(index, entry, job);
-	record_run(index, job);
+	if (entry->ended || job_is_array(job))
+		entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
+	copy_results(entry, job);
+	record_run(index, entry, job);
 	link_to_array(index, entry, job);
 }
 
@@ -279,7 +280,7 @@ static void free_entry(struct job_index *index, struct job_entry *entry)
 	job_links_leave_flow(index, entry);
 	update_queued_count(index, entry, JOB_NONE);
 	set_lacks_checkpoint(index, entry, false);
-	job_history_update(&index->history, &entry->history, JOB_NONE);
+	job_history_update(&index->history, &entry->history, JOB_NONE, 0);
 	TAILQ_INSERT_HEAD(&index->free_entries, entry, link);
 }
 

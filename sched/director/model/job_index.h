@@ -60,7 +60,7 @@ struct job_entry {
 	uint32_t kill_after_ms;
 	uint32_t results_keep_s; /* 0 if its workers did not say */
 	uint32_t record_size;    /* estimated, and only if it has results */
-	uint32_t owner_hash;     /* likewise; see owner_key_hash() */
+	uint32_t owner_hash;     /* of an array or an ended job; see owner_key_hash() */
 	uint64_t pending_token;
 	struct pending_submit *pending_submit;
 	struct worker_entry *worker;

@@ -168,7 +168,8 @@ void job_links_update(struct job_index *index, struct job_entry *entry)
 	if (job_state_is_ended(entry->state))
 		job_links_leave_flow(index, entry);
 	if (!entry->parent && !job_index_parent_array(index, entry)) {
-		job_history_update(&index->history, &entry->history, entry->state);
+		job_history_update(&index->history, &entry->history, entry->state,
+				   entry->owner_hash);
 		count_as_queued(entry, entry->flow && !job_state_is_assigned(entry->state));
 	}
 }

@@ -490,49 +490,98 @@ static struct pending_batch *prune_elements(struct director *d, struct array_sta
 	return batch;
 }
 
-/* How many of the array's elements have to go for the history to be within its limits. */
-static uint32_t excess_elements(const struct director *d, const struct array_history *history,
-				const struct array_state *elements, uint32_t max_count)
+/* Like prune_elements(), for an array that stays. */
+static struct pending_batch *trim_array(struct director *d, struct array_state *elements,
+					enum element_outcome kind, uint64_t count)
 {
-	const uint64_t max_bytes = d->config.state_max / STATE_PER_HISTORY;
-	const uint64_t by_count = history->element_count - MIN(history->element_count, max_count);
-	/* Only arrays of at least average size pay for the bytes. */
-	const bool is_heavy =
-		history->spec_bytes > max_bytes &&
-		(uint64_t)elements->spec_size * history->element_count >= history->spec_bytes;
-	const uint64_t by_size =
-		is_heavy ? (history->spec_bytes - max_bytes) / elements->spec_size + 1 : 0;
-	const uint64_t excess = MAX(by_count, by_size);
-
-	return (uint32_t)MIN(excess, PRUNE_BATCH_MAX);
+	if (count == 0 || result_retention_needs_record(d, job_list_first(&elements->ended[kind])))
+		return NULL;
+	if (kind == ELEMENT_SUCCEEDED &&
+	    dependency_index_has_dependents(&d->jobs.inputs, elements->job))
+		return NULL;
+	return prune_elements(d, elements, kind, (uint32_t)MIN(count, PRUNE_BATCH_MAX), false);
 }
 
+static struct pending_batch *prune_by_age(struct director *d, const struct array_history *history,
+					  enum element_outcome kind, uint64_t keep_us)
+{
+	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
+	struct array_state *elements = array_history_first(history);
+	struct pending_batch *batch = NULL;
+
+	for (uint32_t left = SWEEP_PER_TURN; elements && !batch && left > 0; left--) {
+		if (job_list_first(&elements->ended[kind])->ended_us + keep_us < now_us)
+			batch = trim_array(d, elements, kind, PRUNE_BATCH_MAX);
+		elements = array_history_next(elements, kind);
+	}
+	return batch;
+}
+
+/* If an owner's elements have to stay, nobody else loses any in their place. */
+static struct pending_batch *prune_by_count(struct director *d, const struct array_history *history,
+					    enum element_outcome kind, uint32_t max_count)
+{
+	const struct owner_shares *shares = &history->elements;
+	const struct share_cut cut =
+		owner_shares_cut(shares, owner_shares_excess(shares, max_count));
+
+	for (uint32_t rank = 0; rank < cut.owner_count; rank++) {
+		const uint64_t loss = owner_shares_loss(shares, cut, rank);
+		struct share_item *item = TAILQ_FIRST(&shares->by_amount[rank]->items);
+
+		for (uint32_t left = SWEEP_PER_TURN; loss > 0 && item && left > 0; left--) {
+			struct pending_batch *batch =
+				trim_array(d, array_state_of_share_item(item, kind), kind, loss);
+
+			if (batch)
+				return batch;
+			item = TAILQ_NEXT(item, link);
+		}
+	}
+	return NULL;
+}
+
+/* Of an owner's arrays, only those of at least average size pay for the bytes. */
+static struct pending_batch *prune_by_size(struct director *d, const struct array_history *history,
+					   enum element_outcome kind)
+{
+	const struct owner_shares *shares = &history->spec_bytes;
+	const uint64_t max_bytes = d->config.state_max / STATE_PER_HISTORY;
+	const struct share_cut cut =
+		owner_shares_cut(shares, owner_shares_excess(shares, max_bytes));
+
+	for (uint32_t rank = 0; rank < cut.owner_count; rank++) {
+		const uint64_t loss = owner_shares_loss(shares, cut, rank);
+		const struct owner_share *bytes = shares->by_amount[rank];
+		const struct owner_share *count =
+			owner_shares_find(&history->elements, bytes->owner);
+		struct share_item *item;
+
+		TAILQ_FOREACH (item, &count->items, link) {
+			struct array_state *elements = array_state_of_share_item(item, kind);
+
+			if (elements->spec_size * count->amount < bytes->amount)
+				continue;
+			struct pending_batch *batch =
+				trim_array(d, elements, kind, howmany(loss, elements->spec_size));
+
+			if (batch)
+				return batch;
+		}
+	}
+	return NULL;
+}
+
+/* Size comes before number, because a steady excess in number would otherwise let it grow. */
 static struct pending_batch *sweep_elements(struct director *d, const struct array_history *history,
 					    enum element_outcome kind, struct retention_rule rule)
 {
-	struct pending_batch *batch = NULL;
-	/* The heavy array can be anywhere in the list. */
-	uint32_t left = history->spec_bytes > d->config.state_max / STATE_PER_HISTORY
-				? UINT32_MAX
-				: SWEEP_PER_TURN;
+	struct pending_batch *batch = prune_by_age(d, history, kind, rule.keep_us);
 
-	for (struct array_state *elements = array_history_first(history);
-	     elements && !batch && left > 0;
-	     elements = array_history_next(elements, kind), left--) {
-		const struct job_entry *oldest = job_list_first(&elements->ended[kind]);
-
-		if (result_retention_needs_record(d, oldest))
-			continue;
-		const bool expired =
-			oldest->ended_us + rule.keep_us < clock_step_expiry_us(&d->wall_clock.step);
-		const uint32_t count =
-			expired ? PRUNE_BATCH_MAX
-				: excess_elements(d, history, elements, rule.max_count);
-
-		if (count > 0 && (kind != ELEMENT_SUCCEEDED ||
-				  !dependency_index_has_dependents(&d->jobs.inputs, elements->job)))
-			batch = prune_elements(d, elements, kind, count, false);
-	}
+	if (!batch)
+		batch = prune_by_size(d, history, kind);
+	if (!batch)
+		batch = prune_by_count(d, history, kind, rule.max_count);
 	return batch;
 }
 

@@ -56,21 +56,50 @@ static void evict(struct director *d, struct job_entry *entry)
 	d->retention.history_token = batch->token;
 }
 
-static void sweep_class(struct director *d, enum history_class history_class,
-			struct retention_rule rule, uint32_t budget)
+/* Returns the number of jobs that it has tried to evict. */
+static uint32_t evict_excess(struct director *d, enum history_class history_class,
+			     uint32_t max_count)
 {
+	const uint64_t excess =
+		owner_shares_excess(&d->jobs.history.shares[history_class], max_count);
+	const uint32_t count = (uint32_t)min_u64(excess, SWEEP_PER_TURN);
+	struct history_node *nodes[SWEEP_PER_TURN];
+
+	job_history_list_excess(&d->jobs.history, history_class, count, nodes);
+	for (uint32_t i = 0; i < count; i++)
+		evict(d, entry_of(nodes[i]));
+	return count;
+}
+
+static void sweep_class(struct director *d, enum history_class history_class,
+			struct retention_rule rule)
+{
+	uint32_t budget = SWEEP_PER_TURN - evict_excess(d, history_class, rule.max_count);
 	struct history_node *node = TAILQ_FIRST(&d->jobs.history.nodes[history_class]);
 	const uint64_t now_us = clock_step_expiry_us(&d->wall_clock.step);
 
-	for (uint32_t count = d->jobs.history.counts[history_class];
-	     node && count > 0 && budget > 0; count--, budget--) {
+	for (; node && budget > 0; budget--) {
 		struct job_entry *entry = entry_of(node);
 
 		node = TAILQ_NEXT(node, link);
-		if (count > rule.max_count || entry->ended_us + rule.keep_us < now_us)
+		if (entry->ended_us + rule.keep_us < now_us)
 			evict(d, entry);
 		else if (entry->ended_us <= d->wall_us + CLOCK_STEP_MIN_US)
 			return; /* only a job that ended in the future has older ones behind it */
+	}
+}
+
+/* For the classes whose jobs are all due. Those that still have to stay move to the end. */
+static void retry_evictions(struct director *d, enum history_class history_class, uint32_t budget)
+{
+	struct history_node *node = TAILQ_FIRST(&d->jobs.history.nodes[history_class]);
+	uint64_t left = min_u64(d->jobs.history.counts[history_class], budget);
+
+	for (; node && left > 0; left--) {
+		struct job_entry *entry = entry_of(node);
+
+		node = TAILQ_NEXT(node, link);
+		evict(d, entry);
 	}
 }
 
@@ -112,7 +141,7 @@ static void sweep_promised(struct director *d)
 		state->promised_left = count;
 	const uint32_t budget = (uint32_t)min_u64(state->promised_left, SWEEP_PER_TURN);
 
-	sweep_class(d, HISTORY_PROMISED, (struct retention_rule){0}, budget);
+	retry_evictions(d, HISTORY_PROMISED, budget);
 	state->promised_left -= budget;
 	if (state->promised_left == 0)
 		state->promised_scan_us =
@@ -127,11 +156,11 @@ static void sweep_history(struct director *d)
 		[ELEMENT_FAILED] = failure_rule(d, d->config.elements_max),
 		[ELEMENT_UNSTARTED] = failure_rule(d, d->config.elements_max)};
 
-	sweep_class(d, HISTORY_PURGING, (struct retention_rule){0}, SWEEP_PER_TURN);
-	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max), SWEEP_PER_TURN);
-	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max), SWEEP_PER_TURN);
-	sweep_class(d, HISTORY_KEPT, by_age, SWEEP_PER_TURN);
-	sweep_class(d, HISTORY_AWAITED, (struct retention_rule){0}, AWAITED_PER_TURN);
+	retry_evictions(d, HISTORY_PURGING, SWEEP_PER_TURN);
+	sweep_class(d, HISTORY_ARCHIVED, success_rule(d, d->config.history_max));
+	sweep_class(d, HISTORY_FAILED, failure_rule(d, d->config.history_max));
+	sweep_class(d, HISTORY_KEPT, by_age);
+	retry_evictions(d, HISTORY_AWAITED, AWAITED_PER_TURN);
 	sweep_promised(d);
 	if (!d->retention.history_token)
 		d->retention.history_token = arrays_sweep(d, for_elements, kept_elements_rule(d));
