@@ -173,6 +173,7 @@ static void store_assignment(struct spool_entry *entry, struct assignment *assig
 {
 	enum err err;
 
+	entry->owner = result_checks_hash_owner(assignment->owner);
 	if (assignment->options.secrets.len == 0) {
 		err = buffer_append(&entry->assignment, packed);
 	} else {
@@ -454,7 +455,7 @@ static void read_results_size(struct worker *w, struct spool_entry *entry, struc
 		if (assignment.options.files.download.len == 0)
 			return;
 		entry->results.shared = assignment.run != 0;
-		entry->results.owner = result_checks_hash_owner(assignment.owner);
+		entry->results.owner = entry->owner;
 	}
 	entry->results_token = ++w->last_token;
 	outbox_read(outbox, spool_path(entry->attempt, RESULTS_FILE).s, 0, RESULTS_HEADER_SIZE,

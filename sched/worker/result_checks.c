@@ -104,11 +104,16 @@ static void add_released(struct worker *w)
 {
 	const struct spool *s = &w->spool;
 
-	for (uint32_t i = 0; i < retained_outputs_count(&s->preferred); i++) {
-		const struct retained_output *output = retained_outputs_at(&s->preferred, i);
+	for (uint32_t k = 0; k < s->evictable.owner_count; k++) {
+		const struct retained_outputs *queue =
+			&s->evictable.owners[k].queues[OUTPUT_PREFERRED];
 
-		if (output->results.state == RESULT_RELEASED)
-			add_to_round(&w->result_checks, output->attempt, &output->results);
+		for (uint32_t i = 0; i < retained_outputs_count(queue); i++) {
+			const struct retained_output *output = retained_outputs_at(queue, i);
+
+			if (output->results.state == RESULT_RELEASED)
+				add_to_round(&w->result_checks, output->attempt, &output->results);
+		}
 	}
 	for (uint32_t i = 0; i < s->count; i++)
 		if (s->entries[i]->results.state == RESULT_RELEASED)

@@ -82,12 +82,16 @@ const struct retained_output *retained_outputs_at(const struct retained_outputs 
 	return &outputs->items[outputs->first + index];
 }
 
-void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index)
+struct retained_output retained_outputs_take(struct retained_outputs *outputs,
+					     const struct retained_output *item)
 {
-	const uint64_t bytes = retained_outputs_at(outputs, index)->bytes;
-	struct retained_output *oldest = &outputs->items[outputs->first++];
+	struct retained_output *oldest = &outputs->items[outputs->first];
+	const uint32_t index = (uint32_t)(item - oldest);
+	const struct retained_output taken = *retained_outputs_at(outputs, index);
 
-	must(outputs->bytes >= bytes);
-	outputs->bytes -= bytes;
+	must(outputs->bytes >= taken.bytes);
+	outputs->bytes -= taken.bytes;
+	outputs->first++;
 	memmove(oldest + 1, oldest, index * sizeof(*oldest));
+	return taken;
 }

@@ -31,6 +31,8 @@ struct retained_output {
 	uint64_t size[STREAM_COUNT];
 	uint64_t bytes; /* estimated disk usage */
 	struct stored_result results;
+	uint32_t owner;       /* as in struct spool_entry */
+	uint8_t output_class; /* enum output_class, while it is evictable */
 };
 
 /* Starts as zero. */
@@ -53,4 +55,6 @@ const struct retained_output *retained_outputs_oldest(const struct retained_outp
 /* Index 0 is the oldest. */
 const struct retained_output *retained_outputs_at(const struct retained_outputs *outputs,
 						  uint32_t index);
-void retained_outputs_remove(struct retained_outputs *outputs, uint32_t index);
+/* Remove one of its items. */
+struct retained_output retained_outputs_take(struct retained_outputs *outputs,
+					     const struct retained_output *item);

@@ -1,5 +1,5 @@
-/* Output retention: evicts the output of finished attempts, oldest first, when it exceeds the age
- * or size limit or the disk runs low. Promised results are not evicted. */
+/* Output retention: evicts the output of finished attempts when it exceeds the age or size limit,
+ * or the disk runs low. Promised results are not evicted. */
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/worker/internal.h"
@@ -65,23 +65,32 @@ static bool free_space(struct worker *w, uint64_t wanted, const char *disk_state
 	return count > 0;
 }
 
-/* Delete the output of acknowledged attempts whose status file does not fit on the disk. Their
- * entries stay in the table. */
+static bool blocks_its_status(const struct spool_entry *entry)
+{
+	return entry->state == SPOOL_ACKED && entry->write_token == 0 &&
+	       entry->status_due_us != UINT64_MAX && !stored_result_is_promised(&entry->results);
+}
+
+/* Of the acknowledged attempts whose status file does not fit on the disk, delete the output of the
+ * largest. Its entry stays in the table. */
 static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 {
+	struct spool_entry *largest = NULL;
+
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
-		if (entry->state != SPOOL_ACKED || entry->write_token != 0 ||
-		    entry->status_due_us == UINT64_MAX || entry->disk_bytes == 0 ||
-		    stored_result_is_promised(&entry->results))
-			continue;
-		outbox_remove_lazy(outbox, spool_path(entry->attempt, "").s);
-		entry->disk_bytes = 0;
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "disk is full: removed the output of a job that filled it job=%s",
-			   id_text(entry->attempt.job).s);
+		if (blocks_its_status(entry) &&
+		    entry->disk_bytes > (largest ? largest->disk_bytes : 0))
+			largest = entry;
 	}
+	if (!largest)
+		return;
+	outbox_remove_lazy(outbox, spool_path(largest->attempt, "").s);
+	largest->disk_bytes = 0;
+	outbox_log(outbox, LOG_LEVEL_WARN,
+		   "disk is full: removed the output of a job that filled it job=%s",
+		   id_text(largest->attempt.job).s);
 }
 
 void output_retention_handle_disk_full(struct worker *w, struct outbox *outbox)

@@ -110,8 +110,7 @@ void spool_fini(struct spool *s)
 	for (uint32_t i = 0; i < s->count; i++)
 		free_entry(s->entries[i]);
 	free(s->entries);
-	retained_outputs_fini(&s->retained);
-	retained_outputs_fini(&s->preferred);
+	evictable_outputs_fini(&s->evictable);
 	retained_outputs_fini(&s->promised);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
@@ -253,14 +252,19 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 	const bool has_results =
 		entry->results.state != RESULT_NONE ||
 		entry->disk_bytes > entry->out_size + entry->err_size + SPOOL_DIRECTORY_OVERHEAD;
-	struct retained_outputs *queue = failed || has_results ? &s->preferred : &s->retained;
+	const struct retained_output output = {.attempt = entry->attempt,
+					       .ended_wall_us = entry->ended_wall_us,
+					       .size = {entry->out_size, entry->err_size},
+					       .bytes = entry->disk_bytes,
+					       .results = entry->results,
+					       .owner = entry->owner};
 
-	retained_outputs_add(stored_result_is_promised(&entry->results) ? &s->promised : queue,
-			     &(struct retained_output){.attempt = entry->attempt,
-						       .ended_wall_us = entry->ended_wall_us,
-						       .size = {entry->out_size, entry->err_size},
-						       .bytes = entry->disk_bytes,
-						       .results = entry->results});
+	if (stored_result_is_promised(&entry->results))
+		retained_outputs_add(&s->promised, &output);
+	else
+		evictable_outputs_add(&s->evictable,
+				      failed || has_results ? OUTPUT_PREFERRED : OUTPUT_PLAIN,
+				      &output);
 	spool_remove(s, entry);
 }
 
@@ -270,7 +274,7 @@ static bool has_no_output(const struct spool_entry *entry)
 	       entry->disk_bytes <= SPOOL_DIRECTORY_OVERHEAD; /* no result files either */
 }
 
-/* Move entries beyond SPOOL_FINISHED_MAX to `retained`. Without `include_empty`, stop at one that
+/* Move entries beyond SPOOL_FINISHED_MAX out of the table. Without `include_empty`, stop at one that
  * has no output, so that the caller can delete it instead. */
 static void trim_finished(struct spool *s, bool include_empty)
 {
@@ -288,45 +292,70 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
-	return bytes + s->retained.bytes + s->preferred.bytes + s->promised.bytes;
+	return bytes + s->evictable.bytes + s->promised.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
 {
-	const struct retained_output *found = retained_outputs_find(&s->retained, attempt);
+	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
 
-	if (found == NULL)
-		found = retained_outputs_find(&s->preferred, attempt);
 	return found ? found : retained_outputs_find(&s->promised, attempt);
 }
 
-static uint32_t retained_count(const struct spool *s)
+static const struct retained_output *next_by_age(struct spool *s, uint64_t cutoff_wall_us)
 {
-	return retained_outputs_count(&s->retained) + retained_outputs_count(&s->preferred);
+	while (s->evictable.count == 0 && s->idle_count > 0 &&
+	       oldest_idle(s)->ended_wall_us < cutoff_wall_us)
+		retain_output_only(s, oldest_idle(s));
+	const struct retained_output *oldest = evictable_outputs_oldest(&s->evictable);
+
+	return oldest && oldest->ended_wall_us < cutoff_wall_us ? oldest : NULL;
 }
 
-/* The queue whose oldest output has to go, or NULL. Plain successes go first, but keep a tenth of
- * each limit, so that a client can still read the latest. */
-static struct retained_outputs *queue_to_evict(struct spool *s, uint64_t cutoff_wall_us,
-					       bool over_size)
+/* An owner's latest attempts stay in the table until nothing else of theirs is left, because clients
+ * may still be reading their output. */
+static const struct retained_output *next_of_owner(struct spool *s,
+						   const struct owner_output *owner)
 {
-	const struct retained_output *plain = retained_outputs_oldest(&s->retained);
-	const struct retained_output *preferred = retained_outputs_oldest(&s->preferred);
+	for (uint32_t i = 0; i < s->idle_count && !owner_output_next(owner, OUTPUT_BY_BYTES);) {
+		if (s->entries[i]->owner == owner->owner)
+			retain_output_only(s, s->entries[i]);
+		else
+			i++;
+	}
+	return owner_output_next(owner, OUTPUT_BY_BYTES);
+}
 
-	if (plain && plain->ended_wall_us < cutoff_wall_us)
-		return &s->retained;
-	if (preferred && preferred->ended_wall_us < cutoff_wall_us)
-		return &s->preferred;
-	if (retained_count(s) <= (over_size ? 0 : RETAINED_OUTPUTS_MAX))
-		return NULL;
-	if (!plain || !preferred)
-		return plain ? &s->retained : &s->preferred;
-	const bool over_share =
-		over_size ? s->retained.bytes > s->preferred.bytes / 9
-			  : retained_outputs_count(&s->retained) > RETAINED_OUTPUTS_MAX / 10;
+static const struct retained_output *next_by_size(struct spool *s, uint64_t bytes_max)
+{
+	evictable_outputs_weigh(&s->evictable, OUTPUT_BY_BYTES);
+	for (uint32_t i = 0; i < s->count; i++) {
+		const struct spool_entry *entry = s->entries[i];
 
-	return over_share || plain->ended_wall_us <= preferred->ended_wall_us ? &s->retained
-									      : &s->preferred;
+		if (is_finished(entry) && !stored_result_is_promised(&entry->results))
+			evictable_outputs_of(&s->evictable, entry->owner)->weight +=
+				entry->disk_bytes;
+	}
+	for (uint64_t bytes = spool_retained_bytes(s); bytes > bytes_max;) {
+		struct owner_output *owner = evictable_outputs_heaviest(&s->evictable);
+
+		if (!owner)
+			break;
+		const struct retained_output *next = next_of_owner(s, owner);
+
+		if (next)
+			return next;
+		/* Their output can go once its entry is idle. Nobody pays for it meanwhile. */
+		bytes -= owner->weight;
+		owner->weight = 0;
+	}
+	return NULL;
+}
+
+static const struct retained_output *next_by_count(struct spool *s)
+{
+	evictable_outputs_weigh(&s->evictable, OUTPUT_BY_COUNT);
+	return owner_output_next(evictable_outputs_heaviest(&s->evictable), OUTPUT_BY_COUNT);
 }
 
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
@@ -345,19 +374,15 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 		return true;
 	}
 	trim_finished(s, false);
-	entry = oldest_idle(s);
+	const struct retained_output *next = next_by_age(s, cutoff_wall_us);
 
-	while (retained_count(s) == 0 && entry != NULL &&
-	       (over_limit || entry->ended_wall_us < cutoff_wall_us)) {
-		retain_output_only(s, entry);
-		entry = oldest_idle(s);
-	}
-	struct retained_outputs *queue = queue_to_evict(s, cutoff_wall_us, over_limit);
-
-	if (queue == NULL)
+	if (!next && over_limit)
+		next = next_by_size(s, bytes_max);
+	if (!next && s->evictable.count > RETAINED_OUTPUTS_MAX)
+		next = next_by_count(s);
+	if (!next)
 		return false;
-	*out = retained_outputs_oldest(queue)->attempt;
-	retained_outputs_remove(queue, 0);
+	*out = evictable_outputs_take(&s->evictable, next).attempt;
 	return true;
 }
 
@@ -367,23 +392,17 @@ bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct atte
 
 	if (oldest == NULL || oldest->ended_wall_us >= cutoff_wall_us)
 		return false;
-	*out = oldest->attempt;
-	retained_outputs_remove(&s->promised, 0);
+	*out = retained_outputs_take(&s->promised, oldest).attempt;
 	return true;
 }
 
 uint64_t spool_oldest_end_us(const struct spool *s)
 {
 	const struct spool_entry *idle = oldest_idle(s);
-	const struct retained_output *plain = retained_outputs_oldest(&s->retained);
-	const struct retained_output *preferred = retained_outputs_oldest(&s->preferred);
-	uint64_t oldest_us = idle ? idle->ended_wall_us : UINT64_MAX;
+	const struct retained_output *output = evictable_outputs_oldest(&s->evictable);
 
-	if (plain)
-		oldest_us = min_u64(oldest_us, plain->ended_wall_us);
-	if (preferred)
-		oldest_us = min_u64(oldest_us, preferred->ended_wall_us);
-	return oldest_us;
+	return min_u64(idle ? idle->ended_wall_us : UINT64_MAX,
+		       output ? output->ended_wall_us : UINT64_MAX);
 }
 
 /* --- Paths --- */
@@ -441,6 +460,7 @@ enum err spool_assignment_decode(struct bytes file, const uint8_t machine_boot[1
 		return ERR_CORRUPT;
 	entry->epoch = assignment.fence.epoch;
 	entry->accepted_us = record.accepted_us;
+	entry->owner = result_checks_hash_owner(assignment.owner);
 	entry->noop = assignment.noop;
 	entry->owns_workdir = assignment.directory[0] == '\0' && assignment.run == 0;
 	*same_boot = bytes_equal(record.machine_boot, bytes_of(machine_boot, 16));
@@ -470,7 +490,8 @@ CODEC_TABLE(status_file, status_file,
 	    FIELDS_OPTIONAL(FIELD_U64(entry.usage.cpu_us), FIELD_U64(entry.usage.peak_memory)),
 	    FIELDS_OPTIONAL(FIELD_U64(entry.results.end),
 			    FIELD_BOOL(entry.results.shared),
-			    FIELD_U32(entry.results.owner)));
+			    FIELD_U32(entry.results.owner)),
+	    FIELDS_IF_SET(FIELD_U32(entry.owner)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {

@@ -33,8 +33,8 @@
 #include "sched/proto/part_order.h"
 #include "sched/proto/spool_path.h"
 #include "sched/proto/worker_protocol.h"
+#include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
-#include "sched/worker/retained_output.h"
 
 #define SPOOL_EPOCH_FILE    "spool/epoch"
 #define SPOOL_RELEASED_FILE "released"
@@ -109,6 +109,7 @@ struct spool_entry {
 	uint64_t accepted_us;     /* CLOCK_BOOTTIME */
 	struct buffer assignment; /* encoded, without secrets; freed at the end */
 	struct buffer secrets;    /* in memory only; freed at the start */
+	uint32_t owner;           /* a hash of the name; 0 if it is unknown */
 	bool restart_on_lost;     /* LOST: refuse a resent assignment, to get a new attempt */
 	bool noop;                /* needs no process */
 	bool ignores_full_disk;   /* it is a later step of a job, or an admin's exec */
@@ -193,9 +194,9 @@ struct spool {
 	uint32_t count;
 	uint32_t capacity;
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
-	/* Older attempts that have left the table. `preferred` has those that failed or have result
-	 * files, unless those are still `promised`. */
-	struct retained_outputs retained, preferred, promised;
+	/* Older attempts that have left the table. */
+	struct evictable_outputs evictable;
+	struct retained_outputs promised;
 	bool results_changed;          /* one has changed its state; cleared by result_checks.c */
 	bool director_expires_results; /* as the last one that the worker attached to did */
 	struct fence highest_fence;    /* the value on disk */
@@ -229,10 +230,10 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
 /* Forget the next attempt that is due for eviction and return it in `out`; the caller deletes its
  * files. False if there is none.
  *
- * Finished entries beyond SPOOL_FINISHED_MAX move to `retained`, or are evicted if they have no
- * output. The oldest output is evicted if it ended before `cutoff_wall_us`, if the total exceeds
- * `bytes_max` (0: unlimited), or if there are too many records. Promised results count
- * towards the total, but are not evicted. */
+ * Finished entries beyond SPOOL_FINISHED_MAX leave the table, or are evicted if they have no output.
+ * Output is evicted if it ended before `cutoff_wall_us`. If the total exceeds `bytes_max`
+ * (0: unlimited), or there are too many records, the owner who has the most loses some. Promised
+ * results count towards the total, but not for their owner, and are not evicted. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
 		      struct attempt *out);
 /* The same for promised results, by age alone. Call it after spool_evict_next(). */

@@ -38,19 +38,16 @@ static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
 /* Remove the attempt from whichever queue has it. */
 static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
 {
-	struct retained_outputs *const queues[] = {&s->promised, &s->preferred, &s->retained};
+	const struct retained_output *found = retained_outputs_find(&s->promised, attempt);
 
-	for (size_t i = 0; i < sizeof(queues) / sizeof(*queues); i++) {
-		const struct retained_output *found = retained_outputs_find(queues[i], attempt);
-
-		if (!found)
-			continue;
-		*out = *found;
-		retained_outputs_remove(queues[i],
-					(uint32_t)(found - retained_outputs_at(queues[i], 0)));
+	if (found) {
+		*out = retained_outputs_take(&s->promised, found);
 		return true;
 	}
-	return false;
+	found = evictable_outputs_find(&s->evictable, attempt);
+	if (found)
+		*out = evictable_outputs_take(&s->evictable, found);
+	return found != NULL;
 }
 
 enum result_state promised_state(struct spool *s, struct attempt attempt)
@@ -87,8 +84,10 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 	if (next == RESULT_NONE)
 		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
 									   output.size[STREAM_ERR]);
-	retained_outputs_add(
-		stored_result_is_promised(&output.results) ? &s->promised : &s->preferred, &output);
+	if (stored_result_is_promised(&output.results))
+		retained_outputs_add(&s->promised, &output);
+	else
+		evictable_outputs_add(&s->evictable, OUTPUT_PREFERRED, &output);
 }
 
 void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox)
@@ -139,23 +138,30 @@ static void move_behind(struct spool_entry *entry, struct attempt other, uint64_
 	entry->started_wall_us = entry->ended_wall_us - duration_us;
 }
 
+static void move_behind_queue(struct spool_entry *entry, const struct retained_outputs *queue,
+			      uint64_t wall_us)
+{
+	for (uint32_t i = retained_outputs_count(queue); i-- > 0;) {
+		const struct retained_output *other = retained_outputs_at(queue, i);
+
+		if (other->ended_wall_us <= wall_us)
+			break; /* they are sorted by it */
+		move_behind(entry, other->attempt, other->ended_wall_us);
+	}
+}
+
 void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint64_t wall_us)
 {
-	const struct retained_outputs *const lists[] = {&s->retained, &s->preferred, &s->promised};
+	const struct retained_outputs *queue;
 
 	if (entry->ended_wall_us > wall_us)
 		return; /* it ended before the clock was set back */
 	for (uint32_t i = 0; i < s->count; i++)
 		if (s->entries[i]->ended_wall_us > wall_us)
 			move_behind(entry, s->entries[i]->attempt, s->entries[i]->ended_wall_us);
-	for (size_t k = 0; k < sizeof(lists) / sizeof(*lists); k++)
-		for (uint32_t i = retained_outputs_count(lists[k]); i-- > 0;) {
-			const struct retained_output *other = retained_outputs_at(lists[k], i);
-
-			if (other->ended_wall_us <= wall_us)
-				break; /* they are sorted by it */
-			move_behind(entry, other->attempt, other->ended_wall_us);
-		}
+	for (uint32_t i = 0; (queue = evictable_outputs_queue(&s->evictable, i)); i++)
+		move_behind_queue(entry, queue, wall_us);
+	move_behind_queue(entry, &s->promised, wall_us);
 }
 
 enum counted { COUNT_ALL, COUNT_WITHOUT_INPUTS };

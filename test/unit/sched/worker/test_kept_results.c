@@ -20,11 +20,11 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 
 	(void)state;
 	spool_init(&s);
-	retained_outputs_add(
-		&s.preferred,
+	evictable_outputs_add(
+		&s.evictable, OUTPUT_PREFERRED,
 		&(struct retained_output){.attempt = kept, .ended_wall_us = 10, .bytes = END});
-	retained_outputs_add(
-		&s.preferred,
+	evictable_outputs_add(
+		&s.evictable, OUTPUT_PREFERRED,
 		&(struct retained_output){.attempt = other, .ended_wall_us = 20, .bytes = END});
 	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
 
@@ -54,9 +54,9 @@ static uint64_t end_time_at(uint64_t wall_us)
 	struct spool s;
 
 	spool_init(&s);
-	retained_outputs_add(&s.retained,
-			     &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
-						       .ended_wall_us = 900});
+	evictable_outputs_add(&s.evictable, OUTPUT_PLAIN,
+			      &(struct retained_output){.attempt = {.job = {{1}}, .number = 1},
+							.ended_wall_us = 900});
 	promised_keep_order(&s, &entry, wall_us);
 	spool_fini(&s);
 	assert_int_equal(entry.ended_wall_us - entry.started_wall_us, 10);

@@ -298,12 +298,12 @@ static void beyond_a_number_only_the_output_of_the_oldest_remains(void **state)
 	for (uint32_t i = 1; i <= SPOOL_FINISHED_MAX; i++)
 		ended(&s, i, i, 1);
 	assert_false(spool_evict_next(&s, 0, 0, &gone));
-	assert_int_equal(retained_outputs_count(&s.retained), 0);
+	assert_int_equal(s.evictable.count, 0);
 	ended(&s, SPOOL_FINISHED_MAX + 1, SPOOL_FINISHED_MAX + 1, 1)->state = SPOOL_LOST;
 	assert_false(spool_evict_next(&s, 0, 0, &gone));
 	assert_int_equal(s.count, SPOOL_FINISHED_MAX + 1);
 	assert_null(spool_find(&s, second));
-	assert_int_equal(retained_outputs_find(&s.retained, second)->size[STREAM_OUT], 1);
+	assert_int_equal(evictable_outputs_find(&s.evictable, second)->size[STREAM_OUT], 1);
 	spool_fini(&s);
 }
 
@@ -319,7 +319,7 @@ static void of_who_wrote_nothing_nothing_remains(void **state)
 	assert_true(spool_evict_next(&s, 0, 0, &gone));
 	assert_int_equal(gone.step, 0);
 	assert_false(spool_evict_next(&s, 0, 0, &gone));
-	assert_int_equal(retained_outputs_count(&s.retained), 0);
+	assert_int_equal(s.evictable.count, 0);
 	spool_fini(&s);
 }
 

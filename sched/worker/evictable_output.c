@@ -1,0 +1,145 @@
+/* Each owner's queues of output, and the order of eviction among them. */
+#include "sched/worker/evictable_output.h"
+
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+
+static void owner_output_fini(struct owner_output *owner)
+{
+	for (int i = 0; i < OUTPUT_CLASS_COUNT; i++)
+		retained_outputs_fini(&owner->queues[i]);
+}
+
+void evictable_outputs_fini(struct evictable_outputs *outputs)
+{
+	for (uint32_t i = 0; i < outputs->owner_count; i++)
+		owner_output_fini(&outputs->owners[i]);
+	free(outputs->owners);
+	*outputs = (struct evictable_outputs){0};
+}
+
+struct owner_output *evictable_outputs_of(struct evictable_outputs *outputs, uint32_t owner)
+{
+	uint32_t i;
+
+	LOWER_BOUND(i, 0, outputs->owner_count, outputs->owners[i].owner < owner);
+	if (i == outputs->owner_count || outputs->owners[i].owner != owner) {
+		GROW(outputs->owners, outputs->owner_capacity, outputs->owner_count + 1, 4);
+		INSERT_AT(outputs->owners, outputs->owner_count, i,
+			  (struct owner_output){.owner = owner});
+	}
+	return &outputs->owners[i];
+}
+
+static uint64_t measure_queue(const struct retained_outputs *queue, enum output_measure measure)
+{
+	return measure == OUTPUT_BY_BYTES ? queue->bytes : retained_outputs_count(queue);
+}
+
+static uint64_t measure_owner(const struct owner_output *owner, enum output_measure measure)
+{
+	return measure_queue(&owner->queues[OUTPUT_PLAIN], measure) +
+	       measure_queue(&owner->queues[OUTPUT_PREFERRED], measure);
+}
+
+static void forget_if_empty(struct evictable_outputs *outputs, struct owner_output *owner)
+{
+	const uint32_t index = (uint32_t)(owner - outputs->owners);
+
+	if (measure_owner(owner, OUTPUT_BY_COUNT) > 0)
+		return;
+	owner_output_fini(owner);
+	REMOVE_AT(outputs->owners, outputs->owner_count, index);
+}
+
+void evictable_outputs_add(struct evictable_outputs *outputs, enum output_class output_class,
+			   const struct retained_output *output)
+{
+	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
+	struct retained_output copy = *output;
+
+	copy.output_class = (uint8_t)output_class;
+	retained_outputs_add(&owner->queues[output_class], &copy);
+	outputs->count++;
+	outputs->bytes += copy.bytes;
+}
+
+struct retained_output evictable_outputs_take(struct evictable_outputs *outputs,
+					      const struct retained_output *output)
+{
+	struct owner_output *owner = evictable_outputs_of(outputs, output->owner);
+	const struct retained_output taken =
+		retained_outputs_take(&owner->queues[output->output_class], output);
+
+	outputs->count--;
+	outputs->bytes -= taken.bytes;
+	forget_if_empty(outputs, owner);
+	return taken;
+}
+
+const struct retained_outputs *evictable_outputs_queue(const struct evictable_outputs *outputs,
+						       uint32_t index)
+{
+	if (index / OUTPUT_CLASS_COUNT >= outputs->owner_count)
+		return NULL;
+	return &outputs->owners[index / OUTPUT_CLASS_COUNT].queues[index % OUTPUT_CLASS_COUNT];
+}
+
+const struct retained_output *evictable_outputs_find(const struct evictable_outputs *outputs,
+						     struct attempt attempt)
+{
+	const struct retained_output *found = NULL;
+	const struct retained_outputs *queue;
+
+	for (uint32_t i = 0; !found && (queue = evictable_outputs_queue(outputs, i)); i++)
+		found = retained_outputs_find(queue, attempt);
+	return found;
+}
+
+/* Either may be NULL. */
+static const struct retained_output *older_of(const struct retained_output *a,
+					      const struct retained_output *b)
+{
+	return !a || (b && b->ended_wall_us < a->ended_wall_us) ? b : a;
+}
+
+const struct retained_output *evictable_outputs_oldest(const struct evictable_outputs *outputs)
+{
+	const struct retained_output *oldest = NULL;
+	const struct retained_outputs *queue;
+
+	for (uint32_t i = 0; (queue = evictable_outputs_queue(outputs, i)); i++)
+		oldest = older_of(oldest, retained_outputs_oldest(queue));
+	return oldest;
+}
+
+void evictable_outputs_weigh(struct evictable_outputs *outputs, enum output_measure measure)
+{
+	for (uint32_t i = outputs->owner_count; i-- > 0;) {
+		outputs->owners[i].weight = measure_owner(&outputs->owners[i], measure);
+		forget_if_empty(outputs, &outputs->owners[i]);
+	}
+}
+
+struct owner_output *evictable_outputs_heaviest(const struct evictable_outputs *outputs)
+{
+	struct owner_output *heaviest = NULL;
+
+	for (uint32_t i = 0; i < outputs->owner_count; i++)
+		if (outputs->owners[i].weight > (heaviest ? heaviest->weight : 0))
+			heaviest = &outputs->owners[i];
+	return heaviest;
+}
+
+/* Plain successes go first, but keep a tenth, so that a client can still read the latest. */
+const struct retained_output *owner_output_next(const struct owner_output *owner,
+						enum output_measure measure)
+{
+	const struct retained_outputs *plain = &owner->queues[OUTPUT_PLAIN];
+
+	if (measure_queue(plain, measure) > measure_owner(owner, measure) / 10)
+		return retained_outputs_oldest(plain);
+	return older_of(retained_outputs_oldest(plain),
+			retained_outputs_oldest(&owner->queues[OUTPUT_PREFERRED]));
+}
