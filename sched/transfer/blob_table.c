@@ -46,13 +46,37 @@ struct blob *blob_table_find(const struct blob_table *table, const struct blob_i
 		       : NULL;
 }
 
+void blob_table_note_owner(struct blob_table *table, uint32_t uid)
+{
+	if (table->owners_seen == 0) {
+		table->first_owner = uid;
+		table->owners_seen = 1;
+	} else if (uid != table->first_owner) {
+		table->owners_seen = 2;
+	}
+}
+
+static void charge(struct blob_table *table, uint32_t uid, uint64_t bytes)
+{
+	table->bytes += bytes;
+	owner_shares_add(&table->owner_bytes, uid, (int64_t)bytes);
+}
+
+void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes)
+{
+	table->bytes -= bytes;
+	owner_shares_add(&table->owner_bytes, uid, -(int64_t)bytes);
+}
+
 void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t now_us)
 {
 	if (id_map_add(&table->by_key, key_of(id), table->count) != OK)
 		return;
 	GROW(table->blobs, table->capacity, table->count + 1, 16);
 	table->blobs[table->count++] = (struct blob){.id = *id, .used_us = now_us};
-	table->bytes += id->size;
+	charge(table, id->uid, id->size);
+	owner_shares_add(&table->owner_counts, id->uid, 1);
+	blob_table_note_owner(table, id->uid);
 }
 
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox)
@@ -65,7 +89,8 @@ void blob_table_remove(struct blob_table *table, const struct blob_id *id, struc
 		outbox_remove_lazy(outbox, blob_id_path(id).s);
 	else
 		outbox_remove(outbox, blob_id_path(id).s, 0);
-	table->bytes -= id->size;
+	blob_table_release(table, id->uid, id->size);
+	owner_shares_add(&table->owner_counts, id->uid, -1);
 	if (slot == --table->count)
 		return;
 	table->blobs[slot] = table->blobs[table->count];
@@ -100,6 +125,8 @@ void blob_table_fini(struct blob_table *table)
 {
 	id_map_fini(&table->by_key);
 	buffer_fini(&table->leftovers);
+	owner_shares_fini(&table->owner_bytes);
+	owner_shares_fini(&table->owner_counts);
 	free(table->blobs);
 }
 
@@ -124,13 +151,13 @@ static bool fits(const struct blob_table *table, uint64_t limit, uint64_t bytes,
 	return table->bytes + bytes <= limit && table->count + count <= BLOBS_MAX;
 }
 
-/* Does nothing unless `bytes` more would exceed the limit. Running attempts have their files open,
- * so their input can make room for new input. */
-static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
+/* Does nothing unless `bytes` and `blobs` more would exceed the limits. Running attempts have their
+ * files open, so their input can make room for new input. */
+static void evict(struct blob_table *table, uint64_t bytes, uint32_t blobs, struct outbox *outbox)
 {
 	const uint64_t limit = min_u64(table->quota, table->disk_limit / 2);
 
-	if (fits(table, limit, bytes, 1))
+	if (fits(table, limit, bytes, blobs))
 		return;
 	struct blob *victims = grow_resize(NULL, table->count + 1, sizeof(*victims));
 	uint32_t count = 0;
@@ -142,7 +169,7 @@ static void evict(struct blob_table *table, uint64_t bytes, struct outbox *outbo
 	qsort(victims, count, sizeof(*victims), compare_value);
 	for (uint32_t i = 0; i < count && i < REMOVALS_MAX; i++) {
 		if (fits(table, limit, bytes + limit / EVICT_AHEAD_DIVISOR,
-			 BLOBS_MAX / EVICT_AHEAD_DIVISOR))
+			 blobs + BLOBS_MAX / EVICT_AHEAD_DIVISOR))
 			break;
 		blob_table_remove(table, &victims[i].id, outbox);
 	}
@@ -163,16 +190,36 @@ bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes)
 
 void blob_table_trim(struct blob_table *table, struct outbox *outbox)
 {
-	evict(table, 0, outbox);
+	evict(table, 0, 1, outbox);
 }
 
-bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox)
+bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
+			struct outbox *outbox)
 {
-	evict(table, bytes, outbox);
+	blob_table_note_owner(table, uid);
+	evict(table, bytes, 1, outbox);
 	if (!fits(table, table->quota, bytes, 1))
 		return false;
-	table->bytes += bytes;
+	charge(table, uid, bytes);
 	return true;
+}
+
+/* What has to stay free beside the owner's amount. */
+static uint64_t spare_room(const struct owner_shares *shares, uint32_t uid)
+{
+	return owner_shares_amount(shares, uid) * (100 - OWNER_SHARE_PERCENT) / OWNER_SHARE_PERCENT;
+}
+
+bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, struct outbox *outbox)
+{
+	const struct owner_shares *bytes = &table->owner_bytes, *counts = &table->owner_counts;
+
+	if (table->owners_seen < 2)
+		return true;
+	evict(table, spare_room(bytes, uid), (uint32_t)spare_room(counts, uid) + 1, outbox);
+	/* The owner's own blobs may have gone. */
+	return fits(table, table->quota, spare_room(bytes, uid),
+		    (uint32_t)spare_room(counts, uid) + 1);
 }
 
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox)

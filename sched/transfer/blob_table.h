@@ -6,6 +6,7 @@
 #include "core/machine/outbox.h"
 #include "sched/api/file_references.h"
 #include "sched/api/files.h"
+#include "sched/auth/owner_shares.h"
 
 struct blob {
 	struct blob_id id;
@@ -43,6 +44,9 @@ struct blob_table {
 	uint64_t protect_since_us; /* blobs used at or after this time are not evicted */
 	bool is_cache;             /* nothing is synced; never on a scheduler */
 	struct buffer leftovers;   /* NUL-terminated names of unfinished files from before */
+	struct owner_shares owner_bytes, owner_counts; /* `bytes` and `count`, by uid */
+	uint32_t owners_seen;                          /* 0, 1, or 2 for several; it never falls */
+	uint32_t first_owner;
 };
 
 #define PARTIAL_PREFIX "partial-"
@@ -58,8 +62,15 @@ void blob_table_add(struct blob_table *table, const struct blob_id *id, uint64_t
 void blob_table_remove(struct blob_table *table, const struct blob_id *id, struct outbox *outbox);
 /* Whether `bytes` more fit on the disk, once all that may be evicted is gone. */
 bool blob_table_fits_disk(const struct blob_table *table, uint64_t bytes);
-/* Count `bytes` against the quota, evicting if necessary. The caller subtracts them again. */
-bool blob_table_reserve(struct blob_table *table, uint64_t bytes, struct outbox *outbox);
+/* Record that the owner uses the store, or has tried to. */
+void blob_table_note_owner(struct blob_table *table, uint32_t uid);
+/* Count `bytes` against the quota, evicting if necessary. The caller releases them again. */
+bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
+			struct outbox *outbox);
+void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes);
+/* Whether the owner has at most OWNER_SHARE_PERCENT of the room that the others leave, after
+ * evicting if necessary. Always true until a second owner is seen. */
+bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, struct outbox *outbox);
 /* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs.
  * The input of running attempts stays, because the next element of their array would fetch it again. */
 void blob_table_trim(struct blob_table *table, struct outbox *outbox);

@@ -55,7 +55,7 @@ void blob_writer_close(struct blob_writer *w, struct outbox *outbox)
 		return;
 	if (outbox && w->id.size > 0 && w->phase != WRITER_RENAMED)
 		outbox_remove_lazy(outbox, partial_path(w).s);
-	w->table->bytes -= w->reserved;
+	blob_table_release(w->table, w->id.uid, w->reserved);
 	blob_hash_fini(&w->hash);
 	free(w);
 }
@@ -68,10 +68,15 @@ void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *ou
 		w->state = BLOB_TOO_LARGE;
 	else if (!blob_table_fits_disk(w->table, size - w->reserved))
 		w->state = BLOB_DISK_FAILED;
-	else if (blob_table_reserve(w->table, size - w->reserved, outbox))
+	else if (blob_table_reserve(w->table, w->id.uid, size - w->reserved, outbox))
 		w->reserved = size;
 	else
 		w->state = BLOB_QUOTA_FULL;
+	if (w->state == BLOB_PENDING && w->is_first_copy &&
+	    !blob_table_keep_spare_room(w->table, w->id.uid, outbox)) {
+		w->state = BLOB_QUOTA_FULL;
+		w->exceeds_share = true;
+	}
 }
 
 void blob_writer_append(struct blob_writer *w, struct bytes data, struct outbox *outbox)
@@ -164,7 +169,7 @@ static void handle_disk(struct blob_writer *w, const struct event *event, struct
 	} else if (w->phase == WRITER_RENAMING && (err == OK || err == ERR_EXISTS)) {
 		if (err == OK)
 			w->phase = WRITER_RENAMED;
-		w->table->bytes -= w->reserved;
+		blob_table_release(w->table, w->id.uid, w->reserved);
 		w->reserved = 0;
 		blob_table_add(w->table, &w->id, event->now_us);
 		struct blob *blob = blob_table_find(w->table, &w->id);

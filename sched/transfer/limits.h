@@ -3,6 +3,8 @@
 
 /* Stored blobs, at about 150 bytes of memory each. More count as a full quota. */
 #define BLOBS_MAX 200000u
+/* What one of several owners may take of the bytes and blobs that the others leave. */
+#define OWNER_SHARE_PERCENT 90u
 /* An unused blob is removed after this long, even below the quota. */
 #define BLOB_EXPIRY_US (86400 * SECOND_US)
 /* A blob's file is checked again before use after this long, in case it was deleted. */

@@ -10,6 +10,7 @@ static bool visit_blob(struct transfer *t, const struct blob_id *id, enum blob_n
 		return true;
 	struct blob *blob = blob_table_find(&t->table, id);
 
+	blob_table_note_owner(&t->table, id->uid);
 	if (blob) {
 		blob_mark_needed(blob, need);
 		return id->parts_size == 0 || need == NEED_NONE || parts_visit(t, id, need);

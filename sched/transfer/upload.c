@@ -8,6 +8,10 @@
 #include "core/base/must.h"
 #include "sched/transfer/internal.h"
 
+#define OVER_SHARE_TEXT                                                                            \
+	"your share of files_max is used up, and the rest is kept for other owners; let jobs "     \
+	"with uploads end, or raise files_max"
+
 struct open_write {
 	struct caller caller;
 	uint32_t index;
@@ -34,6 +38,14 @@ static struct rpc_response expired(void)
 				     .error = BYTES("the upload has ended or expired")};
 }
 
+static struct blob_writer *open_writer(struct transfer *t, uint64_t token, uint32_t uid)
+{
+	struct blob_writer *writer = blob_writer_open(&t->table, token, uid);
+
+	writer->is_first_copy = true;
+	return writer;
+}
+
 void uploads_begin(struct transfer *t, const struct caller *caller, struct upload_options options)
 {
 	const struct upload_session session = {t->config.self, ++t->last_serial, options.forwarded,
@@ -50,7 +62,7 @@ void uploads_begin(struct transfer *t, const struct caller *caller, struct uploa
 	GROW(t->uploads, t->upload_capacity, t->upload_count + 1, 2);
 	t->uploads[t->upload_count++] =
 		(struct upload){.serial = session.serial,
-				.writer = blob_writer_open(&t->table, session.serial, options.uid),
+				.writer = open_writer(t, session.serial, options.uid),
 				.is_last_resort = options.is_last_resort,
 				.deadline_us = t->now_us + UPLOAD_IDLE_US};
 	const struct bytes body = OUTBOX_ENCODE(t->outbox, upload_session_encode, &session);
@@ -213,7 +225,7 @@ static void begin_next_blob(struct transfer *t, struct upload *upload)
 
 	staging_add(t, upload->writer);
 	early_copies_add(t, &id);
-	upload->writer = blob_writer_open(&t->table, ++t->last_serial, id.uid);
+	upload->writer = open_writer(t, ++t->last_serial, id.uid);
 	upload->index++;
 	upload->deadline_us = t->now_us + UPLOAD_IDLE_US;
 	append_waiting(t, upload);
@@ -234,9 +246,10 @@ static void fail_upload(struct transfer *t, struct upload *upload)
 		redirects_end_search(t, upload->writer->id.uid);
 	const bool can_move =
 		state == BLOB_DISK_FAILED && !upload->is_last_resort && schedulers_store_instead(t);
+	const char *cause =
+		upload->writer->exceeds_share ? OVER_SHARE_TEXT : blob_state_text(state);
 
-	snprintf(error, sizeof(error), "%s (node %s)%s", blob_state_text(state),
-		 schedulers_name(t, t->config.self),
+	snprintf(error, sizeof(error), "%s (node %s)%s", cause, schedulers_name(t, t->config.self),
 		 can_move ? "; the next try goes to another scheduler" : "");
 	end_upload(t, upload,
 		   (struct rpc_response){.code = can_move ? EXIT_NO_DIRECTOR
