@@ -63,7 +63,7 @@ LIMITS = {
         "`--download` paths of a job": "DOWNLOAD_TEXT_MAX",
         "Inputs of a job": "INPUT_JOBS_MAX, INPUTS_TEXT_MAX",
         "Slurm jobs in a dependency with `?` or `aftercorr`": "DEPENDENCY_SHORT_LIST_MAX",
-        "Stored files, on each node": "BLOBS_MAX",
+        "Stored files, on each node": "BLOBS_MAX, OWNER_SHARE_PERCENT",
         "Uploads in progress": "UPLOADS_MAX, UPLOADS_PER_USER_MAX",
     },
     ("limits.md", "Retention"): {
