@@ -35,7 +35,7 @@ FEATURES = {
     "Calendar": ("jobs", "calendar* timetable", "", "sched/calendar"),
     "Resources and multi-node jobs": ("resources", "gpus host-limits keeper-limits multi-node resources",
                                       "gpus host", ""),
-    "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
+    "Limits and usage": ("sharing", "limits owner-shares stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
                                          "*retention* array-downloads down-scheduler ended-commands leave-clients "
                                          "download-syncs early-start leaving-schedulers saving* self-build "
