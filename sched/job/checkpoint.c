@@ -26,6 +26,8 @@ bool checkpoint_blocks_job(const struct job *job)
 static bool lacked_room(const struct job_checkpoint *checkpoint)
 {
 	return checkpoint->outcome == CHECKPOINT_NO_QUOTA ||
+	       checkpoint->outcome == CHECKPOINT_OVER_OWNER_LIMIT ||
+	       checkpoint->outcome == CHECKPOINT_OVER_FILES_MAX ||
 	       checkpoint->outcome == CHECKPOINT_DISK_FAILED;
 }
 
@@ -45,6 +47,9 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 		[CHECKPOINT_NOT_SAVED] = "saved none",
 		[CHECKPOINT_NO_QUOTA] =
 			"saved one, but there was no room in files_max or the owner's limit",
+		[CHECKPOINT_OVER_OWNER_LIMIT] =
+			"saved one, but there was no room in the owner's --stored-files limit",
+		[CHECKPOINT_OVER_FILES_MAX] = "saved one, but there was no room in files_max",
 		[CHECKPOINT_DISK_FAILED] = "saved one, but the director's disk was full",
 		[CHECKPOINT_DAMAGED] =
 			"saved one, but out.checkpoint is damaged on its worker, or gone",

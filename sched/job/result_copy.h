@@ -24,6 +24,9 @@ struct result_copy {
 	struct blob_id blob; /* none until the archive has been read; then it never changes */
 	enum copy_state state;
 	bool needed; /* otherwise schedulers may evict the blob, and `state` is out of date */
+	/* Instead of `needed`, for interim results (result_sources.h). The blob is evicted last, and
+	 * counts towards no limit, or it could leave the job's next checkpoint without room. */
+	bool is_interim;
 };
 
 struct state_key result_copy_key(struct attempt attempt);
@@ -52,18 +55,18 @@ struct copy_task {
 	bool worker_removed;     /* it is not expected back */
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* a checkpoint whose attempt has just ended */
+	bool is_interim;         /* the new record will be */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
-	/* Only for the director. */
-	enum copy_origin origin;
-	uint64_t reserved_bytes; /* room that the copy must leave, which counts as pinned */
+	enum copy_origin origin; /* only for the director */
 };
 
 struct copy_outcome {
 	enum copy_state state; /* COPY_PENDING until the task has ended */
 	struct blob_id blob;
-	bool may_improve;  /* try again soon */
-	bool reads_worker; /* the worker has been asked for the archive */
+	bool may_improve;         /* try again soon */
+	bool exceeds_owner_limit; /* the cause of COPY_NO_QUOTA; otherwise that is files_max */
+	bool reads_worker;        /* the worker has been asked for the archive */
 };

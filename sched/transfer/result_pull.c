@@ -99,7 +99,8 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
-static bool has_room(const struct transfer *t, const struct result_pull *pull, uint64_t size)
+/* Notes the cause in the outcome. */
+static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
 	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
@@ -107,7 +108,7 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 	if (result_copy_is_pinned(&task->copy))
 		return true; /* it is counted already */
 	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
-		if (other == pull || other->unstored != COPY_PENDING)
+		if (other == pull || other->unstored != COPY_PENDING || other->task.is_interim)
 			continue;
 		bytes += other->size;
 		own_bytes += other->task.uid == task->uid ? other->size : 0;
@@ -115,7 +116,8 @@ static bool has_room(const struct transfer *t, const struct result_pull *pull, u
 	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
 		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
 			own_bytes += t->table.blobs[i].id.size;
-	if (own_bytes > task->owner_limit)
+	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit && !task->is_interim;
+	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
 		return size <= t->table.quota / 2; /* the next one must fit beside it */
@@ -169,7 +171,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	const struct forwarder *cached = forwarder_slot(t, pull);
 
 	close_writer(pull, t->outbox);
-	if (known_size > 0 && !has_room(t, pull, known_size))
+	if (known_size > 0 && !check_room(t, pull, known_size))
 		pull->unstored = COPY_NO_QUOTA;
 	pull->phase = PULL_READING;
 	pull->outcome.reads_worker = true;
@@ -207,7 +209,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 					  : schema_version_read(t->config.map) >= SCHEMA_CHECKSUMS;
 
 	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
-	if (pull->unstored == COPY_PENDING && !has_room(t, pull, pull->size))
+	if (pull->unstored == COPY_PENDING && !check_room(t, pull, pull->size))
 		pull->unstored = COPY_NO_QUOTA;
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
@@ -343,7 +345,7 @@ static void end_with_local_copy(struct transfer *t, struct result_pull *pull, st
 		end_pull(t, pull, COPY_NO_QUOTA);
 		return;
 	}
-	if (blob->need != NEED_ACTIVE)
+	if (blob->need != NEED_ACTIVE && !pull->task.is_interim)
 		scan_mark_admitted(blob, t);
 	pull->outcome.may_improve = second_copy == BLOB_UNREACHABLE;
 	end_pull(t, pull, is_replicated ? COPY_REPLICATED : COPY_SINGLE);
@@ -444,7 +446,8 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	const bool may_be_stored =
 		result_copy_is_pinned(&task->copy) || task->copy.state == COPY_LOST || blob != NULL;
 
-	if (task->copy.blob.size == 0 || !may_be_stored || !has_room(t, pull, task->copy.blob.size))
+	if (task->copy.blob.size == 0 || !may_be_stored ||
+	    !check_room(t, pull, task->copy.blob.size))
 		begin_reading(t, pull);
 	return pull;
 }

@@ -51,10 +51,16 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	return true;
 }
 
-static enum checkpoint_outcome outcome_of(const struct director *d, enum copy_state state)
+static enum checkpoint_outcome outcome_of(const struct director *d,
+					  const struct copy_outcome *outcome)
 {
+	const enum copy_state state = outcome->state;
+
 	if (copy_state_is_stored(state))
 		return CHECKPOINT_STORED;
+	if (state == COPY_NO_QUOTA && schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return outcome->exceeds_owner_limit ? CHECKPOINT_OVER_OWNER_LIMIT
+						    : CHECKPOINT_OVER_FILES_MAX;
 	if (state == COPY_NO_QUOTA)
 		return CHECKPOINT_NO_QUOTA;
 	if (state == COPY_DISK_FAILED)
@@ -70,7 +76,7 @@ static void record_outcome(const struct director *d, struct job *job,
 	struct job_checkpoint *checkpoint = &job->checkpoint;
 
 	checkpoint->checked_attempt = job->attempt;
-	checkpoint->outcome = outcome_of(d, outcome->state);
+	checkpoint->outcome = outcome_of(d, outcome);
 	if (checkpoint->outcome == CHECKPOINT_STORED) {
 		checkpoint->blob = outcome->blob;
 		checkpoint->attempt = job->attempt;

@@ -78,15 +78,37 @@ static bool keeps_copy(const struct director *d, const struct job_entry *entry,
 	       (!entry->ended || result_copies_are_needed(d, entry));
 }
 
-/* Call for each record that is marked as needed. Interim results may have been replaced. */
-static void note_copy(const struct director *d, struct job_entry *entry, struct attempt attempt)
+static bool has_interim_results(const struct job_entry *entry)
+{
+	return entry->has_checkpoint && !entry->ended;
+}
+
+/* Give up what the record claims beyond its job's needs. Returns whether that changes it. */
+static bool release_excess(const struct director *d, const struct job_entry *entry,
+			   struct result_copy *copy)
+{
+	if (!copy->needed && !copy->is_interim)
+		return false;
+	const bool is_kept = keeps_copy(d, entry, copy->attempt);
+
+	if (is_kept && !(copy->needed && has_interim_results(entry)))
+		return false;
+	copy->needed = false;
+	copy->is_interim = is_kept && schema_upgrade_reached(d, SCHEMA_RETENTION);
+	return true;
+}
+
+/* Sets `has_copy` if the record is for the job's final results. */
+static void note_copy(const struct director *d, struct job_entry *entry,
+		      const struct result_copy *copy)
 {
 	struct job job;
 
-	if (!entry->ended || entry->has_copy)
+	if (!entry->ended || entry->has_copy || !(copy->needed || copy->is_interim))
 		return;
-	entry->has_copy = !entry->has_checkpoint || (txn_read_job(d, entry, &job) == OK &&
-						     result_sources_may_include(&job, attempt));
+	entry->has_copy =
+		!entry->has_checkpoint || (txn_read_job(d, entry, &job) == OK &&
+					   result_sources_may_include(&job, copy->attempt));
 }
 
 /* With any change of its job, a copy of interim results may become final or outdated. */
@@ -96,10 +118,10 @@ static void review_interim_copy(struct director *d, struct job_entry *entry)
 	struct bytes record;
 
 	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
-	    result_copy_decode(record, &copy) != OK || !copy.needed)
+	    result_copy_decode(record, &copy) != OK)
 		return;
-	note_copy(d, entry, copy.attempt);
-	if (!keeps_copy(d, entry, copy.attempt))
+	note_copy(d, entry, &copy);
+	if (release_excess(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
 
@@ -354,8 +376,7 @@ void result_copies_apply(struct director *d, struct bytes record)
 	if (!entry)
 		return;
 	mark_dependents(d, entry);
-	if (copy.needed)
-		note_copy(d, entry, copy.attempt);
+	note_copy(d, entry, &copy);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
 	if (!copy.needed)
@@ -378,7 +399,7 @@ static uint32_t sweep_records(struct director *d)
 {
 	struct result_copies_state *state = &d->result_copies;
 	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
-	struct result_copy copy;
+	struct result_copy copy = {0};
 	uint32_t count = 0;
 	bool complete = true, has_skipped = false;
 	bool was_staged[COPY_TOKEN_SLOTS]; /* before this sweep, which stages each record once */
@@ -393,9 +414,11 @@ static uint32_t sweep_records(struct director *d)
 		struct job_entry *entry =
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
-		if (entry && copy.needed)
-			note_copy(d, entry, copy.attempt); /* the index may have been rebuilt */
-		if (entry && (!copy.needed || keeps_copy(d, entry, copy.attempt))) {
+		struct result_copy reduced = copy;
+
+		if (entry)
+			note_copy(d, entry, &copy); /* the index may have been rebuilt */
+		if (entry && !release_excess(d, entry, &reduced)) {
 			count_if_pinned(state, &copy);
 			continue;
 		}
@@ -413,8 +436,7 @@ static uint32_t sweep_records(struct director *d)
 
 			if (outdated) /* its outcome would be based on the earlier record */
 				*outdated = state->tasks[--state->task_count];
-			copy.needed = false;
-			stage_copy(d, &copy);
+			stage_copy(d, &reduced);
 		} else {
 			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
 					     key);
@@ -464,6 +486,8 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 		state->tasks[state->task_count++] = *task;
 		return;
 	}
+	if (item.kind == COPY_KIND_INTERIM)
+		return; /* the worker repeats its request many times a second */
 	copy_backlog_add(&state->backlog, task->copy.worker, item);
 	schedule_audit(d); /* which drops the repetitions */
 }
@@ -502,12 +526,9 @@ static void start_interim_task(struct director *d, struct copy_item item)
 		return;
 	struct copy_task task = task_for_source(d, &job, &source, item.origin);
 
-	/* Only the next checkpoint releases this copy, so that one must still fit. */
-	task.reserved_bytes = job.checkpoint.blob.size;
-	if (task.owner_limit != UINT64_MAX)
-		task.owner_limit -= min_u64(task.owner_limit, task.reserved_bytes);
+	task.is_interim = true;
 	schedule_audit(d);
-	if (!task.copy.needed && !find_task(&d->result_copies, source.attempt))
+	if (!task.copy.is_interim && !find_task(&d->result_copies, source.attempt))
 		add_task(d, &task, item);
 }
 
@@ -530,7 +551,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 		end = item.source + 1;
 	schedule_audit(d);
 	for (; item.source < end; item.source++) {
-		const struct copy_task task =
+		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
 		const bool is_settled = task.copy.needed &&
@@ -543,6 +564,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
 			return;
 		}
+		task.copy.needed |= task.copy.is_interim; /* it is stored, so no limit refuses it */
 		single.kind = COPY_KIND_ONE_SOURCE;
 		add_task(d, &task, single);
 	}
@@ -579,11 +601,21 @@ static void finish_task(struct director *d, const struct copy_task *task,
 {
 	struct result_copies_state *state = &d->result_copies;
 	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
-	const struct result_copy copy = {task->copy.attempt, task->copy.worker, outcome->blob,
-					 outcome->state, true};
 
-	if (!entry || !keeps_copy(d, entry, copy.attempt))
+	if (!entry || !keeps_copy(d, entry, task->copy.attempt))
 		return;
+	const struct result_copy copy = {.attempt = task->copy.attempt,
+					 .worker = task->copy.worker,
+					 .blob = outcome->blob,
+					 .state = outcome->state,
+					 .needed = !task->is_interim,
+					 .is_interim = task->is_interim};
+
+	if (copy.is_interim && !copy_state_is_stored(copy.state))
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
+			   "the results so far were not moved, and are lost with their worker "
+			   "unless the job runs again: job=%s why=\"%s\"",
+			   id_text(entry->id).s, copy_state_reason(copy.state));
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
 		entry->copy_retry = COPY_RETRY_FAILED;
@@ -602,7 +634,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		tell_worker(d, &copy, RESULTS_KEEP);
 	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
-	if (copy.state == task->copy.state && task->copy.needed)
+	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_interim &&
+	    !copy.is_interim)
 		return;
 	if (!result_copy_is_pinned(&task->copy))
 		count_if_pinned(state, &copy);
@@ -733,7 +766,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 		task.worker_removed = !worker || !worker->registered;
 		task.is_scheduler_down =
 			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
-		task.pinned_bytes = state->pinned_bytes + task.reserved_bytes;
+		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
 		const struct copy_outcome outcome = lookup(context, &task);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&

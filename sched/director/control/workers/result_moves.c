@@ -89,7 +89,10 @@ static bool is_interim(const struct job *job, struct attempt attempt, struct id 
  * until the job ends nobody could fetch or delete them. */
 static enum move_state move_interim(struct director *d, struct attempt attempt)
 {
-	if (state_of_copy(d, attempt) != MOVE_PENDING)
+	struct result_copy copy;
+
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION) ||
+	    (result_copy_find(d->map, attempt, &copy) && copy.is_interim))
 		return MOVE_DONE;
 	if (result_moves_can_commit(d))
 		result_copies_queue_interim(d, attempt);
