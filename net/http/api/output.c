@@ -133,9 +133,11 @@ static void on_gap(void *context, uint32_t stream, uint64_t bytes)
 {
 	struct reader *r = context;
 
-	if (begin_response(r))
-		output_writer_gap(&r->writer, stream, bytes,
-				  BYTES("the output exceeded its limit"));
+	if (!begin_response(r))
+		return;
+	output_writer_gap(&r->writer, stream, bytes, BYTES("the output exceeded its limit"));
+	if (!r->call->operation->events && !value_bool(r->call->input, "whole"))
+		output_writer_mark_cut(&r->writer, stream, bytes);
 }
 
 static void on_loss(void *context, const struct output_loss *loss)
@@ -401,7 +403,8 @@ static API_SCHEMA(raw_schema, NULL, &selection_schema,
 const struct api_operation api_job_output = {
 	.id = "getJobOutput",
 	.summary = "Download a job's output",
-	.description = "If a part was lost with its worker, the transfer fails after the rest.",
+	.description = "A part that was cut is replaced by the line `witan: ... N bytes of STREAM cut out here ...`. "
+"If a part was lost with its worker, the transfer fails after the rest.",
 	.handler = read_output,
 	.rpc = RPC_OUTPUT,
 	.query = &raw_schema,

@@ -166,6 +166,15 @@ void output_writer_gap(struct output_writer *writer, uint32_t stream, uint64_t b
 			     value_from_bytes(reason)));
 }
 
+void output_writer_mark_cut(const struct output_writer *writer, uint32_t stream, uint64_t bytes)
+{
+	char mark[80];
+
+	snprintf(mark, sizeof(mark), "\nwitan: ... %" PRIu64 " bytes of %s cut out here ...\n",
+		 bytes, stream_names[stream]);
+	exchange_stream_write(writer->call->x, bytes_str(mark), NULL);
+}
+
 void output_writer_flush(struct output_writer *writer)
 {
 	for (uint32_t stream = 0; stream < STREAM_COUNT; stream++) {
