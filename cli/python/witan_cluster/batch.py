@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import warnings
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
@@ -38,6 +39,11 @@ def process_error(job: Job, status: dict[str, Any], printed: str) -> ProcessErro
     return ProcessError(f"{summary}\n{printed}{read_stderr_tail(job)}".strip(), status)
 
 
+def choose_outcome(by_rank: Sequence[calls.Outcome]) -> calls.Outcome:
+    """Every task of a job makes the call. Its outcome is the first exception, or else the last task's value."""
+    return next(((pickled, traceback) for pickled, traceback in by_rank if traceback), by_rank[-1])
+
+
 class Batch:
     """Only its first exception can be seen, because that ends a map(). The calls after it run nevertheless."""
 
@@ -47,6 +53,7 @@ class Batch:
         self._usable_count = 0  # the calls before the first that could not be pickled, or did not end
         self._failure: BaseException | None = None  # raised after the usable calls
         self._outcomes: list[calls.Outcome] = []
+        self.task_outcomes: list[tuple[calls.Outcome, ...]] = []  # of each call, by rank
         self._origin = ""
 
     def pack(self, function: Callable[..., Any], arguments: Sequence[tuple[Any, ...]], keywords: dict[str, Any],
@@ -72,19 +79,27 @@ class Batch:
         """Wait for the job. If its process died, the calls before that keep their outcomes."""
         status = job.wait()
         check_version(job, status)
-        outcomes = []
         try:
-            outcomes = calls.read_outcomes(job._take(runner.RESULT_FILE))
+            contents = job._take(runner.RESULT_FILE, status["step_count"])
+            self.task_outcomes = list(zip(*map(calls.read_outcomes, contents)))  # the calls that every task ended
         except FileNotFoundError:
             pass
         except WitanError:
             if status["succeeded"]:
                 raise
-        self.accept(job, status, outcomes)
+        if any(len({pickled for pickled, traceback in call if not traceback}) > 1 for call in self.task_outcomes):
+            warnings.warn(f"job {job.id}: its tasks returned different values, and the result is the last one's; "
+                          "a future's task_results() has all", stacklevel=1)
+        self.accept(job, status, [choose_outcome(call) for call in self.task_outcomes])
+
+    def has_several_tasks(self) -> bool:
+        return bool(self.task_outcomes) and len(self.task_outcomes[0]) > 1
 
     def accept(self, job: Job, status: dict[str, Any], outcomes: list[calls.Outcome], printed: str = "") -> None:
         """`printed` is the end of the standard error that is not in the job's log."""
         self._origin = f"in job {job.id} on {status['worker']}"
+        if self.has_several_tasks():
+            self._origin = f"in a task of job {job.id}"
         self._outcomes, count = outcomes, len(outcomes)
         # A crash after the last call harms no call. A failure with a reason, such as a timeout, is always reported.
         if status["succeeded"] is False and status["reason"]:
@@ -120,6 +135,12 @@ class JobFuture(concurrent.futures.Future):  # type: ignore[type-arg]
     """It stays pending until its job has ended, because the base class cannot cancel a running future."""
     job: Job | None = None  # set once it is submitted
     task: concurrent.futures.Future[None]  # of the thread that submits the job and waits for it
+    batch: Batch | None = None  # kept only if the job has several tasks
+
+    def task_results(self, timeout: float | None = None) -> list[Any]:
+        """Like result(), but returns the value of each task of a job with `nodes` or `tasks_per_node`, by rank."""
+        last = self.result(timeout)
+        return list(map(self.batch.load, self.batch.task_outcomes[0])) if self.batch else [last]
 
     def running(self) -> bool:
         return self.job is not None and not self.done()
@@ -139,6 +160,8 @@ class Task:
         try:
             if failure is None and not self.is_map and not self.future.cancelled():
                 result = self.batch.load(list(self.batch.outcomes())[0])
+                if self.batch.has_several_tasks():
+                    self.future.batch = self.batch
         except BaseException as error:
             # A traceback through this frame would keep the job's input and the Executor in memory.
             failure = error.with_traceback(None) if isinstance(error.__cause__, RemoteTraceback) else error

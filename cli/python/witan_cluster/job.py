@@ -152,7 +152,7 @@ class Job:
         self._confirm(receipt, losses)
         return paths
 
-    def _read_entry(self, archive: tarfile.TarFile, losses: list[dict[str, str]], name: str) -> bytes:
+    def _find_file(self, archive: tarfile.TarFile, losses: list[dict[str, str]], name: str) -> tarfile.TarInfo:
         raise_if_lost(losses)  # that element may have had the last version
         for loss in losses:
             if not loss["path"] or (loss["kind"] != "unmatched" and Path(loss["path"]) == Path(name)):
@@ -160,23 +160,28 @@ class Job:
         entry = files.list_entries(archive).get(PurePosixPath(name))
         if not entry or not entry.isfile():
             raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
-        return files.content_of(archive, entry).read()
+        return entry
 
     def read(self, name: str) -> bytes:
         """The content of one result file. The cluster keeps the results."""
         with self._results() as (archive, losses, _):
-            return self._read_entry(archive, losses, name)
+            return files.content_of(archive, self._find_file(archive, losses, name)).read()
 
-    def _take(self, name: str) -> bytes:
-        """Like read(), but confirms the results if they have no other file."""
+    def _take(self, name: str, task_count: int) -> list[bytes]:
+        """Each task's version of a file, by rank. Confirms the results if they have no other file."""
         with self._results() as (archive, losses, receipt):
             # Each attempt of a call writes its outcome, and only the last counts.
-            losses = [loss for loss in losses if (loss["kind"], loss["path"]) != ("overwritten", name)]
-            content = self._read_entry(archive, losses, name)
+            losses = [loss for loss in losses
+                      if loss["path"] != name or loss["kind"] not in ("overwritten", "replaced")]
+            last = self._find_file(archive, losses, name)
+            versions = [entry for entry in archive if entry.name == last.name and entry.isfile()]
+            if len(versions) < task_count:
+                raise FileNotFoundError(f"a task of job {self.id} saved no file {name!r}")
+            contents = [files.content_of(archive, entry).read() for entry in versions[-task_count:]]
             is_all = len(files.list_entries(archive)) == 1
         if is_all:
             self._confirm(receipt, losses)
-        return content
+        return contents
 
     def delete_results(self) -> None:
         """Delete the result files of an ended job, which frees their part of the quota."""
