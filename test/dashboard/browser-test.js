@@ -142,6 +142,11 @@ await test('the form uploads files, and the results can be downloaded', async ()
   const [download] = await Promise.all([page.waitForEvent('download'), ui.click('Download files')]);
   const archive = Buffer.concat(await (await download.createReadStream()).toArray());
   assert.equal(execFileSync('tar', ['-xO', 'count'], { input: archive, encoding: 'utf8' }), '700003\n');
+  const results = async () => (await rows('job', 'show', currentJob()))[0].results;
+  assert.doesNotMatch(await results(), /confirmed/);
+  await ui.click('Delete files');
+  await ui.click('Delete results');
+  await until('the deletion', async () => await results() === 'deleted');
 });
 
 await test('the form runs selected lines', async () => {

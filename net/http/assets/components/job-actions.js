@@ -1,5 +1,5 @@
 // The actions that the director allows for a job.
-import { send, submitJob } from '../lib/api.js';
+import { download, send, submitJob } from '../lib/api.js';
 import { capitalize } from '../lib/format.js';
 import { jobTitle } from '../lib/job.js';
 import { href } from '../lib/router.js';
@@ -62,6 +62,27 @@ export function jobActions(job) {
     return job.actions.includes(name) && !pointless?.(job) &&
       button(verb, warning ? ask : submit, { kind: warning && 'danger' });
   });
+}
+
+/**
+ * A page cannot tell whether the browser has stored a download, so only a deletion frees the results.
+ * @type {(job: JobDetail) => View}
+ */
+export function fileActions(job) {
+  const path = ['jobs', job.id, 'files'];
+  return [
+    button('Download files', () => download(path, { warnings: 'true', confirm: 'false' })),
+    button('Delete files', () => confirmAction({
+      title: `Delete the result files of ${jobTitle(job)}?`,
+      text: 'This frees their part of the quota. They cannot be downloaded again.',
+      label: 'Delete results',
+      danger: true,
+      submit: async () => {
+        await send('DELETE', path);
+        toast('ok', 'The result files are deleted');
+      },
+    }), { kind: 'danger' }),
+  ];
 }
 
 /** @type {(job: JobDetail, step: Step) => View} */

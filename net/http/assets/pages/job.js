@@ -1,7 +1,6 @@
 // One job: why it waits, its steps or array elements, its output and its details.
-import { button } from '../components/button.js';
 import { byName } from '../components/filters.js';
-import { jobActions, skipButton } from '../components/job-actions.js';
+import { fileActions, jobActions, skipButton } from '../components/job-actions.js';
 import { jobAttempts } from '../components/job-attempts.js';
 import { jobOutput } from '../components/job-output.js';
 import { jobTable, workerLink } from '../components/job-table.js';
@@ -9,7 +8,6 @@ import { card, cardBody, emptyState, facts, loaded, pageHeader, split, tabs } fr
 import { snippet } from '../components/snippet.js';
 import { badge, meter, notice, relativeTime, slotUsage } from '../components/status.js';
 import { PAGE_SIZE, cursorPager, paged, table } from '../components/table.js';
-import { download } from '../lib/api.js';
 import * as cluster from '../lib/cluster.js';
 import { h } from '../lib/dom.js';
 import { capitalize, duration, number, owner, shortId, size } from '../lib/format.js';
@@ -144,8 +142,7 @@ export function jobPage({ id }) {
       subtitle: h('code', {}, job?.id ?? id),
       status: job && badge(displayState(job)),
       actions: job && [
-        job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) &&
-          button('Download files', () => download(['jobs', job.id, 'files'], { warnings: 'true' })),
+        job.download && ENDED.includes(job.state) && hasRun(job) && mayManage(job) && fileActions(job),
         jobActions(job),
       ],
     }),
