@@ -149,6 +149,16 @@ await test('the form uploads files, and the results can be downloaded', async ()
   await until('the deletion', async () => await results() === 'deleted');
 });
 
+await test('an action shows the director’s warning', async () => {
+  await runFromForm({ Command: 'false' });
+  await ui.refreshUntil('Failed');
+  await page.route('**/retry',
+    (route) => route.fulfill({ status: 204, headers: { 'Witan-Warning': 'its checkpoint is given up' } }), { times: 1 });
+  await ui.click('Retry');
+  await ui.see('its checkpoint is given up', '.toasts');
+  await witan('job', 'archive', currentJob());
+});
+
 await test('the form runs selected lines', async () => {
   await runFromForm(
     { Command: 'echo "$WITAN_LINE"', Name: 'lines', Array: '1,3', 'Run for each line': `a\nb\n${MARKUP}` });

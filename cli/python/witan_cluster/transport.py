@@ -9,6 +9,7 @@ import random
 import select
 import ssl
 import time
+import warnings
 from contextlib import closing, contextmanager
 from functools import partial
 from typing import Any, Callable, Iterator, Mapping, TypeVar
@@ -174,6 +175,8 @@ class Transport:
         """The decoded JSON of the response, or else its bytes."""
         with self.open(method, path, body, headers, timeout_s) as response:
             data = response.read()
+            if warning := response.headers["Witan-Warning"]:
+                warnings.warn(f"{method} {path}: {warning}", stacklevel=5)  # the caller of Client.request()
             return json.loads(data) if data and response.headers.get_content_type() == "application/json" else data
 
     def call(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None,

@@ -9,6 +9,7 @@
 #include "core/base/must.h"
 #include "net/http/api/render.h"
 #include "net/http/api/value.h"
+#include "sched/api/jobs.h"
 
 static void call_fini(void *state)
 {
@@ -260,7 +261,10 @@ void api_respond_list(struct api_call *call, json_t *items, json_t *next_cursor)
 void api_respond_result(struct api_call *call, struct bytes body)
 {
 	const struct api_operation *operation = call->operation;
+	struct job_set_response change;
 
+	if (operation->warns && job_set_response_decode(body, &change) == OK)
+		exchange_add_header(call->x, API_WARNING_HEADER, change.warning);
 	if (!operation->response)
 		exchange_respond(call->x, 204, NULL, (struct bytes){0});
 	else if (operation->is_list)

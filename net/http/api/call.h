@@ -20,6 +20,8 @@ struct api_event {
 	const struct api_schema *schema;
 };
 
+#define API_WARNING_HEADER "Witan-Warning"
+
 struct api_operation {
 	const char *id; /* the OpenAPI operationId */
 	const char *summary;
@@ -43,6 +45,7 @@ struct api_operation {
 	bool is_list;  /* the response is {items, next_cursor} */
 	bool is_array; /* the response is a bare array */
 	bool creates;  /* the status is 201 */
+	bool warns;    /* a 204 may have API_WARNING_HEADER, from a job_set_response */
 	const char *response_type;
 	const struct api_event *events; /* ends with an entry without a name */
 };

@@ -271,7 +271,7 @@ static void apply_action(struct api_call *call)
 		api_forward(call, job_action_request_encode(&request, api_arguments(call)));
 }
 
-#define ACTION(name) .handler = apply_action, .rpc = RPC_JOB_ACTION, .action = JOB_ACTION_##name
+#define ACTION(name) .handler = apply_action, .rpc = RPC_JOB_ACTION, .action = JOB_ACTION_##name, .warns = true
 
 const struct api_operation api_job_cancel = {
 	.id = "cancelJob",
@@ -286,6 +286,7 @@ const struct api_operation api_job_requeue = {
 	.summary = "Terminate a running job and queue it again under the same id",
 	.handler = forward_reference,
 	.rpc = RPC_JOB_REQUEUE,
+	.warns = true,
 };
 
 static void set_job(struct api_call *call)
@@ -308,6 +309,7 @@ const struct api_operation api_job_set = {
 	.handler = set_job,
 	.rpc = RPC_JOB_SET,
 	.body = &set_schema,
+	.warns = true,
 	.repeatable = true,
 };
 

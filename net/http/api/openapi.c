@@ -235,13 +235,22 @@ static json_t *success_content(struct generator g, const struct api_operation *o
 						   : schema_reference(g, operation->response));
 }
 
+static json_t *success_headers(const struct api_operation *operation)
+{
+	if (!operation->warns)
+		return NULL;
+	return json_pack("{s:{s:s,s:{s:s}}}", API_WARNING_HEADER, "description",
+			 "What the change has given up or left undone, if anything", "schema",
+			 "type", "string");
+}
+
 static json_t *responses(struct generator g, const struct api_operation *operation)
 {
 	json_t *success = success_content(g, operation);
 	const char *status = operation->creates ? "201" : "200";
 
-	return json_pack("{s:{s:s,s:o*},s:{s:s},s:{s:s}}", success ? status : "204", "description",
-			 "Success", "content", success, "4XX", "$ref",
+	return json_pack("{s:{s:s,s:o*,s:o*},s:{s:s},s:{s:s}}", success ? status : "204", "description",
+			 "Success", "content", success, "headers", success_headers(operation), "4XX", "$ref",
 			 "#/components/responses/Refused", "5XX", "$ref",
 			 "#/components/responses/Unavailable");
 }

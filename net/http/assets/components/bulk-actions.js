@@ -15,16 +15,19 @@ const ACTIONS = new Map([['running', CANCEL], ['waiting', CANCEL], ['failed', RE
 /** @type {(action: typeof CANCEL, filters: Query) => Promise<void>} */
 async function applyToAll({ path, done }, filters) {
   const refused = [];
+  const warnings = [];
   let changed = 0;
   let cursor = null;
   do {
     const page = await sendTo('POST', apiUrl(['jobs', path], { ...filters, cursor }));
     changed += page.changed.length;
     refused.push(...page.refused);
+    warnings.push(...page.warnings ?? []); // an older scheduler has none
     cursor = page.next_cursor;
   } while (cursor);
-  const result = `${done} ${plural(changed, 'job')}`;
-  if (refused.length === 0) toast('ok', result);
+  let result = `${done} ${plural(changed, 'job')}`;
+  if (warnings.length > 0) result += `; ${plural(warnings.length, 'warning')}: ${warnings[0]}`;
+  if (refused.length === 0) toast(warnings.length > 0 ? 'warn' : 'ok', result);
   else toast('bad', `${result}; ${plural(refused.length, 'job')} refused: ${refused[0].message}`);
 }
 

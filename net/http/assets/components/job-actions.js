@@ -48,8 +48,9 @@ export async function startJob(segments, body) {
 
 /** @type {(job: JobDetail, action: string, body?: object) => Promise<void>} */
 async function perform(job, action, body) {
-  await send('POST', ['jobs', job.id, action], body);
-  toast('ok', ACTIONS.find(({ name }) => name === action)?.result ?? `${action} requested`);
+  const { warning } = await send('POST', ['jobs', job.id, action], body);
+  if (warning) toast('warn', `${action} requested, but ${warning}`);
+  else toast('ok', ACTIONS.find(({ name }) => name === action)?.result ?? `${action} requested`);
 }
 
 /** @param {JobDetail} job */

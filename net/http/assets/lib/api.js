@@ -48,7 +48,8 @@ async function open(url, options) {
 /** @type {(url: string, options: RequestInit) => Promise<any>} */
 async function request(url, options) {
   const response = await open(url, options);
-  return response.status === 204 ? null : response.json().catch(() => {
+  if (response.status === 204) return { warning: response.headers.get('Witan-Warning') };
+  return response.json().catch(() => {
     throw new ApiError(0, 'The response was incomplete');
   });
 }
