@@ -186,8 +186,6 @@ static int check_saved_key(const struct setup *setup, const struct config *confi
 
 static int prepare_directory(const struct setup *setup, const struct config *config)
 {
-	char path[PATH_MAX];
-
 	if (has_file(setup, FOUNDER_FILE))
 		return fail(EXIT_CONFIG, "%s is from `witan init`; run it with `witan scheduler`",
 			    setup->data_dir);
@@ -200,11 +198,7 @@ static int prepare_directory(const struct setup *setup, const struct config *con
 	if (has_file(setup, NODE_KEY_FILE))
 		return fail(EXIT_CONFIG, "%s belongs to another node; choose another --data_dir",
 			    setup->data_dir);
-	if (directory_create(setup->data_dir, 0700) != OK)
-		return fail(EXIT_CONFIG, "cannot create %s: %s; choose another --data_dir",
-			    setup->data_dir, strerror(errno));
-	snprintf(path, sizeof(path), "%s/keyring", setup->data_dir);
-	const int code = key_files_write_private_keyring(path, &setup->key.ring);
+	const int code = key_files_create_agent_dir(setup->data_dir, &setup->key.ring);
 
 	if (code == EXIT_OK)
 		fprintf(stderr, "Starting a new node of cluster %s in %s.\n",

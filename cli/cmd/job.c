@@ -333,13 +333,7 @@ static int run_requeue(struct command_context *ctx)
 
 	if (strlen(job) > JOB_REF_LEN)
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
-	struct bytes body;
-	const int code = client_call_or_fail(ctx->client, RPC_JOB_REQUEUE,
-					     ARGUMENTS(job_request_encode, job), &body);
-
-	if (code == EXIT_OK)
-		set_warning_print(job, body);
-	return code;
+	return set_warning_call(ctx->client, RPC_JOB_REQUEUE, job, ARGUMENTS(job_request_encode, job));
 }
 
 static const struct command_option set_options[] = {
@@ -383,13 +377,10 @@ static int run_set(struct command_context *ctx)
 	request.priority = (uint32_t)number;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
 	request.all_elements = option_is_set(ctx->line, "--all-elements");
-	struct bytes body;
-	const int code = client_call_or_fail(ctx->client, RPC_JOB_SET,
-					     ARGUMENTS(job_set_request_encode, &request), &body);
+	const int code = set_warning_call(ctx->client, RPC_JOB_SET, request.prefix, ARGUMENTS(job_set_request_encode, &request));
 
 	if (code != EXIT_OK)
 		return code;
-	set_warning_print(request.prefix, body);
 	return request.all_elements ? set_started_elements(ctx, request) : EXIT_OK;
 }
 

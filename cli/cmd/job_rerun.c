@@ -121,16 +121,11 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 
 static int send_rerun(struct client *c, const struct job_rerun_request *request)
 {
-	struct bytes body;
-	const int code =
-		client_call(c, RPC_JOB_RERUN, id_none, ARGUMENTS(job_rerun_request_encode, request),
-			    REQUEST_TIMEOUT_MS, &body);
+	const int code = set_warning_call(c, RPC_JOB_RERUN, request->prefix, ARGUMENTS(job_rerun_request_encode, request));
 
-	if (code == EXIT_OK)
-		set_warning_print(request->prefix, body);
 	if (code == EXIT_USAGE)
-		return fail(code, "%s; a rerun needs every node to run 0.5.0 or later", c->error);
-	return code == EXIT_OK ? code : fail(code, "%s", c->error);
+		return fail(code, "a rerun needs every node to run 0.5.0 or later");
+	return code;
 }
 
 static int retry_with_upload(const struct command_line *line, struct client *c, struct id job)
@@ -165,13 +160,8 @@ static int retry(const struct command_line *line, struct client *c, const struct
 	if (job->has_upload)
 		return retry_with_upload(line, c, job->id);
 	const struct id_text id = id_text(job->id);
-	struct bytes body;
-	const int code = client_call_or_fail(
-		c, RPC_JOB_ACTION, ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id.s), &body);
 
-	if (code == EXIT_OK)
-		set_warning_print(id.s, body);
-	return code;
+	return set_warning_call(c, RPC_JOB_ACTION, id.s, ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id.s));
 }
 
 static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)

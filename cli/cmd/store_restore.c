@@ -169,17 +169,6 @@ static int write_target(struct restore *r, bool overwrite)
 	return code == EXIT_OK ? r->target->ops->activate(r->target) : code;
 }
 
-static int prepare_agent_dir(const struct restore *r)
-{
-	char path[PATH_MAX + sizeof("/keyring")];
-
-	if (directory_create(r->install.data_dir, 0700) != OK)
-		return fail(EXIT_CONFIG, "cannot create %s: %s; choose another --data_dir",
-			    r->install.data_dir, strerror(errno));
-	snprintf(path, sizeof(path), "%s/keyring", r->install.data_dir);
-	return key_files_write_private_keyring(path, &r->credentials.keyring);
-}
-
 /* Saved credentials are installed with a certificate for this node's key. */
 static int prepare_data_dir(struct restore *r)
 {
@@ -210,7 +199,7 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 		code = prompt_confirm("Once started, this scheduler replaces the state of every "
 				      "node of the original cluster that it can reach.");
 	if (code == EXIT_OK)
-		code = r->key_file ? prepare_agent_dir(r) : prepare_data_dir(r);
+		code = r->key_file ? key_files_create_agent_dir(r->install.data_dir, &r->credentials.keyring) : prepare_data_dir(r);
 	if (code == EXIT_OK)
 		code = embedded_copy_open(&r->install, &r->credentials.keyring, &r->target);
 	if (code == EXIT_OK)

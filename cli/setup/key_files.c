@@ -1,6 +1,7 @@
 /* Reading and writing the credentials, keyring and node key files. */
 #include "cli/setup/key_files.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pwd.h>
@@ -217,6 +218,17 @@ int key_files_write_keyring(const char *path, const struct keyring *ring, unsign
 int key_files_write_private_keyring(const char *path, const struct keyring *ring)
 {
 	return write_keyring(path, ring, 0600, (gid_t)-1);
+}
+
+int key_files_create_agent_dir(const char *data_dir, const struct keyring *ring)
+{
+	char path[PATH_MAX + sizeof("/keyring")];
+
+	if (directory_create(data_dir, 0700) != OK)
+		return fail(EXIT_CONFIG, "cannot create %s: %s; choose another --data_dir",
+			    data_dir, strerror(errno));
+	snprintf(path, sizeof(path), "%s/keyring", data_dir);
+	return key_files_write_private_keyring(path, ring);
 }
 
 int key_files_check_cluster_name(const char *cluster)

@@ -34,6 +34,8 @@ int key_files_load_identity(const char *data_dir, struct identity *identity);
 int key_files_write_keyring(const char *path, const struct keyring *ring, unsigned group);
 /* The same with mode 0600. */
 int key_files_write_private_keyring(const char *path, const struct keyring *ring);
+/* Create the data directory of a `witan agent`, with a private keyring in it. */
+int key_files_create_agent_dir(const char *data_dir, const struct keyring *ring);
 /* Check the value of --cluster, which may be NULL. */
 int key_files_check_cluster_name(const char *cluster);
 /* Make a random key. A NULL `cluster` becomes the host name with a random suffix. */
