@@ -90,6 +90,7 @@ class Runners(unittest.TestCase):
     def test_serial_and_parallel_unit_tests_run_once_and_their_failures_count(self):
         self.script("unit/test_a", "")  # creates the folder
         shutil.copy(TESTS / "unit/run", self.root / "test/unit/run")
+        self.script("tidy/layers.conf", "gossip: core/base")
         programs = [self.root / "test/unit" / name for name in ("test_a", "gossip/test_b")]
         for failing in programs:
             for program in programs:
