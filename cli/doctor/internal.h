@@ -116,6 +116,8 @@ struct remedy_text {
 	char s[64];
 };
 
+/* The remedy for a node that seems to be another user's agent, or else `usual`. */
+const char *doctor_other_user_remedy(const struct doctor *d, const char *usual);
 /* Parts of remedies that depend on d->starter. */
 struct remedy_text doctor_restart_command(const struct doctor *d);
 struct remedy_text doctor_log_command(const struct doctor *d);

@@ -228,7 +228,7 @@ static void report_missing_socket(struct doctor *d)
 		return;
 	}
 	doctor_start_advice(d, fix);
-	finding_failed(&d->findings, "node", fix, "not running%s",
+	finding_failed(&d->findings, "node", doctor_other_user_remedy(d, fix), "not running%s",
 		       addr_is_none(d->local_addr) ? ", or waiting for an address" : "");
 }
 
@@ -251,8 +251,9 @@ static void check_node(struct doctor *d)
 			finding_failed(f, "node", fix, "running, but not responding: %s",
 				       d->client.error);
 	} else if (code == EXIT_DENIED) {
-		finding_failed(f, "node",
-			       finding_split_fix(d->client.error, fix_permission_denied()),
+		const char *usual = finding_split_fix(d->client.error, fix_permission_denied());
+
+		finding_failed(f, "node", doctor_other_user_remedy(d, usual),
 			       "local socket: %s", d->client.error);
 	} else {
 		report_missing_socket(d);
