@@ -333,7 +333,8 @@ static int run_requeue(struct command_context *ctx)
 
 	if (strlen(job) > JOB_REF_LEN)
 		return fail(EXIT_USAGE, "`%s` is not a job id", job);
-	return set_warning_call(ctx->client, RPC_JOB_REQUEUE, job, ARGUMENTS(job_request_encode, job));
+	return set_warning_call(ctx->client, RPC_JOB_REQUEUE, job,
+				ARGUMENTS(job_request_encode, job));
 }
 
 static const struct command_option set_options[] = {
@@ -377,7 +378,8 @@ static int run_set(struct command_context *ctx)
 	request.priority = (uint32_t)number;
 	snprintf(request.prefix, sizeof(request.prefix), "%s", ctx->line->arguments[0]);
 	request.all_elements = option_is_set(ctx->line, "--all-elements");
-	const int code = set_warning_call(ctx->client, RPC_JOB_SET, request.prefix, ARGUMENTS(job_set_request_encode, &request));
+	const int code = set_warning_call(ctx->client, RPC_JOB_SET, request.prefix,
+					  ARGUMENTS(job_set_request_encode, &request));
 
 	if (code != EXIT_OK)
 		return code;
@@ -517,7 +519,8 @@ static const struct command subcommands[] = {
 		.description =
 			"Waits for all of them. Exits with the code of the first in the list that "
 			"did not succeed, or with 125 if that job has none or does not exist. "
-			"Also waits for the copies of --replicate, and exits with 125 if one fails. "
+			"Also waits for the copies of --replicate, and exits with 125 if one "
+			"fails. "
 			"Shows progress on a terminal, and summarizes the failures of an array.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,

@@ -121,7 +121,8 @@ static int check_job(const struct command_line *line, const struct job_facts *jo
 
 static int send_rerun(struct client *c, const struct job_rerun_request *request)
 {
-	const int code = set_warning_call(c, RPC_JOB_RERUN, request->prefix, ARGUMENTS(job_rerun_request_encode, request));
+	const int code = set_warning_call(c, RPC_JOB_RERUN, request->prefix,
+					  ARGUMENTS(job_rerun_request_encode, request));
 
 	if (code == EXIT_USAGE)
 		return fail(code, "a rerun needs every node to run 0.5.0 or later");
@@ -161,7 +162,8 @@ static int retry(const struct command_line *line, struct client *c, const struct
 		return retry_with_upload(line, c, job->id);
 	const struct id_text id = id_text(job->id);
 
-	return set_warning_call(c, RPC_JOB_ACTION, id.s, ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id.s));
+	return set_warning_call(c, RPC_JOB_ACTION, id.s,
+				ARGUMENTS(job_action_encode, JOB_ACTION_RETRY, id.s));
 }
 
 static int wait_and_gather(struct command_context *ctx, const struct job_facts *job)

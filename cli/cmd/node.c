@@ -275,8 +275,9 @@ static bool must_follow_leave(struct client *c, struct id node, const struct sto
 	if (!request->has_deadline && !node_results_may_remain(c, node))
 		return false;
 	if (getenv("WITAN_JOB")) {
-		fail(EXIT_OK, "warning: a job cannot wait for the leave of its own node; the node's "
-			      "log tells whether it leaves or stays");
+		fail(EXIT_OK,
+		     "warning: a job cannot wait for the leave of its own node; the node's "
+		     "log tells whether it leaves or stays");
 		return false;
 	}
 	fail(EXIT_OK, "waiting for the running jobs, to see whether the node can leave");
@@ -325,7 +326,8 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 				      : "witan: interrupted, but the node still stops\n");
 	const bool has_jobs =
 		stop_response_decode(body, &response) == OK && response.running_jobs > 0;
-	const bool follows = method == RPC_LEAVE && (waits || must_follow_leave(c, node, &request, has_jobs));
+	const bool follows =
+		method == RPC_LEAVE && (waits || must_follow_leave(c, node, &request, has_jobs));
 
 	if (follows)
 		code = node_results_follow_leave(c, node, request.force);
@@ -583,7 +585,8 @@ static const struct command subcommands[] = {
 		.description = "The node moves its unfetched result files to the schedulers, gives "
 			       "up the director role and its vote, is removed from "
 			       "the worker list, and stops. It stays if it has the only copy of a "
-			       "result. If that can happen, the command waits for the running jobs. Asks for confirmation.",
+			       "result. If that can happen, the command waits for the running "
+			       "jobs. Asks for confirmation.",
 		.options = {deadline_options, shutdown_options, leave_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},
 		.scope = SCOPE_LOCAL,

@@ -175,6 +175,9 @@ static int prepare_data_dir(struct restore *r)
 	const char *data_dir = r->install.data_dir;
 	struct credentials own = {0};
 	struct identity node;
+
+	if (r->key_file)
+		return key_files_create_agent_dir(data_dir, &r->credentials.keyring);
 	int code = install_prepare_restore(&r->install);
 
 	if (code != EXIT_OK || !credentials_has_ca_secret(&r->credentials) ||
@@ -199,7 +202,7 @@ static int restore_embedded(struct restore *r, const struct command_context *ctx
 		code = prompt_confirm("Once started, this scheduler replaces the state of every "
 				      "node of the original cluster that it can reach.");
 	if (code == EXIT_OK)
-		code = r->key_file ? key_files_create_agent_dir(r->install.data_dir, &r->credentials.keyring) : prepare_data_dir(r);
+		code = prepare_data_dir(r);
 	if (code == EXIT_OK)
 		code = embedded_copy_open(&r->install, &r->credentials.keyring, &r->target);
 	if (code == EXIT_OK)

@@ -253,8 +253,8 @@ static void check_node(struct doctor *d)
 	} else if (code == EXIT_DENIED) {
 		const char *usual = finding_split_fix(d->client.error, fix_permission_denied());
 
-		finding_failed(f, "node", doctor_other_user_remedy(d, usual),
-			       "local socket: %s", d->client.error);
+		finding_failed(f, "node", doctor_other_user_remedy(d, usual), "local socket: %s",
+			       d->client.error);
 	} else {
 		report_missing_socket(d);
 	}

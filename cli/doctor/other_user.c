@@ -39,8 +39,8 @@ const char *doctor_other_user_remedy(const struct doctor *d, const char *usual)
 	/* Unlike private_port, this one is seldom another program's. */
 	const uint16_t port = config_gossip_port(d->config, VIEW_ALL);
 
-	if (d->has_ring ||
-	    !(other_user_listens("/proc/net/tcp", port) || other_user_listens("/proc/net/tcp6", port)))
+	if (d->has_ring || !(other_user_listens("/proc/net/tcp", port) ||
+			     other_user_listens("/proc/net/tcp6", port)))
 		return usual;
 	return "another user seems to run `witan agent` here; run doctor as that user";
 }

@@ -45,7 +45,8 @@ void doctor_check_security(struct doctor *d)
 	} else if (code == EXIT_DENIED && key_files_has_credentials(d->install.data_dir)) {
 		finding_skipped(&d->findings, "cluster key", "%s; %s", error, fix);
 	} else {
-		finding_failed(&d->findings, "cluster key", doctor_other_user_remedy(d, fix), "%s", error);
+		finding_failed(&d->findings, "cluster key", doctor_other_user_remedy(d, fix), "%s",
+			       error);
 	}
 	credentials_wipe(&credentials);
 	key_files_check_modes(d->config, d->install.data_dir, report_file_mode, &d->findings);

@@ -21,7 +21,8 @@ static API_SCHEMA(result_schema, "BulkResult", NULL,
 		  FIELD("changed", STRING, "The ids of the jobs that were changed", .list = true),
 		  FIELD("refused", OBJECT, "The other matching jobs", .list = true,
 			.schema = &refusal_schema),
-		  FIELD("warnings", STRING, "What the changes have given up, such as a checkpoint", .list = true),
+		  FIELD("warnings", STRING, "What the changes have given up, such as a checkpoint",
+			.list = true),
 		  FIELD("next_cursor", STRING,
 			"Repeat the request with this `cursor` until it is null"));
 
@@ -61,8 +62,9 @@ static void on_changed(struct api_call *call, struct bytes body)
 	struct job_set_response change;
 
 	if (job_set_response_decode(body, &change) == OK)
-		json_array_append_new(json_object_get(call->result, "warnings"),
-				      json_sprintf("job %s: %s", current_job(bulk), change.warning));
+		json_array_append_new(
+			json_object_get(call->result, "warnings"),
+			json_sprintf("job %s: %s", current_job(bulk), change.warning));
 	json_array_append_new(json_object_get(call->result, "changed"),
 			      json_string(current_job(bulk)));
 	bulk->next++;
@@ -95,8 +97,8 @@ static void on_listed(struct api_call *call, struct bytes body)
 		return;
 	}
 	bulk->jobs = api_listing_sources(body, &job_summary_schema);
-	call->result = json_pack("{s:[],s:[],s:[],s:o*}", "changed", "refused", "warnings", "next_cursor",
-				 api_listing_cursor(body));
+	call->result = json_pack("{s:[],s:[],s:[],s:o*}", "changed", "refused", "warnings",
+				 "next_cursor", api_listing_cursor(body));
 	call->failed = on_refused;
 	change_next(call);
 }

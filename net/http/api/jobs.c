@@ -271,7 +271,8 @@ static void apply_action(struct api_call *call)
 		api_forward(call, job_action_request_encode(&request, api_arguments(call)));
 }
 
-#define ACTION(name) .handler = apply_action, .rpc = RPC_JOB_ACTION, .action = JOB_ACTION_##name, .warns = true
+#define ACTION(name)                                                                               \
+	.handler = apply_action, .rpc = RPC_JOB_ACTION, .action = JOB_ACTION_##name, .warns = true
 
 const struct api_operation api_job_cancel = {
 	.id = "cancelJob",

@@ -249,8 +249,9 @@ static json_t *responses(struct generator g, const struct api_operation *operati
 	json_t *success = success_content(g, operation);
 	const char *status = operation->creates ? "201" : "200";
 
-	return json_pack("{s:{s:s,s:o*,s:o*},s:{s:s},s:{s:s}}", success ? status : "204", "description",
-			 "Success", "content", success, "headers", success_headers(operation), "4XX", "$ref",
+	return json_pack("{s:{s:s,s:o*,s:o*},s:{s:s},s:{s:s}}", success ? status : "204",
+			 "description", "Success", "content", success, "headers",
+			 success_headers(operation), "4XX", "$ref",
 			 "#/components/responses/Refused", "5XX", "$ref",
 			 "#/components/responses/Unavailable");
 }

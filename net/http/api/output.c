@@ -403,8 +403,9 @@ static API_SCHEMA(raw_schema, NULL, &selection_schema,
 const struct api_operation api_job_output = {
 	.id = "getJobOutput",
 	.summary = "Download a job's output",
-	.description = "A part that was cut is replaced by the line `witan: ... N bytes of STREAM cut out here ...`. "
-"If a part was lost with its worker, the transfer fails after the rest.",
+	.description = "A part that was cut is replaced by the line `witan: ... N bytes of STREAM "
+		       "cut out here ...`. "
+		       "If a part was lost with its worker, the transfer fails after the rest.",
 	.handler = read_output,
 	.rpc = RPC_OUTPUT,
 	.query = &raw_schema,
