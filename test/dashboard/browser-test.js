@@ -150,10 +150,10 @@ await test('the form uploads files, and the results can be downloaded', async ()
 });
 
 await test('an action shows the director’s warning', async () => {
-  await runFromForm({ Command: 'false' });
+  await ui.visit(`/jobs/${await submit('warned', 'false')}`);
   await ui.refreshUntil('Failed');
-  await page.route('**/retry',
-    (route) => route.fulfill({ status: 204, headers: { 'Witan-Warning': 'its checkpoint is given up' } }), { times: 1 });
+  const headers = { 'Witan-Warning': 'its checkpoint is given up' };
+  await page.route('**/retry', (route) => route.fulfill({ status: 204, headers }), { times: 1 });
   await ui.click('Retry');
   await ui.see('its checkpoint is given up', '.toasts');
   await witan('job', 'archive', currentJob());

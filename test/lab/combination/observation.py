@@ -17,6 +17,7 @@ from .site import ACCOUNTS, PATIENCE_S, until
 ISOLATED_UIDS = range(2013265920, 2080374784)
 SOON_S = PATIENCE_S / 8  # for what should follow at once
 FILLER_BYTES = 1000000
+CUT_MARK = re.compile(r"\nwitan: \.\.\. \d+ bytes of stdout cut out here \.\.\.\n")
 NOTICES = re.compile(r"witan: (pulling |waiting for another job|warning: no CDI file)|"
                      r"witan-slurm: error: job \d+ was (cancelled or requeued|stopped by its time limit)")
 
@@ -118,7 +119,10 @@ def read_output(case, index, record, rows):
             path = f"{case.path(index)}/output?stream={stream}&step={row['step']}&attempt={row['attempt']}"
             response = case.api.request("GET", path)
             if response.status == 200:
-                places[stream] += response.data.decode() + "\n"
+                text = response.data.decode()
+                if case.job["max_output"]:
+                    text = CUT_MARK.sub("", text)
+                places[stream] += text + "\n"
     suffix = record["number" if case.job["route"] == "sbatch" else "id"]
     slurm_id = f"{case.record()['number']}_{index}" if index else record["number"]
     files = {"stdout_file": case.folder / f"stdout.{suffix}", "stderr_file": case.folder / f"stderr.{suffix}",
