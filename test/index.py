@@ -37,7 +37,7 @@ FEATURES = {
                                       "gpus host", ""),
     "Limits and usage": ("sharing", "limits stored-files usage", "", ""),
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
-                                         "*retention* array-downloads down-scheduler ended-commands leave-clients "
+                                         "*retention* array-downloads down-scheduler ended-commands leave-* "
                                          "download-syncs early-start leaving-schedulers saving* self-build "
                                          "stranded-* tar-formats unpacking upload-* worker-cache-room",
                                          "", "sched/transfer"),
