@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "core/base/minmax.h"
 #include "sched/director/control/context.h"
 
 struct copy_tally {
@@ -25,20 +26,30 @@ static void tally_job(const struct director *d, const struct job_entry *entry,
 				      : COPY_PENDING]++;
 }
 
+/* Successful elements that have left the history before their owner released their results. */
+static uint32_t count_forgotten(const struct director *d, const struct job_entry *entry)
+{
+	struct job array;
+
+	if (txn_read_job(d, entry, &array) != OK)
+		return 0;
+	const uint32_t pruned = array.progress.succeeded + array.progress.failed;
+
+	return (uint32_t)min_u64(array.progress.succeeded,
+				 pruned - min_u64(pruned, array.results.released_count));
+}
+
 static struct copy_tally tally_copies(const struct director *d, const struct job_entry *entry)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, entry);
-	struct copy_tally tally = {0};
+	const uint32_t forgotten = array ? count_forgotten(d, entry) : 0;
+	struct copy_tally tally = {.counts[COPY_LOST] = forgotten, .total = forgotten};
 
 	tally_job(d, entry, &tally);
 	for (uint32_t i = 0; array && i < RESULTS_ELEMENT_LISTS; i++)
 		for (entry = job_list_first(results_element_list(array, i)); entry;
 		     entry = job_list_next(entry))
 			tally_job(d, entry, &tally);
-	if (array) { /* elements that have left the history */
-		tally.counts[COPY_LOST] += array->progress.succeeded;
-		tally.total += array->progress.succeeded;
-	}
 	return tally;
 }
 
