@@ -133,8 +133,8 @@ struct owner_output *evictable_outputs_heaviest(const struct evictable_outputs *
 }
 
 /* Plain successes go first, but keep a tenth, so that a client can still read the latest. */
-const struct retained_output *owner_output_next(const struct owner_output *owner,
-						enum output_measure measure)
+static const struct retained_output *owner_output_next(const struct owner_output *owner,
+						       enum output_measure measure)
 {
 	const struct retained_outputs *plain = &owner->queues[OUTPUT_PLAIN];
 
@@ -142,4 +142,16 @@ const struct retained_output *owner_output_next(const struct owner_output *owner
 		return retained_outputs_oldest(plain);
 	return older_of(retained_outputs_oldest(plain),
 			retained_outputs_oldest(&owner->queues[OUTPUT_PREFERRED]));
+}
+
+const struct retained_output *evictable_outputs_next(const struct evictable_outputs *outputs,
+						     const struct owner_output *owner,
+						     enum output_measure measure)
+{
+	const struct retained_output *own = owner_output_next(owner, measure);
+	const struct owner_output *first = &outputs->owners[0];
+
+	if (first->owner != OUTPUT_OWNER_UNKNOWN)
+		return own;
+	return older_of(own, owner_output_next(first, measure));
 }

@@ -3,6 +3,8 @@
 
 #include "sched/worker/retained_output.h"
 
+#define OUTPUT_OWNER_UNKNOWN 0u
+
 enum output_class {
 	OUTPUT_PLAIN,     /* a success without result files */
 	OUTPUT_PREFERRED, /* any other */
@@ -46,6 +48,8 @@ const struct retained_output *evictable_outputs_oldest(const struct evictable_ou
 void evictable_outputs_weigh(struct evictable_outputs *outputs, enum output_measure measure);
 /* NULL if no owner has any weight. */
 struct owner_output *evictable_outputs_heaviest(const struct evictable_outputs *outputs);
-/* The output that this owner loses first, or NULL if they have none here. */
-const struct retained_output *owner_output_next(const struct owner_output *owner,
-						enum output_measure measure);
+/* The output that this owner loses first, or NULL if they have none here. Output without a known
+ * owner may be theirs, so it goes instead if it is older. */
+const struct retained_output *evictable_outputs_next(const struct evictable_outputs *outputs,
+						     const struct owner_output *owner,
+						     enum output_measure measure);

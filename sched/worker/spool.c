@@ -304,8 +304,7 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
 
 static const struct retained_output *next_by_age(struct spool *s, uint64_t cutoff_wall_us)
 {
-	while (s->evictable.count == 0 && s->idle_count > 0 &&
-	       oldest_idle(s)->ended_wall_us < cutoff_wall_us)
+	while (s->idle_count > 0 && oldest_idle(s)->ended_wall_us < cutoff_wall_us)
 		retain_output_only(s, oldest_idle(s));
 	const struct retained_output *oldest = evictable_outputs_oldest(&s->evictable);
 
@@ -317,13 +316,18 @@ static const struct retained_output *next_by_age(struct spool *s, uint64_t cutof
 static const struct retained_output *next_of_owner(struct spool *s,
 						   const struct owner_output *owner)
 {
-	for (uint32_t i = 0; i < s->idle_count && !owner_output_next(owner, OUTPUT_BY_BYTES);) {
-		if (s->entries[i]->owner == owner->owner)
-			retain_output_only(s, s->entries[i]);
+	uint32_t i = 0;
+
+	while (i < s->idle_count &&
+	       !evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES)) {
+		struct spool_entry *entry = s->entries[i];
+
+		if (entry->owner == owner->owner || entry->owner == OUTPUT_OWNER_UNKNOWN)
+			retain_output_only(s, entry);
 		else
 			i++;
 	}
-	return owner_output_next(owner, OUTPUT_BY_BYTES);
+	return evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES);
 }
 
 static const struct retained_output *next_by_size(struct spool *s, uint64_t bytes_max)
@@ -355,7 +359,8 @@ static const struct retained_output *next_by_size(struct spool *s, uint64_t byte
 static const struct retained_output *next_by_count(struct spool *s)
 {
 	evictable_outputs_weigh(&s->evictable, OUTPUT_BY_COUNT);
-	return owner_output_next(evictable_outputs_heaviest(&s->evictable), OUTPUT_BY_COUNT);
+	return evictable_outputs_next(&s->evictable, evictable_outputs_heaviest(&s->evictable),
+				      OUTPUT_BY_COUNT);
 }
 
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,

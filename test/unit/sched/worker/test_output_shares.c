@@ -46,7 +46,7 @@ static struct spool_entry *end_job(struct spool *s, uint32_t number, struct outp
 
 static void end_random_job(struct spool *s, struct rng *rng, uint32_t number, uint64_t bytes_max)
 {
-	struct output output = {.owner = (uint32_t)rng_below(rng, rng_between(rng, 1, OWNERS))};
+	struct output output = {.owner = 1 + (uint32_t)rng_below(rng, rng_between(rng, 1, OWNERS))};
 
 	output.bytes = rng_between(rng, 1, bytes_max);
 	output.has_failed = rng_below(rng, 3) == 0;
@@ -57,7 +57,7 @@ static void end_random_job(struct spool *s, struct rng *rng, uint32_t number, ui
 static void check_eviction(uint32_t count, uint32_t evicted, uint64_t limit)
 {
 	const struct output lost = outputs[evicted];
-	uint64_t held[OWNERS] = {0}, total = 0;
+	uint64_t held[OWNERS + 1] = {0}, total = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		held[outputs[i].owner] += outputs[i].bytes;
@@ -67,7 +67,7 @@ static void check_eviction(uint32_t count, uint32_t evicted, uint64_t limit)
 			assert_int_equal(outputs[i].bytes, 0);
 	}
 	assert_true(total > limit);
-	for (uint32_t owner = 0; owner < OWNERS; owner++)
+	for (uint32_t owner = 1; owner <= OWNERS; owner++)
 		assert_true(held[owner] <= held[lost.owner]);
 	outputs[evicted].bytes = 0;
 }
@@ -130,12 +130,55 @@ static void nobody_pays_for_output_whose_status_is_being_written(void **state)
 	spool_fini(&s);
 }
 
+/* The status files of the first half of the jobs are from a release that recorded no owner. */
+static void check_upgrade(uint32_t job_count, uint64_t bytes)
+{
+	struct attempt evicted;
+	uint32_t oldest = 0;
+	struct spool s;
+
+	spool_init(&s);
+	for (uint32_t i = 0; i < job_count; i++) {
+		end_job(&s, i, (struct output){.owner = i >= job_count / 2, .bytes = bytes});
+		while (spool_evict_next(&s, 0, SPOOL_MAX, &evicted))
+			assert_int_equal(evicted.step, oldest++);
+	}
+	assert_true(oldest > 0);
+	spool_fini(&s);
+}
+
+static void a_lone_owner_loses_their_oldest_after_an_upgrade(void **state)
+{
+	(void)state;
+	check_upgrade(30, SPOOL_MAX / 10);
+	check_upgrade(3000, SPOOL_MAX / 1000);
+	check_upgrade(JOBS_BY_COUNT, 1);
+}
+
+static void output_expires_although_newer_output_has_left_the_table(void **state)
+{
+	/* Results leave the table early when their owner loses output, and are released later. */
+	const struct retained_output released = {.owner = 2, .ended_wall_us = 100, .bytes = 1};
+	struct attempt evicted;
+	struct spool s;
+
+	(void)state;
+	spool_init(&s);
+	end_job(&s, 7, (struct output){.owner = 1, .bytes = 1});
+	evictable_outputs_add(&s.evictable, OUTPUT_PREFERRED, &released);
+	assert_true(spool_evict_next(&s, 50, 0, &evicted));
+	assert_int_equal(evicted.step, 7);
+	spool_fini(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_owner_with_the_most_bytes_loses_their_oldest),
 		cmocka_unit_test(the_owner_with_the_most_attempts_loses_their_oldest),
 		cmocka_unit_test(nobody_pays_for_output_whose_status_is_being_written),
+		cmocka_unit_test(a_lone_owner_loses_their_oldest_after_an_upgrade),
+		cmocka_unit_test(output_expires_although_newer_output_has_left_the_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
