@@ -11,6 +11,8 @@
 #define EVICTIONS_MAX         64u /* per turn */
 /* Headroom for what running jobs write between two checks. */
 #define FREE_SPACE_MIN (UINT64_C(256) << 20)
+/* The time that a client has to read the output of an owner who is over their share. */
+#define OUTPUT_FRESH_US (60 * SECOND_US)
 
 uint64_t output_retention_estimate_bytes(const struct worker *w, const struct spool_entry *entry)
 {
@@ -31,13 +33,13 @@ void output_retention_log_expiry(struct attempt attempt, struct outbox *outbox)
 }
 
 static uint32_t evict_outputs(struct worker *w, uint64_t cutoff_wall_us, uint64_t bytes_max,
-			      struct outbox *outbox)
+			      uint64_t fresh_wall_us, struct outbox *outbox)
 {
 	struct attempt attempt;
 	uint32_t count = 0;
 
 	while (count < EVICTIONS_MAX &&
-	       spool_evict_next(&w->spool, cutoff_wall_us, bytes_max, &attempt)) {
+	       spool_evict_next(&w->spool, cutoff_wall_us, bytes_max, fresh_wall_us, &attempt)) {
 		outbox_remove_lazy(outbox, spool_path(attempt, "").s);
 		count++;
 	}
@@ -56,8 +58,9 @@ static bool free_space(struct worker *w, uint64_t wanted, const char *disk_state
 	uint64_t bytes = spool_retained_bytes(&w->spool);
 
 	wanted = wanted > bytes / EVICT_DIVISOR ? wanted : bytes / EVICT_DIVISOR;
-	uint32_t count =
-		bytes == 0 ? 0 : evict_outputs(w, 0, bytes > wanted ? bytes - wanted : 1, outbox);
+	const uint64_t bytes_max = bytes > wanted ? bytes - wanted : 1;
+	const uint32_t count = bytes == 0 ? 0 : evict_outputs(w, 0, bytes_max, UINT64_MAX, outbox);
+
 	if (count > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
 			   "disk is %s: removed the oldest output of ended jobs count=%u",
@@ -131,11 +134,14 @@ static uint64_t time_to_next_check_us(const struct worker *w)
 {
 	const uint64_t oldest_us = spool_oldest_end_us(&w->spool);
 	const uint64_t cutoff_us = output_retention_cutoff_us(w);
+	const bool is_over_limit =
+		w->spool_max > 0 && spool_retained_bytes(&w->spool) > w->spool_max;
+	const uint64_t interval_us = is_over_limit ? OUTPUT_FRESH_US : RETENTION_INTERVAL_US;
 
 	if (w->output_keep_us == 0)
-		return RETENTION_INTERVAL_US;
+		return interval_us;
 	/* This covers the attempts that the spool does not list as finished yet. */
-	const uint64_t longest_us = min_u64(RETENTION_INTERVAL_US, w->output_keep_us);
+	const uint64_t longest_us = min_u64(interval_us, w->output_keep_us);
 
 	if (cutoff_us == 0 || oldest_us < cutoff_us)
 		return longest_us;
@@ -146,8 +152,9 @@ void output_retention_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->now_us < w->next_retention_us)
 		return;
-	const uint32_t count =
-		evict_outputs(w, output_retention_cutoff_us(w), size_limit(w), outbox);
+	const uint64_t fresh_wall_us = w->wall_us - min_u64(w->wall_us, OUTPUT_FRESH_US);
+	const uint32_t count = evict_outputs(w, output_retention_cutoff_us(w), size_limit(w),
+					     fresh_wall_us, outbox);
 
 	w->next_retention_us = w->now_us + (count == EVICTIONS_MAX ? 0 : time_to_next_check_us(w));
 }

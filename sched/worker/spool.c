@@ -314,15 +314,18 @@ static const struct retained_output *next_by_age(struct spool *s, uint64_t cutof
 /* An owner's latest attempts stay in the table until nothing else of theirs is left, because clients
  * may still be reading their output. */
 static const struct retained_output *next_of_owner(struct spool *s,
-						   const struct owner_output *owner)
+						   const struct owner_output *owner,
+						   uint64_t fresh_wall_us)
 {
 	uint32_t i = 0;
 
 	while (i < s->idle_count &&
 	       !evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES)) {
 		struct spool_entry *entry = s->entries[i];
+		const bool may_be_theirs =
+			entry->owner == owner->owner || entry->owner == OUTPUT_OWNER_UNKNOWN;
 
-		if (entry->owner == owner->owner || entry->owner == OUTPUT_OWNER_UNKNOWN)
+		if (may_be_theirs && entry->ended_wall_us < fresh_wall_us)
 			retain_output_only(s, entry);
 		else
 			i++;
@@ -330,26 +333,34 @@ static const struct retained_output *next_of_owner(struct spool *s,
 	return evictable_outputs_next(&s->evictable, owner, OUTPUT_BY_BYTES);
 }
 
-static const struct retained_output *next_by_size(struct spool *s, uint64_t bytes_max)
+static const struct retained_output *next_by_size(struct spool *s, uint64_t bytes_max,
+						  uint64_t fresh_wall_us)
 {
+	uint64_t bytes = spool_retained_bytes(s);
+	uint64_t old_bytes = s->evictable.bytes;
+
 	evictable_outputs_weigh(&s->evictable, OUTPUT_BY_BYTES);
 	for (uint32_t i = 0; i < s->count; i++) {
 		const struct spool_entry *entry = s->entries[i];
 
-		if (is_finished(entry) && !stored_result_is_promised(&entry->results))
-			evictable_outputs_of(&s->evictable, entry->owner)->weight +=
-				entry->disk_bytes;
+		if (!is_finished(entry) || stored_result_is_promised(&entry->results))
+			continue;
+		evictable_outputs_of(&s->evictable, entry->owner)->weight += entry->disk_bytes;
+		if (entry->ended_wall_us < fresh_wall_us)
+			old_bytes += entry->disk_bytes;
 	}
-	for (uint64_t bytes = spool_retained_bytes(s); bytes > bytes_max;) {
+	if (bytes - old_bytes > bytes_max)
+		fresh_wall_us = UINT64_MAX;
+	while (bytes > bytes_max) {
 		struct owner_output *owner = evictable_outputs_heaviest(&s->evictable);
 
 		if (!owner)
 			break;
-		const struct retained_output *next = next_of_owner(s, owner);
+		const struct retained_output *next = next_of_owner(s, owner, fresh_wall_us);
 
 		if (next)
 			return next;
-		/* Their output can go once its entry is idle. Nobody pays for it meanwhile. */
+		/* Their output is fresh, or not idle yet. Nobody pays for it meanwhile. */
 		bytes -= owner->weight;
 		owner->weight = 0;
 	}
@@ -364,7 +375,7 @@ static const struct retained_output *next_by_count(struct spool *s)
 }
 
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
-		      struct attempt *out)
+		      uint64_t fresh_wall_us, struct attempt *out)
 {
 	spool_park_idle(s);
 	struct spool_entry *entry = oldest_idle(s);
@@ -382,7 +393,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 	const struct retained_output *next = next_by_age(s, cutoff_wall_us);
 
 	if (!next && over_limit)
-		next = next_by_size(s, bytes_max);
+		next = next_by_size(s, bytes_max, fresh_wall_us);
 	if (!next && s->evictable.count > RETAINED_OUTPUTS_MAX)
 		next = next_by_count(s);
 	if (!next)

@@ -233,9 +233,12 @@ const struct retained_output *spool_find_retained(const struct spool *s, struct 
  * Finished entries beyond SPOOL_FINISHED_MAX leave the table, or are evicted if they have no output.
  * Output is evicted if it ended before `cutoff_wall_us`. If the total exceeds `bytes_max`
  * (0: unlimited), or there are too many records, the owner who has the most loses some. Promised
- * results count towards the total, but not for their owner, and are not evicted. */
+ * results count towards the total, but not for their owner, and are not evicted.
+ *
+ * Entries that ended at or after `fresh_wall_us` stay for their clients if they would fit without the
+ * older output. The total can therefore reach twice `bytes_max`. */
 bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_max,
-		      struct attempt *out);
+		      uint64_t fresh_wall_us, struct attempt *out);
 /* The same for promised results, by age alone. Call it after spool_evict_next(). */
 bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out);
 /* When the oldest output that spool_evict_next() can return has ended; UINT64_MAX if there is none. */

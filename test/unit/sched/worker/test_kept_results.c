@@ -29,8 +29,9 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	const struct output_request keep = {.attempt = kept, .offset = {END}, .use = RESULTS_KEEP};
 
 	promised_handle_read(&s, &keep, 1, 1000, outbox);
-	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, other));
-	assert_false(spool_evict_next(&s, 0, 1, &evicted));
+	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted) &&
+		    attempt_equal(evicted, other));
+	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
 	assert_false(spool_expire_promised(&s, 500, &evicted));
 	const struct output_request footer = {.attempt = kept, .offset = {END + 1024}};
 
@@ -38,9 +39,10 @@ static void kept_results_survive_pressure_and_their_first_expiry(void **state)
 	assert_int_equal(promised_state(&s, kept), RESULT_PROMISED);
 	promised_handle_read(&s, &(struct output_request){.attempt = kept}, END, 1000, outbox);
 	assert_int_equal(promised_state(&s, kept), RESULT_SENT);
-	assert_false(spool_evict_next(&s, 0, 1, &evicted));
+	assert_false(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted));
 	promised_set_state(&s, kept, RESULT_RELEASED, outbox);
-	assert_true(spool_evict_next(&s, 0, 1, &evicted) && attempt_equal(evicted, kept));
+	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &evicted) &&
+		    attempt_equal(evicted, kept));
 	spool_fini(&s);
 	outbox_close(outbox);
 }

@@ -84,7 +84,7 @@ static void the_owner_with_the_most_bytes_loses_their_oldest(void **state)
 		spool_init(&s);
 		for (uint32_t i = 0; i < JOBS_BY_SIZE; i++) {
 			end_random_job(&s, &rng, i, SPOOL_MAX / (seed * seed / 3 + 1));
-			while (spool_evict_next(&s, 0, SPOOL_MAX, &evicted))
+			while (spool_evict_next(&s, 0, SPOOL_MAX, UINT64_MAX, &evicted))
 				check_eviction(i + 1, evicted.step, SPOOL_MAX);
 			assert_true(spool_retained_bytes(&s) <= SPOOL_MAX);
 		}
@@ -103,7 +103,7 @@ static void the_owner_with_the_most_attempts_loses_their_oldest(void **state)
 	spool_init(&s);
 	for (uint32_t i = 0; i < JOBS_BY_COUNT; i++) {
 		end_random_job(&s, &rng, i, 1);
-		while (spool_evict_next(&s, 0, 0, &evicted))
+		while (spool_evict_next(&s, 0, 0, UINT64_MAX, &evicted))
 			check_eviction(i + 1 - SPOOL_FINISHED_MAX, evicted.step,
 				       RETAINED_OUTPUTS_MAX);
 	}
@@ -123,9 +123,9 @@ static void nobody_pays_for_output_whose_status_is_being_written(void **state)
 	struct spool_entry *large = end_job(&s, 1, (struct output){.owner = 2, .bytes = SPOOL_MAX});
 
 	large->write_token = 1;
-	assert_false(spool_evict_next(&s, 0, SPOOL_MAX, &evicted));
+	assert_false(spool_evict_next(&s, 0, SPOOL_MAX, UINT64_MAX, &evicted));
 	large->write_token = 0;
-	assert_true(spool_evict_next(&s, 0, SPOOL_MAX, &evicted));
+	assert_true(spool_evict_next(&s, 0, SPOOL_MAX, UINT64_MAX, &evicted));
 	assert_int_equal(evicted.step, 1);
 	spool_fini(&s);
 }
@@ -140,7 +140,7 @@ static void check_upgrade(uint32_t job_count, uint64_t bytes)
 	spool_init(&s);
 	for (uint32_t i = 0; i < job_count; i++) {
 		end_job(&s, i, (struct output){.owner = i >= job_count / 2, .bytes = bytes});
-		while (spool_evict_next(&s, 0, SPOOL_MAX, &evicted))
+		while (spool_evict_next(&s, 0, SPOOL_MAX, UINT64_MAX, &evicted))
 			assert_int_equal(evicted.step, oldest++);
 	}
 	assert_true(oldest > 0);
@@ -166,8 +166,31 @@ static void output_expires_although_newer_output_has_left_the_table(void **state
 	spool_init(&s);
 	end_job(&s, 7, (struct output){.owner = 1, .bytes = 1});
 	evictable_outputs_add(&s.evictable, OUTPUT_PREFERRED, &released);
-	assert_true(spool_evict_next(&s, 50, 0, &evicted));
+	assert_true(spool_evict_next(&s, 50, 0, UINT64_MAX, &evicted));
 	assert_int_equal(evicted.step, 7);
+	spool_fini(&s);
+}
+
+static void fresh_output_stays_while_it_would_fit_alone(void **state)
+{
+	const struct output third = {.owner = 2, .bytes = SPOOL_MAX / 3};
+	const uint64_t fresh_us = 10;
+	struct attempt evicted;
+	struct spool s;
+
+	(void)state;
+	spool_init(&s);
+	end_job(&s, 0, (struct output){.owner = 1, .bytes = SPOOL_MAX / 2});
+	for (uint32_t i = 10; i < 13; i++) {
+		end_job(&s, i, third);
+		assert_false(spool_evict_next(&s, 0, SPOOL_MAX, fresh_us, &evicted));
+	}
+	end_job(&s, 13, third);
+	assert_true(spool_evict_next(&s, 0, SPOOL_MAX, fresh_us, &evicted));
+	assert_int_equal(evicted.step, 10);
+	assert_false(spool_evict_next(&s, 0, SPOOL_MAX, fresh_us, &evicted));
+	assert_true(spool_evict_next(&s, 0, SPOOL_MAX, fresh_us + 100, &evicted));
+	assert_int_equal(evicted.step, 11);
 	spool_fini(&s);
 }
 
@@ -179,6 +202,7 @@ int main(void)
 		cmocka_unit_test(nobody_pays_for_output_whose_status_is_being_written),
 		cmocka_unit_test(a_lone_owner_loses_their_oldest_after_an_upgrade),
 		cmocka_unit_test(output_expires_although_newer_output_has_left_the_table),
+		cmocka_unit_test(fresh_output_stays_while_it_would_fit_alone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

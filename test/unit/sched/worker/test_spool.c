@@ -297,10 +297,10 @@ static void beyond_a_number_only_the_output_of_the_oldest_remains(void **state)
 	ended(&s, 0, 1, 0)->state = SPOOL_ENDED; /* not yet told: it stays as it is */
 	for (uint32_t i = 1; i <= SPOOL_FINISHED_MAX; i++)
 		ended(&s, i, i, 1);
-	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_false(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
 	assert_int_equal(s.evictable.count, 0);
 	ended(&s, SPOOL_FINISHED_MAX + 1, SPOOL_FINISHED_MAX + 1, 1)->state = SPOOL_LOST;
-	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_false(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
 	assert_int_equal(s.count, SPOOL_FINISHED_MAX + 1);
 	assert_null(spool_find(&s, second));
 	assert_int_equal(evictable_outputs_find(&s.evictable, second)->size[STREAM_OUT], 1);
@@ -316,9 +316,9 @@ static void of_who_wrote_nothing_nothing_remains(void **state)
 	spool_init(&s);
 	for (uint32_t i = 0; i <= SPOOL_FINISHED_MAX; i++) /* the first wrote nothing */
 		ended(&s, i, i + 1, 1);
-	assert_true(spool_evict_next(&s, 0, 0, &gone));
+	assert_true(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
 	assert_int_equal(gone.step, 0);
-	assert_false(spool_evict_next(&s, 0, 0, &gone));
+	assert_false(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
 	assert_int_equal(s.evictable.count, 0);
 	spool_fini(&s);
 }
@@ -334,14 +334,14 @@ static void successes_are_evicted_before_failures_and_results(void **state)
 	const struct attempt with_results = ended(&s, 2, 2, 2 * SPOOL_DIRECTORY_OVERHEAD)->attempt;
 
 	for (uint32_t i = 3; i <= SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + 1; i++) {
-		assert_false(spool_evict_next(&s, 0, 0, &gone));
+		assert_false(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone));
 		ended(&s, i, i, 1);
 	}
-	assert_true(spool_evict_next(&s, 0, 0, &gone)); /* by number */
+	assert_true(spool_evict_next(&s, 0, 0, UINT64_MAX, &gone)); /* by number */
 	assert_int_equal(gone.step, 3);
-	assert_true(spool_evict_next(&s, 0, 1, &gone)); /* by size */
+	assert_true(spool_evict_next(&s, 0, 1, UINT64_MAX, &gone)); /* by size */
 	assert_int_equal(gone.step, 4);
-	assert_true(spool_evict_next(&s, 2, 0, &gone)); /* by age */
+	assert_true(spool_evict_next(&s, 2, 0, UINT64_MAX, &gone)); /* by age */
 	assert_int_equal(gone.step, 1);
 	assert_non_null(spool_find_retained(&s, with_results));
 	spool_fini(&s);
@@ -381,11 +381,11 @@ static void the_oldest_output_goes_when_there_is_too_much(void **state)
 	spool_init(&s);
 	ended(&s, 1, 10, 500);
 	ended(&s, 2, 20, 500);
-	assert_false(spool_evict_next(&s, 0, 1000, &gone));
+	assert_false(spool_evict_next(&s, 0, 1000, UINT64_MAX, &gone));
 	ended(&s, 3, 30, 500);
-	assert_true(spool_evict_next(&s, 0, 1000, &gone));
+	assert_true(spool_evict_next(&s, 0, 1000, UINT64_MAX, &gone));
 	assert_int_equal(gone.step, 1);
-	assert_false(spool_evict_next(&s, 0, 1000, &gone));
+	assert_false(spool_evict_next(&s, 0, 1000, UINT64_MAX, &gone));
 	assert_int_equal(spool_retained_bytes(&s), 1000);
 	spool_fini(&s);
 }
@@ -399,7 +399,7 @@ static void what_is_not_written_yet_does_not_go(void **state)
 	spool_init(&s);
 	ended(&s, 1, 10, 500)->write_token = 5;   /* its status is on its way */
 	ended(&s, 2, 0, 500)->state = SPOOL_LOST; /* and nobody knows since when this is over */
-	assert_false(spool_evict_next(&s, 100, 1, &gone));
+	assert_false(spool_evict_next(&s, 100, 1, UINT64_MAX, &gone));
 	spool_fini(&s);
 }
 
@@ -412,10 +412,10 @@ static void output_goes_when_it_is_too_old(void **state)
 	spool_init(&s);
 	ended(&s, 1, 10, 0);
 	ended(&s, 2, 20, 0);
-	assert_false(spool_evict_next(&s, 10, 0, &gone));
-	assert_true(spool_evict_next(&s, 20, 0, &gone));
+	assert_false(spool_evict_next(&s, 10, 0, UINT64_MAX, &gone));
+	assert_true(spool_evict_next(&s, 20, 0, UINT64_MAX, &gone));
 	assert_int_equal(gone.step, 1);
-	assert_false(spool_evict_next(&s, 20, 0, &gone));
+	assert_false(spool_evict_next(&s, 20, 0, UINT64_MAX, &gone));
 	spool_fini(&s);
 }
 
