@@ -9,8 +9,10 @@
 void transfer_list_problems(const struct transfer *t, struct problem_list *list)
 {
 	const struct blob_table *table = &t->table;
-	const uint64_t bytes_limit = table->quota * NEARLY_FULL_PERCENT / 100;
-	const uint32_t count_limit = BLOBS_MAX * NEARLY_FULL_PERCENT / 100;
+	const uint32_t share_percent = table->owners_seen > 1 ? OWNER_SHARE_PERCENT : 100;
+	const uint32_t percent = share_percent * NEARLY_FULL_PERCENT / 100;
+	const uint64_t bytes_limit = table->quota * percent / 100;
+	const uint32_t count_limit = BLOBS_MAX * percent / 100;
 	uint64_t bytes = 0;
 	uint32_t count = 0;
 
