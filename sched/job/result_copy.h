@@ -56,6 +56,7 @@ struct copy_task {
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* a checkpoint whose attempt has just ended */
 	bool is_interim;         /* the new record will be */
+	bool has_predecessor;    /* a checkpoint that frees the room of another */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;

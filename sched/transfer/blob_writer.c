@@ -72,7 +72,7 @@ void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *ou
 		w->reserved = size;
 	else
 		w->state = BLOB_QUOTA_FULL;
-	if (w->state == BLOB_PENDING && w->is_first_copy &&
+	if (w->state == BLOB_PENDING && w->keeps_to_share &&
 	    !blob_table_keep_spare_room(w->table, w->id.uid, outbox)) {
 		w->state = BLOB_QUOTA_FULL;
 		w->exceeds_share = true;

@@ -17,7 +17,7 @@ struct blob_writer {
 	uint32_t unwritten; /* appends that the disk has not taken yet */
 	bool defers_sync;   /* until blob_writer_sync(); set it before finishing */
 	/* The owner's share limits it. Further copies of an accepted blob only have to fit. */
-	bool is_first_copy;
+	bool keeps_to_share;
 	bool exceeds_share; /* the cause of BLOB_QUOTA_FULL */
 	enum writer_phase phase;
 	enum blob_state state; /* BLOB_PENDING until it is stored or has failed */

@@ -42,7 +42,7 @@ static struct blob_writer *open_writer(struct transfer *t, uint64_t token, uint3
 {
 	struct blob_writer *writer = blob_writer_open(&t->table, token, uid);
 
-	writer->is_first_copy = true;
+	writer->keeps_to_share = true;
 	return writer;
 }
 

@@ -28,12 +28,12 @@ static void open_table(struct blob_table *table)
 	table->protect_since_us = 1;
 }
 
-static bool has_room(struct blob_table *table, uint32_t uid, uint64_t size, bool is_first_copy)
+static bool has_room(struct blob_table *table, uint32_t uid, uint64_t size, bool keeps_to_share)
 {
 	struct blob_writer *w = blob_writer_open(table, 1, uid);
 	struct outbox *outbox = outbox_open();
 
-	w->is_first_copy = is_first_copy;
+	w->keeps_to_share = is_first_copy;
 	blob_writer_reserve(w, size, outbox);
 	const bool is_accepted = w->state == BLOB_PENDING;
 
