@@ -519,8 +519,6 @@ static const struct command subcommands[] = {
 		.description =
 			"Waits for all of them. Exits with the code of the first in the list that "
 			"did not succeed, or with 125 if that job has none or does not exist. "
-			"Also waits for the copies of --replicate, and exits with 125 if one "
-			"fails. "
 			"Shows progress on a terminal, and summarizes the failures of an array.",
 		.arguments = {{.name = "ID",
 			       .help = JOB_ID_HELP,

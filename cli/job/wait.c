@@ -119,6 +119,8 @@ static bool handle_copy_status(void *context, uint32_t item, const struct rpc_re
 	return !status.copy_is_pending;
 }
 
+/* The jobs have ended, and their outcome is the exit code. A copy that is missing is only a warning,
+ * so this fails only if it is interrupted. */
 static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t count,
 			   int64_t deadline_ms)
 {
@@ -135,24 +137,18 @@ static int wait_for_copies(struct client *c, struct awaited_job *jobs, uint32_t 
 	const int code = pipeline_run(&pipeline, c);
 
 	free(pending);
-	return code;
+	return code == EXIT_INTERRUPTED ? code : EXIT_OK;
 }
 
-/* Returns true if there are any. A job that failed may have saved nothing to copy. */
-static bool report_missing_copies(const struct awaited_job *jobs, uint32_t count)
+/* A job that failed may have saved nothing to copy. */
+static void warn_of_missing_copies(const struct awaited_job *jobs, uint32_t count)
 {
-	bool found = false;
-
-	for (const struct awaited_job *job = jobs; job < jobs + count; job++) {
-		if (job->copy_is_pending || (job->copy_has_failed && job->code == EXIT_OK)) {
-			fail(EXIT_RUN_FAILED,
-			     "the results of job %.8s are not replicated; `witan job show %.8s` "
-			     "says why",
+	for (const struct awaited_job *job = jobs; job < jobs + count; job++)
+		if (job->copy_is_pending || (job->copy_has_failed && job->code == EXIT_OK))
+			fail(EXIT_OK,
+			     "warning: the results of job %.8s are not replicated; `witan job show "
+			     "%.8s` says why",
 			     job->request.prefix, job->request.prefix);
-			found = true;
-		}
-	}
-	return found;
 }
 
 static int print_results(const struct awaited_job *jobs, uint32_t count, enum output_format format)
@@ -212,14 +208,9 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 	int code = pipeline_run(&pipeline, c);
 
 	live_progress_close(progress);
-	int copy_code = EXIT_OK;
-
 	if (code == EXIT_OK)
-		copy_code = wait_for_copies(c, awaited, count, pipeline.deadline_ms);
-	if (copy_code == EXIT_INTERRUPTED)
-		code = copy_code;
-	if (report_missing_copies(awaited, count) && copy_code == EXIT_OK)
-		copy_code = EXIT_RUN_FAILED;
+		code = wait_for_copies(c, awaited, count, pipeline.deadline_ms);
+	warn_of_missing_copies(awaited, count);
 	if (code == EXIT_OK && summarize_arrays)
 		report_failed_arrays(c, awaited, count);
 	if (code != EXIT_OK)
@@ -229,5 +220,5 @@ int wait_for_jobs(struct client *c, const char *const *jobs, uint32_t count, uin
 	for (uint32_t i = 0; i < count && code == EXIT_OK; i++)
 		code = awaited[i].code;
 	free(awaited);
-	return code == EXIT_OK ? copy_code : code;
+	return code;
 }

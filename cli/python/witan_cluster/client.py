@@ -11,7 +11,7 @@ from typing import Any, Iterable, Iterator, Mapping, Sequence
 
 from . import files, tables
 from .errors import IncompleteOutputError, JobError
-from .job import Job, Result, describe_failure, has_failed
+from .job import Job, Result, describe_failure
 from .login import find_login
 from .transport import Transport, with_query
 
@@ -121,7 +121,7 @@ class Client:
                     output[stream] = error.partial
                     losses.append(str(error))
         stdout, stderr = output["stdout"], output["stderr"]
-        if check and has_failed(status):
+        if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
         reason = status.get("failure") or status["reason"]
         result = Result(job, status["succeeded"], status["exit_code"], reason, stdout, stderr)

@@ -19,21 +19,9 @@ from .transport import Transport, with_query
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
 HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten")
-NOT_REPLICATED = "its results are not replicated; status() says why"
-
-
-def lacks_copy(status: dict[str, Any]) -> bool:
-    """Whether the copy for `replicate` is missing. A job that failed may have saved nothing to copy."""
-    return bool(status.get("replicating") or (status["succeeded"] and status.get("replication_failed")))
-
-
-def has_failed(status: dict[str, Any]) -> bool:
-    return not status["succeeded"] or lacks_copy(status)
 
 
 def describe_failure(status: dict[str, Any]) -> str:
-    if status["succeeded"] and lacks_copy(status):
-        return f"job {status['id']}: {NOT_REPLICATED}"
     cause = status.get("failure") or status["reason"] or (f"signal {status['signal']}" if status["signal"] else None)
     cause = cause or (f"exit code {status['exit_code']}" if status["exit_code"] else status["state"])
     return f"job {status['id']} did not succeed: {cause}"
@@ -69,8 +57,7 @@ class Job:
     def wait(self, timeout: float | None = None, *, check: bool = False) -> dict[str, Any]:
         """Return the job's state once it has ended. Raises TimeoutError, and with `check`, JobError.
 
-        Within `timeout`, it also waits until the copy for `replicate` is made. If it is not, that is a warning,
-        or with `check`, a JobError.
+        Within `timeout`, it also waits until the copy for `replicate` is made, and warns if it is not.
         """
         deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         while True:
@@ -79,10 +66,11 @@ class Job:
             replicating = status.get("replicating", False)  # an older scheduler does not say
             is_late = time.monotonic() >= deadline
             if status["ended"] and (is_late or not replicating):
-                if check and has_failed(status):
+                if check and not status["succeeded"]:
                     raise JobError(describe_failure(status), status)
-                if lacks_copy(status):
-                    warnings.warn(f"job {self.id}: {NOT_REPLICATED}", stacklevel=2)
+                # A job that failed may have saved nothing to copy.
+                if replicating or (status["succeeded"] and status.get("replication_failed")):
+                    warnings.warn(f"job {self.id}: its results are not replicated; status() says why", stacklevel=2)
                 return status
             if is_late:
                 raise TimeoutError(f"job {self.id} is still {status['state']}")
