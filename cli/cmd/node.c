@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -263,27 +262,6 @@ static const char *describe_consequence(enum rpc_method method, bool force)
 	return "The node first moves them to the schedulers, and stays if it cannot.";
 }
 
-/* For a leave without --wait. Jobs may run for days, so the command waits for them only if the node
- * might then stay: for its results, or for the checkpoints that a deadline causes. */
-static bool must_follow_leave(struct client *c, struct id node, const struct stop_request *request,
-			      bool has_jobs)
-{
-	if (request->force)
-		return false;
-	if (!has_jobs)
-		return true;
-	if (!request->has_deadline && !node_results_may_remain(c, node))
-		return false;
-	if (getenv("WITAN_JOB")) {
-		fail(EXIT_OK,
-		     "warning: a job cannot wait for the leave of its own node; the node's "
-		     "log tells whether it leaves or stays");
-		return false;
-	}
-	fail(EXIT_OK, "waiting for the running jobs, to see whether the node can leave");
-	return true;
-}
-
 /* If `warning` is not NULL, the user has to confirm it. */
 static int shut_down(struct command_context *ctx, enum rpc_method method, const char *warning)
 {
@@ -326,16 +304,14 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 				      : "witan: interrupted, but the node still stops\n");
 	const bool has_jobs =
 		stop_response_decode(body, &response) == OK && response.running_jobs > 0;
-	const bool follows =
-		method == RPC_LEAVE && (waits || must_follow_leave(c, node, &request, has_jobs));
 
-	if (follows)
+	if (method == RPC_LEAVE && (waits || (!has_jobs && !request.force)))
 		code = node_results_follow_leave(c, node, request.force);
 	if (code != EXIT_OK)
 		return code;
 	if (waits)
 		wait_for_exit(c);
-	else if (has_jobs && !follows)
+	else if (has_jobs)
 		printf("the node stops after its last job: %" PRIu64 " running\n",
 		       response.running_jobs);
 	return EXIT_OK;
@@ -585,8 +561,7 @@ static const struct command subcommands[] = {
 		.description = "The node moves its unfetched result files to the schedulers, gives "
 			       "up the director role and its vote, is removed from "
 			       "the worker list, and stops. It stays if it has the only copy of a "
-			       "result. If that can happen, the command waits for the running "
-			       "jobs. Asks for confirmation.",
+			       "result. Asks for confirmation.",
 		.options = {deadline_options, shutdown_options, leave_options, yes_options},
 		.examples = {"witan node leave --yes --wait"},
 		.scope = SCOPE_LOCAL,

@@ -220,15 +220,6 @@ void node_results_warn_local(struct client *c, const char *consequence)
 		fprintf(stderr, "%s\n", consequence);
 }
 
-bool node_results_may_remain(struct client *c, struct id node)
-{
-	struct held_results results;
-
-	if (call_node(c, node, list_only, &results) != EXIT_OK)
-		return true;
-	return held_results_count(&results) > 0 || results.running > 0;
-}
-
 static int report_stay(const struct held_results *results)
 {
 	if (held_results_count(results) > 0)

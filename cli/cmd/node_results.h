@@ -18,8 +18,6 @@ void node_results_warn_local(struct client *c, const char *consequence);
 int node_results_wait(struct client *c, const char *node, uint64_t deadline_us, bool force);
 /* id_none if the local node does not answer. */
 struct id node_results_local_id(struct client *c);
-/* False if the node has no such files, and none of its jobs will save any. */
-bool node_results_may_remain(struct client *c, struct id node);
 /* Wait until the local node has decided whether it leaves. Fails if it stays. */
 int node_results_follow_leave(struct client *c, struct id node, bool force);
 /* `witan node results` */
