@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import concurrent.futures
-import warnings
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Callable, Iterator, Sequence
@@ -87,9 +86,6 @@ class Batch:
         except WitanError:
             if status["succeeded"]:
                 raise
-        if any(len({pickled for pickled, traceback in call if not traceback}) > 1 for call in self.task_outcomes):
-            warnings.warn(f"job {job.id}: its tasks returned different values, and the result is the last one's; "
-                          "a future's task_results() has all", stacklevel=1)
         self.accept(job, status, [choose_outcome(call) for call in self.task_outcomes])
 
     def has_several_tasks(self) -> bool:
