@@ -24,7 +24,7 @@ struct result_copy {
 	struct blob_id blob; /* none until the archive has been read; then it never changes */
 	enum copy_state state;
 	bool needed; /* otherwise schedulers may evict the blob, and `state` is out of date */
-	/* Instead of `needed`, for interim results (result_sources.h). The blob is evicted last, and
+	/* Instead of `needed`, for interim results (result_sources.h). The blob can be evicted, and
 	 * counts towards no limit, or it could leave the job's next checkpoint without room. */
 	bool is_interim;
 };

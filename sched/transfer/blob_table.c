@@ -135,6 +135,16 @@ static bool is_evictable(const struct blob_table *table, const struct blob *blob
 	return blob->need != NEED_ACTIVE && blob->used_us < table->protect_since_us;
 }
 
+uint64_t blob_table_used_bytes(const struct blob_table *table)
+{
+	uint64_t bytes = table->bytes;
+
+	for (uint32_t i = 0; i < table->count; i++)
+		if (table->blobs[i].need == NEED_NONE && is_evictable(table, &table->blobs[i]))
+			bytes -= table->blobs[i].id.size;
+	return bytes;
+}
+
 static int compare_value(const void *left, const void *right)
 {
 	const struct blob *a = left, *b = right;

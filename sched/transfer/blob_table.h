@@ -76,3 +76,5 @@ bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, struct o
 void blob_table_trim(struct blob_table *table, struct outbox *outbox);
 /* Delete leftovers, expired blobs, and what exceeds a quota that was lowered. */
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox);
+/* Of the blobs that are recent, being written, or of use to any job. */
+uint64_t blob_table_used_bytes(const struct blob_table *table);

@@ -106,7 +106,9 @@ static bool check_room(const struct transfer *t, struct result_pull *pull, uint6
 	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
 	if (result_copy_is_pinned(&task->copy))
-		return true; /* it is counted already */
+		return true;  /* it is counted already */
+	if (task->is_interim) /* it must evict nothing that a job can use */
+		return blob_table_used_bytes(&t->table) + size <= t->table.quota / QUOTA_DIVISOR;
 	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
 		if (other == pull || other->unstored != COPY_PENDING || other->task.is_interim)
 			continue;
@@ -116,7 +118,7 @@ static bool check_room(const struct transfer *t, struct result_pull *pull, uint6
 	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
 		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
 			own_bytes += t->table.blobs[i].id.size;
-	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit && !task->is_interim;
+	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit;
 	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
