@@ -333,3 +333,19 @@ def debian_program(name, *packages):
             for archive in folder.glob("*.deb"):
                 run("dpkg-deb", "--extract", archive, folder)
     return shutil.which(name, path=search)
+
+
+def install_conda(prefix: Path, *packages: str) -> None:
+    """Create an environment from conda-forge, once. An interrupted installation starts over."""
+    prefix.parent.mkdir(parents=True, exist_ok=True)
+    if (prefix / "complete").exists():
+        return
+    if not shutil.which("micromamba"):
+        skip("micromamba is not installed")
+    with open(prefix.parent / "mamba.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another lab may be installing it
+        if not (prefix / "complete").exists():
+            shutil.rmtree(prefix, ignore_errors=True)
+            run("micromamba", "create", "-y", "-r", prefix.parent / "mamba", "-p", prefix, "-c", "conda-forge",
+                *packages, timeout=1800)
+            (prefix / "complete").touch()

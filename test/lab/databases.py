@@ -43,11 +43,8 @@ def etcd_program():
 def moto_program():
     """A Python that has moto: that of moto_server on PATH, or one from conda-forge under build/."""
     search = f"{os.environ['PATH']}:{PACKAGES}/moto/bin"
-    if not shutil.which("moto_server", path=search):
-        if not shutil.which("micromamba"):
-            cluster.skip("neither moto_server nor micromamba is installed")
-        run("micromamba", "create", "-y", "-r", PACKAGES / "mamba", "-p", PACKAGES / "moto", "-c", "conda-forge",
-            "moto=5", "flask", "flask-cors", timeout=1800)
+    if not shutil.which("moto_server"):
+        cluster.install_conda(PACKAGES / "moto", "moto=5", "flask", "flask-cors")
     python = Path(shutil.which("moto_server", path=search)).resolve().with_name("python3")
     return python if python.exists() else shutil.which("python3")
 
