@@ -71,6 +71,13 @@ def serve(calls: ModuleType) -> None:
                 os.write(out, marker + len(data).to_bytes(2, "big") + data)
 
 
+def log_exception(calls: ModuleType, outcome: bytes) -> None:
+    """The caller gets it only when all tasks have ended, and the others may be waiting for this one."""
+    for _, traceback in calls.read_outcomes(outcome):
+        with suppress(OSError):
+            os.write(2, traceback)
+
+
 def main() -> None:
     # Byte code from another version can crash the interpreter.
     if sys.argv[1] != VERSION:
@@ -79,6 +86,7 @@ def main() -> None:
     atexit.register(flush_streams)  # first, so that it runs after the functions' threads and exit handlers
     calls = import_module(CALLS_MODULE)
     sys.path.insert(0, os.getcwd())
+    has_peers = os.environ.get("WORLD_SIZE", "1") != "1"
     status = 0
     try:
         if sys.argv[2:]:
@@ -91,6 +99,8 @@ def main() -> None:
                     if out.closed:
                         flush_streams()
                         os._exit(0)  # the function forked, and returned in the child too
+                    if has_peers:
+                        log_exception(calls, outcome)
                     while outcome:
                         written = out.write(outcome)
                         outcome = outcome[written:]
