@@ -9,8 +9,8 @@
 #include "sched/transfer/internal.h"
 
 #define OVER_SHARE_TEXT                                                                            \
-	"your share of files_max is used up, and the rest is kept for other owners; let jobs "     \
-	"with uploads end, or raise files_max"
+	"the upload exceeds your share of files_max, which depends on what other owners store; "   \
+	"let jobs with uploads end, or raise files_max"
 
 struct open_write {
 	struct caller caller;
