@@ -13,7 +13,7 @@ struct shell_word shell_word(const char *word)
 	struct shell_word out;
 	char *end = stpcpy(out.s, quote);
 
-	for (size_t i = 0; word[i] && i < PATH_MAX; i++)
+	for (size_t i = 0; i < PATH_MAX && word[i]; i++)
 		if (word[i] == '\'')
 			end = stpcpy(end, "'\\''");
 		else

@@ -106,8 +106,9 @@ static struct listing_cell seconds_between(struct listing_cell start, struct lis
 
 static struct listing_cell missing_cell(enum results_gap gap)
 {
-	return gap == GAP_NONE ? (struct listing_cell){0}
-			       : text_cell(bytes_str(missing_words[gap]));
+	if (gap == GAP_NONE)
+		return (struct listing_cell){0};
+	return text_cell(bytes_str(missing_words[gap]));
 }
 
 void results_table_row(const struct table *job, uint32_t index, const char *directory,

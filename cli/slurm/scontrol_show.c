@@ -128,10 +128,12 @@ static int show_nodes(const char *list, bool one_line)
 	const struct slurm_nodes nodes = slurm_nodes_read_drains(list != NULL);
 	const struct words partitions = slurm_partitions_read();
 	struct slurm_nodes *members = slurm_allocate(partitions.count, sizeof(*members));
-	struct words names = list ? (struct words){0} : slurm_nodes_names(&nodes);
+	struct words names = {0};
 	int code = 0;
 
-	if (list && (!slurm_parse_hosts(list, &names) || names.count == 0))
+	if (!list)
+		names = slurm_nodes_names(&nodes);
+	else if (!slurm_parse_hosts(list, &names) || names.count == 0)
 		return slurm_fail("`%s` is not a list of nodes", list);
 	slurm_reservations_mark_nodes(&nodes);
 	if (names.count == 0)

@@ -305,7 +305,9 @@ struct words slurm_split_exports(const char *text)
 {
 	struct words items = {0};
 
-	while (text && *(text += strspn(text, ","))) {
+	if (!text)
+		return items;
+	for (text += strspn(text, ","); *text; text += strspn(text, ",")) {
 		const char *end = text;
 
 		for (; *end && *end != ','; end++)

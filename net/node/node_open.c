@@ -156,7 +156,7 @@ static enum err open_transport(struct node *n, const struct node_options *option
 		.close_idle = node_is_member_only(n),
 		.join_log = {.enabled = true,
 			     .expected_source =
-				     n->config->advertise_ip[0] ? (struct addr){0} : n->info.addr},
+				     !n->config->advertise_ip[0] ? n->info.addr : (struct addr){0}},
 		.context = n,
 		.fill_hello = fill_hello,
 		.describe_peer = describe_peer,

@@ -172,7 +172,7 @@ static void copy_results(struct job_entry *entry, const struct job *job)
 /* Sequential steps are one run, without the pauses between them. */
 static uint64_t run_start_us(const struct job *job)
 {
-	uint64_t start_us = job->assigned_us, until_us = job->assigned_us;
+	uint64_t start_us = job->assigned_us, until_us = start_us;
 
 	if (job->is_step_view || job_spec_is_gang(&job->spec))
 		return start_us;

@@ -242,7 +242,7 @@ static void append_event(struct director *d, struct pending_batch *batch, const 
 	memcpy(event.account, job_account(d->map, job).s, sizeof(event.account));
 	memcpy(event.kind, job->spec.kind, sizeof(event.kind));
 	memcpy(event.calendar, job->spec.calendar, sizeof(event.calendar));
-	memcpy(event.reason, job_shown_reason(job).s, sizeof(event.reason));
+	snprintf(event.reason, sizeof(event.reason), "%s", job_shown_reason(job).s);
 	if (!job->spec.name[0])
 		describe_command(job, &event);
 	describe_worker(d, job, &event);

@@ -45,11 +45,13 @@ static const char *pinned_reason(const struct director *d, const struct job_entr
 	const char *obstacle =
 		worker ? worker_entry_reject_reason(&d->workers, worker) : "not known";
 	char name[NAME_MAX_LEN + 1];
+	enum fit fit = FIT_OK;
 
-	const struct job_need need = obstacle ? (struct job_need){0}
-					      : fit_need_on(worker, &entry->flow->job_class->size);
-	const enum fit fit = obstacle ? FIT_OK : fit_check(worker, &need, entry->flow);
+	if (!obstacle) {
+		const struct job_need need = fit_need_on(worker, &entry->flow->job_class->size);
 
+		fit = fit_check(worker, &need, entry->flow);
+	}
 	if (fit != FIT_OK) {
 		snprintf(out, REASON_TEXT_MAX,
 			 "no room on %.40s, which has its working directory: %.70s",
