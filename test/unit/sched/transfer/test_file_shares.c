@@ -33,7 +33,7 @@ static bool has_room(struct blob_table *table, uint32_t uid, uint64_t size, bool
 	struct blob_writer *w = blob_writer_open(table, 1, uid);
 	struct outbox *outbox = outbox_open();
 
-	w->keeps_to_share = is_first_copy;
+	w->keeps_to_share = keeps_to_share;
 	blob_writer_reserve(w, size, outbox);
 	const bool is_accepted = w->state == BLOB_PENDING;
 
