@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,7 +21,7 @@ static void *fork_and_pause(void *unused)
 {
 	const pid_t leader = getpid();
 
-	if (fork() == 0 && write(ready[1], &leader, sizeof(leader)) < 0)
+	if (fork() == 0 && write(STDOUT_FILENO, &leader, sizeof(leader)) < 0)
 		_exit(1);
 	pause();
 	return unused;
@@ -47,10 +49,15 @@ static _Noreturn void run_job(uint32_t extra)
 /* Like the keeper's spawn threads, it stays the job's parent. */
 static void *spawn_job(void *extra)
 {
+	char count[16];
+
+	snprintf(count, sizeof(count), "%u", *(const uint32_t *)extra);
 	const pid_t pid = fork();
 
-	if (pid == 0)
-		run_job(*(const uint32_t *)extra);
+	if (pid == 0) { /* the child of a threaded process may start threads only after exec */
+		dup2(ready[1], STDOUT_FILENO);
+		_exit(execl("/proc/self/exe", "job", count, (char *)NULL));
+	}
 	waitpid(pid, NULL, 0);
 	return NULL;
 }
@@ -95,12 +102,14 @@ static void large_job_is_sampled_whole(void **state)
 	(void)sample_job(300);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sample_reads_only_the_job),
 		cmocka_unit_test(large_job_is_sampled_whole),
 	};
 
+	if (argc == 2)
+		run_job((uint32_t)strtoul(argv[1], NULL, 10));
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
