@@ -320,6 +320,8 @@ static void check_checkpoint(struct sim *s, const struct job *before, const stru
 	const struct job_checkpoint *checkpoint = &after->checkpoint;
 	const struct attempt saved = checkpoint_of(after->id, before->attempt);
 	const bool had_no_room = checkpoint->outcome == CHECKPOINT_NO_QUOTA ||
+				 checkpoint->outcome == CHECKPOINT_OVER_OWNER_LIMIT ||
+				 checkpoint->outcome == CHECKPOINT_OVER_FILES_MAX ||
 				 checkpoint->outcome == CHECKPOINT_DISK_FAILED;
 
 	if (!blob_id_equal(&checkpoint->blob, &before->checkpoint.blob)) {
