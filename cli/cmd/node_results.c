@@ -24,7 +24,9 @@
 #define REMEDIES                                                                                   \
 	"Remove the cause, or have their owners fetch them or run `witan job delete-results`;\n"   \
 	"an input stays until its dependents have ended, and a checkpoint until its job is\n"      \
-	"cancelled or archived. Then repeat this command"
+	"cancelled or archived. A job must end, or be cancelled, before its files can be "         \
+	"fetched.\n"                                                                               \
+	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
 #define LEAVE_ADVICE                                                                               \
 	REMEDIES ".\nThe node stays, and takes jobs again. --force gives the results up."

@@ -31,8 +31,6 @@ enum blob_need references_in_record(struct bytes key, struct bytes record, struc
 	}
 	if (kind == STATE_RESULT_COPY && result_copy_decode(record, &copy) == OK) {
 		out->input = copy.blob;
-		if (copy.is_interim)
-			return NEED_INTERIM;
 		return result_copy_is_pinned(&copy) ? NEED_ACTIVE : NEED_NONE;
 	}
 	if (kind == STATE_SERVICE && service_record_decode(record, &service) == OK)

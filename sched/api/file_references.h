@@ -6,9 +6,8 @@
 /* What refers to a blob in the replicated state. Lower values are evicted first. */
 enum blob_need {
 	NEED_NONE,
-	NEED_INTERIM, /* the results so far of a job that continues */
-	NEED_RETRY,   /* a job that has failed */
-	NEED_ACTIVE,  /* an unfinished job, a service or a calendar entry: never evicted */
+	NEED_RETRY,  /* a job that has failed */
+	NEED_ACTIVE, /* an unfinished job, a service or a calendar entry: never evicted */
 };
 
 /* Sets the blob ids in `out`. A result copy is its `input`. */

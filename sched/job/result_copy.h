@@ -24,9 +24,6 @@ struct result_copy {
 	struct blob_id blob; /* none until the archive has been read; then it never changes */
 	enum copy_state state;
 	bool needed; /* otherwise schedulers may evict the blob, and `state` is out of date */
-	/* Instead of `needed`, for interim results (result_sources.h). The blob can be evicted, and
-	 * counts towards no limit, or it could leave the job's next checkpoint without room. */
-	bool is_interim;
 };
 
 struct state_key result_copy_key(struct attempt attempt);
@@ -55,7 +52,7 @@ struct copy_task {
 	bool worker_removed;     /* it is not expected back */
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* a checkpoint whose attempt has just ended */
-	bool is_interim;         /* the new record will be */
+	bool is_interim;         /* results of a job that will save further checkpoints */
 	bool has_predecessor;    /* a checkpoint that frees the room of another */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */

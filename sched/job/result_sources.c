@@ -191,6 +191,24 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 	return false;
 }
 
+bool result_sources_are_interim(const struct job *job)
+{
+	return !job_state_is_ended(job->state) && job->checkpoint.attempt > 0 &&
+	       job->spec.exec_options.files.download.len > 0;
+}
+
+static uint32_t list_interim(const struct job *job, struct result_source *out)
+{
+	const bool has_last = !job_state_is_assigned(job->state) && job->results.bytes > 0;
+	struct past_attempt past;
+
+	if (!attempt_history_find(job->history, has_last ? job->attempt : job->checkpoint.attempt,
+				  &past))
+		return 0;
+	*out = source_of(job, &past);
+	return 1;
+}
+
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX])
 {
 	const uint32_t count = job_spec_step_count(&job->spec);
@@ -198,6 +216,8 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 
 	if (count > 1)
 		return list_steps(job, count, out);
+	if (result_sources_are_interim(job))
+		return list_interim(job, out);
 	if (find_stand_in(job, &stand_in)) {
 		out[0] = source_of(job, &stand_in);
 		return 1;
@@ -213,30 +233,26 @@ uint32_t result_sources_list(const struct job *job, struct result_source out[STE
 	return 1;
 }
 
-bool result_sources_find_interim(const struct job *job, struct result_source *out)
+/* The worker that saved the attempt's archive, or id_none if that is not listed. */
+static struct id find_worker(const struct job *job, struct attempt attempt)
 {
-	const bool has_last = !job_state_is_assigned(job->state) && job->results.bytes > 0;
-	struct past_attempt past;
+	struct result_source sources[STEPS_MAX];
 
-	if (job_state_is_ended(job->state) || job->checkpoint.attempt == 0 ||
-	    job->spec.exec_options.files.download.len == 0 ||
-	    !attempt_history_find(job->history, has_last ? job->attempt : job->checkpoint.attempt,
-				  &past))
-		return false;
-	*out = source_of(job, &past);
-	return true;
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		if (attempt_equal(sources[i].attempt, attempt))
+			return sources[i].worker;
+	return id_none;
+}
+
+bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker)
+{
+	return !id_is_none(worker) && id_equal(find_worker(job, attempt), worker);
 }
 
 bool result_sources_may_include(const struct job *job, struct attempt attempt)
 {
-	struct result_source sources[STEPS_MAX];
-
-	if (job_state_is_ended(job->state)) {
-		for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
-			if (attempt_equal(sources[i].attempt, attempt))
-				return true;
-		return false;
-	}
+	if (job_state_is_ended(job->state))
+		return !id_is_none(find_worker(job, attempt));
 	if (job->checkpoint.attempt > 0)
 		return attempt.number == job->checkpoint.attempt || attempt.number == job->attempt;
 	/* A retry does not repeat the steps that have succeeded. */

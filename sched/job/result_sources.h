@@ -1,4 +1,4 @@
-/* The attempts whose archives make up the result files of an ended job. */
+/* The attempts whose archives make up the result files of a job. */
 #pragma once
 
 #include "sched/job/job.h"
@@ -28,8 +28,10 @@ bool result_sources_have_stand_in(const struct job *job);
  * files are missing. */
 bool result_sources_find_unsaved(const struct job *job, struct result_source *out);
 
-/* The interim results of a job that has a stored checkpoint and has not ended: the archive that it
+/* A job that has a stored checkpoint and has not ended lists its interim results: the archive that it
  * would deliver if it ended without saving another. */
-bool result_sources_find_interim(const struct job *job, struct result_source *out);
+bool result_sources_are_interim(const struct job *job);
+/* Whether the list has this worker's archive of the attempt. */
+bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker);
 /* Whether the attempt's archive is part of the results, or can be once the job has ended. */
 bool result_sources_may_include(const struct job *job, struct attempt attempt);

@@ -292,6 +292,8 @@ bool references_of_assignment(const struct kv *map, struct id worker, struct id 
 /* Count a blob as needed until the next scan, for its owner's limit. */
 void scan_mark_admitted(struct blob *blob, void *transfer);
 void scan_turn(struct transfer *t);
+/* Whether the blobs' needs reflect every change of the state before that time. */
+bool scan_has_seen(const struct transfer *t, uint64_t time_us);
 uint64_t scan_deadline_us(const struct transfer *t);
 
 /* --- result_call.c: requests for chunks --- */

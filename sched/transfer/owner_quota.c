@@ -56,7 +56,7 @@ static bool usage_is_current(struct transfer *t, uint32_t uid)
 
 	if (*since_us == 0)
 		*since_us = t->now_us;
-	if ((t->scan.stale || t->scan.running) && t->scan.complete_us <= *since_us)
+	if (!scan_has_seen(t, *since_us))
 		return false;
 	*since_us = 0;
 	return true;

@@ -99,31 +99,59 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
+struct usage {
+	uint64_t total, own; /* in bytes; the latter of the pull's owner */
+};
+
+static void add_usage(struct usage *usage, const struct result_pull *pull, uint32_t uid,
+		      uint64_t size)
+{
+	usage->total += size;
+	if (uid == pull->task.uid)
+		usage->own += size;
+}
+
+/* Of the archives that are being stored, if this one has `size`. */
+static struct usage incoming_usage(const struct transfer *t, const struct result_pull *pull,
+				   uint64_t size)
+{
+	struct usage usage = {size, size};
+
+	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
+		if (other != pull && other->unstored == COPY_PENDING)
+			add_usage(&usage, pull, other->task.uid, other->size);
+	return usage;
+}
+
 /* Notes the cause in the outcome. */
 static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
-	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
 	if (result_copy_is_pinned(&task->copy))
-		return true;  /* it is counted already */
-	if (task->is_interim) /* it must evict nothing that a job can use */
-		return blob_table_used_bytes(&t->table) + size <= t->table.quota / QUOTA_DIVISOR;
-	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
-		if (other == pull || other->unstored != COPY_PENDING || other->task.is_interim)
-			continue;
-		bytes += other->size;
-		own_bytes += other->task.uid == task->uid ? other->size : 0;
+		return true; /* it is counted already */
+	const struct usage incoming = incoming_usage(t, pull, size);
+	const bool counts_stored = task->is_interim || task->owner_limit != UINT64_MAX;
+	struct usage usage = incoming;
+
+	for (uint32_t i = 0; counts_stored && i < t->table.count; i++) {
+		const struct blob *blob = &t->table.blobs[i];
+
+		if (blob->need == NEED_ACTIVE)
+			add_usage(&usage, pull, blob->id.uid, blob->id.size);
+		else if (blob->need == NEED_RETRY)
+			usage.total += blob->id.size;
 	}
-	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
-		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
-			own_bytes += t->table.blobs[i].id.size;
-	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit;
+	pull->outcome.exceeds_owner_limit = usage.own > task->owner_limit;
 	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
 		return size <= t->table.quota / 2; /* the next one must fit beside it */
-	return bytes <= t->table.quota / QUOTA_DIVISOR &&
+	/* Only a next checkpoint frees this room, so every checkpoint must fit a second time. */
+	if (task->is_interim &&
+	    (usage.own > task->owner_limit / 2 || usage.total > t->table.quota / 2))
+		return false;
+	return task->pinned_bytes + incoming.total <= t->table.quota / QUOTA_DIVISOR &&
 	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
@@ -167,13 +195,27 @@ static void send_reads(struct transfer *t, struct result_pull *pull)
 	}
 }
 
+/* The checkpoint and the copy that a job has just replaced count until the next scan. */
+static bool awaits_scan(const struct transfer *t, const struct result_pull *pull)
+{
+	return pull->task.is_interim && !scan_has_seen(t, pull->started_us);
+}
+
+static void begin_waiting(struct transfer *t, struct result_pull *pull, uint64_t delay_us)
+{
+	close_writer(pull, t->outbox);
+	pull->phase = PULL_WAITING;
+	pull->in_flight = 0;
+	pull->route.deadline_us = t->now_us + delay_us;
+}
+
 static void begin_reading(struct transfer *t, struct result_pull *pull)
 {
 	const uint64_t known_size = pull->outcome.blob.size;
 	const struct forwarder *cached = forwarder_slot(t, pull);
 
 	close_writer(pull, t->outbox);
-	if (known_size > 0 && !check_room(t, pull, known_size))
+	if (known_size > 0 && !awaits_scan(t, pull) && !check_room(t, pull, known_size))
 		pull->unstored = COPY_NO_QUOTA;
 	pull->phase = PULL_READING;
 	pull->outcome.reads_worker = true;
@@ -192,7 +234,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	send_reads(t, pull);
 }
 
-/* The first chunk tells the size. Returns COPY_PENDING if the rest is to be read. */
+/* The first chunk tells the size. Returns COPY_PENDING unless the pull has failed. */
 static enum copy_state take_header(struct transfer *t, struct result_pull *pull, struct bytes data)
 {
 	const uint64_t archive_end = results_archive_end(data);
@@ -211,8 +253,14 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 					  : schema_version_read(t->config.map) >= SCHEMA_CHECKSUMS;
 
 	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
-	if (pull->unstored == COPY_PENDING && !check_room(t, pull, pull->size))
+	if (pull->unstored == COPY_PENDING && !check_room(t, pull, pull->size)) {
+		if (awaits_scan(t, pull)) {
+			pull->size = 0; /* it takes no room from other pulls */
+			begin_waiting(t, pull, RETRY_US);
+			return COPY_PENDING;
+		}
 		pull->unstored = COPY_NO_QUOTA;
+	}
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
 		pull->writer->keeps_to_share =
@@ -298,7 +346,7 @@ static void take_chunk(struct transfer *t, struct result_pull *pull,
 		try_next_route(t, pull);
 	else if (failure != COPY_PENDING)
 		fail_pull(t, pull, failure);
-	if (failure != COPY_PENDING)
+	if (failure != COPY_PENDING || pull->phase == PULL_WAITING)
 		return;
 	REMOVE_AT(pull->request_ids, pull->in_flight, 0);
 	pull->route.deadline_us = t->now_us + PEER_TIMEOUT_US;
@@ -348,7 +396,7 @@ static void end_with_local_copy(struct transfer *t, struct result_pull *pull, st
 		end_pull(t, pull, COPY_NO_QUOTA);
 		return;
 	}
-	if (blob->need != NEED_ACTIVE && !pull->task.is_interim)
+	if (blob->need != NEED_ACTIVE)
 		scan_mark_admitted(blob, t);
 	pull->outcome.may_improve = second_copy == BLOB_UNREACHABLE;
 	end_pull(t, pull, is_replicated ? COPY_REPLICATED : COPY_SINGLE);
@@ -406,11 +454,7 @@ static void advance(struct transfer *t, struct result_pull *pull)
 		fail_damaged(t, pull);
 	} else if (lacks_room && pull->task.waits_for_room &&
 		   t->now_us < pull->started_us + ROOM_WAIT_US) {
-		close_writer(pull, t->outbox);
-		pull->phase = PULL_WAITING;
-		pull->in_flight = 0;
-		pull->route.deadline_us =
-			t->now_us + (written == BLOB_DISK_FAILED ? DISK_RETRY_US : RETRY_US);
+		begin_waiting(t, pull, written == BLOB_DISK_FAILED ? DISK_RETRY_US : RETRY_US);
 	} else if (pull->phase == PULL_WAITING && t->now_us >= pull->route.deadline_us) {
 		begin_reading(t, pull);
 	} else if (written != BLOB_PENDING) {

@@ -89,6 +89,13 @@ void scan_turn(struct transfer *t)
 		scan->complete_us = t->now_us;
 }
 
+bool scan_has_seen(const struct transfer *t, uint64_t time_us)
+{
+	const bool is_idle = !t->scan.running && scan_deadline_us(t) == UINT64_MAX;
+
+	return is_idle || t->scan.complete_us > time_us;
+}
+
 uint64_t scan_deadline_us(const struct transfer *t)
 {
 	if (t->scan.running)

@@ -160,6 +160,7 @@ static void copy_results(struct job_entry *entry, const struct job *job)
 
 	entry->results_fate = results_fate_of(job);
 	entry->has_copy = entry->has_copy && entry->ended;
+	entry->moves_interim_results = false; /* they may be another attempt's now */
 	entry->results_keep_s = entry->ended ? (uint32_t)max_u64(job->results.keep_s, moved_s) : 0;
 	if (entry->results_fate == RESULTS_ABSENT)
 		return;

@@ -11,10 +11,9 @@
 #define COPY_TASKS_MAX 16u
 
 enum copy_kind {
-	COPY_KIND_SOURCES,    /* an ended job's archives, from `source` on */
+	COPY_KIND_SOURCES,    /* a job's archives, from `source` on */
 	COPY_KIND_ONE_SOURCE, /* only `source` */
 	COPY_KIND_CHECKPOINT, /* that of `attempt` */
-	COPY_KIND_INTERIM,    /* the results that `attempt` has saved, of a job that continues */
 };
 
 struct copy_item {

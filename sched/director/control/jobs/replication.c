@@ -18,7 +18,8 @@ static void tally_job(const struct director *d, const struct job_entry *entry,
 	struct result_copy copy;
 	struct job job;
 
-	if (!result_copies_are_needed(d, entry) || txn_read_job(d, entry, &job) != OK)
+	if (!entry->ended || !result_copies_are_needed(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0; tally->total++)
 		tally->counts[result_copy_find(d->map, sources[i].attempt, &copy) && copy.needed

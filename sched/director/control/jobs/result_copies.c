@@ -57,7 +57,9 @@ void result_copies_start(struct director *d)
 /* The worker may have dropped its archive since, so a copy takes over the promise. */
 bool result_copies_are_needed(const struct director *d, const struct job_entry *entry)
 {
-	if (!entry->ended || job_index_as_array(&d->jobs, entry))
+	if (!entry->ended)
+		return entry->moves_interim_results;
+	if (job_index_as_array(&d->jobs, entry))
 		return false;
 	if (results_await_dependent(d, entry))
 		return true;
@@ -78,50 +80,48 @@ static bool keeps_copy(const struct director *d, const struct job_entry *entry,
 	       (!entry->ended || result_copies_are_needed(d, entry));
 }
 
-static bool has_interim_results(const struct job_entry *entry)
+static bool is_obsolete(const struct director *d, const struct job_entry *entry,
+			const struct result_copy *copy)
 {
-	return entry->has_checkpoint && !entry->ended;
+	return copy->needed && !keeps_copy(d, entry, copy->attempt);
 }
 
-/* Give up what the record claims beyond its job's needs. Returns whether that changes it. */
-static bool release_excess(const struct director *d, const struct job_entry *entry,
-			   struct result_copy *copy)
-{
-	if (!copy->needed && !copy->is_interim)
-		return false;
-	const bool is_kept = keeps_copy(d, entry, copy->attempt);
-
-	if (is_kept && !(copy->needed && has_interim_results(entry)))
-		return false;
-	copy->needed = false;
-	copy->is_interim = is_kept && schema_upgrade_reached(d, SCHEMA_RETENTION);
-	return true;
-}
-
-/* Sets `has_copy` if the record is for the job's final results. */
+/* Marks the entry if the record is for the job's current results. */
 static void note_copy(const struct director *d, struct job_entry *entry,
 		      const struct result_copy *copy)
 {
 	struct job job;
 
-	if (!entry->ended || entry->has_copy || !(copy->needed || copy->is_interim))
+	if (!copy->needed || entry->has_copy)
 		return;
-	entry->has_copy =
-		!entry->has_checkpoint || (txn_read_job(d, entry, &job) == OK &&
-					   result_sources_may_include(&job, copy->attempt));
+	if (!entry->has_checkpoint) {
+		entry->has_copy = entry->ended;
+	} else if (txn_read_job(d, entry, &job) == OK &&
+		   result_sources_include(&job, copy->attempt, copy->worker)) {
+		entry->has_copy = entry->ended;
+		entry->moves_interim_results = !entry->ended;
+	}
+}
+
+/* The record of a job with one step, for whichever attempt. */
+static bool find_only_record(const struct director *d, const struct job_entry *entry,
+			     struct result_copy *out)
+{
+	struct bytes record;
+
+	return state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) &&
+	       result_copy_decode(record, out) == OK;
 }
 
 /* With any change of its job, a copy of interim results may become final or outdated. */
 static void review_interim_copy(struct director *d, struct job_entry *entry)
 {
 	struct result_copy copy;
-	struct bytes record;
 
-	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
-	    result_copy_decode(record, &copy) != OK)
+	if (!find_only_record(d, entry, &copy))
 		return;
 	note_copy(d, entry, &copy);
-	if (release_excess(d, entry, &copy))
+	if (is_obsolete(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
 
@@ -195,13 +195,12 @@ void result_copies_queue_checkpoint(struct director *d, const struct job_entry *
 	push_checkpoint(&d->result_copies.fresh, entry, COPY_ORIGIN_REQUEST);
 }
 
-void result_copies_queue_interim(struct director *d, struct attempt attempt)
+void result_copies_move_interim(struct director *d, struct job_entry *entry)
 {
-	if (!find_task(&d->result_copies, attempt))
-		copy_stack_push(&d->result_copies.fresh,
-				(struct copy_item){.job = attempt.job,
-						   .kind = COPY_KIND_INTERIM,
-						   .attempt = attempt.number});
+	if (entry->moves_interim_results)
+		return;
+	entry->moves_interim_results = true;
+	queue_if_needed(d, entry);
 }
 
 void result_copies_sweep_soon(struct director *d)
@@ -414,11 +413,9 @@ static uint32_t sweep_records(struct director *d)
 		struct job_entry *entry =
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
-		struct result_copy reduced = copy;
-
 		if (entry)
 			note_copy(d, entry, &copy); /* the index may have been rebuilt */
-		if (entry && !release_excess(d, entry, &reduced)) {
+		if (entry && !is_obsolete(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;
 		}
@@ -436,7 +433,8 @@ static uint32_t sweep_records(struct director *d)
 
 			if (outdated) /* its outcome would be based on the earlier record */
 				*outdated = state->tasks[--state->task_count];
-			stage_copy(d, &reduced);
+			copy.needed = false;
+			stage_copy(d, &copy);
 		} else {
 			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
 					     key);
@@ -486,20 +484,25 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 		state->tasks[state->task_count++] = *task;
 		return;
 	}
-	if (item.kind == COPY_KIND_INTERIM)
-		return; /* the worker repeats its request many times a second */
 	copy_backlog_add(&state->backlog, task->copy.worker, item);
 	schedule_audit(d); /* which drops the repetitions */
 }
 
 static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
+	const struct job_entry *entry = job_index_find(&d->jobs, item.job);
+	struct result_copy interim;
 	struct copy_task task;
 
-	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
-	    task.copy.attempt.number == item.attempt &&
-	    !find_task(&d->result_copies, task.copy.attempt))
-		add_task(d, &task, item);
+	if (!checkpoints_prepare_task(d, entry, &task) ||
+	    task.copy.attempt.number != item.attempt ||
+	    find_task(&d->result_copies, task.copy.attempt))
+		return;
+	/* A checkpoint may use the room of the copy that it makes obsolete. */
+	if (find_only_record(d, entry, &interim) && result_copy_is_pinned(&interim) &&
+	    interim.attempt.number < item.attempt)
+		task.owner_limit += min_u64(interim.blob.size, UINT64_MAX - task.owner_limit);
+	add_task(d, &task, item);
 }
 
 static struct copy_task task_for_source(const struct director *d, const struct job *job,
@@ -509,27 +512,11 @@ static struct copy_task task_for_source(const struct director *d, const struct j
 	struct copy_task task = {.copy = {.attempt = source->attempt, .worker = source->worker},
 				 .uid = job->uid,
 				 .origin = origin,
+				 .is_interim = !job_state_is_ended(job->state),
 				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 	(void)result_copy_find(d->map, source->attempt, &task.copy);
 	return task;
-}
-
-static void start_interim_task(struct director *d, struct copy_item item)
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, item.job);
-	struct result_source source;
-	struct job job;
-
-	if (!entry || txn_read_job(d, entry, &job) != OK ||
-	    !result_sources_find_interim(&job, &source) || source.attempt.number != item.attempt)
-		return;
-	struct copy_task task = task_for_source(d, &job, &source, item.origin);
-
-	task.is_interim = true;
-	schedule_audit(d);
-	if (!task.copy.is_interim && !find_task(&d->result_copies, source.attempt))
-		add_task(d, &task, item);
 }
 
 /* If the tasks do not all fit, the rest goes back on the stack. */
@@ -545,6 +532,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 	if (!entry || !job_entry_is_committed(entry) || !result_copies_are_needed(d, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
+	const bool is_move = entry->has_moved_results || entry->moves_interim_results;
 	uint32_t end = result_sources_list(&job, sources);
 
 	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
@@ -554,8 +542,8 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
-		const bool is_settled = task.copy.needed &&
-					!(entry->has_moved_results && lacks_copy(task.copy.state));
+		const bool is_settled =
+			task.copy.needed && !(is_move && lacks_copy(task.copy.state));
 		struct copy_item single = item;
 
 		if ((is_settled && is_fresh) || find_task(state, task.copy.attempt))
@@ -564,7 +552,6 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
 			return;
 		}
-		task.copy.needed |= task.copy.is_interim; /* it is stored, so no limit refuses it */
 		single.kind = COPY_KIND_ONE_SOURCE;
 		add_task(d, &task, single);
 	}
@@ -590,8 +577,6 @@ static void start_tasks(struct director *d, const struct copy_stack *stack)
 		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
 	if (item.kind == COPY_KIND_CHECKPOINT)
 		start_checkpoint_task(d, item);
-	else if (item.kind == COPY_KIND_INTERIM)
-		start_interim_task(d, item);
 	else
 		start_source_tasks(d, item, is_fresh);
 }
@@ -608,14 +593,8 @@ static void finish_task(struct director *d, const struct copy_task *task,
 					 .worker = task->copy.worker,
 					 .blob = outcome->blob,
 					 .state = outcome->state,
-					 .needed = !task->is_interim,
-					 .is_interim = task->is_interim};
+					 .needed = true};
 
-	if (copy.is_interim && !copy_state_is_stored(copy.state))
-		outbox_log(d->outbox, LOG_LEVEL_WARN,
-			   "the results so far were not moved, and are lost with their worker "
-			   "unless the job runs again: job=%s why=\"%s\"",
-			   id_text(entry->id).s, copy_state_reason(copy.state));
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
 		entry->copy_retry = COPY_RETRY_FAILED;
@@ -634,8 +613,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 		tell_worker(d, &copy, RESULTS_KEEP);
 	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
-	if (copy.state == task->copy.state && task->copy.needed && !task->copy.is_interim &&
-	    !copy.is_interim)
+	if (copy.state == task->copy.state && task->copy.needed)
 		return;
 	if (!result_copy_is_pinned(&task->copy))
 		count_if_pinned(state, &copy);

@@ -58,17 +58,11 @@ static bool may_stage(const struct director *d, const struct job_entry *entry)
 
 /* --- The workers --- */
 
-/* Returns the number of the job's archives, or 0 if this worker's is not one of them. */
-static uint32_t count_sources_with(const struct job *job, struct attempt attempt, struct id worker)
+static bool has_one_source(const struct job *job)
 {
 	struct result_source sources[STEPS_MAX];
-	const uint32_t count = result_sources_list(job, sources);
 
-	for (uint32_t i = 0; i < count; i++)
-		if (attempt_equal(sources[i].attempt, attempt) &&
-		    id_equal(sources[i].worker, worker))
-			return count;
-	return 0;
+	return result_sources_list(job, sources) == 1;
 }
 
 /* The state that one of an ended job's archives is to have on its worker. */
@@ -171,17 +165,16 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
 	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
 		return check->state;
-	const uint32_t source_count = count_sources_with(&job, check->attempt, worker->id);
-
-	if (source_count == 0) { /* a later attempt or step has replaced it */
-		/* The worker may have been away when the job ended. */
+	if (!result_sources_include(&job, check->attempt, worker->id)) {
+		/* A later attempt or step has replaced it. The worker may have been away when the
+		 * job ended. */
 		if (check->state != RESULT_RELEASED)
 			promise_released_archives(d, entry);
 		return RESULT_RELEASED;
 	}
 	if (fate != RESULTS_UNCLAIMED)
 		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
-	if (was_sent && source_count == 1 && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
+	if (was_sent && has_one_source(&job) && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
 		if (!may_stage(d, entry))
 			return check->state;
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);

@@ -21,17 +21,6 @@ void result_moves_remind(struct director *d, const struct worker_entry *worker)
 		send_states(d, &worker->peer, &(struct result_moves){0});
 }
 
-static bool is_source(const struct job *job, struct attempt attempt, struct id worker)
-{
-	struct result_source sources[STEPS_MAX];
-
-	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
-		if (attempt_equal(sources[i].attempt, attempt) &&
-		    id_equal(sources[i].worker, worker))
-			return true;
-	return false;
-}
-
 static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
 {
 	static const enum move_state states[COPY_STATE_COUNT] = {
@@ -77,26 +66,26 @@ static bool needs_copy(const struct director *d, const struct job_entry *entry)
 	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
 }
 
-static bool is_interim(const struct job *job, struct attempt attempt, struct id worker)
+static enum move_state state_for_worker(struct director *d, struct job_entry *entry,
+					const struct result_move *move,
+					const struct worker_entry *worker)
 {
-	struct result_source source;
-
-	return result_sources_find_interim(job, &source) &&
-	       attempt_equal(source.attempt, attempt) && id_equal(source.worker, worker);
+	return worker->schema_version >= SCHEMA_MOVE_RETRIES
+		       ? current_state(d, entry, move)
+		       : state_for_old_worker(d, move->attempt);
 }
 
-/* A failure does not keep the worker: the job's next attempt has these files from the checkpoint, and
- * until the job ends nobody could fetch or delete them. */
-static enum move_state move_interim(struct director *d, struct attempt attempt)
+static enum move_state move_interim(struct director *d, struct job_entry *entry,
+				    const struct result_move *move,
+				    const struct worker_entry *worker)
 {
-	struct result_copy copy;
-
-	if (!schema_upgrade_reached(d, SCHEMA_RETENTION) ||
-	    (result_copy_find(d->map, attempt, &copy) && copy.is_interim))
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return MOVE_DONE;
-	if (result_moves_can_commit(d))
-		result_copies_queue_interim(d, attempt);
-	return MOVE_PENDING;
+	result_copies_move_interim(d, entry);
+	const enum move_state state = state_for_worker(d, entry, move, worker);
+
+	/* The job continues from its checkpoint, which is intact, and is on the same schedulers. */
+	return state == MOVE_UNREADABLE || state == MOVE_NO_SCHEDULER ? MOVE_DONE : state;
 }
 
 static enum move_state move_results(struct director *d, const struct result_move *move,
@@ -113,18 +102,17 @@ static enum move_state move_results(struct director *d, const struct result_move
 		return MOVE_PENDING;
 	if (!entry->ended && job_has_shared_workdir(&job))
 		return MOVE_NOT_ENDED;
-	if (is_interim(&job, move->attempt, worker->id))
-		return move_interim(d, move->attempt);
-	if (!is_source(&job, move->attempt, worker->id))
-		return MOVE_DONE;
-	if (!entry->ended)
+	if (!entry->ended && id_equal(job.worker, worker->id) &&
+	    attempt_equal(move->attempt, job_attempt(&job)))
 		return MOVE_PENDING; /* its report is on the way */
+	if (!result_sources_include(&job, move->attempt, worker->id))
+		return MOVE_DONE;
+	if (result_sources_are_interim(&job))
+		return move_interim(d, entry, move, worker);
 	if (!needs_copy(d, entry))
 		return MOVE_DONE;
 	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
-		return worker->schema_version >= SCHEMA_MOVE_RETRIES
-			       ? current_state(d, entry, move)
-			       : state_for_old_worker(d, move->attempt);
+		return state_for_worker(d, entry, move, worker);
 	if (txn_has_capacity(d) && failover_may_commit(d)) {
 		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
 		(void)txn_stage_job(d, entry, &job);
