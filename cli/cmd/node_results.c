@@ -24,8 +24,7 @@
 #define REMEDIES                                                                                   \
 	"Remove the cause, or have their owners fetch them or run `witan job delete-results`;\n"   \
 	"an input stays until its dependents have ended, and a checkpoint until its job is\n"      \
-	"cancelled or archived. A job must end, or be cancelled, before its files can be "         \
-	"fetched.\n"                                                                               \
+	"cancelled or archived. An unfinished job must first run again, or be cancelled.\n"        \
 	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
 #define LEAVE_ADVICE                                                                               \

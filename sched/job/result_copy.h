@@ -51,13 +51,14 @@ struct copy_task {
 	uint32_t uid;            /* of the job */
 	bool worker_removed;     /* it is not expected back */
 	bool is_scheduler_down;  /* one that may return with the copy */
-	bool waits_for_room;     /* a checkpoint whose attempt has just ended */
-	bool is_interim;         /* results of a job that will save further checkpoints */
+	bool waits_for_room;     /* the first try for a checkpoint, or for interim results */
+	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
 	bool has_predecessor;    /* a checkpoint that frees the room of another */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
+	bool is_release_pending; /* some of them may no longer be needed */
 	enum copy_origin origin; /* only for the director */
 };
 

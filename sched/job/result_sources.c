@@ -197,6 +197,11 @@ bool result_sources_are_interim(const struct job *job)
 	       job->spec.exec_options.files.download.len > 0;
 }
 
+bool result_sources_await_attempt(const struct job *job)
+{
+	return result_sources_are_interim(job) && !job_state_is_assigned(job->state);
+}
+
 static uint32_t list_interim(const struct job *job, struct result_source *out)
 {
 	const bool has_last = !job_state_is_assigned(job->state) && job->results.bytes > 0;

@@ -31,6 +31,8 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 /* A job that has a stored checkpoint and has not ended lists its interim results: the archive that it
  * would deliver if it ended without saving another. */
 bool result_sources_are_interim(const struct job *job);
+/* Whether they are interim, and no attempt has them unpacked. Only then are they promised. */
+bool result_sources_await_attempt(const struct job *job);
 /* Whether the list has this worker's archive of the attempt. */
 bool result_sources_include(const struct job *job, struct attempt attempt, struct id worker);
 /* Whether the attempt's archive is part of the results, or can be once the job has ended. */

@@ -56,7 +56,8 @@ struct result_pull {
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
 	uint64_t started_us;
-	bool is_wanted; /* since the last turn */
+	uint64_t released_us; /* when a release was last pending; at least `started_us` */
+	bool is_wanted;       /* since the last turn */
 };
 
 static void close_writer(struct result_pull *pull, struct outbox *outbox)
@@ -99,59 +100,29 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
-struct usage {
-	uint64_t total, own; /* in bytes; the latter of the pull's owner */
-};
-
-static void add_usage(struct usage *usage, const struct result_pull *pull, uint32_t uid,
-		      uint64_t size)
-{
-	usage->total += size;
-	if (uid == pull->task.uid)
-		usage->own += size;
-}
-
-/* Of the archives that are being stored, if this one has `size`. */
-static struct usage incoming_usage(const struct transfer *t, const struct result_pull *pull,
-				   uint64_t size)
-{
-	struct usage usage = {size, size};
-
-	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
-		if (other != pull && other->unstored == COPY_PENDING)
-			add_usage(&usage, pull, other->task.uid, other->size);
-	return usage;
-}
-
 /* Notes the cause in the outcome. */
 static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
+	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
-	if (result_copy_is_pinned(&task->copy))
-		return true; /* it is counted already */
-	const struct usage incoming = incoming_usage(t, pull, size);
-	const bool counts_stored = task->is_interim || task->owner_limit != UINT64_MAX;
-	struct usage usage = incoming;
-
-	for (uint32_t i = 0; counts_stored && i < t->table.count; i++) {
-		const struct blob *blob = &t->table.blobs[i];
-
-		if (blob->need == NEED_ACTIVE)
-			add_usage(&usage, pull, blob->id.uid, blob->id.size);
-		else if (blob->need == NEED_RETRY)
-			usage.total += blob->id.size;
+	if (result_copy_is_pinned(&task->copy) || task->was_admitted)
+		return true;
+	for (const struct result_pull *other = t->result_pulls; other; other = other->next) {
+		if (other == pull || other->unstored != COPY_PENDING)
+			continue;
+		bytes += is_checkpoint(other) ? 0 : other->size;
+		own_bytes += other->task.uid == task->uid ? other->size : 0;
 	}
-	pull->outcome.exceeds_owner_limit = usage.own > task->owner_limit;
+	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
+		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
+			own_bytes += t->table.blobs[i].id.size;
+	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit;
 	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
 		return size <= t->table.quota / 2; /* the next one must fit beside it */
-	/* Only a next checkpoint frees this room, so every checkpoint must fit a second time. */
-	if (task->is_interim &&
-	    (usage.own > task->owner_limit / 2 || usage.total > t->table.quota / 2))
-		return false;
-	return task->pinned_bytes + incoming.total <= t->table.quota / QUOTA_DIVISOR &&
+	return bytes <= t->table.quota / QUOTA_DIVISOR &&
 	       task->pinned_count < BLOBS_MAX / QUOTA_DIVISOR;
 }
 
@@ -195,10 +166,13 @@ static void send_reads(struct transfer *t, struct result_pull *pull)
 	}
 }
 
-/* The checkpoint and the copy that a job has just replaced count until the next scan. */
-static bool awaits_scan(const struct transfer *t, const struct result_pull *pull)
+/* What has just been replaced counts until the director has released it, and a scan has seen that. */
+static bool may_fit_soon(const struct transfer *t, const struct result_pull *pull)
 {
-	return pull->task.is_interim && !scan_has_seen(t, pull->started_us);
+	if (!pull->task.waits_for_room || t->now_us >= pull->started_us + ROOM_WAIT_US)
+		return false;
+	return pull->task.is_release_pending ||
+	       (pull->outcome.exceeds_owner_limit && !scan_has_seen(t, pull->released_us));
 }
 
 static void begin_waiting(struct transfer *t, struct result_pull *pull, uint64_t delay_us)
@@ -215,7 +189,7 @@ static void begin_reading(struct transfer *t, struct result_pull *pull)
 	const struct forwarder *cached = forwarder_slot(t, pull);
 
 	close_writer(pull, t->outbox);
-	if (known_size > 0 && !awaits_scan(t, pull) && !check_room(t, pull, known_size))
+	if (known_size > 0 && !check_room(t, pull, known_size))
 		pull->unstored = COPY_NO_QUOTA;
 	pull->phase = PULL_READING;
 	pull->outcome.reads_worker = true;
@@ -254,7 +228,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 
 	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
 	if (pull->unstored == COPY_PENDING && !check_room(t, pull, pull->size)) {
-		if (awaits_scan(t, pull)) {
+		if (may_fit_soon(t, pull)) {
 			pull->size = 0; /* it takes no room from other pulls */
 			begin_waiting(t, pull, RETRY_US);
 			return COPY_PENDING;
@@ -487,11 +461,12 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	*pull = (struct result_pull){.task = *task,
 				     .outcome.blob = task->copy.blob,
 				     .phase = PULL_CONFIRMING,
-				     .started_us = t->now_us};
+				     .started_us = t->now_us,
+				     .released_us = t->now_us};
 	*link = pull;
 	replicas_forget(t, &task->copy.blob);
-	const bool may_be_stored =
-		result_copy_is_pinned(&task->copy) || task->copy.state == COPY_LOST || blob != NULL;
+	const bool may_be_stored = result_copy_is_pinned(&task->copy) || task->was_admitted ||
+				   task->copy.state == COPY_LOST || blob != NULL;
 
 	if (task->copy.blob.size == 0 || !may_be_stored ||
 	    !check_room(t, pull, task->copy.blob.size))
@@ -521,6 +496,8 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 
 	pull->task = *task;
 	pull->is_wanted = true;
+	if (task->is_release_pending)
+		pull->released_us = now_us;
 	advance(t, pull);
 	const struct copy_outcome outcome = pull->outcome;
 

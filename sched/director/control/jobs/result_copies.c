@@ -80,10 +80,17 @@ static bool keeps_copy(const struct director *d, const struct job_entry *entry,
 	       (!entry->ended || result_copies_are_needed(d, entry));
 }
 
-static bool is_obsolete(const struct director *d, const struct job_entry *entry,
-			const struct result_copy *copy)
+/* The attempt has the interim results, and its checkpoint may need the room of their copy. */
+static bool runs_from_checkpoint(const struct job_entry *entry)
 {
-	return copy->needed && !keeps_copy(d, entry, copy->attempt);
+	return entry->has_checkpoint && job_state_is_assigned(entry->state);
+}
+
+static bool is_due_for_release(const struct director *d, const struct job_entry *entry,
+			       const struct result_copy *copy)
+{
+	return copy->needed &&
+	       (runs_from_checkpoint(entry) || !keeps_copy(d, entry, copy->attempt));
 }
 
 /* Marks the entry if the record is for the job's current results. */
@@ -92,36 +99,34 @@ static void note_copy(const struct director *d, struct job_entry *entry,
 {
 	struct job job;
 
-	if (!copy->needed || entry->has_copy)
+	if (entry->has_copy)
 		return;
 	if (!entry->has_checkpoint) {
-		entry->has_copy = entry->ended;
-	} else if (txn_read_job(d, entry, &job) == OK &&
-		   result_sources_include(&job, copy->attempt, copy->worker)) {
+		entry->has_copy = entry->ended && copy->needed;
+		return;
+	}
+	if (txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_include(&job, copy->attempt, copy->worker))
+		return;
+	if (runs_from_checkpoint(entry)) {
+		entry->moves_interim_results = false;
+	} else if (copy->needed || copy_state_is_stored(copy->state)) {
 		entry->has_copy = entry->ended;
 		entry->moves_interim_results = !entry->ended;
 	}
-}
-
-/* The record of a job with one step, for whichever attempt. */
-static bool find_only_record(const struct director *d, const struct job_entry *entry,
-			     struct result_copy *out)
-{
-	struct bytes record;
-
-	return state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) &&
-	       result_copy_decode(record, out) == OK;
 }
 
 /* With any change of its job, a copy of interim results may become final or outdated. */
 static void review_interim_copy(struct director *d, struct job_entry *entry)
 {
 	struct result_copy copy;
+	struct bytes record;
 
-	if (!find_only_record(d, entry, &copy))
+	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
+	    result_copy_decode(record, &copy) != OK)
 		return;
 	note_copy(d, entry, &copy);
-	if (is_obsolete(d, entry, &copy))
+	if (is_due_for_release(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
 
@@ -415,7 +420,7 @@ static uint32_t sweep_records(struct director *d)
 
 		if (entry)
 			note_copy(d, entry, &copy); /* the index may have been rebuilt */
-		if (entry && !is_obsolete(d, entry, &copy)) {
+		if (entry && !is_due_for_release(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;
 		}
@@ -490,19 +495,12 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 
 static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
-	const struct job_entry *entry = job_index_find(&d->jobs, item.job);
-	struct result_copy interim;
 	struct copy_task task;
 
-	if (!checkpoints_prepare_task(d, entry, &task) ||
-	    task.copy.attempt.number != item.attempt ||
-	    find_task(&d->result_copies, task.copy.attempt))
-		return;
-	/* A checkpoint may use the room of the copy that it makes obsolete. */
-	if (find_only_record(d, entry, &interim) && result_copy_is_pinned(&interim) &&
-	    interim.attempt.number < item.attempt)
-		task.owner_limit += min_u64(interim.blob.size, UINT64_MAX - task.owner_limit);
-	add_task(d, &task, item);
+	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
+	    task.copy.attempt.number == item.attempt &&
+	    !find_task(&d->result_copies, task.copy.attempt))
+		add_task(d, &task, item);
 }
 
 static struct copy_task task_for_source(const struct director *d, const struct job *job,
@@ -512,10 +510,12 @@ static struct copy_task task_for_source(const struct director *d, const struct j
 	struct copy_task task = {.copy = {.attempt = source->attempt, .worker = source->worker},
 				 .uid = job->uid,
 				 .origin = origin,
-				 .is_interim = !job_state_is_ended(job->state),
 				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
 
 	(void)result_copy_find(d->map, source->attempt, &task.copy);
+	task.waits_for_room = result_sources_await_attempt(job) && task.copy.state == COPY_PENDING;
+	task.was_admitted = source->attempt.number < job->attempt && job->checkpoint.attempt > 0 &&
+			    copy_state_is_stored(task.copy.state);
 	return task;
 }
 
@@ -593,7 +593,7 @@ static void finish_task(struct director *d, const struct copy_task *task,
 					 .worker = task->copy.worker,
 					 .blob = outcome->blob,
 					 .state = outcome->state,
-					 .needed = true};
+					 .needed = !runs_from_checkpoint(entry)};
 
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
@@ -746,6 +746,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
+		task.is_release_pending = state->sweep_us != UINT64_MAX;
 		const struct copy_outcome outcome = lookup(context, &task);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&
 					      !outcome.reads_worker && task.copy.needed &&

@@ -3,7 +3,8 @@
  *
  * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
  * input. Once a dependent or a drain has asked for a copy, that stays for as long as the results are
- * promised (result_rule.h). For a job that has not ended, it stays while it can become part of them.
+ * promised (result_rule.h). For a job that has not ended, it stays while it can become part of them,
+ * but can be evicted while an attempt continues from the job's checkpoint.
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #pragma once

@@ -79,12 +79,17 @@ static enum move_state move_interim(struct director *d, struct job_entry *entry,
 				    const struct result_move *move,
 				    const struct worker_entry *worker)
 {
+	const bool runs_again = job_state_is_assigned(entry->state);
+	struct result_copy copy;
+
 	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return MOVE_DONE;
+	if (runs_again && result_copy_find(d->map, move->attempt, &copy))
+		return MOVE_DONE; /* whatever the outcome, because the new attempt has the files */
 	result_copies_move_interim(d, entry);
 	const enum move_state state = state_for_worker(d, entry, move, worker);
 
-	/* The job continues from its checkpoint, which is intact, and is on the same schedulers. */
+	/* Staying repairs no archive, and the checkpoint too is only on the director. */
 	return state == MOVE_UNREADABLE || state == MOVE_NO_SCHEDULER ? MOVE_DONE : state;
 }
 

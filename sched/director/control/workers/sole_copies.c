@@ -102,6 +102,17 @@ static struct id find_checkpoint(const struct director *d, const struct job_entr
 	return checkpoint_holder(&job);
 }
 
+static bool has_promised_results(const struct director *d, const struct job_entry *entry)
+{
+	struct job job;
+
+	if (entry->ended)
+		return results_are_promised(d, entry);
+	return entry->has_checkpoint && entry->attempt > 0 &&
+	       schema_upgrade_reached(d, SCHEMA_RETENTION) && txn_read_job(d, entry, &job) == OK &&
+	       result_sources_await_attempt(&job);
+}
+
 static enum move_state state_of_job(const struct search *search, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
@@ -110,10 +121,11 @@ static enum move_state state_of_job(const struct search *search, const struct jo
 	if (search->kind == SEARCH_REMOVAL &&
 	    id_equal(find_checkpoint(search->d, entry), search->node->id))
 		return MOVE_NO_QUOTA;
-	if (!entry->ended || !results_are_promised(search->d, entry) ||
-	    txn_read_job(search->d, entry, &job) != OK || job_is_array(&job))
+	if (!has_promised_results(search->d, entry) || txn_read_job(search->d, entry, &job) != OK ||
+	    job_is_array(&job))
 		return MOVE_DONE;
-	if (search->kind == SEARCH_QUOTA && !owner_allows_job(search->d->map, &job, search->owner))
+	if (search->kind == SEARCH_QUOTA &&
+	    (!entry->ended || !owner_allows_job(search->d->map, &job, search->owner)))
 		return MOVE_DONE;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
 		const enum move_state state = state_of_source(search, entry, &sources[i]);
@@ -228,8 +240,7 @@ void sole_copies_mark_workers(struct director *d)
 		if (entry->has_checkpoint_holder)
 			mark_worker(worker_table_find(&d->workers, find_checkpoint(d, entry)),
 				    keep_s);
-		if (!entry->ended || job_index_as_array(&d->jobs, entry) ||
-		    !results_are_promised(d, entry))
+		if (job_index_as_array(&d->jobs, entry) || !has_promised_results(d, entry))
 			continue;
 		schedulers_keep_s =
 			(uint32_t)max_u64(schedulers_keep_s, mark_sources(d, entry, keep_s));
