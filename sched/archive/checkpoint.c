@@ -16,6 +16,7 @@
 #include "sched/archive/verified_file.h"
 #include "sched/proto/job_files.h"
 #include "sched/proto/path_pattern.h"
+#include "sched/proto/save_failure.h"
 #include "sched/report/report.h"
 
 #define TAR_END_SIZE 1024u
@@ -167,9 +168,7 @@ static bool add_state(struct results_writer *writer, const struct checkpoint_pla
 	const bool ok = create_results(writer, &sources, size, &complete);
 
 	uploaded_files_fini(&none);
-	if (!ok || !complete)
-		return false;
-	return *size > 0 || report("the job left no file for %s", plan->path);
+	return ok && complete;
 }
 
 /* The results get half of the time that is left, so that syncing the file still fits. */
@@ -202,15 +201,13 @@ static bool add_results(struct results_writer *writer, const struct result_sourc
 	return create_changed_results(writer, sources, excluded);
 }
 
-static bool write_file(struct results_writer *writer, const struct checkpoint_plan *plan,
-		       const struct checkpoint_results *results)
+/* `size` is from add_state(). */
+static bool finish_file(struct results_writer *writer, const struct checkpoint_plan *plan,
+			uint64_t size, const struct checkpoint_results *results)
 {
 	const struct bytes patterns = buffer_bytes(&plan->patterns);
 	struct time_limit limit = {.kill_time_us = results->kill_time_us};
-	uint64_t size = 0;
 
-	if (!add_state(writer, plan, &size))
-		return false;
 	if (results->sources.patterns.len > 0) {
 		results_writer_begin_optional(writer, has_time_for_results, &limit);
 		if (add_results(writer, &results->sources, patterns) &&
@@ -223,15 +220,27 @@ static bool write_file(struct results_writer *writer, const struct checkpoint_pl
 	return results_writer_finish(writer, size, patterns) || write_failed();
 }
 
+static void abandon_file(int fd, const struct checkpoint_plan *plan, enum save_failure failure)
+{
+	(void)!ftruncate(fd, failure);
+	report("no checkpoint was saved%s",
+	       plan->blob.size == 0 ? "" : "; the previous one is kept");
+}
+
 void checkpoint_save(int fd, const char *text, const struct checkpoint_results *results)
 {
 	struct results_writer *writer = results_writer_open(fd);
 	struct checkpoint_plan plan;
+	uint64_t size = 0;
+	const bool is_packed = parse_plan(text, &plan) && add_state(writer, &plan, &size);
 
-	if (!parse_plan(text, &plan) || !write_file(writer, &plan, results)) {
-		(void)!ftruncate(fd, 0);
-		report("no checkpoint was saved%s",
-		       plan.blob.size == 0 ? "" : "; the previous one is kept");
+	if (is_packed && size == 0) {
+		report("the job left no file for %s", plan.path);
+		abandon_file(fd, &plan, SAVE_FAILURE_NONE);
+	} else if (!is_packed || !finish_file(writer, &plan, size, results)) {
+		abandon_file(fd, &plan,
+			     results_writer_lacked_room(writer) ? SAVE_FAILURE_NO_ROOM
+								: SAVE_FAILURE_IO);
 	}
 	buffer_fini(&plan.patterns);
 	results_writer_close(writer);

@@ -19,6 +19,7 @@
 
 struct results_writer {
 	int fd;
+	bool lacked_room;
 	uint64_t written;
 	size_t len;          /* of the current block */
 	uint32_t *checksums; /* little-endian */
@@ -40,19 +41,37 @@ void results_writer_on_full_disk(void (*make_room)(void *context), void *context
 	on_full_disk.context = context;
 }
 
-static bool write_data(int fd, struct bytes data)
+/* Call after a failed write. Returns false. */
+static bool record_failure(struct results_writer *w)
+{
+	w->lacked_room = errno == ENOSPC || errno == EDQUOT;
+	return false;
+}
+
+static bool write_once(struct results_writer *w, struct bytes data)
+{
+	w->lacked_room = false;
+	return fd_write_all(w->fd, data) || record_failure(w);
+}
+
+static bool write_data(struct results_writer *w, struct bytes data)
 {
 	if (!on_full_disk.make_room)
-		return fd_write_all(fd, data);
-	const off_t offset = lseek(fd, 0, SEEK_CUR);
+		return write_once(w, data);
+	const off_t offset = lseek(w->fd, 0, SEEK_CUR);
 
-	if (fd_write_all(fd, data))
+	if (write_once(w, data))
 		return true;
-	if (errno != ENOSPC && errno != EDQUOT)
+	if (!w->lacked_room)
 		return false;
 	on_full_disk.make_room(on_full_disk.context);
 	on_full_disk.make_room = NULL;
-	return lseek(fd, offset, SEEK_SET) >= 0 && fd_write_all(fd, data);
+	return lseek(w->fd, offset, SEEK_SET) >= 0 && write_once(w, data);
+}
+
+bool results_writer_lacked_room(const struct results_writer *w)
+{
+	return w->lacked_room;
 }
 
 struct results_writer *results_writer_open(int fd)
@@ -109,7 +128,7 @@ static bool write_block(struct results_writer *w)
 	const struct bytes block = bytes_of(current_block(w), w->len);
 
 	add_checksum(w, block);
-	if (!write_data(w->fd, block))
+	if (!write_data(w, block))
 		return false;
 	w->written += block.len;
 	w->len = 0;
@@ -143,14 +162,14 @@ bool results_writer_append(void *writer, struct bytes data)
 	       report("cannot pack the files: %s", strerror(errno));
 }
 
-static bool write_trailer(int fd, struct bytes patterns)
+static bool write_trailer(struct results_writer *w, struct bytes patterns)
 {
 	uint8_t head[CHECKSUM_SIZE + RESULTS_TIME_SIZE];
 
 	put_u64(head + CHECKSUM_SIZE, clock_wall_us());
 	put_u32(head,
 		crc32c(crc32c(0, bytes_of(head + CHECKSUM_SIZE, RESULTS_TIME_SIZE)), patterns));
-	return write_data(fd, bytes_of(head, sizeof(head))) && write_data(fd, patterns);
+	return write_data(w, bytes_of(head, sizeof(head))) && write_data(w, patterns);
 }
 
 bool results_writer_finish(struct results_writer *w, uint64_t changed_size, struct bytes patterns)
@@ -161,12 +180,12 @@ bool results_writer_finish(struct results_writer *w, uint64_t changed_size, stru
 	put_u64(w->first + RESULTS_CHANGED_OFFSET, changed_size);
 	w->checksums[0] =
 		htole32(crc32c(0, bytes_of(w->first, min_u64(w->written, RESULTS_BLOCK_SIZE))));
-	if (!write_data(w->fd, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
+	if (!write_data(w, bytes_of(w->checksums, w->checksum_count * CHECKSUM_SIZE)))
 		return false;
-	if (!write_trailer(w->fd, patterns))
+	if (!write_trailer(w, patterns))
 		return false;
 	/* After a power failure, a size must not vouch for content that was lost. */
 	if (fdatasync(w->fd) != 0)
-		return false;
+		return record_failure(w);
 	return pwrite(w->fd, w->first, RESULTS_HEADER_SIZE, 0) == RESULTS_HEADER_SIZE;
 }

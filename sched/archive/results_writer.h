@@ -8,9 +8,11 @@ struct results_writer;
 
 /* The first writer of this process that finds the disk full calls `make_room`, and tries again. */
 void results_writer_on_full_disk(void (*make_room)(void *context), void *context);
-/* `fd` is an empty file. */
+/* `fd` is a file that is shorter than a header. */
 struct results_writer *results_writer_open(int fd);
 void results_writer_close(struct results_writer *writer);
+/* Whether the last write has failed because the disk was full. */
+bool results_writer_lacked_room(const struct results_writer *writer);
 /* What is appended from now on can be rolled back. Appending fails once `has_time` returns false. */
 void results_writer_begin_optional(struct results_writer *writer, bool (*has_time)(void *context),
 				   void *context);

@@ -6,10 +6,18 @@
 #include "sched/job/attempt_history.h"
 #include "sched/job/job.h"
 
+bool checkpoint_save_has_failed(const struct job_checkpoint *checkpoint)
+{
+	return checkpoint->outcome == CHECKPOINT_SAVE_KILLED ||
+	       checkpoint->outcome == CHECKPOINT_SAVE_NO_ROOM ||
+	       checkpoint->outcome == CHECKPOINT_SAVE_IO_ERROR;
+}
+
 bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t attempt)
 {
 	return checkpoint->checked_attempt == attempt && checkpoint->outcome != CHECKPOINT_STORED &&
-	       checkpoint->outcome != CHECKPOINT_NOT_SAVED;
+	       checkpoint->outcome != CHECKPOINT_NOT_SAVED &&
+	       !checkpoint_save_has_failed(checkpoint);
 }
 
 static bool awaits_user(const struct job *job)
@@ -53,6 +61,11 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 		[CHECKPOINT_DISK_FAILED] = "saved one, but the director's disk was full",
 		[CHECKPOINT_DAMAGED] =
 			"saved one, but out.checkpoint is damaged on its worker, or gone",
+		[CHECKPOINT_SAVE_KILLED] = "was killed before one was packed; see kill_after",
+		[CHECKPOINT_SAVE_NO_ROOM] =
+			"wrote one, but its worker's disk had no room to pack it",
+		[CHECKPOINT_SAVE_IO_ERROR] =
+			"wrote one, but it could not be packed: its stderr has the error",
 	};
 	struct checkpoint_text text = {""};
 

@@ -26,6 +26,10 @@ enum checkpoint_outcome {
 	/* From SCHEMA_RETENTION, these replace CHECKPOINT_NO_QUOTA. */
 	CHECKPOINT_OVER_OWNER_LIMIT,
 	CHECKPOINT_OVER_FILES_MAX,
+	/* From SCHEMA_RETENTION, for an enum save_failure. No file is left that the job could wait for. */
+	CHECKPOINT_SAVE_KILLED,
+	CHECKPOINT_SAVE_NO_ROOM,
+	CHECKPOINT_SAVE_IO_ERROR,
 	CHECKPOINT_OUTCOME_COUNT,
 };
 
@@ -36,6 +40,8 @@ struct job_checkpoint {
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
 };
 
+/* Whether the worker of `checked_attempt` has failed to pack its checkpoint. */
+bool checkpoint_save_has_failed(const struct job_checkpoint *checkpoint);
 /* Whether the attempt has saved a checkpoint that only its worker has. */
 bool checkpoint_is_unstored(const struct job_checkpoint *checkpoint, uint32_t attempt);
 

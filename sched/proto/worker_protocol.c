@@ -150,7 +150,8 @@ CODEC_TABLE(attempt_report, attempt_report,
 	    FIELD_STR(reason),
 	    FIELDS_IF_SET(FIELD_U64(usage.cpu_us), FIELD_U64(usage.peak_memory)),
 	    FIELDS_IF_SET(FIELD_U32(results_keep_s), FIELD_U64(results_bytes)),
-	    FIELDS_IF_SET(FIELD_BOOL(command_ended)));
+	    FIELDS_IF_SET(FIELD_BOOL(command_ended)),
+	    FIELDS_IF_SET(FIELD_ENUM(save_failure, SAVE_FAILURE_COUNT)));
 CODEC_DECODER(attempt_report, attempt_report, derive_end_reason);
 
 enum err attempt_report_encode(const struct attempt_report *report, struct buffer *out)

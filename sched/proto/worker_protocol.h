@@ -32,6 +32,7 @@
 #include "sched/proto/lease_terms.h"
 #include "sched/proto/resources.h"
 #include "sched/proto/result_room.h"
+#include "sched/proto/save_failure.h"
 #include "sched/proto/self_test.h"
 
 struct fence {
@@ -179,6 +180,7 @@ struct attempt_report {
 	uint64_t results_bytes;  /* what they add to its quota */
 	/* STARTED: the command has ended by itself, and ENDED follows once its files are saved. */
 	bool command_ended;
+	enum save_failure save_failure;
 };
 
 struct report_ack {

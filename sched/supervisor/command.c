@@ -22,6 +22,7 @@
 #include "sched/os/interpreter.h"
 #include "sched/os/loader_variables.h"
 #include "sched/os/procfs.h"
+#include "sched/proto/save_failure.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 
@@ -163,6 +164,12 @@ static bool is_ancestor(pid_t sender)
 	return true;
 }
 
+void command_expect_checkpoint(const struct job_plan *plan)
+{
+	if (plan->files.checkpoint)
+		(void)!ftruncate(FILES_SAVE_FD, SAVE_FAILURE_KILLED);
+}
+
 static void read_signals(struct command *c)
 {
 	struct signalfd_siginfo info;
@@ -171,6 +178,7 @@ static void read_signals(struct command *c)
 		if (info.ssi_signo == SIGTERM && !c->was_terminated &&
 		    is_ancestor((pid_t)info.ssi_pid)) {
 			c->was_terminated = true;
+			command_expect_checkpoint(c->plan);
 			sigterm_us = clock_now_us();
 		}
 }

@@ -30,3 +30,5 @@ struct command_end command_run(const struct job_plan *plan, struct attempt_image
 			       stdin_reader *read_stdin);
 /* After command_run(): when this process first noticed the job's SIGTERM, or 0. */
 uint64_t command_sigterm_us(void);
+/* From now on, SIGKILL counts as a failure to save the job's checkpoint, if it has one. */
+void command_expect_checkpoint(const struct job_plan *plan);

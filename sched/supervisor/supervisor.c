@@ -87,6 +87,8 @@ static int finish(const struct job_plan *plan, const struct file_steps *files,
 {
 	const bool saves_checkpoint = plan->files.checkpoint && end.cause != STOP_EXITED;
 
+	if (end.cause == STOP_WARNED)
+		command_expect_checkpoint(plan);
 	if (was_ended_by_warning(end))
 		report("the warning before the timeout has ended the command");
 	if (saves_checkpoint || end.cause == STOP_TERMINATED || was_ended_by_warning(end))

@@ -55,6 +55,7 @@ void attempt_send_report(struct worker *w, const struct spool_entry *entry, stru
 					.out_size = entry->out_size,
 					.err_size = entry->err_size,
 					.usage = entry->usage,
+					.save_failure = entry->save_failure,
 					.command_ended = entry->state == SPOOL_SAVING};
 
 	if (!w->session.attached || !worker_epoch_is_synced(w) || entry->state == SPOOL_WRITING)
@@ -500,10 +501,11 @@ static void take_checkpoint_size(struct spool_entry *entry, const struct event *
 	entry->checkpoint_token = 0;
 	entry->checkpoint_bytes = results_archive_size(event->read.body);
 	entry->disk_bytes += entry->checkpoint_bytes;
+	entry->save_failure = save_failure_of(event->read.body);
 	if (entry->checkpoint_bytes == 0 && event->read.err == OK) /* an interrupted save */
 		outbox_remove_lazy(outbox, spool_path(entry->attempt, CHECKPOINT_FILE).s);
-	/* The director copies a checkpoint when it gets the report, which a lost attempt lacks. */
-	if (entry->checkpoint_bytes > 0 && entry->end_reason == END_REASON_WORKER_STOPPED) {
+	/* The director learns of a checkpoint from the report, which a lost attempt lacks. */
+	if (spool_entry_tried_checkpoint(entry) && entry->end_reason == END_REASON_WORKER_STOPPED) {
 		entry->end_reason = END_REASON_DRAINED;
 		snprintf(entry->reason, sizeof(entry->reason), "%s",
 			 end_reason_wire_text(END_REASON_DRAINED));

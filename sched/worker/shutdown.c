@@ -73,7 +73,7 @@ uint32_t worker_pending_checkpoints(const struct worker *w)
 
 	for (uint32_t i = 0; i < w->spool.count; i++)
 		if (w->spool.entries[i]->state == SPOOL_ENDED &&
-		    w->spool.entries[i]->checkpoint_bytes > 0)
+		    spool_entry_tried_checkpoint(w->spool.entries[i]))
 			count++;
 	return count;
 }

@@ -507,7 +507,8 @@ CODEC_TABLE(status_file, status_file,
 	    FIELDS_OPTIONAL(FIELD_U64(entry.results.end),
 			    FIELD_BOOL(entry.results.shared),
 			    FIELD_U32(entry.results.owner)),
-	    FIELDS_IF_SET(FIELD_U32(entry.owner)));
+	    FIELDS_IF_SET(FIELD_U32(entry.owner)),
+	    FIELDS_IF_SET(FIELD_ENUM(entry.save_failure, SAVE_FAILURE_COUNT)));
 
 enum err spool_status_encode(const struct spool_entry *entry, struct buffer *out)
 {

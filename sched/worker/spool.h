@@ -31,6 +31,7 @@
 #include "core/machine/disk.h"
 #include "sched/proto/held_results.h"
 #include "sched/proto/part_order.h"
+#include "sched/proto/save_failure.h"
 #include "sched/proto/spool_path.h"
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/evictable_output.h"
@@ -124,7 +125,8 @@ struct spool_entry {
 	uint64_t disk_bytes; /* estimated */
 	struct stored_result results;
 	enum end_reason end_reason; /* CLOSING: decides between ENDED and LOST */
-	uint64_t checkpoint_bytes;  /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
+	enum save_failure save_failure;
+	uint64_t checkpoint_bytes; /* of a complete CHECKPOINT_FILE; part of `disk_bytes` */
 	struct buffer out_tail;
 	struct buffer err_tail;
 	char reason[128];
@@ -256,3 +258,9 @@ MUST_USE enum err spool_status_encode(const struct spool_entry *entry, struct bu
 MUST_USE enum err spool_status_decode(struct bytes file, struct spool_entry *entry);
 MUST_USE enum err spool_epoch_encode(const struct fence *fence, struct buffer *out);
 MUST_USE enum err spool_epoch_decode(struct bytes file, struct fence *out);
+
+/* Whether the attempt has saved a checkpoint, or has failed to. */
+static inline bool spool_entry_tried_checkpoint(const struct spool_entry *entry)
+{
+	return entry->checkpoint_bytes > 0 || entry->save_failure != SAVE_FAILURE_NONE;
+}

@@ -100,6 +100,7 @@ struct job_entry {
 	bool has_checkpoint_holder : 1; /* see checkpoint_holder() */
 	unsigned checkpoint_retry : 2;  /* enum copy_retry */
 	bool moves_interim_results : 1; /* their copy is requested or recorded; for result_copies.c */
+	unsigned save_failure : 2;      /* of the report that waits for its checkpoint */
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */

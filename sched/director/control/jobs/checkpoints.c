@@ -84,6 +84,21 @@ static void record_outcome(const struct director *d, struct job *job,
 	}
 }
 
+static void record_save_failure(struct director *d, struct job *job, enum save_failure failure)
+{
+	static const enum checkpoint_outcome outcomes[SAVE_FAILURE_COUNT] = {
+		[SAVE_FAILURE_KILLED] = CHECKPOINT_SAVE_KILLED,
+		[SAVE_FAILURE_NO_ROOM] = CHECKPOINT_SAVE_NO_ROOM,
+		[SAVE_FAILURE_IO] = CHECKPOINT_SAVE_IO_ERROR,
+	};
+
+	if (failure == SAVE_FAILURE_NONE || !schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return;
+	job->checkpoint.outcome = outcomes[failure];
+	outbox_log(d->outbox, LOG_LEVEL_WARN, "checkpoint was not saved: job=%s why=\"%s\"",
+		   id_text(job->id).s, checkpoint_reason(&job->checkpoint).s);
+}
+
 static void finish_first_try(struct director *d, struct job_entry *entry,
 			     const struct copy_outcome *outcome)
 {
@@ -93,6 +108,8 @@ static void finish_first_try(struct director *d, struct job_entry *entry,
 	if (outcome->state == COPY_UNREACHABLE || !read_unchecked(d, entry, &job))
 		return;
 	record_outcome(d, &job, outcome);
+	if (job.checkpoint.outcome == CHECKPOINT_NOT_SAVED)
+		record_save_failure(d, &job, entry->save_failure);
 	/* Its user decides whether the job starts from nothing. */
 	if ((checkpoint_is_unstored(&job.checkpoint, job.attempt) ||
 	     outcome->state == COPY_DAMAGED) &&

@@ -203,6 +203,7 @@ static void handle_current_attempt(struct director *d, struct job_entry *entry,
 	if (job_entry_is_stale(entry))
 		return; /* the worker resends it until an operator restores or discards the job */
 	if (checkpoints_delay_report(d, entry, report)) {
+		entry->save_failure = report->save_failure & 3u;
 		result_copies_queue_checkpoint(d, entry);
 		job_index_vacate(&d->jobs, entry);
 		start_preassigned(d, worker);
