@@ -134,8 +134,18 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 	return allowed < MAX(req.need.size.nodes, 1) && over_limit ? over_limit : best;
 }
 
-static uint32_t count_in_service(const struct worker_table *table,
-				 const struct placement_requirements *req, uint32_t max)
+/* A job waits for any listed worker rather than return to one that has refused it. */
+static bool is_worth_waiting_for(const struct worker_table *table,
+				 const struct worker_entry *worker,
+				 const struct placement_requirements *req)
+{
+	if (req->avoidance == AVOID_FOR_RETRY && req->flow->job_class->refusers.len > 0)
+		return worker_entry_has_capacity(worker);
+	return avoidance_is_alternative(table, worker);
+}
+
+static uint32_t count_alternatives(const struct worker_table *table,
+				   const struct placement_requirements *req, uint32_t max)
 {
 	const struct job_size *size = &req->flow->job_class->size;
 	uint32_t count = 0;
@@ -146,7 +156,7 @@ static uint32_t count_in_service(const struct worker_table *table,
 
 		if (worker_entry_is_attached(worker) && worker->slots < size->tasks_per_node)
 			continue;
-		count += avoidance_is_alternative(table, worker) &&
+		count += is_worth_waiting_for(table, worker, req) &&
 			 placement_check_attributes(table, worker, req) == PLACEMENT_OK;
 	}
 	return count;
@@ -159,7 +169,7 @@ static enum avoidance find_avoidance(const struct worker_table *table,
 	const uint32_t nodes = MAX(req.flow->job_class->size.nodes, 1);
 
 	req.avoidance = avoidance_wanted(req.flow);
-	while (req.avoidance != AVOID_NONE && count_in_service(table, &req, nodes) < nodes)
+	while (req.avoidance != AVOID_NONE && count_alternatives(table, &req, nodes) < nodes)
 		req.avoidance--;
 	return req.avoidance;
 }
@@ -187,7 +197,7 @@ uint32_t placement_count_eligible(const struct worker_table *table, const struct
 	struct placement_requirements req = placement_flow_requirements(table, flow);
 
 	req.avoidance = AVOID_NONE;
-	return count_in_service(table, &req, max);
+	return count_alternatives(table, &req, max);
 }
 
 /* --- selection --- */

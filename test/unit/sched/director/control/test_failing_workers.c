@@ -252,6 +252,39 @@ static void job_waits_for_the_only_worker_with_room(void **state)
 	assert_int_equal(t.succeeded[0], large.count);
 }
 
+static void job_waits_for_a_drained_worker_with_room(void **state)
+{
+	(void)state;
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	assert_int_equal(decide(t.w, "drain", "w0")->code, EXIT_OK);
+	const struct id job =
+		start((struct workload){.count = 1, .separate = true, .lacks_room = true});
+
+	run_for(10 * MINUTE - SECOND);
+	assert_int_equal(t.starts[0][1], 10);
+	expect_text(why(job), "the job's input does not fit there");
+	assert_int_equal(decide(t.w, "enable", "w0")->code, EXIT_OK);
+	run_for(MINUTE);
+	assert_int_equal(t.succeeded[0], 1);
+}
+
+static void job_waits_for_a_restarting_worker_with_room(void **state)
+{
+	(void)state;
+	start_workers(2);
+	t.broken_for[1] = ALICE;
+	world_cut(t.w, 0);
+	world_member(t.w, 0, MEMBER_LEFT);
+	start((struct workload){.count = 1, .separate = true, .fills_disk = true});
+	run_for(SECOND);
+	assert_int_equal(t.starts[0][1], 1);
+	world_member(t.w, 0, MEMBER_ALIVE);
+	world_connect(t.w, 0);
+	run_for(MINUTE);
+	assert_int_equal(t.succeeded[0], 1);
+}
+
 static void refused_job_asks_again_once_a_minute(void **state)
 {
 	(void)state;
@@ -730,6 +763,8 @@ int main(void)
 		cluster_test(worker_without_room_for_the_input_costs_no_job),
 		cluster_test(job_that_needs_the_worker_fails_at_its_fifth_refusal),
 		cluster_test(job_waits_for_the_only_worker_with_room),
+		cluster_test(job_waits_for_a_drained_worker_with_room),
+		cluster_test(job_waits_for_a_restarting_worker_with_room),
 		cluster_test(refused_job_asks_again_once_a_minute),
 		cluster_test(enable_ends_the_waits_of_refused_jobs),
 		cluster_test(job_that_fills_a_disk_asks_again_less_and_less_often),
