@@ -269,9 +269,6 @@ static void describe_full_array(const struct director *d, const struct job_entry
 		 array->active.count,
 		 array->active.count == array->range.max_parallel ? " because of --max-parallel"
 								  : "");
-	if (array_state_has_stopped_element(array))
-		text_append(out, size, "; some are stopped: witan job resume --array %.8s",
-			    id_text(array->job).s);
 	append_expected_start(result, start_us, out, size);
 }
 
@@ -296,6 +293,14 @@ static void describe_pending(const char *reason, char *out, size_t size)
 {
 	snprintf(out, size, text_has_prefix(reason, "waits ") ? "it %s" : "it is pending: %s",
 		 reason);
+}
+
+static const char *ending_note(const struct job_entry *entry)
+{
+	if (entry->has_vacated)
+		return "; its command has ended, and it is storing its checkpoint";
+	return job_entry_command_has_ended(entry) ? "; its command has ended, and it is finishing"
+						  : "";
 }
 
 static void describe_job(struct director *d, const struct job_entry *entry, const struct job *job,
@@ -327,10 +332,7 @@ static void describe_job(struct director *d, const struct job_entry *entry, cons
 		snprintf(out, size, "it is %s on %s, attempt %" PRIu32 "%s",
 			 job->preempted && job->state == JOB_ABORTING ? "being preempted"
 								      : job_state_name(job->state),
-			 worker_entry_name(entry->worker, name), job->attempt,
-			 job_entry_command_has_ended(entry)
-				 ? "; its command has ended, and it is finishing"
-				 : "");
+			 worker_entry_name(entry->worker, name), job->attempt, ending_note(entry));
 	else if (checkpoint_blocks_job(job) && job->state == JOB_FAILED)
 		snprintf(out, size, "it has failed%s%s, and has no checkpoint: %s; %s",
 			 job->reason[0] ? ", " : "", job->reason,
@@ -373,6 +375,7 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	job_view_present(d, &view);
 	const struct job_entry *entry = view.entry;
 	const struct job job = view.job;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
 
 	if (job.state == JOB_QUEUED && !planner_may_preview(&d->assign.planner, d->now_us)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR, ERROR_BUSY);
@@ -381,6 +384,10 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 	describe_job(d, entry, &job, summary, sizeof(summary));
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
+	else if (array && array_state_has_stopped_element(array))
+		text_append(summary, sizeof(summary),
+			    "; to run its stopped elements: witan job resume --array %.8s",
+			    id_text(array->job).s);
 	if (job.state == JOB_QUEUED && elements_awaits_array(d, entry))
 		entry = job_index_parent_array(&d->jobs, entry)->entry;
 	const struct job_entry *waiting = job_entry_queued_step(entry);
