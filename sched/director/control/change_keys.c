@@ -2,6 +2,7 @@
 #include "sched/director/control/change_keys.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
@@ -72,11 +73,12 @@ void change_keys_stage(struct director *d, struct pending_batch *batch)
 		if (id_is_none(key->hash))
 			continue;
 		const uint64_t keep_s = key->is_generated ? GENERATED_KEY_TTL_S : USER_KEY_TTL_S;
-		const struct idempotency_record record = {.expires_us =
-								  d->wall_us + keep_s * SECOND_US,
-							  .epoch = d->fence.epoch,
-							  .subject = action->subject};
+		struct idempotency_record record = {.expires_us = d->wall_us + keep_s * SECOND_US,
+						    .epoch = d->fence.epoch,
+						    .subject = action->subject};
 
+		if (action->warning && schema_upgrade_reached(d, SCHEMA_RETENTION))
+			snprintf(record.warning, sizeof(record.warning), "%s", action->warning);
 		stage_put(d, batch, stored_key(key),
 			  ENCODE_RECORD(d, idempotency_record_encode, &record));
 	}

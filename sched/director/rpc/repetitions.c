@@ -1,4 +1,4 @@
-/* A repetition gets an empty success, unless its method's response has a body. */
+/* A repetition gets a success with the first one's warning, unless its method has a response of its own. */
 #include "sched/director/rpc/repetitions.h"
 
 #include "sched/api/role.h"
@@ -40,7 +40,7 @@ static void answer_success(struct director *d, enum rpc_method method,
 		rpc_workers_committed(
 			d, &(struct commit_action){.subject = first->subject, .reply = *reply});
 	else
-		reply_ok(reply, d->outbox);
+		reply_ok_with_warning(d, reply, first->warning[0] ? first->warning : NULL);
 }
 
 bool repetitions_answer(struct director *d, const struct rpc_request *request,
