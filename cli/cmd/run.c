@@ -67,7 +67,9 @@ static int gather_array(struct command_context *ctx, const struct follow_options
 							 !status_line_is_stdout_piped()};
 	struct follow_options array = *options;
 
+	array_reading_begin(ctx->client, options->job);
 	*gather_code = gather_results(ctx->line, ctx->client, id_text(options->job).s, &output);
+	array_reading_end(ctx->client, options->job);
 	if (output.is_closed) {
 		*out = (struct follow_result){.stdout_closed = true};
 		return EXIT_OK;

@@ -7,16 +7,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/base/retry.h"
 #include "cli/base/status_line.h"
 #include "cli/client/arguments.h"
+#include "cli/client/failover.h"
 #include "cli/client/pipeline.h"
 #include "cli/job/live_progress.h"
 #include "cli/job/printer.h"
 #include "cli/job/started_elements.h"
 #include "core/base/limits.h"
 #include "sched/api/column_reader.h"
+#include "sched/api/files.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/proto/output_index.h"
@@ -24,6 +27,7 @@
 #define REQUEST_TIMEOUT_MS  10000
 #define POLL_INTERVAL_MS    200u /* while waiting for an element to start */
 #define LOOKAHEAD_OUTAGE_MS 1000
+#define RELEASE_TIMEOUT_MS  1000
 #define LOOKAHEAD_COUNT     256u
 
 struct element_output {
@@ -34,13 +38,47 @@ struct element_output {
 };
 
 /* The short output of ended elements, fetched in bulk from the tails in their status. Following them
- * one by one is slower than a cluster runs them, so they would leave the history unread. */
+ * one by one is slower than a cluster runs them. */
 struct array_lookahead {
 	struct id array;
 	const struct job_array *range;
 	struct element_output elements[LOOKAHEAD_COUNT];
 	uint32_t count, next;
 };
+
+static void set_reader(struct client *c, struct id array, bool has_reader, int timeout_ms)
+{
+	struct array_reader_request request = {.has_reader = has_reader};
+	const int64_t deadline_ms = monotonic_ms() + timeout_ms;
+
+	id_format(array, request.prefix);
+	while (monotonic_ms() < deadline_ms && !client_is_interrupted(c)) {
+		const int code = client_try(c, RPC_ARRAY_READER, id_none,
+					    ARGUMENTS(array_reader_request_encode, &request),
+					    timeout_ms, NULL);
+
+		if (!client_is_retryable(code) || c->fd < 0)
+			return;
+		retry_pause(RETRY_REQUEST);
+	}
+}
+
+void array_reading_begin(struct client *c, struct id array)
+{
+	set_reader(c, array, true, FAILOVER_WAIT_MS);
+}
+
+void array_reading_end(struct client *c, struct id array)
+{
+	volatile sig_atomic_t *const interrupted = c->interrupted;
+	char error[sizeof(c->error)];
+
+	memcpy(error, c->error, sizeof(error));
+	c->interrupted = NULL;
+	set_reader(c, array, false, RELEASE_TIMEOUT_MS);
+	c->interrupted = interrupted;
+	memcpy(c->error, error, sizeof(error));
+}
 
 /* Fetch the status of the array, or of one element if `element` is not NULL. */
 static int fetch_status(struct client *c, struct id array, const uint32_t *element, uint64_t cursor,
@@ -262,7 +300,6 @@ static int follow_out_of_turn(struct client *c, const struct follow_options *opt
 	return code;
 }
 
-/* Returns EXIT_ERROR at the first element that has left the history. */
 static int follow_in_order(struct client *c, const struct follow_options *options,
 			   struct array_lookahead *ahead, struct reached reached,
 			   struct follow_result *out)
@@ -284,7 +321,7 @@ static int follow_in_order(struct client *c, const struct follow_options *option
 		if (code != EXIT_OK)
 			return code;
 		if (absence == ABSENCE_PRUNED)
-			return EXIT_ERROR;
+			out->output_lost = true;
 		if (absence == ABSENCE_UNREACHED)
 			return reached.is_complete ? EXIT_OK
 						   : follow_out_of_turn(c, options, i, out);
@@ -297,8 +334,11 @@ static int follow_elements(struct client *c, const struct follow_options *option
 			   struct follow_result *out)
 {
 	struct array_lookahead ahead = {.array = options->job, .range = range};
+
+	array_reading_begin(c, options->job);
 	const int code = follow_in_order(c, options, &ahead, reached, out);
 
+	array_reading_end(c, options->job);
 	array_lookahead_fini(&ahead);
 	out->output_lost |= code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;

@@ -279,6 +279,8 @@ struct rpc_method_info {
 	  .level = 8)                                                                              \
 	X(RPC_RESULTS_DELETE, 241, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true,            \
 	  .level = 8)                                                                              \
+	/* array_reader_request -> nothing */                                                      \
+	X(RPC_ARRAY_READER, 242, ROUTE_DIRECTOR, ACCESS_OPERATOR, .repeatable = true, .level = 8)  \
 	/* -> held_results (sched/proto/held_results.h): those that the node knows as promised */  \
 	X(RPC_NODE_RESULTS, 146, ROUTE_NODE, ACCESS_ADMIN)                                         \
 	/* worker_admin_request -> held_results, from the records; an operator gets its own */     \

@@ -117,6 +117,10 @@ CODEC(results_page,
       FIELDS_IF_SET(FIELD_U64(receipt)),
       FIELDS_IF_SET(FIELD_U32(released)));
 
+CODEC(array_reader_request,
+      FIELD_STR(prefix),
+      FIELD_BOOL(has_reader));
+
 CODEC(results_release_request,
       FIELD_STR(prefix),
       FIELD_U64(receipt));

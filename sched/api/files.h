@@ -148,6 +148,17 @@ struct results_page {
 MUST_USE enum err results_page_encode(const struct results_page *page, struct buffer *out);
 MUST_USE enum err results_page_decode(struct bytes body, struct results_page *out);
 
+/* --- RPC_ARRAY_READER: array_reader_request -> nothing --- */
+
+struct array_reader_request {
+	char prefix[JOB_REF_LEN + 1];
+	bool has_reader; /* see struct array_progress */
+};
+
+MUST_USE enum err array_reader_request_encode(const struct array_reader_request *request,
+					      struct buffer *out);
+MUST_USE enum err array_reader_request_decode(struct bytes body, struct array_reader_request *out);
+
 /* --- RPC_RESULTS_CONFIRM and RPC_RESULTS_DELETE: results_release_request -> nothing --- */
 
 struct results_release_request {

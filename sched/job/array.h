@@ -41,6 +41,10 @@ struct array_progress {
 	uint64_t started_us;      /* of the first element; stored before its record is deleted */
 	bool follows;             /* its remaining dependencies hold back single elements */
 	bool rest_cancelled;      /* the elements without a record can never meet those */
+
+	/* `witan run` is printing its output, so the history treats it as if it had `keep`. This needs
+	 * SCHEMA_RETENTION. It is no lease, because a client that waits for a pager cannot renew one. */
+	bool has_reader;
 };
 
 /* Parse `1-1000`, `0-30:10` (0, 10, 20 and 30) or a single number. Fails with ERR_USAGE. */

@@ -9,6 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct result_checks checks;
 	struct results_release_request request;
+	struct array_reader_request reader;
 	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
 
 	if (result_checks_decode(bytes_of(data, size), &checks) == OK)
@@ -16,5 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		     result_checks_encode(&checks, &out) == OK);
 	if (results_release_request_decode(bytes_of(data, size), &request) == OK)
 		must(results_release_request_encode(&request, &out) == OK);
+	if (array_reader_request_decode(bytes_of(data, size), &reader) == OK)
+		must(array_reader_request_encode(&reader, &out) == OK);
 	return 0;
 }

@@ -285,9 +285,13 @@ void array_index_list_changed(struct array_index *index, struct array_state *arr
 
 /* A new director may have loaded ended elements before their array. */
 static void update_retention(struct array_index *index, struct array_state *array,
-			     const struct job_spec *spec)
+			     const struct job *job)
 {
-	if (array->spec_size > 0)
+	const struct job_spec *spec = &job->spec;
+	const bool keeps_elements =
+		spec->keep || spec->exec_options.files.download.len > 0 || job->progress.has_reader;
+
+	if (array->spec_size > 0 && array->keeps_elements == keeps_elements)
 		return;
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		sync_history(index, array, outcome, array->ended[outcome].count, 0);
@@ -295,7 +299,7 @@ static void update_retention(struct array_index *index, struct array_state *arra
 	if (job_spec_is_gang(spec))
 		array->spec_size += (size_t)job_spec_task_count(spec) * BYTES_PER_TASK;
 	array->owner_hash = array->entry->owner_hash;
-	array->keeps_elements = spec->keep || spec->exec_options.files.download.len > 0;
+	array->keeps_elements = keeps_elements;
 	for (enum element_outcome outcome = 0; outcome < ELEMENT_OUTCOME_COUNT; outcome++)
 		sync_history(index, array, outcome, 0, array->ended[outcome].count);
 }
@@ -305,7 +309,7 @@ void array_state_update(struct array_index *index, struct array_state *array, co
 	must((job->progress.retried_us == array->progress.retried_us &&
 	      job->progress.cancelled == array->progress.cancelled) ||
 	     array->to_retry.count + array->ended[ELEMENT_FAILED].count == 0);
-	update_retention(index, array, &job->spec);
+	update_retention(index, array, job);
 	buffer_clear(&array->runs);
 	buffer_must_append(&array->runs, job->spec.array.runs);
 	array->range = job->spec.array;

@@ -2,8 +2,8 @@
  *
  * An element has an ordinary job_entry, but is linked into its array's lists. Records of ended
  * elements are kept while the history has space. Failures have a separate history so that successes
- * never evict them, and so do the successes of arrays with --keep or result files. The owner who
- * has the most in a history loses elements, first from the array that has been there longest. Pruned
+ * never evict them, and so do the successes of arrays with --keep, result files or a reader. The owner
+ * who has the most in a history loses elements, first from the array that has been there longest. Pruned
  * elements are counted in their array's progress.
  *
  * Invariants:

@@ -12,7 +12,7 @@ enum history_class {
 	HISTORY_NONE,
 	HISTORY_ARCHIVED, /* done or cancelled */
 	HISTORY_FAILED,   /* failed or aborted */
-	HISTORY_KEPT,     /* succeeded with `keep` */
+	HISTORY_KEPT,     /* succeeded with `keep`, or an array that has a reader */
 	HISTORY_AWAITED,  /* due for deletion, but another job depends on it */
 	HISTORY_PROMISED, /* due for deletion, but its results wait for their owner */
 	HISTORY_PURGING,  /* an array whose elements are being deleted, which changes its record */

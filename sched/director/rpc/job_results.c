@@ -137,6 +137,32 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 		send_page(d, &view.job, &args, reply);
 }
 
+void rpc_handle_array_reader(struct director *d, const struct rpc_request *request,
+			     const struct reply_target *reply)
+{
+	struct array_reader_request args;
+	AUTO_JOB_VIEW view = {0};
+
+	if (!DECODE_OR_REFUSE(d, request, reply, array_reader_request_decode, &args))
+		return;
+	if (!job_lookup_view(d, args.prefix, &view, reply) ||
+	    !authorize_own_job(d, &view.job, reply))
+		return;
+	if (!job_is_array(&view.job)) {
+		reply_conflict(d, reply, "the job is not an array");
+		return;
+	}
+	if (!job_view_is_committed(d, &view) || !failover_may_commit(d)) {
+		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
+			    d->outbox);
+		return;
+	}
+	struct job_entry *entry = job_index_find(&d->jobs, view.job.id);
+
+	view.job.progress.has_reader = args.has_reader;
+	reply_ok_on_commit(txn_stage_job(d, entry, &view.job), reply);
+}
+
 /* --- Confirming and deleting --- */
 
 /* Returns the entry of an ended job that can be changed now, or NULL after responding. */

@@ -66,8 +66,14 @@ static uint32_t evict_excess(struct director *d, enum history_class history_clas
 	struct history_node *nodes[SWEEP_PER_TURN];
 
 	job_history_list_excess(&d->jobs.history, history_class, count, nodes);
-	for (uint32_t i = 0; i < count; i++)
-		evict(d, entry_of(nodes[i]));
+	for (uint32_t i = 0; i < count; i++) {
+		const struct array_state *array = job_index_as_array(&d->jobs, entry_of(nodes[i]));
+
+		if (array && array->progress.has_reader)
+			job_history_move(&d->jobs.history, nodes[i], HISTORY_KEPT);
+		else
+			evict(d, entry_of(nodes[i]));
+	}
 	return count;
 }
 
@@ -122,7 +128,7 @@ static struct retention_rule failure_rule(const struct director *d, uint32_t def
 				       SECOND_US * d->config.history_keep_s};
 }
 
-/* The successes of arrays with --keep or result files. Only a lack of space limits them. */
+/* The successes of arrays with --keep, result files or a reader. Only a lack of space limits them. */
 static struct retention_rule kept_elements_rule(const struct director *d)
 {
 	return (struct retention_rule){is_nearly_full(d) ? d->config.elements_max : JOBS_MAX,
