@@ -53,7 +53,7 @@ struct copy_task {
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* the first try for a checkpoint, or for interim results */
 	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
-	bool has_predecessor;    /* a checkpoint that frees the room of another */
+	uint64_t replaced_size;  /* of the previous checkpoint, if this is one */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;

@@ -214,22 +214,28 @@ bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
 	return true;
 }
 
-/* What has to stay free beside the owner's amount. */
-static uint64_t spare_room(const struct owner_shares *shares, uint32_t uid)
+/* What has to be free now, so that the owner is within the share once `replaced` has gone. */
+static uint64_t spare_room(const struct owner_shares *shares, uint32_t uid, uint64_t replaced)
 {
-	return owner_shares_amount(shares, uid) * (100 - OWNER_SHARE_PERCENT) / OWNER_SHARE_PERCENT;
+	const uint64_t remaining = max_u64(owner_shares_amount(shares, uid), replaced) - replaced;
+	const uint64_t room = remaining * (100 - OWNER_SHARE_PERCENT) / OWNER_SHARE_PERCENT;
+
+	return max_u64(room, replaced) - replaced;
 }
 
-bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, struct outbox *outbox)
+bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, uint64_t replaced_size,
+				struct outbox *outbox)
 {
 	const struct owner_shares *bytes = &table->owner_bytes, *counts = &table->owner_counts;
+	const uint32_t replaced_count = replaced_size > 0;
 
 	if (table->owners_seen < 2)
 		return true;
-	evict(table, spare_room(bytes, uid), (uint32_t)spare_room(counts, uid) + 1, outbox);
+	evict(table, spare_room(bytes, uid, replaced_size),
+	      (uint32_t)spare_room(counts, uid, replaced_count) + 1, outbox);
 	/* The owner's own blobs may have gone. */
-	return fits(table, table->quota, spare_room(bytes, uid),
-		    (uint32_t)spare_room(counts, uid) + 1);
+	return fits(table, table->quota, spare_room(bytes, uid, replaced_size),
+		    (uint32_t)spare_room(counts, uid, replaced_count) + 1);
 }
 
 void blob_table_collect(struct blob_table *table, uint64_t now_us, struct outbox *outbox)

@@ -70,7 +70,8 @@ bool blob_table_reserve(struct blob_table *table, uint32_t uid, uint64_t bytes,
 void blob_table_release(struct blob_table *table, uint32_t uid, uint64_t bytes);
 /* Whether the owner has at most OWNER_SHARE_PERCENT of the room that the others leave, after
  * evicting if necessary. Always true until a second owner is seen. */
-bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, struct outbox *outbox);
+bool blob_table_keep_spare_room(struct blob_table *table, uint32_t uid, uint64_t replaced_size,
+				struct outbox *outbox);
 /* Evict what exceeds the quota, or half of `disk_limit`. The other half is for the jobs.
  * The input of running attempts stays, because the next element of their array would fetch it again. */
 void blob_table_trim(struct blob_table *table, struct outbox *outbox);

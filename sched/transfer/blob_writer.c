@@ -72,8 +72,8 @@ void blob_writer_reserve(struct blob_writer *w, uint64_t size, struct outbox *ou
 		w->reserved = size;
 	else
 		w->state = BLOB_QUOTA_FULL;
-	if (w->state == BLOB_PENDING && w->keeps_to_share &&
-	    !blob_table_keep_spare_room(w->table, w->id.uid, outbox)) {
+	if (w->state == BLOB_PENDING && w->keeps_to_share && size > w->replaced_size &&
+	    !blob_table_keep_spare_room(w->table, w->id.uid, w->replaced_size, outbox)) {
 		w->state = BLOB_QUOTA_FULL;
 		w->exceeds_share = true;
 	}

@@ -18,7 +18,8 @@ struct blob_writer {
 	bool defers_sync;   /* until blob_writer_sync(); set it before finishing */
 	/* The owner's share limits it. Further copies of an accepted blob only have to fit. */
 	bool keeps_to_share;
-	bool exceeds_share; /* the cause of BLOB_QUOTA_FULL */
+	uint64_t replaced_size; /* of a blob that it makes obsolete, and that the share omits */
+	bool exceeds_share;     /* the cause of BLOB_QUOTA_FULL */
 	enum writer_phase phase;
 	enum blob_state state; /* BLOB_PENDING until it is stored or has failed */
 };

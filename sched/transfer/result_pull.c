@@ -237,8 +237,8 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 	}
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
-		pull->writer->keeps_to_share =
-			!result_copy_is_pinned(&pull->task.copy) && !pull->task.has_predecessor;
+		pull->writer->keeps_to_share = !result_copy_is_pinned(&pull->task.copy);
+		pull->writer->replaced_size = pull->task.replaced_size;
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
 	return is_checkpoint(pull) ? pull->unstored : COPY_PENDING; /* nothing needs its hash */

@@ -108,11 +108,42 @@ static void the_share_also_limits_the_number_of_files(void **state)
 	blob_table_fini(&table);
 }
 
+static void a_checkpoint_counts_for_what_it_adds(void **state)
+{
+	static const struct {
+		uint64_t others, previous, next; /* in percent of the quota, all of one owner */
+		enum blob_state outcome;
+	} cases[] = {{0, 49, 50, BLOB_PENDING},
+		     {45, 1, 45, BLOB_PENDING},
+		     {45, 1, 46, BLOB_QUOTA_FULL},
+		     {95, 2, 2, BLOB_PENDING}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct outbox *outbox = outbox_open();
+		struct blob_table table;
+
+		open_table(&table);
+		blob_table_note_owner(&table, 2);
+		add_needed(&table, 1, (cases[i].others + cases[i].previous) * QUOTA / 100, 1);
+		struct blob_writer *w = blob_writer_open(&table, 1, 1);
+
+		w->keeps_to_share = true;
+		w->replaced_size = cases[i].previous * QUOTA / 100;
+		blob_writer_reserve(w, cases[i].next * QUOTA / 100, outbox);
+		assert_int_equal(w->state, cases[i].outcome);
+		blob_writer_close(w, outbox);
+		outbox_close(outbox);
+		blob_table_fini(&table);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_upload_is_accepted_exactly_within_the_share),
 		cmocka_unit_test(the_share_also_limits_the_number_of_files),
+		cmocka_unit_test(a_checkpoint_counts_for_what_it_adds),
 	};
 
 	return sodium_init() < 0 || cmocka_run_group_tests(tests, NULL, NULL);
