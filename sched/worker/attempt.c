@@ -12,7 +12,6 @@
 #define REPORT_RETRY_US UINT64_C(2000000) /* until a final report is acknowledged */
 /* A director first learns of a loss from the inventory. The report only gets it acknowledged. */
 #define LOSS_REPORT_DELAY_US UINT64_C(10000000)
-#define DISK_RETRY_US        UINT64_C(1000000)
 /* A result that is still unacknowledged after this long is synced to the spool. */
 #define SYNC_AFTER_US  UINT64_C(1000000)
 #define CODE_UNSTARTED 143 /* as if SIGTERM had ended it */

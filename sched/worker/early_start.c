@@ -48,7 +48,7 @@ static bool can_be_withdrawn(const struct worker *w, const struct assignment *as
 	return options->session.kind == 0 && options->supervision.warn_after_ms == 0;
 }
 
-bool early_start_begin(const struct worker *w, struct spool_entry *entry,
+bool early_start_begin(struct worker *w, struct spool_entry *entry,
 		       const struct assignment *assignment)
 {
 	if (!early_start_is_due(entry))
@@ -56,6 +56,8 @@ bool early_start_begin(const struct worker *w, struct spool_entry *entry,
 	const bool is_possible = w->keeper_starts_early && can_be_withdrawn(w, assignment);
 
 	move(entry, is_possible ? EARLY_UNPACKING : EARLY_OVER);
+	if (is_possible) /* parts may be here already, or their fetch may have failed */
+		w->input_check_due = true;
 	return is_possible;
 }
 

@@ -31,6 +31,8 @@
 
 /* spool paths below it must fit KEEPER_TEXT_MAX */
 #define WORKER_DATA_DIR_MAX 384u
+/* After a failed write to the spool. */
+#define DISK_RETRY_US UINT64_C(1000000)
 
 /* State of the keeper connection:
  *
@@ -122,9 +124,10 @@ struct worker {
 	struct clock_step clock_step;
 	int64_t clock_skew_us; /* at least this far ahead of the director's, at the last grant */
 	struct job_files suspect_input;
-	bool input_check_due; /* an attempt has begun to wait for its input */
-	uint64_t last_token;  /* tokens match disk completions to their requests */
-	bool disk_failed;     /* the last spool write failed */
+	bool input_check_due;         /* an attempt has begun to wait for its input */
+	uint64_t last_token;          /* tokens match disk completions to their requests */
+	uint64_t next_output_drop_us; /* the earliest, for a status file that does not fit */
+	bool disk_failed;             /* the last spool write failed */
 	/* The epoch write in flight; token 0: none. No attempt starts or is reported until it
 	 * completes. spool.highest_fence is the value on disk. */
 	uint64_t epoch_token;
@@ -302,7 +305,7 @@ void file_faults_check(struct worker *w, struct spool_entry *entry);
 /* --- early_start.c --- */
 bool early_start_is_due(const struct spool_entry *entry);
 /* For an attempt that lacks only its input. If this returns true, the caller spawns it. */
-bool early_start_begin(const struct worker *w, struct spool_entry *entry,
+bool early_start_begin(struct worker *w, struct spool_entry *entry,
 		       const struct assignment *assignment);
 /* Pass on the parts that have arrived, or withdraw the start. */
 void early_start_advance(struct worker *w, struct spool_entry *entry,

@@ -70,8 +70,9 @@ static bool free_space(struct worker *w, uint64_t wanted, const char *disk_state
 
 static bool blocks_its_status(const struct spool_entry *entry)
 {
-	return entry->state == SPOOL_ACKED && entry->write_token == 0 &&
-	       entry->status_due_us != UINT64_MAX && !stored_result_is_promised(&entry->results);
+	return entry->state == SPOOL_ACKED &&
+	       (entry->write_token != 0 || entry->status_due_us != UINT64_MAX) &&
+	       !stored_result_is_promised(&entry->results);
 }
 
 /* Of the acknowledged attempts whose status file does not fit on the disk, delete the output of the
@@ -87,8 +88,10 @@ static void drop_output_blocking_status(struct worker *w, struct outbox *outbox)
 		    entry->disk_bytes > (largest ? largest->disk_bytes : 0))
 			largest = entry;
 	}
-	if (!largest)
+	/* Until the next tries, it is unknown whether the last removal has freed enough. */
+	if (!largest || w->now_us < w->next_output_drop_us)
 		return;
+	w->next_output_drop_us = w->now_us + DISK_RETRY_US;
 	outbox_remove_lazy(outbox, spool_path(largest->attempt, "").s);
 	largest->disk_bytes = 0;
 	outbox_log(outbox, LOG_LEVEL_WARN,

@@ -33,10 +33,8 @@ static void only_the_largest_output_goes(void **state)
 	for (uint8_t i = 0; i < JOB_COUNT; i++)
 		say_reported(w, anna, 4, i + 1);
 	assert_int_equal(w->held_count, JOB_COUNT);
-	/* All three await another try when the disk turns out to be full. */
-	w->held[0].disk.err = ERR_IO;
-	w->held[1].disk.err = ERR_IO;
-	w->held[2].disk.err = ERR_NO_SPACE;
+	for (uint8_t i = 0; i < JOB_COUNT; i++)
+		w->held[i].disk.err = ERR_NO_SPACE;
 	release_disk(w);
 	pass(w, SECOND);
 	assert_non_null(file_find(w, outputs[0]));
