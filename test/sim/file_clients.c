@@ -352,6 +352,13 @@ static void remove_lost_schedulers(struct sim *s, struct host *director, const s
 		duty_ask(s, director, "powered-off-force", id_text(s->lost_node).s, 0);
 }
 
+/* An audit may have stored it since, which resumes no job. */
+static bool was_stopped_for_checkpoint(const struct job *job)
+{
+	return job->state == JOB_STOPPED && job->checkpoint.checked_attempt > 0 &&
+	       job->checkpoint.outcome != CHECKPOINT_NOT_SAVED;
+}
+
 static void resolve_wait(struct sim *s, struct host *director, const struct job *job)
 {
 	struct job_action_request resume = {.action = JOB_ACTION_RESUME};
@@ -363,7 +370,7 @@ static void resolve_wait(struct sim *s, struct host *director, const struct job 
 		enum err err = job_request_encode(id_text(job->id).s, &arguments);
 		must(err == OK);
 		person_asks(s, director, RPC_JOB_CANCEL, &arguments);
-	} else if (job->state == JOB_STOPPED && job->checkpoint.outcome > CHECKPOINT_NOT_SAVED) {
+	} else if (was_stopped_for_checkpoint(job)) {
 		id_format(job->id, resume.prefix);
 		enum err err = job_action_request_encode(&resume, &arguments);
 		must(err == OK);
