@@ -39,7 +39,7 @@ FEATURES = {
     "Files, pipelines and checkpoints": ("files", "checkpoint* files* input-cutoff integrity* pipelines *result* "
                                          "*retention* array-downloads down-scheduler ended-commands leave-* "
                                          "download-syncs early-start leaving-schedulers saving* self-build "
-                                         "stranded-* tar-formats unpacking upload-* worker-cache-room",
+                                         "missing-input stranded-* tar-formats unpacking upload-* worker-cache-room",
                                          "", "sched/transfer"),
     "Container images": ("images", "images* supervisor", "containers services", ""),
     "Terminals, exec and forwarding": ("interactive", "sessions*", "", "net/session"),

@@ -382,6 +382,9 @@ void rpc_handle_job_explain(struct director *d, const struct rpc_request *reques
 		return;
 	}
 	describe_job(d, entry, &job, summary, sizeof(summary));
+	if (checkpoint_save_has_failed(&job.checkpoint))
+		text_append(summary, sizeof(summary), "; checkpoint: %s",
+			    checkpoint_reason(&job.checkpoint).s);
 	if (job.state != JOB_QUEUED)
 		describe_step_wait(d, entry, summary, sizeof(summary));
 	else if (array && array_state_has_stopped_element(array))
