@@ -38,6 +38,9 @@ struct job_checkpoint {
 	uint32_t attempt;                /* that saved `blob` */
 	uint32_t checked_attempt;        /* the latest whose file the director has looked for */
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
+	/* The latest attempt that saved result files, which include those before its checkpoint. 0 if
+	 * there is none, its worker did not say, or their owner has released them. */
+	uint32_t results_attempt;
 };
 
 /* Whether the worker of `checked_attempt` has failed to pack its checkpoint. */

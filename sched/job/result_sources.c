@@ -156,15 +156,22 @@ static bool last_attempt_may_have_saved(const struct job *job)
 	       attempt_history_find(job->history, job->attempt, &last) && has_run(&last);
 }
 
-/* The attempt that saved the job's checkpoint, if its results stand in for the last attempt's. */
+/* For a job with a stored checkpoint. If no worker has said, the checkpoint's attempt may have saved. */
+static uint32_t last_saving_attempt(const struct job *job)
+{
+	return job->checkpoint.results_attempt > 0 ? job->checkpoint.results_attempt
+						   : job->checkpoint.attempt;
+}
+
+/* An earlier attempt whose results stand in for the last one's. */
 static bool find_stand_in(const struct job *job, struct past_attempt *out)
 {
-	if (job->checkpoint.attempt == 0 || job->checkpoint.attempt == job->attempt)
+	if (job->checkpoint.attempt == 0 || last_saving_attempt(job) == job->attempt)
 		return false;
 	if (!job_state_is_ended(job->state) || job_succeeded(job) ||
 	    last_attempt_may_have_saved(job))
 		return false;
-	return attempt_history_find(job->history, job->checkpoint.attempt, out);
+	return attempt_history_find(job->history, last_saving_attempt(job), out);
 }
 
 bool result_sources_have_stand_in(const struct job *job)
@@ -183,7 +190,7 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 	for (uint32_t i = attempt_history_list(job->history, history); i-- > 0;) {
 		const struct past_attempt *past = &history[i];
 
-		if (past->number > job->checkpoint.attempt && has_run(past)) {
+		if (past->number > last_saving_attempt(job) && has_run(past)) {
 			*out = source_of(job, past);
 			return true;
 		}
@@ -194,7 +201,7 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 bool result_sources_are_interim(const struct job *job)
 {
 	return !job_state_is_ended(job->state) && job->checkpoint.attempt > 0 &&
-	       job->spec.exec_options.files.download.len > 0;
+	       job->checkpoint.results_attempt > 0;
 }
 
 bool result_sources_await_attempt(const struct job *job)
@@ -204,11 +211,9 @@ bool result_sources_await_attempt(const struct job *job)
 
 static uint32_t list_interim(const struct job *job, struct result_source *out)
 {
-	const bool has_last = !job_state_is_assigned(job->state) && job->results.bytes > 0;
 	struct past_attempt past;
 
-	if (!attempt_history_find(job->history, has_last ? job->attempt : job->checkpoint.attempt,
-				  &past))
+	if (!attempt_history_find(job->history, job->checkpoint.results_attempt, &past))
 		return 0;
 	*out = source_of(job, &past);
 	return 1;
@@ -259,7 +264,7 @@ bool result_sources_may_include(const struct job *job, struct attempt attempt)
 	if (job_state_is_ended(job->state))
 		return !id_is_none(find_worker(job, attempt));
 	if (job->checkpoint.attempt > 0)
-		return attempt.number == job->checkpoint.attempt || attempt.number == job->attempt;
+		return attempt.number == job->checkpoint.results_attempt;
 	/* A retry does not repeat the steps that have succeeded. */
 	const struct step_result result = step_results_at(job->step_results, attempt.step);
 

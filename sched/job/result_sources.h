@@ -22,7 +22,7 @@ struct result_source {
 /* Returns their number, which is at most one for each step: copies are recorded by step.
  * Later ones override earlier ones. An array itself has none. */
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
-/* If the last attempt of a resumed job saved nothing, the attempt that saved its checkpoint stands in. */
+/* If the last attempt of a resumed job saved nothing, the last one that did stands in. */
 bool result_sources_have_stand_in(const struct job *job);
 /* Find the last attempt that ran after the stand-in. A download lists it too, and so tells that its
  * files are missing. */

@@ -38,7 +38,8 @@
  *              preemptible jobs, the group policy pack-gpus, and further kinds of dependency;
  *              the user and pull policy of an image, and tasks that wait for each other's pull
  *        8     confirmed and deleted results, and steps that saved none; the records and removals of schedulers;
- *              copies of interim results, the limit that a checkpoint has met, and why one was not packed;
+ *              interim results, the limit that a checkpoint has met, and why one was not packed;
+ *              an array's reader; the warning of a request that may be repeated;
  *              reboots in worker records; maintenance windows;
  *              records of array elements that wait for their turn;
  *              the job attributes `exec`, `layouts` and `columns`;

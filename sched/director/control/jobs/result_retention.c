@@ -33,6 +33,12 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
 		results->bytes = 0; /* the attempt replaces the only archive */
 	results->bytes = max_u64(results->bytes, report->results_bytes);
+	if (job->spec.checkpoint[0] == '\0')
+		return;
+	if (report->results_bytes > 0)
+		job->checkpoint.results_attempt = report->attempt.number;
+	else if (report->results_keep_s == 0 && job->checkpoint.attempt == report->attempt.number)
+		job->checkpoint.results_attempt = 0; /* a worker before 0.5.0 may have newer ones */
 }
 
 struct pending_batch *result_retention_stage(struct director *d, struct job_entry *entry,
@@ -99,6 +105,32 @@ static bool has_unsaved_source(const struct job *job, const struct result_source
 	return false;
 }
 
+static void request_keep(struct director *d, const struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+
+	if (worker && worker_entry_is_accepted(worker) && !source->was_lost)
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_KEEP},
+			d->outbox);
+}
+
+/* Find the interim results of a waiting job, unless they have a copy. A drain may have released them
+ * while an attempt ran that has saved nothing. */
+static bool find_uncopied_interim(const struct director *d, const struct job_entry *entry,
+				  struct result_source *out)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_await_attempt(&job) || result_sources_list(&job, sources) == 0)
+		return false;
+	*out = sources[0];
+	return !result_copies_has_stored(d, out->attempt);
+}
+
 /* A worker may have released an archive that turns out to be the job's result after all:
  *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
  *  - for that of a later step, if that step is then retried, and is lost or saves nothing. */
@@ -114,16 +146,10 @@ static void promise_released_archives(struct director *d, const struct job_entry
 
 	if (entry->has_steps && !has_unsaved_source(&job, sources, count))
 		return;
-	for (const struct result_source *source = sources; source < sources + count; source++) {
-		const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
-
-		if (worker && worker_entry_is_accepted(worker) && !source->was_lost &&
-		    wanted_state(d, entry, source->attempt, false, UINT32_MAX) == RESULT_PROMISED)
-			results_request_chunk(&worker->peer, PURPOSE_RPC, 0,
-					      (struct results_chunk){worker->id, source->attempt, 0,
-								     RESULTS_KEEP},
-					      d->outbox);
-	}
+	for (uint32_t i = 0; i < count; i++)
+		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
+		    RESULT_PROMISED)
+			request_keep(d, &sources[i]);
 }
 
 /* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
@@ -150,10 +176,14 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 {
 	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 	const bool was_sent = check->state == RESULT_SENT;
+	struct result_source interim;
 	struct job job;
 
 	if (!entry)
 		return RESULT_RELEASED;
+	if (check->state == RESULT_RELEASED && find_uncopied_interim(d, entry, &interim) &&
+	    attempt_equal(interim.attempt, check->attempt))
+		return RESULT_PROMISED;
 	if (!entry->ended)
 		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
 									: check->state;
@@ -335,8 +365,11 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 void result_retention_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct result_retention_state *state = &d->result_retention;
+	struct result_source interim;
 
 	promise_released_archives(d, entry);
+	if (find_uncopied_interim(d, entry, &interim) && interim.attempt.number < entry->attempt)
+		request_keep(d, &interim);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);
