@@ -1,0 +1,31 @@
+/* The files in a worker's spool: an accepted status or epoch can be written again. */
+#include <stddef.h>
+#include <stdint.h>
+
+#include "core/base/must.h"
+#include "sched/worker/spool.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct bytes file = bytes_of(data, size);
+	const uint8_t machine_boot[16] = {0};
+	struct spool_entry entry = {.assignment = BUFFER_INIT(FRAME_MAX),
+				    .out_tail = BUFFER_INIT(OUTPUT_TAIL_MAX),
+				    .err_tail = BUFFER_INIT(OUTPUT_TAIL_MAX)};
+	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);
+	struct fence fence;
+	bool same_boot;
+
+	if (spool_assignment_decode(file, machine_boot, &entry, &same_boot) == OK)
+		must(entry.assignment.len > 0);
+	if (spool_status_decode(file, &entry) == OK)
+		must(spool_status_encode(&entry, &out) == OK);
+	if (spool_epoch_decode(file, &fence) == OK)
+		must(spool_epoch_encode(&fence, &out) == OK);
+	buffer_fini(&entry.assignment);
+	buffer_fini(&entry.out_tail);
+	buffer_fini(&entry.err_tail);
+	return 0;
+}
