@@ -189,18 +189,19 @@ static int send_changes(struct uploader *u)
 {
 	enum prepare_message last;
 
+	u->expected = (struct blob_id){0};
 	if (!start_preparing(u))
 		return client_fail(u->c, EXIT_ERROR, "");
 	u->meter = transfer_meter_start("uploading", 0);
-	int code = upload_parts_serve(
-		&(struct parts_exchange){&u->stream, &u->meter, u->fd, u->format, asks_first(u)},
-		&last);
+	int code =
+		upload_parts_serve(&(struct parts_exchange){&u->stream, &u->meter, u->fd, u->format,
+							    asks_first(u), &u->expected},
+				   &last);
 
 	if (code != EXIT_OK || *u->c->interrupted)
 		return code != EXIT_OK ? code : EXIT_INTERRUPTED;
 	if (last == PREPARE_ARCHIVE) {
 		files_child_kill(&u->packer);
-		u->expected = (struct blob_id){0};
 		u->is_whole = true;
 		return EXIT_OK;
 	}
@@ -234,6 +235,22 @@ static int send_whole(struct uploader *u)
 	return code == EXIT_OK ? confirm(u, &u->stream.stored) : code;
 }
 
+/* A root or a small archive is sent without asking first, so a scheduler that has no room refuses
+ * it even if it has it already. Keeps the client's error. */
+static bool is_already_stored(struct uploader *u)
+{
+	char error[sizeof(u->c->error)];
+
+	if (u->expected.size == 0)
+		return false;
+	memcpy(error, u->c->error, sizeof(error));
+	upload_stream_discard(&u->stream);
+	const int code = confirm(u, &u->expected);
+
+	memcpy(u->c->error, error, sizeof(error));
+	return code == EXIT_OK;
+}
+
 static int try_upload(struct uploader *u)
 {
 	int code = upload_stream_open(&u->stream);
@@ -249,6 +266,8 @@ static int try_upload(struct uploader *u)
 		u->is_whole = false;
 		code = send_changes(u);
 	}
+	if (code == blob_state_error(BLOB_QUOTA_FULL).code && is_already_stored(u))
+		return EXIT_OK;
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
 }
 

@@ -131,6 +131,8 @@ static int store_root(struct server *s)
 		return client_fail(s->x->stream->c, fail_bad_response(), "");
 	const struct upload_write write = {.data = content, .parts_size = parts.size};
 
+	*s->x->root = id;
+	s->x->root->parts_size = parts.size;
 	return upload_stream_put(s->x->stream, write, &id, s->x->meter);
 }
 
