@@ -26,6 +26,7 @@
 
 #define WRITEBACK_BYTES    (8u << 20)
 #define WRITEBACK_FILE_MIN (256u << 10)
+#define UNNAMED_FILE_MIN   (256u << 10)
 #define KEPT_SUFFIX_MAX    20
 #define DIRECTORY_FLAGS    (O_PATH | O_DIRECTORY | O_CLOEXEC)
 
@@ -199,18 +200,43 @@ static bool copy_content(const struct target *t, int fd)
 	return ftruncate(fd, (off_t)t->entry->size) == 0 || failed(t, strerror(errno));
 }
 
+/* A file without a name vanishes if this process is killed. Small ones are not worth the extra calls.
+ * Returns -1 if the file needs a name from the start. */
+static int open_unnamed(const struct tar_entry *entry)
+{
+	if (entry->size < UNNAMED_FILE_MIN || access("/proc/self/fd", X_OK) != 0)
+		return -1;
+	return open(".", O_WRONLY | O_TMPFILE | O_CLOEXEC, entry->permissions);
+}
+
+static bool link_temporary(const struct target *t, int fd)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	if (linkat(AT_FDCWD, path, AT_FDCWD, t->temporary, AT_SYMLINK_FOLLOW) != 0)
+		return failed(t, strerror(errno));
+	return true;
+}
+
 static bool write_temporary(const struct target *t, bool sync)
 {
 	if (t->entry->kind == TAR_LINK)
 		return symlink(t->entry->target, t->temporary) == 0 || failed(t, strerror(errno));
-	const int fd =
-		open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, t->entry->permissions);
+	int fd = open_unnamed(t->entry);
+	const bool is_unnamed = fd >= 0;
 
+	if (!is_unnamed)
+		fd = open(t->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+			  t->entry->permissions);
 	if (fd < 0)
 		return failed(t, strerror(errno));
-	const bool ok =
-		copy_content(t, fd) && (!sync || fdatasync(fd) == 0 || failed(t, strerror(errno)));
+	bool ok = copy_content(t, fd);
 
+	if (ok && is_unnamed)
+		ok = link_temporary(t, fd);
+	if (ok && sync && fdatasync(fd) != 0)
+		ok = failed(t, strerror(errno));
 	return close(fd) == 0 ? ok : ok && failed(t, strerror(errno));
 }
 
