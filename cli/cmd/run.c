@@ -69,7 +69,7 @@ static int gather_array(struct command_context *ctx, const struct follow_options
 
 	array_reading_begin(ctx->client, options->job);
 	*gather_code = gather_results(ctx->line, ctx->client, id_text(options->job).s, &output);
-	array_reading_end(ctx->client, options->job);
+	array_reading_end(ctx->client, options);
 	if (output.is_closed) {
 		*out = (struct follow_result){.stdout_closed = true};
 		return EXIT_OK;
@@ -108,6 +108,7 @@ static int follow_to_end(struct command_context *ctx, struct id job, bool has_re
 					       .until_end = true,
 					       .report_progress = report_progress,
 					       .report_waiting = true,
+					       .has_key = option_is_set(ctx->line, "--key"),
 					       .label_ranks = label_ranks,
 					       .step = "",
 					       .interrupted = prompt_catch_interrupts()};

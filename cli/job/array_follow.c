@@ -68,14 +68,16 @@ void array_reading_begin(struct client *c, struct id array)
 	set_reader(c, array, true, FAILOVER_WAIT_MS);
 }
 
-void array_reading_end(struct client *c, struct id array)
+void array_reading_end(struct client *c, const struct follow_options *options)
 {
 	volatile sig_atomic_t *const interrupted = c->interrupted;
 	char error[sizeof(c->error)];
 
+	if (options->has_key) /* readers are not counted, and this may not be the last */
+		return;
 	memcpy(error, c->error, sizeof(error));
 	c->interrupted = NULL;
-	set_reader(c, array, false, RELEASE_TIMEOUT_MS);
+	set_reader(c, options->job, false, RELEASE_TIMEOUT_MS);
 	c->interrupted = interrupted;
 	memcpy(c->error, error, sizeof(error));
 }
@@ -338,7 +340,7 @@ static int follow_elements(struct client *c, const struct follow_options *option
 	array_reading_begin(c, options->job);
 	const int code = follow_in_order(c, options, &ahead, reached, out);
 
-	array_reading_end(c, options->job);
+	array_reading_end(c, options);
 	array_lookahead_fini(&ahead);
 	out->output_lost |= code == EXIT_ERROR;
 	return code == EXIT_ERROR ? EXIT_OK : code;
@@ -377,10 +379,8 @@ static int follow_to_end(struct client *c, const struct follow_options *options,
 	out->output_cut = elements.output_cut;
 	if (elements.output_lost && out->state != JOB_CANCELLED) {
 		out->output_lost = true;
-		fail(EXIT_OK,
-		     "the output of some elements is no longer available; see `witan "
-		     "logs %s.INDEX`",
-		     id_text(options->job).s);
+		fail(EXIT_OK, "the output of some elements is no longer available; submit them "
+			      "again to get it");
 	}
 	return code;
 }

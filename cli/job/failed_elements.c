@@ -246,8 +246,12 @@ void failed_elements_report(struct client *c, struct id array, const char *resul
 	if (failed.total > 0) {
 		fprintf(stderr, "witan: the failures of job %.8s:\n", id.s);
 		print_groups(c, array, &failed);
-		print_commands(array, failed.has_upload, results);
 	}
+	if (failed.count > 0)
+		print_commands(array, failed.has_upload, results);
+	if (failed.count < failed.total)
+		fail(EXIT_OK, "elements that have left the job history cannot be retried; to run "
+			      "them, submit the array again");
 	free(cancelled.indexes);
 	free(failed.indexes);
 }

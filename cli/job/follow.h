@@ -18,6 +18,7 @@ struct follow_options {
 	bool report_progress; /* report waiting, start and duration (progress.h) */
 	bool report_waiting;  /* report only the reason for a long wait */
 	bool wait_for_array;  /* if false, return at once for an array job */
+	bool has_key;         /* submitted with --key, so another `run` may be following it too */
 	const char *step;     /* name or number of the only step to print; "" for all */
 	uint32_t attempt;     /* 0 for the latest */
 	bool skip_stream[STREAM_COUNT];

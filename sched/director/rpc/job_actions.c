@@ -372,17 +372,26 @@ static const char *action_warning(const struct director *d, const struct job_vie
 				  enum job_action action)
 {
 	const struct array_state *array = job_index_as_array(&d->jobs, view->entry);
+	const struct job *job = &view->job;
 
 	if (action == JOB_ACTION_RESUME && array)
 		return array_state_has_stopped_element(array)
 			       ? "some of its elements stay stopped; resume them with `witan job "
 				 "resume --array ID`"
 			       : NULL;
+	if (action == JOB_ACTION_RETRY && is_cancelled_element(job) &&
+	    job->checkpoint.checked_attempt > 0)
+		return "it starts over, without its checkpoint and earlier result files, because "
+		       "it was cancelled";
 	if (action != JOB_ACTION_RESUME && action != JOB_ACTION_RETRY)
 		return NULL;
-	return checkpoint_retry_gives_up(d, view->entry, &view->job)
-		       ? "its latest checkpoint cannot be stored, and is given up"
-		       : NULL;
+	if (checkpoint_retry_gives_up(d, view->entry, job))
+		return "its latest checkpoint cannot be stored, and is given up";
+	if (array && job->progress.failed > job->progress.cancelled_count)
+		return "some failed elements have left the job history and are not retried, so the "
+		       "array will fail again; to run them, submit it again. A larger "
+		       "history_failed_jobs keeps more";
+	return NULL;
 }
 
 static void run_action(struct director *d, struct job_view *view,

@@ -10,6 +10,8 @@
 #define INDEXES_PER_PAGE 2048u
 
 #define ERROR_NOT_ENDED  "the job has not ended; `witan job wait` waits for it"
+#define ERROR_STOPPED                                                                              \
+	"the job is stopped; `witan job resume` continues it, and `witan job cancel` ends it"
 
 static void add_job(const struct director *d, struct results_page *page, const struct job *job,
 		    bool confirms)
@@ -124,6 +126,8 @@ void rpc_handle_job_results(struct director *d, const struct rpc_request *reques
 		return;
 	if (args.awaited_end != 0)
 		note_gathering(d, &view, args.awaited_end, reply);
+	else if (view.job.state == JOB_STOPPED)
+		reply_conflict(d, reply, ERROR_STOPPED);
 	else if (!job_state_is_ended(view.job.state) && job_is_array(&view.job))
 		reply_conflict(d, reply,
 			       ERROR_NOT_ENDED ", and `witan job fetch --results DIRECTORY` "
@@ -174,7 +178,9 @@ static struct job_entry *find_ended(struct director *d, const char *prefix, stru
 
 	if (!job_lookup_view(d, prefix, &view, reply) || !authorize_own_job(d, &view.job, reply))
 		return NULL;
-	if (!job_state_is_ended(view.job.state))
+	if (view.job.state == JOB_STOPPED)
+		reply_conflict(d, reply, ERROR_STOPPED);
+	else if (!job_state_is_ended(view.job.state))
 		reply_conflict(d, reply, ERROR_NOT_ENDED);
 	else if (!job_view_is_committed(d, &view) || !failover_may_commit(d))
 		reply_error(reply, EXIT_NO_DIRECTOR, "the job is being changed; try again",
