@@ -10,9 +10,11 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
+#include "core/os/clock.h"
 #include "core/os/fd.h"
 
 #define INITIAL_CAPACITY 256u
+#define EXEC_POLL_US     1000u
 /* With more threads than this to ask for their children, listing all processes is cheaper. */
 #define WALKED_THREADS_MAX 256u
 
@@ -31,22 +33,36 @@ enum {
 	STAT_UTIME = 14, /* followed by stime, cutime and cstime */
 	STAT_THREADS = 20,
 	STAT_START = 22,
+	STAT_VSIZE = 23,
 	STAT_RSS = 24,
+	STAT_CODE_END = 27,
+	STAT_ENV_START = 50,
+	STAT_ENV_END = 51,
 };
 
-bool procfs_read_process(int32_t pid, struct procfs_process *out)
+/* Fills `fields` from STAT_PARENT to `last`. Returns the state's letter, or 0 if there is no file. */
+static char read_stat(int32_t pid, uint64_t *fields, int last)
 {
-	uint64_t fields[STAT_RSS + 1];
-	char text[512];
+	char text[1024];
 
 	procfs_read_text(pid, "stat", text, sizeof(text));
 	char *cursor = strrchr(text, ')');
 	if (cursor == NULL || strlen(cursor) < strlen(") S"))
-		return false;
+		return 0;
 	const char state = cursor[2];
 	cursor += strlen(") S");
-	for (int i = STAT_PARENT; i <= STAT_RSS; i++)
+	for (int i = STAT_PARENT; i <= last; i++)
 		fields[i] = strtoull(cursor, &cursor, 10);
+	return state;
+}
+
+bool procfs_read_process(int32_t pid, struct procfs_process *out)
+{
+	uint64_t fields[STAT_RSS + 1];
+	const char state = read_stat(pid, fields, STAT_RSS);
+
+	if (state == 0)
+		return false;
 	const uint64_t *ticks = &fields[STAT_UTIME];
 	*out = (struct procfs_process){.pid = pid,
 				       .parent = (int32_t)fields[STAT_PARENT],
@@ -235,14 +251,42 @@ uint64_t procfs_proportional_memory(int32_t pid)
 	return strtoull(line + strlen("\nPss:"), NULL, 10) * 1024;
 }
 
-size_t procfs_read_environment(int32_t pid, char *out, size_t size)
+static ssize_t read_environment(int32_t pid, char *out, size_t size)
 {
 	char path[64];
 
 	snprintf(path, sizeof(path), "/proc/%d/environ", (int)pid);
-	const ssize_t len = read_file_start(path, out, size);
+	return read_file_start(path, out, size);
+}
+
+size_t procfs_read_environment(int32_t pid, char *out, size_t size)
+{
+	const ssize_t len = read_environment(pid, out, size);
 
 	return len > 0 ? (size_t)len : 0;
+}
+
+/* Zombies and kernel threads have no memory. exec sets the end of the code after the environment. */
+static bool may_have_environment(int32_t pid)
+{
+	uint64_t fields[STAT_ENV_END + 1];
+
+	if (read_stat(pid, fields, STAT_ENV_END) == 0 || fields[STAT_VSIZE] == 0)
+		return false;
+	return fields[STAT_CODE_END] == 0 || fields[STAT_ENV_END] > fields[STAT_ENV_START];
+}
+
+size_t procfs_await_environment(int32_t pid, char *out, size_t size, uint64_t deadline_us)
+{
+	for (;;) {
+		const ssize_t len = read_environment(pid, out, size);
+
+		if (len > 0)
+			return (size_t)len;
+		if (len < 0 || !may_have_environment(pid) || clock_now_us() >= deadline_us)
+			return 0;
+		usleep(EXEC_POLL_US);
+	}
 }
 
 bool procfs_environment_has(const char *environment, size_t len, const char *entry)

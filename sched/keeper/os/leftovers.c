@@ -7,9 +7,13 @@
 #include <unistd.h>
 
 #include "core/base/limits.h"
+#include "core/os/clock.h"
 #include "sched/keeper/os/children.h"
 #include "sched/os/cgroup.h"
 #include "sched/os/process_tree.h"
+
+/* For all processes together, because an exec can hang on a network file system. */
+#define EXEC_WAIT_US UINT64_C(1000000)
 
 static void clear_cgroups(const char *cgroup)
 {
@@ -43,11 +47,15 @@ uint32_t children_kill_leftovers(const char *node, const char *cgroup)
 	if (directory == NULL)
 		return 0;
 	snprintf(entry, sizeof(entry), "WITAN_NODE=%s", node);
+	const uint64_t deadline_us = clock_now_us() + EXEC_WAIT_US;
+
 	while ((process = readdir(directory)) != NULL) {
 		const pid_t pid = (pid_t)strtol(process->d_name, NULL, 10);
-		const size_t len =
-			pid > 0 ? procfs_read_environment(pid, environment, sizeof(environment))
-				: 0;
+
+		if (pid <= 0)
+			continue;
+		const size_t len = procfs_await_environment(pid, environment, sizeof(environment),
+							    deadline_us);
 
 		if (procfs_environment_has(environment, len, entry) && pid != getpid() &&
 		    pid != getppid())
