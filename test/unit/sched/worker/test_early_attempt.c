@@ -63,6 +63,9 @@ static int set_up(void **state)
 				 .options.files.upload = {.size = 100, .parts_size = 1000}});
 	report_input(w, (struct input_status){.parts.count = PART_COUNT});
 	assert_int_equal(w->spawns, 1);
+	/* Parts may have arrived before the start, so the worker asks again at once. */
+	assert_true(worker_deadline_us(w->worker) <= w->now_us);
+	report_input(w, (struct input_status){.parts.count = PART_COUNT});
 	*state = w;
 	return 0;
 }
