@@ -249,7 +249,7 @@ void failed_elements_report(struct client *c, struct id array, const char *resul
 	}
 	if (failed.count > 0)
 		print_commands(array, failed.has_upload, results);
-	if (failed.count < failed.total)
+	if (failed.count < failed.total && failed.count < FAILED_INDEXES_MAX)
 		fail(EXIT_OK, "elements that have left the job history cannot be retried; to run "
 			      "them, submit the array again");
 	free(cancelled.indexes);

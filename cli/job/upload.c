@@ -236,7 +236,7 @@ static int send_whole(struct uploader *u)
 }
 
 /* A root or a small archive is sent without asking first, so a scheduler that has no room refuses
- * it even if it has it already. Keeps the client's error. */
+ * it even if it has it already, with the code of any temporary failure. Keeps the client's error. */
 static bool is_already_stored(struct uploader *u)
 {
 	char error[sizeof(u->c->error)];
@@ -266,7 +266,7 @@ static int try_upload(struct uploader *u)
 		u->is_whole = false;
 		code = send_changes(u);
 	}
-	if (code == blob_state_error(BLOB_QUOTA_FULL).code && is_already_stored(u))
+	if (code == EXIT_NO_DIRECTOR && is_already_stored(u))
 		return EXIT_OK;
 	return code == EXIT_OK && u->is_whole ? send_whole(u) : code;
 }

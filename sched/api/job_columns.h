@@ -4,6 +4,10 @@
 
 #include "core/proto/column.h"
 
+/* The failed elements that an array's row lists: twice what the history retains by default. It keeps
+ * the row within a frame while pruning lags behind. */
+#define FAILED_INDEXES_MAX (2u * HISTORY_MAX)
+
 /* The API's part of a job that also describes it to a waiting client. */
 #define JOB_OUTCOME 1u
 

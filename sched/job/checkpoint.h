@@ -39,8 +39,9 @@ struct job_checkpoint {
 	uint32_t checked_attempt;        /* the latest whose file the director has looked for */
 	enum checkpoint_outcome outcome; /* of `checked_attempt` */
 	/* The latest attempt that saved result files, which include those before its checkpoint. 0 if
-	 * there is none, its worker did not say, or their owner has released them. */
+	 * no worker has said so: those before 0.5.0 do not. */
 	uint32_t results_attempt;
+	bool has_no_results; /* none were saved, or their owner has released them */
 };
 
 /* Whether the worker of `checked_attempt` has failed to pack its checkpoint. */

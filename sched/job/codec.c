@@ -174,7 +174,8 @@ CODEC_TABLE(job, job,
 			  FIELD_BOOL(progress.rest_cancelled)),
 	    FIELDS_IF_SET(FIELD_U32(port_shift)),
 	    FIELDS_IF_SET(FIELD_BOOL(progress.has_reader)),
-	    FIELDS_IF_SET(FIELD_U32(checkpoint.results_attempt)));
+	    FIELDS_IF_SET(FIELD_U32(checkpoint.results_attempt),
+			  FIELD_BOOL(checkpoint.has_no_results)));
 CODEC_DECODER(job, job, check_job);
 
 enum err job_encode(const struct job *job, struct buffer *out)

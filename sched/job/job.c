@@ -686,8 +686,6 @@ void job_resume(struct job *job)
 
 void job_retry(struct job *job)
 {
-	if (job->results.confirmed_us > 0 || job->results.deleted_us > 0)
-		job->checkpoint.results_attempt = 0;
 	unassign(job, JOB_QUEUED);
 	job->failed_tries = 0;
 	job->rejections = 0;

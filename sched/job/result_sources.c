@@ -133,9 +133,14 @@ static uint32_t list_steps(const struct job *job, uint32_t count, struct result_
 /* A job that ends while it waits to run again has no worker, but keeps what its last attempt saved. */
 static struct id worker_of_last_attempt(const struct job *job)
 {
+	/* A worker before 0.5.0 does not report the results that it saves with a checkpoint. */
+	const bool may_have_saved = job->results.keep_s == 0 &&
+				    job->checkpoint.attempt == job->attempt &&
+				    job->spec.exec_options.files.download.len > 0;
 	struct past_attempt last;
 
-	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) || job->results.bytes == 0)
+	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) ||
+	    (job->results.bytes == 0 && !may_have_saved))
 		return job->worker;
 	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : id_none;
 }
@@ -201,7 +206,7 @@ bool result_sources_find_unsaved(const struct job *job, struct result_source *ou
 bool result_sources_are_interim(const struct job *job)
 {
 	return !job_state_is_ended(job->state) && job->checkpoint.attempt > 0 &&
-	       job->checkpoint.results_attempt > 0;
+	       job->spec.exec_options.files.download.len > 0 && !job->checkpoint.has_no_results;
 }
 
 bool result_sources_await_attempt(const struct job *job)
@@ -213,7 +218,7 @@ static uint32_t list_interim(const struct job *job, struct result_source *out)
 {
 	struct past_attempt past;
 
-	if (!attempt_history_find(job->history, job->checkpoint.results_attempt, &past))
+	if (!attempt_history_find(job->history, last_saving_attempt(job), &past))
 		return 0;
 	*out = source_of(job, &past);
 	return 1;
@@ -264,7 +269,8 @@ bool result_sources_may_include(const struct job *job, struct attempt attempt)
 	if (job_state_is_ended(job->state))
 		return !id_is_none(find_worker(job, attempt));
 	if (job->checkpoint.attempt > 0)
-		return attempt.number == job->checkpoint.results_attempt;
+		return result_sources_are_interim(job) &&
+		       attempt.number == last_saving_attempt(job);
 	/* A retry does not repeat the steps that have succeeded. */
 	const struct step_result result = step_results_at(job->step_results, attempt.step);
 

@@ -23,8 +23,6 @@
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
 #define COMMAND_SHORT 24u
-/* Twice what the history retains. It keeps the row within a frame while pruning lags behind. */
-#define FAILED_INDEXES_MAX (2u * HISTORY_MAX)
 
 /* The failed elements that still have a record, in ascending order. */
 struct failed_indexes {

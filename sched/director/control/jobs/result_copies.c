@@ -213,6 +213,12 @@ void result_copies_sweep_soon(struct director *d)
 	d->result_copies.sweep_us = d->result_copies.next_sweep_us;
 }
 
+void result_copies_worker_attached(struct director *d)
+{
+	if (d->result_copies.audit_us != UINT64_MAX) /* otherwise there are no records */
+		result_copies_sweep_soon(d);
+}
+
 void result_copies_audit_soon(struct director *d)
 {
 	struct result_copies_state *state = &d->result_copies;
@@ -419,7 +425,9 @@ static uint32_t sweep_records(struct director *d)
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
 		if (entry)
-			note_copy(d, entry, &copy); /* the index may have been rebuilt */
+			note_copy(d, entry, &copy);       /* the index may have been rebuilt */
+		if (entry && outbox_has_space(d->outbox)) /* its worker may have been away */
+			result_retention_promise_interim(d, entry);
 		if (entry && !is_due_for_release(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;

@@ -55,6 +55,7 @@ bool result_copies_await_audit(const struct director *d);
 bool result_copies_may_be_staged(const struct director *d, struct id job);
 /* Call when a copy may no longer be needed. */
 void result_copies_sweep_soon(struct director *d);
+void result_copies_worker_attached(struct director *d);
 void result_copies_job_committed(struct director *d, struct job_entry *entry);
 /* Copy the checkpoint of the entry's current attempt, which has ended. */
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);

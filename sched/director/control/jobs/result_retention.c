@@ -20,6 +20,24 @@
 
 /* --- Records --- */
 
+static void record_saving_attempt(struct job_checkpoint *checkpoint,
+				  const struct attempt_report *report)
+{
+	if (report->results_bytes > 0) {
+		checkpoint->results_attempt = report->attempt.number;
+		checkpoint->has_no_results = false;
+		return;
+	}
+	if (checkpoint->attempt != report->attempt.number)
+		return;
+	if (report->results_keep_s == 0) { /* a worker before 0.5.0 may have saved some */
+		checkpoint->results_attempt = 0;
+		checkpoint->has_no_results = false;
+	} else if (checkpoint->results_attempt == 0) {
+		checkpoint->has_no_results = true;
+	}
+}
+
 void result_retention_record_report(const struct director *d, struct job *job,
 				    const struct attempt_report *report)
 {
@@ -33,12 +51,16 @@ void result_retention_record_report(const struct director *d, struct job *job,
 	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
 		results->bytes = 0; /* the attempt replaces the only archive */
 	results->bytes = max_u64(results->bytes, report->results_bytes);
-	if (job->spec.checkpoint[0] == '\0')
-		return;
-	if (report->results_bytes > 0)
-		job->checkpoint.results_attempt = report->attempt.number;
-	else if (report->results_keep_s == 0 && job->checkpoint.attempt == report->attempt.number)
-		job->checkpoint.results_attempt = 0; /* a worker before 0.5.0 may have newer ones */
+	if (job->spec.checkpoint[0] != '\0')
+		record_saving_attempt(&job->checkpoint, report);
+}
+
+void result_retention_record_retry(const struct director *d, struct job *job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+
+	if (entry && job->checkpoint.checked_attempt > 0 && results_are_released(d, entry))
+		job->checkpoint.has_no_results = true;
 }
 
 struct pending_batch *result_retention_stage(struct director *d, struct job_entry *entry,
@@ -116,19 +138,17 @@ static void request_keep(struct director *d, const struct result_source *source)
 			d->outbox);
 }
 
-/* Find the interim results of a waiting job, unless they have a copy. A drain may have released them
- * while an attempt ran that has saved nothing. */
-static bool find_uncopied_interim(const struct director *d, const struct job_entry *entry,
-				  struct result_source *out)
+void result_retention_promise_interim(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
 	struct job job;
 
 	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK ||
 	    !result_sources_await_attempt(&job) || result_sources_list(&job, sources) == 0)
-		return false;
-	*out = sources[0];
-	return !result_copies_has_stored(d, out->attempt);
+		return;
+	if (sources[0].attempt.number < job.attempt &&
+	    !result_copies_has_stored(d, sources[0].attempt))
+		request_keep(d, &sources[0]);
 }
 
 /* A worker may have released an archive that turns out to be the job's result after all:
@@ -176,14 +196,10 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 {
 	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
 	const bool was_sent = check->state == RESULT_SENT;
-	struct result_source interim;
 	struct job job;
 
 	if (!entry)
 		return RESULT_RELEASED;
-	if (check->state == RESULT_RELEASED && find_uncopied_interim(d, entry, &interim) &&
-	    attempt_equal(interim.attempt, check->attempt))
-		return RESULT_PROMISED;
 	if (!entry->ended)
 		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
 									: check->state;
@@ -365,11 +381,9 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 void result_retention_job_committed(struct director *d, const struct job_entry *entry)
 {
 	struct result_retention_state *state = &d->result_retention;
-	struct result_source interim;
 
 	promise_released_archives(d, entry);
-	if (find_uncopied_interim(d, entry, &interim) && interim.attempt.number < entry->attempt)
-		request_keep(d, &interim);
+	result_retention_promise_interim(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);

@@ -99,6 +99,7 @@ static bool workdir_is_lost(const struct director *d, const struct job *job)
 void steps_retry_job(struct director *d, struct job *job)
 {
 	job->losses = (struct job_losses){0};
+	result_retention_record_retry(d, job);
 	if (workdir_is_lost(d, job))
 		job_reset_steps(job, &d->scratch.step_results);
 	if (job->parallel_steps.len > 0)

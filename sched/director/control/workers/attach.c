@@ -50,6 +50,8 @@ static void send_response(struct director *d, const struct peer *peer, uint64_t 
 			 worker->config_mismatch);
 	outbox_frame(d->outbox, peer, PURPOSE_RPC, FRAME_ATTACH_RESPONSE, 0,
 		     ENCODE_BODY(d, attach_response_encode, &response));
+	if (response.accepted)
+		result_copies_worker_attached(d);
 }
 
 /* --- Reconciliation --- */

@@ -82,6 +82,8 @@ static enum move_state move_interim(struct director *d, struct job_entry *entry,
 	const bool runs_again = job_state_is_assigned(entry->state);
 	struct result_copy copy;
 
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return MOVE_DONE;
 	if (runs_again && result_copy_find(d->map, move->attempt, &copy))
 		return MOVE_DONE; /* whatever the outcome, because the new attempt has the files */
 	result_copies_move_interim(d, entry);

@@ -108,7 +108,8 @@ static bool has_promised_results(const struct director *d, const struct job_entr
 
 	if (entry->ended)
 		return results_are_promised(d, entry);
-	return entry->has_checkpoint && entry->attempt > 0 && txn_read_job(d, entry, &job) == OK &&
+	return entry->has_checkpoint && entry->attempt > 0 &&
+	       schema_upgrade_reached(d, SCHEMA_RETENTION) && txn_read_job(d, entry, &job) == OK &&
 	       result_sources_await_attempt(&job);
 }
 
