@@ -285,7 +285,6 @@ void job_view_present(const struct director *d, struct job_view *view)
 	if (is_retried || job->attempt == 0)
 		elements_inherit_settings(job, &array);
 	if (is_retried) {
-		result_retention_record_retry(d, job);
 		job_retry(job);
 		job->real_end_us = 0;
 	}

@@ -116,6 +116,31 @@ static void note_copy(const struct director *d, struct job_entry *entry,
 	}
 }
 
+void result_copies_keep_original(struct director *d, const struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+
+	if (worker && worker_entry_is_accepted(worker) && !source->was_lost)
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_KEEP},
+			d->outbox);
+}
+
+/* A drain may have released them without a copy, during a later attempt that has saved nothing. */
+static void promise_interim_again(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK ||
+	    !result_sources_await_attempt(&job) || result_sources_list(&job, sources) == 0)
+		return;
+	if (sources[0].attempt.number < job.attempt &&
+	    !result_copies_has_stored(d, sources[0].attempt))
+		result_copies_keep_original(d, &sources[0]);
+}
+
 /* With any change of its job, a copy of interim results may become final or outdated. */
 static void review_interim_copy(struct director *d, struct job_entry *entry)
 {
@@ -126,6 +151,7 @@ static void review_interim_copy(struct director *d, struct job_entry *entry)
 	    result_copy_decode(record, &copy) != OK)
 		return;
 	note_copy(d, entry, &copy);
+	promise_interim_again(d, entry);
 	if (is_due_for_release(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
@@ -427,7 +453,7 @@ static uint32_t sweep_records(struct director *d)
 		if (entry)
 			note_copy(d, entry, &copy);       /* the index may have been rebuilt */
 		if (entry && outbox_has_space(d->outbox)) /* its worker may have been away */
-			result_retention_promise_interim(d, entry);
+			promise_interim_again(d, entry);
 		if (entry && !is_due_for_release(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;

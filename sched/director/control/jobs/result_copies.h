@@ -61,6 +61,8 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry);
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
 /* Copy the interim results (result_sources.h). Repeat the call until their record is committed. */
 void result_copies_move_interim(struct director *d, struct job_entry *entry);
+/* Ask the archive's worker to protect it again. */
+void result_copies_keep_original(struct director *d, const struct result_source *source);
 void result_copies_apply(struct director *d, struct bytes record);
 /* Try a failed move again, once until `copy_retry` is reset. Returns true while that is under way. */
 bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt);

@@ -127,30 +127,6 @@ static bool has_unsaved_source(const struct job *job, const struct result_source
 	return false;
 }
 
-static void request_keep(struct director *d, const struct result_source *source)
-{
-	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
-
-	if (worker && worker_entry_is_accepted(worker) && !source->was_lost)
-		results_request_chunk(
-			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_KEEP},
-			d->outbox);
-}
-
-void result_retention_promise_interim(struct director *d, const struct job_entry *entry)
-{
-	struct result_source sources[STEPS_MAX];
-	struct job job;
-
-	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK ||
-	    !result_sources_await_attempt(&job) || result_sources_list(&job, sources) == 0)
-		return;
-	if (sources[0].attempt.number < job.attempt &&
-	    !result_copies_has_stored(d, sources[0].attempt))
-		request_keep(d, &sources[0]);
-}
-
 /* A worker may have released an archive that turns out to be the job's result after all:
  *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
  *  - for that of a later step, if that step is then retried, and is lost or saves nothing. */
@@ -169,7 +145,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	for (uint32_t i = 0; i < count; i++)
 		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
 		    RESULT_PROMISED)
-			request_keep(d, &sources[i]);
+			result_copies_keep_original(d, &sources[i]);
 }
 
 /* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
@@ -383,7 +359,6 @@ void result_retention_job_committed(struct director *d, const struct job_entry *
 	struct result_retention_state *state = &d->result_retention;
 
 	promise_released_archives(d, entry);
-	result_retention_promise_interim(d, entry);
 	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
 		return;
 	GROW(state->dependents, state->capacity, state->count + 1, 16);

@@ -20,9 +20,6 @@ void result_retention_record_report(const struct director *d, struct job *job,
 				    const struct attempt_report *report);
 /* Call before job_retry(), which forgets that the owner has released the results. */
 void result_retention_record_retry(const struct director *d, struct job *job);
-/* Have a worker keep a waiting job's interim results again, unless they have a copy. A drain may have
- * released them during a later attempt, which has saved nothing. */
-void result_retention_promise_interim(struct director *d, const struct job_entry *entry);
 /* Record RESULTS_CONFIRMED or RESULTS_DELETED for an ended job, whose entry is committed. */
 struct pending_batch *result_retention_stage(struct director *d, struct job_entry *entry,
 					     struct job *job, enum results_fate fate);
