@@ -175,6 +175,16 @@ static bool may_fit_soon(const struct transfer *t, const struct result_pull *pul
 	       (pull->outcome.exceeds_owner_limit && !scan_has_seen(t, pull->released_us));
 }
 
+/* A checkpoint that is being stored is about to release its predecessor. */
+static void announce_release(struct transfer *t, const struct result_pull *pull)
+{
+	if (pull->task.replaced_size == 0 || pull->size == 0 || pull->unstored != COPY_PENDING)
+		return;
+	for (struct result_pull *other = t->result_pulls; other; other = other->next)
+		if (other->task.uid == pull->task.uid)
+			other->released_us = t->now_us;
+}
+
 static void begin_waiting(struct transfer *t, struct result_pull *pull, uint64_t delay_us)
 {
 	close_writer(pull, t->outbox);
@@ -499,6 +509,7 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 	if (task->is_release_pending)
 		pull->released_us = now_us;
 	advance(t, pull);
+	announce_release(t, pull);
 	const struct copy_outcome outcome = pull->outcome;
 
 	if (pull->phase == PULL_ENDED)

@@ -32,6 +32,13 @@ static void push_checkpoint(struct copy_stack *stack, const struct job_entry *en
 						  .origin = origin});
 }
 
+static bool is_uncommitted(const struct director *d, uint64_t batch_token)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return oldest && oldest->token <= batch_token;
+}
+
 void result_copies_fini(struct director *d)
 {
 	free(d->result_copies.fresh.items);
@@ -48,7 +55,7 @@ void result_copies_start(struct director *d)
 	state->task_count = 0;
 	state->audit_us = d->now_us;
 	state->is_audit_wanted = true;
-	state->audit_token = 0;
+	state->audit_token = state->release_token = 0;
 	state->sweep_us = state->delayed_us = UINT64_MAX;
 }
 
@@ -274,10 +281,9 @@ static bool has_audit_items(const struct result_copies_state *state)
 bool result_copies_await_audit(const struct director *d)
 {
 	const struct result_copies_state *state = &d->result_copies;
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
 
 	return state->is_audit_wanted || has_audit_items(state) || count_audit_tasks(state) > 0 ||
-	       (oldest && oldest->token <= state->audit_token);
+	       is_uncommitted(d, state->audit_token);
 }
 
 /* --- The worker's own archive --- */
@@ -380,9 +386,7 @@ static uint32_t token_slot(struct id job)
 
 static bool is_slot_staged(const struct director *d, uint32_t slot)
 {
-	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
-
-	return oldest && oldest->token <= d->result_copies.batch_tokens[slot];
+	return is_uncommitted(d, d->result_copies.batch_tokens[slot]);
 }
 
 static void stage_copy(struct director *d, const struct result_copy *copy)
@@ -467,6 +471,7 @@ static uint32_t sweep_records(struct director *d)
 		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
 		if (!complete)
 			continue;
+		state->release_token = pending_batches_current(&d->batches)->token;
 		if (entry) {
 			struct copy_task *outdated = find_task(state, copy.attempt);
 
@@ -780,7 +785,8 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
-		task.is_release_pending = state->sweep_us != UINT64_MAX;
+		task.is_release_pending =
+			state->sweep_us != UINT64_MAX || is_uncommitted(d, state->release_token);
 		const struct copy_outcome outcome = lookup(context, &task);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&
 					      !outcome.reads_worker && task.copy.needed &&
