@@ -37,6 +37,8 @@ static inline bool copy_state_is_stored(enum copy_state state)
 	return state == COPY_REPLICATED || state == COPY_SINGLE;
 }
 
+/* Whether there is no copy yet, but one can still be made. */
+bool copy_state_is_outstanding(enum copy_state state);
 /* Whether the schedulers must keep the blob. */
 bool result_copy_is_pinned(const struct result_copy *copy);
 /* For users: why the state is not COPY_REPLICATED. */

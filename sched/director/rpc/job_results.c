@@ -3,6 +3,7 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
+#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
 
@@ -22,7 +23,7 @@ static void add_job(const struct director *d, struct results_page *page, const s
 	if (result_sources_find_unsaved(job, &page->sources[page->count]))
 		page->count++;
 	for (; source < &page->sources[page->count]; source++) {
-		result_copies_locate(d, job, confirms, source);
+		original_choose_source(d, job, confirms, source);
 		source->worker_is_removed = id_is_none(source->copy_node) &&
 					    worker_table_is_removed(&d->workers, source->worker);
 		source->may_have_saved = confirms && !source->succeeded && job->results.bytes > 0;

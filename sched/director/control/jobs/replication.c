@@ -5,6 +5,7 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/copy_rule.h"
 
 struct copy_tally {
 	uint32_t counts[COPY_STATE_COUNT];
@@ -18,8 +19,7 @@ static void tally_job(const struct director *d, const struct job_entry *entry,
 	struct result_copy copy;
 	struct job job;
 
-	if (!entry->ended || !result_copies_are_needed(d, entry) ||
-	    txn_read_job(d, entry, &job) != OK)
+	if (!entry->ended || !copy_is_needed(d, entry) || txn_read_job(d, entry, &job) != OK)
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0; tally->total++)
 		tally->counts[result_copy_find(d->map, sources[i].attempt, &copy) && copy.needed

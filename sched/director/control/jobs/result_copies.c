@@ -1,14 +1,15 @@
-/* The copies of result archives: what to copy, confirm and release. */
+/* Queues and runs the tasks that copy result archives, and stages the records of their outcomes. */
 #include "sched/director/control/jobs/result_copies.h"
 
 #include <stdlib.h>
 
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
-#include "sched/api/results_reader.h"
 #include "sched/auth/owner_limits.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/copy_rule.h"
+#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/control/workers/scheduler_records.h"
 #include "sched/proto/job_inputs.h"
 
@@ -59,94 +60,7 @@ void result_copies_start(struct director *d)
 	state->sweep_us = state->delayed_us = UINT64_MAX;
 }
 
-/* --- What is needed --- */
-
-/* The worker may have dropped its archive since, so a copy takes over the promise. */
-bool result_copies_are_needed(const struct director *d, const struct job_entry *entry)
-{
-	if (!entry->ended)
-		return entry->moves_interim_results;
-	if (job_index_as_array(&d->jobs, entry))
-		return false;
-	if (results_await_dependent(d, entry))
-		return true;
-	if (entry->replicate)
-		return results_fate(d, entry) != RESULTS_DELETED;
-	return (entry->has_copy || entry->has_moved_results) && results_await_owner(d, entry);
-}
-
-/* Whether the schedulers are to keep a copy of this archive, if they have one. */
-static bool keeps_copy(const struct director *d, const struct job_entry *entry,
-		       struct attempt attempt)
-{
-	struct job job;
-
-	if (entry->ended && !entry->has_checkpoint)
-		return result_copies_are_needed(d, entry);
-	return txn_read_job(d, entry, &job) == OK && result_sources_may_include(&job, attempt) &&
-	       (!entry->ended || result_copies_are_needed(d, entry));
-}
-
-/* The attempt has the interim results, and its checkpoint may need the room of their copy. */
-static bool runs_from_checkpoint(const struct job_entry *entry)
-{
-	return entry->has_checkpoint && job_state_is_assigned(entry->state);
-}
-
-static bool is_due_for_release(const struct director *d, const struct job_entry *entry,
-			       const struct result_copy *copy)
-{
-	return copy->needed &&
-	       (runs_from_checkpoint(entry) || !keeps_copy(d, entry, copy->attempt));
-}
-
-/* Marks the entry if the record is for the job's current results. */
-static void note_copy(const struct director *d, struct job_entry *entry,
-		      const struct result_copy *copy)
-{
-	struct job job;
-
-	if (entry->has_copy)
-		return;
-	if (!entry->has_checkpoint) {
-		entry->has_copy = entry->ended && copy->needed;
-		return;
-	}
-	if (txn_read_job(d, entry, &job) != OK ||
-	    !result_sources_include(&job, copy->attempt, copy->worker))
-		return;
-	if (runs_from_checkpoint(entry)) {
-		entry->moves_interim_results = false;
-	} else if (copy->needed || copy_state_is_stored(copy->state)) {
-		entry->has_copy = entry->ended;
-		entry->moves_interim_results = !entry->ended;
-	}
-}
-
-void result_copies_keep_original(struct director *d, const struct result_source *source)
-{
-	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
-
-	if (worker && worker_entry_is_accepted(worker) && !source->was_lost)
-		results_request_chunk(
-			&worker->peer, PURPOSE_RPC, 0,
-			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_KEEP},
-			d->outbox);
-}
-
-/* A drain may have released them without a copy, during a later attempt that has saved nothing. */
-static void promise_interim_again(struct director *d, const struct job_entry *entry)
-{
-	struct result_source sources[STEPS_MAX];
-	struct job job;
-
-	if (!entry->has_checkpoint || txn_read_job(d, entry, &job) != OK ||
-	    !result_sources_await_attempt(&job) || result_sources_list(&job, sources) == 0)
-		return;
-	if (sources[0].attempt.number < job.attempt &&
-	    !result_copies_has_stored(d, sources[0].attempt))
-		result_copies_keep_original(d, &sources[0]);
-}
+/* --- Queueing --- */
 
 /* With any change of its job, a copy of interim results may become final or outdated. */
 static void review_interim_copy(struct director *d, struct job_entry *entry)
@@ -157,9 +71,9 @@ static void review_interim_copy(struct director *d, struct job_entry *entry)
 	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
 	    result_copy_decode(record, &copy) != OK)
 		return;
-	note_copy(d, entry, &copy);
-	promise_interim_again(d, entry);
-	if (is_due_for_release(d, entry, &copy))
+	copy_note_in_entry(d, entry, &copy);
+	original_keep_interim(d, entry);
+	if (copy_is_due_for_release(d, entry, &copy))
 		result_copies_sweep_soon(d);
 }
 
@@ -171,7 +85,7 @@ static void schedule_audit(struct director *d)
 
 static void queue_if_needed(struct director *d, struct job_entry *entry)
 {
-	if (!entry || entry->copy_queued || !result_copies_are_needed(d, entry))
+	if (!entry || entry->copy_queued || !copy_is_needed(d, entry))
 		return;
 	entry->copy_queued = true;
 	push_job(&d->result_copies.fresh, entry->id, COPY_ORIGIN_REQUEST);
@@ -211,7 +125,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 		const struct attempt attempt = state->tasks[i].copy.attempt;
 
 		if (id_equal(attempt.job, entry->id) && !(attempt.step & ATTEMPT_CHECKPOINT) &&
-		    !keeps_copy(d, entry, attempt))
+		    !copy_is_kept(d, entry, attempt))
 			state->tasks[i] = state->tasks[--state->task_count];
 	}
 	queue_if_needed(d, entry);
@@ -286,97 +200,6 @@ bool result_copies_await_audit(const struct director *d)
 	       is_uncommitted(d, state->audit_token);
 }
 
-/* --- The worker's own archive --- */
-
-static const struct worker_entry *attached_worker(const struct director *d, struct id id)
-{
-	const struct worker_entry *worker = worker_table_find(&d->workers, id);
-
-	return worker && worker_entry_is_attached(worker) ? worker : NULL;
-}
-
-static bool lacks_copy(enum copy_state state)
-{
-	return !copy_state_is_stored(state) && state < COPY_LOST;
-}
-
-/* Whether the worker need not protect its archive any more. With `replicate` and only one
- * scheduler, the worker has the second copy. */
-static bool replaces_original(const struct director *d, const struct result_copy *copy,
-			      bool replicate)
-{
-	return copy->state == COPY_REPLICATED ||
-	       (copy->state == COPY_SINGLE &&
-		(!replicate || id_equal(copy->worker, d->config.self)));
-}
-
-bool result_copies_has_stored(const struct director *d, struct attempt attempt)
-{
-	struct result_copy copy;
-
-	return result_copy_find(d->map, attempt, &copy) && copy.needed &&
-	       copy_state_is_stored(copy.state);
-}
-
-bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
-				 struct attempt attempt)
-{
-	struct result_copy copy;
-
-	if (!entry->has_copy || !result_copies_are_needed(d, entry) ||
-	    !result_copy_find(d->map, attempt, &copy) || !copy.needed ||
-	    checkpoints_await_room_for(d, entry, attempt))
-		return false;
-	/* A copy on the node that is drained moves nothing. */
-	if (entry->has_moved_results && copy.state == COPY_SINGLE &&
-	    id_equal(copy.worker, d->config.self))
-		return false;
-	return replaces_original(d, &copy, entry->replicate);
-}
-
-bool result_copies_will_replace(const struct director *d, const struct job_entry *entry,
-				struct attempt attempt)
-{
-	struct result_copy copy;
-
-	return result_copies_are_needed(d, entry) &&
-	       (!result_copy_find(d->map, attempt, &copy) || !copy.needed ||
-		replaces_original(d, &copy, entry->replicate));
-}
-
-/* The response is ignored. A lost release only keeps the archive for longer, and each audit repeats
- * the request to keep it. */
-static void tell_worker(const struct director *d, const struct result_copy *copy,
-			enum results_use use)
-{
-	const struct worker_entry *worker = attached_worker(d, copy->worker);
-	const struct results_chunk last = {copy->worker, copy->attempt, copy->blob.size - 1, use};
-
-	if (worker && copy->blob.size > 0)
-		results_request_chunk(&worker->peer, PURPOSE_RPC, 0, last, d->outbox);
-}
-
-void result_copies_locate(const struct director *d, const struct job *job, bool will_confirm,
-			  struct result_source *source)
-{
-	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
-	const struct worker_entry *worker = attached_worker(d, source->worker);
-	struct result_copy copy = {.state = COPY_PENDING};
-
-	(void)result_copy_find(d->map, source->attempt, &copy);
-	/* An older worker never asks whether an archive may go, so a download has to release it. */
-	if (worker && worker->schema_version < SCHEMA_RETENTION)
-		source->keeps_promise = lacks_copy(copy.state) &&
-					(entry->replicate || results_await_dependent(d, entry));
-	else
-		source->keeps_promise = will_confirm;
-	if (!copy_state_is_stored(copy.state))
-		return;
-	source->copy_node = d->config.self;
-	if (!worker || replaces_original(d, &copy, job->spec.replicate))
-		source->worker = d->config.self;
-}
-
 /* --- Records --- */
 
 static uint32_t token_slot(struct id job)
@@ -416,13 +239,13 @@ void result_copies_apply(struct director *d, struct bytes record)
 	if (!entry)
 		return;
 	mark_dependents(d, entry);
-	note_copy(d, entry, &copy);
+	copy_note_in_entry(d, entry, &copy);
 	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
 		return;
 	if (!copy.needed)
 		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
-	else if (result_copies_have_replaced(d, entry, copy.attempt))
-		tell_worker(d, &copy, RESULTS_RELEASE);
+	else if (original_is_replaced(d, entry, copy.attempt))
+		original_tell_worker(d, &copy, RESULTS_RELEASE);
 }
 
 static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
@@ -455,10 +278,10 @@ static uint32_t sweep_records(struct director *d)
 			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
 
 		if (entry)
-			note_copy(d, entry, &copy);       /* the index may have been rebuilt */
-		if (entry && outbox_has_space(d->outbox)) /* its worker may have been away */
-			promise_interim_again(d, entry);
-		if (entry && !is_due_for_release(d, entry, &copy)) {
+			copy_note_in_entry(d, entry, &copy); /* the index may have been rebuilt */
+		if (entry && outbox_has_space(d->outbox))    /* its worker may have been away */
+			original_keep_interim(d, entry);
+		if (entry && !copy_is_due_for_release(d, entry, &copy)) {
 			count_if_pinned(state, &copy);
 			continue;
 		}
@@ -505,7 +328,7 @@ static void begin_audit(struct director *d)
 	for (uint32_t i = 0; i < order->count; i++) {
 		const struct job_entry *entry = order->slots[i].entry;
 
-		if (entry && result_copies_are_needed(d, entry))
+		if (entry && copy_is_needed(d, entry))
 			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
 		if (entry && checkpoints_await_room(d, entry))
 			push_checkpoint(&state->audit, entry, COPY_ORIGIN_AUDIT);
@@ -568,7 +391,7 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 
 	if (entry && is_fresh)
 		entry->copy_queued = false;
-	if (!entry || !job_entry_is_committed(entry) || !result_copies_are_needed(d, entry) ||
+	if (!entry || !job_entry_is_committed(entry) || !copy_is_needed(d, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
 	const bool is_move = entry->has_moved_results || entry->moves_interim_results;
@@ -581,8 +404,8 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
-		const bool is_settled =
-			task.copy.needed && !(is_move && lacks_copy(task.copy.state));
+		const bool is_settled = task.copy.needed &&
+					!(is_move && copy_state_is_outstanding(task.copy.state));
 		struct copy_item single = item;
 
 		if ((is_settled && is_fresh) || find_task(state, task.copy.attempt))
@@ -626,13 +449,13 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	struct result_copies_state *state = &d->result_copies;
 	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
 
-	if (!entry || !keeps_copy(d, entry, task->copy.attempt))
+	if (!entry || !copy_is_kept(d, entry, task->copy.attempt))
 		return;
 	const struct result_copy copy = {.attempt = task->copy.attempt,
 					 .worker = task->copy.worker,
 					 .blob = outcome->blob,
 					 .state = outcome->state,
-					 .needed = !runs_from_checkpoint(entry)};
+					 .needed = !copy_is_evictable(entry)};
 
 	/* After a success, the retry is under way until its record is committed. */
 	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
@@ -649,8 +472,10 @@ static void finish_task(struct director *d, const struct copy_task *task,
 
 	if (!copy_state_is_stored(copy.state) &&
 	    (inputs_has_dependents(d, entry) || (is_given_up && results_await_owner(d, entry))))
-		tell_worker(d, &copy, RESULTS_KEEP);
-	if (copy.state == COPY_UNREACHABLE && attached_worker(d, copy.worker))
+		original_tell_worker(d, &copy, RESULTS_KEEP);
+	const struct worker_entry *worker = worker_table_find(&d->workers, copy.worker);
+
+	if (copy.state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))
 		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
 	if (copy.state == task->copy.state && task->copy.needed)
 		return;

@@ -1,10 +1,6 @@
-/* Decides which result archives get a copy on the schedulers, and keeps their records
+/* Has the schedulers copy the result archives that copy_rule.h asks for, and keeps their records
  * (sched/job/result_copy.h) true. The transfer core moves the content.
  *
- * The results of an ended job are needed if it has `replicate`, or while a dependent has it as an
- * input. Once a dependent or a drain has asked for a copy, that stays for as long as the results are
- * promised (result_rule.h). For a job that has not ended, it stays while it can become part of them,
- * but can be evicted while an attempt continues from the job's checkpoint.
  * Nothing but the records is replicated: a new director begins with an audit, which confirms
  * or repairs every needed copy. So does a change among the schedulers. */
 #pragma once
@@ -62,8 +58,6 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry);
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry);
 /* Copy the interim results (result_sources.h). Repeat the call until their record is committed. */
 void result_copies_move_interim(struct director *d, struct job_entry *entry);
-/* Ask the archive's worker to protect it again. */
-void result_copies_keep_original(struct director *d, const struct result_source *source);
 void result_copies_apply(struct director *d, struct bytes record);
 /* Try a failed move again, once until `copy_retry` is reset. Returns true while that is under way. */
 bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt);
@@ -73,18 +67,6 @@ void result_copies_turn(struct director *d);
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context);
 /* Also applies to a node that has stopped serving. */
 uint64_t result_copies_deadline_us(const struct director *d);
-
-bool result_copies_are_needed(const struct director *d, const struct job_entry *entry);
-/* Whether a scheduler has a copy that it must keep. */
-bool result_copies_has_stored(const struct director *d, struct attempt attempt);
-/* Whether the worker may drop this archive of the job because of its copy: now, or probably soon. */
-bool result_copies_have_replaced(const struct director *d, const struct job_entry *entry,
-				 struct attempt attempt);
-bool result_copies_will_replace(const struct director *d, const struct job_entry *entry,
-				struct attempt attempt);
-/* Set the nodes from which a client should read the archive, which is listed with its worker. */
-void result_copies_locate(const struct director *d, const struct job *job, bool will_confirm,
-			  struct result_source *source);
 
 /* Whether the worker may have the only copy of a waiting job's input. During a backlog, any may. */
 bool result_copies_may_need(const struct director *d, const struct worker_entry *worker);

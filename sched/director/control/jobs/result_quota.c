@@ -8,6 +8,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/result_room.h"
 
@@ -241,7 +242,7 @@ static void add_element(const struct director *d, const struct job_entry *entry,
 		return;
 	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
 		if (!id_equal(sources[i].worker, worker->id) ||
-		    result_copies_will_replace(d, entry, sources[i].attempt))
+		    original_will_be_replaced(d, entry, sources[i].attempt))
 			continue;
 		usage->bytes += job.results.bytes;
 		usage->count++;

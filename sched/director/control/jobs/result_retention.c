@@ -10,6 +10,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/job/attempt_history.h"
 #include "sched/proto/job_inputs.h"
@@ -101,13 +102,13 @@ static enum result_state wanted_state(const struct director *d, const struct job
 	const bool has_expired = results_have_expired(d, entry, worker_keep_s);
 	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
 	const bool awaits_copy =
-		entry->replicate && fate != RESULTS_ABSENT && !result_copies_has_stored(d, attempt);
+		entry->replicate && fate != RESULTS_ABSENT && !original_has_copy(d, attempt);
 
 	if (checkpoints_await_room_for(d, entry, attempt))
 		return RESULT_PROMISED;
 	if (fate == RESULTS_DELETED)
 		return RESULT_NONE;
-	if (result_copies_have_replaced(d, entry, attempt))
+	if (original_is_replaced(d, entry, attempt))
 		return RESULT_RELEASED;
 	if (results_await_dependent(d, entry))
 		return RESULT_PROMISED;
@@ -145,7 +146,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 	for (uint32_t i = 0; i < count; i++)
 		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
 		    RESULT_PROMISED)
-			result_copies_keep_original(d, &sources[i]);
+			original_keep(d, &sources[i]);
 }
 
 /* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
@@ -348,7 +349,7 @@ void result_retention_copy_applied(struct director *d, struct bytes record)
 	const struct job_entry *entry = job_index_find(&d->jobs, copy.attempt.job);
 
 	if (entry && results_fate(d, entry) == RESULTS_CONFIRMED &&
-	    !result_copies_have_replaced(d, entry, copy.attempt))
+	    !original_is_replaced(d, entry, copy.attempt))
 		result_retention_notify(d, entry->id);
 }
 

@@ -5,7 +5,7 @@
  *     or deletes them.
  *
  * The answer follows from the job's record alone (struct job_results), so it survives a failover.
- * The history (retention.h), the copies (result_copies.h) and the workers
+ * The history (retention.h), the copies (copy_rule.h) and the workers
  * (sched/proto/result_checks.h) all ask here. result_quota.h bounds the promise. */
 #pragma once
 

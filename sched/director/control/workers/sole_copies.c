@@ -5,6 +5,7 @@
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
 #include "sched/proto/held_results.h"
@@ -80,8 +81,7 @@ static enum move_state state_of_source(const struct search *search, const struct
 	if (is_lost(source, &copy))
 		return MOVE_DONE;
 	if (search->kind == SEARCH_QUOTA)
-		return was_saved_here && !result_copies_have_replaced(search->d, entry,
-								      source->attempt)
+		return was_saved_here && !original_is_replaced(search->d, entry, source->attempt)
 			       ? MOVE_NOT_BEGUN
 			       : MOVE_DONE;
 	if (search->kind == SEARCH_REMOVAL && was_saved_here && !is_stored(&copy))
