@@ -21,6 +21,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections import deque
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -29,6 +30,7 @@ ROOT = Path(__file__).resolve().parents[2]
 HUB = "10.77.0.254"
 SKIPPED = 77
 POLL_S = 0.05
+last_results: deque[subprocess.CompletedProcess] = deque(maxlen=2)
 
 
 def skip(reason):
@@ -42,7 +44,16 @@ def fail_from_thread(arguments):
     os._exit(1)
 
 
+def report_failure(*exception: Any) -> None:
+    """A plain assertion does not show the output that it has checked."""
+    sys.__excepthook__(*exception)
+    for result in list(last_results):
+        print(f"earlier: {' '.join(result.args)[-120:]!r} exited with {result.returncode}: "
+              f"{result.stdout[-3000:]!r} {result.stderr[-3000:]!r}", file=sys.stderr)
+
+
 threading.excepthook = fail_from_thread
+sys.excepthook = report_failure
 
 
 def previous_release(commit):
@@ -116,6 +127,7 @@ def run(*command, code=0, timeout=120, **options):
     result = subprocess.run([str(word) for word in command], capture_output=True, timeout=timeout, **options)
     if code is not None and result.returncode != code:
         raise CommandError(f"{result.args} exited with {result.returncode}, not {code}: {result.stdout}{result.stderr}")
+    last_results.append(result)
     return result
 
 
