@@ -12,7 +12,7 @@
 #include "test/sim/checkpoints.h"
 #include "test/sim/file_checks.h"
 #include "test/sim/results.h"
-#include "test/sim/retention_client.h"
+#include "test/sim/retention_interim.h"
 #include "test/sim/sim.h"
 #include "test/sim/uploads.h"
 #include "test/sim/usage.h"
@@ -499,6 +499,8 @@ static void child_ends(struct sim *s, struct host *h, const struct happening *wh
 	e.exited.peak_memory = USAGE_PEAK_MIB << 20;
 	if (s->file_checks && what->b != SIGKILL && !c->is_early)
 		file_checks_save(h, c->attempt);
+	if (s->checks_retention && what->b != SIGKILL && c->runs)
+		interim_save(s, h, c->attempt);
 	e.exited.clean = c->pid % 2 == 0 && !c->is_early &&
 			 !files_have(h->files, spool_path(c->attempt, RESULTS_FILE).s) &&
 			 !files_have(h->files, spool_path(c->attempt, CHECKPOINT_FILE).s);

@@ -9,11 +9,13 @@
 #include "core/base/must.h"
 #include "test/sim/database.h"
 #include "test/sim/retention_checks.h"
+#include "test/sim/retention_interim.h"
 #include "test/sim/retention_rounds.h"
 
 #define HISTORY_JOBS           6u
 #define ROUNDS                 4u
 #define ROUND_ACTIONS          40u
+#define INTERIM_ACTIONS        80u
 #define NEVER_US               (UINT64_MAX / 2)
 
 #define EVENT_TEXT(name, text) text,
@@ -134,7 +136,7 @@ static void retry_failed_job(struct sim *s)
 		if (!job->fails || !job->has_ended || job->input != MODEL_NO_INPUT ||
 		    !truth_job(s, job->id, &before) || one_in(2))
 			continue;
-		(void)retention_client_retry(s, job->uid, job->id);
+		(void)retention_client_act(s, job->uid, job->id, JOB_ACTION_RETRY);
 		if (!truth_job(s, job->id, &after) ||
 		    (after.state == JOB_FAILED && after.attempt == before.attempt))
 			return;
@@ -307,22 +309,57 @@ static void drain_worker(struct sim *s)
 }
 
 /* A script deletes the machine once the node has left. */
-static void make_worker_leave(struct sim *s)
+static void leave_and_delete(struct sim *s, struct host *h)
 {
-	struct host *h = any_worker(s);
-
 	expect_moves();
 	leave(s, h);
 	for (uint32_t i = 0; i < 30 && h->node; i++)
 		history_pass_time(s, SECOND_US);
 	if (h->away_until_us == UINT64_MAX) {
 		events_seen[SEEN_LEFT]++;
+		interim_note_departure(s, h, SEEN_INTERIM_LEFT);
 		replace_machine(s, h);
 		return;
 	}
 	events_seen[SEEN_STAYED]++;
 	host_kill(s, h);
 	host_start(s, h);
+	(void)retention_client_administer(s, h, "enable", false);
+}
+
+static void make_worker_leave(struct sim *s)
+{
+	leave_and_delete(s, any_worker(s));
+}
+
+static void requeue_and_leave(struct sim *s)
+{
+	struct host *h = any_worker(s);
+
+	(void)retention_client_administer(s, h, "disable", false);
+	interim_requeue_on(s, h);
+	leave_and_delete(s, h);
+}
+
+/* A script deletes the machine once its drain has succeeded. */
+static void drain_and_delete(struct sim *s)
+{
+	struct host *h = any_worker(s);
+
+	expect_moves();
+	if (!retention_client_administer(s, h, "drain", false))
+		return;
+	events_seen[SEEN_DRAINED]++;
+	interim_requeue_on(s, h);
+	for (uint32_t i = 0; i < 30; i++) {
+		history_pass_time(s, SECOND_US / 2);
+		if (retention_client_is_drained(h)) {
+			interim_note_departure(s, h, SEEN_INTERIM_DRAINED);
+			host_power(s, h);
+			replace_machine(s, h);
+			return;
+		}
+	}
 	(void)retention_client_administer(s, h, "enable", false);
 }
 
@@ -396,6 +433,22 @@ static void restart_any(struct sim *s)
 	restart(s, one_in(3) ? &s->host[rng_below(&history.rng, SCHEDULERS)] : any_worker(s));
 }
 
+/* The attempts save nothing, and their jobs queue unless the other worker has room. */
+static void interrupt_attempts(struct sim *s)
+{
+	struct host *h = any_worker(s);
+
+	(void)retention_client_administer(s, h, "disable", false);
+	events_seen[SEEN_POWER_CUT]++;
+	host_power(s, h);
+	host_start(s, h);
+}
+
+static void enable_worker(struct sim *s)
+{
+	(void)retention_client_administer(s, any_worker(s), "enable", false);
+}
+
 static void kill_director(struct sim *s)
 {
 	struct host *director = check_director(s);
@@ -408,11 +461,13 @@ static void kill_director(struct sim *s)
 
 /* --- Histories --- */
 
-static const struct action {
+struct action {
 	void (*apply)(struct sim *s);
 	uint32_t weight;
 	bool is_optional; /* half of the seeds leave it out */
-} actions[] = {
+};
+
+static const struct action result_actions[] = {
 	{submit_producers, 10, false},
 	{download_and_confirm, 8, false},
 	{download_as_admin, 2, true},
@@ -431,16 +486,33 @@ static const struct action {
 	{lose_disk, 1, true},
 	{restart_any, 3, true},
 	{kill_director, 2, true},
+	{0},
 };
 
-#define ACTION_COUNT (sizeof(actions) / sizeof(*actions))
+static const struct action interim_actions[] = {
+	{interim_submit, 10, false},   {interim_resume, 6, false},
+	{interim_cancel, 4, false},    {interim_fill_store, 2, false},
+	{delete_results, 3, false},    {drain_and_delete, 2, false},
+	{requeue_and_leave, 2, false}, {interrupt_attempts, 3, false},
+	{enable_worker, 4, false},     {interim_requeue, 3, true},
+	{drain_worker, 2, true},       {restart_any, 2, true},
+	{kill_director, 2, true},      {0},
+};
 
-static void apply_any_action(struct sim *s)
+struct scenario {
+	void (*run)(struct sim *s);
+	const struct action *actions; /* ends with an empty one */
+	enum archive_sizes archive_sizes;
+	uint64_t files_max;       /* of the schedulers; 0 for the default */
+	uint64_t small_files_max; /* the same in a quarter of the seeds */
+};
+
+static void apply_any_action(struct sim *s, const struct action *actions)
 {
 	const struct action *picked = NULL;
 	uint32_t total = 0;
 
-	for (uint32_t i = 0; i < ACTION_COUNT; i++) {
+	for (uint32_t i = 0; actions[i].apply; i++) {
 		if (!(history.enabled_actions & (1u << i)))
 			continue;
 		total += actions[i].weight;
@@ -465,8 +537,11 @@ static void let_results_expire(struct sim *s)
 	}
 }
 
-static void start_cluster(struct sim *s)
+static void start_cluster(struct sim *s, const struct scenario *scenario)
 {
+	const uint64_t files_max =
+		history.has_small_store ? scenario->small_files_max : scenario->files_max;
+
 	for (uint32_t i = 0; i < HOSTS; i++) {
 		struct config *config = &s->host[i].config;
 
@@ -475,12 +550,12 @@ static void start_cluster(struct sim *s)
 		config->spool_max = SPOOL_MAX;
 		if (history.has_short_history)
 			config->history_jobs = config->history_failed_jobs = HISTORY_JOBS;
-		if (i < SCHEDULERS && history.has_small_store)
-			config->files_max = RESULTS_BLOCK_SIZE;
+		if (i < SCHEDULERS && files_max > 0)
+			config->files_max = files_max;
 		host_start(s, &s->host[i]);
 	}
 	history_pass_time(s, 30 * SECOND_US);
-	retention_client_open(s);
+	retention_client_open(s, scenario->archive_sizes);
 	for (uint32_t i = 0; i < HOSTS; i++)
 		if (i < SCHEDULERS || i == HOSTS - 1)
 			(void)retention_client_administer(s, &s->host[i], "disable", false);
@@ -490,14 +565,30 @@ static void run_random_history(struct sim *s)
 {
 	for (uint32_t round = 0; round < ROUNDS && !s->broken; round++) {
 		for (uint32_t i = 0; i < ROUND_ACTIONS && !s->broken; i++)
-			apply_any_action(s);
+			apply_any_action(s, result_actions);
 		fill_spools(s);
 		history_check_cluster(s);
 	}
 	let_results_expire(s);
 }
 
-static bool run_seed(void (*scenario)(struct sim *s), uint64_t seed, const char *store, bool loud)
+static void run_interim_history(struct sim *s)
+{
+	for (uint32_t i = 0; i < INTERIM_ACTIONS && !s->broken; i++)
+		apply_any_action(s, interim_actions);
+	interim_cancel_all(s);
+	interim_fill_store(s);
+	history_check_cluster(s);
+}
+
+static const struct scenario scenarios[] = {
+	{retention_rounds_run, result_actions, ARCHIVES_MIXED, 0, RESULTS_BLOCK_SIZE},
+	{run_random_history, result_actions, ARCHIVES_MIXED, 0, RESULTS_BLOCK_SIZE},
+	{run_interim_history, interim_actions, ARCHIVES_SMALL, 512u << 10, 128u << 10},
+};
+
+static bool run_scenario(const struct scenario *scenario, uint64_t seed, const char *store,
+			 bool loud)
 {
 	struct sim *s = sim_open(seed, HOSTS, SCHEDULERS);
 
@@ -512,11 +603,11 @@ static bool run_seed(void (*scenario)(struct sim *s), uint64_t seed, const char 
 	history.has_small_store = one_in(4);
 	history.has_short_history = !one_in(4);
 	history.enabled_actions = 0;
-	for (uint32_t i = 0; i < ACTION_COUNT; i++)
-		if (!actions[i].is_optional || one_in(2))
+	for (uint32_t i = 0; scenario->actions[i].apply; i++)
+		if (!scenario->actions[i].is_optional || one_in(2))
 			history.enabled_actions |= 1u << i;
-	start_cluster(s);
-	scenario(s);
+	start_cluster(s, scenario);
+	scenario->run(s);
 	retention_client_close();
 
 	const bool passed = !s->broken;
@@ -528,14 +619,21 @@ static bool run_seed(void (*scenario)(struct sim *s), uint64_t seed, const char 
 	return passed;
 }
 
+static bool run_seed(uint64_t seed, const char *store, bool loud)
+{
+	for (size_t i = 0; i < sizeof(scenarios) / sizeof(*scenarios); i++)
+		if (!run_scenario(&scenarios[i], seed, store, loud))
+			return false;
+	return true;
+}
+
 bool retention_run(uint64_t first_seed, uint64_t seed_count, const char *store, bool loud)
 {
 	uint64_t failed = 0;
 	bool lacks_events = false;
 
 	for (uint64_t i = 0; i < seed_count; i++)
-		failed += !run_seed(retention_rounds_run, first_seed + i, store, loud) ||
-			  !run_seed(run_random_history, first_seed + i, store, loud);
+		failed += !run_seed(first_seed + i, store, loud);
 	for (uint32_t i = 0; i < SEEN_COUNT && seed_count > 1; i++) {
 		printf("%8" PRIu64 " %s\n", events_seen[i], event_texts[i]);
 		lacks_events |= events_seen[i] == 0 && seed_count >= 10;

@@ -5,6 +5,7 @@
 #include "core/base/minmax.h"
 #include "sched/job/array.h"
 #include "sched/proto/spool_path.h"
+#include "test/sim/retention_interim.h"
 
 uint64_t events_seen[SEEN_COUNT];
 struct retention_history history;
@@ -138,13 +139,17 @@ void history_watch_jobs(struct sim *s)
 {
 	struct job record;
 
+	/* An eviction is not in the log. */
+	for (int number = 0; number < history.job_count; number++)
+		if (history.jobs[number].has_checkpoint && !history.jobs[number].has_ended)
+			interim_watch_job(s, number);
 	if (history.watched_position == truth_position(s))
 		return;
 	history.watched_position = truth_position(s);
 	for (int number = 0; number < history.job_count; number++) {
 		struct user_job *job = &history.jobs[number];
 
-		if (job->has_ended)
+		if (job->has_ended || job->has_checkpoint)
 			continue;
 		if (!truth_job(s, job->id, &record)) {
 			/* Only a dependent that has lost its input may go this soon. */
@@ -183,7 +188,9 @@ enum download_result history_download(struct sim *s, int number, uint32_t uid,
 {
 	const struct user_job *job = &history.jobs[number];
 	enum download_result result =
-		retention_client_download(s, uid, job->id, job->archive_count, kind);
+		job->has_checkpoint
+			? retention_client_download_attempt(s, uid, job->interim.saved)
+			: retention_client_download(s, uid, job->id, job->archive_count, kind);
 
 	history_watch_jobs(s);
 	if (result == DOWNLOAD_NO_JOB && must_be_fetchable(s, number))

@@ -63,11 +63,28 @@
 	X(FETCHED_LATE, "... after output_keep_s, for a dependent")                                \
 	X(FETCHED_MOVED, "... after their worker was gone")                                        \
 	X(FREED, "checks: freed results that use no quota")                                        \
-	X(FETCHED_COPY, "checks: confirmed copies fetched")
+	X(FETCHED_COPY, "checks: confirmed copies fetched")                                        \
+	X(INTERIM_SUBMITTED, "jobs with a checkpoint")                                             \
+	X(INTERIM_FETCHED, "checks: interim results fetched after a waiting job was cancelled")    \
+	X(INTERIM_IN_PLACE, "... whose worker still existed")                                      \
+	X(INTERIM_DRAINED, "... whose worker was deleted after a drain")                           \
+	X(INTERIM_LEFT, "... whose worker had left")                                               \
+	X(INTERIM_QUEUED, "... without their worker, of a queued job")                             \
+	X(INTERIM_UNSAVED, "... without their worker, after an attempt that saved nothing")        \
+	X(INTERIM_SPARED, "checks: moved results of waiting jobs kept in a full store")            \
+	X(INTERIM_EVICTED, "checks: moved results of running jobs evicted")
 
 #define EVENT_NAME(name, text) SEEN_##name,
 enum seen_event { EVENTS(EVENT_NAME) SEEN_COUNT };
 extern uint64_t events_seen[SEEN_COUNT]; /* in all seeds */
+
+struct interim_files {
+	uint64_t saving_attempts; /* a bit for each whose process wrote an archive */
+	uint32_t started_attempt;
+	struct attempt saved;      /* the latest; its number is 0 before the first */
+	struct blob_id blob;       /* the name of any copy of it */
+	enum seen_event departure; /* what has become of its worker */
+};
 
 /* A user's view of a job. Its index is its number in the model. */
 struct user_job {
@@ -75,7 +92,7 @@ struct user_job {
 	uint32_t uid;
 	uint32_t archive_count;
 	int input;
-	bool takes_all_files, replicate, fails;
+	bool takes_all_files, replicate, fails, has_checkpoint;
 	uint64_t not_before_us; /* in simulated time */
 
 	bool has_ended, has_succeeded;
@@ -86,6 +103,7 @@ struct user_job {
 	bool is_reported_replicated;
 	bool is_neglected; /* nobody uses it any more, so the checks follow it until it expires */
 	bool is_lost, has_waited, is_seen_freed, is_counted_as_gone;
+	struct interim_files interim; /* only with a checkpoint */
 	char story[200];
 };
 

@@ -5,6 +5,7 @@
 #include "core/base/must.h"
 #include "net/node/internal.h"
 #include "sched/api/column_reader.h"
+#include "sched/api/files.h"
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/api/results_reader.h"
@@ -21,29 +22,31 @@
 #define NO_RESPONSE (-1)
 
 static struct buffer arguments;
+static enum archive_sizes archive_sizes;
+static struct attempt cached_attempt; /* of the latest archive */
 
 /* --- Files --- */
 
-/* Half of the archives have two blocks, so that a download can stop in the middle. */
+/* Half of the mixed archives have two blocks, so that a download can stop in the middle. */
 uint64_t retention_archive_size(struct id job)
 {
 	const uint64_t hash = id_hash(job);
+	const bool has_two_blocks = archive_sizes == ARCHIVES_MIXED && hash % 2;
 
-	return (hash % 2 ? RESULTS_BLOCK_SIZE : 0) + 4096 + hash / 2 % 32768;
+	return (has_two_blocks ? RESULTS_BLOCK_SIZE : 0) + 4096 + hash / 2 % 32768;
 }
 
-/* Valid until the next call. */
-static struct bytes archive_of(struct attempt attempt)
+struct bytes retention_archive(struct attempt attempt)
 {
-	static struct attempt latest;
 	static struct bytes archive;
 	struct rng rng;
 
-	if (archive.len > 0 && attempt_equal(attempt, latest))
+	/* Small ones are cheap, and checkpoints overwrite the buffer. */
+	if (archive_sizes == ARCHIVES_MIXED && attempt_equal(attempt, cached_attempt))
 		return archive;
 	rng_init(&rng, id_hash(attempt.job) + attempt.number);
 	archive = result_file_of_size(&rng, retention_archive_size(attempt.job));
-	latest = attempt;
+	cached_attempt = attempt;
 	return archive;
 }
 
@@ -54,7 +57,7 @@ static bool is_bundle_intact(struct bytes bundle, uint32_t expected_count)
 	for (uint32_t i = 0; i < expected_count; i++) {
 		if (bundle.len < INPUT_ENTRY_SIZE || input_entry_decode(bundle.data, &entry) != OK)
 			return false;
-		const struct bytes archive = archive_of(entry.attempt);
+		const struct bytes archive = retention_archive(entry.attempt);
 		const size_t size = INPUT_ENTRY_SIZE + archive.len;
 
 		if (bundle.len < size ||
@@ -93,14 +96,19 @@ void retention_spawn(struct sim *s, struct host *h, struct attempt attempt,
 	job_files_decode(&u, &files);
 	if (files.inputs.text.len > 0)
 		check_input(s, h, files.inputs);
-	if (files.download.len > 0)
-		files_put(h->files, spool_path(attempt, RESULTS_FILE).s, archive_of(attempt));
+	if (files.checkpoint.path.len > 0) /* interim_save() fills it */
+		files_put(h->files, spool_path(attempt, RESULTS_FILE).s, (struct bytes){0});
+	else if (files.download.len > 0)
+		files_put(h->files, spool_path(attempt, RESULTS_FILE).s,
+			  retention_archive(attempt));
 }
 
 /* --- Requests --- */
 
-void retention_client_open(struct sim *s)
+void retention_client_open(struct sim *s, enum archive_sizes sizes)
 {
+	archive_sizes = sizes;
+	cached_attempt = (struct attempt){0};
 	uploads_client_open(s);
 	buffer_init(&arguments, FRAME_MAX);
 }
@@ -163,12 +171,37 @@ bool retention_client_cancel(struct sim *s, uint32_t uid, struct id job)
 	return ask_director(s, uid, RPC_JOB_CANCEL, &body);
 }
 
-bool retention_client_retry(struct sim *s, uint32_t uid, struct id job)
+bool retention_client_act(struct sim *s, uint32_t uid, struct id job, enum job_action action)
 {
 	struct bytes body;
 
-	must_ok(job_action_encode(JOB_ACTION_RETRY, id_text(job).s, &arguments));
-	return ask_director(s, uid, job_action_method(JOB_ACTION_RETRY), &body);
+	must_ok(job_action_encode(action, id_text(job).s, &arguments));
+	return ask_director(s, uid, job_action_method(action), &body);
+}
+
+bool retention_client_requeue(struct sim *s, uint32_t uid, struct id job)
+{
+	struct bytes body;
+
+	must_ok(job_request_encode(id_text(job).s, &arguments));
+	return ask_director(s, uid, RPC_JOB_REQUEUE, &body);
+}
+
+bool retention_client_upload(struct sim *s, uint32_t uid, struct bytes content)
+{
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	struct upload_session session;
+	struct bytes body;
+
+	if (!ask_director(s, uid, RPC_UPLOAD_BEGIN, &body))
+		return false;
+	must_ok(upload_session_decode(body, &session));
+	const struct upload_write write = {.serial = session.serial, .data = content, .last = true};
+
+	must_ok(upload_write_encode(&write, &encoded));
+	/* A write cannot be repeated. */
+	return uploads_client_call(s, host_of_id(s, session.node), RPC_UPLOAD_WRITE,
+				   buffer_bytes(&encoded), &body) == EXIT_OK;
 }
 
 static bool release(struct sim *s, uint32_t uid, struct id job, enum rpc_method method,
@@ -229,6 +262,16 @@ bool retention_client_is_held(const struct host *worker, struct id job)
 	return false;
 }
 
+bool retention_client_is_drained(const struct host *worker)
+{
+	AUTO_BUFFER encoded = BUFFER_INIT(FRAME_MAX);
+	struct held_results held;
+
+	worker_encode_results(worker->node->worker, &encoded);
+	must_ok(held_results_decode(buffer_bytes(&encoded), &held));
+	return held.running == 0 && held_results_count(&held) == 0;
+}
+
 /* --- Downloads --- */
 
 static bool is_partial(enum download_kind kind)
@@ -256,7 +299,7 @@ static enum download_result read_blocks(struct sim *s, uint32_t uid, struct resu
 		}
 		if (results_reader_take(reader, body, &entries) != OK)
 			return DOWNLOAD_NO_FILES;
-		const struct bytes saved = archive_of(reader->source.attempt);
+		const struct bytes saved = retention_archive(reader->source.attempt);
 		const size_t offset = reader->offset - entries.len;
 
 		if (offset + entries.len > saved.len ||
@@ -308,6 +351,24 @@ enum download_result retention_client_download(struct sim *s, uint32_t uid, stru
 	if (kind == DOWNLOAD_CONFIRMED && page.receipt != 0)
 		(void)release(s, uid, job, RPC_RESULTS_CONFIRM, page.receipt);
 	return DOWNLOAD_COMPLETE;
+}
+
+enum download_result retention_client_download_attempt(struct sim *s, uint32_t uid,
+						       struct attempt attempt)
+{
+	struct results_request request = {.confirms = true};
+	struct results_page page;
+	struct bytes body;
+
+	id_format(attempt.job, request.prefix);
+	must_ok(results_request_encode(&request, &arguments));
+	if (!ask_director(s, uid, RPC_JOB_RESULTS, &body))
+		return DOWNLOAD_NO_JOB;
+	must_ok(results_page_decode(body, &page));
+	for (uint32_t i = 0; i < page.count; i++)
+		if (attempt_equal(page.sources[i].attempt, attempt))
+			return read_archive(s, uid, &page.sources[i], false);
+	return DOWNLOAD_NO_FILES;
 }
 
 enum download_result retention_client_download_array(struct sim *s, uint32_t uid, struct id job,

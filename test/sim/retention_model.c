@@ -8,6 +8,7 @@ struct model_job {
 	int input;
 	bool takes_all_files;
 
+	bool is_running, has_saved; /* only with a checkpoint */
 	bool has_ended;
 	enum model_outcome outcome;
 	double ended_at;
@@ -101,4 +102,30 @@ enum model_verdict model_verdict(int job, double now)
 	if (has_failed_dependent(job))
 		return MODEL_UNKNOWN;
 	return is_in_time && it->replicate ? MODEL_COPIED : MODEL_FREED;
+}
+
+void model_start(int job)
+{
+	jobs[job].is_running = true;
+}
+
+void model_save(int job)
+{
+	jobs[job].has_saved = true;
+	jobs[job].is_lost = false;
+	model_wait(job);
+}
+
+void model_wait(int job)
+{
+	jobs[job].is_running = false;
+}
+
+enum model_interim model_interim_verdict(int job)
+{
+	const struct model_job *it = &jobs[job];
+
+	if (it->has_ended || !it->has_saved || it->is_lost)
+		return MODEL_INTERIM_NONE;
+	return it->is_running ? MODEL_INTERIM_EVICTABLE : MODEL_INTERIM_KEPT;
 }

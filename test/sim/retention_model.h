@@ -4,6 +4,9 @@
  *     while a dependent needs them. They can go sooner only once their owner has confirmed a
  *     complete copy, or deletes them.
  *
+ *     Those that a job with a checkpoint has saved so far are kept while it waits, and are its results
+ *     if it ends then. While it runs again, their copy can be evicted.
+ *
  * Jobs are numbered from 0 in the order of submission, and times are in seconds. What cannot shorten
  * the time has no function here: other jobs, quotas, drains, unforced removals, restarts and failovers.
  * test/lab/combination/retention_model.py calls these functions too. */
@@ -22,6 +25,9 @@ enum model_verdict {
 	MODEL_FREED,   /* they use no quota */
 };
 
+/* Of the files that an unfinished job has saved so far. */
+enum model_interim { MODEL_INTERIM_NONE, MODEL_INTERIM_KEPT, MODEL_INTERIM_EVICTABLE };
+
 enum model_outcome { MODEL_SUCCEEDED, MODEL_FAILED, MODEL_CANCELLED };
 
 /* Forget all jobs. */
@@ -38,3 +44,9 @@ void model_delete(int job);
 void model_lose(int job);
 bool model_is_needed(int job);
 enum model_verdict model_verdict(int job, double now);
+
+/* An attempt of a job with a checkpoint starts, ends with new files, or ends without. */
+void model_start(int job);
+void model_save(int job);
+void model_wait(int job);
+enum model_interim model_interim_verdict(int job);

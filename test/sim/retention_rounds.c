@@ -173,7 +173,7 @@ void retention_rounds_run(struct sim *s)
 		}
 		if (is_last)
 			return;
-		if (!retention_client_retry(s, FIRST_UID, r.array))
+		if (!retention_client_act(s, FIRST_UID, r.array, JOB_ACTION_RETRY))
 			sim_break(s, "a blocked array can be retried", "after %d elements",
 				  r.ended_count);
 	}
