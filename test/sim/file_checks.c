@@ -319,6 +319,7 @@ static void check_checkpoint(struct sim *s, const struct job *before, const stru
 	static const char invariant[] = "15: a saved checkpoint is stored before the next attempt";
 	const struct job_checkpoint *checkpoint = &after->checkpoint;
 	const struct attempt saved = checkpoint_of(after->id, before->attempt);
+	/* The invariant has its own list, so that witan cannot excuse another outcome. */
 	const bool had_no_room = checkpoint->outcome == CHECKPOINT_NO_QUOTA ||
 				 checkpoint->outcome == CHECKPOINT_OVER_OWNER_LIMIT ||
 				 checkpoint->outcome == CHECKPOINT_OVER_FILES_MAX ||
