@@ -150,7 +150,8 @@ static bool has_run(const struct past_attempt *past)
 	return past->ended_us > past->started_us;
 }
 
-/* A worker before 0.5.0 does not report what it has saved, and a lost one may return with an archive. */
+/* A worker before 0.5.0 does not report what it has saved. A lost one may never return, so its
+ * attempt does not displace the files that are known to exist. */
 static bool last_attempt_may_have_saved(const struct job *job)
 {
 	struct past_attempt last;
@@ -158,7 +159,8 @@ static bool last_attempt_may_have_saved(const struct job *job)
 	if (job->results.bytes > 0)
 		return true;
 	return job->results.keep_s == 0 && !id_is_none(job->worker) &&
-	       attempt_history_find(job->history, job->attempt, &last) && has_run(&last);
+	       attempt_history_find(job->history, job->attempt, &last) && has_run(&last) &&
+	       last.cause != ATTEMPT_LOST;
 }
 
 /* For a job with a stored checkpoint. If no worker has said, the checkpoint's attempt may have saved. */
