@@ -44,12 +44,12 @@ bool result_copy_find(const struct kv *map, struct attempt attempt, struct resul
 	return true;
 }
 
-/* A scheduler that returns may have the last copy of an unreachable archive. */
 bool copy_state_is_outstanding(enum copy_state state)
 {
 	return !copy_state_is_stored(state) && state < COPY_LOST;
 }
 
+/* A scheduler that returns may have the last copy of an unreachable archive. */
 bool result_copy_is_pinned(const struct result_copy *copy)
 {
 	return copy->needed && copy->blob.size > 0 &&

@@ -57,10 +57,12 @@ struct copy_task {
 	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
 	uint64_t replaced_size;  /* of the previous checkpoint, if this is one */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
+	/* When a job or a user began to wait for it, or 0. No refusal rests on usage from before. */
+	uint64_t awaited_since_us;
 	/* Of all pinned copies. */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;
-	bool is_release_pending; /* some of them may no longer be needed */
+	bool is_release_pending; /* some of them, or a checkpoint, may no longer be needed */
 	enum copy_origin origin; /* only for the director */
 };
 

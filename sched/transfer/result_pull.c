@@ -56,7 +56,7 @@ struct result_pull {
 	uint64_t request_ids[FETCH_WINDOW]; /* unanswered, oldest first */
 	uint32_t in_flight;
 	uint64_t started_us;
-	uint64_t released_us; /* when a release was last pending; at least `started_us` */
+	uint64_t released_us; /* when a release was last pending */
 	bool is_wanted;       /* since the last turn */
 };
 
@@ -166,23 +166,26 @@ static void send_reads(struct transfer *t, struct result_pull *pull)
 	}
 }
 
-/* What has just been replaced counts until the director has released it, and a scan has seen that. */
-static bool may_fit_soon(const struct transfer *t, const struct result_pull *pull)
+/* A checkpoint that is being stored is about to release its predecessor. */
+static bool is_release_pending(const struct transfer *t, const struct result_pull *pull)
 {
-	if (!pull->task.waits_for_room || t->now_us >= pull->started_us + ROOM_WAIT_US)
-		return false;
-	return pull->task.is_release_pending ||
-	       (pull->outcome.exceeds_owner_limit && !scan_has_seen(t, pull->released_us));
+	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
+		if (other != pull && other->task.uid == pull->task.uid &&
+		    other->task.replaced_size > 0 && other->size > 0)
+			return true;
+	return pull->task.is_release_pending;
 }
 
-/* A checkpoint that is being stored is about to release its predecessor. */
-static void announce_release(struct transfer *t, const struct result_pull *pull)
+/* What is no longer needed counts until the director has released it, and a scan has seen that. */
+static bool may_fit_soon(const struct transfer *t, const struct result_pull *pull, uint64_t size)
 {
-	if (pull->task.replaced_size == 0 || pull->size == 0 || pull->unstored != COPY_PENDING)
-		return;
-	for (struct result_pull *other = t->result_pulls; other; other = other->next)
-		if (other->task.uid == pull->task.uid)
-			other->released_us = t->now_us;
+	const uint64_t since_us = pull->task.awaited_since_us;
+
+	if (since_us == 0 || t->now_us >= since_us + ROOM_WAIT_US || size > pull->task.owner_limit)
+		return false;
+	return is_release_pending(t, pull) ||
+	       (pull->outcome.exceeds_owner_limit &&
+		!scan_has_seen(t, max_u64(since_us, pull->released_us)));
 }
 
 static void begin_waiting(struct transfer *t, struct result_pull *pull, uint64_t delay_us)
@@ -193,14 +196,28 @@ static void begin_waiting(struct transfer *t, struct result_pull *pull, uint64_t
 	pull->route.deadline_us = t->now_us + delay_us;
 }
 
+/* Decides whether the archive is stored or only hashed. Returns false if the pull now waits. */
+static bool decide_on_room(struct transfer *t, struct result_pull *pull, uint64_t size)
+{
+	if (pull->unstored != COPY_PENDING || check_room(t, pull, size))
+		return true;
+	if (may_fit_soon(t, pull, size)) {
+		pull->size = 0; /* it takes no room from other pulls */
+		begin_waiting(t, pull, RETRY_US);
+		return false;
+	}
+	pull->unstored = COPY_NO_QUOTA;
+	return true;
+}
+
 static void begin_reading(struct transfer *t, struct result_pull *pull)
 {
 	const uint64_t known_size = pull->outcome.blob.size;
 	const struct forwarder *cached = forwarder_slot(t, pull);
 
 	close_writer(pull, t->outbox);
-	if (known_size > 0 && !check_room(t, pull, known_size))
-		pull->unstored = COPY_NO_QUOTA;
+	if (known_size > 0 && !decide_on_room(t, pull, known_size))
+		return;
 	pull->phase = PULL_READING;
 	pull->outcome.reads_worker = true;
 	pull->is_probe = known_size > 0 && pull->unstored != COPY_PENDING;
@@ -237,14 +254,8 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 					  : schema_version_read(t->config.map) >= SCHEMA_CHECKSUMS;
 
 	pull->size = keeps_footer ? pull->file_size : min_u64(pull->file_size, archive_end);
-	if (pull->unstored == COPY_PENDING && !check_room(t, pull, pull->size)) {
-		if (may_fit_soon(t, pull)) {
-			pull->size = 0; /* it takes no room from other pulls */
-			begin_waiting(t, pull, RETRY_US);
-			return COPY_PENDING;
-		}
-		pull->unstored = COPY_NO_QUOTA;
-	}
+	if (!decide_on_room(t, pull, pull->size))
+		return COPY_PENDING;
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
 		pull->writer->keeps_to_share = !result_copy_is_pinned(&pull->task.copy);
@@ -419,7 +430,8 @@ static void confirm(struct transfer *t, struct result_pull *pull)
 		end_with_local_copy(t, pull, blob, state);
 	else if (state == BLOB_READY)
 		end_pull(t, pull, COPY_REPLICATED);
-	else if (blob_state_is_storage_failure(state) && result_copy_is_pinned(&pull->task.copy))
+	else if (blob_state_is_storage_failure(state) &&
+		 (result_copy_is_pinned(&pull->task.copy) || pull->task.was_admitted))
 		pull->phase = PULL_COUNTING;
 	else
 		turn_to_worker(t, pull, state != BLOB_MISSING && state != BLOB_DAMAGED);
@@ -471,8 +483,7 @@ static struct result_pull *start_pull(struct transfer *t, struct result_pull **l
 	*pull = (struct result_pull){.task = *task,
 				     .outcome.blob = task->copy.blob,
 				     .phase = PULL_CONFIRMING,
-				     .started_us = t->now_us,
-				     .released_us = t->now_us};
+				     .started_us = t->now_us};
 	*link = pull;
 	replicas_forget(t, &task->copy.blob);
 	const bool may_be_stored = result_copy_is_pinned(&task->copy) || task->was_admitted ||
@@ -506,10 +517,9 @@ struct copy_outcome transfer_want_copy(struct transfer *t, const struct copy_tas
 
 	pull->task = *task;
 	pull->is_wanted = true;
-	if (task->is_release_pending)
+	if (is_release_pending(t, pull))
 		pull->released_us = now_us;
 	advance(t, pull);
-	announce_release(t, pull);
 	const struct copy_outcome outcome = pull->outcome;
 
 	if (pull->phase == PULL_ENDED)

@@ -83,11 +83,18 @@ static void schedule_audit(struct director *d)
 		d->result_copies.audit_us = d->now_us + AUDIT_PAUSE_US;
 }
 
+static bool is_move(const struct job_entry *entry)
+{
+	return entry->has_moved_results || entry->moves_interim_results;
+}
+
 static void queue_if_needed(struct director *d, struct job_entry *entry)
 {
 	if (!entry || entry->copy_queued || !copy_is_needed(d, entry))
 		return;
 	entry->copy_queued = true;
+	if (is_move(entry))
+		d->result_copies.move_requested_us = d->now_us;
 	push_job(&d->result_copies.fresh, entry->id, COPY_ORIGIN_REQUEST);
 }
 
@@ -359,10 +366,17 @@ static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
 	struct copy_task task;
 
-	if (checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) &&
-	    task.copy.attempt.number == item.attempt &&
-	    !find_task(&d->result_copies, task.copy.attempt))
+	if (!checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) ||
+	    task.copy.attempt.number != item.attempt)
+		return;
+	struct copy_task *running = find_task(&d->result_copies, task.copy.attempt);
+
+	if (item.origin == COPY_ORIGIN_REQUEST)
+		task.awaited_since_us = d->now_us;
+	if (!running)
 		add_task(d, &task, item);
+	else if (running->awaited_since_us == 0)
+		running->awaited_since_us = task.awaited_since_us;
 }
 
 static struct copy_task task_for_source(const struct director *d, const struct job *job,
@@ -394,7 +408,6 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 	if (!entry || !job_entry_is_committed(entry) || !copy_is_needed(d, entry) ||
 	    txn_read_job(d, entry, &job) != OK)
 		return; /* a commit queues it again */
-	const bool is_move = entry->has_moved_results || entry->moves_interim_results;
 	uint32_t end = result_sources_list(&job, sources);
 
 	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
@@ -404,8 +417,9 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 		struct copy_task task =
 			task_for_source(d, &job, &sources[item.source], item.origin);
 		/* A move that has failed may be retried, or have got a dependent. */
-		const bool is_settled = task.copy.needed &&
-					!(is_move && copy_state_is_outstanding(task.copy.state));
+		const bool is_settled =
+			task.copy.needed &&
+			!(is_move(entry) && copy_state_is_outstanding(task.copy.state));
 		struct copy_item single = item;
 
 		if ((is_settled && is_fresh) || find_task(state, task.copy.attempt))
@@ -414,6 +428,10 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
 			return;
 		}
+		/* Moves share one time, so that many refusals wait for one count of the usage. */
+		if (is_move(entry) && item.origin == COPY_ORIGIN_REQUEST)
+			task.awaited_since_us =
+				task.waits_for_room ? d->now_us : state->move_requested_us;
 		single.kind = COPY_KIND_ONE_SOURCE;
 		add_task(d, &task, single);
 	}
@@ -484,6 +502,16 @@ static void finish_task(struct director *d, const struct copy_task *task,
 	stage_copy(d, &copy);
 	if (task->origin != COPY_ORIGIN_REQUEST)
 		state->audit_token = pending_batches_current(&d->batches)->token;
+}
+
+static void finish_checkpoint_task(struct director *d, const struct copy_task *task,
+				   const struct copy_outcome *outcome)
+{
+	checkpoints_finish_task(d, task, outcome);
+	const struct pending_batch *newest = TAILQ_LAST_FAST(&d->batches.list, pending_batch, link);
+
+	if (newest && task->replaced_size > 0 && copy_state_is_stored(outcome->state))
+		d->result_copies.release_token = newest->token;
 }
 
 static bool may_stage(const struct director *d)
@@ -623,7 +651,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 			continue;
 		state->tasks[i] = state->tasks[--state->task_count];
 		if (task.copy.attempt.step & ATTEMPT_CHECKPOINT)
-			checkpoints_finish_task(d, &task, &outcome);
+			finish_checkpoint_task(d, &task, &outcome);
 		else
 			finish_task(d, &task, &outcome);
 	}

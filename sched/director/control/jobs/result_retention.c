@@ -29,7 +29,8 @@ static void record_saving_attempt(struct job_checkpoint *checkpoint,
 		checkpoint->has_no_results = false;
 		return;
 	}
-	if (checkpoint->attempt != report->attempt.number)
+	/* A first checkpoint may be stored later, without another report. */
+	if (checkpoint->attempt != report->attempt.number && checkpoint->attempt > 0)
 		return;
 	if (report->results_keep_s == 0) { /* a worker before 0.5.0 may have saved some */
 		checkpoint->results_attempt = 0;
