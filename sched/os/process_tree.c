@@ -65,6 +65,22 @@ static bool markers_match(const struct process_tree *tree, const char *environme
 	return true;
 }
 
+static bool contains_markers(const char *environment, size_t len)
+{
+	return memmem(environment, len, "WITAN_ATTEMPT=", strlen("WITAN_ATTEMPT=")) != NULL;
+}
+
+bool process_may_have_markers(int32_t pid)
+{
+	char *environment = must_malloc(JOB_TEXT_MAX);
+	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
+	const bool may_have =
+		len > 0 ? contains_markers(environment, len) : procfs_may_have_environment(pid);
+
+	free(environment);
+	return may_have;
+}
+
 static struct process_tree *match_environment(struct process_tree *const *trees, uint32_t count,
 					      int32_t pid, bool *has_markers)
 {
@@ -73,7 +89,7 @@ static struct process_tree *match_environment(struct process_tree *const *trees,
 
 	const size_t len = procfs_read_environment(pid, environment, JOB_TEXT_MAX);
 
-	*has_markers = memmem(environment, len, "WITAN_ATTEMPT=", strlen("WITAN_ATTEMPT=")) != NULL;
+	*has_markers = contains_markers(environment, len);
 	for (uint32_t i = 0; *has_markers && found == NULL && i < count; i++)
 		if (markers_match(trees[i], environment, len))
 			found = trees[i];

@@ -31,6 +31,8 @@ void process_tree_init(struct process_tree *tree, const struct spawn_request *sp
  * to some other attempt. */
 struct process_tree *process_trees_match(struct process_tree *const *trees, uint32_t count,
 					 const struct procfs_process *orphan, bool *has_markers);
+/* Whether a process in which no markers were found has them now, or may have them after its exec. */
+bool process_may_have_markers(int32_t pid);
 /* Set the mark of each process to the tree that it is in, if any. */
 void process_trees_mark(struct process_tree *const *trees, uint32_t count,
 			struct procfs_snapshot *processes);

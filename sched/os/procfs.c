@@ -267,7 +267,7 @@ size_t procfs_read_environment(int32_t pid, char *out, size_t size)
 }
 
 /* Zombies and kernel threads have no memory. exec sets the end of the code after the environment. */
-static bool may_have_environment(int32_t pid)
+bool procfs_may_have_environment(int32_t pid)
 {
 	uint64_t fields[STAT_ENV_END + 1];
 
@@ -283,7 +283,7 @@ size_t procfs_await_environment(int32_t pid, char *out, size_t size, uint64_t de
 
 		if (len > 0)
 			return (size_t)len;
-		if (len < 0 || !may_have_environment(pid) || clock_now_us() >= deadline_us)
+		if (len < 0 || !procfs_may_have_environment(pid) || clock_now_us() >= deadline_us)
 			return 0;
 		usleep(EXEC_POLL_US);
 	}

@@ -57,6 +57,8 @@ bool children_kill_orphans(struct children *c)
 			continue;
 		if (has_markers || process->start_ticks < oldest)
 			any = kill(process->pid, SIGKILL) == 0 || any;
+		else
+			any = any || process_may_have_markers(process->pid);
 	}
 	procfs_snapshot_fini(&processes);
 	return any;

@@ -120,7 +120,7 @@ struct child *children_orphan_owner(struct children *c, uint32_t tree_count,
 				    const struct procfs_process *orphan, bool *has_markers);
 /* Kill the orphans of ended attempts. An orphan of unknown origin is killed once it is older than
  * every running child. Returns true if another pass is needed: the children of a killed orphan are
- * reparented to the keeper in turn. */
+ * reparented to the keeper in turn, and an orphan in exec cannot be identified yet. */
 bool children_kill_orphans(struct children *c);
 /* `options` may restrict the question to the main thread, which starts no jobs but adopts orphans. */
 bool has_child_processes(int options);
