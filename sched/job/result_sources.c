@@ -150,8 +150,19 @@ static bool has_run(const struct past_attempt *past)
 	return past->ended_us > past->started_us;
 }
 
-/* A worker before 0.5.0 does not report what it has saved. A lost one may never return, so its
- * attempt does not displace the files that are known to exist. */
+bool result_sources_omit_lost_attempt(const struct job *job)
+{
+	const struct job_checkpoint *checkpoint = &job->checkpoint;
+	struct past_attempt last;
+
+	if (checkpoint->attempt == 0 || checkpoint->has_no_results)
+		return false;
+	return checkpoint->results_attempt > 0 && checkpoint->results_attempt < job->attempt &&
+	       attempt_history_find(job->history, job->attempt, &last) &&
+	       last.cause == ATTEMPT_LOST;
+}
+
+/* A worker before 0.5.0 does not report what it has saved, and a lost one may return with an archive. */
 static bool last_attempt_may_have_saved(const struct job *job)
 {
 	struct past_attempt last;
@@ -160,7 +171,7 @@ static bool last_attempt_may_have_saved(const struct job *job)
 		return true;
 	return job->results.keep_s == 0 && !id_is_none(job->worker) &&
 	       attempt_history_find(job->history, job->attempt, &last) && has_run(&last) &&
-	       last.cause != ATTEMPT_LOST;
+	       !result_sources_omit_lost_attempt(job);
 }
 
 /* For a job with a stored checkpoint. If no worker has said, the checkpoint's attempt may have saved. */

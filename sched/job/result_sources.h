@@ -24,6 +24,9 @@ struct result_source {
 uint32_t result_sources_list(const struct job *job, struct result_source out[STEPS_MAX]);
 /* If the last attempt of a resumed job saved nothing, the last one that did stands in. */
 bool result_sources_have_stand_in(const struct job *job);
+/* For an ended job. Files that are known to exist also stand in for a lost last attempt, until its
+ * worker returns with an archive. */
+bool result_sources_omit_lost_attempt(const struct job *job);
 /* Find the last attempt that ran after the stand-in. A download lists it too, and so tells that its
  * files are missing. */
 bool result_sources_find_unsaved(const struct job *job, struct result_source *out);

@@ -294,6 +294,8 @@ void scan_mark_admitted(struct blob *blob, void *transfer);
 void scan_turn(struct transfer *t);
 /* Whether the blobs' needs reflect every change of the state before that time. */
 bool scan_has_seen(const struct transfer *t, uint64_t time_us);
+/* Shorten the pause before the next scan, because a refusal waits for it. */
+void scan_soon(struct transfer *t);
 uint64_t scan_deadline_us(const struct transfer *t);
 
 /* --- result_call.c: requests for chunks --- */

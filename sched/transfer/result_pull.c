@@ -21,7 +21,7 @@
 #define QUOTA_DIVISOR 2u
 /* A new director may not have heard of every scheduler yet. */
 #define MEMBERS_KNOWN_US (30 * SECOND_US)
-/* A checkpoint waits this long for disk space, or for recent uploads to become evictable. */
+/* The longest wait for disk space, a release, or recent uploads to become evictable. */
 #define ROOM_WAIT_US  (90 * SECOND_US)
 #define DISK_RETRY_US (5 * SECOND_US) /* each try can fill the disk again */
 /* After this time, pulls from a worker that needed forwarding try the direct link first again. */
@@ -181,7 +181,9 @@ static bool may_fit_soon(const struct transfer *t, const struct result_pull *pul
 {
 	const uint64_t since_us = pull->task.awaited_since_us;
 
-	if (since_us == 0 || t->now_us >= since_us + ROOM_WAIT_US || size > pull->task.owner_limit)
+	if (since_us == 0 || t->now_us >= since_us + ROOM_WAIT_US)
+		return false;
+	if (size > pull->task.owner_limit || size > t->table.quota / QUOTA_DIVISOR)
 		return false;
 	return is_release_pending(t, pull) ||
 	       (pull->outcome.exceeds_owner_limit &&
@@ -204,6 +206,7 @@ static bool decide_on_room(struct transfer *t, struct result_pull *pull, uint64_
 	if (may_fit_soon(t, pull, size)) {
 		pull->size = 0; /* it takes no room from other pulls */
 		begin_waiting(t, pull, RETRY_US);
+		scan_soon(t);
 		return false;
 	}
 	pull->unstored = COPY_NO_QUOTA;

@@ -89,6 +89,11 @@ void scan_turn(struct transfer *t)
 		scan->complete_us = t->now_us;
 }
 
+void scan_soon(struct transfer *t)
+{
+	t->scan.next_us = min_u64(t->scan.next_us, t->scan.started_us + RETRY_US);
+}
+
 bool scan_has_seen(const struct transfer *t, uint64_t time_us)
 {
 	const bool is_idle = !t->scan.running && scan_deadline_us(t) == UINT64_MAX;

@@ -94,7 +94,7 @@ static void queue_if_needed(struct director *d, struct job_entry *entry)
 		return;
 	entry->copy_queued = true;
 	if (is_move(entry))
-		d->result_copies.move_requested_us = d->now_us;
+		d->result_copies.requested_us = d->now_us;
 	push_job(&d->result_copies.fresh, entry->id, COPY_ORIGIN_REQUEST);
 }
 
@@ -151,6 +151,7 @@ void result_copies_job_committed(struct director *d, struct job_entry *entry)
 
 void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
 {
+	d->result_copies.requested_us = d->now_us;
 	push_checkpoint(&d->result_copies.fresh, entry, COPY_ORIGIN_REQUEST);
 }
 
@@ -316,6 +317,8 @@ static uint32_t sweep_records(struct director *d)
 	}
 	state->next_sweep_us = d->now_us + SHORT_PAUSE_US + count * SHORT_PAUSE_PER_COPY_US;
 	state->sweep_us = complete && !has_skipped ? UINT64_MAX : state->next_sweep_us;
+	if (state->sweep_us == UINT64_MAX)
+		state->swept_us = d->now_us;
 	return count;
 }
 
@@ -362,6 +365,12 @@ static void add_task(struct director *d, const struct copy_task *task, struct co
 	schedule_audit(d); /* which drops the repetitions */
 }
 
+/* Tasks that were queued together share one count of the usage. A first try has its own full wait. */
+static void mark_awaited(const struct director *d, struct copy_task *task)
+{
+	task->awaited_since_us = task->waits_for_room ? d->now_us : d->result_copies.requested_us;
+}
+
 static void start_checkpoint_task(struct director *d, struct copy_item item)
 {
 	struct copy_task task;
@@ -372,7 +381,7 @@ static void start_checkpoint_task(struct director *d, struct copy_item item)
 	struct copy_task *running = find_task(&d->result_copies, task.copy.attempt);
 
 	if (item.origin == COPY_ORIGIN_REQUEST)
-		task.awaited_since_us = d->now_us;
+		mark_awaited(d, &task);
 	if (!running)
 		add_task(d, &task, item);
 	else if (running->awaited_since_us == 0)
@@ -428,10 +437,8 @@ static void start_source_tasks(struct director *d, struct copy_item item, bool i
 			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
 			return;
 		}
-		/* Moves share one time, so that many refusals wait for one count of the usage. */
 		if (is_move(entry) && item.origin == COPY_ORIGIN_REQUEST)
-			task.awaited_since_us =
-				task.waits_for_room ? d->now_us : state->move_requested_us;
+			mark_awaited(d, &task);
 		single.kind = COPY_KIND_ONE_SOURCE;
 		add_task(d, &task, single);
 	}
@@ -622,6 +629,15 @@ bool result_copies_may_need(const struct director *d, const struct worker_entry 
 	return d->now_us < worker->source_until_us || may_be_queued(&d->result_copies, worker->id);
 }
 
+/* A task waits for one sweep only, because a busy cluster always has another due. */
+static bool is_release_pending(const struct director *d, const struct copy_task *task)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	return (state->sweep_us != UINT64_MAX && state->swept_us <= task->awaited_since_us) ||
+	       is_uncommitted(d, state->release_token);
+}
+
 void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
 {
 	struct result_copies_state *state = &d->result_copies;
@@ -638,8 +654,7 @@ void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *cont
 			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
 		task.pinned_bytes = state->pinned_bytes;
 		task.pinned_count = state->pinned_count;
-		task.is_release_pending =
-			state->sweep_us != UINT64_MAX || is_uncommitted(d, state->release_token);
+		task.is_release_pending = is_release_pending(d, &task);
 		const struct copy_outcome outcome = lookup(context, &task);
 		const bool is_routine_check = outcome.state == COPY_PENDING &&
 					      !outcome.reads_worker && task.copy.needed &&

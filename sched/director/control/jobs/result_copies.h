@@ -30,10 +30,11 @@ struct result_copies_state {
 	uint32_t running_count; /* tasks that were still pending when they last ran */
 	uint64_t audit_us, sweep_us, delayed_us; /* UINT64_MAX if there is no need */
 	uint64_t next_sweep_us;                  /* the earliest */
-	bool is_audit_wanted;       /* the records may be outdated, and no audit has begun since */
-	uint64_t audit_token;       /* of the last record that an audit has staged */
-	uint64_t release_token;     /* of the last batch that releases a copy or a checkpoint */
-	uint64_t move_requested_us; /* when a drain last asked for a copy */
+	bool is_audit_wanted;   /* the records may be outdated, and no audit has begun since */
+	uint64_t audit_token;   /* of the last record that an audit has staged */
+	uint64_t release_token; /* of the last batch that releases a copy or a checkpoint */
+	uint64_t requested_us;  /* when a checkpoint or a move was last queued */
+	uint64_t swept_us;      /* when a sweep last left nothing to release */
 	uint64_t checkpoint_tried_us; /* when a try of checkpoint_retry.h last ended */
 	uint64_t pinned_bytes;
 	uint32_t pinned_count;

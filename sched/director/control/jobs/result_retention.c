@@ -167,6 +167,23 @@ static bool is_needless_checkpoint(const struct director *d, const struct job_en
 	return job.spec.exec_options.files.download.len == 0 || saved_no_results;
 }
 
+bool result_retention_record_return(struct director *d, struct job_entry *entry,
+				    struct attempt attempt, struct id worker)
+{
+	struct job job;
+
+	if (!entry->ended || !entry->has_checkpoint || txn_read_job(d, entry, &job) != OK)
+		return false;
+	if (!attempt_equal(attempt, job_attempt(&job)) || !id_equal(worker, job.worker) ||
+	    !result_sources_omit_lost_attempt(&job))
+		return false;
+	if (may_stage(d, entry)) {
+		job.checkpoint.results_attempt = job.attempt;
+		(void)txn_stage_job(d, entry, &job);
+	}
+	return true;
+}
+
 /* A download by a client that cannot confirm counts for each archive, and for the record if that is
  * the only one. Returns the archive's next state. */
 static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
@@ -183,6 +200,9 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 									: check->state;
 	const enum results_fate fate = results_fate(d, entry);
 
+	if (fate == RESULTS_UNCLAIMED && check->state != RESULT_RELEASED &&
+	    result_retention_record_return(d, entry, check->attempt, worker->id))
+		return check->state;
 	/* Most checks are about a job's last attempt, and need not read its record. */
 	if (fate == RESULTS_DELETED ||
 	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))

@@ -28,6 +28,10 @@ void result_retention_notify(struct director *d, struct id job);
 /* A confirmed archive may have waited for this record of its copy. */
 void result_retention_copy_applied(struct director *d, struct bytes record);
 void result_retention_job_committed(struct director *d, const struct job_entry *entry);
+/* Call with an archive that a worker keeps. If it is from the job's lost last attempt, it replaces
+ * the earlier results. Returns true until that is committed. */
+bool result_retention_record_return(struct director *d, struct job_entry *entry,
+				    struct attempt attempt, struct id worker);
 /* Handle FRAME_RESULT_CHECKS. */
 void result_retention_handle_checks(struct director *d, const struct event *event);
 void result_retention_turn(struct director *d);

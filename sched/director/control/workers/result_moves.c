@@ -110,6 +110,8 @@ static enum move_state move_results(struct director *d, const struct result_move
 	if (!entry->ended && id_equal(job.worker, worker->id) &&
 	    attempt_equal(move->attempt, job_attempt(&job)))
 		return MOVE_PENDING; /* its report is on the way */
+	if (result_retention_record_return(d, entry, move->attempt, worker->id))
+		return MOVE_PENDING;
 	if (!result_sources_include(&job, move->attempt, worker->id))
 		return MOVE_DONE;
 	if (result_sources_are_interim(&job))
