@@ -515,7 +515,7 @@ static int copy_all(struct downloader *d, const char *job)
 			    "the files of %u elements are missing: they have left the job history",
 			    page.forgotten);
 	if (d->missing > 1)
-		return fail(EXIT_ERROR, "the files of %u elements or steps are missing",
+		return fail(EXIT_ERROR, "the files of %u elements, steps or attempts are missing",
 			    d->missing);
 	if (d->missing == 0 && !d->has_archives && d->released > 0)
 		return fail(

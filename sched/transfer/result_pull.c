@@ -100,11 +100,11 @@ static bool is_checkpoint(const struct result_pull *pull)
 	return pull->task.copy.attempt.step & ATTEMPT_CHECKPOINT;
 }
 
-/* Notes the cause in the outcome. */
+/* Notes the cause in the outcome. A checkpoint takes its predecessor's place in the owner's limit. */
 static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
-	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
+	uint64_t bytes = task->pinned_bytes + size, own_bytes = 0;
 
 	if (result_copy_is_pinned(&task->copy) || task->was_admitted)
 		return true;
@@ -117,7 +117,8 @@ static bool check_room(const struct transfer *t, struct result_pull *pull, uint6
 	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
 		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
 			own_bytes += t->table.blobs[i].id.size;
-	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit;
+	own_bytes -= min_u64(own_bytes, task->replaced_size);
+	pull->outcome.exceeds_owner_limit = own_bytes + size > task->owner_limit;
 	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
