@@ -87,10 +87,12 @@ static uint32_t last_shared_step(const struct job *job, uint32_t count,
 
 static struct result_source source_of(const struct job *job, const struct past_attempt *past)
 {
+	const bool has_saved = past->number == job->checkpoint.results_attempt;
+
 	return (struct result_source){.attempt = {job->id, past->step, past->number},
 				      .worker = past->worker,
 				      .index = job->array_index,
-				      .was_lost = past->cause == ATTEMPT_LOST};
+				      .was_lost = past->cause == ATTEMPT_LOST && !has_saved};
 }
 
 static uint32_t list_steps(const struct job *job, uint32_t count, struct result_source *out)
@@ -137,10 +139,14 @@ static struct id worker_of_last_attempt(const struct job *job)
 	const bool may_have_saved = job->results.keep_s == 0 &&
 				    job->checkpoint.attempt == job->attempt &&
 				    job->spec.exec_options.files.download.len > 0;
+	/* The size is unknown if the attempt was lost, and its worker has returned. */
+	const bool has_saved =
+		job->results.bytes > 0 || (job->checkpoint.results_attempt == job->attempt &&
+					   !job->checkpoint.has_no_results);
 	struct past_attempt last;
 
 	if (!id_is_none(job->worker) || !job_state_is_ended(job->state) ||
-	    (job->results.bytes == 0 && !may_have_saved))
+	    (!has_saved && !may_have_saved))
 		return job->worker;
 	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : id_none;
 }
