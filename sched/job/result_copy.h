@@ -55,7 +55,7 @@ struct copy_task {
 	bool is_scheduler_down;  /* one that may return with the copy */
 	bool waits_for_room;     /* the first try for a checkpoint, or for interim results */
 	bool was_admitted;       /* no limit refuses it: it was released only while its job ran */
-	uint64_t replaced_size;  /* of the previous checkpoint, if this is one */
+	struct blob_id replaced; /* the previous checkpoint, if this is one */
 	uint64_t owner_limit;    /* on the bytes that its owner stores; UINT64_MAX for none */
 	/* When a job or a user began to wait for it, or 0. No refusal rests on usage from before. */
 	uint64_t awaited_since_us;

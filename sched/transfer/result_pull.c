@@ -104,7 +104,7 @@ static bool is_checkpoint(const struct result_pull *pull)
 static bool check_room(const struct transfer *t, struct result_pull *pull, uint64_t size)
 {
 	const struct copy_task *task = &pull->task;
-	uint64_t bytes = task->pinned_bytes + size, own_bytes = 0;
+	uint64_t bytes = task->pinned_bytes + size, own_bytes = size;
 
 	if (result_copy_is_pinned(&task->copy) || task->was_admitted)
 		return true;
@@ -114,11 +114,14 @@ static bool check_room(const struct transfer *t, struct result_pull *pull, uint6
 		bytes += is_checkpoint(other) ? 0 : other->size;
 		own_bytes += other->task.uid == task->uid ? other->size : 0;
 	}
-	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++)
-		if (t->table.blobs[i].id.uid == task->uid && t->table.blobs[i].need == NEED_ACTIVE)
-			own_bytes += t->table.blobs[i].id.size;
-	own_bytes -= min_u64(own_bytes, task->replaced_size);
-	pull->outcome.exceeds_owner_limit = own_bytes + size > task->owner_limit;
+	for (uint32_t i = 0; task->owner_limit != UINT64_MAX && i < t->table.count; i++) {
+		const struct blob *blob = &t->table.blobs[i];
+
+		if (blob->id.uid == task->uid && blob->need == NEED_ACTIVE &&
+		    !blob_id_equal(&blob->id, &task->replaced))
+			own_bytes += blob->id.size;
+	}
+	pull->outcome.exceeds_owner_limit = own_bytes > task->owner_limit;
 	if (pull->outcome.exceeds_owner_limit)
 		return false;
 	if (is_checkpoint(pull))
@@ -172,7 +175,7 @@ static bool is_release_pending(const struct transfer *t, const struct result_pul
 {
 	for (const struct result_pull *other = t->result_pulls; other; other = other->next)
 		if (other != pull && other->task.uid == pull->task.uid &&
-		    other->task.replaced_size > 0 && other->size > 0)
+		    other->task.replaced.size > 0 && other->size > 0)
 			return true;
 	return pull->task.is_release_pending;
 }
@@ -207,7 +210,8 @@ static bool decide_on_room(struct transfer *t, struct result_pull *pull, uint64_
 	if (may_fit_soon(t, pull, size)) {
 		pull->size = 0; /* it takes no room from other pulls */
 		begin_waiting(t, pull, RETRY_US);
-		scan_soon(t);
+		if (!is_release_pending(t, pull))
+			scan_soon(t);
 		return false;
 	}
 	pull->unstored = COPY_NO_QUOTA;
@@ -263,7 +267,7 @@ static enum copy_state take_header(struct transfer *t, struct result_pull *pull,
 	if (pull->unstored == COPY_PENDING) {
 		pull->writer = blob_writer_open(&t->table, ++t->last_serial, pull->task.uid);
 		pull->writer->keeps_to_share = !result_copy_is_pinned(&pull->task.copy);
-		pull->writer->replaced_size = pull->task.replaced_size;
+		pull->writer->replaced_size = pull->task.replaced.size;
 		blob_writer_reserve(pull->writer, pull->size, t->outbox);
 	}
 	return is_checkpoint(pull) ? pull->unstored : COPY_PENDING; /* nothing needs its hash */

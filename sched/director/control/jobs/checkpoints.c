@@ -46,7 +46,7 @@ bool checkpoints_prepare_task(const struct director *d, const struct job_entry *
 	*out = (struct copy_task){.copy = {.attempt = job_attempt(&job), .worker = worker},
 				  .uid = job.uid,
 				  .waits_for_room = is_first_try,
-				  .replaced_size = job.checkpoint.blob.size,
+				  .replaced = job.checkpoint.blob,
 				  .owner_limit = owner_limits_stored_files(d->map, &owner)};
 	out->copy.attempt.step |= ATTEMPT_CHECKPOINT;
 	return true;

@@ -517,7 +517,7 @@ static void finish_checkpoint_task(struct director *d, const struct copy_task *t
 	checkpoints_finish_task(d, task, outcome);
 	const struct pending_batch *newest = TAILQ_LAST_FAST(&d->batches.list, pending_batch, link);
 
-	if (newest && task->replaced_size > 0 && copy_state_is_stored(outcome->state))
+	if (newest && task->replaced.size > 0 && copy_state_is_stored(outcome->state))
 		d->result_copies.release_token = newest->token;
 }
 
