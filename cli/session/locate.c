@@ -73,10 +73,18 @@ const char *session_find_attempt_end(struct client *c, struct attempt attempt, b
 	const char *end = NULL;
 
 	memcpy(error, c->error, sizeof(error));
-	for (int tries = wait ? 2 : 1; tries > 0 && !end; tries--)
-		if (read_status(c, id_text(attempt.job).s, status.cursor, CHECK_TIMEOUT_MS,
-				&status) == EXIT_OK)
+	/* The end of each other task also ends a long poll, and does not use up the wait. */
+	const uint32_t tries = wait ? 1 + STEPS_MAX : 1;
+
+	for (uint32_t i = 0; i < tries && !end; i++) {
+		const uint64_t cursor = status.cursor;
+
+		if (read_status(c, id_text(attempt.job).s, cursor, CHECK_TIMEOUT_MS, &status) ==
+		    EXIT_OK)
 			end = describe_end(&status, attempt);
+		if (i > 0 && status.cursor == cursor)
+			break;
+	}
 	memcpy(c->error, error, sizeof(error));
 	return end;
 }
