@@ -43,6 +43,7 @@ struct birth {
 	bool ended;
 	bool gone; /* with its keeper or machine: nobody saw how it ended */
 	int32_t status;
+	uint64_t ended_wall_us;
 	bool recorded; /* its end is known to the cluster, or a person had it begun again */
 };
 
@@ -223,6 +224,7 @@ void truth_ended(struct sim *s, const struct attempt *a, int32_t status)
 	if (b) {
 		b->ended = true;
 		b->status = status;
+		b->ended_wall_us = host_wall_us(s, &s->host[b->host]);
 	} else {
 		s->truth->killed_early[s->truth->killed_early_count++ % KILLED_EARLY_MAX] = *a;
 	}
@@ -566,9 +568,12 @@ static void add_position(struct sim *s, uint64_t term, struct bytes body)
 	}
 }
 
-static bool has_started(struct sim *s, const struct attempt *attempt)
+static struct usage_process process_of(struct sim *s, const struct attempt *attempt)
 {
-	return birth_of(s->truth, attempt) != NULL;
+	const struct birth *birth = birth_of(s->truth, attempt);
+
+	return (struct usage_process){.has_started = birth != NULL,
+				      .ended_wall_us = birth ? birth->ended_wall_us : 0};
 }
 
 static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
@@ -578,7 +583,7 @@ static void check_and_apply(struct sim *s, struct host *h, struct bytes batch)
 	bool drop;
 
 	check_held(s, batch);
-	usage_check_batch(s, s->truth->map, batch, has_started);
+	usage_check_batch(s, s->truth->map, batch, process_of);
 	enum err err = batch_reader_init(batch, &r);
 	must(err == OK);
 	while (batch_reader_next(&r, &key, &value, &drop) == OK) {

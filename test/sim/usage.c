@@ -74,10 +74,33 @@ static bool find_past(const struct job *job, const struct attempt *attempt,
 	return false;
 }
 
-/* Whether another of the job's tasks on that worker runs on, or ends later in the same change. At
- * equal times, the higher rank is the later one. */
-static bool is_outlasted(const struct job *before, const struct job *after,
-			 const struct past_attempt *ended)
+/* Returns 0 if the director has no report of the process's exit. */
+static uint64_t reported_exit_us(struct sim *s, struct id job, const struct past_attempt *past,
+				 usage_process_fn *process_of)
+{
+	const struct attempt attempt = {job, past->step, past->number};
+
+	return past->exit_code < 0 ? 0 : process_of(s, &attempt).ended_wall_us;
+}
+
+/* The history gives the same time to all ends that lie ahead of the director's clock. Then the
+ * order of the exits decides, and after that the rank. */
+static bool ends_later(struct sim *s, struct id job, const struct past_attempt *a,
+		       const struct past_attempt *b, usage_process_fn *process_of)
+{
+	const uint64_t a_us = reported_exit_us(s, job, a, process_of);
+	const uint64_t b_us = reported_exit_us(s, job, b, process_of);
+
+	if (a->ended_us != b->ended_us)
+		return a->ended_us > b->ended_us;
+	if (a_us != 0 && b_us != 0 && a_us != b_us)
+		return a_us > b_us;
+	return a->step > b->step;
+}
+
+/* Whether another of the job's tasks on that worker runs on, or ends later in the same change. */
+static bool is_outlasted(struct sim *s, const struct job *before, const struct job *after,
+			 const struct past_attempt *ended, usage_process_fn *process_of)
 {
 	struct parallel_step tasks[STEPS_MAX], now;
 	const uint32_t count =
@@ -95,8 +118,7 @@ static bool is_outlasted(const struct job *before, const struct job *after,
 		    job_state_is_assigned(now.state) && now.attempt == task->attempt)
 			return true;
 		if (find_past(after, &attempt, &other) &&
-		    (other.ended_us != ended->ended_us ? other.ended_us > ended->ended_us
-						       : other.step > ended->step))
+		    ends_later(s, before->id, &other, ended, process_of))
 			return true;
 	}
 	return false;
@@ -104,7 +126,8 @@ static bool is_outlasted(const struct job *before, const struct job *after,
 
 /* A whole worker counts once, for the last of the job's tasks there. */
 static void expect_times(struct sim *s, struct expected *expected, const struct job *before,
-			 const struct job *after, const struct attempt *attempt)
+			 const struct job *after, const struct attempt *attempt,
+			 usage_process_fn *process_of)
 {
 	struct past_attempt past = {.worker = before->worker};
 	const bool is_listed = find_past(after, attempt, &past);
@@ -116,7 +139,7 @@ static void expect_times(struct sim *s, struct expected *expected, const struct 
 		const uint64_t run_ms = past.ended_us / 1000 - past.started_us / 1000;
 
 		expected->run_ms += run_ms;
-		if (!whole || !is_outlasted(before, after, &past))
+		if (!whole || !is_outlasted(s, before, after, &past, process_of))
 			expected->reserved_percent_ms += run_ms * cpu_percent;
 	} else if (before->parallel_steps.len == 0 && after->state == JOB_DONE) {
 		struct range *range = &expected->unlisted_cpu_percent;
@@ -128,8 +151,7 @@ static void expect_times(struct sim *s, struct expected *expected, const struct 
 }
 
 static void expect_job(struct sim *s, struct expected *expected, const struct job *before,
-		       const struct job *after,
-		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
+		       const struct job *after, usage_process_fn *process_of)
 {
 	struct attempt old[STEPS_MAX], current[STEPS_MAX];
 	const uint32_t old_count = list_assigned(before, old);
@@ -144,7 +166,7 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 			j++;
 		if (j < count || after->attempt < before->attempt)
 			continue; /* it goes on, or was withdrawn */
-		const bool started = has_started(s, &old[i]);
+		const bool started = process_of(s, &old[i]).has_started;
 		const uint64_t cpu_us = started ? usage_cpu_us(&old[i]) : 0;
 
 		/* One change can also end the tasks that were aborted before their start. */
@@ -157,7 +179,7 @@ static void expect_job(struct sim *s, struct expected *expected, const struct jo
 			expect(&expected->jobs, 1,
 			       has_result && before->attempt == 1 && before->step == 0 &&
 				       old_count >= job_spec_task_count(&before->spec));
-		expect_times(s, expected, before, after, &old[i]);
+		expect_times(s, expected, before, after, &old[i], process_of);
 	}
 }
 
@@ -212,7 +234,7 @@ static void compare(struct sim *s, const struct expected *expected, const struct
 }
 
 void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
-		       bool (*has_started)(struct sim *s, const struct attempt *attempt))
+		       usage_process_fn *process_of)
 {
 	struct expected expected = {0};
 	struct stored removed = {0}, added = {0};
@@ -233,7 +255,7 @@ void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
 			add_stored(&added, name, value);
 		} else if (kind == STATE_JOB && job_decode(old, &before) == OK &&
 			   job_decode(value, &after) == OK) {
-			expect_job(s, &expected, &before, &after, has_started);
+			expect_job(s, &expected, &before, &after, process_of);
 		}
 	}
 	if (schema_version_read(map) >= SCHEMA_USAGE)

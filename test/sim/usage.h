@@ -10,6 +10,13 @@
 uint64_t usage_cpu_us(const struct attempt *attempt);
 #define USAGE_PEAK_MIB 3u
 
+/* What the simulator saw of an attempt's process. */
+struct usage_process {
+	bool has_started;
+	uint64_t ended_wall_us; /* by its worker's clock; 0 if it has not exited */
+};
+typedef struct usage_process usage_process_fn(struct sim *s, const struct attempt *attempt);
+
 /* `map` is the state before `batch`. */
 void usage_check_batch(struct sim *s, const struct kv *map, struct bytes batch,
-		       bool (*has_started)(struct sim *s, const struct attempt *attempt));
+		       usage_process_fn *process_of);
