@@ -34,13 +34,17 @@ void watch_commit(struct world *w, uint32_t at)
 	for (; n->checked < r->commit_index && !w->apart; n->checked++) {
 		uint64_t i = n->checked + 1;
 		struct raft_entry e = log_entry_at(&r->log, i);
-		struct wcommitted c = {e.term, crc32c(0, e.body), e.kind};
+		struct wcommitted c = {e.term, crc32c(0, e.body), e.kind, raft_term(r)};
 
 		must(i < INDEX_MAX);
-		if (w->committed[i].term == 0)
-			w->committed[i] = c;
-		else if (memcmp(&w->committed[i], &c, sizeof(c)) != 0)
+		struct wcommitted *known = &w->committed[i];
+
+		if (known->term == 0)
+			*known = c;
+		else if (known->term != c.term || known->crc != c.crc || known->kind != c.kind)
 			world_breach(w, "state machine safety: two entries committed at one index");
+		else if (c.commit_term < known->commit_term)
+			known->commit_term = c.commit_term;
 		if (i > w->committed_max)
 			w->committed_max = i;
 	}
@@ -63,8 +67,10 @@ static void check_leader(struct world *w, uint32_t at)
 	must(w->leaders < TERMS_MAX);
 	w->leader[w->leaders].term = term;
 	w->leader[w->leaders++].who = at;
+	/* Delayed votes can elect a leader after a higher term has committed older entries. It need
+	 * not have those (Raft paper, figure 3), and can commit nothing. */
 	for (uint64_t i = r->log.base_index + 1; i <= w->committed_max; i++)
-		if (w->committed[i].term != 0 && w->committed[i].term < term &&
+		if (w->committed[i].term != 0 && w->committed[i].commit_term < term &&
 		    log_term(&r->log, i) != w->committed[i].term) {
 			world_breach(w, "leader completeness: a committed entry is missing");
 			return;

@@ -82,6 +82,7 @@ struct wcommitted {
 	uint64_t term;
 	uint32_t crc;
 	uint32_t kind;
+	uint64_t commit_term; /* the lowest term in which a node knew it to be committed */
 };
 
 /* What stood at one index in one term, wherever it did. */
