@@ -91,7 +91,8 @@ def test_second_node_and_isolate_leave_jobs_alone(a):
     a.root("systemctl stop scheduler")
     a.root("setsid -f witan worker --data_dir=/tmp/second --private_port=8082 --discovery=none "
            "--keeper_socket=/run/witan-keeper/scheduler.sock >/dev/null 2>&1")
-    a.until("witan status --data_dir=/tmp/second -o jsonl", '"self_test":"degraded"')
+    # Without a director, it cannot know that the unit's jobs are not its own.
+    a.until("witan status --data_dir=/tmp/second -o jsonl", '"self_test":"failed".*may still run jobs')
     a.root("witan node stop --wait --data_dir=/tmp/second && systemctl isolate multi-user.target")
     running.finish()
 
