@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "cli/base/clock.h"
 #include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "sched/job/parallel_steps.h"
@@ -10,6 +11,7 @@
 #define CALL_TIMEOUT_MS  10000 /* as for the request of any other command */
 #define CHECK_TIMEOUT_MS 3000  /* short, because an open session stands still meanwhile */
 #define STATUS_WAIT_MS   1000u
+#define END_WAIT_MS      2000 /* short, because signals are not handled meanwhile */
 
 static int read_status(struct client *c, const char *job, uint64_t cursor, int timeout_ms,
 		       struct job_status *out)
@@ -66,23 +68,32 @@ static const char *describe_end(const struct job_status *status, struct attempt 
 	return "the job was requeued";
 }
 
-const char *session_find_attempt_end(struct client *c, struct attempt attempt, bool wait)
+/* Updates `cursor`, unless the director does not answer. */
+static const char *poll_end(struct client *c, struct attempt attempt, uint64_t *cursor)
 {
 	struct job_status status = {0};
+
+	if (read_status(c, id_text(attempt.job).s, *cursor, CHECK_TIMEOUT_MS, &status) != EXIT_OK)
+		return NULL;
+	*cursor = status.cursor;
+	return describe_end(&status, attempt);
+}
+
+const char *session_find_attempt_end(struct client *c, struct attempt attempt, bool wait)
+{
 	char error[sizeof(c->error)];
-	const char *end = NULL;
+	uint64_t cursor = 0;
 
 	memcpy(error, c->error, sizeof(error));
-	/* The end of each other task also ends a long poll, and does not use up the wait. */
-	const uint32_t tries = wait ? 1 + STEPS_MAX : 1;
+	const char *end = poll_end(c, attempt, &cursor);
+	const int64_t deadline_ms = monotonic_ms() + END_WAIT_MS;
 
-	for (uint32_t i = 0; i < tries && !end; i++) {
-		const uint64_t cursor = status.cursor;
+	/* The end of any other task also ends a long poll. */
+	while (wait && !end) {
+		const uint64_t previous = cursor;
 
-		if (read_status(c, id_text(attempt.job).s, cursor, CHECK_TIMEOUT_MS, &status) ==
-		    EXIT_OK)
-			end = describe_end(&status, attempt);
-		if (i > 0 && status.cursor == cursor)
+		end = poll_end(c, attempt, &cursor);
+		if (cursor == previous || monotonic_ms() >= deadline_ms)
 			break;
 	}
 	memcpy(c->error, error, sizeof(error));
