@@ -210,6 +210,7 @@ static bool decide_on_room(struct transfer *t, struct result_pull *pull, uint64_
 	if (may_fit_soon(t, pull, size)) {
 		pull->size = 0; /* it takes no room from other pulls */
 		begin_waiting(t, pull, RETRY_US);
+		/* One scan may show room already. Further ones help only after the release. */
 		if (!is_release_pending(t, pull) || !scan_has_seen(t, pull->task.awaited_since_us))
 			scan_soon(t);
 		return false;
