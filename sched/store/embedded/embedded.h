@@ -5,7 +5,7 @@
  * Invariants (test/proof/watch.c checks 1 to 6 after every step):
  *   1. A term has at most one leader (election safety).
  *   2. Two logs with the same term at an index are equal up to that index (log matching).
- *   3. A committed entry is in the log of every later leader (leader completeness).
+ *   3. Every leader has the entries that were committed in lower terms (leader completeness).
  *   4. No two nodes apply different batches at one index (state machine safety).
  *   5. An acknowledged batch is never lost.
  *   6. Term, vote, commit index and boot count never regress. The commit index is not persisted;
