@@ -17,11 +17,10 @@ from support import Shell
 # Generous: without KVM a machine is about twenty times slower than its host.
 RESPONSE_TIMEOUT_S = 300
 EVENT_TIMEOUT_S = 150
-
-
-def accelerators():
-    has_hardware = re.search(r"\b(vmx|svm)\b", pathlib.Path("/proc/cpuinfo").read_text())
-    return (["-accel", "kvm"] if has_hardware else []) + ["-accel", "tcg"]
+HAS_VIRTUALIZATION = bool(re.search(r"\b(vmx|svm)\b", pathlib.Path("/proc/cpuinfo").read_text()))
+ACCELERATORS = (["-accel", "kvm"] if HAS_VIRTUALIZATION else []) + ["-accel", "tcg"]
+# With random addresses, the emulator translates the libraries anew for each process, which triples a command's time.
+EMULATION_OPTIONS = "" if HAS_VIRTUALIZATION else "norandmaps"
 
 
 class Machine(Shell):
@@ -46,11 +45,11 @@ class Machine(Shell):
         ours.settimeout(RESPONSE_TIMEOUT_S)
         self.port = ours.makefile("rw")
         self.qemu = subprocess.Popen(
-            ["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", *accelerators(), "-m", "1024", "-nodefaults",
+            ["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", *ACCELERATORS, "-m", "1024", "-nodefaults",
              "-display", "none", "-no-reboot", "-kernel", kernel, "-initrd", initrd, "-append",
              "root=/dev/vda rw console=ttyS0 quiet panic=1 no_timer_check net.ifnames=0 systemd.getty_auto=0 "
              f"systemd.hostname={self.name} systemd.machine_id={self.machine_id} "
-             f"systemd.setenv=ADDRESS={self.address} {kernel_options}",
+             f"systemd.setenv=ADDRESS={self.address} {EMULATION_OPTIONS} {kernel_options}",
              "-drive", f"file={self.disk},format=raw,if=virtio,cache=unsafe", "-device", "virtio-rng-pci",
              "-netdev", f"socket,id=link,fd={self.link.fileno()}",
              "-device", f"virtio-net-pci,netdev=link,romfile=,mac=52:54:00:00:00:0{self.index + 1}",
