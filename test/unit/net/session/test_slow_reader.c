@@ -1,9 +1,11 @@
 /* When a session ends, a connection is unfinished only while the kernel holds data for its reader. */
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <cmocka.h>
@@ -53,6 +55,14 @@ static void read_exactly(int fd, ssize_t size)
 	}
 }
 
+/* qemu-user does not pass this request on to the kernel. */
+static bool can_count_unsent_bytes(int fd)
+{
+	int len = 0;
+
+	return ioctl(fd, SIOCOUTQNSD, &len) == 0;
+}
+
 static void reader_that_catches_up_has_lost_nothing(void **state)
 {
 	static struct channels channels;
@@ -63,6 +73,8 @@ static void reader_that_catches_up_has_lost_nothing(void **state)
 	const ssize_t size = fill_socket(fd);
 
 	(void)state;
+	if (!can_count_unsent_bytes(fd))
+		skip();
 	channels_init(&channels, (struct channels_owner){.handle = ignore_record});
 	assert_non_null(channels_add_duplex(&channels, 0, CHANNEL_SOCKET, fd));
 	record_encode_header(&(struct record){.type = RECORD_RESET, .value = RESET_BY_SESSION_END},
