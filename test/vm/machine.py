@@ -2,6 +2,7 @@
 import base64
 import contextlib
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -18,9 +19,10 @@ from support import Shell
 RESPONSE_TIMEOUT_S = 300
 EVENT_TIMEOUT_S = 150
 HAS_VIRTUALIZATION = bool(re.search(r"\b(vmx|svm)\b", pathlib.Path("/proc/cpuinfo").read_text()))
-ACCELERATORS = (["-accel", "kvm"] if HAS_VIRTUALIZATION else []) + ["-accel", "tcg"]
+HAS_KVM = HAS_VIRTUALIZATION and os.access("/dev/kvm", os.W_OK)
+ACCELERATORS = (["-accel", "kvm"] if HAS_KVM else []) + ["-accel", "tcg"]
 # With random addresses, the emulator translates the libraries anew for each process, which triples a command's time.
-EMULATION_OPTIONS = "" if HAS_VIRTUALIZATION else "norandmaps"
+EMULATION_OPTIONS = "" if HAS_KVM else "norandmaps"
 
 
 class Machine(Shell):
