@@ -397,6 +397,7 @@ fuzzers := $(patsubst test/fuzz/%.c,%,$(wildcard test/fuzz/fuzz_*.c))
 .PHONY: fuzz fuzz-build
 $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
+$(B)/test/fuzz/%.o: ALL_CFLAGS += $(FUZZ_TARGET_CFLAGS)
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: $(B)/sched/report/disk_room.o
 $(B)/fuzz_upload_parts: READER_LIBS += -lzstd

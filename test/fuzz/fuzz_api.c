@@ -27,16 +27,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 		struct type value;                                                                 \
 		struct buffer first, second;                                                       \
                                                                                                    \
-		if (codec##_decode(body, &value) != OK)                                            \
-			break;                                                                     \
-		buffer_init(&first, FRAME_MAX);                                                    \
-		buffer_init(&second, FRAME_MAX);                                                   \
-		must(codec##_encode(&value, &first) == OK);                                        \
-		must(codec##_decode(buffer_bytes(&first), &value) == OK);                          \
-		must(codec##_encode(&value, &second) == OK);                                       \
-		must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));                    \
-		buffer_fini(&first);                                                               \
-		buffer_fini(&second);                                                              \
+		if (codec##_decode(body, &value) == OK) {                                          \
+			buffer_init(&first, FRAME_MAX);                                            \
+			buffer_init(&second, FRAME_MAX);                                           \
+			must(codec##_encode(&value, &first) == OK);                                \
+			must(codec##_decode(buffer_bytes(&first), &value) == OK);                  \
+			must(codec##_encode(&value, &second) == OK);                               \
+			must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));            \
+			buffer_fini(&first);                                                       \
+			buffer_fini(&second);                                                      \
+		}                                                                                  \
 	} while (0)
 
 static void fuzz_calendar_requests(struct bytes body)

@@ -36,9 +36,21 @@ static void remove_directory(void)
 	rmdir(directory);
 }
 
+/* setenv() may free an array that it allocated earlier, even while `environ` points elsewhere. */
+static void copy_environment(void)
+{
+	size_t count = 0;
+
+	while (environ[count])
+		count++;
+	environ =
+		memcpy(must_calloc(count + 1, sizeof(*environ)), environ, count * sizeof(*environ));
+}
+
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
 	(void)argc, (void)argv;
+	copy_environment();
 	must(mkdtemp(directory));
 	home_fd = open(".", O_PATH);
 	directory_fd = open(directory, O_PATH);

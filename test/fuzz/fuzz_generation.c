@@ -7,6 +7,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* A tag holds only a part of the id. Real ids are random, but the fuzzer's are not. */
+static bool tag_collides(const struct generation *gen)
+{
+	struct generation other = *gen;
+	bool collides = false;
+
+	for (uint32_t i = 0; i < gen->ancestor_count; i++) {
+		other.id = gen->ancestors[i];
+		collides |= generation_tag(&other) == generation_tag(gen);
+	}
+	return collides;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct generation g, again;
@@ -23,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	must(generation_compare(&g, &again) == GENERATION_SAME);
 	must(generation_tag(&g) == generation_tag(&again));
 	must(again.ancestor_count == g.ancestor_count && again.voters.count == g.voters.count);
-	must(!generation_supersedes(&g, g.store, generation_tag(&g)));
+	must(generation_supersedes(&g, g.store, generation_tag(&g)) == tag_collides(&g));
 	for (uint32_t i = 0; i < g.ancestor_count; i++)
 		must(generation_has_ancestor(&g, g.ancestors[i]));
 	(void)generation_text(&g);

@@ -8,14 +8,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define ROUND_TRIP(type)                                                                           \
 	do {                                                                                       \
 		struct type decoded;                                                               \
-		if (type##_decode(bytes_of(data, size), &decoded) != OK)                           \
-			break;                                                                     \
-		buffer_clear(&first);                                                              \
-		buffer_clear(&second);                                                             \
-		must(type##_encode(&decoded, &first) == OK);                                       \
-		must(type##_decode(buffer_bytes(&first), &decoded) == OK);                         \
-		must(type##_encode(&decoded, &second) == OK);                                      \
-		must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));                    \
+		if (type##_decode(bytes_of(data, size), &decoded) == OK) {                         \
+			buffer_clear(&first);                                                      \
+			buffer_clear(&second);                                                     \
+			must(type##_encode(&decoded, &first) == OK);                               \
+			must(type##_decode(buffer_bytes(&first), &decoded) == OK);                 \
+			must(type##_encode(&decoded, &second) == OK);                              \
+			must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));            \
+		}                                                                                  \
 	} while (0)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -11,7 +11,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct bytes file = bytes_of(data, size);
 	const uint8_t machine_boot[16] = {0};
-	struct spool_entry entry = {.assignment = BUFFER_INIT(FRAME_MAX),
+	struct spool_entry entry = {.attempt = {.job = {{1}}, .number = 1},
+				    .assignment = BUFFER_INIT(FRAME_MAX),
 				    .out_tail = BUFFER_INIT(OUTPUT_TAIL_MAX),
 				    .err_tail = BUFFER_INIT(OUTPUT_TAIL_MAX)};
 	AUTO_BUFFER out = BUFFER_INIT(FRAME_MAX);

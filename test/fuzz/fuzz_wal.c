@@ -42,6 +42,15 @@ static void mend(uint8_t *at, size_t len)
 	}
 }
 
+/* Entries that are read back for a follower. */
+static void check_entries(struct bytes records)
+{
+	struct raft_entry entry;
+
+	while (wal_decode_entry(&records, &entry) == OK)
+		must(entry.body.data + entry.body.len == records.data);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t *copy = malloc(size + 1);
@@ -56,6 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(copy, data, size);
 	if (size > WAL_HEADER_LEN && data[0] != 'w')
 		mend(copy, size);
+	if (size > WAL_HEADER_LEN)
+		check_entries(bytes_of(copy + WAL_HEADER_LEN, size - WAL_HEADER_LEN));
 	wal_init(&w);
 	log_init(&log);
 	if (wal_load(&w, &disk, &log, size % 3, size % 3, why) == OK)
