@@ -19,6 +19,7 @@
 #include "sched/auth/redact.h"
 #include "sched/director/control/jobs/event_log.h"
 #include "sched/proto/job_token.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -93,7 +94,7 @@ static void fuzz_job_events(struct bytes body)
 	struct job_event event;
 	uint32_t types, again;
 
-	(void)mail_types_parse(body, &types);
+	SOMETIMES(mail_types_parse(body, &types));
 	mail_types_format(types, text);
 	must(mail_types_parse(bytes_str(text), &again) && again == types);
 	while (job_event_take(&body, &event) == OK)
@@ -131,7 +132,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ROUND_TRIP(whoami_response, whoami_response, body);
 	ROUND_TRIP(user_record, user_record, body);
 	ROUND_TRIP(token_record, token_record, body);
-	(void)job_token_parse(body, &(struct job_token){0});
+	SOMETIMES(job_token_parse(body, &(struct job_token){0}));
 	fuzz_redaction(body);
 	fuzz_calendar_requests(body);
 	if (size > 0 && size < sizeof(text))

@@ -2,6 +2,7 @@
 #include "core/base/must.h"
 #include "sched/job/array.h"
 #include "sched/job/lines.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -65,7 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	check_indexes(input);
 	check_lines(input);
-	(void)!lines_record_decode(input, &record);
+	SOMETIMES(lines_record_decode(input, &record) == OK);
 	if (lines_part_decode(input, &part) == OK)
 		while (part.text.len > 0)
 			must(lines_take(&part, 16).text.len > 0);

@@ -7,6 +7,7 @@
 #include "sched/api/backup.h"
 #include "sched/director/model/restored_state.h"
 #include "sched/state/backup_file.h"
+#include "test/fuzz/accepted.h"
 
 enum { BODY_AT = 4 + BACKUP_NONCE_LEN, TAG_LEN = 16, PLAIN_MAX = 4096 };
 
@@ -38,8 +39,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct backup_response response;
 	struct backup_request request;
 
-	(void)!backup_request_decode(bytes_of(data, size), &request);
-	(void)!backup_response_decode(bytes_of(data, size), &response);
+	SOMETIMES(backup_request_decode(bytes_of(data, size), &request) == OK);
+	SOMETIMES(backup_response_decode(bytes_of(data, size), &response) == OK);
 	read_at_each_stage(bytes_of(data, size));
 	if (size > PLAIN_MAX)
 		return 0;

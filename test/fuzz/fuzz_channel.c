@@ -63,7 +63,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	struct hello theirs;
 	enum err err = hello_decode(in, &theirs);
-	must(err != OK || id_equal(theirs.id, id_from_key(theirs.key)));
+	if (err == OK)
+		must(id_equal(theirs.id, id_from_key(theirs.key)));
 
 	buffer_init(&to_a, 1 << 20);
 	buffer_init(&to_b, 4 << 20);

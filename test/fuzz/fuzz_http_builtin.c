@@ -10,6 +10,7 @@
 #include "net/http/base/proxy_header.h"
 #include "net/http/builtin/builtin.h"
 #include "net/http/builtin/site.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -133,8 +134,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size > 0 && proxy_header_len(rest) == size)
 		(void)proxy_header_client(rest, (struct addr){0});
-	(void)!https_settings_decode(rest, &(struct https_settings){0});
-	(void)!https_status_decode(rest, &(struct https_status){0});
+	SOMETIMES(https_settings_decode(rest, &(struct https_settings){0}) == OK);
+	SOMETIMES(https_status_decode(rest, &(struct https_status){0}) == OK);
 	for (int i = 0; i < 3; i++) {
 		struct bytes line = bytes_split(rest, '\n', &rest);
 

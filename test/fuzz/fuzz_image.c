@@ -7,6 +7,7 @@
 #include "sched/image/config.h"
 #include "sched/proto/exec_strings.h"
 #include "sched/supervisor/plan.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -62,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	snprintf(image.reference, sizeof(image.reference), "%.*s", (int)size, (const char *)data);
 	check_pinning(&image);
-	(void)image_mount_parse(bytes_of(data, size), &(struct image_mount){0});
+	SOMETIMES(image_mount_parse(bytes_of(data, size), &(struct image_mount){0}) == NULL);
 	unpack_init(&u, bytes_of(data, size));
 	job_image_decode(&u, &image);
 	if (unpack_err(&u) == OK && u.remaining.len > 0)

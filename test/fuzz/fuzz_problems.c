@@ -3,6 +3,7 @@
 #include "net/node/problem_reports.h"
 #include "sched/api/problem_access.h"
 #include "sched/api/problem_listing.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -13,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	AUTO_PROBLEMS list = {0};
 	AUTO_PROBLEMS accepted = {0};
 
-	(void)!problem_report_decode(bytes_of(data, size), &report);
+	SOMETIMES(problem_report_decode(bytes_of(data, size), &report) == OK);
 	if (problem_list_decode(report.listing, &list) != OK)
 		return 0;
 	problem_list_finish(&list);

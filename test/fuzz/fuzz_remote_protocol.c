@@ -3,6 +3,7 @@
 
 #include "core/base/must.h"
 #include "net/https_client/pem.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -14,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	must(text);
 	must(pem_first_certificate(bytes_of(data, size), config.fingerprint).len <= size);
-	(void)remote_fingerprint_parse(text, config.fingerprint);
+	SOMETIMES(remote_fingerprint_parse(text, config.fingerprint));
 	if (remote_config_decode(bytes_of(data, size), &config) == OK ||
 	    !remote_addresses_parse(text, &config.addresses)) {
 		remote_addresses_format(&config.addresses, first);

@@ -45,7 +45,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		packet.data[at] ^= data[2];
 		err = seal_decrypt(&to, VIEW_ALL, buffer_bytes(&packet), &out);
 		must((err == OK) == (data[2] == 0));
-		must(err != OK || bytes_equal(out.body, body));
+		if (err == OK)
+			must(bytes_equal(out.body, body));
 	}
 	buffer_fini(&packet);
 	return 0;

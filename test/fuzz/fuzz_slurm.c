@@ -8,6 +8,7 @@
 #include "cli/slurm/script.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -36,14 +37,18 @@ static void check_value(const char *text)
 	static const struct slurm_field fields[] = {{0, 'i', "JobID", .width = 8}, {0}};
 	uint64_t wall_us;
 
-	(void)slurm_parse_hosts(text, &(struct words){0});
-	(void)slurm_parse_date(text, true, &wall_us);
+	SOMETIMES(slurm_parse_hosts(text, &(struct words){0}) && text[0]);
+	SOMETIMES(slurm_parse_date(text, true, &wall_us) && text[0]);
 	(void)slurm_split_exports(text);
 	(void)slurm_file_name(text, &(struct slurm_file_owner){"0", "w1", 1, 2});
-	(void)slurm_format_parse_letters(fields, text, &(struct slurm_format){0});
-	(void)slurm_format_parse_names(fields, text, &(struct slurm_format){0});
-	(void)slurm_format_parse_report(fields, text, &(struct slurm_format){0});
-	(void)slurm_format_parse_order(fields, text, &(struct slurm_order){0});
+	SOMETIMES(slurm_format_parse_letters(fields, text, &(struct slurm_format){0}) == NULL &&
+		  text[0]);
+	SOMETIMES(slurm_format_parse_names(fields, text, &(struct slurm_format){0}) == NULL &&
+		  text[0]);
+	SOMETIMES(slurm_format_parse_report(fields, text, &(struct slurm_format){0}) == NULL &&
+		  text[0]);
+	SOMETIMES(slurm_format_parse_order(fields, text, &(struct slurm_order){0}) == NULL &&
+		  text[0]);
 }
 
 static void check_payload(struct bytes input)

@@ -1,6 +1,7 @@
 /* Table files, lists, stored rows, and the response of witan-fetch. */
 #include "core/base/must.h"
 #include "net/table/table_file.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -78,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		check_rows(&table);
 	input_table_fini(&table);
 	input_table_init(&table);
-	(void)!input_table_decode(input, &table);
+	SOMETIMES(input_table_decode(input, &table));
 	input_table_fini(&table);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include "sched/api/usage.h"
 #include "sched/director/model/usage_record.h"
 #include "sched/job/attempt_history.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -48,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct usage_request request;
 
 	if (usage_request_decode(body, &request) == OK)
-		(void)usage_grouping_parse(request.owner, &request.by);
+		SOMETIMES(usage_grouping_parse(request.owner, &request.by));
 	fuzz_rows(body);
 	fuzz_history(body);
 	return 0;
