@@ -20,25 +20,9 @@
 #include "sched/director/control/jobs/event_log.h"
 #include "sched/proto/job_token.h"
 #include "test/fuzz/accepted.h"
+#include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define ROUND_TRIP(type, codec, body)                                                              \
-	do {                                                                                       \
-		struct type value;                                                                 \
-		struct buffer first, second;                                                       \
-                                                                                                   \
-		if (codec##_decode(body, &value) == OK) {                                          \
-			buffer_init(&first, FRAME_MAX);                                            \
-			buffer_init(&second, FRAME_MAX);                                           \
-			must(codec##_encode(&value, &first) == OK);                                \
-			must(codec##_decode(buffer_bytes(&first), &value) == OK);                  \
-			must(codec##_encode(&value, &second) == OK);                               \
-			must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));            \
-			buffer_fini(&first);                                                       \
-			buffer_fini(&second);                                                      \
-		}                                                                                  \
-	} while (0)
 
 static void fuzz_calendar_requests(struct bytes body)
 {
@@ -106,32 +90,32 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bytes body = bytes_of(data, size);
 	char text[320] = "";
 
-	ROUND_TRIP(worker_admin_request, worker_admin_request, body);
-	ROUND_TRIP(worker_admin_response, worker_admin_response, body);
-	ROUND_TRIP(switchover_request, switchover_request, body);
-	ROUND_TRIP(role_change, switchover_response, body);
-	ROUND_TRIP(drill_request, drill_request, body);
-	ROUND_TRIP(epoch, drill_start_response, body);
-	ROUND_TRIP(role_change, drill_result_response, body);
-	ROUND_TRIP(audit_request, audit_request, body);
-	ROUND_TRIP(job_event, job_event, body);
-	ROUND_TRIP(job_event_cursor, job_event_cursor, body);
-	ROUND_TRIP(job_events_page, job_events_page, body);
-	ROUND_TRIP(event_log_head, event_log_head, body);
+	ROUND_TRIP(worker_admin_request, body);
+	ROUND_TRIP(worker_admin_response, body);
+	ROUND_TRIP(switchover_request, body);
+	ROUND_TRIP_CODEC(role_change, switchover_response, body, FRAME_MAX);
+	ROUND_TRIP(drill_request, body);
+	ROUND_TRIP_CODEC(epoch, drill_start_response, body, FRAME_MAX);
+	ROUND_TRIP_CODEC(role_change, drill_result_response, body, FRAME_MAX);
+	ROUND_TRIP(audit_request, body);
+	ROUND_TRIP(job_event, body);
+	ROUND_TRIP(job_event_cursor, body);
+	ROUND_TRIP(job_events_page, body);
+	ROUND_TRIP(event_log_head, body);
 	fuzz_job_events(body);
-	ROUND_TRIP(group_request, group_request, body);
-	ROUND_TRIP(group_set_request, group_set_request, body);
-	ROUND_TRIP(limits_request, limits_request, body);
-	ROUND_TRIP(limit_set_request, limit_set_request, body);
-	ROUND_TRIP(owner_limits, owner_limits, body);
-	ROUND_TRIP(share_record, share_record, body);
-	ROUND_TRIP(service_request, service_request, body);
-	ROUND_TRIP(service_submit_request, service_submit_request, body);
-	ROUND_TRIP(access_request, access_request, body);
-	ROUND_TRIP(authorize_request, authorize_request, body);
-	ROUND_TRIP(whoami_response, whoami_response, body);
-	ROUND_TRIP(user_record, user_record, body);
-	ROUND_TRIP(token_record, token_record, body);
+	ROUND_TRIP(group_request, body);
+	ROUND_TRIP(group_set_request, body);
+	ROUND_TRIP(limits_request, body);
+	ROUND_TRIP(limit_set_request, body);
+	ROUND_TRIP(owner_limits, body);
+	ROUND_TRIP(share_record, body);
+	ROUND_TRIP(service_request, body);
+	ROUND_TRIP(service_submit_request, body);
+	ROUND_TRIP(access_request, body);
+	ROUND_TRIP(authorize_request, body);
+	ROUND_TRIP(whoami_response, body);
+	ROUND_TRIP(user_record, body);
+	ROUND_TRIP(token_record, body);
 	SOMETIMES(job_token_parse(body, &(struct job_token){0}));
 	fuzz_redaction(body);
 	fuzz_calendar_requests(body);

@@ -3,20 +3,9 @@
 
 #include "core/base/must.h"
 #include "core/config/config.h"
+#include "test/fuzz/default_config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-/* Parsing the defaults takes much longer than parsing an input. */
-static const struct config *defaults(void)
-{
-	static struct config config;
-	static bool is_parsed;
-
-	if (!is_parsed)
-		config_init(&config);
-	is_parsed = true;
-	return &config;
-}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -26,12 +15,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	static const enum setting_id needed[] = {SETTING_socket, SETTING_COUNT};
 
-	c = *defaults();
+	c = *default_config();
 	if (config_parse_needed(&c, "f", bytes_of(data, size),
 				(struct config_needs){.settings = needed}, why) != OK)
 		must(why[0] != '\0');
 	why[0] = '\0';
-	c = again = *defaults();
+	c = again = *default_config();
 	if (config_parse_file(&c, "f", bytes_of(data, size), why) != OK) {
 		must(why[0] != '\0');
 		return 0;

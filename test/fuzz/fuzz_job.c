@@ -7,24 +7,9 @@
 #include "sched/job/state_key.h"
 #include "sched/job/worker_record.h"
 #include "sched/worker/workdir_table.h"
+#include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define AGAIN(type, name, body)                                                                    \
-	do {                                                                                       \
-		static struct type first, second;                                                  \
-		struct buffer one, two;                                                            \
-		buffer_init(&one, FRAME_MAX);                                                      \
-		buffer_init(&two, FRAME_MAX);                                                      \
-		if (name##_decode(body, &first) == OK) {                                           \
-			must(name##_encode(&first, &one) == OK);                                   \
-			must(name##_decode(buffer_bytes(&one), &second) == OK);                    \
-			must(name##_encode(&second, &two) == OK);                                  \
-			must(bytes_equal(buffer_bytes(&one), buffer_bytes(&two)));                 \
-		}                                                                                  \
-		buffer_fini(&one);                                                                 \
-		buffer_fini(&two);                                                                 \
-	} while (0)
 
 static void fuzz_home(struct bytes body)
 {
@@ -65,18 +50,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size > FRAME_MAX / 4)
 		return 0;
-	AGAIN(job, job, body);
-	AGAIN(submit_request, submit_request, body);
-	AGAIN(submit_response, submit_response, body);
-	AGAIN(job_list_request, job_list_request, body);
-	AGAIN(job_wait_request, job_wait_request, body);
-	AGAIN(job_set_request, job_set_request, body);
-	AGAIN(job_set_response, job_set_response, body);
-	AGAIN(job_action_request, job_action_request, body);
-	AGAIN(job_status, job_status, body);
-	AGAIN(idempotency_record, idempotency_record, body);
-	AGAIN(worker_record, worker_record, body);
-	AGAIN(drain_record, drain_record, body);
+	ROUND_TRIP(job, body);
+	ROUND_TRIP(submit_request, body);
+	ROUND_TRIP(submit_response, body);
+	ROUND_TRIP(job_list_request, body);
+	ROUND_TRIP(job_wait_request, body);
+	ROUND_TRIP(job_set_request, body);
+	ROUND_TRIP(job_set_response, body);
+	ROUND_TRIP(job_action_request, body);
+	ROUND_TRIP(job_status, body);
+	ROUND_TRIP(idempotency_record, body);
+	ROUND_TRIP(worker_record, body);
+	ROUND_TRIP(drain_record, body);
 	if (submit_request_decode(body, &submit) == OK) {
 		uint64_t made_us;
 

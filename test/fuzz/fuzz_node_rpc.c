@@ -1,42 +1,26 @@
 /* Any node RPC body that decodes must encode again, and that encoding must be stable. */
-#include "core/base/must.h"
 #include "core/proto/membership_status.h"
 #include "core/proto/node_rpc.h"
+#include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define ROUND_TRIP(type)                                                                           \
-	do {                                                                                       \
-		struct type decoded;                                                               \
-		if (type##_decode(bytes_of(data, size), &decoded) == OK) {                         \
-			buffer_clear(&first);                                                      \
-			buffer_clear(&second);                                                     \
-			must(type##_encode(&decoded, &first) == OK);                               \
-			must(type##_decode(buffer_bytes(&first), &decoded) == OK);                 \
-			must(type##_encode(&decoded, &second) == OK);                              \
-			must(bytes_equal(buffer_bytes(&first), buffer_bytes(&second)));            \
-		}                                                                                  \
-	} while (0)
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct buffer first, second;
+	const struct bytes body = bytes_of(data, size);
+	const size_t max_len = size + NODE_RPC_SMALL_MAX;
 
-	buffer_init(&first, size + NODE_RPC_SMALL_MAX);
-	buffer_init(&second, size + NODE_RPC_SMALL_MAX);
-	ROUND_TRIP(members_request);
-	ROUND_TRIP(events_request);
-	ROUND_TRIP(stop_request);
-	ROUND_TRIP(stop_response);
-	ROUND_TRIP(udp_check_request);
-	ROUND_TRIP(udp_check_response);
-	ROUND_TRIP(membership_status);
-	ROUND_TRIP(user_event_request);
-	ROUND_TRIP(event_outcome);
-	ROUND_TRIP(query_progress);
-	ROUND_TRIP(recovery_request);
-	ROUND_TRIP(recovery_response);
-	buffer_fini(&first);
-	buffer_fini(&second);
+	ROUND_TRIP_CODEC(members_request, members_request, body, max_len);
+	ROUND_TRIP_CODEC(events_request, events_request, body, max_len);
+	ROUND_TRIP_CODEC(stop_request, stop_request, body, max_len);
+	ROUND_TRIP_CODEC(stop_response, stop_response, body, max_len);
+	ROUND_TRIP_CODEC(udp_check_request, udp_check_request, body, max_len);
+	ROUND_TRIP_CODEC(udp_check_response, udp_check_response, body, max_len);
+	ROUND_TRIP_CODEC(membership_status, membership_status, body, max_len);
+	ROUND_TRIP_CODEC(user_event_request, user_event_request, body, max_len);
+	ROUND_TRIP_CODEC(event_outcome, event_outcome, body, max_len);
+	ROUND_TRIP_CODEC(query_progress, query_progress, body, max_len);
+	ROUND_TRIP_CODEC(recovery_request, recovery_request, body, max_len);
+	ROUND_TRIP_CODEC(recovery_response, recovery_response, body, max_len);
 	return 0;
 }

@@ -4,6 +4,7 @@
 
 #include "cli/doctor/settings_record.h"
 #include "core/base/must.h"
+#include "test/fuzz/default_config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -17,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (size > 0)
 		memcpy(text, data, size);
-	config_init(&config);
+	config = *default_config();
 	must_ok(config_set(&config, "name", "own", ORIGIN_FLAG, error));
 	if (settings_record_decode(text, &record) == OK &&
 	    (settings_record_apply(&record, &config, &secret, error) != OK ||

@@ -5,29 +5,21 @@
 #include "sched/api/results_reader.h"
 #include "sched/job/job_file.h"
 #include "sched/job/stored_upload.h"
+#include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define ROUND_TRIP(type)                                                                           \
-	do {                                                                                       \
-		struct type value;                                                                 \
-		buffer_clear(out);                                                                 \
-		if (type##_decode(input, &value) == OK)                                            \
-			must(type##_encode(&value, out) == OK &&                                   \
-			     type##_decode(buffer_bytes(out), &value) == OK);                      \
-	} while (0)
-
-static void check_messages(struct bytes input, struct buffer *out)
+static void check_messages(struct bytes input)
 {
 	struct results_reader reader;
 	struct bytes entries;
 
-	ROUND_TRIP(upload_session);
-	ROUND_TRIP(upload_write);
-	ROUND_TRIP(blob_request);
-	ROUND_TRIP(blob_status);
-	ROUND_TRIP(results_request);
-	ROUND_TRIP(results_page);
+	ROUND_TRIP(upload_session, input);
+	ROUND_TRIP(upload_write, input);
+	ROUND_TRIP(blob_request, input);
+	ROUND_TRIP(blob_status, input);
+	ROUND_TRIP(results_request, input);
+	ROUND_TRIP(results_page, input);
 	results_reader_init(&reader, &(struct result_source){0}, false);
 	while (!results_reader_is_done(&reader) &&
 	       results_reader_take(&reader, input, &entries) == OK)
@@ -58,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buffer_init(&out, FRAME_MAX);
 	if (!job_files_add_download(&out, text))
 		must(out.data[0] != '/' && !memmem(out.data, out.len, "/../", 4));
-	check_messages(bytes_of(data, size), &out);
+	check_messages(bytes_of(data, size));
 	check_job_file(bytes_of(data, size));
 	buffer_fini(&out);
 	free(text);
