@@ -1,4 +1,4 @@
-/* The default settings, parsed once: that takes much longer than parsing an input. */
+/* Parse the default settings only once, because they take much longer to parse than an input. */
 #pragma once
 
 #include "core/config/config.h"

@@ -50,7 +50,7 @@ static void read_any_plan(struct bytes input)
 
 	for (size_t i = 0; i + 1 < sizeof(words) / sizeof(*words); i++)
 		words[i] = strsep(&rest, " ");
-	(void)plan_read_arguments(&(struct job_plan){0}, words);
+	SOMETIMES(plan_read_arguments(&(struct job_plan){0}, words));
 	free(text);
 }
 

@@ -7,6 +7,7 @@
 #include "sched/job/state_key.h"
 #include "sched/job/worker_record.h"
 #include "sched/worker/workdir_table.h"
+#include "test/fuzz/accepted.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -67,11 +68,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 		if (!job_spec_validate(&submit.spec))
 			fuzz_layouts(&submit.spec);
-		(void)idempotency_key_time(submit.key, &made_us);
+		SOMETIMES(idempotency_key_time(submit.key, &made_us));
 	}
 	if (job_request_decode(body, prefix) == OK)
 		must(prefix[JOB_REF_LEN] == '\0' || prefix[0]);
-	(void)state_key_kind(body, &name);
+	SOMETIMES(state_key_kind(body, &name) != STATE_OTHER);
 	fuzz_home(body);
 	return 0;
 }

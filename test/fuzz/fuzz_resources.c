@@ -4,6 +4,7 @@
 
 #include "core/base/must.h"
 #include "sched/proto/resources.h"
+#include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -44,5 +45,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		round_trip(&resources);
 	(void)device_masks_decode(&u);
 	resource_request_decode(&u, request);
+	SOMETIMES(unpack_err(&u) == OK);
 	return 0;
 }
