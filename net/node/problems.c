@@ -67,6 +67,7 @@ static void check(struct node *n)
 	problem_list_keep_starts(&list, &previous, n->now_us, n->wall_us);
 	problem_list_fini(&problems->found);
 	problems->found = list;
+	problems->checked_condition = node_health(n).cluster;
 }
 
 /* In an outage, a worker's log may be all that an operator can see. */
@@ -135,8 +136,10 @@ void node_problems_handle_request(struct node *n, const struct event *event,
 	AUTO_PROBLEMS list = {0};
 	AUTO_PROBLEMS restricted = {0};
 
-	/* A check visits all workers and the queue, and `witan status` may run on every node. */
-	if (event->frame.purpose == PURPOSE_LOCAL)
+	/* A check visits all workers and the queue, and `witan status` may run on every node.
+	 * So other nodes get the last list, unless the cluster's condition has changed since. */
+	if (event->frame.purpose == PURPOSE_LOCAL ||
+	    node_health(n).cluster != n->problems.checked_condition)
 		check(n);
 	add_found(n, &list);
 	if (request->method == RPC_PROBLEMS)

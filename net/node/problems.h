@@ -6,12 +6,14 @@
 
 #include "core/proto/rpc.h"
 #include "net/node/problem_reports.h"
+#include "sched/api/health.h"
 
 struct node;
 
 struct node_problems {
 	struct problem_list found; /* at the last check, also those within their `after_s` */
-	bool is_risk_logged;       /* PROBLEM_JOBS_AT_RISK, with this deadline: */
+	enum health_condition checked_condition; /* of the cluster, at that check */
+	bool is_risk_logged;                     /* PROBLEM_JOBS_AT_RISK, with this deadline: */
 	uint64_t logged_deadline_us;
 	struct problem_reports reports;
 };
