@@ -33,7 +33,7 @@ enum outcome { RUNNING, EXITED, TIMED_OUT, INTERRUPTED };
 
 static _Noreturn void execute(const struct hook_process *process, int output_fd, pid_t parent)
 {
-	const char *environment[VARIABLES_MAX + 1] = {"PATH=" ROOT_PATH, "HOME=/root",
+	const char *environment[VARIABLES_MAX + 1] = {("PATH=" ROOT_PATH), "HOME=/root",
 						      "LANG=C.UTF-8"};
 	char *rest = process->variables;
 	uint32_t count = 3;
