@@ -3,6 +3,9 @@
 # Objects live under build/$(MODE). A folder becomes one archive; a unit test links only its own folder's archive and
 # those it may depend on, so a build error in one folder does not block the tests of the others.
 
+# The built-in rules only slow down the search for each header's rule.
+MAKEFLAGS += --no-builtin-rules
+
 # `make install` builds in release mode; everything else defaults to debug.
 MODE    ?= $(if $(filter install,$(MAKECMDGOALS)),release,debug)
 CC      ?= gcc
@@ -15,7 +18,7 @@ Q       := $(if $(filter 1,$(V)),,@)
 # A new compiler's warning must not stop a user's build. Every other goal is a developer's.
 WERROR  ?= $(if $(filter-out all clean demo deb dist dist-binaries install,$(MAKECMDGOALS)),1,0)
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
-        -Wundef -Wvla -Wswitch-enum $(if $(filter 1,$(WERROR)),-Werror)
+        -Wundef -Wvla -Wswitch-enum
 VERSION := 0.5.0
 MSGPACK := $(shell pkg-config --exists msgpack-c 2>/dev/null && echo msgpack-c || echo msgpack)
 PKGS := libuv libsodium $(MSGPACK) inih libsystemd
@@ -27,22 +30,41 @@ PKG_LIBS   := $(shell pkg-config --libs $(PKGS) 2>/dev/null)
 READER_LIBS := -ljansson -lexpat -lcsv
 # Likewise for witan-http.
 HTTP_LIBS := -lmicrohttpd -lgnutls -lhogweed -lgmp -ljansson -lcsv
+CURL_LIBS  := -lcurl
+IMAGE_LIBS := -ljansson -lyaml
+PACK_LIBS  := -lzstd
+TAR_LIBS   := -larchive
+TLS_LIBS   := -lgnutls
+UNIT_LIBS  := -lcmocka
+SWIM_LIBS  := -lm
+LAUNCHER_CFLAGS  := -ffunction-sections -fdata-sections
+LAUNCHER_LDFLAGS := -Wl,--gc-sections
 
 CFLAGS_debug := -O1 -g
 CFLAGS_release := -O2 -g -fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fPIE
 CFLAGS_asan  := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+# CI's build with sanitizers, for unit tests and the fuzzers' saved inputs. Unoptimized, it compiles in a third of the time.
+CFLAGS_asan-clang := $(CFLAGS_asan) -O0 -g1
 CFLAGS_coverage := -O0 -g --coverage -fprofile-abs-path
 CFLAGS_tsan  := -O1 -g -fsanitize=thread
 CFLAGS_fuzz  := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 LDFLAGS_asan := -fsanitize=address,undefined
+LDFLAGS_asan-clang := $(LDFLAGS_asan) -fuse-ld=lld
 LDFLAGS_coverage := --coverage
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=fuzzer,address,undefined
+ifeq ($(MODE),asan-clang)
+override CC := clang
+FUZZ_TARGET_CFLAGS  := -fprofile-instr-generate -fcoverage-mapping -fcoverage-compilation-dir=.
+FUZZ_TARGET_LDFLAGS := -fsanitize=fuzzer -fprofile-instr-generate
+endif
 
-ALL_CFLAGS  = -std=c11 $(WARN) $(CPPFLAGS) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' \
-              $(PKG_CFLAGS) -MMD -MP $(CFLAGS)
-ALL_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed $(LDFLAGS)
+# A flag belongs in one of the variables that "recorded flags" below names, so that changing it rebuilds.
+OWN_CFLAGS  = -std=c11 $(WARN) $(CFLAGS_$(MODE)) -I. -D_GNU_SOURCE -DWITAN_VERSION='"$(VERSION)"' -MMD -MP
+OWN_LDFLAGS = $(LDFLAGS_$(MODE)) -Wl,--as-needed
+ALL_CFLAGS  = $(if $(filter 1,$(WERROR)),-Werror) $(CPPFLAGS) $(OWN_CFLAGS) $(PKG_CFLAGS) $(CFLAGS)
+ALL_LDFLAGS = $(OWN_LDFLAGS) $(LDFLAGS)
 
 # Tests must not reach the cluster that a developer is logged in to.
 unexport WITAN_ADDRESS WITAN_TOKEN
@@ -89,23 +111,22 @@ check_once     = $(if $(checked),,$(eval checked := yes)$(check_writable)$(check
 writable:
 	$(check_writable)
 
-# The version and the flags are in this file.
-$(B)/%.o: %.c Makefile
+$(B)/%.o: %.c $(B)/flags/compile
 	$(check_once)
 	@mkdir -p $(@D)
 	@[ "$(V)" = 1 ] || echo "  CC    $<"
 	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
 
 define folder
-$(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1)))
+$(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1))) $(B)/flags/link
 	@mkdir -p $$(@D)
 	@rm -f $$@
-	$$(Q)ar qcs $$@ $$^
+	$$(Q)ar qcs $$@ $$(filter %.o,$$^)
 
 unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
 $$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(deps_$(1)),$(call archive,$(f)))
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $$(test_libs) $(PKG_LIBS) \
-		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) -lcmocka $(if $(filter net,$(1)),$(HTTP_LIBS) -lcurl)
+		$(if $(filter $(READER),$(with_$(1))),$(READER_LIBS)) $(UNIT_LIBS) $(if $(filter net,$(1)),$(HTTP_LIBS) $(CURL_LIBS))
 unit += $$(unit_$(1))
 .PHONY: unit-$(1)
 unit-$(1): $$(unit_$(1))
@@ -138,39 +159,40 @@ cli-docs: $(B)/docgen
 
 $(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/https_client/*.c)))
 	@rm -f $@
-	$(Q)ar qcs $@ $^
+	$(Q)ar qcs $@ $(filter %.o,$^)
 
 $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) -lcurl
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(CURL_LIBS)
 
 # Both programs contain the supervisor of a job. witan-files opens libarchive at run time, if it needs it.
 SUPERVISOR := $(filter-out %/main.c,$(wildcard sched/supervisor/*.c sched/image/*.c sched/report/*.c))
 $(B)/witan-files: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) $(wildcard sched/archive/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -lzstd -ljansson -lyaml
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) $(PACK_LIBS) $(IMAGE_LIBS)
 
 $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) -ljansson -lyaml
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) $(IMAGE_LIBS)
 
 # The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
-$(addprefix $(B)/sched/,spawn/exec.o spawn/files_helper.o spawn/image_helper.o proto/worker_protocol.o) $(B)/core/os/process.o: \
-	ALL_CFLAGS += -ffunction-sections -fdata-sections
+LAUNCHER_SHARED := $(addprefix sched/,spawn/exec spawn/files_helper spawn/image_helper proto/worker_protocol) core/os/process
+$(LAUNCHER_SHARED:%=$(B)/%.o): ALL_CFLAGS += $(LAUNCHER_CFLAGS)
+$(LAUNCHER_SHARED:%=$(B)/%.o): $(B)/flags/launcher
 $(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--gc-sections -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(LAUNCHER_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
 $(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
 	@mkdir -p $(@D)
 	@rm -f $@
-	$(Q)ar qcs $@ $^
+	$(Q)ar qcs $@ $(filter %.o,$^)
 
 # The folders are prerequisites too, so that removing a file counts as a change.
 $(B)/assets.c: net/http/embed-assets $(wildcard net/http/assets) $(call find,net/http/assets,*)
 	@mkdir -p $(@D)
 	$(Q)net/http/embed-assets net/http/assets >$@.new && mv $@.new $@
-$(B)/assets.o: $(B)/assets.c
+$(B)/assets.o: $(B)/assets.c $(B)/flags/compile
 	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
 
 $(B)/witan-http: $(B)/net/http/main.o $(B)/assets.o $(HTTP) $(foreach f,$(deps_net),$(call archive,$(f)))
@@ -186,7 +208,7 @@ $(B)/test/unit/net/uv/test_fetch $(B)/test/unit/net/uv/test_fetch_tls: | $(B)/wi
 # ThreadSanitizer turns vfork into fork, so the keeper no longer waits for the exec. Skip the tests that depend on it.
 unit_here := $(if $(filter tsan,$(MODE)),$(filter-out %/test_keeper_process %/keeper/os/test_exec,$(unit)),$(unit))
 # TEST has shell patterns for the program's name, with or without `test_`, or for the end of its path.
-# LONG=no leaves out those in test/unit/long.
+# LONG=no leaves out those in test/unit/long. IO=yes runs only the programs that may do I/O, and IO=no the others.
 ifdef TEST
 selected  := $(shell find test/unit -name 'test_*.c' \( -false $(foreach t,$(TEST),-o -name 'test_$(t).c' -o -path '*/$(t).c') \))
 unit_here := $(filter $(selected:%.c=$(B)/%),$(unit_here))
@@ -199,7 +221,7 @@ export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
 unit-build: $(unit_here)
 unit: $(unit_here)
 	$(if $^,,$(error no unit test matches TEST=$(TEST)))
-	$(Q)test/unit/run $(B)/unit-log $^
+	$(Q)test/unit/run $(B)/unit-log$(IO:%=-io-%) $^
 
 # The lines of the product that the unit tests run. TEST= selects as for `make unit`.
 .PHONY: coverage
@@ -215,7 +237,7 @@ coverage: writable
 WORLD_SOURCES := $(filter-out %/main.c,$(wildcard test/proof/*.c))
 $(WORLD): $(patsubst %.c,$(B)/%.o,$(WORLD_SOURCES))
 	@rm -f $@
-	$(Q)ar qcs $@ $^
+	$(Q)ar qcs $@ $(filter %.o,$^)
 
 $(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
@@ -224,7 +246,7 @@ $(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(deps_sched),$(call arc
 $(MODELS): $(patsubst %.c,$(B)/%.o,$(wildcard test/database/*.c))
 	@mkdir -p $(@D)
 	@rm -f $@
-	$(Q)ar qcs $@ $^
+	$(Q)ar qcs $@ $(filter %.o,$^)
 
 SIM_SOURCES := $(filter-out test/database/cluster.c,$(wildcard test/sim/*.c test/database/*.c))
 # Cryptographic functions that the simulator replaces with fast fakes (test/sim/cipher.c).
@@ -243,7 +265,30 @@ $(B)/sim-schedule: $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/schedule/*.c)) $(
 SWIM_SOURCES := $(wildcard test/swim/*.c)
 $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(call link,gossip) $(PKG_LIBS) -lm
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(call link,gossip) $(PKG_LIBS) $(SWIM_LIBS)
+
+# --- recorded flags ---
+
+# Outputs depend on files in $(B)/flags instead of on this one. Those leave out the caller's CC and CFLAGS, and whatever
+# pkg-config says: `sudo make install` must install what `make CFLAGS=...` has built.
+flags_compile  := $(OWN_CFLAGS)
+flags_launcher := $(LAUNCHER_CFLAGS) $(LAUNCHER_SHARED)
+flags_fuzzers  := $(FUZZ_TARGET_CFLAGS) $(FUZZ_TARGET_LDFLAGS)
+# Every program links an archive. The list of sources is here so that an archive loses a removed file's object.
+flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) \
+                  $(foreach l,READER HTTP CURL IMAGE PACK TAR TLS UNIT SWIM,$(l) $($(l)_LIBS)) \
+                  $(foreach f,$(FOLDERS),$(deps_$(f))) $(call sources,$(FOLDERS))
+$(READER) $(HTTP) $(WORLD) $(MODELS): $(B)/flags/link
+
+define record_flags
+ifneq ($$(strip $$(file <$(B)/flags/$(1))),$$(strip $$(flags_$(1))))
+$(B)/flags/$(1): writable
+endif
+$(B)/flags/$(1):
+	@mkdir -p $$(@D)
+	@printf '%s\n' '$$(subst ','\'',$$(flags_$(1)))' >$$@
+endef
+$(foreach name,compile launcher fuzzers link,$(eval $(call record_flags,$(name))))
 
 # --- main targets ---
 
@@ -253,21 +298,22 @@ demo: writable
 	@$(MAKE) --no-print-directory MODE=release -j$$(nproc)
 	@test/demo build/release/witan build/demo
 
-check: writable
-	@DEPS=$(DEPS) test/need build check
-	@test/check $(CHECK)
+# The groups of test/packages for each tier of test/manifest.
+packages_quick   := build check
+packages_ci      := $(packages_quick) lint lab vm deb
+packages_all     := $(packages_ci) dist portals
+packages_release := $(packages_all) cross
+check: TIER = quick
+check-ci: TIER = ci
+check-all: TIER = all
+check check-ci check-all: writable
+	$(if $(packages_$(TIER)),,$(error unknown TIER "$(TIER)"; the tiers are quick, ci, all and release))
+	@DEPS=$(DEPS) test/need $(packages_$(TIER)) $(if $(filter arm64%,$(CHECK) $(SHARD)),cross)
+	@test/check $(TIER) $(CHECK) $(SHARD:%=--shard=%)
 
 check-changed: writable
 	@DEPS=$(DEPS) test/need build check lint $(if $(IS_ROOT),lab)
 	@test/changed/run $(if $(BASE),--base='$(BASE)')
-
-check-ci: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm deb cross
-	@test/check ci $(CHECK)
-
-check-all: writable
-	@DEPS=$(DEPS) test/need build check lint lab vm deb dist cross portals
-	@$(if $(CHECK),test/check all $(CHECK),test/shard $(SHARD))
 
 vm: writable
 	@DEPS=$(DEPS) test/need vm
@@ -280,6 +326,7 @@ deb: writable
 	$(Q)rm -rf build/deb build/witan_*.deb build/witan-slurm_*.deb && mkdir -p build/deb/witan
 	$(Q)cp -R Makefile README.md LICENSE $(FOLDERS) conf test debian build/deb/witan
 	$(if $(DEB_OBJECTS),$(Q)mkdir -p build/deb/witan/build/release && cd $(DEB_OBJECTS) && \
+		cp -R flags $(CURDIR)/build/deb/witan/build/release && \
 		find $(FOLDERS) -name '*.o' -exec cp --parents -t $(CURDIR)/build/deb/witan/build/release {} +)
 	$(Q)cd build/deb/witan && env -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage --build=binary --no-sign $(if $(DEB_OBJECTS),--no-pre-clean)
 	$(Q)cp build/deb/witan_*.deb build/deb/witan-slurm_*.deb build/ && ls build/witan*.deb
@@ -310,9 +357,9 @@ swim:
 	build/release/swim outage 1000 500
 	build/release/swim outage 400 40 1.5 3 5 8 20
 
-lab: all
-	@DEPS=$(DEPS) test/need lab
-	test/lab/all $(B)/witan $(LAB)
+lab: writable
+	@DEPS=$(DEPS) test/need build check lab
+	@test/check --verbose --mode=$(MODE) --build=$(B) $(or $(LAB:%=lab/%),lab)
 
 # --- benchmarks ---
 
@@ -351,7 +398,7 @@ bench-jobs:
 	test/bench/slurm build/release/witan || [ $$? = 77 ]
 	test/bench/executor build/release/witan || [ $$? = 77 ]
 $(B)/bench-submits: $(B)/test/bench/submits.o $(B)/test/bench/agent.o
-$(B)/bench-submits: PKG_LIBS += -lgnutls
+$(B)/bench-submits: PKG_LIBS += $(TLS_LIBS)
 .PHONY: bench-api
 bench-api:
 	@$(MAKE) --no-print-directory MODE=release all build/release/bench-submits
@@ -396,19 +443,20 @@ bench-gossip:
 fuzzers := $(patsubst test/fuzz/%.c,%,$(wildcard test/fuzz/fuzz_*.c))
 .PHONY: fuzz fuzz-build
 $(addprefix $(B)/,$(fuzzers)): $(B)/%: $(B)/test/fuzz/%.o $(HTTP) $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(FUZZ_TARGET_LDFLAGS) -o $@ $(filter %.o,$^) $(HTTP) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(HTTP_LIBS)
 $(B)/test/fuzz/%.o: ALL_CFLAGS += $(FUZZ_TARGET_CFLAGS)
+$(fuzzers:%=$(B)/test/fuzz/%.o): $(B)/flags/fuzzers
 $(B)/fuzz_upload_parts: $(patsubst %,$(B)/sched/archive/%.o,manifest pack_reader tree upload_index)
 $(B)/fuzz_upload_parts: $(B)/sched/report/disk_room.o
-$(B)/fuzz_upload_parts: READER_LIBS += -lzstd
+$(B)/fuzz_upload_parts: READER_LIBS += $(PACK_LIBS)
 $(B)/fuzz_input_bundle: $(patsubst %.c,$(B)/%.o,$(filter-out %/main.c %/attempt_files.c,$(wildcard sched/archive/*.c sched/report/*.c)))
-$(B)/fuzz_input_bundle: READER_LIBS += -lzstd
+$(B)/fuzz_input_bundle: READER_LIBS += $(PACK_LIBS)
 $(B)/fuzz_earlier_results: $(patsubst %,$(B)/sched/%.o,archive/digest archive/earlier_results archive/verified_file report/report)
 $(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: $(patsubst %,$(B)/sched/archive/%.o,foreign_tar gzip_reader tar_reader tar_writer)
-$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += -larchive
+$(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += $(TAR_LIBS)
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
-$(B)/fuzz_cdi: READER_LIBS += -lyaml
+$(B)/fuzz_cdi: READER_LIBS += $(IMAGE_LIBS)
 $(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol request script strings values)
 $(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/fail base/retry base/status_line)
 $(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,element_names results_index upload_origin)
@@ -440,7 +488,7 @@ $(analyzers):
 lint:
 	$(Q)CFLAGS='$(LINT_CFLAGS)' test/tidy/lint $(LINT_ONLY)
 tidy:
-	$(Q)test/check all layers sizes format lint $(analyzers)
+	$(Q)test/check layers sizes format lint $(analyzers)
 
 # For clangd and other editors' tools. Phony, because it is quick and any new file outdates it.
 .PHONY: compile_commands.json
@@ -455,7 +503,8 @@ help:
 	@echo 'make demo         run a small cluster on this machine'
 	@echo 'make check-changed run the tests and linters that fit your changes; BASE=commit adds the commits since then'
 	@echo 'make check        run the quick tests, without root; check-ci adds sanitizers, more simulations, linters and labs, check-all the long runs (root)'
-	@echo 'make check-all SHARD=name  run one shard of at most 40 minutes; test/shard list names them'
+	@echo 'make check-all    goes on where it was interrupted; TIER=release adds Debian 13, arm64 and the mutation tests'
+	@echo '                  CHECK=name or SHARD=name runs a part; test/check --list release prints the names'
 	@echo 'make unit         run the unit tests; TEST="lease*" or TEST="gossip/*" for some'
 	@echo 'make coverage     report the lines that the unit tests run: TEST='
 	@echo 'make compile_commands.json  write the compilation database for clangd'

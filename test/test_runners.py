@@ -1,95 +1,183 @@
-#!/usr/bin/env python3
-"""test/check and the lab runners must not report success for work that failed or did not run."""
+#!/usr/bin/env -S python3 -B
+"""The runners start the right tests at the right time, and never report success for work that failed or did not run."""
 import os
 import re
 import shutil
+import signal
 import subprocess
-import tempfile
 import unittest
-from pathlib import Path
 
-TESTS = Path(__file__).resolve().parent
+from runner.manifest import Manifest
+from runner_fixture import TESTS, SmallTree
 
 
-class Runners(unittest.TestCase):
-    def setUp(self):
-        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (self.root / "test/lab").mkdir(parents=True)
-        for name in ("check", "shard", "slice", "allowed-skips", "lab/all", "lab/result", "lab/cluster.py"):
-            shutil.copy(TESTS / name, self.root / "test" / name)
+def noting(name, columns, then="true"):
+    """A row that notes in build/ran that it has started."""
+    return f"{name} {columns} -- echo {name} >>build/ran; {then}"
 
-    def script(self, name, body):
-        path = self.root / "test" / name
-        path.parent.mkdir(exist_ok=True)
-        path.write_text(f"#!/bin/bash\n{body}\n")
-        path.chmod(0o755)
 
-    def run_script(self, name, *arguments, ci="", **variables):
-        return subprocess.run([self.root / "test" / name, *arguments], env={**os.environ, "CI": ci, **variables},
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+def after_start_of(name):
+    return f"timeout 60 sh -c 'until grep -qx {name} build/ran; do sleep 0.01; done'"
 
+
+class Choice(SmallTree):
+    def test_tiers_groups_and_shards(self):
+        self.manifest("a quick - 9 -- true", "[Long] shard=long/2", "g/b ci - 8 -- true",
+                      "g/c all - 7 slices=2 -- true", "d release - 1 -- true")
+        for arguments, names in (("", "a"), ("all", "a g/b g/c/1 g/c/2 contract/release"), ("d a d", "a d"),
+                                 ("ci g", "g/b"), ("g", "g/b g/c/1 g/c/2"), ("--shard=long-1", "g/b g/c/2"),
+                                 ("all --shard=long-2", "g/c/1 d")):
+            self.assertEqual(self.listed(*arguments.split()), names.split(), arguments)
+
+    def test_vm_arguments_replace_the_suites(self):
+        self.manifest("vm/a all 1 1 -- false", "vm/b all 1 1 -- false")
+        self.script("vm/run", 'echo "$@" >>build/ran')
+        self.check("vm", VM="--short 13")
+        self.assertEqual(self.take_runs(), ["--short", "13"])
+
+    def test_unknown_name_is_an_error(self):
+        self.manifest("unit quick - 1 shard=basic -- true")
+        for name in ("unitt", "uni.", ""):
+            self.assertIn(f'has no test "{name}"', self.check("unit", name, code=64))
+        self.assertIn("the shards are: basic", self.check("--shard=basic-1", code=64))
+        self.assertIn("CPUS must be a number", self.check(CPUS="0", code=64))
+
+    def test_mistake_in_the_manifest_names_its_line(self):
+        for line, message in (("b quick 1 -- true", "expected NAME"), ("b daily 1 1 -- true", "unknown tier"),
+                              ("b ci 1 1 lock=x -- true", "unknown option"), ("b ci 1 1", "no command"),
+                              ("a ci 1 1 -- true", "also on line 2"), ("b ci 1 1 builds=x -- true", "has no row"),
+                              ("b ci 1 1 slices=0 -- true", "1 or more"), ("b ci 1 1 each=*.x -- true", "no file"),
+                              ("  b ci 1 1 -- false", "looks like a row"),
+                              ("build/b build - 1 builds=b -- true", "above it")):
+            self.manifest("a quick 1 1 -- true", line)
+            self.assertRegex(self.check(code=64), f"^test/manifest:3: .*{message}")
+
+    def test_recorded_costs_change_only_the_costs(self):
+        self.manifest("a quick 1 1 needs=x", "  -- echo  a", "b ci - 1 slices=2 -- true")
+        Manifest(self.root).record_costs({"a": (7, 2), "b/1": (9, 3), "b/2": (9, 5)})
+        rows = Manifest(self.root).rows
+        self.assertEqual([(row.wall_s, row.cpu_s) for row in rows.values()], [(7, 2), (None, 4), (None, 4)])
+        self.assertEqual((rows["a"].needs, rows["a"].command), (["x"], "echo  a"))
+
+    def test_slices_cover_each_seed_once(self):
+        seeds = []
+        for index in (1, 2, 3):
+            words = self.run_script(TESTS / "sim/seed-range", "100", "11", "echo", SLICE=f"{index}/3").stdout.split()
+            seeds += range(int(words[1]), int(words[1]) + int(words[3]))
+        self.assertEqual(seeds, list(range(100, 111)))
+
+
+class Results(SmallTree):
+    def test_each_way_to_fail_counts_and_the_other_tests_still_run(self):
+        self.script("lab/silent", "exit 0")
+        self.manifest("passes quick 1 0 -- true", "exits quick 1 0 -- echo the cause; exit 3",
+                      "crashes quick 1 0 -- kill -KILL $$", "pipe quick 1 0 -- false | cat", "lab/silent quick 1 0",
+                      "loses-runner quick 1 0 -- kill -KILL $PPID", "build/broken build 1 0 -- false",
+                      noting("unbuilt", "quick 1 0 builds=broken"))
+        output = self.check(code=1)
+        self.assertIn("| the cause", output)
+        self.assertCountEqual(re.search("(?m)^failed: (.*)", output)[1].split(),
+                              ["exits", "crashes", "pipe", "lab/silent", "loses-runner", "build/broken"])
+        self.assertEqual((output.splitlines()[-1], self.take_runs()), ("1 passed, 7 failed, 0 skipped", []))
+
+    def test_check_fails_if_only_builds_passed(self):
+        self.manifest("build/b build 1 0 -- true", "a quick 1 0 builds=b -- echo no qemu; exit 77")
+        self.assertIn("skipped  a: no qemu", self.check(code=1))
+
+    def test_ci_allows_only_listed_skips(self):
+        rows = ["build/b build 1 0 needs=absent-compiler -- false", "a quick 1 0 -- echo 'skipped reboot: no time'",
+                "b quick 1 0 builds=b -- false", "c quick 1 0 needs=absent.pc -- false", "d quick 1 0 -- exit 77"]
+        self.manifest(*rows)
+        self.assertIn("1 passed, 0 failed, 4 skipped", self.check())
+        self.assertIn("1 passed, 4 failed, 0 skipped", self.check(CI="true", code=1))
+        self.manifest("[All] may-skip=all,reboot", *rows)
+        self.check(CI="true")
+
+    def test_second_check_does_not_erase_a_failure_of_the_first(self):
+        self.manifest("a quick 1 0 -- test/check b 2>build/ran; false", "b ci 1 0 -- true")
+        self.check(code=1)
+        self.assertIn("another check is using", " ".join(self.take_runs()))
+        self.check("b")
+
+    def test_check_runs_nothing_if_it_cannot_record_the_results(self):
+        self.write("build/check", "")  # not even root can write below this
+        self.manifest(noting("a", "quick 1 0"))
+        self.assertIn("build/check", self.check(code=1))
+        self.assertEqual(self.take_runs(), [])
+
+
+class Order(SmallTree):
+    def test_tests_that_cannot_share_run_one_by_one_with_the_longest_first(self):
+        for load, option, variables in ((1, "", {"CPUS": "1"}), (0, "locks=x", {}), (0, "", {"LABS_AT_ONCE": "1"})):
+            self.manifest(*(noting(f"lab/{seconds}", f"quick {seconds} {seconds * load} {option}",
+                                   "sleep 0.2; echo ok end | tee -a build/ran") for seconds in (1, 3, 2)))
+            self.check(**variables)
+            self.assertEqual(" ".join(self.take_runs()), "lab/3 ok end lab/2 ok end lab/1 ok end")
+
+    def test_waiting_tests_share_a_processor_with_each_other_and_with_a_build(self):
+        self.manifest(noting("build/first", "build - 1 parallel"),
+                      noting("build/second", "build - 1 parallel", after_start_of("a")),
+                      noting("a", "quick 10 1 builds=first", after_start_of("b")),
+                      noting("b", "quick 10 1 builds=second"))
+        self.check(CPUS="1")
+        self.assertEqual(self.take_runs()[-1], "b")
+
+    def test_only_computation_runs_at_idle_priority(self):
+        self.manifest("a quick - 1 -- chrt -p $$ | grep IDLE", "b quick 1 1 -- chrt -p $$ | grep -c OTHER")
+        self.check()
+
+
+class Resuming(SmallTree):
+    def test_interrupted_run_cleans_up_and_goes_on_with_what_has_not_passed(self):
+        os.mkfifo(self.root / "build/started")
+        self.manifest("[All] locks=one", noting("t/passes", "all 4 0"), noting("t/fails", "all 3 0", "false"),
+                      noting("t/hangs", "all 2 0", "[ -p build/started ] || exit 0; "
+                             "trap 'sleep 0.2; echo cleaned >>build/ran; exit 0' INT; "
+                             "echo >build/started; while :; do sleep 0.1; done"),
+                      noting("t/last", "all 1 0"))
+        with subprocess.Popen([self.root / "test/check", "all", "t"], env=self.environment, text=True,
+                              stdout=subprocess.PIPE) as check:
+            (self.root / "build/started").read_text()
+            check.send_signal(signal.SIGTERM)
+            self.assertRegex(check.stdout.read(), "stopping .*t/hangs")
+        self.assertEqual((check.returncode, self.take_runs()), (130, ["t/passes", "t/fails", "t/hangs", "cleaned"]))
+        (self.root / "build/started").unlink()
+        self.assertIn("3 passed, 1 failed", self.check("all", "t", code=1))
+        self.assertEqual(self.take_runs(), ["t/fails", "t/hangs", "t/last"])
+
+    def test_pass_holds_until_an_input_changes(self):
+        self.script("lab/a", '. "$(dirname "$0")/library"; : "guide/read.md" $SEED; echo ok a | tee -a build/ran')
+        self.write("test/lab/library", "")
+        self.manifest("lab/a ci 1 0")
+        for path, is_input in (("build/release/witan", True), ("test/lab/library", True), ("conf/witan.conf", True),
+                               ("conf/guide/read.md", True), ("conf/guide/other.md", False), ("test/lab/b", False)):
+            self.write(path, ": changed")
+            self.check("all", "lab")
+            self.assertEqual(bool(self.take_runs()), is_input, path)
+        for tier, variables, runs in (("all", {"SEED": "1"}, True), ("release", {"SSH_TTY": "1"}, False),
+                                      ("all", {"CI": "true"}, True), ("ci", {}, True)):
+            self.check(tier, "lab", **variables)
+            self.assertEqual(bool(self.take_runs()), runs, (tier, variables))
+        self.write("build/release/witan", "rebuilt")
+        self.check("all", "lab")
+        self.assertTrue(self.take_runs())
+
+    def test_pass_is_not_remembered_if_a_part_was_skipped_or_an_input_changed_meanwhile(self):
+        self.manifest(noting("t/edits", "all 1 0", "echo >source"),
+                      noting("t/skips", "all 1 0 inputs=test", "echo skipped part: no tool"))
+        for _ in range(2):
+            self.write("source", "")
+            self.check("all", "t")
+            self.assertCountEqual(self.take_runs(), ["t/edits", "t/skips"])
+
+
+class UnitTestsAndLabs(SmallTree):
     def lab_code(self, body):
         self.script("lab/sample", f'. "$(dirname "$0")/result"\n{body}')
         return self.run_script("lab/sample").returncode
 
-    def test_unknown_part_is_an_error(self):
-        for name in ("unitt", "uni.", ""):
-            result = self.run_script("check", name)
-            self.assertEqual(result.returncode, 64)
-            self.assertIn("unknown part", result.stdout)
-
-    def test_named_part_runs_although_it_is_a_long_one(self):
-        self.script("vm/run", "exit 0")
-        self.assertIn("1 passed, 0 failed", self.run_script("check", "vm").stdout)
-
-    def test_check_fails_if_nothing_passed(self):
-        self.script("vm/run", "echo no qemu; exit 77")
-        self.assertEqual(self.run_script("check", "vm").returncode, 1)
-
-    def test_second_check_does_not_erase_a_failure_of_the_first(self):
-        self.script("dashboard/lint", "exit 0")
-        self.script("vm/run", "echo failed >>build/check/ended; test/check dashboard-lint 2>second; exit 0")
-        self.assertEqual(self.run_script("check", "vm").returncode, 1)
-        self.assertIn("another check is using", (self.root / "second").read_text())
-        self.assertEqual(self.run_script("check", "dashboard-lint").returncode, 0)
-
-    def test_check_runs_nothing_if_it_cannot_record_the_results(self):
-        (self.root / "build/check/ended").mkdir(parents=True)  # not even root can write this
-        self.script("vm/run", "touch ran")
-        self.assertIn("cannot write to build/check", self.run_script("check", "vm").stdout)
-        self.assertFalse((self.root / "ran").exists())
-
-    def test_ci_allows_only_listed_skips(self):
-        self.script("vm/run", "echo 'skipped reboot: no time'")
-        self.assertEqual(self.run_script("check", "vm").returncode, 0)
-        self.assertEqual(self.run_script("check", "vm", ci="true").returncode, 1)
-        (self.root / "test/allowed-skips").write_text("vm/reboot\n")
-        self.assertEqual(self.run_script("check", "vm", ci="true").returncode, 0)
-
-    def test_labs_pass_only_if_one_checked_something(self):
-        self.script("lab/passes", "echo ok passes: checked")
-        self.script("lab/skips", "echo needs root; exit 77")
-        self.script("lab/silent", "exit 0")
-        for labs, code in (("passes skips", 0), ("skips", 77), ("passes silent", 1), ("", 1), ("passes pases", 64)):
-            self.assertEqual(self.run_script("lab/all", "witan", *labs.split()).returncode, code, labs)
-        self.assertIn("skipped skips: needs root", self.run_script("lab/all", "witan", "passes", "skips").stdout)
-
-    def test_labs_at_once_each_run_once_and_count(self):
-        for name, other, code in (("first", "second", 0), ("second", "first", 1)):
-            self.script(f"lab/{name}", f'cd "$(dirname "$0")"; echo >>{name}.ran; echo ok {name}\n'
-                        f"timeout 60 sh -c 'until [ -e {other}.ran ]; do sleep 0.01; done' && exit {code}")
-        result = self.run_script("lab/all", "witan", LABS_AT_ONCE="2")
-        self.assertIn("failed labs: second\nlab: 1 passed, 1 failed", result.stdout)
-        self.assertEqual([path.read_text() for path in self.root.glob("test/lab/*.ran")], ["\n", "\n"])
-
-    def test_output_ends_with_the_cause_of_a_failed_lab(self):
-        self.script("lab/early", "echo the cause; exit 1")
-        self.script("lab/late", "seq 100; echo ok late")
-        self.assertIn("early: the cause", self.run_script("lab/all", "witan").stdout.splitlines()[-4:])
-
     def test_serial_and_parallel_unit_tests_run_once_and_their_failures_count(self):
-        self.script("unit/test_a", "")  # creates the folder
-        shutil.copy(TESTS / "unit/run", self.root / "test/unit/run")
+        shutil.copy(TESTS / "unit/run", self.write("test/unit/run", ""))
         self.script("tidy/layers.conf", "gossip: core/base")
         programs = [self.root / "test/unit" / name for name in ("test_a", "gossip/test_b")]
         for failing in programs:
@@ -100,31 +188,13 @@ class Runners(unittest.TestCase):
             self.assertEqual(result.returncode, 1)
             self.assertEqual(re.findall(r"--- \S*(test_.): code 1", result.stdout), [failing.name])
         self.assertEqual([path.read_text() for path in self.root.rglob("*.ran")], ["\n\n", "\n\n"])
+        for io, code in (("yes", 0), ("no", 1)):
+            result = self.run_script("unit/run", self.root / "logs", *programs, IO=io)
+            self.assertEqual((result.returncode, "unit: 1 programs" in result.stdout), (code, True))
 
     def test_long_unit_tests_exist(self):
         names = [line for line in (TESTS / "unit/long").read_text().splitlines() if not line.startswith("#")]
         self.assertEqual([name for name in names if not (TESTS.parent / f"{name}.c").exists()], [])
-
-    def test_shards_cover_every_part_but_the_shortened_ones_of_ci(self):
-        parts = set(re.findall(r"(?m)^\t+part (\S+)", (TESTS / "check").read_text()))
-        rows = [line.split() for line in (TESTS / "shards").read_text().splitlines() if not line.startswith("#")]
-        self.assertEqual({word for row in rows for word in row[2:] if "=" not in word},
-                         parts - {"swim-build", "deb-build"})
-
-    def test_failed_shard_fails_the_run_and_the_others_still_run(self):
-        (self.root / "test/shards").write_text("vm 2 VM=12 vm\n")
-        self.script("vm/run", '[ "$SLICE $1" = "2/2 12" ]')
-        result = self.run_script("shard")
-        self.assertRegex(result.stdout, r"FAILED +shard vm-1 .*\nok +shard vm-2")
-        self.assertEqual(result.returncode, 1)
-        self.assertEqual(self.run_script("shard", "vm-2").returncode, 0)
-        self.assertEqual(self.run_script("shard", "vm-3").returncode, 64)
-
-    def test_slices_run_each_lab_once(self):
-        for name in "abcde":
-            self.script(f"lab/{name}", f"echo ok {name}")
-        output = "".join(self.run_script("lab/all", "witan", SLICE=f"{i}/3").stdout for i in (1, 2, 3))
-        self.assertEqual(sorted(re.findall(r"ok (\w)", output)), list("abcde"))
 
     def test_failure_reaches_the_exit_code(self):
         self.assertEqual(self.lab_code("at_exit false"), 0)
@@ -139,7 +209,7 @@ class Runners(unittest.TestCase):
 
     def test_no_lab_sets_its_own_exit_trap(self):
         for path in (TESTS / "lab").iterdir():
-            if path.is_file() and path.name not in ("all", "result"):
+            if path.is_file() and path.name != "result":
                 self.assertIsNone(re.search(r"(?m)^\s*trap .*EXIT", path.read_text()), f"{path}: use at_exit")
 
 

@@ -1,4 +1,4 @@
-"""What git knows: the changes of the working tree, and which files have changed together before."""
+"""Asks git for the changes of the working tree."""
 import re
 import subprocess
 from dataclasses import dataclass, field
@@ -60,15 +60,3 @@ def read_change(root: Path, base: str, commit: str | None = None) -> Change:
         paths |= git_paths(root, "ls-files", "--others", "--exclude-standard")
     diff = git(root, *compare, "--unified=0", "--", "*.[ch]", ":!test")
     return Change(paths, phrases(diff, "-") - phrases(diff, "+"))
-
-
-def read_history(root: Path, base: str) -> list[set[str]]:
-    """The files of each commit up to `base`, under the names that they have at `base`."""
-    commits = []
-    renamed: dict[str, str] = {}
-    log = git(root, "log", "--relative", "--find-renames", "--name-status", "--format=%x00", base, "--")
-    for commit in log.split("\0"):
-        rows = [line.split("\t") for line in commit.splitlines() if line]
-        commits.append({renamed.get(row[-1], row[-1]) for row in rows})
-        renamed |= {row[1]: renamed.get(row[2], row[2]) for row in rows if row[0].startswith("R")}
-    return commits

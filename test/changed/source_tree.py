@@ -1,48 +1,33 @@
-"""What the source tree says about its tests: where they are, what they include, and how long labs take."""
-import os
+"""What the source tree says about its tests: where they are, and what they include."""
 import re
-import statistics
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
-from posixpath import basename, dirname
+from posixpath import dirname
+
+from runner.lab_files import LabFiles, files_below, reachable
+from runner.manifest import Manifest, Row
 
 PRODUCT = ("core/", "gossip/", "discovery/", "sched/", "net/", "cli/")
-LAB_TIMES = "test/changed/lab-times"
 
 
 def is_c(path: str) -> bool:
     return path.endswith((".c", ".h"))
 
 
-def reachable(starts: Iterable[str], neighbours: Callable[[str], Iterable[str]]) -> set[str]:
-    seen = set(starts)
-    pending = list(seen)
-    while pending:
-        new = set(neighbours(pending.pop())) - seen
-        seen |= new
-        pending += new
-    return seen
-
-
 class SourceTree:
-    """Files, labs and unit tests are all named by their path from the root."""
+    """Files and unit tests are named by their path from the root, and labs as in the manifest."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
         self.texts: dict[str, str] = {}
-        self.files = {str(path.relative_to(root)) for folder in (*PRODUCT, "test", "conf")
-                      for path in (root / folder).rglob("*") if path.is_file() and "__pycache__" not in path.parts}
+        self.files = {path for folder in (*PRODUCT, "test", "conf") for path in files_below(root, folder)}
         self.unit_tests = {path for path in self.files if re.fullmatch(r"test/unit/.*/test_\w+\.c", path)}
-        self.lab_files = {path for path in self.files if path.startswith("test/lab/")}
-        tools, = re.findall(r"(?m)^tools='(.*)'", self.text("test/lab/all"))
-        self.labs = {path for path in self.lab_files if dirname(path) == "test/lab"
-                     and os.access(root / path, os.X_OK) and basename(path) not in tools.split()}
-        lists = re.findall(r"(?m)^\s*labs\+?=\(([^)]*)\)", self.text("test/check"))
-        self.ci_labs = {f"test/lab/{name}" for name in " ".join(lists).split()}
-        self.ci_parts = " ".join(re.findall(r"(?m)^\s*only\+?='([^']*)'", self.text("test/check"))).split()
-        times = re.findall(r"(?m)^(\S+) (\d+)$", self.text(LAB_TIMES))
-        self.lab_times = {name: int(seconds) for name, seconds in times}
+        self.manifest = Manifest(root)
+        self.labs = {name: row for name, row in self.manifest.rows.items() if row.is_lab}
+        self.ci_labs = {name for name, row in self.labs.items() if row.is_within("ci")}
+        lab_files = LabFiles(root)
+        self.files_of_lab = {name: lab_files.used_by(row.lab_program) for name, row in self.labs.items()}
         self.includes: dict[str, set[str]] = defaultdict(set)
         self.included_by: dict[str, set[str]] = defaultdict(set)
         self.read_includes()
@@ -64,13 +49,6 @@ class SourceTree:
         """The files that include `header`, directly or through others, if all their paths start with `within`."""
         return reachable([header], lambda path: (other for other in self.included_by[path] if other.startswith(within)))
 
-    def linked_folders(self, folder: str) -> set[str]:
-        """The folders whose code the program in `folder` may use."""
-        uses: dict[str, set[str]] = defaultdict(set)
-        for path, headers in self.includes.items():
-            uses[dirname(path)].update(map(dirname, headers))
-        return reachable([folder], uses.__getitem__)
-
     def unit_tests_beside(self, path: str) -> set[str]:
         """The unit tests of the file's folder, or else of the nearest folder above it that has any."""
         folder = dirname("test/unit/" + path.removeprefix("test/unit/"))
@@ -84,36 +62,15 @@ class SourceTree:
     def containing(self, text: str, paths: Iterable[str]) -> set[str]:
         return {path for path in paths if text in self.text(path)}
 
-    def direct_users(self, path: str) -> set[str]:
-        """The files of test/lab that import, source, run or name this file."""
-        if not path.startswith("test/lab/"):
-            return self.containing(path, self.lab_files)
-        name = path.removeprefix("test/lab/")
-        module = name.removesuffix(".py")
-        use = re.compile(rf"(import|from) {re.escape(module)}\b|/{re.escape(name)}(?![\w.-])")
-        return {other for other in self.containing(module, self.lab_files) if use.search(self.text(other))}
+    def labs_containing(self, text: str) -> set[str]:
+        """The labs that have this text, themselves or in a library."""
+        files = self.containing(text, set().union(*self.files_of_lab.values()))
+        return {lab for lab, used in self.files_of_lab.items() if used & files}
 
     def labs_using(self, path: str) -> set[str]:
-        return reachable([path], lambda file: () if file in self.labs else self.direct_users(file)) & self.labs
+        return {lab for lab, used in self.files_of_lab.items() if path in used}
 
-    def feature_labs(self, path: str) -> set[str]:
-        """The labs of the features that test/INDEX.md gives for the file's folder."""
-        labs = set()
-        for row in self.text("test/INDEX.md").splitlines():
-            if any(path.startswith(f"{folder}/") for folder in re.findall(r"\(unit/([^)]+)\)", row)):
-                labs |= {f"test/{lab}" for lab in re.findall(r"\((lab/[^)]+)\)", row)}
-        return labs
-
-    def lab_seconds(self, lab: str) -> int:
-        """A lab without a recorded time counts as an average one."""
-        return self.lab_times.get(basename(lab), round(statistics.mean(self.lab_times.values())))
-
-    def needs_unbuilt_release(self, lab: str) -> bool:
-        """Building an earlier release takes minutes, which the recorded times leave out."""
-        if not re.search("previous_release|build-previous", self.text(lab)):
-            return False
-        releases = re.findall(r"(?m)^\w+$", self.text("test/lab/previous"))
-        named = [commit for commit in releases if commit in self.text(lab)]
-        if not named or "chosen_commit" in self.text(lab):
-            named = releases
-        return not all((self.root / "build/previous" / commit / "complete").exists() for commit in named)
+    def needs_unbuilt_release(self, row: Row) -> bool:
+        """Building an earlier release takes a minute, which the lab's cost leaves out."""
+        return any(f"build/{commit}" in row.builds and not (self.root / "build/previous" / commit / "complete").exists()
+                   for commit in self.manifest.releases)

@@ -3,16 +3,36 @@
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 from posixpath import basename
 
-from repository import find_base, git, read_change, read_history
-from selection import Selection, select
-from source_tree import SourceTree
-
 HERE = Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent))
+
+from repository import Change, find_base, git, read_change  # noqa: E402
+from selection import Selection, select  # noqa: E402
+from source_tree import SourceTree  # noqa: E402
+
+MANIFEST = """
+lab/* -- test/lab/{NAME} {B}/witan
+build/abc123 build - 1 -- true
+gcc quick - 1 covers=* -- true
+manual quick - 1 covers=conf/guide -- true
+sim quick - 1 covers=core,sched -- true
+lives quick - 1 covers=core -- true
+sim-fair-share ci - 1 covers=test/sim/fair_share.c -- true
+sim-many all - 1 covers=core -- true
+lab/expiry ci 5 1
+lab/output ci 5 1
+lab/mixed ci 5 1 builds=abc123 covers=cli/cmd required-for=sched/state
+lab/slow ci 200 1 covers=cli/cmd
+[Workers] covers=sched/worker
+lab/outage ci 5 1
+lab/soak all 500 1
+"""
 FILES = {
     ".gitignore": "/build/\n",
     "core/base/crc.h": "",
@@ -31,22 +51,23 @@ FILES = {
     "test/sim/main.c": '#include "sched/worker/lease.h"\n',
     "test/sim/fair_share.c": "",
     "test/proof/main.c": '#include "core/base/crc.h"\n',
-    "test/check": "#!/bin/bash\nonly='lab sim-fair-share'\nlabs=(expiry output outage)\nlabs+=(mixed slow)\n"
-                  'echo "check $* / $TEST / $LAB / $LINT_ONLY"; exit 3\n',
-    "test/INDEX.md": "| Workers | [outage](lab/outage), [soak](lab/soak) | [sched/worker](unit/sched/worker) |\n",
-    "test/changed/lab-times": "expiry 5\noutput 5\noutage 5\nmixed 5\nslow 200\n",
+    "sched/state/kv.c": "",
+    "sched/state/README.md": "",
+    "test/check": '#!/bin/bash\necho "check $* / $TEST / $LINT_ONLY"; exit 3\n',
+    "test/manifest": MANIFEST,
+    "test/contract/waivers": "release 0000000\n",
+    "test/lab/package/levels.py": "",
     "test/lab/previous": "# Version 0.1.0:\nabc123\n",
     "test/lab/proxy.py": "",
     "test/lab/faults.py": "import proxy\n",
 }
 LAB_PROGRAMS = {
-    "all": "tools='all'\n",
     "expiry": "wait_for_log('lease has now expired')\n",
     "output": "",
     "outage": "from faults import cut\n",
     "mixed": "previous_release('abc123')\n",
     "slow": "",
-    "soak": "",
+    "soak": "from package import levels\n",
 }
 
 
@@ -84,7 +105,7 @@ class SmallRepository(unittest.TestCase):
     def select(self, *paths: str) -> Selection:
         """The selection if these files were edited too. Their edits are then undone."""
         self.edit(*paths)
-        selection = select(SourceTree(self.root), read_change(self.root, "HEAD"), read_history(self.root, "HEAD"))
+        selection = select(SourceTree(self.root), read_change(self.root, "HEAD"))
         if paths:
             git(self.root, "checkout", "--", *paths)
         return selection
@@ -93,8 +114,8 @@ class SmallRepository(unittest.TestCase):
         return subprocess.run([self.root / "test/changed/run", *arguments], capture_output=True, text=True)
 
     def install_program(self) -> None:
-        for path in (HERE / "run", *HERE.glob("*.py")):
-            shutil.copy(path, self.root / "test/changed")
+        shutil.copytree(HERE, self.root / "test/changed")
+        shutil.copytree(HERE.parent / "runner", self.root / "test/runner")
         (self.root / "test/check").chmod(0o755)
         self.commit()
 
@@ -121,11 +142,11 @@ class SmallRepository(unittest.TestCase):
         self.assertEqual(names(self.select("test/unit/sched/world.h").unit_tests), {"test_node"})
         self.assertEqual(names(self.select("conf/witan.conf").unit_tests), {"test_settings"})
 
-    def test_simulators_run_for_the_code_that_they_link(self) -> None:
+    def test_simulators_run_for_the_code_that_they_cover(self) -> None:
         for path, parts in (("core/base/crc.c", {"sim", "lives"}), ("sched/worker/lease.c", {"sim"}),
                             ("cli/cmd/logs.c", set())):
-            self.assertEqual(self.select(path).parts.keys() & {"sim", "lives"}, parts, path)
-        self.assertEqual(self.select("test/sim/fair_share.c").parts["sim-fair-share"], "changed")
+            self.assertEqual(self.select(path).parts.keys() & {"sim", "lives", "sim-many"}, parts, path)
+        self.assertIn("sim-fair-share", self.select("test/sim/fair_share.c").parts)
 
     def test_page_picks_the_manual_and_no_tests(self) -> None:
         selection = self.select("conf/guide/jobs.md")
@@ -137,19 +158,26 @@ class SmallRepository(unittest.TestCase):
 
     def test_reworded_message_picks_the_lab_that_quotes_it(self) -> None:
         self.write("sched/worker/lease.c", FILES["sched/worker/lease.c"].replace("expired", "ended"))
-        self.assertEqual(self.select().labs["test/lab/expiry"], "quotes a changed message")
+        self.assertEqual(self.select().labs["lab/expiry"], "quotes a changed message")
 
     def test_library_picks_the_labs_that_use_it_indirectly(self) -> None:
         self.assertEqual(names(self.select("test/lab/proxy.py").labs), {"outage"})
 
-    def test_history_picks_labs_also_after_a_rename(self) -> None:
-        self.commit("cli/cmd/logs.c", "test/lab/output")
-        git(self.root, "mv", "cli/cmd/logs.c", "cli/follow.c")
-        self.commit()
-        self.assertEqual(names(self.select("cli/follow.c").labs), {"output"})
+    def test_library_picks_a_user_even_if_that_is_slow_and_outside_ci(self) -> None:
+        self.assertEqual(names(self.select("test/lab/package/levels.py").labs), {"soak"})
+
+    def test_required_lab_runs_although_its_release_is_not_built(self) -> None:
+        self.assertEqual(names(self.select("sched/state/kv.c").labs), {"mixed"})
+        self.assertEqual(self.select("sched/state/README.md").labs, {})
+
+    def test_edited_or_removed_lab_runs_as_it_was_released(self) -> None:
+        self.write("test/contract/waivers", f"release {find_base(self.root, 'HEAD')}\n")
+        self.install_program()
+        self.edit("test/lab/output")
+        git(self.root, "rm", "test/lab/slow")
+        self.assertIn("gcc lab/output contract/output contract/slow /", self.run_program().stdout)
 
     def test_slow_labs_and_those_of_unbuilt_releases_run_only_if_changed(self) -> None:
-        self.commit("cli/cmd/logs.c", "test/lab/slow", "test/lab/mixed")
         selection = self.select("cli/cmd/logs.c")
         self.assertEqual((selection.labs, names(selection.left_labs)), ({}, {"slow", "mixed"}))
         self.assertEqual(names(self.select("test/lab/slow", "test/lab/mixed", "test/lab/soak").labs),
@@ -166,7 +194,7 @@ class SmallRepository(unittest.TestCase):
         self.install_program()
         self.edit("sched/worker/os/clock.c")
         result = self.run_program()
-        self.assertRegex(result.stdout, "check changed gcc .* unit lab / unit/sched/worker/test_exit / outage / "
+        self.assertRegex(result.stdout, "check --mode=debug gcc sim lab/outage unit / unit/sched/worker/test_exit / "
                                         "sched/worker/os/clock.c\n")
         self.assertEqual(result.returncode, 3)
         self.assertEqual(self.run_program("--list").returncode, 0)
@@ -183,7 +211,6 @@ class SmallRepository(unittest.TestCase):
     def test_tree_may_be_a_folder_of_a_larger_repository(self) -> None:
         self.edit("sched/worker/lease.c", "cli/cmd/logs.c")
         self.assertEqual(read_change(self.root / "sched", "HEAD").paths, {"worker/lease.c"})
-        self.assertIn("worker/lease.c", set().union(*read_history(self.root / "sched", "HEAD")))
 
     def test_program_fails_without_a_change_or_with_an_unknown_base(self) -> None:
         self.install_program()
@@ -194,19 +221,20 @@ class SmallRepository(unittest.TestCase):
 
 
 class RealTree(unittest.TestCase):
-    def test_lists_are_understood(self) -> None:
+    def test_a_change_to_stored_state_or_to_a_lab_picks_its_lab(self) -> None:
         tree = SourceTree(HERE.parents[1])
-        self.assertIn("test/lab/failover", tree.ci_labs)
-        self.assertEqual(tree.ci_labs - tree.labs, set())
-        self.assertIn("sim-uploads", tree.ci_parts)
-        self.assertIn("test/lab/lease", tree.feature_labs("sched/worker/"))
-        self.assertIn("gossip", tree.linked_folders("test/sim"))
-        self.assertIn("failover", tree.lab_times)
+        for path, lab in (("sched/state/schema_version.h", "lab/upgrade-data"),
+                          ("sched/job/codec.c", "lab/upgrade-data"),
+                          ("sched/auth/records.c", "lab/upgrade-secure"),
+                          ("test/lab/combination/dimensions.py", "lab/combinations/short"),
+                          ("test/lab/weather", "lab/weather")):
+            self.assertIn(path, tree.files)
+            self.assertIn(lab, select(tree, Change({path})).labs, path)
 
 
 if __name__ == "__main__":
     # Neither the developer's settings nor a surrounding git hook may affect the small repository.
-    for variable in [name for name in os.environ if name.startswith("GIT_")]:
+    for variable in [name for name in os.environ if name.startswith(("GIT_", "WAIVERS"))]:
         del os.environ[variable]
     os.environ.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1")
     unittest.main()

@@ -57,11 +57,11 @@ def cached(uses_source):
 
 
 class Release:
-    def __init__(self, number, short):
+    def __init__(self, number, short, run_name="all"):
         self.number = number
         self.short = short
         self.directory = TOP / "build/vm" / str(number)
-        self.logs = self.directory / "logs"
+        self.logs = self.directory / "logs" / run_name
         shutil.rmtree(self.logs, ignore_errors=True)
         self.logs.mkdir(parents=True)
         self.recipe_digest = digest(["test/vm/release.py", "test/vm/guest-shell", "test/vm/guest-shell.service"])

@@ -1,0 +1,1 @@
+"""Runs the tests of test/manifest. test/README.md describes the manifest and the options."""

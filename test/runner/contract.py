@@ -1,0 +1,79 @@
+"""Adds a row contract/NAME for each lab of the last release that differs from today's, or whose libraries do."""
+from __future__ import annotations
+
+import hashlib
+import os
+import shlex
+import shutil
+import subprocess
+import tempfile
+from dataclasses import replace
+from pathlib import Path
+
+from .lab_files import LabFiles
+from .manifest import Manifest, Row, UsageError
+from .waivers import Waiver, read_waivers
+
+WAIVERS = "test/contract/waivers"
+
+
+def has_commit(root: Path, commit: str) -> bool:
+    command = ["git", "-C", str(root), "cat-file", "-e", f"{commit}^{{commit}}"]
+    return bool(shutil.which("git")) and subprocess.run(command, capture_output=True).returncode == 0
+
+
+def unpack(root: Path, commit: str, waivers: list[Waiver]) -> Path:
+    """The release's test/ with the waivers applied. Other waivers give another folder, so running labs keep theirs."""
+    edits = repr([(waiver.path, waiver.old, waiver.new) for waiver in waivers])
+    tree = root / "build/contract" / f"{commit}-{hashlib.sha256(edits.encode()).hexdigest()[:12]}"
+    if tree.exists():
+        return tree
+    tree.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=tree.parent) as scratch:
+        new = Path(scratch, "tree")
+        new.mkdir()
+        script = 'set -o pipefail; git archive "$0" test | tar -x -C "$1"'
+        unpacking = subprocess.run(["bash", "-c", script, commit, new], cwd=root, capture_output=True, text=True)
+        if unpacking.returncode != 0:
+            raise OSError(f"cannot unpack the tests of {commit} in {tree.parent}: {unpacking.stderr[:200]}")
+        for waiver in waivers:
+            waiver.apply(new)
+        try:
+            new.rename(tree)
+        except OSError:
+            if not tree.exists():  # otherwise another run has unpacked the same
+                raise
+    return tree
+
+
+def is_unchanged(root: Path, released: LabFiles, lab: str) -> bool:
+    return all((root / path).is_file() and (root / path).read_bytes() == (released.root / path).read_bytes()
+               for path in released.used_by(lab))
+
+
+def row_for_removed_lab(manifest: Manifest, lab: str) -> Row:
+    """Nothing says what it needs any more, and removing a lab must not take it out of CI."""
+    return manifest.complete(Row(lab.removeprefix("test/"), "ci", 60, 20, ""), [f"builds={manifest.releases[-1]}.."])
+
+
+def contract_rows(manifest: Manifest) -> list[Row]:
+    root = manifest.root
+    path = root / (os.environ.get("WAIVERS") or WAIVERS)
+    if not path.is_file():
+        raise UsageError(f"there is no file of waivers at {path}")
+    commit, waivers = read_waivers(path)
+    if not has_commit(root, commit):
+        reason = f"needs a clone whose history has commit {commit}"
+        return [Row("contract/release", "ci", None, 0, f"echo {reason}; exit 77")]
+    released = LabFiles(unpack(root, commit, waivers))
+    tree = str(released.root.relative_to(root))
+    rows = []
+    for lab in sorted(released.labs):
+        current = [row for row in manifest.rows.values() if row.is_lab and row.lab_program == lab]
+        if current and is_unchanged(root, released, lab):
+            continue
+        for row in current or [row_for_removed_lab(manifest, lab)]:
+            rows.append(replace(row, name=row.name.replace("lab/", "contract/", 1),
+                                command=f"test/contract/run {tree} {shlex.quote(row.command)}",
+                                inputs=[*row.inputs, "*.md", "test/contract/run"]))
+    return rows

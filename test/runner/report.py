@@ -1,0 +1,89 @@
+"""Prints each result as it arrives, and the totals."""
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from .manifest import BUILD_TIER, MANIFEST, Row
+from .task import Outcome, Result, Task, inner_skips, read_result
+
+LINES_SHOWN = 30
+LINE_LENGTH_MAX = 500
+CONTRACT_ADVICE = ("A contract/ test is a lab as it was released, with its files in build/contract/lab.\n"
+                   "If today's version passes, a released program would probably fail too.\n"
+                   "test/contract/waivers gives the exceptions.")
+
+
+class Report:
+    def __init__(self, tasks: list[Task], is_ci: bool, shows_logs: bool) -> None:
+        self.pending = {task.row.name: task for task in tasks}
+        self.is_ci = is_ci
+        self.shows_logs = shows_logs
+        self.needed_builds = {build for task in tasks for build in task.row.builds}
+        self.results: dict[str, Result] = {}
+        self.passed = 0
+        self.skipped = 0
+        self.failed: list[str] = []
+
+    def add_skip(self, row: Row, part: str, reason: str) -> None:
+        name = row.name if part == "all" else f"{row.name}/{part}"
+        if self.is_ci and part not in row.may_skip:
+            self.failed.append(name)
+            print(f"FAILED   {name} was skipped, and {MANIFEST} does not allow that in CI: {reason}")
+        else:
+            self.skipped += 1
+            print(f"skipped  {name}: {reason}")
+
+    def add_pass(self, row: Row, result: Result, log: str) -> None:
+        if row.name not in self.needed_builds:
+            self.passed += 1
+        detail = "passed earlier" if result.outcome == Outcome.REMEMBERED else f"{result.wall_s:.0f} s"
+        print(f"ok       {row.name} ({detail})")
+        if not self.shows_logs:
+            print("".join(re.findall(r"(?m)^(?:figure|warning:) .*\n", log)), end="")
+        for part, reason in inner_skips(log):
+            self.add_skip(row, part, reason)
+
+    def add(self, name: str) -> None:
+        task = self.pending.pop(name)
+        result = self.results[name] = read_result(Path(task.logs), name)
+        log = task.log.read_text(errors="replace") if task.log.exists() else ""
+        shows_log = self.shows_logs and task.row.tier != BUILD_TIER
+        if shows_log and log:
+            print(log.rstrip("\n"))
+        if result.outcome in (Outcome.PASSED, Outcome.REMEMBERED):
+            self.add_pass(task.row, result, log)
+        elif result.outcome == Outcome.SKIPPED and name not in self.needed_builds:
+            self.add_skip(task.row, "all", result.reason)
+        elif result.outcome == Outcome.FAILED:
+            self.failed.append(name)
+            print(f"FAILED   {name} ({result.wall_s:.0f} s): {result.reason}; see {task.log}")
+            for line in [] if shows_log else log.splitlines()[-LINES_SHOWN:]:
+                print(f"         | {line[:LINE_LENGTH_MAX]}")
+
+    def count(self, outcome: Outcome) -> int:
+        return sum(result.outcome == outcome for result in self.results.values())
+
+    def print_failures(self) -> None:
+        if self.failed:
+            print(f"failed: {' '.join(self.failed)}")
+        if any(name.startswith("contract/") for name in self.failed):
+            print(CONTRACT_ADVICE)
+
+    def print_interruption(self) -> None:
+        self.print_failures()
+        running = [name for name, task in self.pending.items() if task.log.exists()]
+        print(f"interrupted, with {len(self.pending)} tests and builds left; stopping {' '.join(running) or 'none'}")
+
+    def finish(self) -> bool:
+        """Whether the run has passed."""
+        for name in list(self.pending):
+            self.add(name)
+        self.print_failures()
+        not_built = self.count(Outcome.NOT_BUILT)
+        if not_built:
+            print(f"not run, because their build failed: {not_built}")
+        if remembered := self.count(Outcome.REMEMBERED):
+            print(f"passed earlier with the same inputs: {remembered}; to run them again, remove build/passes")
+        print(f"{self.passed} passed, {len(self.failed) + not_built} failed, {self.skipped} skipped")
+        return self.passed > 0 and not self.failed and not not_built

@@ -1,0 +1,187 @@
+"""Runs one row, and stores its log and its result. CTest starts this with the path of a stored Task."""
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import time
+from dataclasses import asdict, dataclass
+from enum import Enum
+from pathlib import Path
+
+from .manifest import BUILD_TIER, Row
+from .passes import PASSES, inputs_hash
+
+SKIPPED_CODE = 77
+CLEANUP_S = 30
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+RUNNING_LOCK = "running.lock"  # each task holds it shared
+
+
+class Outcome(str, Enum):
+    PASSED = "passed"
+    REMEMBERED = "remembered"
+    SKIPPED = "skipped"
+    FAILED = "failed"
+    NOT_BUILT = "not built"
+
+
+@dataclass
+class Result:
+    outcome: Outcome
+    reason: str = ""
+    wall_s: float = 0
+    cpu_s: float | None = None
+
+
+def read_result(logs: Path, name: str) -> Result:
+    try:
+        fields = json.loads((logs / "run" / f"{name}.result").read_text())
+    except (OSError, ValueError):
+        return Result(Outcome.FAILED, "it stored no result; it was killed, or the disk is full")
+    return Result(Outcome(fields.pop("outcome")), **fields)
+
+
+def inner_skips(log: str) -> list[tuple[str, str]]:
+    """A test that passes can name parts of it that did not run."""
+    return re.findall(r"(?m)^skipped ([^ :]+): (.*)", log)
+
+
+def unmet(need: str) -> str:
+    if need == "root":
+        return "" if os.geteuid() == 0 else "needs root"
+    if need == "kvm":
+        has_kvm = os.access("/dev/kvm", os.W_OK) and re.search(r"\b(vmx|svm)\b", Path("/proc/cpuinfo").read_text())
+        return "" if has_kvm else "needs KVM"
+    if need.endswith(".pc"):
+        library = need.removesuffix(".pc")
+        exists = shutil.which("pkg-config") and subprocess.call(["pkg-config", "--exists", library]) == 0
+        return "" if exists else f"{library} is not installed"
+    return "" if shutil.which(need) else f"{need} is not installed"
+
+
+def interrupt_once(*_: object) -> None:
+    """A second signal must not cut the clean-up short."""
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+    raise KeyboardInterrupt
+
+
+def handle_stop_signals() -> None:
+    for number in STOP_SIGNALS:
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # keep the effect of nohup
+            signal.signal(number, interrupt_once)
+
+
+def run_command(command: list[str], log: Path) -> int:
+    """An interrupted command gets SIGINT, on which a lab removes its namespaces and cgroups."""
+    with log.open("wb") as output:
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                                   preexec_fn=os.setpgrp)
+    try:
+        return process.wait()
+    except KeyboardInterrupt:
+        with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
+            os.killpg(process.pid, signal.SIGINT)
+            process.wait(CLEANUP_S)
+        raise
+    finally:
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(process.pid, signal.SIGKILL)
+
+
+@dataclass
+class Task:
+    row: Row
+    logs: str
+    environment_hash: str  # empty if passes are not remembered
+    measures_cpu: bool
+
+    @property
+    def log(self) -> Path:
+        return Path(self.logs, f"{self.row.name}.log")
+
+    def file(self, suffix: str) -> Path:
+        return Path(self.logs, "run", f"{self.row.name}.{suffix}")
+
+    def store(self) -> Path:
+        for path in (self.log, self.file("task")):
+            path.parent.mkdir(parents=True, exist_ok=True)
+        self.log.unlink(missing_ok=True)
+        self.file("task").write_text(json.dumps(asdict(self)))
+        return self.file("task")
+
+    def obstacle(self) -> Result | None:
+        for reason in filter(None, map(unmet, self.row.needs)):
+            return Result(Outcome.SKIPPED, reason)
+        for build in self.row.builds:
+            result = read_result(Path(self.logs), build)
+            if result.outcome == Outcome.SKIPPED:
+                return Result(Outcome.SKIPPED, result.reason)
+            if result.outcome != Outcome.PASSED:
+                return Result(Outcome.NOT_BUILT)
+        return None
+
+    def execute(self) -> Result:
+        command = ["bash", "-o", "pipefail", "-c", self.row.command]
+        if self.measures_cpu:
+            # getrusage() misses the nodes that a lab leaves to its PID namespace.
+            # perf sets PREFIX and PATH, and hides a death by a signal.
+            command = ["perf", "stat", "-x,", "-e", "task-clock", "-o", str(self.file("cpu")),
+                       "env", "-u", "PREFIX", f"PATH={os.environ['PATH']}", "bash", "-c", '"$@"; exit', "bash", *command]
+        if self.row.wall_s is None:
+            command = ["chrt", "--idle", "0", *command]
+        began = time.monotonic()
+        code = run_command(command, self.log)
+        wall_s = time.monotonic() - began
+        log = self.log.read_text(errors="replace")
+        if code == SKIPPED_CODE:
+            return Result(Outcome.SKIPPED, log.strip().rpartition("\n")[2], wall_s)
+        if code != 0:
+            return Result(Outcome.FAILED, f"exit code {code}" if code > 0 else f"signal {-code}", wall_s)
+        if self.row.is_lab and not re.search(r"(?m)^ok ", log):
+            return Result(Outcome.FAILED, 'it exited with 0, but printed no "ok" line', wall_s)
+        cpu_ms = re.search(r"(?m)^([\d.]+),msec", self.file("cpu").read_text()) if self.measures_cpu else None
+        return Result(Outcome.PASSED, "", wall_s, float(cpu_ms[1]) / 1000 if cpu_ms else None)
+
+    def execute_unless_passed(self) -> Result:
+        """A pass is stored as its log. It counts only if its inputs did not change while the test ran."""
+        key = inputs_hash(Path(), self.row, self.environment_hash)
+        if (PASSES / key).exists():
+            shutil.copyfile(PASSES / key, self.log)
+            return Result(Outcome.REMEMBERED)
+        result = self.execute()
+        is_whole = all(part in self.row.may_skip for part, _ in inner_skips(self.log.read_text(errors="replace")))
+        if result.outcome != Outcome.PASSED or not is_whole:
+            return result
+        if key == inputs_hash(Path(), self.row, self.environment_hash):
+            PASSES.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(self.log, PASSES / f"{key}.new")
+            (PASSES / f"{key}.new").rename(PASSES / key)
+        return result
+
+    def run(self) -> Result:
+        if obstacle := self.obstacle():
+            return obstacle
+        if self.environment_hash and self.row.tier != BUILD_TIER:
+            return self.execute_unless_passed()
+        return self.execute()
+
+
+def main(path: str) -> None:
+    handle_stop_signals()
+    fields = json.loads(Path(path).read_text())
+    task = Task(Row(**fields.pop("row")), **fields)
+    with Path(task.logs, RUNNING_LOCK).open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        try:
+            result = task.run()
+        except OSError as error:
+            result = Result(Outcome.FAILED, str(error))
+        task.file("result").write_text(json.dumps(asdict(result)))
+    print(f"ended {task.row.name}")

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""An edit of the Makefile rebuilds what its flags change, and nothing else."""
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+MAKEFILE = (Path(__file__).resolve().parents[1] / "Makefile").read_text()
+SOURCES = {"cli/main.c": "int main(void) { return 0; }\n", "core/os/process.c": "int a;\n", "core/old.c": "int b;\n"}
+PROGRAM = "build/debug/witan"
+
+
+class Rebuilds(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in {**SOURCES, "Makefile": MAKEFILE}.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+        self.assertEqual(self.rebuilt(), {*SOURCES, PROGRAM})
+
+    def rebuilt(self, *variables):
+        environment = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "MODE", "B", "V")}
+        output = subprocess.check_output(["make", "-C", self.root, PROGRAM, *variables], env=environment, text=True)
+        return set(re.findall(r"(?m)^  (?:CC|LINK) +(\S+)", output))
+
+    def test_edit_rebuilds_what_it_changes_once(self):
+        makefile = self.root / "Makefile"
+        for old, new, expected in (("# witan:", "# A comment.\n#", set()),
+                                   ("CFLAGS_release :=", "CFLAGS_release := -DOTHER_MODE", set()),
+                                   ("CFLAGS_debug :=", "CFLAGS_debug := -DTEXT='\"a\\nb\"'", {*SOURCES, PROGRAM}),
+                                   ("VERSION := ", "VERSION := 1", {*SOURCES, PROGRAM}),
+                                   ("LAUNCHER_CFLAGS  :=", "LAUNCHER_CFLAGS := -O0", {"core/os/process.c", PROGRAM}),
+                                   ("--as-needed", "--no-as-needed", {PROGRAM})):
+            self.assertIn(old, makefile.read_text())
+            makefile.write_text(makefile.read_text().replace(old, new))
+            self.assertEqual(self.rebuilt(), expected, new)
+            self.assertEqual(self.rebuilt(), set(), new)
+
+    def test_callers_variables_rebuild_nothing(self):
+        self.assertEqual(self.rebuilt("CC=false", "CFLAGS=-O3", "WERROR=0"), set())
+
+    def test_removed_source_leaves_its_archive(self):
+        (self.root / "core/old.c").unlink()
+        self.assertEqual(self.rebuilt(), {PROGRAM})
+        self.assertEqual(subprocess.check_output(["ar", "t", self.root / "build/debug/libcore.a"]), b"process.o\n")
+
+
+unittest.main()

@@ -1,0 +1,58 @@
+#!/usr/bin/env -S python3 -B
+"""test/manifest agrees with the tree."""
+import re
+import unittest
+from pathlib import Path
+
+from runner.contract import WAIVERS
+from runner.lab_files import LabFiles, files_below
+from runner.manifest import BUILD_TIER, Manifest, matches
+from runner.passes import source_files
+from runner.waivers import read_waivers
+
+ROOT = Path(__file__).resolve().parents[1]
+MANIFEST = Manifest(ROOT)
+ROWS = MANIFEST.rows.values()
+LAB_FILES = LabFiles(ROOT)
+
+
+class RealManifest(unittest.TestCase):
+    def test_each_lab_and_vm_suite_has_a_row(self):
+        self.assertEqual(LAB_FILES.labs, {row.lab_program for row in ROWS if row.is_lab},
+                         "each program in test/lab needs a row in test/manifest, and each row a program")
+        suites = {path.stem.removeprefix("test_") for path in ROOT.glob("test/vm/test_*.py")}
+        self.assertEqual({f"{kind}/{suite}" for kind in ("vm", "vm13") for suite in suites},
+                         {row.name for row in ROWS if row.name.startswith(("vm/", "vm13/"))})
+
+    def test_each_test_has_a_shard_and_each_lab_a_feature(self):
+        self.assertEqual([row.name for row in ROWS if row.tier != BUILD_TIER and not row.shard], [])
+        self.assertEqual([row.name for row in ROWS if row.is_lab and not row.page], [])
+
+    def test_each_pattern_matches_a_file(self):
+        files = sorted(source_files(ROOT))
+        patterns = {pattern.removeprefix("!") for row in ROWS for pattern in row.covers + row.required_for + row.inputs
+                    if not pattern.startswith(("{B}/", "build/", "test/fuzz/seeds/"))}
+        self.assertEqual([pattern for pattern in patterns
+                          if not (ROOT / pattern).exists() and not any(matches(path, pattern) for path in files)], [])
+
+    def test_labs_name_the_releases_that_they_use(self):
+        for row in ROWS:
+            if row.is_lab and row.lab_program in LAB_FILES.labs:
+                text = (ROOT / row.lab_program).read_text()
+                used = re.findall(r'previous_release\("(\w+)"', text)
+                for oldest in re.findall(r'chosen_commit\((?:oldest=)?"(\w+)"', text):
+                    used += MANIFEST.build_names(f"{oldest}..")
+                missing = [commit for commit in used if f"build/{commit}" not in row.builds]
+                self.assertEqual(missing, [], f"add these to builds= of {row.name}")
+
+    def test_the_users_of_each_library_are_known(self):
+        used = set().union(*map(LAB_FILES.used_by, LAB_FILES.labs))
+        unused = [path for path in files_below(ROOT, "test/lab") - used if not path.endswith((".md", "~", ".swp"))]
+        self.assertEqual(unused, [], "a lab must be executable, and runner/lab_files.py must see each use")
+
+    def test_the_contract_is_the_newest_release(self):
+        newest = re.search(r"(?m)^# Version.*\n(\w+)", (ROOT / "test/lab/previous").read_text())[1]
+        self.assertEqual(read_waivers(ROOT / WAIVERS)[0], newest)
+
+
+unittest.main()
