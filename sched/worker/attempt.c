@@ -729,6 +729,7 @@ void attempts_turn(struct worker *w, struct outbox *outbox)
 {
 	bool any_finished = false;
 
+	w->attempts_turn_us = w->now_us;
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++) {
 		struct spool_entry *entry = w->spool.entries[i];
 
@@ -741,6 +742,14 @@ void attempts_turn(struct worker *w, struct outbox *outbox)
 		spool_park_idle(&w->spool);
 }
 
+static uint64_t accepted_deadline_us(const struct worker *w, const struct spool_entry *entry)
+{
+	if (worker_epoch_is_synced(w) && gives_back_for_restart(w, entry))
+		return w->now_us;
+	/* If a turn has seen the timer expire, the attempt waits for something else. */
+	return entry->next_spawn_us > w->attempts_turn_us ? entry->next_spawn_us : UINT64_MAX;
+}
+
 uint64_t attempts_deadline_us(const struct worker *w)
 {
 	uint64_t deadline_us = UINT64_MAX;
@@ -750,8 +759,8 @@ uint64_t attempts_deadline_us(const struct worker *w)
 
 		if (entry->state >= SPOOL_ENDED && w->session.attached && worker_epoch_is_synced(w))
 			deadline_us = min_u64(deadline_us, entry->next_report_us);
-		else if (entry->state == SPOOL_ACCEPTED && entry->next_spawn_us > w->now_us)
-			deadline_us = min_u64(deadline_us, entry->next_spawn_us);
+		else if (entry->state == SPOOL_ACCEPTED)
+			deadline_us = min_u64(deadline_us, accepted_deadline_us(w, entry));
 		if (can_write_status(entry))
 			deadline_us = min_u64(deadline_us, entry->status_due_us);
 	}

@@ -45,7 +45,7 @@ void worker_visit_used_inputs(const struct worker *w,
 void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, input_lookup *lookup,
 			 void *context, struct outbox *outbox)
 {
-	bool arrived = false;
+	bool has_changed = false;
 
 	w->input_check_due = false;
 	w->now_us = now_us;
@@ -58,15 +58,16 @@ void worker_check_inputs(struct worker *w, uint64_t now_us, uint64_t wall_us, in
 		const struct input_status status =
 			lookup(context, entry->attempt.job, &entry->input);
 
-		arrived = arrived || (status.ready && !entry->has_input);
+		has_changed = has_changed || (status.ready && !entry->has_input);
 		entry->has_input = status.ready;
 		entry->parts = status.parts;
-		arrived = arrived || early_start_is_due(entry);
+		has_changed = has_changed || early_start_is_due(entry);
 		early_start_advance(w, entry, &status, outbox);
 		if (status.error && entry->state == SPOOL_ACCEPTED &&
 		    spool_entry_is_unstarted(entry))
 			handle_failure(w, entry, &status, outbox);
+		has_changed = has_changed || entry->state == SPOOL_REFUSED;
 	}
-	if (arrived)
-		attempts_turn(w, outbox);
+	if (has_changed)
+		worker_advance(w, outbox);
 }

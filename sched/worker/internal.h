@@ -121,6 +121,8 @@ struct worker {
 
 	uint64_t now_us;
 	uint64_t wall_us;
+	uint64_t
+		attempts_turn_us; /* of the last attempts_turn(); now_us also advances without one */
 	struct clock_step clock_step;
 	int64_t clock_skew_us; /* at least this far ahead of the director's, at the last grant */
 	struct job_files suspect_input;
@@ -197,6 +199,9 @@ static inline bool result_checks_are_unsupported(const struct worker *w)
 
 /* Check the director timeout, and send the ATTACH and lease requests that are due. */
 void worker_turn(struct worker *w, struct outbox *outbox);
+/* Give every module its turn. Call it after changing an attempt outside worker_step(), because hooks
+ * and other modules notice the change only in their turn. */
+void worker_advance(struct worker *w, struct outbox *outbox);
 
 /* --- attempt.c --- */
 /* Refuse an accepted attempt that has not started, without counting it against the job. */

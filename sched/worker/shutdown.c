@@ -64,7 +64,7 @@ void worker_stop_jobs(struct worker *w, uint64_t now_us, struct outbox *outbox)
 			spool_entry_request_kill(entry, KILL_AFTER_SAVING,
 						 end_reason_wire_text(END_REASON_WORKER_STOPPED));
 	}
-	attempts_turn(w, outbox);
+	worker_advance(w, outbox);
 }
 
 uint32_t worker_pending_checkpoints(const struct worker *w)

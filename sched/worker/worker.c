@@ -603,6 +603,21 @@ static void advance_hooks(struct worker *w, struct outbox *outbox)
 		attempt_give_back(w, entry, reason, outbox);
 }
 
+void worker_advance(struct worker *w, struct outbox *outbox)
+{
+	keeper_client_turn(w, outbox);
+	worker_turn(w, outbox);
+	attempts_turn(w, outbox);
+	advance_hooks(w, outbox);
+	disk_space_turn(w, outbox);
+	health_turn(w, outbox);
+	workdirs_turn(w, outbox);
+	result_checks_turn(w, outbox);
+	moves_turn(w, outbox);
+	output_retention_turn(w, outbox);
+	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
+}
+
 /* --- Event dispatch --- */
 
 static void handle_frame(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -704,17 +719,7 @@ void worker_step(struct worker *w, const struct event *event, struct outbox *out
 		attempt_handle_read(w, event, outbox);
 	if (w->idle.leave_after_us == 0 || holds_attempts(w) || w->output_server.readers.count > 0)
 		w->idle.since_us = w->now_us;
-	keeper_client_turn(w, outbox);
-	worker_turn(w, outbox);
-	attempts_turn(w, outbox);
-	advance_hooks(w, outbox);
-	disk_space_turn(w, outbox);
-	health_turn(w, outbox);
-	workdirs_turn(w, outbox);
-	result_checks_turn(w, outbox);
-	moves_turn(w, outbox);
-	output_retention_turn(w, outbox);
-	output_server_turn(&w->output_server, w->now_us, &w->spool, outbox);
+	worker_advance(w, outbox);
 }
 
 uint64_t worker_deadline_us(const struct worker *w)
