@@ -40,13 +40,21 @@ static uint64_t cpu_time_us(void)
 	return (uint64_t)now.tv_sec * SECOND_US + (uint64_t)now.tv_nsec / 1000;
 }
 
+static void toggle_counting(const struct cluster *c)
+{
+	if (c->toggle_counting)
+		c->toggle_counting();
+}
+
 static void step(struct cluster *c, struct event event)
 {
 	const uint64_t start_us = c->times_events ? cpu_time_us() : 0;
 
 	event.now_us = SECOND_US + c->now_us;
 	event.wall_us = WALL_BASE_US + c->now_us;
+	toggle_counting(c);
 	director_step(c->director, &event, c->outbox);
+	toggle_counting(c);
 	if (c->times_events)
 		c->total_event_us += cpu_time_us() - start_us;
 }
@@ -220,8 +228,10 @@ static void run_store(struct cluster *c, struct notification request)
 		request.kind = NOTIFY_FENCED;
 		notify(c, request);
 	} else if (request.kind == NOTIFY_COMMIT) {
+		toggle_counting(c);
 		const enum err err = batch_apply(request.batch.batch, c->map);
 
+		toggle_counting(c);
 		must(err == OK);
 		request.batch.position = ++c->position;
 		request.kind = NOTIFY_APPLIED;
@@ -249,7 +259,9 @@ static void turn(struct cluster *c)
 {
 	const uint64_t start_us = cpu_time_us();
 
+	toggle_counting(c);
 	director_turn(c->director, SECOND_US + c->now_us, WALL_BASE_US + c->now_us, c->outbox);
+	toggle_counting(c);
 	const uint64_t took_us = cpu_time_us() - start_us;
 
 	c->longest_turn_us = MAX(c->longest_turn_us, took_us);
@@ -259,7 +271,11 @@ static void turn(struct cluster *c)
 
 static uint64_t deadline_us(const struct cluster *c)
 {
-	return MAX(director_deadline_us(c->director), SECOND_US) - SECOND_US;
+	toggle_counting(c);
+	const uint64_t due_us = director_deadline_us(c->director);
+
+	toggle_counting(c);
+	return MAX(due_us, SECOND_US) - SECOND_US;
 }
 
 /* Run until nothing is left to do at this instant. */

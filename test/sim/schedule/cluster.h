@@ -16,6 +16,7 @@ struct cluster {
 	struct workload *workload;
 	void (*observe)(struct cluster *c); /* called whenever time is about to pass */
 	void (*observe_stop)(struct cluster *c, const struct workload_job *job); /* for each task */
+	void (*toggle_counting)(void); /* called before and after the director or its map works */
 	void *context;
 	/* At every event, a request without effect on the jobs causes a new plan. */
 	bool always_plans;

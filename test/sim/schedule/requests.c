@@ -34,6 +34,16 @@ static struct bytes encode_constraints(uint32_t excluded, struct buffer *out)
 	return buffer_bytes(out);
 }
 
+static struct bytes encode_rack(uint32_t rack, struct buffer *out)
+{
+	char text[sizeof("rack=4294967295")];
+	const char *const constraints[] = {text};
+
+	snprintf(text, sizeof(text), "rack=%u", rack);
+	must_ok(string_array_encode(constraints, 1, out));
+	return buffer_bytes(out);
+}
+
 static struct bytes encode_steps(const struct workload_job *job, struct buffer *out)
 {
 	struct job_step steps[STEPS_MAX];
@@ -90,6 +100,8 @@ void request_submit(const struct workload *workload, uint32_t first, struct buff
 		name_group(job->group, spec->group);
 	if (job->is_exec)
 		make_exec(job, spec, &constraints);
+	else if (job->missing_rack)
+		spec->constraints = encode_rack(job->missing_rack, &constraints);
 	else if (job->excluded)
 		spec->constraints = encode_constraints(job->excluded, &constraints);
 	if (job->array)

@@ -115,6 +115,8 @@ uint32_t room_eligible(const struct workload *workload, const struct workload_jo
 	struct amounts size = {{0}};
 	uint32_t eligible = 0;
 
+	if (job->missing_rack)
+		return 0;
 	add(&size, task_size(job), tasks_per_node(job));
 	for (uint32_t i = 0; i < workload->workers; i++)
 		if (is_within(size, &workload->kinds[i]))

@@ -58,7 +58,8 @@ bool workload_jobs_are_alike(const struct workload_job *a, const struct workload
 	       a->nodes == b->nodes && a->tasks_per_node == b->tasks_per_node &&
 	       a->cores == b->cores && a->memory_gib == b->memory_gib && a->gpus == b->gpus &&
 	       a->steps == b->steps && a->group == b->group && a->excluded == b->excluded &&
-	       a->exclusive == b->exclusive && a->preemptible == b->preemptible;
+	       a->exclusive == b->exclusive && a->preemptible == b->preemptible &&
+	       a->missing_rack == b->missing_rack;
 }
 
 static void print_number(const char *name, uint32_t value)
