@@ -262,6 +262,11 @@ $(B)/sim-schedule: $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/schedule/*.c)) $(
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
+GROWTH_SOURCES := $(wildcard test/sim/growth/*.c) $(addprefix test/sim/schedule/,cluster.c requests.c room.c workload.c)
+$(B)/sim-growth: $(patsubst %.c,$(B)/%.o,$(GROWTH_SOURCES)) $(foreach f,$(deps_sched),$(call archive,$(f)))
+	@[ "$(V)" = 1 ] || echo "  LINK  $@"
+	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
+
 SWIM_SOURCES := $(wildcard test/swim/*.c)
 $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
