@@ -121,8 +121,8 @@ struct worker {
 
 	uint64_t now_us;
 	uint64_t wall_us;
-	uint64_t
-		attempts_turn_us; /* of the last attempts_turn(); now_us also advances without one */
+	/* Of the last attempts_turn(). now_us also advances without one. */
+	uint64_t attempts_turn_us;
 	struct clock_step clock_step;
 	int64_t clock_skew_us; /* at least this far ahead of the director's, at the last grant */
 	struct job_files suspect_input;

@@ -87,13 +87,15 @@ static uint64_t count_per_job(const char *program, const struct growth_row *row,
 	return read_total(profile) / jobs;
 }
 
-static const char *describe(const struct growth_row *row, bool is_over_limit)
+/* NULL if the row passes. */
+static const char *find_fault(const struct growth_row *row, double ratio)
 {
-	if (!row->is_known_failure)
-		return is_over_limit ? "FAILED" : "ok";
-	return is_over_limit
-		       ? "known failure"
-		       : "FAILED: it passes; remove is_known_failure in test/sim/growth/rows.c";
+	if (row->known_ratio_max == 0)
+		return ratio > row->ratio_max ? "FAILED" : NULL;
+	if (ratio <= row->ratio_max)
+		return "FAILED: it is within its limit; remove known_ratio_max in "
+		       "test/sim/growth/rows.c";
+	return ratio > row->known_ratio_max ? "FAILED: the known failure has got worse" : NULL;
 }
 
 static bool check_row(const char *program, const struct growth_row *row)
@@ -101,12 +103,13 @@ static bool check_row(const char *program, const struct growth_row *row)
 	const uint64_t small = count_per_job(program, row, row->size);
 	const uint64_t large = count_per_job(program, row, row->size * GROWTH_FACTOR);
 	const double ratio = (double)large / (double)small;
-	const bool is_over_limit = ratio > row->ratio_max;
+	const char *fault = find_fault(row, ratio);
+	const char *verdict = row->known_ratio_max == 0 ? "ok" : "known failure";
 
 	printf("%-20s %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
-	       small, large, ratio, row->ratio_max, describe(row, is_over_limit));
+	       small, large, ratio, row->ratio_max, fault ? fault : verdict);
 	fflush(stdout);
-	return is_over_limit == row->is_known_failure;
+	return !fault;
 }
 
 static void exec_under_callgrind(const char *program, const char *prefix)

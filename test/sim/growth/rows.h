@@ -12,7 +12,8 @@ struct growth_row {
 	struct workload (*build)(uint32_t size);
 	double ratio_max; /* of the cost at GROWTH_FACTOR times `size` to that at `size` */
 	uint32_t size;
-	bool is_known_failure;
+	/* If not 0, the row is known to exceed ratio_max, and must not get worse than this. */
+	double known_ratio_max;
 };
 
 /* Ends with a row that has no name. */

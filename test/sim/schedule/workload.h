@@ -45,8 +45,8 @@ struct workload_job {
 	uint32_t owner, priority;
 	uint32_t group;    /* 0 is `all` */
 	uint32_t excluded; /* a bit for each worker that its constraints rule out */
-	uint32_t
-		missing_rack; /* if not 0, its only constraint is this rack, which no worker is in */
+	/* If not 0, its only constraint is this rack, which no worker is in. */
+	uint32_t missing_rack;
 	/* If not 0, adjacent jobs with this number are submitted as one array. They differ only in
 	 * run_us. */
 	uint32_t array;
