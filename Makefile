@@ -48,6 +48,8 @@ CFLAGS_asan-clang := $(CFLAGS_asan) -O0 -g1
 CFLAGS_coverage := -O0 -g --coverage -fprofile-abs-path
 CFLAGS_tsan  := -O1 -g -fsanitize=thread
 CFLAGS_fuzz  := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined
+# The unit tests link the release's objects. Their own code compiles sooner without its optimization and hardening.
+UNIT_CFLAGS_release := -O1 -U_FORTIFY_SOURCE
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 LDFLAGS_asan := -fsanitize=address,undefined
 LDFLAGS_asan-clang := $(LDFLAGS_asan) -fuse-ld=lld
@@ -117,12 +119,21 @@ $(B)/%.o: %.c $(B)/flags/compile
 	@[ "$(V)" = 1 ] || echo "  CC    $<"
 	$(Q)$(CC) $(ALL_CFLAGS) -c $< -o $@
 
-define folder
-$(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(call sources,$(1))) $(B)/flags/link
-	@mkdir -p $$(@D)
+# $(call library,NAME,SOURCES). The sources are recorded like flags, so that the archive loses a removed file's object.
+define library
+libraries += lib$(1)
+flags_lib$(1) := $(2)
+$(call archive,$(1)): $(patsubst %.c,$(B)/%.o,$(2)) $(B)/flags/lib$(1) $(B)/flags/link
 	@rm -f $$@
 	$$(Q)ar qcs $$@ $$(filter %.o,$$^)
+endef
+$(foreach f,$(FOLDERS),$(eval $(call library,$(f),$(call sources,$(f)))))
+$(eval $(call library,reader,$(filter-out net/fetch/main.c,$(sort $(wildcard net/fetch/*.c net/https_client/*.c)))))
+$(eval $(call library,http,$(filter-out net/http/main.c,$(call find,net/http,*.c))))
+$(eval $(call library,world,$(filter-out %/main.c,$(call find,test/proof,*.c))))
+$(eval $(call library,models,$(call find,test/database,*.c)))
 
+define folder
 unit_$(1) := $$(patsubst %.c,$(B)/%,$$(call find,test/unit/$(1),test_*.c))
 $$(unit_$(1)): $(B)/test/unit/$(1)/%: $(B)/test/unit/$(1)/%.o $(with_$(1)) $(foreach f,$(deps_$(1)),$(call archive,$(f)))
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$< $(with_$(1)) $(call link,$(1)) $$(test_libs) $(PKG_LIBS) \
@@ -133,6 +144,8 @@ unit-$(1): $$(unit_$(1))
 	$$(Q)test/unit/run $(B)/unit-log-$(1) $$^
 endef
 $(foreach f,$(FOLDERS),$(eval $(call folder,$(f))))
+$(unit:%=%.o): ALL_CFLAGS += $(UNIT_CFLAGS_$(MODE))
+$(unit:%=%.o): $(B)/flags/unit
 
 $(B)/witan: $(B)/cli/main.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
@@ -157,10 +170,6 @@ cli-docs: $(B)/docgen
 	$(Q)$(call regenerate,completion,conf/completion/witan)
 	$(Q)$(call regenerate,attributes,conf/guide/job-attributes.md)
 
-$(READER): $(patsubst %.c,$(B)/%.o,$(filter-out net/fetch/main.c,$(wildcard net/fetch/*.c net/https_client/*.c)))
-	@rm -f $@
-	$(Q)ar qcs $@ $(filter %.o,$^)
-
 $(B)/witan-fetch: $(B)/net/fetch/main.o $(READER) $(foreach f,$(deps_net),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS) $(CURL_LIBS)
@@ -182,11 +191,6 @@ $(LAUNCHER_SHARED:%=$(B)/%.o): $(B)/flags/launcher
 $(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) $(LAUNCHER_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
-
-$(HTTP): $(patsubst %.c,$(B)/%.o,$(filter-out net/http/main.c,$(call find,net/http,*.c)))
-	@mkdir -p $(@D)
-	@rm -f $@
-	$(Q)ar qcs $@ $(filter %.o,$^)
 
 # The folders are prerequisites too, so that removing a file counts as a change.
 $(B)/assets.c: net/http/embed-assets $(wildcard net/http/assets) $(call find,net/http/assets,*)
@@ -233,20 +237,9 @@ coverage: writable
 	$(Q)gcovr -j $$(nproc) --print-summary --html-details build/coverage/html/index.html $(addprefix build/coverage/,$(FOLDERS))
 	@echo 'report: build/coverage/html/index.html'
 
-# test/proof without its main().
-WORLD_SOURCES := $(filter-out %/main.c,$(wildcard test/proof/*.c))
-$(WORLD): $(patsubst %.c,$(B)/%.o,$(WORLD_SOURCES))
-	@rm -f $@
-	$(Q)ar qcs $@ $(filter %.o,$^)
-
 $(B)/proof: $(B)/test/proof/main.o $(WORLD) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $< $(WORLD) $(call link,sched) $(PKG_LIBS)
-
-$(MODELS): $(patsubst %.c,$(B)/%.o,$(wildcard test/database/*.c))
-	@mkdir -p $(@D)
-	@rm -f $@
-	$(Q)ar qcs $@ $(filter %.o,$^)
 
 SIM_SOURCES := $(filter-out test/database/cluster.c,$(wildcard test/sim/*.c test/database/*.c))
 # Cryptographic functions that the simulator replaces with fast fakes (test/sim/cipher.c).
@@ -278,12 +271,12 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 # pkg-config says: `sudo make install` must install what `make CFLAGS=...` has built.
 flags_compile  := $(OWN_CFLAGS)
 flags_launcher := $(LAUNCHER_CFLAGS) $(LAUNCHER_SHARED)
+flags_unit     := $(UNIT_CFLAGS_$(MODE))
 flags_fuzzers  := $(FUZZ_TARGET_CFLAGS) $(FUZZ_TARGET_LDFLAGS)
-# Every program links an archive. The list of sources is here so that an archive loses a removed file's object.
+# The archives depend on these, and every program links an archive.
 flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) \
                   $(foreach l,READER HTTP CURL IMAGE PACK TAR TLS UNIT SWIM,$(l) $($(l)_LIBS)) \
-                  $(foreach f,$(FOLDERS),$(deps_$(f))) $(call sources,$(FOLDERS))
-$(READER) $(HTTP) $(WORLD) $(MODELS): $(B)/flags/link
+                  $(foreach f,$(FOLDERS),$(deps_$(f)))
 
 define record_flags
 ifneq ($$(strip $$(file <$(B)/flags/$(1))),$$(strip $$(flags_$(1))))
@@ -293,7 +286,7 @@ $(B)/flags/$(1):
 	@mkdir -p $$(@D)
 	@printf '%s\n' '$$(subst ','\'',$$(flags_$(1)))' >$$@
 endef
-$(foreach name,compile launcher fuzzers link,$(eval $(call record_flags,$(name))))
+$(foreach name,compile launcher unit fuzzers link $(libraries),$(eval $(call record_flags,$(name))))
 
 # --- main targets ---
 

@@ -46,5 +46,12 @@ class Rebuilds(unittest.TestCase):
         self.assertEqual(self.rebuilt(), {PROGRAM})
         self.assertEqual(subprocess.check_output(["ar", "t", self.root / "build/debug/libcore.a"]), b"process.o\n")
 
+    def test_new_source_changes_only_its_own_archive(self):
+        core = self.root / "build/debug/libcore.a"
+        written_ns = core.stat().st_mtime_ns
+        (self.root / "cli/new.c").write_text("int c;\n")
+        self.assertEqual(self.rebuilt(), {"cli/new.c", PROGRAM})
+        self.assertEqual(core.stat().st_mtime_ns, written_ns)
+
 
 unittest.main()

@@ -4,7 +4,7 @@ import re
 import unittest
 from pathlib import Path
 
-from runner.contract import WAIVERS
+from runner.contract import WAIVERS, has_commit, unpack
 from runner.lab_files import LabFiles, files_below
 from runner.manifest import BUILD_TIER, Manifest, matches
 from runner.passes import source_files
@@ -35,6 +35,11 @@ class RealManifest(unittest.TestCase):
         self.assertEqual([pattern for pattern in patterns
                           if not (ROOT / pattern).exists() and not any(matches(path, pattern) for path in files)], [])
 
+    def test_a_test_that_runs_a_built_program_has_it_among_its_inputs(self):
+        """Otherwise an edit after the build would store the old program's pass under the new sources."""
+        self.assertEqual([row.name for row in ROWS if row.builds and not re.search(r"\bmake ", row.command)
+                          and not any(path.startswith(("{B}/", "build/")) for path in row.inputs)], [])
+
     def test_labs_name_the_releases_that_they_use(self):
         for row in ROWS:
             if row.is_lab and row.lab_program in LAB_FILES.labs:
@@ -53,6 +58,20 @@ class RealManifest(unittest.TestCase):
     def test_the_contract_is_the_newest_release(self):
         newest = re.search(r"(?m)^# Version.*\n(\w+)", (ROOT / "test/lab/previous").read_text())[1]
         self.assertEqual(read_waivers(ROOT / WAIVERS)[0], newest)
+
+    def test_the_releases_ci_labs_stay_whole_in_ci(self):
+        """A released lab runs with today's row, so a weaker row would hide a break as an edited lab did."""
+        commit, waivers = read_waivers(ROOT / WAIVERS)
+        if not has_commit(ROOT, commit):
+            self.skipTest("the row contract/release reports that")
+        released = unpack(ROOT, commit, waivers) / "test"
+        labs = " ".join(re.findall(r"(?m)^\tlabs\+?=\((.*?)\)", (released / "check").read_text())).split()
+        self.assertTrue(labs, "this release lists its labs in test/manifest; compare with that")
+        for lab in labs:
+            row = MANIFEST.rows["lab/combinations/short" if lab == "combinations" else f"lab/{lab}"]
+            self.assertEqual(row.tier, "ci", row.name)
+            self.assertEqual(row.command.removeprefix("SHORT=1 "), f"test/lab/{lab} {{B}}/witan")
+            self.assertLessEqual(set(row.may_skip), {"etcd-http-port", "dynamodb"}, row.name)
 
 
 unittest.main()

@@ -93,6 +93,11 @@ class Results(SmallTree):
         self.manifest("[All] may-skip=all,reboot", *rows)
         self.check(CI="true")
 
+    def test_ci_can_allow_a_skip_for_one_need_alone(self):
+        for options, code in (("needs=absent -- true", 0), ("needs=other,absent -- true", 1), ("-- exit 77", 1)):
+            self.manifest("passes quick 1 0 -- true", f"a quick 1 0 may-skip=absent {options}")
+            self.check(CI="true", code=code)
+
     def test_second_check_does_not_erase_a_failure_of_the_first(self):
         self.manifest("a quick 1 0 -- test/check b 2>build/ran; false", "b ci 1 0 -- true")
         self.check(code=1)

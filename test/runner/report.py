@@ -25,9 +25,8 @@ class Report:
         self.skipped = 0
         self.failed: list[str] = []
 
-    def add_skip(self, row: Row, part: str, reason: str) -> None:
-        name = row.name if part == "all" else f"{row.name}/{part}"
-        if self.is_ci and part not in row.may_skip:
+    def add_skip(self, name: str, reason: str, is_allowed_in_ci: bool) -> None:
+        if self.is_ci and not is_allowed_in_ci:
             self.failed.append(name)
             print(f"FAILED   {name} was skipped, and {MANIFEST} does not allow that in CI: {reason}")
         else:
@@ -42,7 +41,7 @@ class Report:
         if not self.shows_logs:
             print("".join(re.findall(r"(?m)^(?:figure|warning:) .*\n", log)), end="")
         for part, reason in inner_skips(log):
-            self.add_skip(row, part, reason)
+            self.add_skip(f"{row.name}/{part}", reason, part in row.may_skip)
 
     def add(self, name: str) -> None:
         task = self.pending.pop(name)
@@ -54,7 +53,7 @@ class Report:
         if result.outcome in (Outcome.PASSED, Outcome.REMEMBERED):
             self.add_pass(task.row, result, log)
         elif result.outcome == Outcome.SKIPPED and name not in self.needed_builds:
-            self.add_skip(task.row, "all", result.reason)
+            self.add_skip(name, result.reason, "all" in task.row.may_skip or result.unmet_need in task.row.may_skip)
         elif result.outcome == Outcome.FAILED:
             self.failed.append(name)
             print(f"FAILED   {name} ({result.wall_s:.0f} s): {result.reason}; see {task.log}")

@@ -37,6 +37,7 @@ class Result:
     reason: str = ""
     wall_s: float = 0
     cpu_s: float | None = None
+    unmet_need: str = ""  # if that is why it was skipped
 
 
 def read_result(logs: Path, name: str) -> Result:
@@ -117,12 +118,13 @@ class Task:
         return self.file("task")
 
     def obstacle(self) -> Result | None:
-        for reason in filter(None, map(unmet, self.row.needs)):
-            return Result(Outcome.SKIPPED, reason)
+        for need in self.row.needs:
+            if reason := unmet(need):
+                return Result(Outcome.SKIPPED, reason, unmet_need=need)
         for build in self.row.builds:
             result = read_result(Path(self.logs), build)
             if result.outcome == Outcome.SKIPPED:
-                return Result(Outcome.SKIPPED, result.reason)
+                return result
             if result.outcome != Outcome.PASSED:
                 return Result(Outcome.NOT_BUILT)
         return None
@@ -133,7 +135,8 @@ class Task:
             # getrusage() misses the nodes that a lab leaves to its PID namespace.
             # perf sets PREFIX and PATH, and hides a death by a signal.
             command = ["perf", "stat", "-x,", "-e", "task-clock", "-o", str(self.file("cpu")),
-                       "env", "-u", "PREFIX", f"PATH={os.environ['PATH']}", "bash", "-c", '"$@"; exit', "bash", *command]
+                       "env", "-u", "PREFIX", f"PATH={os.environ['PATH']}",
+                       "bash", "-c", '"$@"; exit', "bash", *command]
         if self.row.wall_s is None:
             command = ["chrt", "--idle", "0", *command]
         began = time.monotonic()
