@@ -13,7 +13,8 @@
 #include "test/sim/schedule/wide_jobs.h"
 
 /* Shorter jobs count as this long in the slowdown. */
-#define SLOWDOWN_BOUND_US (600 * SECOND_US)
+#define SLOWDOWN_BOUND_US    (600 * SECOND_US)
+#define PERTURBATION_PERCENT 2u
 
 struct options {
 	const char *trace, *check;
@@ -46,8 +47,8 @@ static struct waits report(const char *name, const struct workload *workload, ui
 	return waits;
 }
 
-/* Returns the mean wait as a multiple of EASY's. */
-static double compare(struct workload workload, const struct options *options)
+/* Returns the director's waits as multiples of EASY's. */
+static struct waits compare(struct workload workload, const struct options *options)
 {
 	for (struct workload_job *job = workload.jobs; job < workload.jobs + workload.count;
 	     job++) {
@@ -66,11 +67,63 @@ static double compare(struct workload workload, const struct options *options)
 	cluster_run(&(struct cluster){.workload = &workload});
 	const struct waits witan = report("witan", &workload, options->speed);
 
+	const struct waits ratios = {witan.mean_h / easy.mean_h, witan.longest_h / easy.longest_h,
+				     witan.slowdown / easy.slowdown};
+
 	printf("against EASY: mean wait %.2f, longest wait %.2f, bounded slowdown %.2f\n",
-	       witan.mean_h / easy.mean_h, witan.longest_h / easy.longest_h,
-	       witan.slowdown / easy.slowdown);
+	       ratios.mean_h, ratios.longest_h, ratios.slowdown);
 	free(workload.jobs);
-	return witan.mean_h / easy.mean_h;
+	return ratios;
+}
+
+struct spread {
+	double sum, lowest, highest;
+};
+
+static void spread_add(struct spread *spread, double value)
+{
+	spread->lowest = spread->sum > 0 ? MIN(spread->lowest, value) : value;
+	spread->highest = MAX(spread->highest, value);
+	spread->sum += value;
+}
+
+static void spread_print(const char *name, const struct spread *spread, uint32_t runs)
+{
+	printf("%s of %u runs against EASY: %.2f (%.2f to %.2f)\n", name, runs, spread->sum / runs,
+	       spread->lowest, spread->highest);
+}
+
+static struct workload read_perturbed(const char *trace, uint32_t seed)
+{
+	struct workload workload = workload_read(trace);
+	struct rng rng;
+
+	rng_init(&rng, seed);
+	for (uint32_t i = 0; i < workload.count; i++) {
+		const uint64_t run_ms = workload.jobs[i].run_us / 1000;
+
+		workload.jobs[i].run_us -=
+			1000 * rng_between(&rng, 0, run_ms * PERTURBATION_PERCENT / 100);
+	}
+	return workload;
+}
+
+/* One early end changes all later decisions, so a single run says little. */
+static void compare_perturbed(const struct options *options)
+{
+	struct spread mean = {0}, longest = {0}, slowdown = {0};
+
+	for (uint32_t i = 0; i < options->seeds; i++) {
+		const struct waits ratios =
+			compare(read_perturbed(options->trace, options->seed + i), options);
+
+		spread_add(&mean, ratios.mean_h);
+		spread_add(&longest, ratios.longest_h);
+		spread_add(&slowdown, ratios.slowdown);
+	}
+	spread_print("mean wait", &mean, options->seeds);
+	spread_print("longest wait", &longest, options->seeds);
+	spread_print("bounded slowdown", &slowdown, options->seeds);
 }
 
 static void ignore_submission_turns(struct cluster *c)
@@ -160,13 +213,16 @@ int main(int argc, char **argv)
 		measure_large_queue();
 	} else if (options.wide) {
 		wide_jobs_measure();
+	} else if (options.trace && options.seeds) {
+		compare_perturbed(&options);
 	} else if (options.trace) {
 		compare(workload_read(options.trace), &options);
 	} else {
 		/* A ninth of these jobs need most of the cluster, which is costly without limits. */
 		const double allowed = options.no_limits ? 5 : 1;
 
-		if (compare(workload_generate(options.seed, 4000, 48, 1), &options) > allowed)
+		if (compare(workload_generate(options.seed, 4000, 48, 1), &options).mean_h >
+		    allowed)
 			errx(1, "the mean wait is over %.0f times EASY's", allowed);
 	}
 	return 0;
