@@ -257,6 +257,8 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(jobs, NUMBER, planned_outage_grace_s, "3600", 0, 86400, PLAIN,                           \
 	  "Time for which jobs survive an orderly stop that loses the quorum; 0: as after a "      \
 	  "crash")                                                                                 \
+	X(jobs, NUMBER, long_running_after_s, "86400", 1, 31536000, PLAIN, \
+	  "Age from which a job that has outlasted its estimate is not expected to end soon") \
 	X(jobs, TEXT, health_check, "", 0, CONFIG_PATH_MAX, RELOAD,                                \
 	  "Shell command that checks this worker; while it fails, the worker gets no new jobs")    \
 	X(jobs, NUMBER, health_check_interval_s, "60", 1, 86400, RELOAD,                           \

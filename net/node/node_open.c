@@ -307,6 +307,7 @@ static void open_director(struct node *n, const struct node_options *options)
 		.planned_outage_grace_ms = settings->planned_outage_grace_s * 1000,
 		.schedulers_only = !settings->distributed_execution,
 		.max_lost_attempts = settings->max_lost_attempts,
+		.long_running_after_s = settings->long_running_after_s,
 		.worker_expiry_s = settings->worker_expiry_s,
 		.hold_timeout_s = settings->hold_timeout_s,
 		.history_max = settings->history_jobs,

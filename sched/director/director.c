@@ -24,8 +24,9 @@
 #include "sched/director/rpc/job_actions.h"
 #include "sched/job/state_key.h"
 
-#define LEASE_MS_DEFAULT   60000u
-#define MAX_OUTPUT_DEFAULT (64u << 20)
+#define LEASE_MS_DEFAULT             60000u
+#define MAX_OUTPUT_DEFAULT           (64u << 20)
+#define LONG_RUNNING_AFTER_S_DEFAULT 86400u
 
 /* A field whose setting accepts 0 must not get a default here. */
 static struct director_config with_defaults(struct director_config config)
@@ -41,6 +42,8 @@ static struct director_config with_defaults(struct director_config config)
 	config.events_max = config.events_max ? config.events_max : JOB_EVENTS_MAX;
 	config.history_keep_s = config.history_keep_s ? config.history_keep_s : HISTORY_RETENTION_S;
 	config.output_keep_s = config.output_keep_s ? config.output_keep_s : HISTORY_RETENTION_S;
+	if (config.long_running_after_s == 0)
+		config.long_running_after_s = LONG_RUNNING_AFTER_S_DEFAULT;
 	return config;
 }
 

@@ -61,6 +61,7 @@ struct director_config {
 	uint32_t restart_grace_ms;        /* lease during an agent restart; 0 for a normal one */
 	uint32_t outage_grace_ms;         /* longest grace of an attempt; 0 for none */
 	uint32_t planned_outage_grace_ms; /* length of a lease extension; 0 for none */
+	uint32_t long_running_after_s;    /* default one day */
 	uint32_t worker_expiry_s;         /* absence after which a worker is removed; 0 for never */
 	uint32_t max_lost_attempts;       /* a job that has lost this many fails; 0 for no limit */
 

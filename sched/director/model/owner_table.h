@@ -19,6 +19,7 @@ struct owner_entry {
 	uint32_t queued;                /* the other active jobs; an array is one */
 	struct resource_total ordinary; /* those of `running` that are not preemptible */
 	uint32_t table_index;           /* as of the last snapshot */
+	int64_t longest_running_ms;     /* see window_note_running_jobs() */
 	struct share_account share;
 	struct failure_streaks streaks;
 	LIST_HEAD(, submitter) submitters;

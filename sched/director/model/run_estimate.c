@@ -1,7 +1,6 @@
 /* The last two runs of each owner. */
 #include "sched/director/model/run_estimate.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "core/base/grow.h"

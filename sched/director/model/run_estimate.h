@@ -3,6 +3,7 @@
  * The estimates come from the records of ended jobs, in any order, so every scheduler has them. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct ended_run {
@@ -28,3 +29,8 @@ void run_estimates_record(struct run_estimates *estimates, uint32_t owner_hash, 
 			  uint64_t end_us);
 /* An owner without ended jobs gets the estimate from everybody's. 0 if there are none either. */
 uint64_t run_estimates_get_us(const struct run_estimates *estimates, uint32_t owner_hash);
+
+static inline bool run_estimates_are_empty(const struct run_estimates *estimates)
+{
+	return estimates->count == 0;
+}

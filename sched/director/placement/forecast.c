@@ -36,16 +36,25 @@ static bool hides_plans(const struct snapshot *s, const struct job_entry *job)
 	       job->flow->job_class->size.nodes == 0 && !job->parent;
 }
 
+/* Until a first job without a timeout has ended, the plan's estimates are no basis for a time. */
+static void add_task(struct snapshot *s, struct plan_task task)
+{
+	if (task.is_estimated && run_estimates_are_empty(&s->request.index->estimates))
+		task.duration_ms = NEVER_MS;
+	s->tasks[s->task_count++] = task;
+}
+
 /* Fix each task's end, so that an overdue one does not move away as the time advances. */
 static void prepare(struct run *run)
 {
 	struct snapshot *s = &run->snapshot;
-	uint32_t count = 0;
+	const uint32_t count = s->task_count;
 
 	run->first_ms = s->now_ms;
 	run->is_estimate = s->has_preemptible_tasks ||
 			   s->submitter_count > s->ordinary_submitters || s->lacks_flows;
-	for (uint32_t i = 0; i < s->task_count; i++) {
+	s->task_count = 0;
+	for (uint32_t i = 0; i < count; i++) {
 		struct plan_task task = s->tasks[i];
 		const int64_t end_ms = plan_task_end_ms(&task, s->now_ms);
 
@@ -55,9 +64,8 @@ static void prepare(struct run *run)
 		run->is_estimate |=
 			task.is_estimated || task.is_extended || hides_plans(s, task.entry);
 		task.duration_ms = end_ms == NEVER_MS ? NEVER_MS : end_ms - task.start_ms;
-		s->tasks[count++] = task;
+		add_task(s, task);
 	}
-	s->task_count = count;
 	for (uint32_t i = 0; i < s->worker_count; i++) {
 		struct plan_worker *worker = &s->workers[i];
 
@@ -107,7 +115,7 @@ static void start_job(struct run *run, const struct plan_start *start, const uin
 	run->is_estimate |= flow->is_estimated || hides_plans(s, start->job);
 	GROW(s->tasks, s->task_capacity, s->task_count + layout->nodes, 16);
 	for (uint32_t i = 0; i < layout->nodes; i++)
-		s->tasks[s->task_count++] = snapshot_task_of(s, layout, i, workers[i]);
+		add_task(s, snapshot_task_of(s, layout, i, workers[i]));
 	if (start->was_postponed) {
 		job_cursor_advance(&flow->next, flow, flow->next.stamp);
 		return;

@@ -34,15 +34,15 @@ uint64_t contender_waits_since_us(const struct contender *contender, const struc
 		       waiting->next.stamp);
 }
 
+/* Owners take turns in either kind of order. */
 static bool contender_is_before(enum order_kind kind, const struct contender *a,
 				const struct contender *b)
 {
 	const struct waiting *x = a->flows[0], *y = b->flows[0];
 
+	(void)kind;
 	if (a->rank != b->rank)
 		return a->rank < b->rank;
-	if (kind == ORDER_BY_SIZE && size_of(x) != size_of(y))
-		return size_of(x) < size_of(y);
 	const uint64_t x_us = contender_waits_since_us(a, x), y_us = contender_waits_since_us(b, y);
 
 	return x_us != y_us ? x_us < y_us : is_older(x, y);

@@ -21,9 +21,10 @@ struct contender {
 	uint32_t flow_count;
 };
 
+/* Of each owner's flows. The owners go by fair-share rank, then by sched/director/model/turn.h. */
 enum order_kind {
-	ORDER_BY_PLACE, /* by fair-share rank, then by sched/director/model/turn.h */
-	ORDER_BY_SIZE,  /* by fair-share rank, then by duration times tasks */
+	ORDER_BY_PLACE, /* the oldest first */
+	ORDER_BY_SIZE,  /* by duration times tasks */
 };
 
 /* The caller sets the fields, and the contenders' flows. */

@@ -161,7 +161,7 @@ static void begin_level(struct pass *pass, uint32_t first, uint32_t end)
 	miss_cache_reset(&pass->not_first, MISS_BY_SIZE);
 	miss_cache_reset(&pass->no_reservation, MISS_BY_LIMITS);
 	pass->timeline->work += s->worker_count / 4;
-	timeline_begin_priority(pass->timeline, pass->options->preemptible);
+	timeline_begin_priority(pass->timeline);
 	pass->last_could_start = false;
 	pass->charged_work = pass->timeline->work;
 }

@@ -3,7 +3,7 @@
  *
  *  1. In order (order.h), the first job that waits for each worker or limit starts, or reserves the
  *     earliest time at which it can. This is EASY backfilling (Lifka), for each worker.
- *  2. The other jobs start if they delay no reservation, the smallest first.
+ *  2. The other jobs start if they delay no reservation. Owners take turns, each with the smallest.
  *  3. If a job of a lower priority could still start, all other jobs get reservations, in order.
  *
  * With fair share, less use counts like a higher priority: before step 1, all jobs start or reserve
@@ -15,8 +15,7 @@
  * A job with several layouts (layout.h) takes the fewest nodes with which it starts earliest.
  *
  * A job that waits for an overdue one may wait for ever, and one behind a maintenance window for weeks,
- * so a later job that can start before it counts as first too. A job behind one without any expected
- * end has no start, and keeps no room. */
+ * so a later job that can start before it counts as first too. */
 #pragma once
 
 #include "sched/director/placement/plan.h"

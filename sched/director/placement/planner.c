@@ -5,6 +5,7 @@
 
 #include "sched/director/placement/pass.h"
 #include "sched/director/placement/preemption.h"
+#include "sched/director/placement/window_fit.h"
 
 /* This gives plans about a tenth of the time. */
 #define WORK_PER_US 5u
@@ -183,11 +184,15 @@ static int64_t review_delay_ms(const struct snapshot *s, const struct queue_plan
 
 	for (uint32_t i = 0; i < s->task_count && plan->reservation_count > 0; i++) {
 		const int64_t due_ms = end_of(s->tasks[i].start_ms, s->tasks[i].duration_ms);
+		const int64_t long_running_ms =
+			s->tasks[i].start_ms + s->request.long_running_after_ms;
 
 		if (due_ms > s->now_ms)
 			delay_ms = MIN(delay_ms, end_of(due_ms - s->now_ms, REVIEW_MIN_MS));
 		else
 			delay_ms = MIN(delay_ms, MAX((s->now_ms - due_ms) / 2, REVIEW_MIN_MS));
+		if (long_running_ms > s->now_ms)
+			delay_ms = MIN(delay_ms, long_running_ms - s->now_ms);
 	}
 	return delay_ms < INT64_MAX / 4000 ? delay_ms : 0;
 }
@@ -222,8 +227,12 @@ static void mark_current(struct planner *planner, const struct fair_queue *queue
 	planner->deadline_us = planner->review_us = 0;
 }
 
-void planner_skip(struct planner *planner, struct fair_queue *queue)
+void planner_skip(struct planner *planner, const struct plan_request *request)
 {
+	struct fair_queue *queue = &request->index->fair_queue;
+
+	if (!is_current(planner, queue)) /* for explanations */
+		window_note_running_jobs(request);
 	if (planner->has_holds)
 		clear_notes(queue);
 	planner->has_holds = false;

@@ -31,7 +31,7 @@ bool planner_can_repeat(const struct planner *planner, const struct fair_queue *
 void planner_run(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		 struct snapshot *snapshot, struct queue_plan *plan);
 /* In place of planner_run(), if no job can start. */
-void planner_skip(struct planner *planner, struct fair_queue *queue);
+void planner_skip(struct planner *planner, const struct plan_request *request);
 /* False while previews have used their share of the time. */
 bool planner_may_preview(const struct planner *planner, uint64_t now_us);
 /* Make a plan with all its reservations, for an explanation. */

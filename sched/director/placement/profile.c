@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "core/base/grow.h"
-#include "core/base/must.h"
 
 static size_t row_size(const struct profile *profile)
 {
@@ -85,12 +84,6 @@ static uint32_t find_row(const struct profile *profile, int64_t time_ms)
 
 	LOWER_BOUND(i, 1, profile->row_count, row_at(profile, i)[0] <= time_ms);
 	return i - 1;
-}
-
-const int64_t *profile_free_at(const struct profile *profile, int64_t time_ms)
-{
-	must(profile->is_sorted);
-	return row_at(profile, find_row(profile, time_ms)) + 1;
 }
 
 /* Returns the row that begins at that time. */

@@ -23,8 +23,6 @@ void profile_init(struct profile *profile, int64_t now_ms, uint32_t dims, const 
 void profile_fini(struct profile *profile);
 /* An amount is negative if it is over-reserved. */
 const int64_t *profile_free_now(const struct profile *profile);
-/* Only after room has been taken from a time in the future. */
-const int64_t *profile_free_at(const struct profile *profile, int64_t time_ms);
 /* Negative amounts undo an earlier call. */
 void profile_take(struct profile *profile, int64_t start_ms, int64_t end_ms,
 		  const int64_t *amounts);

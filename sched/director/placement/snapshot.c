@@ -151,8 +151,8 @@ static void read_owners(struct snapshot *s, const struct job_index *index)
 					 ? owner->share.planned_use_s
 					 : fair_share_use_s(&s->share, &owner->share),
 			.limit = add_owner_limit(s, table, owner),
-			.estimate_ms =
-				estimate_us ? (int64_t)MAX(estimate_us / 1000, 1) : NEVER_MS};
+			.estimate_ms = estimate_us ? (int64_t)MAX(estimate_us / 1000, 1)
+						   : s->request.long_running_after_ms};
 	}
 }
 
@@ -202,8 +202,7 @@ static void read_flow(struct snapshot *s, struct job_flow *flow, uint32_t submit
 				  .is_estimated = size->duration_us == 0,
 				  .is_pinned = !id_is_none(flow->job_class->pinned_worker)};
 	if (s->windows)
-		out->clearance_ms =
-			window_clearance_ms(s->request.index->workers, flow, out->duration_ms);
+		out->clearance_ms = window_clearance_ms(s->request.index->workers, flow);
 	find_limits(s, flow, out->limits);
 	if (array)
 		read_array(s, out, array);
@@ -276,6 +275,17 @@ static uint32_t find_array_limit(const struct snapshot *s, struct job_entry *ent
 	return array && array->plan_limit ? array->plan_limit - 1 : NO_INDEX;
 }
 
+/* Without any estimate, running and waiting jobs are all planned for the same time from now. So a job
+ * behind them gets a reservation, which keeps its room only from lower priorities. */
+static void extend_unestimated(const struct snapshot *s, struct plan_task *task)
+{
+	const int64_t age_ms = s->now_ms - task->start_ms;
+
+	if (task->is_estimated && run_estimates_are_empty(&s->request.index->estimates) &&
+	    age_ms < task->duration_ms)
+		task->duration_ms += age_ms;
+}
+
 static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t worker)
 {
 	const struct job_size *size = &entry->flow->job_class->size;
@@ -297,6 +307,7 @@ static void read_task(struct snapshot *s, struct job_entry *entry, uint32_t work
 				   .is_estimated = size->duration_us == 0,
 				   /* Only an operator can decide about a stale job. */
 				   .is_preemptible = size->preemptible && !entry->stale};
+	extend_unestimated(s, task);
 	find_limits(s, entry->flow, task->limits);
 	task->limits[SCOPE_ARRAY] = find_array_limit(s, entry);
 	if (task->limits[SCOPE_ARRAY] != NO_INDEX)
@@ -326,6 +337,7 @@ void snapshot_take(struct snapshot *s, const struct plan_request *request)
 	read_workers(s, index->workers);
 	read_groups(s, index->workers);
 	read_owners(s, index);
+	window_note_running_jobs(request);
 	read_submitters(s);
 	read_flows(s, &index->fair_queue);
 	read_tasks(s);

@@ -34,7 +34,7 @@ struct plan_owner {
 	struct share_account account;
 	double use_s; /* that ranks it */
 	uint32_t limit;
-	int64_t estimate_ms; /* NEVER_MS if there is none */
+	int64_t estimate_ms; /* long_running_after_ms until anybody's job has ended */
 };
 
 /* The tasks of one job on one worker, or some of them. */
@@ -96,6 +96,7 @@ struct job_hints {
 struct plan_request {
 	struct job_index *index;
 	uint64_t stamp_us; /* the wall clock, but not before any stamp in the index */
+	int64_t long_running_after_ms;
 	/* Nothing has changed since the last plan, so rank the owners by the use that it saw. Use
 	 * changes all the time, but that causes no plan, and so starts no job. */
 	bool repeats_plan;

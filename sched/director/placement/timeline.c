@@ -12,10 +12,14 @@
 
 /* --- Pools --- */
 
-static void pool_init(struct pool *pool, int64_t now_ms, uint32_t dims, const int64_t *capacity)
+static void pool_init(const struct timeline *t, struct pool *pool, uint32_t dims,
+		      const int64_t *capacity)
 {
-	*pool = (struct pool){.overdue_ms = NEVER_MS, .closed_ms = NEVER_MS};
-	profile_init(&pool->profile, now_ms, dims, capacity);
+	*pool = (struct pool){
+		.overdue_ms = NEVER_MS, .long_running_ms = NEVER_MS, .closed_ms = NEVER_MS};
+	profile_init(&pool->profile, t->snapshot->now_ms, dims, capacity);
+	if (t->has_worst_case)
+		profile_init(&pool->worst_case, t->snapshot->now_ms, dims, capacity);
 }
 
 void pool_set_holder(struct pool *pool, const struct job_entry *job)
@@ -42,14 +46,8 @@ static bool is_guarded(const struct pool *pool, const struct plan_flow *flow,
 static bool risks_higher(const struct timeline *t, const struct pool *pool,
 			 const struct plan_flow *flow, const int64_t *amounts)
 {
-	if (!flow->is_estimated || pool->higher_ms == 0)
-		return false;
-	const int64_t *left = profile_free_at(&pool->profile, pool->higher_ms);
-
-	for (uint32_t k = 0; pool->outlasting && k < pool->profile.dims; k++)
-		if (amounts[k] > 0 && amounts[k] > left[k] - pool->outlasting[k])
-			return true;
-	return !profile_fits_now(&pool->profile, pool->higher_ms + 1 - t->snapshot->now_ms,
+	return flow->is_estimated && pool->higher_ms != 0 &&
+	       !profile_fits_now(&pool->worst_case, pool->higher_ms + 1 - t->snapshot->now_ms,
 				 amounts);
 }
 
@@ -204,21 +202,13 @@ static uint32_t list_uses(struct timeline *t, const struct plan_task *task,
 	return count;
 }
 
-static void add_outlasting(const struct use *use)
-{
-	struct pool *pool = use->pool;
-
-	if (!pool->outlasting)
-		pool->outlasting = must_calloc(pool->profile.dims, sizeof(*pool->outlasting));
-	for (uint32_t k = 0; k < pool->profile.dims; k++)
-		pool->outlasting[k] += use->amounts[k];
-}
-
 void timeline_add_task(struct timeline *t, const struct plan_task *task, int sign)
 {
 	const int64_t now_ms = t->snapshot->now_ms, end_ms = plan_task_end_ms(task, now_ms);
 	const bool is_overdue =
 		task->is_extended || end_of(task->start_ms, task->duration_ms) <= now_ms;
+	const bool is_long_running =
+		is_overdue && now_ms - task->start_ms >= t->snapshot->request.long_running_after_ms;
 	struct use uses[1 + SCOPE_COUNT];
 	const uint32_t count = list_uses(t, task, uses);
 
@@ -226,10 +216,13 @@ void timeline_add_task(struct timeline *t, const struct plan_task *task, int sig
 		for (uint32_t k = 0; sign < 0 && k < use->pool->profile.dims; k++)
 			use->amounts[k] = -use->amounts[k];
 		profile_take(&use->pool->profile, now_ms, end_ms, use->amounts);
-		if (task->is_estimated && end_ms <= use->pool->higher_ms)
-			add_outlasting(use);
+		if (t->has_worst_case)
+			profile_take(&use->pool->worst_case, now_ms,
+				     task->is_estimated ? NEVER_MS : end_ms, use->amounts);
 		if (is_overdue)
 			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
+		if (is_long_running)
+			use->pool->long_running_ms = MIN(use->pool->long_running_ms, end_ms);
 	}
 	t->workers[task->worker].task_count += (uint32_t)sign;
 	t->workers[task->worker].alone_count += task->alone ? (uint32_t)sign : 0;
@@ -281,7 +274,7 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 	const bool guards = start_ms < reservation->soon_ms;
 	const uint32_t *workers = reservation->workers;
 	struct use uses[1 + SCOPE_COUNT];
-	bool needs_overdue = false;
+	bool needs_overdue = false, needs_long_running = false;
 
 	for (uint32_t i = 0; i < flow->nodes; i++) {
 		const struct plan_task task = snapshot_task_of(t->snapshot, flow, i, workers[i]);
@@ -289,39 +282,32 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 
 		for (struct use *use = uses; use < uses + count; use++) {
 			profile_take(&use->pool->profile, start_ms, end_ms, use->amounts);
-			t->work += use->pool->profile.row_count / 4;
+			if (t->has_worst_case)
+				profile_take(&use->pool->worst_case, start_ms, end_ms,
+					     use->amounts);
+			t->work +=
+				(use->pool->profile.row_count + use->pool->worst_case.row_count) /
+				4;
 			pool_set_holder(use->pool, reservation->job);
 			needs_overdue |= use->pool->overdue_ms <= start_ms;
+			needs_long_running |= use->pool->long_running_ms <= start_ms;
 			if (guards)
 				guard(use->pool, use->amounts, use == uses ? 1 : flow->nodes,
 				      start_ms);
 		}
 	}
-	if (!needs_overdue)
+	if (t->has_worst_case && !needs_long_running)
 		mark_firm(t, flow, reservation);
 	return needs_overdue;
 }
 
-void timeline_begin_priority(struct timeline *t, bool has_preemptible_tasks)
+void timeline_begin_priority(struct timeline *t)
 {
 	const struct snapshot *s = t->snapshot;
-	struct use uses[1 + SCOPE_COUNT];
 
 	if (!t->has_new_firm)
 		return;
 	t->has_new_firm = false;
-	for (uint32_t i = 0; i < s->task_count; i++) {
-		const struct plan_task *task = &s->tasks[i];
-
-		if (!task->is_estimated || (task->is_preemptible && !has_preemptible_tasks))
-			continue;
-		const int64_t end_ms = plan_task_end_ms(task, s->now_ms);
-		const uint32_t count = list_uses(t, task, uses);
-
-		for (struct use *use = uses; use < uses + count; use++)
-			if (use->pool->higher_ms < end_ms && end_ms <= use->pool->firm_ms)
-				add_outlasting(use);
-	}
 	for (uint32_t i = 0; i < s->worker_count + s->limit_count; i++)
 		t->workers[i].higher_ms = t->workers[i].firm_ms;
 }
@@ -586,9 +572,27 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 
 /* --- Lifetime --- */
 
+/* Among these submitters, which are sorted by level. */
+static bool priorities_differ(const struct snapshot *s, uint32_t first, uint32_t end)
+{
+	return first < end && s->submitters[first].level != s->submitters[end - 1].level;
+}
+
+static bool needs_worst_case(const struct snapshot *s)
+{
+	if (!priorities_differ(s, 0, s->ordinary_submitters) &&
+	    !priorities_differ(s, s->ordinary_submitters, s->submitter_count))
+		return false;
+	for (uint32_t i = 0; i < s->flow_count; i++)
+		if (s->flows[i].is_estimated)
+			return true;
+	return false;
+}
+
 void timeline_init(struct timeline *t, const struct snapshot *s)
 {
 	*t = (struct timeline){.snapshot = s,
+			       .has_worst_case = needs_worst_case(s),
 			       .work = 4 * (uint64_t)(s->worker_count + s->limit_count)};
 	t->workers = grow_resize(NULL, s->worker_count + s->limit_count + 1, sizeof(struct pool));
 	t->limits = t->workers + s->worker_count;
@@ -598,10 +602,10 @@ void timeline_init(struct timeline *t, const struct snapshot *s)
 		int64_t capacity[DIMS_MAX] = {s->workers[i].slots, all.cpu_percent, all.memory};
 
 		memcpy(capacity + DIM_NAMED, all.units, sizeof(all.units));
-		pool_init(&t->workers[i], s->now_ms, DIM_NAMED + offered->named.count, capacity);
+		pool_init(t, &t->workers[i], DIM_NAMED + offered->named.count, capacity);
 	}
 	for (uint32_t i = 0; i < s->limit_count; i++)
-		pool_init(&t->limits[i], s->now_ms, s->limits[i].dims, s->limits[i].capacity);
+		pool_init(t, &t->limits[i], s->limits[i].dims, s->limits[i].capacity);
 	for (uint32_t i = 0; i < s->task_count; i++)
 		if (!s->tasks[i].is_preemptible)
 			timeline_add_task(t, &s->tasks[i], 1);
@@ -611,8 +615,8 @@ void timeline_fini(struct timeline *t)
 {
 	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++) {
 		profile_fini(&t->workers[i].profile);
+		profile_fini(&t->workers[i].worst_case);
 		free(t->workers[i].guarded);
-		free(t->workers[i].outlasting);
 	}
 	free(t->workers);
 	free(t->candidates);

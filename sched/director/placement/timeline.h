@@ -7,18 +7,20 @@
 /* A worker or a limit. */
 struct pool {
 	struct profile profile;
-	int64_t overdue_ms; /* the first expected end of a job that is overdue */
-	int64_t closed_ms;  /* further jobs must end by then */
+	/* The same if no running job without a timeout ever ends. Only if the timeline has_worst_case. */
+	struct profile worst_case;
+	int64_t overdue_ms;      /* the first expected end of a job that is overdue */
+	int64_t long_running_ms; /* likewise, of one that has also run for long_running_after_s */
+	int64_t closed_ms;       /* further jobs must end by then */
 	/* The first job for which room is kept, or NULL. */
 	const struct job_entry *holder;
 	uint32_t holder_level;
 	/* Until `guarded_ms`, jobs without a timeout must leave these amounts free. Owned. */
 	int64_t *guarded;
 	int64_t guarded_ms;
-	/* The latest reserved start that counts on no overdue job, or 0: in any priority, and in those
-	 * above the current one. Jobs without a timeout are assumed to be still running at the latter. */
+	/* The latest reserved start that counts on no long-running job, or 0: in any priority, and in
+	 * those above the current one. A job without a timeout must fit the worst case until the latter. */
 	int64_t firm_ms, higher_ms;
-	int64_t *outlasting; /* the amounts that this adds to the profile then; owned, or NULL */
 	/* Only for a worker: of what runs there now. */
 	uint32_t task_count, alone_count;
 	bool has_estimates;
@@ -45,6 +47,7 @@ struct timeline {
 	const struct snapshot *snapshot;
 	struct pool *workers, *limits; /* one array */
 	struct candidate *candidates;  /* scratch */
+	bool has_worst_case;           /* several priorities wait, and jobs without a timeout */
 	bool has_new_firm;             /* a pool's firm_ms may be after its higher_ms */
 	uint64_t work;                 /* in steps of about 20 ns */
 };
@@ -88,6 +91,6 @@ bool timeline_find(struct timeline *timeline, const struct plan_flow *flow, int6
 bool timeline_reserve(struct timeline *timeline, const struct plan_flow *flow,
 		      const struct reservation *reservation);
 /* From here on, the reservations so far are of a higher priority. */
-void timeline_begin_priority(struct timeline *timeline, bool has_preemptible_tasks);
+void timeline_begin_priority(struct timeline *timeline);
 /* Name the job as the one that the pool is kept for, unless there is an earlier one. */
 void pool_set_holder(struct pool *pool, const struct job_entry *job);

@@ -8,22 +8,55 @@
 #include "sched/director/model/run_estimate.h"
 #include "sched/director/placement/profile.h"
 
-int64_t window_clearance_ms(const struct worker_table *table, const struct job_flow *flow,
-			    int64_t duration_ms)
+static void note_running_job(const struct plan_request *request, const struct job_entry *entry)
+{
+	const struct job_size *size = &entry->flow->job_class->size;
+	struct owner_entry *owner = entry->flow->submitter->owner;
+	const int64_t age_ms =
+		(int64_t)(request->stamp_us / 1000) - (int64_t)(entry->run_start_us / 1000);
+
+	if (size->duration_us == 0 && !size->preemptible)
+		owner->longest_running_ms =
+			MAX(owner->longest_running_ms, MIN(age_ms, request->long_running_after_ms));
+}
+
+void window_note_running_jobs(const struct plan_request *request)
+{
+	const struct worker_table *workers = request->index->workers;
+	const struct owner_table *owners = &request->index->fair_queue.owners;
+	const struct job_entry *entry;
+
+	if (!workers->windows)
+		return;
+	for (uint32_t i = 0; i < owners->count; i++)
+		owners->entries[i]->longest_running_ms = 0;
+	for (uint32_t i = 0; i < workers->count; i++)
+		LIST_FOREACH (entry, &workers->entries[i]->jobs, worker_link)
+			if (!entry->has_vacated)
+				note_running_job(request, entry);
+}
+
+int64_t window_clearance_ms(const struct worker_table *table, const struct job_flow *flow)
 {
 	const struct job_class *job_class = flow->job_class;
+	const struct owner_entry *owner = flow->submitter->owner;
 	const struct worker_entry *home =
 		id_is_none(job_class->pinned_worker)
 			? NULL
 			: worker_table_find(table, job_class->pinned_worker);
+	int64_t duration_ms = (int64_t)(job_class->size.duration_us / 1000);
 
 	if (job_class->size.is_admin_exec || (home && home->plan_state & WORKER_RUNS_PINNED))
 		return 0;
-	if (job_class->size.preemptible || duration_ms == NEVER_MS)
+	if (job_class->size.preemptible)
 		return 1;
 	/* The owner's estimate is for a whole job, and says nothing about a step or an `exec`. */
-	if (job_class->size.duration_us == 0 && (home || job_class->size.never_preempts))
-		return 1;
+	if (job_class->size.duration_us == 0 && !home && !job_class->size.never_preempts) {
+		const uint64_t estimate_us =
+			run_estimates_get_us(table->windows->estimates, owner->key_hash);
+
+		duration_ms = MAX((int64_t)(estimate_us / 1000), owner->longest_running_ms);
+	}
 	return MAX(duration_ms, 1);
 }
 
@@ -46,16 +79,6 @@ int64_t window_earliest_ms(const struct window_table *windows, uint64_t mask, in
 	return from_ms;
 }
 
-static int64_t planned_duration_ms(const struct window_table *windows, const struct job_flow *flow)
-{
-	uint64_t duration_us = flow->job_class->size.duration_us;
-
-	if (duration_us == 0)
-		duration_us =
-			run_estimates_get_us(windows->estimates, flow->submitter->owner->key_hash);
-	return duration_us ? (int64_t)(duration_us / 1000) : NEVER_MS;
-}
-
 const struct window *window_find_obstacle(const struct worker_table *table,
 					  const struct worker_entry *worker,
 					  const struct job_flow *flow)
@@ -64,8 +87,7 @@ const struct window *window_find_obstacle(const struct worker_table *table,
 
 	if (!windows)
 		return NULL;
-	const int64_t clearance_ms =
-		flow ? window_clearance_ms(table, flow, planned_duration_ms(windows, flow)) : 1;
+	const int64_t clearance_ms = flow ? window_clearance_ms(table, flow) : 1;
 
 	for (uint32_t i = 0; i < windows->count; i++) {
 		const struct window *window = windows->items[i];

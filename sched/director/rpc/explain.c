@@ -232,6 +232,47 @@ static bool lacks_workers(const struct worker_table *table, const struct job_flo
 	return suitable == 0 || suitable < req.need.size.nodes;
 }
 
+static bool is_limit_kept_for_higher(const struct director *d, const struct job_flow *flow)
+{
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+		const struct id id = job_flow_limit_holder(&d->jobs.fair_queue, flow, scope);
+		const struct job_entry *holder =
+			id_is_none(id) ? NULL : job_index_find(&d->jobs, id);
+
+		if (holder && holder->flow &&
+		    holder->flow->submitter->level > flow->submitter->level)
+			return true;
+	}
+	return false;
+}
+
+static bool is_worker_kept_for_higher(const struct worker_table *table, const struct job_flow *flow)
+{
+	const struct placement_requirements req = placement_flow_requirements(table, flow);
+
+	worker_group_refresh(table, req.group);
+	for (uint32_t i = 0; i < req.group->member_count; i++) {
+		const struct worker_entry *worker = req.group->members[i].worker;
+
+		if (worker->holds[req.need.size.preemptible].level > flow->submitter->level &&
+		    placement_check(table, worker, &req) == PLACEMENT_NO_ROOM &&
+		    fit_check(worker, &req.need, flow) == FIT_HELD)
+			return true;
+	}
+	return false;
+}
+
+/* The room stays idle however short the job really is, and its owner can do something about that. */
+static void append_missing_timeout(const struct director *d, const struct job_flow *flow, char *out,
+				   size_t size)
+{
+	if (!flow || flow->job_class->size.duration_us > 0)
+		return;
+	if (is_limit_kept_for_higher(d, flow) || is_worker_kept_for_higher(&d->workers, flow))
+		text_append(out, size,
+			    "; without a --timeout it could delay a job of a higher priority");
+}
+
 static void describe_queued(struct director *d, const struct job_entry *entry, char *out,
 			    size_t size)
 {
@@ -247,6 +288,7 @@ static void describe_queued(struct director *d, const struct job_entry *entry, c
 		append_expected_start(FORECAST_PREEMPTING, 0, out, size);
 		return;
 	}
+	append_missing_timeout(d, job_entry_queued_step(entry)->flow, out, size);
 	if (preview.has_reservation)
 		text_append(out, size, "; it holds a reservation%s",
 			    entry->flow && entry->flow->job_class->size.preemptible

@@ -18,7 +18,7 @@
 
 static const struct check *const all_checks[] = {
 	priority_checks, starvation_checks, independence_checks, preemption_checks, form_checks,
-	forecast_checks, uniform_checks,    exception_checks,    window_checks};
+	forecast_checks, uniform_checks,    exception_checks,    window_checks,     untimed_checks};
 
 static struct {
 	const struct check *check;     /* NULL between runs */

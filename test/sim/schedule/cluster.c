@@ -425,7 +425,9 @@ static void start_director(struct cluster *c)
 	const struct director_config config = {.self = peer_of(DIRECTOR).id,
 					       .boot = ++c->term,
 					       .seed = c->term,
-					       .lease_ms = LEASE_US / 1000};
+					       .lease_ms = LEASE_US / 1000,
+					       .long_running_after_s =
+						       c->workload->long_running_after_s};
 
 	director_close(c->director);
 	c->director = director_open(&config, c->map);

@@ -141,6 +141,7 @@ static struct workload draw_endless(struct rng *rng)
 		random_percent(rng, 30) ? all : (uint32_t)rng_between(rng, 1, all);
 
 	workload.until_us = 40 * LONGEST_US;
+	workload.long_running_after_s = LONGEST_US / SECOND_US;
 	for (uint32_t i = 0; i < workload.workers; i++)
 		if (occupied & 1u << i)
 			add_endless_job(rng, &workload, &mix, all & ~(1u << i));

@@ -129,6 +129,7 @@ void workload_print(const struct workload *workload)
 	printf("cluster: workers=%u", workload->workers);
 	print_number("fair_share", workload->fair_share);
 	print_number("batched", workload->is_batched);
+	print_number("long_running_after_s", workload->long_running_after_s);
 	print_time("failover_interval", workload->failover_interval_us);
 	print_time("exit", workload->exit_us);
 	print_time("until", workload->until_us);

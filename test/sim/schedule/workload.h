@@ -84,6 +84,7 @@ struct workload {
 	struct workload_group groups[WORKLOAD_GROUPS_MAX];
 	struct amounts limits[LIMITED_OWNERS_MAX]; /* by owner; an amount of 0 is unlimited */
 	bool fair_share;
+	uint32_t long_running_after_s; /* 0 for the default */
 	struct workload_window windows[WORKLOAD_WINDOWS_MAX];
 
 	uint64_t until_us;             /* 0 to run until every job has ended */

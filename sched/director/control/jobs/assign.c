@@ -201,6 +201,13 @@ static bool awaits_reports(struct director *d)
 	return true;
 }
 
+static void skip_plan(struct director *d)
+{
+	const struct plan_request request = plan_request_of(d);
+
+	planner_skip(&d->assign.planner, &request);
+}
+
 void assign_turn(struct director *d)
 {
 	struct fair_queue *queue = &d->jobs.fair_queue;
@@ -219,7 +226,7 @@ void assign_turn(struct director *d)
 	if (queue->count == 0)
 		postponed_starts_clear(queue);
 	if (queue->count == 0 || !has_room) {
-		planner_skip(planner, queue);
+		skip_plan(d);
 		return;
 	}
 	if (planner_is_due(planner, queue, d->now_us) && txn_has_capacity(d))
@@ -242,6 +249,6 @@ uint64_t assign_deadline_us(const struct director *d)
 void assign_stop(struct director *d)
 {
 	postponed_starts_clear(&d->jobs.fair_queue);
-	planner_skip(&d->assign.planner, &d->jobs.fair_queue);
+	skip_plan(d);
 	d->assign = (struct assign_state){0};
 }

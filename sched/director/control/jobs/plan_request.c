@@ -38,6 +38,8 @@ struct plan_request plan_request_of(const struct director *d)
 {
 	return (struct plan_request){.index = (struct job_index *)&d->jobs,
 				     .stamp_us = max_u64(d->wall_us, d->txn.stamp_us),
+				     .long_running_after_ms =
+					     d->config.long_running_after_s * INT64_C(1000),
 				     .read_hints = plan_request_read_hints,
 				     .context = d};
 }
