@@ -91,13 +91,41 @@ static void rewrite_gres(struct slurm_options *options)
 		slurm_option_set(options, "gres", text + strlen("gres:"));
 }
 
-/* A limit of 0 on the running elements is no limit. */
+/* Brackets may enclose whole items of the list, and a step or the limit may follow them: `[0-2]%2`,
+ * `[0-8]:2` or `1,[3-4]`. Text with any other bracket is returned as it is, and so is refused. */
+static const char *remove_array_brackets(const char *text)
+{
+	char *result = slurm_allocate(strlen(text) + 1, 1);
+	bool is_open = false;
+	size_t len = 0;
+
+	for (size_t i = 0; text[i]; i++) {
+		const bool begins_item = i == 0 || text[i - 1] == ',';
+		const bool ends_range = text[i + 1] == '\0' || strchr(",:%", text[i + 1]);
+
+		if (text[i] == '[' && !is_open && begins_item && text[i + 1] != ']')
+			is_open = true;
+		else if (text[i] == ']' && is_open && ends_range)
+			is_open = false;
+		else if (text[i] == '[' || text[i] == ']')
+			return text;
+		else
+			result[len++] = text[i];
+	}
+	return is_open ? text : result;
+}
+
 static void rewrite_array(struct slurm_options *options)
 {
 	const char *text = slurm_option(options, "array");
 
-	if (text && fnmatch("*%+(0)", text, FNM_EXTMATCH) == 0)
-		slurm_option_set(options, "array", slurm_copy(bytes_before(bytes_str(text), '%')));
+	if (!text)
+		return;
+	text = remove_array_brackets(text);
+	/* A limit of 0 on the running elements is no limit. */
+	if (fnmatch("*%+(0)", text, FNM_EXTMATCH) == 0)
+		text = slurm_copy(bytes_before(bytes_str(text), '%'));
+	slurm_option_set(options, "array", text);
 }
 
 static void rewrite_open_mode(struct slurm_options *options)

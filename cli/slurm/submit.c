@@ -135,12 +135,11 @@ static const char *set_start(struct builder *b)
 
 static const char *set_array(struct builder *b)
 {
-	const char *indexes = slurm_without_brackets(slurm_option(b->options, "array"), "[]");
+	const char *indexes = slurm_option(b->options, "array");
 	const char *expected = indexes ? job_array_parse_list(bytes_str(indexes),
 							      &b->buffers[INDEXES], &b->spec->array)
 				       : NULL;
 
-	slurm_option_set(b->options, "array", indexes);
 	if (!expected)
 		return NULL;
 	return slurm_printf("%s takes %s, not `%.100s`", slurm_option_source(b->options, "array"),
