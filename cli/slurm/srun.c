@@ -83,12 +83,17 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 	return code;
 }
 
-/* The job has applied the options that are reset here. Variables would set them again.
- * The outer srun has printed the warnings. */
+/* The outer srun has printed all warnings but those of the step itself; see warn() in step.c. */
+static const char *inner_srun(const struct slurm_options *options)
+{
+	return slurm_option(options, "quiet") ? "srun --quiet" : "srun --quiet --verbose";
+}
+
+/* The job has applied the options that are reset here. Variables would set them again. */
 static struct words inner_command(const struct slurm_options *options)
 {
 	const struct words given = slurm_options_words(options);
-	struct words command = words_after("srun --quiet", &given);
+	struct words command = words_after(inner_srun(options), &given);
 	const struct words rest = words_after(
 		"--chdir=. --export=ALL --time=0 --dependency= --begin= --constraint= --",
 		&options->arguments);
@@ -133,16 +138,15 @@ static int run_as_job(struct slurm_options *options)
 static int run_in_other_job(const struct slurm_options *options, const struct words *words)
 {
 	const char *job = slurm_option(options, "jobid"), *wanted = slurm_option(options, "chdir");
+	const struct words inner = words_after(inner_srun(options), words);
 	struct words command = words_split("env -C DIRECTORY", " ");
 	char directory[PATH_MAX];
 	struct slurm_jobs jobs = {.states = 1u << SLURM_RUNNING};
 	int code;
 
 	slurm_list_srun_variables(&command);
-	words_add(&command, "srun");
-	words_add(&command, "--quiet"); /* this srun has printed the warnings */
-	for (uint32_t i = 0; i < words->count; i++)
-		words_add(&command, words->items[i]);
+	for (uint32_t i = 0; i < inner.count; i++)
+		words_add(&command, inner.items[i]);
 	command.items[2] =
 		wanted && wanted[0] == '/' ? wanted : getcwd(directory, sizeof(directory));
 	if (!command.items[2])

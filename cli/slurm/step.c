@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "cli/base/clock.h"
+#include "cli/base/fail.h"
 #include "cli/session/terminal.h"
 #include "cli/slurm/connection.h"
 #include "cli/slurm/layout.h"
@@ -27,7 +28,6 @@
 
 #define LINE_SIZE_MAX 65536u /* a longer line is written in pieces */
 #define LABEL_SIZE    16u
-#define TERM_GRACE_MS 5000 /* for the tasks, after srun alone has got SIGTERM */
 
 struct output {
 	int fd;
@@ -74,6 +74,14 @@ static bool runs_task(const struct step *s, const struct step_node *node, uint32
 		return task < s->layout.task_count &&
 		       task % s->layout.node_count == node->first_task;
 	return task - node->first_task < node->task_count;
+}
+
+/* An srun that another has started gets --quiet, so that no warning about the options comes twice.
+ * The other cannot know what the step does, so it asks for these warnings with --verbose. */
+static void warn(const struct step *s, const char *text)
+{
+	if (!slurm_option(s->options, "quiet") || slurm_option(s->options, "verbose"))
+		fail(0, "warning: %s", text);
 }
 
 /* --- Files --- */
@@ -421,19 +429,23 @@ static void relay_signals(struct step *s, int signal_fd)
 		else if (number != SIGCHLD)
 			send_to_all(s, SLURM_SIGNAL, (uint32_t)number, BYTES(""));
 		if (number == SIGTERM && !s->kill_ms)
-			s->kill_ms = monotonic_ms() + TERM_GRACE_MS;
+			s->kill_ms = monotonic_ms() + SLURM_GRACE_MS;
 	}
 }
 
-/* If the whole job has got SIGTERM, the tasks have the job's grace period. */
+/* If the whole job has got SIGTERM, the keeper ends the grace period, which may then be longer. */
 static void kill_unless_job_ends(struct step *s)
 {
 	const char *marker =
 		slurm_printf("%s" SLURM_RUNNING_SUFFIX, getenv(SLURM_ALLOCATION_VARIABLE));
 
 	s->kill_ms = 0;
-	if (access(marker, F_OK) == 0)
-		send_to_all(s, SLURM_SIGNAL, SIGKILL, BYTES(""));
+	if (access(marker, F_OK) != 0 || s->ended_count == s->layout.task_count)
+		return;
+	warn(s, slurm_printf("killing the tasks, %u s after SIGTERM; to give them longer, use "
+			     "scancel --signal=TERM",
+			     SLURM_GRACE_MS / 1000));
+	send_to_all(s, SLURM_SIGNAL, SIGKILL, BYTES(""));
 }
 
 static void follow(struct step *s, int signal_fd)
