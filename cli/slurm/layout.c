@@ -157,16 +157,18 @@ static const char *choose_size(const struct slurm_request *request, uint32_t usa
 	const uint32_t per_node = request->tasks_per_node ? request->tasks_per_node : job_per_node;
 	const uint32_t nodes = request->nodes ? request->nodes : usable_nodes;
 
-	if (request->tasks)
+	if (request->tasks) {
 		out->task_count = request->tasks;
-	else if (request->tasks_per_node || (per_node && nodes < out->allocation.node_count))
+	} else if (request->tasks_per_node || (per_node && nodes < out->allocation.node_count)) {
 		out->task_count = nodes * MIN(per_node, SLURM_CPUS_MAX);
-	else if (job_tasks)
+	} else if (job_tasks) {
 		out->task_count = job_tasks;
-	else if (request->cpus_per_task && nodes == out->allocation.node_count)
+	} else if (request->cpus_per_task && nodes == out->allocation.node_count) {
 		out->task_count = count_fitting_tasks(&out->allocation, request->cpus_per_task);
-	else
+		out->fills_nodes = true;
+	} else {
 		out->task_count = nodes;
+	}
 	out->node_count = MIN(nodes, out->task_count);
 	if (request->tasks_per_node && !request->nodes)
 		out->node_count = howmany(out->task_count, request->tasks_per_node);

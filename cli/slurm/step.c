@@ -116,6 +116,11 @@ static bool is_stderr_stdout(void)
 	       out.st_dev == error.st_dev && out.st_ino == error.st_ino;
 }
 
+static bool selects_task(const struct step *s, const char *pattern, uint32_t *task)
+{
+	return pattern && slurm_parse_number(pattern, task) && *task < s->layout.task_count;
+}
+
 /* The number of a task selects that task's stream, and drops those of the others. */
 static const char *pattern_for_task(const struct step *s, const char *pattern, uint32_t task)
 {
@@ -123,9 +128,20 @@ static const char *pattern_for_task(const struct step *s, const char *pattern, u
 
 	if (s->has_terminal && task > 0)
 		return "none";
-	if (!pattern || !slurm_parse_number(pattern, &selected) || selected >= s->layout.task_count)
+	if (!selects_task(s, pattern, &selected))
 		return pattern;
 	return selected == task ? "all" : "none";
+}
+
+static void warn_if_no_file(const struct step *s, const char *name, char letter)
+{
+	const char *pattern = slurm_option(s->options, name);
+	uint32_t task;
+
+	if (selects_task(s, pattern, &task))
+		warn(s, slurm_printf("-%c %s selects task %u, and writes no file; for the file, "
+				     "pass -%c ./%s",
+				     letter, pattern, task, letter, pattern));
 }
 
 static bool open_outputs(struct step *s)
@@ -580,6 +596,17 @@ static int start_tasks(struct step *s)
 	return 0;
 }
 
+static void warn_if_filled(const struct step *s)
+{
+	const struct slurm_layout *layout = &s->layout;
+
+	if (layout->fills_nodes && layout->task_count > layout->node_count)
+		warn(s,
+		     slurm_printf("-c %u without -n starts %u tasks, as many as fit; pass "
+				  "--ntasks-per-node=1 for one on each node, or -n %u for all",
+				  layout->cpus_per_task, layout->task_count, layout->task_count));
+}
+
 static bool asks_for_cyclic(const struct slurm_options *options)
 {
 	const char *text = slurm_option(options, "distribution");
@@ -625,6 +652,9 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	slurm_raise_file_limit();
 	const int signal_fd = slurm_catch_signals();
 
+	warn_if_no_file(&s, "output", 'o');
+	warn_if_no_file(&s, "error", 'e');
+	warn_if_filled(&s);
 	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
 		return 1;
 	if (s.has_terminal)
