@@ -73,7 +73,8 @@ CODEC_TABLE(payload, slurm_payload,
 			    FIELD_CUSTOM(key_file.host, string),
 			    FIELD_FIXED(key_file.fingerprint),
 			    FIELD_CUSTOM(key_file.problem, string)),
-	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)));
+	    FIELDS_OPTIONAL(FIELD_CUSTOM(rlimits, rlimits)),
+	    FIELDS_OPTIONAL(FIELD_U32(fewest_nodes)));
 
 struct bytes slurm_payload_encode(const struct slurm_payload *payload)
 {

@@ -19,6 +19,8 @@
 #define SLURM_ALLOCATION_FILE     "slurm_allocation" /* in the job's own directory */
 /* Appended to that name: a file that exists until the job gets SIGTERM. Version 0.4 has none. */
 #define SLURM_RUNNING_SUFFIX ".running"
+/* Appended to that name: a file that exists once a step has used another node than the first. */
+#define SLURM_SPREAD_SUFFIX ".spread"
 /* Names the file that holds JOB_LOGIN_VARIABLE. Programs clear SLURM's variables before sbatch. */
 #define SLURM_LOGIN_FILE_VARIABLE "WITAN_SLURM_CREDENTIAL"
 
@@ -94,6 +96,9 @@ struct slurm_payload {
 	struct bytes input;
 	struct slurm_key_file key_file;
 	struct slurm_rlimits rlimits;
+	/* The fewest nodes on which a job without --nodes fits. If it gets more and uses only the first,
+	 * the supervisor warns. 0 for no warning. */
+	uint32_t fewest_nodes;
 };
 
 /* Version 0 ignores the fields of a step that follow its limits. */

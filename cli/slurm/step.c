@@ -596,6 +596,16 @@ static int start_tasks(struct step *s)
 	return 0;
 }
 
+/* For the supervisor, which warns of a job that leaves its other nodes unused. */
+static void note_other_nodes(const struct step *s)
+{
+	const char *marker =
+		slurm_printf("%s" SLURM_SPREAD_SUFFIX, getenv(SLURM_ALLOCATION_VARIABLE));
+
+	if (s->layout.node_count > 1 || s->layout.nodes[0] > 0)
+		fd_close(open(marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+}
+
 static void warn_if_filled(const struct step *s)
 {
 	const struct slurm_layout *layout = &s->layout;
@@ -655,6 +665,7 @@ int slurm_step_run(const struct slurm_options *options, const struct slurm_reque
 	warn_if_no_file(&s, "output", 'o');
 	warn_if_no_file(&s, "error", 'e');
 	warn_if_filled(&s);
+	note_other_nodes(&s);
 	if (open_input(&s) != 0 || !open_outputs(&s) || start_tasks(&s) != 0)
 		return 1;
 	if (s.has_terminal)

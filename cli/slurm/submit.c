@@ -366,6 +366,8 @@ static const char *build(struct builder *b)
 		slurm_warn(b->options, "--exclusive=user also keeps your other jobs off its nodes");
 		slurm_option_set(b->options, "exclusive", "");
 	}
+	if (!b->request.nodes && !slurm_option(b->options, "quiet"))
+		payload->fewest_nodes = b->spec->layouts.min_nodes;
 	set_mail(b);
 	snprintf(b->spec->name, sizeof(b->spec->name), "%s",
 		 slurm_stored_name(slurm_option(b->options, "job-name")));

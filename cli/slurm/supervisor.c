@@ -627,6 +627,26 @@ static int serve(struct supervisor *s)
 	}
 }
 
+static const char *spread_marker(const struct supervisor *s)
+{
+	return slurm_printf("%s/" SLURM_ALLOCATION_FILE SLURM_SPREAD_SUFFIX, s->directory);
+}
+
+/* A script that starts threads or runs `make -j` has had only the first node's share of its CPUs. */
+static void warn_of_unused_nodes(const struct supervisor *s)
+{
+	const uint32_t fewest = s->payload.fewest_nodes;
+	const bool was_cancelled = s->is_terminating && !has_reached_deadline(s);
+
+	if (s->script <= 0 || was_cancelled || fewest == 0 || s->shape.nodes <= fewest)
+		return;
+	if (access(spread_marker(s), F_OK) != 0)
+		fail(0,
+		     "warning: -n %u got %u nodes, but the job used only the first, where it had "
+		     "%u of its CPUs; pass -N%u to keep them together",
+		     s->shape.tasks, s->shape.nodes, s->shape.node_cpus, fewest);
+}
+
 static int end_with(int status)
 {
 	sigset_t set;
@@ -666,6 +686,7 @@ static int prepare(struct supervisor *s, const struct words *command)
 	const char *path = write_job_file(s, SLURM_ALLOCATION_FILE, BYTES("\0\0\0\0"),
 					  slurm_allocation_encode(&s->allocation));
 
+	(void)unlink(spread_marker(s)); /* from an earlier attempt */
 	slurm_set_variable(SLURM_ALLOCATION_VARIABLE, path);
 	s->lacks_login = s->rank == 0 && !slurm_add_login_environment(&s->payload.environment);
 	slurm_replace_environment(&s->payload.environment);
@@ -691,6 +712,7 @@ int supervisor_run(const struct words *command)
 			return report_failed_start(&s);
 	const int status = s.rank == 0 && start_script(&s) != 0 ? W_EXITCODE(1, 0) : serve(&s);
 
+	warn_of_unused_nodes(&s);
 	/* The script may end before the keeper has noticed a kill. */
 	if (s.is_out_of_memory || slurm_memory_was_exceeded(s.shape.node_memory))
 		return end_with(report_out_of_memory(&s));
