@@ -6,7 +6,9 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "cli/base/fail.h"
 #include "cli/client/arguments.h"
 #include "cli/slurm/cluster.h"
 #include "cli/slurm/submit.h"
@@ -704,4 +706,21 @@ struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const c
 				   .nodes = slurm_option(options, "nodelist"),
 				   .accounts = slurm_option(options, "account"),
 				   .only_own = only_own};
+}
+
+void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
+				       const struct slurm_jobs *filter, uint32_t selected_count)
+{
+	struct slurm_jobs both = *filter;
+
+	both.users = slurm_option(options, "user");
+	both.only_own = slurm_option(options, "me");
+	if (!both.users || !both.only_own)
+		return;
+	(void)slurm_jobs_read(&both);
+	if (both.count > selected_count)
+		fail(0,
+		     "warning: of --me and --user, only the last counts; to select both, pass "
+		     "--user=%s,%s",
+		     slurm_user_name(getuid()), both.users);
 }

@@ -63,6 +63,10 @@ struct slurm_jobs {
 
 /* The filters that squeue and scancel share. With `states` NULL, the active jobs pass. */
 struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const char *states);
+/* Of --me and --user, only the last counts. Warn if both would select more than `selected_count`
+ * rows. `filter` has not been read. */
+void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
+				       const struct slurm_jobs *filter, uint32_t selected_count);
 /* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
 bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
 /* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */

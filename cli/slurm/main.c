@@ -35,6 +35,18 @@ static const struct slurm_command {
 	{"sacctmgr", "list user NAME format=account", sacctmgr_options, sacctmgr_run},
 };
 
+static void warn_of_replaced_filters(const struct slurm_options *options)
+{
+	const char *advice = "to select both, write one list, as in a,b";
+
+	if (options->replaced_filters.count == 0)
+		return;
+	if (strcmp(options->command, "scancel") == 0)
+		advice = "to select both, call scancel for each";
+	fail(0, "warning: ignoring %s: of a repeated option, only the last counts; %s",
+	     words_join(&options->replaced_filters, " "), advice);
+}
+
 static int run_command(const struct slurm_command *command, const struct words *words)
 {
 	const bool starts_jobs = command->options == slurm_job_options;
@@ -62,9 +74,7 @@ static int run_command(const struct slurm_command *command, const struct words *
 		slurm_fail("%s", error);
 		return starts_jobs ? SLURM_EXIT_BAD_OPTION : 1;
 	}
-	if (options.replaced_filters.count > 0)
-		fail(0, "warning: ignoring %s: of a repeated option, only the last counts",
-		     words_join(&options.replaced_filters, " "));
+	warn_of_replaced_filters(&options);
 	return command->run ? command->run(&options) : srun_run(&options, words);
 }
 

@@ -260,6 +260,29 @@ static const char *check_selection(const struct slurm_options *options,
 	return NULL;
 }
 
+/* Warns only if a list would have selected jobs. */
+static void warn_of_name_list(const struct slurm_jobs *filter)
+{
+	const struct words names = words_split(filter->names, ",");
+	struct words spared = {0};
+
+	if (!filter->names || !strchr(filter->names, ','))
+		return;
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct slurm_jobs jobs = *filter;
+
+		jobs.names = names.items[i];
+		(void)slurm_jobs_read(&jobs);
+		if (jobs.count > 0)
+			words_add(&spared, names.items[i]);
+	}
+	if (spared.count > 0)
+		fail(0,
+		     "warning: leaving the jobs named `%s`: --name takes one name, not a list; "
+		     "call scancel for each name",
+		     words_join(&spared, "` and `"));
+}
+
 int scancel_run(struct slurm_options *options)
 {
 	const char *signal_name = slurm_option(options, "signal");
@@ -282,10 +305,11 @@ int scancel_run(struct slurm_options *options)
 	query_warn_of_other_clusters(slurm_option(options, "clusters"));
 	if (!jobs.ids && !jobs.users) /* even for an admin */
 		jobs.only_own = jobs.only_own || getuid() != 0;
+	const struct slurm_jobs filter = jobs;
+
 	(void)slurm_jobs_read(&jobs);
-	if (jobs.count == 0 && jobs.names && strchr(jobs.names, ','))
-		fail(0, "warning: no job is named `%s`; --name takes one name, not a list",
-		     jobs.names);
+	warn_of_name_list(&filter);
+	slurm_jobs_warn_of_replaced_owner(options, &filter, jobs.count);
 	return number == SIGKILL ? cancel_all(&jobs, &ids)
 				 : signal_all(options, &jobs, &ids, number);
 }

@@ -171,6 +171,7 @@ static struct slurm_jobs read_jobs(const struct slurm_options *options)
 	jobs.ids = slurm_option(options, "jobs");
 	jobs.unfolds = slurm_option(options, "array");
 	jobs.nodes = resolve_nodes(jobs.nodes);
+	const struct slurm_jobs filter = jobs;
 	const bool exists = slurm_jobs_read(&jobs);
 	/* Cromwell takes a job for alive until this command fails. */
 	const bool is_old =
@@ -180,6 +181,7 @@ static struct slurm_jobs read_jobs(const struct slurm_options *options)
 		exit(slurm_fail("Invalid job id specified"));
 	if (jobs.nodes)
 		warn_of_unknown_nodes(&jobs.hosts);
+	slurm_jobs_warn_of_replaced_owner(options, &filter, jobs.count);
 	return jobs;
 }
 
