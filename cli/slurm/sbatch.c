@@ -20,6 +20,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/api/jobs.h"
+#include "sched/proto/end_reason.h"
 
 #define LONG_POLL_MS 20000u
 
@@ -44,13 +45,19 @@ static int read_script(const struct slurm_options *line, struct bytes *out)
 	return code;
 }
 
+static bool waits_for_ever(const struct job_status *status)
+{
+	return status->state == JOB_PENDING && end_text_is_unmet_dependency(status->reason);
+}
+
 /* The highest code of the job or its elements; 1 if there is none. */
-static int wait_for_job(struct id id, uint32_t number)
+static int wait_for_job(const struct slurm_options *options, struct id id, uint32_t number)
 {
 	struct job_wait_request request = {.cursor = JOB_CURSOR_UNTIL_ENDED,
 					   .wait_ms = LONG_POLL_MS};
 	struct job_status status = {0};
 	struct slurm_jobs jobs = {0};
+	bool has_warned = false;
 	uint32_t code = 0;
 
 	id_format(id, request.prefix);
@@ -65,6 +72,14 @@ static int wait_for_job(struct id id, uint32_t number)
 			slurm_exit_after(&response);
 		if (job_status_decode(response.body, &status) != OK)
 			return slurm_fail(BAD_RESPONSE_MESSAGE);
+		if (has_warned || !waits_for_ever(&status))
+			continue;
+		slurm_warn(options,
+			   slurm_printf("job %u stays pending until you cancel it, because its "
+					"dependency cannot be met; without "
+					"--kill-on-invalid-dep=no, it would end",
+					number));
+		has_warned = true;
 	}
 	if (job_status_succeeded(&status))
 		return 0;
@@ -136,5 +151,5 @@ int sbatch_run(struct slurm_options *line)
 	else if (!slurm_option(&options, "quiet"))
 		printf("Submitted batch job %u\n", number);
 	(void)fflush(stdout);
-	return slurm_option(&options, "wait") ? wait_for_job(job, number) : 0;
+	return slurm_option(&options, "wait") ? wait_for_job(&options, job, number) : 0;
 }
