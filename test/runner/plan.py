@@ -16,7 +16,7 @@ def named(rows: list[Row], name: str) -> list[Row]:
         return found
     lab = name.replace("contract", "lab", 1)
     if name.startswith("contract") and any(f"{row.name}/".startswith(f"{lab}/") for row in rows):
-        raise UsageError(f"there is no {name}, because nothing in it has changed since the release; run {lab}")
+        raise UsageError(f"there is no {name}, because after the waivers it equals today's; run {lab}")
     similar = difflib.get_close_matches(name, [row.name for row in rows])
     hint = f"did you mean {' or '.join(similar)}?" if similar else "`test/check --list release` lists the tests"
     raise UsageError(f'{MANIFEST} has no test "{name}"; {hint}')
