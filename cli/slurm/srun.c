@@ -86,7 +86,9 @@ static int read_input(const struct slurm_options *options, struct bytes *out, bo
 /* The outer srun has printed all warnings but those of the step itself; see warn() in step.c. */
 static const char *inner_srun(const struct slurm_options *options)
 {
-	return slurm_option(options, "quiet") ? "srun --quiet" : "srun --quiet --verbose";
+	const bool is_quiet = slurm_option(options, "quiet") && !slurm_option(options, "verbose");
+
+	return is_quiet ? "srun --quiet" : "srun --quiet --verbose";
 }
 
 /* The job has applied the options that are reset here. Variables would set them again. */

@@ -643,7 +643,7 @@ static void warn_of_unused_nodes(const struct supervisor *s)
 	if (access(spread_marker(s), F_OK) != 0)
 		fail(0,
 		     "warning: -n %u got %u nodes, but the job used only the first, where it had "
-		     "%u of its CPUs; pass -N%u to keep them together",
+		     "%u of its CPUs; pass -N%u for the fewest nodes",
 		     s->shape.tasks, s->shape.nodes, s->shape.node_cpus, fewest);
 }
 

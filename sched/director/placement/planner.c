@@ -191,7 +191,8 @@ static int64_t review_delay_ms(const struct snapshot *s, const struct queue_plan
 			delay_ms = MIN(delay_ms, end_of(due_ms - s->now_ms, REVIEW_MIN_MS));
 		else
 			delay_ms = MIN(delay_ms, MAX((s->now_ms - due_ms) / 2, REVIEW_MIN_MS));
-		if (long_running_ms > s->now_ms)
+		if (long_running_ms > s->now_ms &&
+		    (s->tasks[i].is_estimated || due_ms <= s->now_ms))
 			delay_ms = MIN(delay_ms, long_running_ms - s->now_ms);
 	}
 	return delay_ms < INT64_MAX / 4000 ? delay_ms : 0;

@@ -15,11 +15,13 @@
 static void pool_init(const struct timeline *t, struct pool *pool, uint32_t dims,
 		      const int64_t *capacity)
 {
-	*pool = (struct pool){
-		.overdue_ms = NEVER_MS, .long_running_ms = NEVER_MS, .closed_ms = NEVER_MS};
+	*pool = (struct pool){.overdue_ms = NEVER_MS, .closed_ms = NEVER_MS};
 	profile_init(&pool->profile, t->snapshot->now_ms, dims, capacity);
-	if (t->has_worst_case)
-		profile_init(&pool->worst_case, t->snapshot->now_ms, dims, capacity);
+	if (!t->has_worst_case)
+		return;
+	profile_init(&pool->worst_case, t->snapshot->now_ms, dims, capacity);
+	pool->beside_long_running = must_calloc(dims, sizeof(*capacity));
+	memcpy(pool->beside_long_running, capacity, dims * sizeof(*capacity));
 }
 
 void pool_set_holder(struct pool *pool, const struct job_entry *job)
@@ -202,13 +204,24 @@ static uint32_t list_uses(struct timeline *t, const struct plan_task *task,
 	return count;
 }
 
+static void add_to_worst_case(const struct timeline *t, const struct plan_task *task,
+			      const struct use *use, bool is_overdue)
+{
+	const int64_t now_ms = t->snapshot->now_ms;
+	const int64_t end_ms = task->is_estimated ? NEVER_MS : plan_task_end_ms(task, now_ms);
+
+	profile_take(&use->pool->worst_case, now_ms, end_ms, use->amounts);
+	if (!is_overdue || now_ms - task->start_ms < t->snapshot->request.long_running_after_ms)
+		return;
+	for (uint32_t k = 0; k < use->pool->profile.dims; k++)
+		use->pool->beside_long_running[k] -= use->amounts[k];
+}
+
 void timeline_add_task(struct timeline *t, const struct plan_task *task, int sign)
 {
 	const int64_t now_ms = t->snapshot->now_ms, end_ms = plan_task_end_ms(task, now_ms);
 	const bool is_overdue =
 		task->is_extended || end_of(task->start_ms, task->duration_ms) <= now_ms;
-	const bool is_long_running =
-		is_overdue && now_ms - task->start_ms >= t->snapshot->request.long_running_after_ms;
 	struct use uses[1 + SCOPE_COUNT];
 	const uint32_t count = list_uses(t, task, uses);
 
@@ -217,12 +230,9 @@ void timeline_add_task(struct timeline *t, const struct plan_task *task, int sig
 			use->amounts[k] = -use->amounts[k];
 		profile_take(&use->pool->profile, now_ms, end_ms, use->amounts);
 		if (t->has_worst_case)
-			profile_take(&use->pool->worst_case, now_ms,
-				     task->is_estimated ? NEVER_MS : end_ms, use->amounts);
+			add_to_worst_case(t, task, use, is_overdue);
 		if (is_overdue)
 			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
-		if (is_long_running)
-			use->pool->long_running_ms = MIN(use->pool->long_running_ms, end_ms);
 	}
 	t->workers[task->worker].task_count += (uint32_t)sign;
 	t->workers[task->worker].alone_count += task->alone ? (uint32_t)sign : 0;
@@ -246,6 +256,37 @@ static void guard(struct pool *pool, const int64_t *amounts, uint32_t times, int
 	for (uint32_t k = 0; k < pool->profile.dims; k++)
 		pool->guarded[k] = MAX(pool->guarded[k], amounts[k] * times);
 	pool->guarded_ms = pool->guarded_ms ? MIN(pool->guarded_ms, until_ms) : until_ms;
+}
+
+static bool fits_beside_long_running(const struct pool *pool, const int64_t *amounts)
+{
+	for (uint32_t k = 0; k < pool->profile.dims; k++)
+		if (amounts[k] > 0 && amounts[k] > pool->beside_long_running[k])
+			return false;
+	return true;
+}
+
+/* Whether the job can start on these workers even if no long-running job ever ends. */
+static bool is_firm(const struct timeline *t, const struct plan_flow *flow, const uint32_t *workers)
+{
+	int64_t amounts[DIMS_MAX];
+
+	for (uint32_t i = 0; i < flow->nodes; i++) {
+		(void)node_amounts(t, flow, workers[i], amounts);
+		if (!fits_beside_long_running(&t->workers[workers[i]], amounts))
+			return false;
+		if (whole_amounts(t, flow, workers[i], amounts) &&
+		    !fits_beside_long_running(&t->limits[flow->limits[SCOPE_OWNER]], amounts))
+			return false;
+	}
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+		if (flow->limits[scope] == NO_INDEX)
+			continue;
+		job_amounts(t, flow, scope, flow->size, amounts);
+		if (!fits_beside_long_running(&t->limits[flow->limits[scope]], amounts))
+			return false;
+	}
+	return true;
 }
 
 static void mark_firm(struct timeline *t, const struct plan_flow *flow,
@@ -274,7 +315,8 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 	const bool guards = start_ms < reservation->soon_ms;
 	const uint32_t *workers = reservation->workers;
 	struct use uses[1 + SCOPE_COUNT];
-	bool needs_overdue = false, needs_long_running = false;
+	const bool firm = t->has_worst_case && is_firm(t, flow, workers);
+	bool needs_overdue = false;
 
 	for (uint32_t i = 0; i < flow->nodes; i++) {
 		const struct plan_task task = snapshot_task_of(t->snapshot, flow, i, workers[i]);
@@ -282,7 +324,7 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 
 		for (struct use *use = uses; use < uses + count; use++) {
 			profile_take(&use->pool->profile, start_ms, end_ms, use->amounts);
-			if (t->has_worst_case)
+			if (firm)
 				profile_take(&use->pool->worst_case, start_ms, end_ms,
 					     use->amounts);
 			t->work +=
@@ -290,13 +332,12 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 				4;
 			pool_set_holder(use->pool, reservation->job);
 			needs_overdue |= use->pool->overdue_ms <= start_ms;
-			needs_long_running |= use->pool->long_running_ms <= start_ms;
 			if (guards)
 				guard(use->pool, use->amounts, use == uses ? 1 : flow->nodes,
 				      start_ms);
 		}
 	}
-	if (t->has_worst_case && !needs_long_running)
+	if (firm)
 		mark_firm(t, flow, reservation);
 	return needs_overdue;
 }
@@ -616,6 +657,7 @@ void timeline_fini(struct timeline *t)
 	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++) {
 		profile_fini(&t->workers[i].profile);
 		profile_fini(&t->workers[i].worst_case);
+		free(t->workers[i].beside_long_running);
 		free(t->workers[i].guarded);
 	}
 	free(t->workers);

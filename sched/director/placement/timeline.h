@@ -7,18 +7,20 @@
 /* A worker or a limit. */
 struct pool {
 	struct profile profile;
-	/* The same if no running job without a timeout ever ends. Only if the timeline has_worst_case. */
+	/* These two exist only if the timeline has_worst_case. The first is the profile if no running job
+	 * without a timeout ever ends. The second is the capacity less the amounts of the overdue jobs that
+	 * have run for long_running_after_s; owned. */
 	struct profile worst_case;
-	int64_t overdue_ms;      /* the first expected end of a job that is overdue */
-	int64_t long_running_ms; /* likewise, of one that has also run for long_running_after_s */
-	int64_t closed_ms;       /* further jobs must end by then */
+	int64_t *beside_long_running;
+	int64_t overdue_ms; /* the first expected end of a job that is overdue */
+	int64_t closed_ms;  /* further jobs must end by then */
 	/* The first job for which room is kept, or NULL. */
 	const struct job_entry *holder;
 	uint32_t holder_level;
 	/* Until `guarded_ms`, jobs without a timeout must leave these amounts free. Owned. */
 	int64_t *guarded;
 	int64_t guarded_ms;
-	/* The latest reserved start that counts on no long-running job, or 0: in any priority, and in
+	/* The latest reserved start that needs the room of no long-running job, or 0: in any priority, and in
 	 * those above the current one. A job without a timeout must fit the worst case until the latter. */
 	int64_t firm_ms, higher_ms;
 	/* Only for a worker: of what runs there now. */

@@ -15,7 +15,7 @@ static void note_running_job(const struct plan_request *request, const struct jo
 	const int64_t age_ms =
 		(int64_t)(request->stamp_us / 1000) - (int64_t)(entry->run_start_us / 1000);
 
-	if (size->duration_us == 0 && !size->preemptible)
+	if (size->duration_us == 0 && !size->preemptible && !size->never_preempts)
 		owner->longest_running_ms =
 			MAX(owner->longest_running_ms, MIN(age_ms, request->long_running_after_ms));
 }

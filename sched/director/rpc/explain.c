@@ -253,8 +253,10 @@ static bool is_worker_kept_for_higher(const struct worker_table *table, const st
 	worker_group_refresh(table, req.group);
 	for (uint32_t i = 0; i < req.group->member_count; i++) {
 		const struct worker_entry *worker = req.group->members[i].worker;
+		const uint32_t level = worker->holds[req.need.size.preemptible].level;
 
-		if (worker->holds[req.need.size.preemptible].level > flow->submitter->level &&
+		/* A start that waits for a preemption has the highest level, whatever its priority. */
+		if (level > flow->submitter->level && level != UINT32_MAX &&
 		    placement_check(table, worker, &req) == PLACEMENT_NO_ROOM &&
 		    fit_check(worker, &req.need, flow) == FIT_HELD)
 			return true;
@@ -268,7 +270,14 @@ static void append_missing_timeout(const struct director *d, const struct job_fl
 {
 	if (!flow || flow->job_class->size.duration_us > 0)
 		return;
-	if (is_limit_kept_for_higher(d, flow) || is_worker_kept_for_higher(&d->workers, flow))
+	const struct placement_requirements req = placement_flow_requirements(&d->workers, flow);
+	const struct window *window =
+		d->workers.windows ? placement_find_window(&d->workers, &req) : NULL;
+
+	if (window && !window_is_active(window, d->workers.windows->now_ms))
+		text_append(out, size,
+			    "; without a --timeout, its length is estimated from other jobs");
+	else if (is_limit_kept_for_higher(d, flow) || is_worker_kept_for_higher(&d->workers, flow))
 		text_append(out, size,
 			    "; without a --timeout it could delay a job of a higher priority");
 }

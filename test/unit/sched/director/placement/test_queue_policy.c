@@ -221,7 +221,7 @@ static void start_behind_a_job_without_a_timeout_is_an_estimate(void **state)
 	assert_true(says(why(w, job), " (an estimate: "));
 }
 
-static void job_behind_an_unknown_end_has_no_start_and_lets_timed_jobs_pass(void **state)
+static void job_behind_an_unknown_end_has_no_start_and_lets_a_short_job_pass(void **state)
 {
 	struct world *w = world_with_workers(state, 2, 2);
 
@@ -300,7 +300,7 @@ int main(void)
 		trace_test(start_behind_timeouts_is_exact),
 		trace_test(expected_start_is_never_too_early),
 		trace_test(start_behind_a_job_without_a_timeout_is_an_estimate),
-		trace_test(job_behind_an_unknown_end_has_no_start_and_lets_timed_jobs_pass),
+		trace_test(job_behind_an_unknown_end_has_no_start_and_lets_a_short_job_pass),
 		trace_test(preemptible_job_has_no_expected_start),
 		trace_test(job_far_down_the_queue_has_no_expected_start),
 		trace_test(job_without_a_worker_gets_only_its_reason),

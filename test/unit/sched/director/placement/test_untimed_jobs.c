@@ -46,6 +46,22 @@ static void room_is_kept_before_any_job_has_ended(void **state)
 	expect_room_kept_until_job_is_long_running(world_with_worker(state, 2));
 }
 
+static void long_running_job_that_is_not_in_the_way_changes_nothing(void **state)
+{
+	struct world *w = world_with_worker(state, 4);
+
+	finish_quick_job(w);
+	SUBMIT(ALICE, .reserved_cpu_percent = 100);
+	advance(w, 2 * LONG_RUNNING_S * (uint64_t)SECOND);
+	const struct job_entry *timed =
+		SUBMIT(ALICE, .reserved_cpu_percent = 200, .timeout_ms = HOUR_MS);
+	const struct job_entry *urgent = SUBMIT(BOB, .reserved_cpu_percent = 300, .priority = 90);
+
+	assert_int_equal(SUBMIT(ALICE, .reserved_cpu_percent = 100)->state, JOB_QUEUED);
+	report_exit(w, timed, 0);
+	assert_int_equal(urgent->state, JOB_EXECUTING);
+}
+
 static void equal_priority_passes_before_any_job_has_ended(void **state)
 {
 	struct world *w = world_with_worker(state, 2);
@@ -97,9 +113,23 @@ static void running_job_holds_only_its_owners_jobs_without_a_timeout(void **stat
 	SUBMIT(ALICE, .priority = 0);
 	advance(w, 30 * (uint64_t)SECOND);
 	add_window(w, 15);
-	assert_true(says(why(w, SUBMIT(ALICE, .priority = 0)), "held by maintenance window power"));
+	const struct job_entry *held = SUBMIT(ALICE, .priority = 0);
+
+	assert_true(says(why(w, held), "held by maintenance window power"));
+	assert_true(says(why(w, held), "without a --timeout, its length is estimated"));
 	assert_int_equal(SUBMIT(BOB, .priority = 0)->state, JOB_EXECUTING);
 	assert_int_equal(SUBMIT(ALICE, .timeout_ms = SECOND_MS)->state, JOB_EXECUTING);
+}
+
+static void running_exec_holds_no_job(void **state)
+{
+	struct world *w = world_with_worker(state, 8);
+
+	assert_int_equal(SUBMIT(ALICE, .is_exec = true, .constraints = ON_W0)->state,
+			 JOB_EXECUTING);
+	advance(w, 30 * (uint64_t)SECOND);
+	add_window(w, 15);
+	assert_int_equal(SUBMIT(ALICE, .priority = 0)->state, JOB_EXECUTING);
 }
 
 static void long_running_job_does_not_hold_jobs_before_a_distant_window(void **state)
@@ -117,9 +147,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		trace_test(room_is_kept_behind_an_overdue_job_until_that_is_long_running),
 		trace_test(room_is_kept_before_any_job_has_ended),
+		trace_test(long_running_job_that_is_not_in_the_way_changes_nothing),
 		trace_test(equal_priority_passes_before_any_job_has_ended),
 		trace_test(why_asks_for_a_timeout_within_a_limit),
 		trace_test(running_job_holds_only_its_owners_jobs_without_a_timeout),
+		trace_test(running_exec_holds_no_job),
 		trace_test(long_running_job_does_not_hold_jobs_before_a_distant_window),
 	};
 
