@@ -259,18 +259,25 @@ void member_log_left(struct member_log *log, const struct node_info *info, uint6
 	list_change(log, info, true);
 }
 
-/* Warn once if this node hears nobody, or if at least three members, and more than half of the view,
- * fail at once and none is left. Suspects count, because they are likely to fail next. Returns
- * whether that is so. */
+/* Whether at least three members, and more than half of the view, have failed at once. Suspects count,
+ * because they are likely to fail next. */
+static bool has_lost_most(const struct member_log *log, const struct member_failure *failure)
+{
+	const uint32_t failing_count = log->lost_count + failure->suspect_count;
+
+	return failing_count >= 3 && 2 * failing_count > log->size_before_loss;
+}
+
+/* Warn once if this node hears nobody, or has lost most members and has none left. Returns whether
+ * that is so. */
 static bool check_isolation(struct member_log *log, const struct member_failure *failure,
 			    struct outbox *outbox)
 {
 	const uint32_t failing_count = log->lost_count + failure->suspect_count;
 	/* The view had this node and the failed member too. */
 	const bool has_alive_peer = failure->size_before > failure->suspect_count + 2;
-	const bool lost_most = failing_count >= 3 && 2 * failing_count > log->size_before_loss;
 
-	if (!failure->heard_nobody && (has_alive_peer || !lost_most))
+	if (!failure->heard_nobody && (has_alive_peer || !has_lost_most(log, failure)))
 		return false;
 	if (!log->isolated)
 		outbox_log_event(
@@ -312,7 +319,9 @@ void member_log_failure(struct member_log *log, const struct node_info *info,
 	/* A refused connection shows that the fault is not in the network. */
 	if (check_isolation(log, failure, outbox) && !failure->port_closed) {
 		member_log_event(log, LOG_EVENT_UNREACHABLE, info, now_us, outbox);
-		return;
+		/* Two peers that fall silent may as well have failed, so they get both entries. */
+		if (has_lost_most(log, failure))
+			return;
 	}
 	(void)charge_entry(log, 1, EVENT_COST_MAX, now_us); /* a failure is never dropped */
 	outbox_log_event(outbox, LOG_LEVEL_WARN, LOG_EVENT_FAILED, log_subject_of(info),

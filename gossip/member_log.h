@@ -114,7 +114,7 @@ void member_log_joined(struct member_log *log, const struct node_info *info, uin
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_left(struct member_log *log, const struct node_info *info, uint64_t now_us);
 /* Record and log a failure. A node that loses all its peers at once logs `isolated`, and calls the
- * silent ones unreachable instead of failed. */
+ * silent ones unreachable. If they are fewer than three, it logs them as failed too. */
 void member_log_failure(struct member_log *log, const struct node_info *info,
 			const struct member_failure *failure, uint64_t now_us,
 			struct outbox *outbox);
