@@ -212,6 +212,8 @@ static int copy_element(struct element_store *store, struct element_copy *copy)
 		code = store_files(store, copy, &gap);
 	if (code == EXIT_OK)
 		code = store_output(store, copy, &output_gap);
+	if (code == EXIT_OK)
+		results_directory_finish(store->directory, entry->name);
 	if (gap == GAP_NONE || output_gap == GAP_UNREACHABLE)
 		gap = output_gap;
 	entry->lacks_path = copy->download.lacks_path;

@@ -8,7 +8,7 @@
 #include "cli/job/results_gaps.h"
 
 struct element_store {
-	const struct results_directory *directory;
+	struct results_directory *directory;
 	struct download_series downloads;
 	bool label_ranks;
 	bool has_cut_output;

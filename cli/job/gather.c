@@ -32,7 +32,7 @@
 /* Between rounds. It doubles while no element ends. */
 #define PAUSE_MIN_MS 50u
 #define PAUSE_MAX_MS 1000u
-/* A save syncs the file system and rewrites the table, so it waits this many times as long as the
+/* A save syncs the new files and rewrites the table, so it waits this many times as long as the
  * last one took. */
 #define SAVE_SPACING 4
 

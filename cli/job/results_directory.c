@@ -229,6 +229,10 @@ int results_directory_open(struct results_directory *d, const char *path, struct
 	}
 	if (d->fd < 0)
 		return fail_to_create(path);
+	if (!pending_syncs_enter(&d->unsynced, d->fd))
+		return fail_on(d, "open", "");
+	/* Even if the directory exists, because a command that was killed may have created it. */
+	pending_syncs_add_ancestors(&d->unsynced, d->fd);
 	const int code = read_for_job(d, job, named_by);
 
 	return code == EXIT_OK && d->content.len == 0 ? claim(d, job, named_by) : code;
@@ -236,6 +240,7 @@ int results_directory_open(struct results_directory *d, const char *path, struct
 
 void results_directory_close(struct results_directory *d)
 {
+	pending_syncs_fini(&d->unsynced);
 	fd_close(d->fd);
 	buffer_fini(&d->content);
 }
@@ -247,7 +252,7 @@ bool results_directory_has(const struct results_directory *d, const char *name)
 	return exists(d->fd, name);
 }
 
-static int move_to_replaced(const struct results_directory *d, const char *name)
+static int move_to_replaced(struct results_directory *d, const char *name)
 {
 	AUTO_FD replaced = open_subdirectory(d->fd, REPLACED_DIRECTORY);
 	char kept[NUMBERED_NAME_SIZE];
@@ -255,14 +260,18 @@ static int move_to_replaced(const struct results_directory *d, const char *name)
 
 	if (replaced < 0)
 		return fail_on(d, "create", REPLACED_DIRECTORY);
+	pending_syncs_add(&d->unsynced, replaced, ".");
 	do
 		snprintf(kept, sizeof(kept), "%s.%u", name, ++number);
 	while (exists(replaced, kept));
 	return renameat(d->fd, name, replaced, kept) == 0 ? EXIT_OK : fail_on(d, "move", name);
 }
 
-int results_directory_add(const struct results_directory *d, const char *name)
+int results_directory_add(struct results_directory *d, const char *name)
 {
+	if (!pending_syncs_enter(&d->unsynced, d->fd))
+		return fail_on(d, "open", "");
+	pending_syncs_add(&d->unsynced, d->fd, ".");
 	const int code = exists(d->fd, name) ? move_to_replaced(d, name) : EXIT_OK;
 
 	if (code != EXIT_OK)
@@ -310,12 +319,17 @@ int results_directory_create_output(const struct results_directory *d, const cha
 	return fail_on(d, "write to", name);
 }
 
-int results_directory_save(const struct results_directory *d, struct bytes entries)
+void results_directory_finish(struct results_directory *d, const char *name)
+{
+	pending_syncs_add_tree(&d->unsynced, d->fd, name);
+}
+
+int results_directory_save(struct results_directory *d, struct bytes entries)
 {
 	AUTO_BUFFER table = BUFFER_INIT(RESULTS_INDEX_MAX);
 	struct results_entry entry;
 
-	if (syncfs(d->fd) != 0)
+	if (!pending_syncs_flush(&d->unsynced))
 		return fail_on(d, "sync", "");
 	const int code = write_index(d, entries);
 

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "cli/job/results_index.h"
+#include "core/os/pending_syncs.h"
 
 #define RESULTS_TABLE "results.csv"
 
@@ -21,6 +22,7 @@ struct results_directory {
 	struct results_header header;
 	struct bytes entries;  /* as they were when it was opened */
 	struct buffer content; /* of the index, which both borrow from */
+	struct pending_syncs unsynced;
 };
 
 /* Whether results_directory_open() would accept the arguments. Changes nothing. `job` is id_none for
@@ -35,7 +37,7 @@ void results_directory_close(struct results_directory *d);
 
 bool results_directory_has(const struct results_directory *d, const char *name);
 /* Create an element's empty directory. */
-int results_directory_add(const struct results_directory *d, const char *name);
+int results_directory_add(struct results_directory *d, const char *name);
 /* Create the file for a stream in it, under another name if the job has left one of that name.
  * `number` tells which, as in struct results_entry. */
 int results_directory_create_output(const struct results_directory *d, const char *name,
@@ -43,5 +45,7 @@ int results_directory_create_output(const struct results_directory *d, const cha
 /* Returns a descriptor to read that file, or -1. Prints nothing. */
 int results_directory_open_output(const struct results_directory *d, const char *name,
 				  const char *stream, uint32_t number);
-/* Make the elements' directories durable, and then write the index and the table. */
-int results_directory_save(const struct results_directory *d, struct bytes entries);
+/* Call when nothing more will be written to an element's directory. */
+void results_directory_finish(struct results_directory *d, const char *name);
+/* Make the finished elements' directories durable, and then write the index and the table. */
+int results_directory_save(struct results_directory *d, struct bytes entries);

@@ -73,17 +73,29 @@ static bool create_and_enter(const char *directory)
 	return true;
 }
 
+static bool failed_to_sync(void)
+{
+	return report("cannot sync the files: %s", strerror(errno));
+}
+
 bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us)
 {
 	const bool exists = chdir(directory) == 0;
 	const bool is_entered = exists || create_and_enter(directory);
 
 	*d = (struct destination){.fd = is_entered ? open(".", DIRECTORY_FLAGS) : -1,
-				  .submitted_us = submitted_us,
-				  .unsynced.needs_file_system = !exists};
+				  .submitted_us = submitted_us};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
+	if (!exists) {
+		if (!pending_syncs_enter(&d->unsynced, d->fd)) {
+			fd_close(d->fd);
+			return failed_to_sync();
+		}
+		pending_syncs_add(&d->unsynced, d->fd, ".");
+		pending_syncs_add_ancestors(&d->unsynced, d->fd);
+	}
 	id_map_init(&d->written, FILE_NAMES_MAX);
 	return true;
 }
@@ -305,7 +317,7 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 					       local.st_mtime != t->entry->mtime.tv_sec))
 			report("kept the local %s: the job did not change its copy", t->name);
 		if (S_ISREG(local.st_mode)) /* a download that was killed may have written it */
-			pending_syncs_add(&d->unsynced, t->base);
+			pending_syncs_add(&d->unsynced, AT_FDCWD, t->base);
 		return true;
 	}
 	(void)!getrandom(&suffix, sizeof(suffix), 0);
@@ -315,13 +327,13 @@ static bool write_file(struct destination *d, struct target *t, bool unchanged)
 		return false;
 	}
 	if (t->entry->kind == TAR_FILE)
-		pending_syncs_add(&d->unsynced, t->base);
+		pending_syncs_add(&d->unsynced, AT_FDCWD, t->base);
 	return true;
 }
 
 bool destination_sync(struct destination *d)
 {
-	return pending_syncs_flush(&d->unsynced);
+	return pending_syncs_flush(&d->unsynced) || failed_to_sync();
 }
 
 /* The current directory, and the `levels` above it. */
@@ -333,10 +345,10 @@ static void add_changed_directories(struct destination *d, uint32_t levels)
 		d->unsynced.needs_file_system = true;
 		return;
 	}
-	pending_syncs_add(&d->unsynced, path);
+	pending_syncs_add(&d->unsynced, AT_FDCWD, path);
 	for (size_t i = 0; i < levels; i++) {
 		memcpy(path + strlen(path), "/..", sizeof("/.."));
-		pending_syncs_add(&d->unsynced, path);
+		pending_syncs_add(&d->unsynced, AT_FDCWD, path);
 	}
 }
 
@@ -346,8 +358,10 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 	struct target t = {.in = in, .entry = entry};
 	bool created = false;
 
-	if (!enter_parent(d, &t, entry->name) || !pending_syncs_enter(&d->unsynced))
+	if (!enter_parent(d, &t, entry->name))
 		return false;
+	if (!pending_syncs_enter(&d->unsynced, AT_FDCWD))
+		return failed_to_sync();
 	add_changed_directories(d, t.new_parents);
 	if (entry->kind != TAR_DIRECTORY)
 		return write_file(d, &t, unchanged);

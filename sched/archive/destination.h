@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "core/base/id_map.h"
-#include "sched/archive/pending_syncs.h"
+#include "core/os/pending_syncs.h"
 #include "sched/archive/tar_reader.h"
 
 struct destination {

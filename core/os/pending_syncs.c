@@ -1,0 +1,159 @@
+/* Whatever cannot be synced by itself is covered by syncing its file system. */
+#include "core/os/pending_syncs.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/os/directory.h"
+#include "core/os/fd.h"
+
+#define WRITEBACK_COUNT_MIN 8u
+
+bool pending_syncs_enter(struct pending_syncs *p, int directory)
+{
+	struct stat st;
+
+	if (fstatat(directory, ".", &st, 0) != 0)
+		return false;
+	if (st.st_dev == p->device)
+		return true;
+	if (!pending_syncs_flush(p))
+		return false;
+	p->directory_fd = directory_open(directory, ".");
+	p->device = st.st_dev;
+	return true;
+}
+
+static bool add_file(struct pending_syncs *p, int parent, const char *path)
+{
+	struct stat st;
+
+	if (fstatat(parent, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	for (size_t i = 0; i < p->count; i++)
+		if (S_ISDIR(st.st_mode) && st.st_dev == p->device && p->files[i].inode == st.st_ino)
+			return true;
+	if (p->count == PENDING_SYNCS_MAX)
+		return false;
+	const int fd = openat(parent, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	p->files[p->count++] = (struct pending_file){fd, S_ISDIR(st.st_mode) ? st.st_ino : 0};
+	return true;
+}
+
+void pending_syncs_add(struct pending_syncs *p, int parent, const char *path)
+{
+	if (!p->needs_file_system && !add_file(p, parent, path))
+		p->needs_file_system = true;
+}
+
+/* A symbolic link is synced with its directory. */
+static void add_entry(struct pending_syncs *p, int parent, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		p->needs_file_system = true;
+	else if (S_ISDIR(st.st_mode))
+		pending_syncs_add_tree(p, parent, name);
+	else if (S_ISREG(st.st_mode))
+		pending_syncs_add(p, parent, name);
+}
+
+/* Each level of the recursion takes a place in `files`, which limits its depth. */
+void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *name)
+{
+	pending_syncs_add(p, parent, name);
+	if (p->needs_file_system)
+		return;
+	DIR *list = directory_list(parent, name);
+
+	if (!list) {
+		p->needs_file_system = true;
+		return;
+	}
+	while (!p->needs_file_system) {
+		errno = 0;
+		const struct dirent *entry = readdir(list);
+
+		if (!entry) {
+			p->needs_file_system = errno != 0;
+			break;
+		}
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			add_entry(p, dirfd(list), entry->d_name);
+	}
+	closedir(list);
+}
+
+void pending_syncs_add_ancestors(struct pending_syncs *p, int directory)
+{
+	char path[sizeof("/..") * (PENDING_SYNCS_MAX + 1)] = ".";
+	ino_t previous_inode = 0;
+	struct stat st;
+
+	for (size_t level = 0; level < PENDING_SYNCS_MAX; level++) {
+		memcpy(path + strlen(path), "/..", sizeof("/.."));
+		if (fstatat(directory, path, &st, 0) != 0)
+			break;
+		if (st.st_dev != p->device || st.st_ino == previous_inode)
+			return;
+		previous_inode = st.st_ino;
+		/* This user has created nothing in a closed directory, as /home often is. */
+		if (faccessat(directory, path, R_OK, AT_EACCESS) == 0 ||
+		    faccessat(directory, path, W_OK, AT_EACCESS) == 0)
+			pending_syncs_add(p, directory, path);
+	}
+	p->needs_file_system = true;
+}
+
+/* Otherwise each fsync() would wait for a commit of its own. */
+static void start_writeback(const struct pending_syncs *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (p->files[i].inode == 0)
+			(void)sync_file_range(p->files[i].fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+}
+
+static bool sync_all(struct pending_syncs *p)
+{
+	if (!p->needs_file_system && p->count >= WRITEBACK_COUNT_MIN)
+		start_writeback(p);
+	for (size_t i = 0; !p->needs_file_system && i < p->count; i++) {
+		if (fsync(p->files[i].fd) == 0)
+			continue;
+		if (errno != EINVAL) /* some file systems sync no directories */
+			return false;
+		p->needs_file_system = true;
+	}
+	if (!p->needs_file_system)
+		return true;
+	if (p->directory_fd >= 0)
+		return syncfs(p->directory_fd) == 0;
+	sync();
+	return true;
+}
+
+bool pending_syncs_flush(struct pending_syncs *p)
+{
+	if (p->device == 0)
+		return true;
+	const bool ok = sync_all(p);
+
+	pending_syncs_fini(p);
+	return ok;
+}
+
+void pending_syncs_fini(struct pending_syncs *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		fd_close(p->files[i].fd);
+	if (p->device != 0)
+		fd_close(p->directory_fd);
+	*p = (struct pending_syncs){0};
+}
