@@ -202,6 +202,12 @@ static void handle_error(struct aws *a, struct poller *poller,
 		send_action(a, poller);
 		return;
 	}
+	if (response->tls_failed) {
+		poller_fail(poller, "%s: %s%.*s", action_names[a->action],
+			    aws_identity_trust_advice(&a->identity, response),
+			    BYTES_ARG(response->error));
+		return;
+	}
 	if (error.code.len == 0) {
 		poller_fail_response(poller, action_names[a->action], response);
 		return;
@@ -224,10 +230,21 @@ static void fail_identity(void *poller, const char *message)
 	poller_fail(poller, "%s", message);
 }
 
+static void warn_of_identity(void *context, const char *message)
+{
+	const struct poller *poller = context;
+
+	outbox_log(poller->outbox, LOG_LEVEL_WARN, "aws discovery: %s", message);
+}
+
 static struct aws_caller identity_caller(struct poller *poller)
 {
-	return (struct aws_caller){poller, send_identity_request, fail_identity,
-				   action_names[AWS_DESCRIBE_INSTANCES], poller->wall_us};
+	return (struct aws_caller){.context = poller,
+				   .send = send_identity_request,
+				   .fail = fail_identity,
+				   .warn = warn_of_identity,
+				   .permission = action_names[AWS_DESCRIBE_INSTANCES],
+				   .wall_us = poller->wall_us};
 }
 
 /* ---- polling ---- */

@@ -87,8 +87,9 @@ void aws_error_describe(const struct aws_error *error, const struct aws_identity
 			 identity->region, BYTES_ARG(code), BYTES_ARG(message));
 	else if (kind == AWS_ERROR_PERMISSION)
 		/* The missing permission may be another one, such as kms:Decrypt. */
-		snprintf(out, FETCH_ERROR_MAX, "%s lacks the permission %s%s%.*s", principal.text,
-			 action, message.len > 0 ? ", or one that it needs; AWS says: " : "",
+		snprintf(out, FETCH_ERROR_MAX, "%s lacks the permission %s%s%s%.*s", principal.text,
+			 action, aws_identity_session_advice(identity),
+			 message.len > 0 ? ", or one that it needs; AWS says: " : "",
 			 BYTES_ARG(message));
 	else
 		snprintf(out, FETCH_ERROR_MAX, "%s: %.*s: %.*s", action, BYTES_ARG(code),

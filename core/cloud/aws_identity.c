@@ -13,6 +13,7 @@
 #define STS_TIMEOUT_MS       10000u
 #define REFRESH_MARGIN_US    300000000ull /* refresh credentials this long before they expire */
 #define ECS_CREDENTIALS_HOST "http://169.254.170.2"
+#define DEFAULT_SESSION_NAME "witan"
 
 /* ---- state ---- */
 
@@ -91,6 +92,7 @@ bool aws_identity_is_usable(const struct aws_identity *a, uint64_t wall_us)
 void aws_identity_begin_round(struct aws_identity *a)
 {
 	a->refreshed = false;
+	a->is_session_name_refused = false;
 	a->imds_token[0] = '\0';
 }
 
@@ -114,6 +116,39 @@ struct aws_principal aws_identity_principal(const struct aws_identity *a)
 	else
 		(void)snprintf(principal.text, sizeof(principal.text), "role %s", a->role);
 	return principal;
+}
+
+const char *aws_identity_trust_advice(const struct aws_identity *a,
+				      const struct fetch_response *response)
+{
+	if (!a->config->ca_bundle[0] || !response->tls_failed)
+		return "";
+	if (response->err == ERR_IO)
+		return "make AWS_CA_BUNDLE a readable PEM file, or unset it to trust the system's "
+		       "CAs: ";
+	if (response->err == ERR_AUTH)
+		return "add the server's CA to AWS_CA_BUNDLE, or unset it to trust the system's "
+		       "CAs: ";
+	return "";
+}
+
+static bool has_session_name(const struct aws_environment *config)
+{
+	return config->role_session_name[0] &&
+	       strcmp(config->role_session_name, DEFAULT_SESSION_NAME) != 0;
+}
+
+const char *aws_identity_session_advice(const struct aws_identity *a)
+{
+	if (!a->has_named_session)
+		return "";
+	return " (unset AWS_ROLE_SESSION_NAME if only the session " DEFAULT_SESSION_NAME " has it)";
+}
+
+static bool requests_named_session(const struct aws_identity *a)
+{
+	return a->step == AWS_WEB_IDENTITY && has_session_name(a->config) &&
+	       !a->is_session_name_refused;
 }
 
 static const char *const api_names[AWS_API_COUNT] = {"ec2", "ecs", "sts", "dynamodb"};
@@ -339,10 +374,11 @@ static void assume_role_with_web_identity(struct aws_identity *a, const struct a
 {
 #define CREDENTIALS "AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/"
 	struct fetch_request request = fetch_request_make("POST", "", STS_TIMEOUT_MS);
-	const char *session = a->config->role_session_name;
+	const char *session =
+		requests_named_session(a) ? a->config->role_session_name : DEFAULT_SESSION_NAME;
 
 	url_begin(&a->body, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15");
-	url_add_escaped(&a->body, "&RoleSessionName=", bytes_str(session[0] ? session : "witan"));
+	url_add_escaped(&a->body, "&RoleSessionName=", bytes_str(session));
 	url_add_escaped(&a->body, "&RoleArn=", bytes_str(a->config->role_arn));
 	url_add(&a->body, "&WebIdentityToken=");
 	request.url = endpoint_url(a, AWS_API_STS, &a->url);
@@ -474,6 +510,8 @@ static bool apply_response(struct aws_identity *a, const struct bytes *values)
 		a->refreshed = set_credentials(
 			a, values[FIELD_ACCESS_KEY_ID], values[FIELD_SECRET_ACCESS_KEY],
 			values[FIELD_SESSION_TOKEN], values[FIELD_EXPIRATION]);
+		if (a->refreshed)
+			a->has_named_session = requests_named_session(a);
 		return a->refreshed;
 	}
 	if (is_region(a->region))
@@ -528,6 +566,9 @@ static void handle_error(const struct aws_identity *a, const struct aws_caller *
 	else if (response->err == OK && response->status == 200 &&
 		 (values[FIELD_CODE].len == 0 || bytes_equal(values[FIELD_CODE], BYTES("Success"))))
 		fail(caller, "%s: the response has missing or invalid fields", principal);
+	else if (a->step == AWS_WEB_IDENTITY && response->tls_failed)
+		fail(caller, "%s: %s%.*s", principal, aws_identity_trust_advice(a, response),
+		     BYTES_ARG(response->error));
 	else if (response->err != OK || values[FIELD_CODE].len == 0)
 		fail_response(caller, principal, response);
 	else
@@ -536,6 +577,24 @@ static void handle_error(const struct aws_identity *a, const struct aws_caller *
 		     a->step == AWS_WEB_IDENTITY ? " (does its trust policy name this "
 						   "service account?)"
 						 : "");
+}
+
+/* STS does not say whether the name is at fault. The trust policy decides on the default name too. */
+static bool may_refuse_session_name(const struct aws_identity *a, struct bytes code)
+{
+	return requests_named_session(a) && (bytes_equal(code, BYTES("AccessDenied")) ||
+					     bytes_equal(code, BYTES("ValidationError")));
+}
+
+static void warn_of_session_name(struct aws_identity *a, const struct aws_caller *caller)
+{
+	if (!a->is_session_name_refused || a->has_warned_of_session_name)
+		return;
+	a->has_warned_of_session_name = true;
+	caller->warn(caller->context,
+		     "STS refused the name in AWS_ROLE_SESSION_NAME, so the session is "
+		     "named " DEFAULT_SESSION_NAME "; unset the variable, or use a valid name that "
+		     "the role's trust policy allows");
 }
 
 bool aws_identity_handle_response(struct aws_identity *a, const struct aws_caller *caller,
@@ -548,8 +607,14 @@ bool aws_identity_handle_response(struct aws_identity *a, const struct aws_calle
 	while (fetch_response_next(response, &value))
 		if (value.path_index < FIELD_COUNT)
 			values[value.path_index] = value.text;
-	if (response->err == OK && response->status == 200 && apply_response(a, values))
+	if (response->err == OK && response->status == 200 && apply_response(a, values)) {
+		warn_of_session_name(a, caller);
 		return true;
+	}
+	if (may_refuse_session_name(a, values[FIELD_CODE])) {
+		a->is_session_name_refused = true;
+		return true;
+	}
 	/* The refresh failed, but the old credentials have not expired yet. */
 	if (aws_identity_is_usable(a, caller->wall_us)) {
 		a->refreshed = true;

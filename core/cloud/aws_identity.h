@@ -50,6 +50,10 @@ struct aws_identity {
 		session_token[AWS_TOKEN_MAX + 1];
 	uint64_t expires_wall_us; /* 0: no credentials */
 	bool refreshed;           /* a refresh was attempted during this round */
+	/* AWS_ROLE_SESSION_NAME. */
+	bool is_session_name_refused; /* by STS, during this round */
+	bool has_named_session;       /* the credentials are for that name */
+	bool has_warned_of_session_name;
 	struct url_builder url, body;
 	char sigv4[AWS_REGION_MAX + 32];
 };
@@ -59,6 +63,7 @@ struct aws_caller {
 	void *context;
 	void (*send)(void *context, const struct fetch_request *request);
 	void (*fail)(void *context, const char *message);
+	void (*warn)(void *context, const char *message);
 	const char *permission; /* what the role must allow, for error messages */
 	uint64_t wall_us;
 };
@@ -82,6 +87,12 @@ struct aws_principal {
 	char text[AWS_NAME_MAX + 32];
 };
 struct aws_principal aws_identity_principal(const struct aws_identity *a);
+/* The remedy if AWS_CA_BUNDLE may have failed a request to an API; otherwise "". It goes before the
+ * response's error, whose end may be cut off. */
+const char *aws_identity_trust_advice(const struct aws_identity *a,
+				      const struct fetch_response *response);
+/* A remark on a refused permission if AWS_ROLE_SESSION_NAME names the session; otherwise "". */
+const char *aws_identity_session_advice(const struct aws_identity *a);
 /* Copy a value from AWS into a C string. Returns false, leaving `to` unchanged, if it is empty, too
  * long, or unsafe in an HTTP header or a JSON string. */
 bool aws_copy_checked(struct bytes from, char *to, size_t size);

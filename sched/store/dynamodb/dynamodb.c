@@ -43,10 +43,21 @@ static void fail_login(void *context, const char *message)
 		adapter_fail_queued(&db->adapter, DATABASE_CREDENTIALS, message);
 }
 
+static void warn_of_login(void *context, const char *message)
+{
+	const struct dynamodb *db = context;
+
+	outbox_log(db->adapter.outbox, LOG_LEVEL_WARN, "dynamodb: %s", message);
+}
+
 static struct aws_caller identity_caller(struct dynamodb *db)
 {
-	return (struct aws_caller){db, send_login, fail_login, "to use the table",
-				   db->adapter.wall_us};
+	return (struct aws_caller){.context = db,
+				   .send = send_login,
+				   .fail = fail_login,
+				   .warn = warn_of_login,
+				   .permission = "to use the table",
+				   .wall_us = db->adapter.wall_us};
 }
 
 /* Credentials that look expired although they are new are used anyway: our clock may be wrong, and
@@ -224,15 +235,24 @@ static void handle_error(struct dynamodb *db, struct adapter_call *call,
 	adapter_fail(&db->adapter, call, status, cause);
 }
 
+static void handle_transport_error(struct dynamodb *db, struct adapter_call *call,
+				   const struct fetch_response *response)
+{
+	char error[FETCH_ERROR_MAX], cause[2 * FETCH_ERROR_MAX];
+	const enum database_status status = adapter_transport_error(response, error);
+
+	snprintf(cause, sizeof(cause), "%s%s", aws_identity_trust_advice(&db->identity, response),
+		 error);
+	adapter_fail(&db->adapter, call, status, cause);
+}
+
 static void handle_response(struct adapter *adapter, struct adapter_call *call,
 			    const struct fetch_response *response)
 {
-	char cause[FETCH_ERROR_MAX];
-
 	if (response->err == ERR_CLOSED && retry_with_backoff(adapter, call))
 		return;
 	if (response->err != OK)
-		adapter_fail(adapter, call, adapter_transport_error(response, cause), cause);
+		handle_transport_error((struct dynamodb *)adapter, call, response);
 	else if (response->status != 200)
 		handle_error((struct dynamodb *)adapter, call, response);
 	else
