@@ -11,7 +11,7 @@ from typing import Any, Iterable, Iterator, Mapping, Sequence
 
 from . import files, tables
 from .errors import IncompleteOutputError, JobError
-from .job import Job, Result, describe_failure
+from .job import CommandFailure, Job, Result, describe_failure
 from .login import find_login
 from .transport import Transport, with_query
 
@@ -124,6 +124,8 @@ class Client:
         if check and not status["succeeded"]:
             raise JobError(f"{describe_failure(status)}\n{stderr[-2000:].decode(errors='replace')}".strip(), status)
         reason = status.get("failure") or status["reason"]
+        if reason and not status["reason"]:
+            reason = CommandFailure(reason)
         result = Result(job, status["succeeded"], status["exit_code"], reason, stdout, stderr)
         if losses:
             raise IncompleteOutputError("; ".join(dict.fromkeys(losses)), result)

@@ -1,6 +1,8 @@
 """A submitted job: its state, output and result files."""
 from __future__ import annotations
 
+import functools
+import logging
 import os
 import tarfile
 import tempfile
@@ -9,7 +11,7 @@ import warnings
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
-from typing import Any, Iterator
+from typing import TYPE_CHECKING, Any, Iterator
 from urllib.parse import quote
 
 from . import files, output
@@ -176,6 +178,18 @@ class Job:
         self._transport.call("DELETE", f"{self._path}/files")
 
 
+class CommandFailure(str):
+    """Marks the reason of a command that failed by itself, for which version 0.4 gave None."""
+
+
+@functools.lru_cache(maxsize=None)
+def warn_of_command_failure() -> None:
+    """A log message, because a program may turn warnings into errors."""
+    logging.getLogger(__package__).warning(
+        "Result.reason is set although the command failed by itself; for None in that case, as in version 0.4, read "
+        'result.job.wait()["reason"]')
+
+
 @dataclass(frozen=True)
 class Result:
     """The outcome of Client.run(). `exit_code` is None if the command did not run; `reason` says how it failed."""
@@ -185,3 +199,11 @@ class Result:
     reason: str | None
     stdout: bytes
     stderr: bytes
+
+    if not TYPE_CHECKING:  # or a type checker would accept any attribute
+        def __getattribute__(self, name: str) -> Any:
+            value = super().__getattribute__(name)
+            if type(value) is CommandFailure:
+                warn_of_command_failure()
+                return str(value)
+            return value
