@@ -268,16 +268,18 @@ static bool has_lost_most(const struct member_log *log, const struct member_fail
 	return failing_count >= 3 && 2 * failing_count > log->size_before_loss;
 }
 
-/* Warn once if this node hears nobody, or has lost most members and has none left. Returns whether
- * that is so. */
+/* Warn once if this node hears nobody, or has lost most members. Returns whether no peer is left. */
 static bool check_isolation(struct member_log *log, const struct member_failure *failure,
 			    struct outbox *outbox)
 {
 	const uint32_t failing_count = log->lost_count + failure->suspect_count;
-	/* The view had this node and the failed member too. */
-	const bool has_alive_peer = failure->size_before > failure->suspect_count + 2;
+	/* This node is among them. The view had the failed member too. */
+	const uint32_t alive_count = failure->size_before - failure->suspect_count - 1;
+	const bool has_alive_peer = alive_count > 1;
+	/* `lost_count` includes members that have returned since. */
+	const bool is_in_minority = 2 * alive_count < log->size_before_loss;
 
-	if (!failure->heard_nobody && (has_alive_peer || !has_lost_most(log, failure)))
+	if (!failure->heard_nobody && !(has_lost_most(log, failure) && is_in_minority))
 		return false;
 	if (!log->isolated)
 		outbox_log_event(
@@ -287,7 +289,7 @@ static bool check_isolation(struct member_log *log, const struct member_failure 
 			view_name(log->view), (unsigned)failing_count,
 			(unsigned)log->size_before_loss);
 	log->isolated = true;
-	return true;
+	return failure->heard_nobody || !has_alive_peer;
 }
 
 void member_log_failure(struct member_log *log, const struct node_info *info,

@@ -113,8 +113,8 @@ void member_log_info_changed(struct member_log *log, const struct node_info *pre
 void member_log_joined(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_restarted(struct member_log *log, const struct node_info *info, uint64_t now_us);
 void member_log_left(struct member_log *log, const struct node_info *info, uint64_t now_us);
-/* Record and log a failure. A node that loses all its peers at once logs `isolated`, and calls the
- * silent ones unreachable. If they are fewer than three, it logs them as failed too. */
+/* Record and log a failure. A node that loses most of its peers at once logs `isolated`. If it loses
+ * all, it calls the silent ones unreachable, and failed too if they are fewer than three. */
 void member_log_failure(struct member_log *log, const struct node_info *info,
 			const struct member_failure *failure, uint64_t now_us,
 			struct outbox *outbox);

@@ -33,11 +33,24 @@ static void node_that_loses_three_peers_blames_none(void **state)
 	world_close(w);
 }
 
+static void minority_is_isolated_and_logs_each_failure(void **state)
+{
+	struct world *w = cluster_after_split(8, 3);
+	(void)state;
+
+	for (uint32_t i = 0; i < 8; i++) {
+		assert_int_equal(w->node[i].isolated, i < 3 ? 1 : 0);
+		assert_int_equal(w->node[i].failures, i < 3 ? 5 : 3);
+	}
+	world_close(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_of_three_that_fall_silent_have_failed),
 		cmocka_unit_test(node_that_loses_three_peers_blames_none),
+		cmocka_unit_test(minority_is_isolated_and_logs_each_failure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,11 +83,11 @@ static void expect_within(const struct world *w, uint32_t survivors, uint64_t ms
 			 (unsigned long long)ms, (unsigned long long)limit_ms);
 }
 
-/* Survivors that hear each other log exactly the failures. */
+/* Survivors that hear each other log exactly the failures, and isolation only if those are most. */
 static void expect_failures_logged(const struct world *w, uint32_t survivors)
 {
 	for (uint32_t i = 0; i < survivors && survivors > 1; i++) {
-		assert_int_equal(w->node[i].isolated, 0);
+		assert_in_range(w->node[i].isolated, 0, 2 * survivors < w->count ? 1 : 0);
 		assert_int_equal(w->node[i].failures, w->count - survivors);
 	}
 	assert_true(w->node[0].isolated + w->node[0].failures > 0);
