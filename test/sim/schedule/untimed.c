@@ -116,14 +116,15 @@ static struct workload draw_sweeps(struct rng *rng)
 	struct workload workload = workload_uniform(workers, (uint32_t)rng_between(rng, 2, 4));
 	struct job_mix mix = untimed_mix(rng);
 	const uint32_t owners = (uint32_t)rng_between(rng, 2, RANDOM_OWNERS);
+	struct workload_job gpu_job = {
+		.run_us = 40 * LONGEST_US, .nodes = 1, .gpus = 1, .owner = RANDOM_OWNERS};
 
+	/* Behind an overdue job, the next ones count as first too, and so are not backfilled. */
+	gpu_job.limit_us = random_percent(rng, 75) ? gpu_job.run_us : 0;
 	for (uint32_t i = 0; i < workers; i++)
 		workload.kinds[i].of[GPUS] = 1;
 	for (uint32_t i = 0; i <= workers; i++)
-		workload_add(&workload, (struct workload_job){.run_us = 40 * LONGEST_US,
-							      .nodes = 1,
-							      .gpus = 1,
-							      .owner = RANDOM_OWNERS});
+		workload_add(&workload, gpu_job);
 	mix.ends_early = false;
 	for (uint32_t owner = 0; owner < owners; owner++) {
 		struct workload_job job = {.nodes = 1, .owner = owner};
