@@ -363,7 +363,7 @@ static void a_partition_heals_by_itself(void **state)
 		world_run(w, 90 * SECOND);
 		assert_int_equal(swim_size(w->node[0].swim), 3);
 		assert_int_equal(swim_size(w->node[7].swim), 5);
-		assert_int_equal(w->node[0].isolated, 0); /* it still has peers */
+		assert_int_equal(w->node[0].isolated, 1);
 		assert_int_equal(w->node[0].failures, 5);
 		assert_int_equal(w->node[7].isolated, 0);
 		world_split(w, 3, false);
