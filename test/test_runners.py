@@ -39,6 +39,7 @@ class Choice(SmallTree):
         self.manifest("unit quick - 1 shard=basic -- true")
         for name in ("unitt", "uni.", ""):
             self.assertIn(f'has no test "{name}"', self.check("unit", name, code=64))
+        self.assertIn("separate names with spaces", self.check("unit,unit", code=64))
         self.assertIn("the shards are: basic", self.check("--shard=basic-1", code=64))
         self.assertIn("CPUS must be a number", self.check(CPUS="0", code=64))
 

@@ -17,6 +17,8 @@ def named(rows: list[Row], name: str) -> list[Row]:
     lab = name.replace("contract", "lab", 1)
     if name.startswith("contract") and any(f"{row.name}/".startswith(f"{lab}/") for row in rows):
         raise UsageError(f"there is no {name}, because after the waivers it equals today's; run {lab}")
+    if "," in name:
+        raise UsageError(f'{MANIFEST} has no test "{name}"; separate names with spaces')
     similar = difflib.get_close_matches(name, [row.name for row in rows])
     hint = f"did you mean {' or '.join(similar)}?" if similar else "`test/check --list release` lists the tests"
     raise UsageError(f'{MANIFEST} has no test "{name}"; {hint}')
