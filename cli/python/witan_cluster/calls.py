@@ -126,7 +126,7 @@ def make_class(protects_classes: bool, class_id: str, *arguments: Any) -> Any:
     with classes_lock:
         cls = classes.find_class(class_id)
         if cls is None:
-            cls = classes.witan_make_class(class_id, *arguments, protects_variables=protects_classes)
+            cls = classes.witan_make_class(class_id, *arguments)
             received_classes.add(cls)
         elif not protects_classes:
             received_classes.add(cls)
@@ -141,22 +141,6 @@ def fill_class(cls: type, state: Any) -> None:
 def fill_member(member: Any, state: Any) -> None:
     if type(member) in received_classes:
         classes.witan_fill_member(member, state)
-
-
-def rebuild_class(protects_classes: bool, make_skeleton: Callable[..., Any], *arguments: Any) -> Any:
-    """Like make_class(), for a class that was left to cloudpickle."""
-    class_id = arguments[-2]
-    with classes_lock:
-        is_new = classes.find_class(class_id) is None
-        cls = make_skeleton(*arguments)
-        if is_new or not protects_classes:
-            received_classes.add(cls)
-    return cls
-
-
-def fill_rebuilt_class(set_state: Callable[[type, Any], Any], cls: type, state: Any) -> None:
-    if cls in received_classes:
-        set_state(cls, state)
 
 
 class Unpickler(pickle.Unpickler):
@@ -175,12 +159,7 @@ class Unpickler(pickle.Unpickler):
         for helper in HELPERS:
             if name == helper.__name__:
                 return helper
-        found = super().find_class(module, name)
-        if module.startswith("cloudpickle.") and name.startswith("_make_skeleton_"):
-            return partial(rebuild_class, self.protects_classes, found)
-        if module.startswith("cloudpickle.") and name == "_class_setstate":
-            return partial(fill_rebuilt_class, found)
-        return found
+        return super().find_class(module, name)
 
 
 class Definitions:
@@ -209,8 +188,7 @@ class Definitions:
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        is_plain = b"witan_" not in data and b"_class_setstate" not in data
-        return pickle.loads(data) if is_plain else self.unpickler(data, protects_classes=True).load()
+        return self.unpickler(data, protects_classes=True).load() if b"witan_" in data else pickle.loads(data)
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:
