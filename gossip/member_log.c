@@ -322,7 +322,7 @@ void member_log_failure(struct member_log *log, const struct node_info *info,
 	if (check_isolation(log, failure, outbox) && !failure->port_closed) {
 		member_log_event(log, LOG_EVENT_UNREACHABLE, info, now_us, outbox);
 		/* Two peers that fall silent may as well have failed, so they get both entries. */
-		if (has_lost_most(log, failure))
+		if (has_lost_most(log, failure) && log->size_before_loss > 3)
 			return;
 	}
 	(void)charge_entry(log, 1, EVENT_COST_MAX, now_us); /* a failure is never dropped */

@@ -181,6 +181,9 @@ class Job:
 class CommandFailure(str):
     """Marks the reason of a command that failed by itself, for which version 0.4 gave None."""
 
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        return str, (str(self),)  # an earlier package can then load it
+
 
 @functools.lru_cache(maxsize=None)
 def warn_of_command_failure() -> None:
@@ -199,6 +202,10 @@ class Result:
     reason: str | None
     stdout: bytes
     stderr: bytes
+
+    def __repr__(self) -> str:
+        """Printing a result is no use of its reason, and so gives no warning."""
+        return f"Result({', '.join(f'{name}={value!r}' for name, value in vars(self).items())})"
 
     if not TYPE_CHECKING:  # or a type checker would accept any attribute
         def __getattribute__(self, name: str) -> Any:

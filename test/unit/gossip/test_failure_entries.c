@@ -23,6 +23,24 @@ static void two_of_three_that_fall_silent_have_failed(void **state)
 	world_close(w);
 }
 
+static void peer_that_has_just_returned_counts_once(void **state)
+{
+	struct world *w = world_grown(3, 3);
+	(void)state;
+
+	world_run(w, 10 * SECOND);
+	world_split(w, 2, true);
+	while (w->node[0].failures == 0)
+		world_run(w, SECOND / 10);
+	world_split(w, 2, false);
+	while (swim_size(w->node[0].swim) < 3)
+		world_run(w, SECOND / 10);
+	world_split(w, 1, true);
+	world_run(w, 90 * SECOND);
+	assert_int_equal(w->node[0].failures, 3);
+	world_close(w);
+}
+
 static void node_that_loses_three_peers_blames_none(void **state)
 {
 	struct world *w = cluster_after_split(4, 1);
@@ -49,6 +67,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_of_three_that_fall_silent_have_failed),
+		cmocka_unit_test(peer_that_has_just_returned_counts_once),
 		cmocka_unit_test(node_that_loses_three_peers_blames_none),
 		cmocka_unit_test(minority_is_isolated_and_logs_each_failure),
 	};
