@@ -133,9 +133,9 @@ class Task:
         command = ["bash", "-o", "pipefail", "-c", self.row.command]
         if self.measures_cpu:
             # getrusage() misses the nodes that a lab leaves to its PID namespace.
-            # perf sets PREFIX and PATH, and hides a death by a signal.
+            # perf sets PREFIX and PATH, blocks SIGWINCH, and hides a death by a signal.
             command = ["perf", "stat", "-x,", "-e", "task-clock", "-o", str(self.file("cpu")),
-                       "env", "-u", "PREFIX", f"PATH={os.environ['PATH']}",
+                       "env", "--default-signal=WINCH", "-u", "PREFIX", f"PATH={os.environ['PATH']}",
                        "bash", "-c", '"$@"; exit', "bash", *command]
         if self.row.wall_s is None:
             command = ["chrt", "--idle", "0", *command]
