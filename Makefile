@@ -220,7 +220,7 @@ endif
 ifeq ($(LONG),no)
 unit_here := $(filter-out $(addprefix $(B)/,$(file <test/unit/long)),$(unit_here))
 endif
-export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
+unit $(FOLDERS:%=unit-%) lab: export TSAN_OPTIONS ?= suppressions=$(CURDIR)/test/unit/tsan
 .PHONY: unit unit-build
 unit-build: $(unit_here)
 unit: $(unit_here)

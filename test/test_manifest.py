@@ -26,12 +26,13 @@ class RealManifest(unittest.TestCase):
 
     def test_each_test_has_a_shard_and_each_lab_a_feature(self):
         self.assertEqual([row.name for row in ROWS if row.tier != BUILD_TIER and not row.shard], [])
-        self.assertEqual([row.name for row in ROWS if row.is_lab and not row.page], [])
+        self.assertEqual([row.name for row in ROWS if row.is_lab and not row.page], [],
+                         "put a lab's row below a feature's heading, which has page=")
 
     def test_each_pattern_matches_a_file(self):
         files = sorted(source_files(ROOT))
         patterns = {pattern.removeprefix("!") for row in ROWS for pattern in row.covers + row.required_for + row.inputs
-                    if not pattern.startswith(("{B}/", "build/", "test/fuzz/seeds/"))}
+                    if not pattern.startswith(("{B}/", "build/"))}
         self.assertEqual([pattern for pattern in patterns
                           if not (ROOT / pattern).exists() and not any(matches(path, pattern) for path in files)], [])
 

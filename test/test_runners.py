@@ -168,6 +168,18 @@ class Resuming(SmallTree):
         self.check("all", "lab")
         self.assertTrue(self.take_runs())
 
+    def test_input_folder_may_end_with_a_slash_and_must_exist(self):
+        self.manifest("a all 1 0 inputs=test/check,./data/ -- grep good data/file", "b all 1 0 inputs=dta -- true")
+        for text, code in (("good", 0), ("bad", 1)):
+            self.write("data/file", text)
+            self.check("all", "a", code=code)
+        self.assertIn("inputs=dta matches no file", self.check("all", "b", code=1))
+
+    def test_pass_that_cannot_be_stored_is_a_warning(self):
+        self.write("build/passes", "")
+        self.manifest("a all 1 0 -- true")
+        self.assertIn("warning: cannot store this pass", self.check("all", "a"))
+
     def test_pass_is_not_remembered_if_a_part_was_skipped_or_an_input_changed_meanwhile(self):
         self.manifest(noting("t/edits", "all 1 0", "echo >source"),
                       noting("t/skips", "all 1 0 inputs=test", "echo skipped part: no tool"))

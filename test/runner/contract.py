@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from .lab_files import LabFiles
-from .manifest import Manifest, Row, UsageError
+from .manifest import MANIFEST, Manifest, Row, UsageError
 from .waivers import Waiver, read_waivers
 
 WAIVERS = "test/contract/waivers"
@@ -35,7 +35,8 @@ def unpack(root: Path, commit: str, waivers: list[Waiver]) -> Path:
         script = 'set -o pipefail; git archive "$0" test | tar -x -C "$1"'
         unpacking = subprocess.run(["bash", "-c", script, commit, new], cwd=root, capture_output=True, text=True)
         if unpacking.returncode != 0:
-            raise OSError(f"cannot unpack the tests of {commit} in {tree.parent}: {unpacking.stderr[:200]}")
+            first_error = unpacking.stderr.partition("\n")[0]
+            raise OSError(f"cannot unpack the tests of {commit} in {tree.parent}: {first_error}")
         for waiver in waivers:
             waiver.apply(new)
         try:
@@ -53,6 +54,8 @@ def is_unchanged(root: Path, released: LabFiles, lab: str) -> bool:
 
 def row_for_removed_lab(manifest: Manifest, lab: str) -> Row:
     """Nothing says what it needs any more, and removing a lab must not take it out of CI."""
+    if "lab" not in manifest.defaults:
+        raise UsageError(f"{MANIFEST} has no line lab/*, with the labs' default command")
     return manifest.complete(Row(lab.removeprefix("test/"), "ci", 60, 20, ""), [f"builds={manifest.releases[-1]}.."])
 
 

@@ -70,7 +70,8 @@ def set_options(row: Row, words: Iterable[str]) -> None:
         if word == "parallel":
             row.parallel = True
         elif key in LISTS and value:
-            getattr(row, key.replace("-", "_")).extend(filter(None, value.split(",")))
+            items = (item.removeprefix("./").rstrip("/") for item in value.split(","))
+            getattr(row, key.replace("-", "_")).extend(filter(None, items))
         elif key in VALUES and value:
             setattr(row, key, value)
         else:

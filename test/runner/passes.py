@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 from .lab_files import LabFiles, files_below
-from .manifest import Row, matches
+from .manifest import MANIFEST, Row, matches
 
 PASSES = Path("build/passes")
 NOT_SOURCES = {"build", ".git", ".cache", "compile_commands.json"}
@@ -43,8 +43,10 @@ def input_files(root: Path, row: Row) -> set[str]:
             paths = {path for path in paths if not matches(path, pattern[1:])}
         elif found := {path for path in sources if matches(path, pattern)}:
             paths |= found
-        else:  # built programs
-            paths |= set(filter(os.path.isfile, glob.glob(os.path.join(glob.escape(str(root)), pattern))))
+        elif built := set(filter(os.path.isfile, glob.glob(os.path.join(glob.escape(str(root)), pattern)))):
+            paths |= built
+        else:  # its pass would outlast any change
+            raise FileNotFoundError(f"inputs={pattern} matches no file; correct line {row.line} of {MANIFEST}")
     if row.lab_program:
         libraries = LabFiles(root).used_by(row.lab_program)
         text = "".join((root / path).read_text(errors="replace") for path in libraries)

@@ -72,7 +72,8 @@ class Report:
     def print_interruption(self) -> None:
         self.print_failures()
         running = [name for name, task in self.pending.items() if task.log.exists()]
-        print(f"interrupted, with {len(self.pending)} tests and builds left; stopping {' '.join(running) or 'none'}")
+        stopping = f"; stopping {' '.join(running)}" if running else ""
+        print(f"interrupted; tests and builds left: {len(self.pending)}{stopping}")
 
     def finish(self) -> bool:
         """Whether the run has passed."""

@@ -163,10 +163,17 @@ class Task:
         if result.outcome != Outcome.PASSED or not is_whole:
             return result
         if key == inputs_hash(Path(), self.row, self.environment_hash):
+            self.remember_pass(key)
+        return result
+
+    def remember_pass(self, key: str) -> None:
+        try:
             PASSES.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(self.log, PASSES / f"{key}.new")
             (PASSES / f"{key}.new").rename(PASSES / key)
-        return result
+        except OSError as error:
+            with self.log.open("a") as log:
+                print(f"\nwarning: cannot store this pass in {PASSES}: {error.strerror}", file=log)
 
     def run(self) -> Result:
         if obstacle := self.obstacle():
