@@ -81,6 +81,24 @@ class Results(SmallTree):
                               ["exits", "crashes", "pipe", "lab/silent", "loses-runner", "build/broken"])
         self.assertEqual((output.splitlines()[-1], self.take_runs()), ("1 passed, 7 failed, 0 skipped", []))
 
+    def test_only_a_lab_that_failed_keeps_its_files(self):
+        for name, code in ("good", 0), ("bad", 1):
+            self.script(f"lab/{name}", f"for name in {name} {name}-2; do mkdir -p build/lab/$name/s1; "
+                                       f'echo "ok $name: a step"; done; echo "ok ..: other text"; exit {code}')
+        self.manifest("lab/good quick 1 1", "lab/bad quick 1 1")
+        self.check(code=1)
+        self.assertEqual(sorted(os.listdir(self.root / "build/lab")), ["bad", "bad-2"])
+        self.check("--verbose", "lab/good")
+        self.assertTrue((self.root / "build/lab/good-2/s1").exists())
+
+    def test_failure_on_a_full_disk_says_so(self):
+        self.manifest("one quick - 1 -- false")
+        report = self.root / "test/runner/report.py"
+        source = report.read_text()
+        for low_disk, is_named in ("1", False), ("1 << 60", True):
+            report.write_text(source.replace("LOW_DISK_BYTES = 1 << 30", f"LOW_DISK_BYTES = {low_disk}"))
+            self.assertEqual("free on the disk" in self.check(code=1), is_named)
+
     def test_check_fails_if_only_builds_passed(self):
         self.manifest("build/b build 1 0 -- true", "a quick 1 0 builds=b -- echo no qemu; exit 77")
         self.assertIn("skipped  a: no qemu", self.check(code=1))

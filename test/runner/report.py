@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 from pathlib import Path
 
 from .manifest import BUILD_TIER, MANIFEST, Row
@@ -9,6 +10,7 @@ from .task import Outcome, Result, Task, inner_skips, read_result
 
 LINES_SHOWN = 30
 LINE_LENGTH_MAX = 500
+LOW_DISK_BYTES = 1 << 30  # one lab can need nearly as much
 CONTRACT_ADVICE = ("A contract/ test is a lab as it was released, with its files in build/contract/lab.\n"
                    "If today's version passes, a released program would probably fail too.\n"
                    "test/contract/waivers gives the exceptions.")
@@ -24,6 +26,7 @@ class Report:
         self.passed = 0
         self.skipped = 0
         self.failed: list[str] = []
+        self.least_free_bytes = LOW_DISK_BYTES  # at the end of a failed test
 
     def add_skip(self, name: str, reason: str, is_allowed_in_ci: bool) -> None:
         if self.is_ci and not is_allowed_in_ci:
@@ -56,6 +59,7 @@ class Report:
             self.add_skip(name, result.reason, "all" in task.row.may_skip or result.unmet_need in task.row.may_skip)
         elif result.outcome == Outcome.FAILED:
             self.failed.append(name)
+            self.least_free_bytes = min(self.least_free_bytes, shutil.disk_usage(".").free)
             print(f"FAILED   {name} ({result.wall_s:.0f} s): {result.reason}; see {task.log}")
             for line in [] if shows_log else log.splitlines()[-LINES_SHOWN:]:
                 print(f"         | {line[:LINE_LENGTH_MAX]}")
@@ -66,6 +70,8 @@ class Report:
     def print_failures(self) -> None:
         if self.failed:
             print(f"failed: {' '.join(self.failed)}")
+        if self.failed and self.least_free_bytes < LOW_DISK_BYTES:
+            print(f"a test failed with only {self.least_free_bytes >> 20} MiB free on the disk; make room, and repeat")
         if any(name.startswith("contract/") for name in self.failed):
             print(CONTRACT_ADVICE)
 

@@ -96,12 +96,20 @@ def run_command(command: list[str], log: Path) -> int:
             os.killpg(process.pid, signal.SIGKILL)
 
 
+def remove_lab_files(row: Row, log: str) -> None:
+    """Those of CI's labs would add up to 14 GB. Each "ok" line names a folder that the lab has used."""
+    parent = Path("build/contract/lab" if row.name.startswith("contract/") else "build/lab")
+    for name in set(re.findall(r"(?m)^ok (\w[\w.-]*): ", log)):
+        shutil.rmtree(parent / name, ignore_errors=True)
+
+
 @dataclass
 class Task:
     row: Row
     logs: str
     environment_hash: str  # empty if passes are not remembered
     measures_cpu: bool
+    keeps_lab_files: bool
 
     @property
     def log(self) -> Path:
@@ -149,6 +157,8 @@ class Task:
             return Result(Outcome.FAILED, f"exit code {code}" if code > 0 else f"signal {-code}", wall_s)
         if self.row.is_lab and not re.search(r"(?m)^ok ", log):
             return Result(Outcome.FAILED, 'it exited with 0, but printed no "ok" line', wall_s)
+        if self.row.is_lab and not self.keeps_lab_files:
+            remove_lab_files(self.row, log)
         cpu_ms = re.search(r"(?m)^([\d.]+),msec", self.file("cpu").read_text()) if self.measures_cpu else None
         return Result(Outcome.PASSED, "", wall_s, float(cpu_ms[1]) / 1000 if cpu_ms else None)
 
