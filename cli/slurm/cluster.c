@@ -276,6 +276,11 @@ void slurm_read_caller(struct principal *out)
 }
 
 /* Programs pass $USER to mean the caller, whose login may have another name. */
+bool slurm_user_name_fits(const char *name)
+{
+	return strlen(name) < sizeof(((struct listing_query *)NULL)->user);
+}
+
 const struct principal *slurm_select_user(const char *name, struct listing_query *query)
 {
 	static struct principal caller;
@@ -283,7 +288,7 @@ const struct principal *slurm_select_user(const char *name, struct listing_query
 	if (name && strcmp(name, slurm_user_name(getuid())) != 0) {
 		const struct passwd *user = getpwnam(name);
 
-		if (strlen(name) >= sizeof(query->user))
+		if (!slurm_user_name_fits(name))
 			exit(slurm_fail("Invalid user %s: the name is too long", name));
 		snprintf(query->user, sizeof(query->user), "%s", name);
 		query->has_uid = user && !slurm_client()->remote;

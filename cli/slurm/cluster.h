@@ -24,6 +24,8 @@ uint64_t slurm_cell_number(const struct table *table, uint32_t row, const struct
 uint32_t slurm_cell_gpus(const struct table *table, uint32_t row, const struct column *column);
 
 void slurm_read_caller(struct principal *out);
+/* slurm_select_user() ends the program if the name does not fit. */
+bool slurm_user_name_fits(const char *name);
 /* Select the jobs of a user; NULL is the caller. Returns the caller if it is the one selected, or NULL. */
 const struct principal *slurm_select_user(const char *name, struct listing_query *query);
 const char *slurm_user_name(uint32_t uid);

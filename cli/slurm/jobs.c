@@ -708,6 +708,16 @@ struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const c
 				   .only_own = only_own};
 }
 
+static bool are_valid_users(const char *list)
+{
+	const struct words users = words_split(list, ",");
+
+	for (uint32_t i = 0; i < users.count; i++)
+		if (!slurm_user_name_fits(users.items[i]))
+			return false;
+	return true;
+}
+
 void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
 				       const struct slurm_jobs *filter, uint32_t selected_count)
 {
@@ -715,7 +725,7 @@ void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
 
 	both.users = slurm_option(options, "user");
 	both.only_own = slurm_option(options, "me");
-	if (!both.users || !both.only_own)
+	if (!both.users || !both.only_own || !are_valid_users(both.users))
 		return;
 	(void)slurm_jobs_read(&both);
 	if (both.count > selected_count)
