@@ -19,7 +19,7 @@ import traceback
 from contextlib import suppress
 from functools import WRAPPER_ASSIGNMENTS, partial
 from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
-from typing import IO, TYPE_CHECKING, Any, Callable, Iterator, Sequence, Union
+from typing import IO, TYPE_CHECKING, Any, Callable, Container, Iterator, Sequence, Union
 from weakref import WeakSet
 
 if TYPE_CHECKING or __package__:
@@ -109,8 +109,9 @@ def is_definition(value: Any) -> bool:
 class Pickler(classes.Pickler):
     """Writes a definition as the number that `find_number` returns, or whole if it returns None."""
 
-    def __init__(self, out: IO[bytes], find_number: Callable[[Any], int | None]) -> None:
-        super().__init__(out)
+    def __init__(self, out: IO[bytes], find_number: Callable[[Any], int | None],
+                 known_ids: Container[int] = ()) -> None:
+        super().__init__(out, known_ids)
         self.find_number = find_number
 
     def reducer_override(self, value: Any) -> Any:
@@ -143,6 +144,22 @@ def fill_member(member: Any, state: Any) -> None:
         classes.witan_fill_member(member, state)
 
 
+def rebuild_class(protects_classes: bool, make_skeleton: Callable[..., Any], *arguments: Any) -> Any:
+    """Like make_class(), for a class that was left to cloudpickle."""
+    class_id = arguments[-2]
+    with classes_lock:
+        is_new = classes.find_class(class_id) is None
+        cls = make_skeleton(*arguments)
+        if is_new or not protects_classes:
+            received_classes.add(cls)
+    return cls
+
+
+def fill_rebuilt_class(set_state: Callable[[type, Any], Any], cls: type, state: Any) -> None:
+    if cls in received_classes:
+        set_state(cls, state)
+
+
 class Unpickler(pickle.Unpickler):
     find_definition: Callable[[int], Any]
     protects_classes = False
@@ -159,7 +176,12 @@ class Unpickler(pickle.Unpickler):
         for helper in HELPERS:
             if name == helper.__name__:
                 return helper
-        return super().find_class(module, name)
+        found = super().find_class(module, name)
+        if module.startswith("cloudpickle.") and name.startswith("_make_skeleton_"):
+            return partial(rebuild_class, self.protects_classes, found)
+        if module.startswith("cloudpickle.") and name == "_class_setstate":
+            return partial(fill_rebuilt_class, found)
+        return found
 
 
 class Definitions:
@@ -188,13 +210,14 @@ class Definitions:
         return unpickler
 
     def loads(self, data: bytes) -> Any:
-        return self.unpickler(data, protects_classes=True).load() if b"witan_" in data else pickle.loads(data)
+        is_plain = b"witan_" not in data and b"_class_setstate" not in data
+        return pickle.loads(data) if is_plain else self.unpickler(data, protects_classes=True).load()
 
     def dumps(self, value: Any) -> bytes:
         if type(value) in SCALARS:
             return pickle.dumps(value)
         out = io.BytesIO()
-        Pickler(out, self.find_number).dump(value)
+        Pickler(out, self.find_number, self.numbers).dump(value)
         return out.getvalue()
 
 
@@ -217,7 +240,8 @@ class DefinitionWriter:
         self.stream = io.BytesIO()
         self.pairs = 0
         self._contained: list[Any] = []
-        self._pickler = Pickler(self.stream, partial(self._find_known, Definitions(known), self._contained))
+        earlier = Definitions(known)
+        self._pickler = Pickler(self.stream, partial(self._find_known, earlier, self._contained), earlier.numbers)
         self._pickler.globals_ref[id(vars(sys.modules["__main__"]))] = MainGlobals()
 
     @staticmethod

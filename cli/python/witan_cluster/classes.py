@@ -4,6 +4,8 @@ cloudpickle rebuilds such a class by running its metaclass and `__init_subclass_
 gives another class, for named tuples, enums and others, depending on its version. Here a class is copied: an empty one
 is made, and then gets the original's attributes. A hook runs again only if it may record the class in an installed
 module. One that uses the script's variables does not, because its effects are among what is copied.
+
+cloudpickle still rebuilds a class whose copy would need something that cannot be pickled.
 """
 from __future__ import annotations
 
@@ -12,13 +14,15 @@ import copyreg
 import enum
 import functools
 import gc
+import io
+import logging
 import sys
 import typing
 import weakref
 from contextlib import suppress
 from importlib import import_module
 from types import BuiltinFunctionType, CodeType, FunctionType, GetSetDescriptorType, MemberDescriptorType, ModuleType
-from typing import Any, Callable, Iterator
+from typing import Any, Callable, Container, Iterator
 
 import cloudpickle
 
@@ -62,6 +66,12 @@ def read_annotations(value: Any) -> Any:
         return library.get_annotations(value, format=library.Format.STRING)
 
 
+@functools.lru_cache(maxsize=1000)
+def warn_once(message: str) -> None:
+    if __package__:  # on the worker, it would become part of a call's output
+        logging.getLogger(__package__).warning("%s", message)
+
+
 # --- the script's metaclasses and __init_subclass__ methods ---
 
 
@@ -86,7 +96,7 @@ def is_installed(value: Any) -> bool:
     return isinstance(value, ModuleType) or (callable(value) and hasattr(value, "__name__") and is_importable(value))
 
 
-def hooks_use_only_modules(cls: type) -> bool:
+def should_run_hooks(cls: type) -> bool:
     """Whether the script's hooks for this class use an installed module, and none of the script's data."""
     bases = [base for base in cls.__mro__[1:] if is_copied(base)]
     metaclass: type = type(cls)
@@ -95,7 +105,7 @@ def hooks_use_only_modules(cls: type) -> bool:
     pending += [vars(base)[name] for base in metaclasses for name in METACLASS_HOOKS if name in vars(base)]
     owners = [*bases, *metaclasses]
     seen = set(map(id, owners))
-    uses_module = False
+    uses_module = uses_data = False
     while pending:
         value = pending.pop()
         if isinstance(value, (classmethod, staticmethod)):
@@ -108,8 +118,13 @@ def hooks_use_only_modules(cls: type) -> bool:
         elif type(value) is FunctionType:
             pending.extend(values_named_by(value, owners))
         else:
-            return False
-    return uses_module
+            uses_data = True
+    if uses_module and uses_data:
+        source = bases[-1] if bases else cls
+        warn_once(f"the metaclass or __init_subclass__ of {source.__qualname__} uses the script's variables, so it "
+                  "does not run again on the worker; if it changes an installed module, repeat that in the "
+                  "Executor's initializer")
+    return uses_module and not uses_data
 
 
 def make_with_hooks(metaclass: Any, name: str, bases: tuple[type, ...], body: dict[str, Any],
@@ -127,6 +142,43 @@ def make_with_hooks(metaclass: Any, name: str, bases: tuple[type, ...], body: di
     for extra in vars(cls).keys() - attribute_names:
         native_base(metaclass).__delattr__(cls, extra)
     return cls
+
+
+# --- slots ---
+
+
+def is_slot(cls: type, name: str, value: Any) -> bool:
+    """Whether Python adds the attribute when it creates the class."""
+    if type(value) is GetSetDescriptorType:
+        return name in ("__dict__", "__weakref__")
+    return type(value) is MemberDescriptorType and value.__objclass__ is cls and value.__name__ == name
+
+
+def has_slots(cls: type, body: dict[str, Any]) -> bool:
+    """Whether the class has the slots, and the __dict__, that Python gives a class with this body."""
+    present = {name for name, value in vars(cls).items() if is_slot(cls, name, value)}
+    if "__slots__" not in body:
+        has_dict = cls.__dictoffset__ != 0
+        return has_dict and present <= {"__dict__", "__weakref__"}
+    declared = [body["__slots__"]] if isinstance(body["__slots__"], str) else body["__slots__"]
+    names = {f"_{cls.__name__.lstrip('_')}{name}" if name.startswith("__") and not name.endswith("__") else name
+             for name in declared}
+    if any(base.__dictoffset__ for base in cls.__bases__):
+        present.discard("__dict__")
+    if any(base.__weakrefoffset__ for base in cls.__bases__):
+        present.discard("__weakref__")
+    return present <= names <= vars(cls).keys()
+
+
+def correct_slots(cls: type, body: dict[str, Any], attributes: dict[str, Any]) -> None:
+    """`__slots__` that was set, changed or deleted after the class was made does not describe its instances."""
+    if has_slots(cls, body):
+        return
+    if "__slots__" in body:
+        attributes["__slots__"] = body.pop("__slots__")
+    present = [name for name, value in vars(cls).items() if is_slot(cls, name, value)]
+    if not cls.__dictoffset__ or set(present) - {"__dict__", "__weakref__"}:
+        body["__slots__"] = present
 
 
 # --- classes ---
@@ -199,19 +251,13 @@ def find_creator(cls: Any) -> Any:
     return next(base for base in type(cls).__mro__ if issubclass(base, type) and not is_copied(base))
 
 
-def is_slot(cls: type, name: str, value: Any) -> bool:
-    """Whether Python adds the attribute when it creates the class."""
-    if type(value) is GetSetDescriptorType:
-        return name in ("__dict__", "__weakref__")
-    return type(value) is MemberDescriptorType and value.__objclass__ is cls and value.__name__ == name
-
-
 def reduce_class(cls: Any) -> Reduction:
     attributes = {name: value for name, value in vars(cls).items() if not is_slot(cls, name, value)}
     body = {name: attributes.pop(name) for name in NEEDED_AT_CREATION if name in attributes}
     body["__qualname__"] = cls.__qualname__
     if "__dict__" in attributes:  # a property, which cannot be assigned later
         body["__dict__"] = attributes.pop("__dict__")
+    correct_slots(cls, body, attributes)
     if LAZY_ANNOTATIONS:
         for name in "__annotate__", "__annotate_func__", "__annotations_cache__":
             attributes.pop(name, None)
@@ -220,7 +266,7 @@ def reduce_class(cls: Any) -> Reduction:
     if attributes.pop("_abc_impl", None) is not None:
         virtual_subclasses = [reference() for reference in getattr(abc, "_get_dump")(cls)[0]]
     copied_bases = [base for base in cls.__mro__[1:] if is_copied(base)]
-    runs_hooks = not is_made_from_body(cls) and hooks_use_only_modules(cls)
+    runs_hooks = not is_made_from_body(cls) and should_run_hooks(cls)
     arguments = (internals._get_or_create_tracker_id(cls), type(cls), find_creator(cls), cls.__name__, cls.__bases__,
                  body, copied_bases, list(vars(cls)) if runs_hooks else None)
     methods = take_methods(cls, attributes)
@@ -230,13 +276,18 @@ def reduce_class(cls: Any) -> Reduction:
 # --- the members of an enum that is being copied ---
 
 
-def witan_make_member(cls: Any, name: str | None, flags: int | None, arguments: tuple[Any, ...]) -> Any:
-    if "_member_map_" in vars(cls):  # the class is complete, so it has the member
-        return cls._member_map_[name] if flags is None else cls(flags)
+def make_native(cls: type, arguments: tuple[Any, ...]) -> Any:
     base = native_base(cls)
     member = base.__new__(cls, *arguments)
     if base.__init__ is not object.__init__:
         base.__init__(member, *arguments)
+    return member
+
+
+def witan_make_member(cls: Any, name: str | None, flags: int | None, arguments: tuple[Any, ...]) -> Any:
+    if "_member_map_" in vars(cls):  # the class is complete, so it has the member
+        return cls._member_map_[name] if flags is None else cls(flags)
+    member = make_native(cls, arguments)
     vars(member)["_name_"] = name  # for its hash
     return member
 
@@ -257,15 +308,21 @@ def native_arguments(member: Any) -> Any:
         return base.__getnewargs__(member)
     if base.__reduce__ is object.__reduce__:
         return (base(member),)
-    return base.__reduce__(member)[1]
+    reduction = base.__reduce__(member)
+    has_items = any(items is not None for items in reduction[3:5])
+    return (base(member),) if has_items else reduction[1]
+
+
+def slots_of(member: Any) -> dict[str, Any]:
+    names = getattr(copyreg, "_slotnames")(type(member))
+    return {name: getattr(member, name) for name in names if hasattr(member, name)}
 
 
 def reduce_member(member: Any) -> Reduction:
     cls = type(member)
     flags = member._value_ if isinstance(member, enum.Flag) else None  # a combination is not found by name
-    slots = {name: getattr(member, name) for name in getattr(copyreg, "_slotnames")(cls) if hasattr(member, name)}
     arguments = cls, member._name_, flags, native_arguments(member)
-    return witan_make_member, arguments, (dict(vars(member)), slots), None, None, witan_fill_member
+    return witan_make_member, arguments, (dict(vars(member)), slots_of(member)), None, None, witan_fill_member
 
 
 # --- what classes contain, and pickle refuses or stores by name ---
@@ -363,14 +420,43 @@ def with_evaluated_annotations(function: FunctionType) -> FunctionType:
     return copy
 
 
+def needed_only_by_copy(cls: Any) -> list[Any]:
+    """What cloudpickle leaves out: attributes that equal a base's, and all but the value of an enum's members."""
+    installed = [vars(base) for base in cls.__bases__ if not is_copied(base)]
+    values = [value for name, value in vars(cls).items()
+              if any(name in attributes and attributes[name] is value for attributes in installed)]
+    if isinstance(cls, enum.EnumMeta):
+        for member in getattr(cls, "_member_map_").values():
+            arguments = native_arguments(member)
+            make_native(cls, arguments)
+            values += arguments, slots_of(member)
+            values += [value for name, value in vars(member).items() if name not in ("_value_", "__objclass__")]
+    return values
+
+
 class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
-    def __init__(self, out: typing.IO[bytes]) -> None:
+    def __init__(self, out: typing.IO[bytes], known_ids: Container[int] = ()) -> None:
+        """`known_ids` identifies the values that the reader has already."""
         super().__init__(out)
+        self.known_ids = known_ids
         self._copied_enums: set[type] = set()
+
+    def can_copy(self, cls: type) -> bool:
+        """Tried beforehand, because a pickle cannot be taken back."""
+        try:
+            values = needed_only_by_copy(cls)
+            if values:
+                TrialPickler(io.BytesIO(), self.known_ids).dump(values)
+        except Exception as error:
+            if isinstance(cls, enum.EnumMeta):
+                warn_once(f"the enum {cls.__qualname__} cannot be copied ({error}), so its members get only their "
+                          "names and values on the worker; to keep their attributes, import it from a module")
+            return False
+        return True
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
-        if issubclass(kind, type) and is_copied(value):
+        if issubclass(kind, type) and is_copied(value) and self.can_copy(value):
             if issubclass(kind, enum.EnumMeta):
                 self._copied_enums.add(value)
             return reduce_class(value)
@@ -395,3 +481,13 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             if kind is not FunctionType or not reduce:
                 raise
             return reduce(with_evaluated_annotations(value))
+
+
+class TrialPickler(Pickler):
+    """Only finds out whether values can be pickled."""
+
+    def can_copy(self, cls: type) -> bool:
+        return True
+
+    def persistent_id(self, value: Any) -> int | None:
+        return id(value) if id(value) in self.known_ids else None
