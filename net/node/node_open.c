@@ -216,6 +216,7 @@ static struct embedded_store *load_embedded(const struct node *n,
 		.witnesses = settings->witnesses,
 		.seed = derive_seed(options, 4),
 		.schema_version = options->schema_version,
+		.schema_limit = settings->max_state_level,
 	};
 
 	memcpy(config.machine, options->machine_id, sizeof(config.machine));
@@ -245,7 +246,8 @@ static enum err open_external_store(struct node *n, const struct node_options *o
 		.election_ms = settings->election_ms,
 		.probe_every_ms = settings->probe_every_ms,
 		.forget_after_ms = forget_scheduler_after_ms(settings),
-		.schema_version = options->schema_version ? options->schema_version : SCHEMA_LATEST,
+		.schema_version = schema_version_to_announce(options->schema_version,
+							     settings->max_state_level),
 	};
 
 	if (settings->role & ROLE_SCHEDULER) {
@@ -327,6 +329,11 @@ static void open_director(struct node *n, const struct node_options *options)
 		.context = n,
 	};
 
+	if (settings->max_state_level != 0)
+		outbox_log(n->effects, LOG_LEVEL_INFO,
+			   "max_state_level keeps the state from rising above level %u, but never "
+			   "lowers it; `witan status -o wide` shows the level",
+			   settings->max_state_level);
 	config_fingerprint(settings, config.fingerprint);
 	config_format_shared(settings, config.compat_settings);
 	n->lifecycle.next_role_request_us = UINT64_MAX;

@@ -63,6 +63,13 @@ enum err schema_version_encode(uint32_t version, struct buffer *out)
 	return pack_err(&p);
 }
 
+uint32_t schema_version_to_announce(uint32_t supported, uint32_t limit)
+{
+	const uint32_t highest = supported ? supported : SCHEMA_LATEST;
+
+	return limit != 0 && limit < highest ? limit : highest;
+}
+
 uint32_t schema_version_upgrade_target(const struct schema_version *schema)
 {
 	uint32_t target =

@@ -6,6 +6,9 @@
  * uses its features only after that change is committed. A node that finds a higher version or an
  * unknown kind of row, at startup, in a batch or in a snapshot, stops with an error before it acts.
  *
+ * A scheduler with the setting max_state_level announces no more than that. So one such scheduler
+ * holds the version, whichever node is the director and whatever release that runs.
+ *
  * The version is stored as [n] under the key `level`; no row means version 1. It never decreases,
  * so a downgrade needs an older copy of the state.
  *
@@ -120,6 +123,9 @@ uint32_t schema_version_read(const struct kv *map);
 uint32_t schema_version_decode(struct bytes row);
 MUST_USE enum err schema_version_encode(uint32_t version, struct buffer *out);
 struct bytes schema_version_key(void);
+/* The version that a scheduler announces. A `supported` of 0 means SCHEMA_LATEST, and a `limit` of 0
+ * means none. */
+uint32_t schema_version_to_announce(uint32_t supported, uint32_t limit);
 /* The version to upgrade to now, or 0 if there is none or an upgrade is pending. */
 uint32_t schema_version_upgrade_target(const struct schema_version *schema);
 /* Returns ERR_VERSION, with a message in `error`, if the state is newer than `supported`. */

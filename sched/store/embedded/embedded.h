@@ -67,6 +67,7 @@ struct embedded_config {
 	uint32_t wal_file_size;      /* bytes (WAL_FILE_MAX) */
 	uint64_t snapshot_every;     /* log bytes between snapshots (SNAPSHOT_THRESHOLD_BYTES) */
 	uint32_t schema_version;     /* the highest this node supports (SCHEMA_LATEST) */
+	uint32_t schema_limit;       /* a scheduler announces no higher version (no limit) */
 };
 
 /* Load the snapshot and the WAL from "store/". Returns NULL, with a message in `error`, if they are

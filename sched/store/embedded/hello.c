@@ -16,7 +16,7 @@ static struct raft_message make_hello(const struct embedded_store *s, enum raft_
 						       : REPLICA_PRESENT;
 	msg.hello.scheduler = embedded_is_scheduler(s);
 	msg.hello.is_leader = raft_is_leader(r);
-	msg.hello.supported_schema = s->cfg.schema_version;
+	msg.hello.supported_schema = embedded_announced_schema(s);
 	msg.hello.current_schema = schema_version_read(s->kv);
 	msg.hello.commit_index = r->commit_index;
 	msg.hello.commit_term = log_term(&r->log, r->commit_index);

@@ -11,6 +11,13 @@ bool embedded_is_scheduler(const struct embedded_store *s)
 	return (s->cfg.roles & ROLE_SCHEDULER) != 0;
 }
 
+uint32_t embedded_announced_schema(const struct embedded_store *s)
+{
+	const uint32_t limit = embedded_is_scheduler(s) ? s->cfg.schema_limit : 0;
+
+	return schema_version_to_announce(s->cfg.schema_version, limit);
+}
+
 bool embedded_is_empty(const struct embedded_store *s)
 {
 	return !wal_exists(&s->wal);

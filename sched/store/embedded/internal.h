@@ -89,6 +89,8 @@ struct embedded_store {
 };
 
 bool embedded_is_scheduler(const struct embedded_store *s);
+/* The highest schema version to which this node lets the state rise. */
+uint32_t embedded_announced_schema(const struct embedded_store *s);
 /* True if there is no WAL. */
 bool embedded_is_empty(const struct embedded_store *s);
 /* True if there is a WAL without entries, from a bootstrap proposal or a leader's invitation. */

@@ -44,7 +44,7 @@ static struct id current_director(const struct embedded_store *s)
  * reported theirs. */
 static uint32_t common_schema_version(const struct embedded_store *s)
 {
-	uint32_t min = s->cfg.schema_version;
+	uint32_t min = embedded_announced_schema(s);
 
 	for (uint32_t i = 0; i < s->raft.voters.count; i++) {
 		const struct raft_member *member = &s->raft.voters.members[i];

@@ -311,7 +311,7 @@ static struct store_member describe_member(const struct embedded_store *s,
 	if (out.has_position && out.position < s->raft.commit_index)
 		out.lag = s->raft.commit_index - out.position;
 	if (id_equal(member->node, s->cfg.self))
-		out.schema_version = s->cfg.schema_version;
+		out.schema_version = embedded_announced_schema(s);
 	else if (known != NULL)
 		out.schema_version = known->schema_version;
 	return out;

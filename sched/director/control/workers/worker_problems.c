@@ -53,6 +53,20 @@ static void count_node(struct version_tally *tally, const struct worker_entry *n
 		tally->example = node;
 }
 
+/* A scheduler's limit looks like an older version to the director. */
+static void add_held_level(const struct director *d, struct problem_list *list)
+{
+	struct problem *problem =
+		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
+			    "the state stays at level %u because of a scheduler's max_state_level "
+			    "or an absent voter",
+			    schema_version_read(d->map));
+
+	snprintf(problem->remedy, sizeof(problem->remedy),
+		 "`witan director -o wide` shows which; remove the setting there, or upgrade or "
+		 "remove the voter");
+}
+
 static void list_versions(const struct director *d, struct problem_list *list)
 {
 	struct version_tally different = {0}, silent = {0};
@@ -74,10 +88,7 @@ static void list_versions(const struct director *d, struct problem_list *list)
 			    different.count, different.example->name, different.example->version);
 	else if (d->serving && schema_version_read(d->map) < d->config.schema_version &&
 		 !schema_upgrade_is_under_way(d))
-		problem_add(
-			list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
-			"the state stays at level %u until an absent voter is upgraded or removed",
-			schema_version_read(d->map));
+		add_held_level(d, list);
 	if (silent.count == 0)
 		return;
 	problem = problem_add(list, PROBLEM_UNKNOWN, "older nodes",
