@@ -16,6 +16,9 @@
 #include "sched/proto/path_pattern.h"
 #include "sched/report/disk_room.h"
 
+/* The digests of an upload up to this size take a few milliseconds, so there is always time. */
+#define SMALL_UPLOAD_MAX (4u << 20)
+
 struct changed_file {
 	uint32_t item;        /* in uploaded_files */
 	uint64_t start, size; /* in the temporary file */
@@ -127,11 +130,17 @@ static struct id digest_file(const struct assembly *a, const struct changed_file
 	return digest;
 }
 
+static bool always_has_time(void)
+{
+	return true;
+}
+
 void content_digests_compute(struct uploaded_files *files, const struct tree *tree,
 			     bool (*has_time)(void))
 {
-	struct assembly a = {.fd = -1, .has_time = has_time};
-	const bool is_assembled = has_time() && tree->packs.parts.has_heads && tree->packs.fds &&
+	const bool is_small = tree->size <= SMALL_UPLOAD_MAX;
+	struct assembly a = {.fd = -1, .has_time = is_small ? always_has_time : has_time};
+	const bool is_assembled = a.has_time() && tree->packs.parts.has_heads && tree->packs.fds &&
 				  list_changed(&a, files, tree) && create_temporary(&a) &&
 				  pack_set_read(&tree->packs, &a.ranges, write_piece, &a);
 

@@ -9,6 +9,6 @@
 bool content_digests_need_packs(const struct tree *tree, struct bytes patterns);
 /* Replace the digests of the changed files. That takes a temporary file in the current directory.
  * After a failure, or once `has_time` returns false, they stay as they are, and an older client keeps a
- * needless local copy. */
+ * needless local copy. A small upload ignores `has_time`. */
 void content_digests_compute(struct uploaded_files *files, const struct tree *tree,
 			     bool (*has_time)(void));
