@@ -186,7 +186,12 @@ void drains_inherit(struct director *d, struct worker_entry *worker, bool joins_
 	if (worker->pending_writes > 0)
 		return; /* it has repeated its request */
 	worker_admin_enable(&worker->admin);
-	if (!take_drain_of_name(d, worker) && joins_drained)
+	if (take_drain_of_name(d, worker))
+		outbox_log(d->outbox, LOG_LEVEL_WARN,
+			   "a new worker takes no jobs, because its name is still drained or "
+			   "disabled; `witan node enable` ends that: name=%s",
+			   worker->name);
+	else if (joins_drained)
 		drain_on_joining(d, &worker->admin);
 	if (worker->admin.mode != WORKER_ADMIN_ENABLED)
 		outbox_log(d->outbox, LOG_LEVEL_INFO,
