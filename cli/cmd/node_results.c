@@ -27,7 +27,7 @@
 	"cancelled or archived. An unfinished job must first run again, or be cancelled.\n"        \
 	"Then repeat this command"
 #define DRAIN_ADVICE REMEDIES ".\nThe worker stays drained. With --force, this is only a warning."
-#define LEAVE_ADVICE REMEDIES ".\nThe node stays as it was. --force gives the results up."
+#define LEAVE_ADVICE REMEDIES ".\nThe node stays. With --force it leaves, and gives the results up."
 #define DOWN_ADVICE  "The worker does not answer. Start it and repeat this command, or add --force."
 
 static const struct held_results_request list_only = {0};

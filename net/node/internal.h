@@ -86,6 +86,7 @@ struct shutdown_options {
 	bool hand_over;       /* transfer the director role instead of holding it for our return */
 	bool leave;           /* leave permanently, giving up the vote as well */
 	bool force;           /* leave even with the only copy of a result */
+	bool has_notice;      /* a deadline above 0: the machine may end soon after it */
 	bool drain;           /* wait for jobs; otherwise they keep running for the next agent */
 	bool keeps_process;   /* the node restarts within this process */
 	uint64_t deadline_us; /* when a drain stops the remaining jobs; UINT64_MAX for never */
@@ -105,6 +106,7 @@ struct lifecycle {
 	bool can_overwrite_boot, overwrite_boot;
 	uint64_t next_stop_request_us;
 	uint64_t phase_deadline_us; /* timeout of the current shutdown state */
+	uint64_t accept_jobs_us;    /* when the pause after a refused leave ends, or 0 */
 	struct shutdown_options shutdown;
 	bool stopped_by_command; /* not by a signal, so this is no restart */
 	bool exit_ends_jobs;     /* the keeper is in a container that ends with the agent */

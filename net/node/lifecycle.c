@@ -40,6 +40,10 @@
 /* Further time for it to copy their checkpoints. */
 #define CHECKPOINT_TIMEOUT_US UINT64_C(60000000)
 
+/* For which a node takes no jobs after it has refused a leave with a notice. Its machine may be
+ * about to end: a spot instance gets two minutes' notice. */
+#define REFUSED_LEAVE_PAUSE_S 180u
+
 /* Duration of a failover drill, in maximum election timeouts. */
 #define DRILL_ELECTIONS 4u
 
@@ -450,8 +454,28 @@ static bool awaits_hooks(const struct node *n)
 	       hooks_are_running(n->worker);
 }
 
+static void pause_after_leave(struct node *n)
+{
+	n->lifecycle.accept_jobs_us = n->now_us + REFUSED_LEAVE_PAUSE_S * UINT64_C(1000000);
+	outbox_log(n->effects, LOG_LEVEL_WARN,
+		   "pausing new jobs, because the leave had a deadline and the machine may end; a "
+		   "restart of the agent ends the pause: for_s=%u",
+		   REFUSED_LEAVE_PAUSE_S);
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+}
+
+static void accept_jobs(struct node *n)
+{
+	n->lifecycle.accept_jobs_us = 0;
+	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
+	worker_set_accepting(n->worker, n->now_us, true, n->effects);
+	node_dispatch_effects(n, COMPONENT_WORKER);
+}
+
 static void cancel_leave(struct node *n)
 {
+	const bool has_notice = n->lifecycle.shutdown.has_notice;
+
 	n->lifecycle.state = LIFECYCLE_RUNNING;
 	n->lifecycle.wake_us = UINT64_MAX;
 	n->lifecycle.shutdown = (struct shutdown_options){0};
@@ -460,8 +484,10 @@ static void cancel_leave(struct node *n)
 		return;
 	node_dispatch_effects(n, COMPONENT_LIFECYCLE);
 	worker_cancel_leave(n->worker, n->now_us);
-	worker_set_accepting(n->worker, n->now_us, true, n->effects);
-	node_dispatch_effects(n, COMPONENT_WORKER);
+	if (has_notice)
+		pause_after_leave(n);
+	if (n->now_us >= n->lifecycle.accept_jobs_us)
+		accept_jobs(n);
 	update_in_process_worker(n);
 }
 
@@ -716,6 +742,9 @@ static void record_role_state(struct node *n)
 void lifecycle_turn(struct node *n)
 {
 	reload_detect_keeper_limits(n);
+	if (n->lifecycle.state == LIFECYCLE_RUNNING && n->lifecycle.accept_jobs_us != 0 &&
+	    n->now_us >= n->lifecycle.accept_jobs_us)
+		accept_jobs(n);
 	if (n->worker && n->lifecycle.state == LIFECYCLE_RUNNING && worker_has_idled(n->worker)) {
 		outbox_log(n->effects, LOG_LEVEL_INFO, "idle for longer than idle_leave_s");
 		n->lifecycle.stopped_by_command = true;
@@ -767,6 +796,8 @@ uint64_t lifecycle_deadline_us(const struct node *n)
 
 	if (n->lifecycle.state == LIFECYCLE_RUNNING)
 		earliest_us = min_u64(earliest_us, n->lifecycle.next_info_update_us);
+	if (n->lifecycle.state == LIFECYCLE_RUNNING && n->lifecycle.accept_jobs_us != 0)
+		earliest_us = min_u64(earliest_us, n->lifecycle.accept_jobs_us);
 	if (!n->director)
 		return earliest_us;
 	earliest_us = min_u64(earliest_us, role_monitor_deadline_us(&n->lifecycle.role));

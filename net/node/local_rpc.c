@@ -255,6 +255,7 @@ static void handle_shutdown(struct node *n, const struct event *event,
 	options.drain = args.has_deadline || !n->views[VIEW_SCHEDULERS];
 	options.hand_over = args.hand_over;
 	options.force = args.force;
+	options.has_notice = args.has_deadline && args.deadline_ms > 0;
 	if (args.deadline_ms > DRAIN_MAX_MS)
 		args.deadline_ms = DRAIN_MAX_MS;
 	if (args.has_deadline)
