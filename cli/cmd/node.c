@@ -148,10 +148,17 @@ static int remove_node(struct client *c, const struct worker_admin_request *requ
 			    "%s\nA removal needs a director: start the stopped schedulers, and try "
 			    "again.",
 			    c->error);
-	if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND)
+	const bool is_unknown = code == EXIT_USAGE && c->error_kind == RPC_ERROR_NOT_FOUND;
+
+	if (is_unknown && text_has_prefix(request->node, UNLISTED_MEMBER_PREFIX))
+		return fail(code,
+			    "%s\nGive the whole id of a dead member-only node. With --force, the "
+			    "removal is sent even if no member is known to list it.",
+			    c->error);
+	if (is_unknown)
 		return fail(code,
 			    "%s\nFor a dead member-only node that only other nodes list, give its "
-			    "whole id as member:ID, with --force.",
+			    "whole id as member:ID.",
 			    c->error);
 	if (code != EXIT_OK)
 		return fail(code, "%s", c->error);
@@ -368,7 +375,8 @@ static const struct command_option drain_options[] = {
 
 static const struct command_option remove_options[] = {
 	{.name = "--powered-off",
-	 .help = "Give up a worker's jobs at once; if it still runs them, they run twice"},
+	 .help = "Give up a worker's jobs at once, even if its results keep it listed; if it still "
+		 "runs them, they run twice"},
 	{.name = "--force",
 	 .help = "Give up the results that only this node has, and accept a removal that cannot be "
 		 "confirmed"},
@@ -495,9 +503,8 @@ static const struct command subcommands[] = {
 			       .kind = VALUE_WORKER,
 			       .max_len = NAME_MAX_LEN}},
 		.options = {remove_options},
-		.examples =
-			{"witan node remove w1", "witan node remove w1 --powered-off",
-			 "witan node remove member:0b3c5f7e-2a41-8d06-9c1f-5e8a7d4b6c20 --force"},
+		.examples = {"witan node remove w1", "witan node remove w1 --powered-off",
+			     "witan node remove member:0b3c5f7e-2a41-8d06-9c1f-5e8a7d4b6c20"},
 		.run = run_worker_action,
 		.action = WORKER_ACTION_REMOVE,
 	},

@@ -10,6 +10,7 @@
 #include "net/node/leave_check.h"
 #include "net/node/live_labels.h"
 #include "net/node/log_names.h"
+#include "net/node/member_search.h"
 #include "net/node/member_wait.h"
 #include "net/node/node.h"
 #include "net/node/planned_stop.h"
@@ -184,6 +185,7 @@ struct node {
 	struct director_relay director_relay;
 	struct planned_stop planned_stop;
 	struct leave_check leave_check;
+	struct member_search member_search;
 	struct node_problems problems;
 	struct udp_checks udp_checks;
 	struct node_info_cache *info_cache; /* shared by both views */

@@ -31,7 +31,22 @@ void member_removal_apply(struct swim *view, const struct member_removal *remova
 				   min_u64(removal->incarnation, member->incarnation));
 }
 
-uint8_t member_removal_send(void *context, const char *name, const char **error)
+/* Nobody confirms a removal, so a mistyped id would otherwise pass. */
+static uint8_t check_with_others(struct node *n, struct id id, const char **error)
+{
+	switch (member_search_poll(n, id)) {
+	case MEMBER_SEARCH_FOUND:
+		return EXIT_OK;
+	case MEMBER_SEARCH_NOT_FOUND:
+		return EXIT_USAGE;
+	case MEMBER_SEARCH_PENDING:
+		break;
+	}
+	*error = "the director is asking the other members for that id; try again";
+	return EXIT_NO_DIRECTOR;
+}
+
+uint8_t member_removal_send(void *context, const char *name, bool force, const char **error)
 {
 	struct node *n = context;
 	struct swim *view = n->views[VIEW_ALL];
@@ -60,6 +75,10 @@ uint8_t member_removal_send(void *context, const char *name, const char **error)
 	else if (!may_be_unlisted || id_parse(name, &removal.id) != OK ||
 		 swim_find(view, removal.id))
 		return EXIT_USAGE;
+	const uint8_t code = member || force ? EXIT_OK : check_with_others(n, removal.id, error);
+
+	if (code != EXIT_OK)
+		return code;
 	snprintf(text, sizeof(text), "%s %" PRIu64 " %" PRIu64, id_text(removal.id).s, removal.boot,
 		 removal.incarnation);
 	struct user_event event = {.name = MEMBER_REMOVAL_NAME,

@@ -16,4 +16,4 @@ struct member_removal {
 MUST_USE enum err member_removal_decode(struct bytes payload, struct member_removal *out);
 void member_removal_apply(struct swim *view, const struct member_removal *removal);
 /* See `remove_member` in sched/director/director.h. `context` is the node. */
-uint8_t member_removal_send(void *context, const char *name, const char **error);
+uint8_t member_removal_send(void *context, const char *name, bool force, const char **error);

@@ -139,7 +139,7 @@ static void route_response(struct node *n, const struct event *event)
 {
 	struct released_request released;
 
-	if (leave_check_take_response(n, event))
+	if (leave_check_take_response(n, event) || member_search_take_response(n, event))
 		return;
 	if (credential_manager_owns_response(n, event)) {
 		step_component(n, COMPONENT_CREDENTIALS, event);

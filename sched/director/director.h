@@ -79,9 +79,10 @@ struct director_config {
 	uint8_t (*admit_files)(void *context, uint32_t uid, uint64_t limit,
 			       const struct job_files *files, char error[RPC_ERROR_MAX]);
 	/* Optional: remove the member-only node with this name or id prefix. After "member:", a
-	 * whole id may be unknown here: a restart loses the tombstones. Returns EXIT_OK, EXIT_USAGE
-	 * if there is no such node, or EXIT_ERROR with the reason in `error`. */
-	uint8_t (*remove_member)(void *context, const char *name, const char **error);
+	 * whole id may be unknown here, because a restart loses the tombstones. Without `force`,
+	 * another member must list it then. Returns EXIT_OK, EXIT_USAGE if there is no such node, or
+	 * EXIT_ERROR or EXIT_NO_DIRECTOR with the reason in `error`. */
+	uint8_t (*remove_member)(void *context, const char *name, bool force, const char **error);
 	/* Optional: whether this node stores the blob. */
 	bool (*has_blob)(void *context, const struct blob_id *id);
 	/* Optional: whether the store can do without this node, as for a reboot. */

@@ -272,6 +272,13 @@ static void audit_action(struct director *d, const struct worker_entry *worker,
 	txn_audit(d, batch, reply, worker_action_name(args->action), text);
 }
 
+/* Its leases end at once. */
+static void mark_powered_off(struct director *d, struct worker_entry *worker)
+{
+	worker->powered_off = true;
+	leases_schedule_check(d, d->now_us);
+}
+
 static void stage_action(struct director *d, struct worker_entry *worker,
 			 const struct worker_admin_request *args, const struct reply_target *reply)
 {
@@ -289,10 +296,8 @@ static void stage_action(struct director *d, struct worker_entry *worker,
 	if (args->action == WORKER_ACTION_ENABLE)
 		drains_enable_predecessors(d, worker, batch);
 	audit_action(d, worker, args, reply, batch);
-	if (args->powered_off) {
-		worker->powered_off = true;
-		leases_schedule_check(d, d->now_us);
-	}
+	if (args->powered_off)
+		mark_powered_off(d, worker);
 	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_WORKER_UPDATED,
 							       .subject = worker->id,
 							       .reply = *reply});
@@ -312,7 +317,6 @@ static void release_vote(const struct director *d, struct id node)
 static bool remove_member(struct director *d, const struct worker_admin_request *args,
 			  const struct reply_target *reply)
 {
-	const size_t prefix_len = strlen(UNLISTED_MEMBER_PREFIX);
 	const char *name = args->node;
 	struct worker_entry *worker;
 	const char *error = NULL;
@@ -326,12 +330,10 @@ static bool remove_member(struct director *d, const struct worker_admin_request 
 
 	if (!d->config.remove_member || worker_count > 0)
 		return false;
-	/* Nobody confirms the removal of an unlisted member, so that has to be forced. */
-	if (!args->force && strncmp(name, UNLISTED_MEMBER_PREFIX, prefix_len) == 0)
-		name += prefix_len;
 	const char *denial = authorize_worker_action(reply, WORKER_ACTION_REMOVE, id_none);
 	const uint8_t code =
-		denial ? EXIT_DENIED : d->config.remove_member(d->config.context, name, &error);
+		denial ? EXIT_DENIED
+		       : d->config.remove_member(d->config.context, name, args->force, &error);
 
 	if (code == EXIT_OK) {
 		struct pending_batch *batch = pending_batches_current(&d->batches);
@@ -340,6 +342,8 @@ static bool remove_member(struct director *d, const struct worker_admin_request 
 		reply_ok_on_commit(batch, reply);
 	} else if (code == EXIT_ERROR) {
 		reply_conflict(d, reply, error);
+	} else if (code == EXIT_NO_DIRECTOR) {
+		reply_refuse(d, reply, code, error);
 	} else if (denial) {
 		reply_refuse(d, reply, code, denial);
 	}
@@ -392,14 +396,19 @@ static struct held_results describe_copies(const struct worker_entry *node,
 	return results;
 }
 
-static void format_loss(const struct held_results *results, char text[RPC_ERROR_MAX])
+static void format_loss(const struct held_results *results, bool powered_off,
+			char text[RPC_ERROR_MAX])
 {
 	const size_t count = held_results_count(results);
 
 	snprintf(text, RPC_ERROR_MAX,
 		 "cannot remove %.64s: it has the only copy of %zu job result(s). Start it and run "
-		 "`witan node leave` there, or force the removal to give them up. The jobs:",
-		 results->name, count);
+		 "`witan node leave` there, or force the removal to give them up, with a client "
+		 "of 0.5.0 or later. %sThe jobs:",
+		 results->name, count,
+		 powered_off ? "If it had running jobs, they count as lost now, and may restart "
+			       "elsewhere. "
+			     : "");
 	for (size_t i = 0; i < count && i < NAMED_JOBS_MAX; i++)
 		snprintf(text + strlen(text), RPC_ERROR_MAX - strlen(text), " %s",
 			 id_text(held_results_job(results, i)).s);
@@ -408,8 +417,23 @@ static void format_loss(const struct held_results *results, char text[RPC_ERROR_
 			 count - NAMED_JOBS_MAX);
 }
 
-/* Returns false, without a response, if no promised result would be lost with the node. */
-static bool refuse_loss(struct director *d, const struct worker_entry *node,
+/* For a node that is powered off, but keeps its record. */
+static void give_up_jobs(struct director *d, struct worker_entry *node,
+			 const struct reply_target *reply)
+{
+	char text[AUDIT_TEXT_MAX], name[NAME_MAX_LEN + 1];
+
+	if (node->powered_off ||
+	    (worker_entry_job_count(node) == 0 && !worker_entry_has_pinned_jobs(node)))
+		return;
+	snprintf(text, sizeof(text), "%s %s", worker_entry_name(node, name), id_text(node->id).s);
+	txn_audit(d, pending_batches_current(&d->batches), reply, "powered-off", text);
+	mark_powered_off(d, node);
+}
+
+/* Returns false, without a response, if no promised result would be lost with the node. The refusal
+ * protects only the results, so `powered_off` still ends the wait for its jobs. */
+static bool refuse_loss(struct director *d, struct worker_entry *node, bool powered_off,
 			const struct reply_target *reply)
 {
 	struct sole_copies found = sole_copies_find(d, node);
@@ -417,12 +441,14 @@ static bool refuse_loss(struct director *d, const struct worker_entry *node,
 	const bool refuses = held_results_count(&results) > 0;
 	char text[RPC_ERROR_MAX];
 
+	if (refuses && powered_off)
+		give_up_jobs(d, node, reply);
 	if (held_results_are_pending(&results)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "the director is checking which schedulers have copies of results; "
 			     "try again");
 	} else if (refuses) {
-		format_loss(&results, text);
+		format_loss(&results, powered_off, text);
 		reply_conflict(d, reply, text);
 	}
 	sole_copies_fini(&found);
@@ -465,7 +491,7 @@ void rpc_handle_worker_admin(struct director *d, const struct rpc_request *reque
 	struct worker_admin_state before = worker->admin;
 	reason = apply_action(d, worker, &args, reply, text);
 	if (!reason && args.action == WORKER_ACTION_REMOVE) {
-		if (!args.force && refuse_loss(d, worker, reply))
+		if (!args.force && refuse_loss(d, worker, args.powered_off, reply))
 			return;
 		release_vote(d, worker->id);
 	}

@@ -20,7 +20,8 @@ bool pinned_jobs_worker_is_lost(const struct director *d, const struct worker_en
 		return true;
 	if (worker_admin_drain_expired(d, worker))
 		return true;
-	if (worker->registered && window_table_covers(&d->windows.table, worker))
+	if (worker->registered && !worker->powered_off &&
+	    window_table_covers(&d->windows.table, worker))
 		return false;
 	return !worker_entry_is_attached(worker) && d->now_us >= workdir_expiry_us(d, worker);
 }

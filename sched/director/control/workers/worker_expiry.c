@@ -82,6 +82,28 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 	return UINT64_MAX;
 }
 
+static uint64_t keep_for_results(struct director *d, const struct worker_entry *worker,
+				 uint64_t due_us)
+{
+	char name[NAME_MAX_LEN + 1];
+
+	worker_entry_name(worker, name);
+	if (due_us > d->worker_admin.expiry_checked_us)
+		outbox_log_event(
+			d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
+			log_subject_named(worker->id, name),
+			"an absent worker stays listed, because it has the only copy of "
+			"results; jobs that need them wait. Start it, or give them up with "
+			"`witan node remove --force`: name=%s",
+			name);
+	return RECHECK_US;
+}
+
+void worker_expiry_end_round(struct director *d)
+{
+	d->worker_admin.expiry_checked_us = clock_step_expiry_us(&d->wall_clock.step);
+}
+
 uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 {
 	const uint64_t since_us = worker->absence.since_us;
@@ -113,6 +135,6 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 						   : due_us - now_us;
 	search_for_results(d, worker);
 	if (now_us < since_us + worker->sole_copy_keep_s * UINT64_C(1000000))
-		return RECHECK_US;
+		return keep_for_results(d, worker, due_us);
 	return expire(d, worker);
 }
