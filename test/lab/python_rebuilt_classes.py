@@ -154,6 +154,23 @@ class Listed(Listing):
     pass
 
 
+class Stamped:
+    children = []
+
+    def __init_subclass__(cls):
+        cls.children.append(cls)
+        cls.lock_type = threading.Lock.__name__
+
+
+class Dated(Stamped):
+    pass
+
+
+@case
+def hook_that_uses_only_the_standard_library():
+    return Dated.lock_type
+
+
 @case
 def hook_whose_variables_hold_the_class():
     return [Listed] == Listing.children

@@ -35,6 +35,7 @@ CACHED_FUNCTION = type(functools.lru_cache(abs))
 NEEDED_AT_CREATION = "__module__", "__slots__", "__orig_bases__"
 NEEDED_BY_INSTANCES = "__new__", "__setstate__", "__hash__", "__eq__"
 METACLASS_HOOKS = "__prepare__", "__new__", "__init__"
+COPIES_CLASSES = sys.implementation.name == "cpython"  # a copy relies on its internals
 LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
 
 
@@ -96,6 +97,12 @@ def is_installed(value: Any) -> bool:
     return isinstance(value, ModuleType) or (callable(value) and hasattr(value, "__name__") and is_importable(value))
 
 
+def is_standard(value: Any) -> bool:
+    """Python 3.9 has no list of its own modules."""
+    module = value.__name__ if isinstance(value, ModuleType) else value.__module__
+    return module.partition(".")[0] in getattr(sys, "stdlib_module_names", ())
+
+
 def should_run_hooks(cls: type) -> bool:
     """Whether the script's hooks for this class use an installed module, and none of the script's data."""
     bases = [base for base in cls.__mro__[1:] if is_copied(base)]
@@ -105,7 +112,7 @@ def should_run_hooks(cls: type) -> bool:
     pending += [vars(base)[name] for base in metaclasses for name in METACLASS_HOOKS if name in vars(base)]
     owners = [*bases, *metaclasses]
     seen = set(map(id, owners))
-    uses_module = uses_data = False
+    uses_module = uses_library = uses_data = False
     while pending:
         value = pending.pop()
         if isinstance(value, (classmethod, staticmethod)):
@@ -115,13 +122,14 @@ def should_run_hooks(cls: type) -> bool:
         seen.add(id(value))
         if is_installed(value):
             uses_module = True
+            uses_library = uses_library or not is_standard(value)
         elif type(value) is FunctionType:
             pending.extend(values_named_by(value, owners))
         else:
             uses_data = True
-    if uses_module and uses_data:
+    if uses_library and uses_data:
         source = bases[-1] if bases else cls
-        warn_once(f"the metaclass or __init_subclass__ of {source.__qualname__} uses the script's variables, so it "
+        warn_once(f"the metaclass or __init_subclass__ of {source.__qualname__} may use the script's variables, so it "
                   "does not run again on the worker; if it changes an installed module, repeat that in the "
                   "Executor's initializer")
     return uses_module and not uses_data
@@ -455,6 +463,9 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         return True
 
     def reducer_override(self, value: Any) -> Any:
+        if not COPIES_CLASSES:
+            reduce = getattr(super(), "reducer_override", None)  # absent on PyPy
+            return reduce(value) if reduce else NotImplemented
         kind = type(value)
         if issubclass(kind, type) and is_copied(value) and self.can_copy(value):
             if issubclass(kind, enum.EnumMeta):
@@ -474,13 +485,12 @@ class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
                 return REDUCERS[kind](value)
             if kind in REDUCERS_OF_NAMED and not is_importable(value):
                 return REDUCERS_OF_NAMED[kind](value)
-        reduce = getattr(super(), "reducer_override", None)  # absent on PyPy
         try:
-            return reduce(value) if reduce else NotImplemented
+            return super().reducer_override(value)
         except NameError:
-            if kind is not FunctionType or not reduce:
+            if kind is not FunctionType:
                 raise
-            return reduce(with_evaluated_annotations(value))
+            return super().reducer_override(with_evaluated_annotations(value))
 
 
 class TrialPickler(Pickler):
