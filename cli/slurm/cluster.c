@@ -275,12 +275,12 @@ void slurm_read_caller(struct principal *out)
 	*out = self.principal;
 }
 
-/* Programs pass $USER to mean the caller, whose login may have another name. */
 bool slurm_user_name_fits(const char *name)
 {
 	return strlen(name) < sizeof(((struct listing_query *)NULL)->user);
 }
 
+/* Programs pass $USER to mean the caller, whose login may have another name. */
 const struct principal *slurm_select_user(const char *name, struct listing_query *query)
 {
 	static struct principal caller;
