@@ -244,9 +244,9 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	  "Time for which scheduling stays paused for a stopped director; 0: no limit")            \
 	X(store, FLAG, preferred, "no", 0, 1, PLAIN,                                               \
 	  "Switch the director role over to this scheduler after a failover")                      \
-	X(store, NUMBER, max_state_level, "0", 0, 1000, PLAIN, \
-	  "Level above which this scheduler keeps the state from rising, to allow a downgrade; " \
-	  "0: no limit") \
+	X(store, NUMBER, max_state_level, "0", 0, 1000, PLAIN,                                     \
+	  "Level above which this scheduler keeps the state from rising, to allow a downgrade; "   \
+	  "0: no limit")                                                                           \
 	X(jobs, NUMBER, lease_s, "60", 1, 86400, SHARED,                                           \
 	  "Time for which a worker keeps restartable jobs running without contact to the "         \
 	  "director")                                                                              \

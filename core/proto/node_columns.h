@@ -132,7 +132,7 @@ extern const struct column_view member_view;
 	  API("last_contact_ms", "Time since it was last heard", .parent = "members")) \
 	X(DIRECTOR_MEMBER_REPLICA, TEXT, "VOTER", IN_WIDE, NO_API) \
 	X(DIRECTOR_MEMBER_SCHEMA_VERSION, NUMBER, "LEVEL", IN_WIDE, \
-	  API("schema_version", "The newest that it supports", .parent = "members"))
+	  API("schema_version", "The newest that it supports and allows", .parent = "members"))
 enum director_column { DIRECTOR_COLUMNS(COLUMN_ENUM) };
 extern const struct column director_columns[];
 extern const struct column_view director_view;

@@ -6,8 +6,9 @@
  * uses its features only after that change is committed. A node that finds a higher version or an
  * unknown kind of row, at startup, in a batch or in a snapshot, stops with an error before it acts.
  *
- * A scheduler with the setting max_state_level announces no more than that. So one such scheduler
- * holds the version, whichever node is the director and whatever release that runs.
+ * A scheduler with the setting max_state_level announces no more than that. So it holds the version
+ * like an older release would, whichever node is the director. While it is down, it does so only if
+ * it still counts as a voter.
  *
  * The version is stored as [n] under the key `level`; no row means version 1. It never decreases,
  * so a downgrade needs an older copy of the state.

@@ -86,7 +86,7 @@ static void list_versions(const struct director *d, struct problem_list *list)
 		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
 			    "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
 			    different.count, different.example->name, different.example->version);
-	else if (d->serving && schema_version_read(d->map) < d->config.schema_version &&
+	else if (d->serving && schema_version_read(d->map) < d->schema_upgrade.version.supported &&
 		 !schema_upgrade_is_under_way(d))
 		add_held_level(d, list);
 	if (silent.count == 0)
