@@ -6,6 +6,64 @@
 #include "core/base/must.h"
 #include "sched/director/model/worker_group.h"
 
+/* --- Unplaceable flows --- */
+
+/* Call before a change to the flow's first job. */
+static void replay_missed_turns(struct job_flow *flow)
+{
+	const struct submitter *submitter = flow->submitter;
+
+	if (!flow->is_unplaceable)
+		return;
+	turn_log_replay(&submitter->missed_turns, flow->kept_as_of_us,
+			TAILQ_FIRST(&flow->jobs)->stamp, &flow->kept);
+	flow->kept_as_of_us = submitter->turn.last_start_us;
+}
+
+static void unmark_flows(struct submitter *submitter)
+{
+	struct job_flow *flow;
+
+	if (submitter->unplaceable_count == 0)
+		return;
+	TAILQ_INIT(&submitter->placeable_flows);
+	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link) {
+		replay_missed_turns(flow);
+		flow->is_unplaceable = false;
+		TAILQ_INSERT_TAIL(&submitter->placeable_flows, flow, placeable_link);
+	}
+	submitter->unplaceable_count = 0;
+}
+
+void job_flow_mark_unplaceable(struct job_flow *flow)
+{
+	struct submitter *submitter = flow->submitter;
+
+	must(flow->job_count > 0 && !flow->is_unplaceable);
+	if (submitter->unplaceable_count++ == 0)
+		submitter->missed_turns.count = 0;
+	TAILQ_REMOVE(&submitter->placeable_flows, flow, placeable_link);
+	flow->is_unplaceable = true;
+	flow->kept_as_of_us = submitter->turn.last_start_us;
+}
+
+void submitter_expire_marks(struct submitter *submitter, const struct worker_table *workers)
+{
+	if (submitter->table_version != workers->version)
+		unmark_flows(submitter);
+	submitter->table_version = workers->version;
+}
+
+/* The log is emptied once it is longer than the list of marked flows, so a start pays for one flow. */
+static void log_missed_turn(struct submitter *submitter)
+{
+	if (submitter->unplaceable_count == 0)
+		return;
+	turn_log_add(&submitter->missed_turns, &submitter->turn);
+	if (submitter->missed_turns.count > submitter->unplaceable_count)
+		unmark_flows(submitter);
+}
+
 /* --- Jobs --- */
 
 static bool may_take_several_workers(const struct job_flow *flow)
@@ -18,9 +76,11 @@ static bool may_take_several_workers(const struct job_flow *flow)
 void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node,
 		    uint64_t stamp)
 {
+	replay_missed_turns(flow);
 	stamp_list_insert(&flow->jobs, node, stamp);
 	if (flow->job_count++ == 0) {
 		TAILQ_INSERT_TAIL(&flow->submitter->waiting_flows, flow, waiting_link);
+		TAILQ_INSERT_TAIL(&flow->submitter->placeable_flows, flow, placeable_link);
 		queue->waiting_flow_count++;
 	}
 	queue->waiting_gang_count += may_take_several_workers(flow);
@@ -28,15 +88,27 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 	queue->version++;
 }
 
+static void remove_waiting_flow(struct fair_queue *queue, struct job_flow *flow)
+{
+	struct submitter *submitter = flow->submitter;
+
+	TAILQ_REMOVE(&submitter->waiting_flows, flow, waiting_link);
+	if (flow->is_unplaceable)
+		submitter->unplaceable_count--;
+	else
+		TAILQ_REMOVE(&submitter->placeable_flows, flow, placeable_link);
+	queue->waiting_flow_count--;
+	flow->is_unplaceable = false;
+	flow->kept = (struct kept_place){0};
+}
+
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node)
 {
 	must(queue->count > 0);
+	replay_missed_turns(flow);
 	stamp_list_remove(&flow->jobs, node);
-	if (--flow->job_count == 0) {
-		TAILQ_REMOVE(&flow->submitter->waiting_flows, flow, waiting_link);
-		queue->waiting_flow_count--;
-		flow->kept = (struct kept_place){0};
-	}
+	if (--flow->job_count == 0)
+		remove_waiting_flow(queue, flow);
 	queue->waiting_gang_count -= may_take_several_workers(flow);
 	queue->count--;
 	queue->version++;
@@ -58,11 +130,12 @@ void submitter_update_places(struct submitter *submitter)
 
 	if (!submitter->turn.has_starts)
 		return;
-	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link) {
+	TAILQ_FOREACH (flow, &submitter->placeable_flows, placeable_link) {
 		const struct queue_node *node = first_undecided(flow);
 
 		turn_update_place(&submitter->turn, node ? node->stamp : UINT64_MAX, &flow->kept);
 	}
+	log_missed_turn(submitter);
 	submitter->turn.has_starts = false;
 }
 
@@ -82,6 +155,7 @@ void fair_queue_rewind(struct fair_queue *queue, uint64_t wall_us)
 		LIST_FOREACH (submitter, &queue->owners.entries[i]->submitters, owner_link) {
 			if (submitter->turn.last_start_us <= wall_us)
 				continue;
+			unmark_flows(submitter);
 			submitter->turn.last_start_us = wall_us;
 			forget_places(submitter);
 		}

@@ -7,7 +7,10 @@
  *             selector  the workers that they may use; shared between sizes and timeouts
  *
  * The queue has no order beyond that of a flow: see sched/director/placement/planner.h. Running
- * jobs keep their flow. The lists are intrusive, so adding a job to a flow allocates nothing. */
+ * jobs keep their flow. The lists are intrusive, so adding a job to a flow allocates nothing.
+ *
+ * A flow whose selector matches no worker is marked as unplaceable until the worker table changes.
+ * Neither a plan nor a start visits it, so its kept place is brought up to date only when needed. */
 #pragma once
 
 #include <stdbool.h>
@@ -100,11 +103,14 @@ struct job_flow {
 	struct job_class *job_class;
 	struct id array; /* id_none unless this is an array's flow */
 	LIST_ENTRY(job_flow) submitter_link;
-	TAILQ_ENTRY(job_flow) waiting_link; /* while it has a job */
-	uint32_t postponed_count;           /* its first jobs, in the queue's `postponed` */
-	uint32_t plan_index;                /* in the last snapshot that had it */
-	struct kept_place kept;             /* of the first job after those */
-	struct flow_eligibility *own;       /* owned; NULL until it is needed */
+	TAILQ_ENTRY(job_flow) waiting_link;   /* while it has a job */
+	TAILQ_ENTRY(job_flow) placeable_link; /* likewise, unless it is_unplaceable */
+	bool is_unplaceable;
+	uint64_t kept_as_of_us;       /* if so, the last start that `kept` reflects */
+	uint32_t postponed_count;     /* its first jobs, in the queue's `postponed` */
+	uint32_t plan_index;          /* in the last snapshot that had it */
+	struct kept_place kept;       /* of the first job after those */
+	struct flow_eligibility *own; /* owned; NULL until it is needed */
 	struct limit_wait limit_wait;
 	const struct owner_table *owners;
 };
@@ -115,6 +121,10 @@ struct submitter {
 	struct turn turn;
 	LIST_HEAD(, job_flow) all_flows;
 	TAILQ_HEAD(, job_flow) waiting_flows;
+	TAILQ_HEAD(, job_flow) placeable_flows; /* the unmarked ones, in the same order */
+	uint32_t unplaceable_count;
+	uint64_t table_version;       /* the workers', for which the marks hold */
+	struct turn_log missed_turns; /* by the marked flows */
 	LIST_ENTRY(submitter) owner_link;
 };
 
@@ -161,6 +171,10 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct queue_node *node);
 /* Call after turn_record_start(), once the started jobs have left the queue or are postponed. */
 void submitter_update_places(struct submitter *submitter);
+/* Take a waiting flow out of `placeable_flows`. */
+void job_flow_mark_unplaceable(struct job_flow *flow);
+/* Put all marked flows back if the worker table has changed. Call before reading `placeable_flows`. */
+void submitter_expire_marks(struct submitter *submitter, const struct worker_table *workers);
 /* Forget the turns and places that lie after `wall_us`. */
 void fair_queue_rewind(struct fair_queue *queue, uint64_t wall_us);
 

@@ -148,6 +148,7 @@ static struct submitter *find_or_add_submitter(struct fair_queue *queue, const s
 	submitter = must_malloc(sizeof(*submitter));
 	*submitter = (struct submitter){.owner = owner, .level = level};
 	TAILQ_INIT(&submitter->waiting_flows);
+	TAILQ_INIT(&submitter->placeable_flows);
 	LIST_INSERT_HEAD(&owner->submitters, submitter, owner_link);
 	return submitter;
 }
@@ -156,6 +157,7 @@ static void free_submitter(struct fair_queue *queue, struct submitter *submitter
 {
 	LIST_REMOVE(submitter, owner_link);
 	owner_table_remove_if_unused(&queue->owners, submitter->owner);
+	free(submitter->missed_turns.items);
 	free(submitter);
 }
 

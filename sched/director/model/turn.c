@@ -1,6 +1,7 @@
 /* Keeps the places of the jobs that later ones have passed. */
 #include "sched/director/model/turn.h"
 
+#include "core/base/grow.h"
 #include "core/base/minmax.h"
 
 void turn_record_start(struct turn *turn, uint64_t job_stamp, uint64_t now_us)
@@ -25,4 +26,32 @@ void turn_update_place(const struct turn *turn, uint64_t job_stamp, struct kept_
 		*kept = (struct kept_place){true, turn->last_start_us};
 	else if (!kept->is_kept)
 		*kept = (struct kept_place){true, turn->previous_start_us};
+}
+
+void turn_log_add(struct turn_log *log, const struct turn *turn)
+{
+	while (log->count > 0 && log->items[log->count - 1].oldest_stamp >= turn->oldest_stamp)
+		log->count--;
+	GROW(log->items, log->capacity, log->count + 1, 4);
+	log->items[log->count++] = *turn;
+}
+
+/* An update that starts a job no later than this one sets its place anew, so only the last of those
+ * counts. Of the updates that follow, which all pass the job, only the first counts. */
+void turn_log_replay(const struct turn_log *log, uint64_t since_us, uint64_t job_stamp,
+		     struct kept_place *kept)
+{
+	uint32_t first_passing;
+
+	LOWER_BOUND(first_passing, 0, log->count,
+		    log->items[first_passing].oldest_stamp <= job_stamp);
+	if (first_passing > 0 && log->items[first_passing - 1].last_start_us > since_us) {
+		turn_update_place(&log->items[first_passing - 1], job_stamp, kept);
+		since_us = log->items[first_passing - 1].last_start_us;
+	}
+	const bool was_passed =
+		first_passing < log->count && log->items[log->count - 1].last_start_us > since_us;
+
+	if (was_passed && !kept->is_kept)
+		*kept = (struct kept_place){true, since_us};
 }

@@ -26,3 +26,16 @@ struct turn {
 void turn_record_start(struct turn *turn, uint64_t job_stamp, uint64_t now_us);
 /* After some starts, call this for each of the waiting jobs, and then clear `has_starts`. */
 void turn_update_place(const struct turn *turn, uint64_t job_stamp, struct kept_place *kept);
+
+/* The updates that some waiting jobs have left out, without those that a later one overrides. Both
+ * `oldest_stamp` and `last_start_us` therefore increase. Zeroed, it is empty. */
+struct turn_log {
+	struct turn *items; /* owned */
+	uint32_t count, capacity;
+};
+
+/* Call before clearing `has_starts`. */
+void turn_log_add(struct turn_log *log, const struct turn *turn);
+/* Has the effect of turn_update_place() for each update since the owner's start at `since_us`. */
+void turn_log_replay(const struct turn_log *log, uint64_t since_us, uint64_t job_stamp,
+		     struct kept_place *kept);

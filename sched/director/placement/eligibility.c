@@ -176,3 +176,11 @@ bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int
 				    job_class->size.exclusive};
 	return true;
 }
+
+/* A flow's own workers are among its selector's, unless it is pinned. */
+bool eligibility_needs_other_workers(const struct job_flow *flow)
+{
+	const struct job_class *job_class = flow->job_class;
+
+	return id_is_none(job_class->pinned_worker) && !job_class->selector->eligible.bits;
+}

@@ -16,3 +16,6 @@ struct eligibility {
  * `budget`. Returns false if it would have to, and nothing is left. */
 bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int64_t *budget,
 		      struct eligibility *out);
+/* After eligibility_find() has found no worker: whether only a change of the worker table can give the
+ * flow one. */
+bool eligibility_needs_other_workers(const struct job_flow *flow);

@@ -219,7 +219,7 @@ static int compare_submitters(const void *a, const void *b)
 
 static void read_submitters(struct snapshot *s)
 {
-	const struct submitter *submitter;
+	struct submitter *submitter;
 
 	for (uint32_t i = 0; i < s->owner_count; i++)
 		LIST_FOREACH (submitter, &s->owners[i].entry->submitters, owner_link) {
@@ -238,26 +238,42 @@ static void read_submitters(struct snapshot *s)
 		      compare_submitters);
 }
 
+static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget)
+{
+	const struct fair_queue *queue = &s->request.index->fair_queue;
+	struct submitter *submitter = s->submitters[index].submitter;
+	struct eligibility eligibility;
+	struct job_flow *next;
+
+	for (struct job_flow *flow = TAILQ_FIRST(&submitter->placeable_flows); flow; flow = next) {
+		next = TAILQ_NEXT(flow, placeable_link);
+		if (!eligibility_find(queue, flow, budget, &eligibility))
+			s->lacks_flows = true;
+		else if (eligibility.workers->bits)
+			read_flow(s, flow, index, &eligibility);
+		else if (eligibility_needs_other_workers(flow))
+			job_flow_mark_unplaceable(flow);
+	}
+}
+
 static void read_flows(struct snapshot *s, const struct fair_queue *queue)
 {
 	int64_t budget =
 		ELIGIBILITY_BUDGET + ELIGIBILITY_PER_FLOW * (int64_t)queue->waiting_flow_count;
-	struct eligibility eligibility;
-	struct job_flow *flow;
+	uint32_t flows_max = queue->waiting_flow_count;
 
-	s->flows = grow_resize(NULL, queue->waiting_flow_count + 1, sizeof(*s->flows));
+	for (uint32_t i = 0; i < s->submitter_count; i++) {
+		submitter_expire_marks(s->submitters[i].submitter, queue->workers);
+		flows_max -= s->submitters[i].submitter->unplaceable_count;
+	}
+	s->flows = grow_resize(NULL, flows_max + 1, sizeof(*s->flows));
 	for (uint32_t i = 0; i < s->submitter_count; i++) {
 		struct plan_submitter *submitter = &s->submitters[i];
 		int64_t share = budget / 2;
 
 		budget -= share;
 		submitter->first_flow = s->flow_count;
-		TAILQ_FOREACH (flow, &submitter->submitter->waiting_flows, waiting_link) {
-			if (!eligibility_find(queue, flow, &share, &eligibility))
-				s->lacks_flows = true;
-			else if (eligibility.workers->bits)
-				read_flow(s, flow, i, &eligibility);
-		}
+		read_flows_of(s, i, &share);
 		submitter->flow_count = s->flow_count - submitter->first_flow;
 		budget += share;
 	}

@@ -75,7 +75,7 @@ struct plan_flow {
 };
 
 struct plan_submitter {
-	const struct submitter *submitter;
+	struct submitter *submitter;
 	uint32_t level, owner;
 	struct turn turn;
 	uint32_t first_flow, flow_count;

@@ -171,7 +171,7 @@ static struct workload tasks_ending_together(uint32_t size)
 const struct growth_row growth_rows[] = {
 	{"queued.behind", queued_behind, CONSTANT, .size = 500},
 	{"queued.blocked", queued_blocked, CONSTANT, .size = 500},
-	{"constraints", distinct_constraints, CONSTANT, .size = 200, .known_ratio_max = 3.3},
+	{"constraints", distinct_constraints, CONSTANT, .size = 200},
 	{"ended", ended_jobs, CONSTANT, .size = 500},
 	{"owners.past", past_owners, CONSTANT, .size = 200},
 	{"owners.blocked", blocked_owners, CONSTANT, .size = 100, .known_ratio_max = 8.2},
