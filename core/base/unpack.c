@@ -356,6 +356,50 @@ static bool read_container_header(struct unpack *u, uint8_t tag, uint32_t *count
 	return true;
 }
 
+/* The end of a short array of unsigned numbers and short binary values. NULL for any other value, and
+ * for one that does not end before `limit`, which must leave room for a whole number. */
+static const uint8_t *find_flat_array_end(const uint8_t *at, const uint8_t *limit)
+{
+	if (at >= limit || (*at & 0xf0) != 0x90)
+		return NULL;
+	for (uint32_t count = *at++ & 0x0f; count > 0; count--) {
+		const uint8_t tag = *at;
+
+		if (tag < 0x80)
+			at++;
+		else if (tag >= TAG_UINT8 && tag < TAG_UINT8 + 4)
+			at += 1 + (1u << (tag - TAG_UINT8));
+		else if (tag == TAG_BIN8 && at[1] < limit - at)
+			at += 2 + at[1];
+		else
+			return NULL;
+		if (at >= limit)
+			return NULL;
+	}
+	return at;
+}
+
+/* Long lists consist of such arrays. Skip up to `count` of them, and return how many are left. */
+static uint32_t skip_flat_arrays(struct unpack *u, uint32_t count)
+{
+	enum { NUMBER_SIZE_MAX = 9 };
+
+	if (u->remaining.len <= NUMBER_SIZE_MAX)
+		return count;
+	const uint8_t *limit = u->remaining.data + u->remaining.len - NUMBER_SIZE_MAX;
+	const uint8_t *at = u->remaining.data;
+
+	for (; count > 0; count--) {
+		const uint8_t *end = find_flat_array_end(at, limit);
+
+		if (!end)
+			break;
+		at = end;
+	}
+	consume(u, (size_t)(at - u->remaining.data));
+	return count;
+}
+
 void unpack_skip(struct unpack *u, uint32_t count)
 {
 	uint32_t pending[PACK_DEPTH_MAX + 1]; /* elements still to skip, at each depth */
@@ -363,6 +407,8 @@ void unpack_skip(struct unpack *u, uint32_t count)
 
 	pending[0] = count;
 	while (u->err == OK) {
+		if (pending[depth] > 0 && depth < PACK_DEPTH_MAX)
+			pending[depth] = skip_flat_arrays(u, pending[depth]);
 		if (pending[depth] == 0) {
 			if (depth == 0)
 				return;
