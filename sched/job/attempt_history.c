@@ -1,6 +1,7 @@
 /* The encoding of a job's attempt history. */
 #include "sched/job/attempt_history.h"
 
+#include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
@@ -27,12 +28,19 @@ CODEC_TABLE(past_attempt, past_attempt,
 	    FIELD_ENUM(cause, ATTEMPT_CAUSE_COUNT),
 	    FIELD_I32(exit_code));
 
-static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX])
+/* `encoded` may be NULL. */
+static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX],
+				struct bytes *encoded)
 {
 	const uint32_t count = unpack_array_in(u, 0, ATTEMPT_HISTORY_MAX);
 
-	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
+	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
+		const struct bytes start = u->remaining;
+
 		codec_unpack(u, past_attempt_table(), &out[i]);
+		if (encoded)
+			encoded[i] = unpack_since(u, start);
+	}
 	return unpack_err(u) == OK ? count : 0;
 }
 
@@ -41,7 +49,7 @@ struct bytes attempt_history_decode(struct unpack *u)
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	const struct bytes start = u->remaining;
 
-	if (unpack_attempts(u, attempts) == 0)
+	if (unpack_attempts(u, attempts, NULL) == 0)
 		return (struct bytes){0};
 	return unpack_since(u, start);
 }
@@ -52,7 +60,7 @@ uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTE
 
 	if (history.len == 0)
 		return 0;
-	return unpack_attempts(&u, out);
+	return unpack_attempts(&u, out, NULL);
 }
 
 /* The oldest, but the other tasks of a multi-node job must not push out those that were lost, nor the
@@ -73,6 +81,18 @@ static uint32_t find_expendable(const struct past_attempt *attempts, uint32_t la
 	return 0;
 }
 
+bool attempt_history_last(struct bytes history, struct past_attempt *out)
+{
+	struct unpack u;
+	const uint32_t count = unpack_init_array(&u, history);
+
+	if (count == 0)
+		return false;
+	unpack_skip(&u, count - 1);
+	codec_unpack(&u, past_attempt_table(), out);
+	return unpack_err(&u) == OK;
+}
+
 bool attempt_history_find(struct bytes history, uint32_t number, struct past_attempt *out)
 {
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
@@ -86,20 +106,33 @@ bool attempt_history_find(struct bytes history, uint32_t number, struct past_att
 	return false;
 }
 
+/* Copying an attempt is cheaper than encoding it, but fields of a later version could make it too long. */
+static void copy_attempt(struct pack *p, struct bytes encoded, const struct past_attempt *attempt)
+{
+	if (encoded.len <= PAST_ATTEMPT_SIZE_MAX)
+		pack_raw(p, encoded);
+	else
+		codec_pack(p, past_attempt_table(), attempt);
+}
+
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch)
 {
+	AUTO_BUFFER changed = BUFFER_INIT(ATTEMPT_HISTORY_SIZE_MAX);
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
-	const uint32_t count = attempt_history_list(history, attempts);
+	struct bytes encoded[ATTEMPT_HISTORY_MAX];
+	struct unpack u = unpack_of(history);
+	const uint32_t count = history.len > 0 ? unpack_attempts(&u, attempts, encoded) : 0;
 	const bool is_full = count == ATTEMPT_HISTORY_MAX;
 	const uint32_t dropped = is_full ? find_expendable(attempts, attempt->number) : count;
+	struct pack p = pack_message(&changed, is_full ? count : count + 1);
 
-	buffer_clear(scratch);
-	struct pack p = pack_message(scratch, is_full ? count : count + 1);
 	for (uint32_t i = 0; i < count; i++)
 		if (i != dropped)
-			codec_pack(&p, past_attempt_table(), &attempts[i]);
+			copy_attempt(&p, encoded[i], &attempts[i]);
 	codec_pack(&p, past_attempt_table(), attempt);
 	must(pack_err(&p) == OK);
+	buffer_clear(scratch);
+	buffer_must_append(scratch, buffer_bytes(&changed));
 	return buffer_bytes(scratch);
 }

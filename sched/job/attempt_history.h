@@ -7,7 +7,8 @@
 #include "core/base/pack.h"
 
 #define ATTEMPT_HISTORY_MAX      32u
-#define ATTEMPT_HISTORY_SIZE_MAX (ATTEMPT_HISTORY_MAX * 64u + 8u)
+#define PAST_ATTEMPT_SIZE_MAX    64u /* encoded bytes */
+#define ATTEMPT_HISTORY_SIZE_MAX (ATTEMPT_HISTORY_MAX * PAST_ATTEMPT_SIZE_MAX + 8u)
 
 /* The numbers are stored. */
 enum attempt_cause {
@@ -46,6 +47,8 @@ static inline bool attempt_was_interrupted(const struct past_attempt *attempt)
 struct bytes attempt_history_decode(struct unpack *u);
 /* `history` must be valid or empty. Returns the number of attempts. */
 uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTEMPT_HISTORY_MAX]);
+/* Returns false if there is none. */
+bool attempt_history_last(struct bytes history, struct past_attempt *out);
 /* The latest with this number. */
 bool attempt_history_find(struct bytes history, uint32_t number, struct past_attempt *out);
 /* The result borrows from `scratch`, as `history` may. */

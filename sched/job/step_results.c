@@ -1,6 +1,9 @@
 /* Reads and updates the encoded step results of a job. */
 #include "sched/job/step_results.h"
 
+#include <sys/param.h>
+
+#include "core/base/bytes_ops.h"
 #include "core/base/codec.h"
 #include "core/base/must.h"
 
@@ -93,15 +96,31 @@ struct bytes step_results_encode(const struct step_result *results, uint32_t n, 
 struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,
 			      struct buffer *out)
 {
-	struct step_result results[STEPS_MAX];
-	uint32_t n = step_results_list(encoded, results);
+	AUTO_BUFFER changed = BUFFER_INIT(STEP_RESULTS_SIZE_MAX);
+	struct unpack u;
+	const uint32_t count = unpack_init_array(&u, encoded);
+	struct bytes earlier = u.remaining;
+	struct pack p = pack_message(&changed, MAX(count, step + 1));
 
 	must(step < STEPS_MAX);
 	must(result->state != STEP_PENDING);
-	for (; n <= step; n++)
-		results[n] = (struct step_result){0};
-	results[step] = *result;
-	return step_results_encode(results, n, out);
+	if (step < count) {
+		unpack_skip(&u, step);
+		earlier = unpack_since(&u, earlier);
+	}
+	if (earlier.len > 0)
+		pack_raw(&p, earlier);
+	for (uint32_t i = count; i < step; i++)
+		encode_result(&p, &(struct step_result){.state = STEP_PENDING});
+	encode_result(&p, result);
+	if (step + 1 < count) {
+		unpack_skip(&u, 1);
+		pack_raw(&p, u.remaining);
+	}
+	must(unpack_err(&u) == OK && pack_err(&p) == OK);
+	buffer_clear(out);
+	buffer_must_append(out, buffer_bytes(&changed));
+	return buffer_bytes(out);
 }
 
 struct bytes step_results_reset(struct bytes encoded, struct buffer *out)

@@ -43,7 +43,7 @@ struct step_result step_results_at(struct bytes encoded, uint32_t step);
 uint32_t step_results_list(struct bytes encoded, struct step_result out[STEPS_MAX]);
 /* Replace the contents of `out`, and return them. */
 struct bytes step_results_encode(const struct step_result *results, uint32_t n, struct buffer *out);
-/* Re-encode the results into `out` with one replaced. `encoded` may point into `out`. */
+/* Copy the results into `out` with one replaced. `encoded` may point into `out`. */
 struct bytes step_results_set(struct bytes encoded, uint32_t step, const struct step_result *result,
 			      struct buffer *out);
 /* Likewise, resetting every step that was not skipped to pending. */

@@ -30,10 +30,11 @@ static bool ends(const struct job_entry *entry, const struct job *job)
 /* A job without a history has had no failure. */
 static struct past_attempt last_attempt(const struct job *job)
 {
-	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
-	const uint32_t count = attempt_history_list(job->history, attempts);
+	struct past_attempt last;
 
-	return count > 0 ? attempts[count - 1] : (struct past_attempt){.cause = ATTEMPT_SUCCEEDED};
+	if (!attempt_history_last(job->history, &last))
+		return (struct past_attempt){.cause = ATTEMPT_SUCCEEDED};
+	return last;
 }
 
 static bool last_attempt_was_interrupted(const struct job *job)
