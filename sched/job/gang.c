@@ -183,6 +183,22 @@ static bool is_still_unstarted(const struct job *job, const struct parallel_step
 	return has_result ? end_text_is_unstarted(view->reason) : view->was_given_back;
 }
 
+/* The job has the totals of all tasks, and the start and output of the first. */
+static void merge_totals(struct job *job, const struct job *view)
+{
+	job->usage = view->usage;
+	job->losses = view->losses;
+	job->results = view->results;
+	job->rejections = MAX(job->rejections, view->rejections);
+	if (view->step != 0)
+		return;
+	job->started_us = view->started_us;
+	job->out_size = view->out_size;
+	job->err_size = view->err_size;
+	job->out_tail = view->out_tail;
+	job->err_tail = view->err_tail;
+}
+
 static void merge_view(struct job *job, struct parallel_step *tasks, const struct job *view,
 		       bool has_result)
 {
@@ -193,17 +209,7 @@ static void merge_view(struct job *job, struct parallel_step *tasks, const struc
 
 	must(view->is_step_view && !job_state_is_assigned(view->state));
 	tasks[view->step].state = job_state_is_ended(view->state) ? view->state : JOB_ABORTED;
-	job->usage = view->usage;
-	job->losses = view->losses;
-	job->results = view->results;
-	job->rejections = MAX(job->rejections, view->rejections);
-	if (view->step == 0) {
-		job->started_us = view->started_us;
-		job->out_size = view->out_size;
-		job->err_size = view->err_size;
-		job->out_tail = view->out_tail;
-		job->err_tail = view->err_tail;
-	}
+	merge_totals(job, view);
 	/* Without the time that it took to save its files, this failure would have come first. */
 	if (view->ended_first && view->state != JOB_EXECUTED && is_yielding(job)) {
 		job->state = JOB_EXECUTING;
@@ -287,6 +293,27 @@ void gang_finish_tasks(struct job *job, const struct attempt_report *reports, ui
 	must(job->state == state);
 	job->step_results = step_results_encode(results, result_count, buffers.step_results);
 	store_or_end(job, tasks, stamp_us, buffers);
+}
+
+struct parallel_step gang_record_success(struct job *job, const struct attempt_report *report,
+					 uint64_t stamp_us, struct parallel_buffers buffers)
+{
+	const uint32_t rank = report->attempt.step;
+	struct parallel_step task;
+	struct job view = *job;
+
+	must(job->state == JOB_EXECUTING);
+	job->parallel_steps = parallel_steps_set_state(job->parallel_steps, rank, JOB_EXECUTED,
+						       &task, buffers.parallel_steps);
+	parallel_view_step(&view, &task);
+	view.state = JOB_EXECUTING; /* until now, by invariant 3 */
+	const struct step_result result = job_finish_task(&view, report, stamp_us);
+
+	must(view.state == JOB_EXECUTED);
+	merge_totals(job, &view);
+	job->step_results =
+		step_results_set(job->step_results, rank, &result, buffers.step_results);
+	return task;
 }
 
 void gang_force_cancel_task(struct job *job, uint32_t rank, uint64_t stamp_us,

@@ -41,6 +41,10 @@ void gang_merge_task(struct job *job, const struct job *view, uint64_t stamp_us,
  * that changes the job's state while other tasks run. */
 void gang_finish_tasks(struct job *job, const struct attempt_report *reports, uint32_t count,
 		       uint64_t stamp_us, struct parallel_buffers buffers);
+/* The same for one success in an executing job, while other tasks run. It decodes no other task, and
+ * returns this one. The job must not borrow from `buffers`. */
+struct parallel_step gang_record_success(struct job *job, const struct attempt_report *report,
+					 uint64_t stamp_us, struct parallel_buffers buffers);
 /* Move the job and its running tasks to JOB_ABORTING or JOB_CANCELLING. */
 void gang_terminate(struct job *job, enum job_state state, struct parallel_buffers buffers);
 /* job_force_cancel for one task, whose worker did not return. */

@@ -70,6 +70,30 @@ struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_s
 	return buffer_bytes(out);
 }
 
+struct bytes parallel_steps_set_state(struct bytes encoded, uint32_t index, enum job_state state,
+				      struct parallel_step *step, struct buffer *out)
+{
+	struct unpack u;
+	const uint32_t count = unpack_begin(&u, encoded, 2) - 1;
+
+	must(index < count);
+	unpack_skip(&u, 1 + index);
+	const struct bytes before = unpack_since(&u, encoded);
+
+	*step = decode_step(&u);
+	must(unpack_err(&u) == OK); /* validated by parallel_steps_decode */
+	step->state = state;
+	buffer_clear(out);
+	struct pack p = pack_to(out);
+
+	pack_raw(&p, before);
+	codec_pack(&p, parallel_step_table(), step);
+	if (u.remaining.len > 0)
+		pack_raw(&p, u.remaining);
+	must(pack_err(&p) == OK);
+	return buffer_bytes(out);
+}
+
 bool parallel_steps_find(struct bytes encoded, uint32_t step, struct parallel_step *out)
 {
 	struct parallel_step member = {.step = step + 1};

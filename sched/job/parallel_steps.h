@@ -62,6 +62,10 @@ enum job_state parallel_aggregate_state(enum job_state previous, const struct pa
 /* Replace the contents of `out` with the encoded block and return them. */
 struct bytes parallel_steps_encode(bool restart_pending, const struct parallel_step *steps,
 				   uint32_t n, struct buffer *out);
+/* The same for a copy of `encoded` in which the `index`-th step has that state. It decodes only that
+ * step, and stores it in `step`. `encoded` must not point into `out`. */
+struct bytes parallel_steps_set_state(struct bytes encoded, uint32_t index, enum job_state state,
+				      struct parallel_step *step, struct buffer *out);
 /* Validate and consume an encoded block. Returns its bytes, borrowed, or none if it is empty. */
 struct bytes parallel_steps_decode(struct unpack *u, bool *restart_pending);
 /* Check that a decoded block is consistent with the rest of the job. */

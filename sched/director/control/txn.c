@@ -133,27 +133,19 @@ static const struct job *keep_retry_order(const struct director *d, const struct
 	return copy;
 }
 
-struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
-				    const struct job *job)
+/* `entry` is the job's own. `only_ended` may be NULL. */
+static struct pending_batch *stage_record(struct director *d, struct job_entry *entry,
+					  const struct job *job,
+					  const struct parallel_step *only_ended)
 {
 	struct pending_batch *batch;
-	bool aborts_tasks = false;
-	struct job parent, adjusted, accounted, announced;
+	struct job adjusted, accounted, announced;
 
 	must(d->serving);
 	must(entry->pending_token == 0);
 	must(id_equal(entry->id, job->id));
-	/* A parallel step is stored inside its job's record. */
-	if (entry->parent) {
-		entry = entry->parent;
-		must_ok(txn_read_job(d, entry, &parent));
-		(job_spec_is_gang(&job->spec) ? gang_merge_task : parallel_merge_step)(
-			&parent, job, txn_stamp(d), txn_step_buffers(d));
-		aborts_tasks = job_spec_is_gang(&job->spec) && entry->state == JOB_EXECUTING;
-		job = &parent;
-	}
 	job = keep_retry_order(d, entry, job, &adjusted);
-	job = accounting_observe(d, entry, job, &accounted);
+	job = accounting_observe(d, entry, job, only_ended, &accounted);
 	job = job_events_observe(d, entry, job, &announced);
 	buffer_clear(&d->scratch.record);
 	must_ok(job_encode(job, &d->scratch.record));
@@ -162,11 +154,41 @@ struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 	pending_batch_add_job(batch, job->id);
 	accounting_stage(d, batch);
 	job_events_stage(d, batch, job);
+	if (only_ended) {
+		job_index_stage_task_end(&d->jobs, entry, job, only_ended, batch->token);
+		return batch;
+	}
 	job_index_set_pending(&d->jobs, entry, batch->token);
 	job_index_update(&d->jobs, job);
+	return batch;
+}
+
+struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
+				    const struct job *job)
+{
+	struct job parent;
+
+	if (!entry->parent)
+		return stage_record(d, entry, job, NULL);
+	/* A parallel step is stored inside its job's record. */
+	entry = entry->parent;
+	must(id_equal(entry->id, job->id));
+	must_ok(txn_read_job(d, entry, &parent));
+	(job_spec_is_gang(&job->spec) ? gang_merge_task : parallel_merge_step)(
+		&parent, job, txn_stamp(d), txn_step_buffers(d));
+	const bool aborts_tasks = job_spec_is_gang(&job->spec) && entry->state == JOB_EXECUTING;
+	struct pending_batch *batch = stage_record(d, entry, &parent, NULL);
+
 	if (aborts_tasks)
 		txn_end_attempts_on_commit(batch, entry);
 	return batch;
+}
+
+struct pending_batch *txn_stage_task_end(struct director *d, struct job_entry *entry,
+					 const struct job *job,
+					 const struct parallel_step *only_ended)
+{
+	return stage_record(d, entry, job, only_ended);
 }
 
 void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_entry *entry)

@@ -68,6 +68,11 @@ struct parallel_buffers txn_step_buffers(struct director *d);
  * must have no other change in a pending batch. */
 struct pending_batch *txn_stage_job(struct director *d, struct job_entry *entry,
 				    const struct job *job);
+/* The same if one task of a multi-node job has ended, and neither the job's state nor any other task
+ * has changed. */
+struct pending_batch *txn_stage_task_end(struct director *d, struct job_entry *entry,
+					 const struct job *job,
+					 const struct parallel_step *only_ended);
 
 /* When `batch` commits, end those of the job's attempts that are cancelling or aborting. */
 void txn_end_attempts_on_commit(struct pending_batch *batch, const struct job_entry *entry);

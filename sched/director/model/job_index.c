@@ -268,7 +268,7 @@ static void copy_from_record(struct job_index *index, struct job_entry *entry,
 	entry->run_start_us = run_start_us(job);
 	entry->ended_us = job->ended_us;
 	entry->stale = worker && job->assigned_us < worker->registered_us;
-	if (entry->ended || job_is_array(job))
+	if (!entry->parent && (entry->ended || job_is_array(job)))
 		entry->owner_hash = owner_key_hash(OWNER_OF(index->workers->map, job).key);
 	copy_results(entry, job);
 	record_run(index, entry, job);
@@ -460,9 +460,32 @@ void job_index_set_pending(struct job_index *index, struct job_entry *entry, uin
 		step->pending_token = token;
 	if (token == 0 && awaits_commit_to_change(entry))
 		index->fair_queue.version++;
-	job_links_update_with_steps(index, entry);
-	if (token == 0)
-		job_links_update_parent_array(index, entry); /* it may have been paused until now */
+	/* Only scheduled entries have links that depend on the token. */
+	if (!entry->stages_task_end)
+		job_links_update_with_steps(index, entry);
+	if (token != 0)
+		return;
+	entry->stages_task_end = false;
+	job_links_update_parent_array(index, entry); /* it may have been paused until now */
+}
+
+void job_index_stage_task_end(struct job_index *index, struct job_entry *entry,
+			      const struct job *job, const struct parallel_step *task,
+			      uint64_t token)
+{
+	struct job view = *job;
+
+	must(entry->state == job->state && job_state_is_ended(task->state));
+	entry->stages_task_end = true;
+	job_index_set_pending(index, entry, token);
+	copy_from_record(index, entry, job);
+	job_order_note_change(&index->order, entry);
+	parallel_view_step(&view, task);
+	struct job_entry *step = job_index_find_step(index, job_attempt(&view));
+
+	must(step->parent == entry);
+	copy_from_record(index, step, &view);
+	job_links_update(index, step);
 }
 
 static void unlink_from_array(struct job_index *index, struct job_entry *entry)

@@ -33,6 +33,7 @@
 #include "sched/job/job.h"
 #include "sched/state/kv.h"
 
+struct parallel_step;  /* sched/job/parallel_steps.h */
 struct pending_submit; /* sched/director/model/pending_submit.h */
 
 /* What the job's own record says about its result files, once it has ended. */
@@ -102,6 +103,7 @@ struct job_entry {
 	bool moves_interim_results : 1; /* their copy is requested or recorded; for result_copies.c */
 	unsigned save_failure : 2;      /* of the report that waits for its checkpoint */
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
+	bool stages_task_end : 1;       /* see job_index_stage_task_end() */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */
 	uint32_t array_slot;    /* in the array index, for arrays and elements; otherwise 0 */
@@ -155,6 +157,11 @@ struct job_entry *job_index_update(struct job_index *index, const struct job *jo
 void job_index_remove(struct job_index *index, struct job_entry *entry);
 /* Set pending_token, or clear it with 0. */
 void job_index_set_pending(struct job_index *index, struct job_entry *entry, uint64_t token);
+/* In place of job_index_set_pending() and job_index_update(), if the record only ends one task of
+ * several that run. It updates no other task, and the record need not be applied again. */
+void job_index_stage_task_end(struct job_index *index, struct job_entry *entry,
+			      const struct job *job, const struct parallel_step *task,
+			      uint64_t token);
 /* Give the slot, the allocation and the share of limits of an assigned job to others, because its
  * worker has reported that its processes have exited. It stays in the worker's list. This is not
  * stored: a new director counts the job until the worker repeats its report. */

@@ -61,10 +61,17 @@ static uint64_t now_us(const struct director *d)
 struct staged_steps {
 	struct parallel_step items[STEPS_MAX];
 	uint32_t count;
+	const struct parallel_step
+		*only_ended; /* if no other step changes; `items` is then empty */
 };
 
-static void list_steps(const struct job *job, struct staged_steps *out)
+static void list_steps(const struct job *job, const struct parallel_step *only_ended,
+		       struct staged_steps *out)
 {
+	out->only_ended = only_ended;
+	out->count = 0;
+	if (only_ended)
+		return;
 	if (job->parallel_steps.len > 0) {
 		out->count = parallel_steps_list(job, out->items);
 		return;
@@ -81,8 +88,11 @@ static int compare_to_step(const void *number, const void *step)
 	return (int)*(const uint32_t *)number - (int)((const struct parallel_step *)step)->step;
 }
 
+/* The answer is meaningful only for an entry that is assigned. */
 static bool is_still_assigned(const struct job_entry *entry, const struct staged_steps *steps)
 {
+	if (steps->only_ended)
+		return entry->step != steps->only_ended->step;
 	const struct parallel_step *step =
 		bsearch(&entry->step, steps->items, steps->count, sizeof(*step), compare_to_step);
 
@@ -344,23 +354,25 @@ static bool fits_workers(const struct director *d, const struct job_entry *entry
 }
 
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
-				     const struct job *job, struct job *copy)
+				     const struct job *job, const struct parallel_step *only_ended,
+				     struct job *copy)
 {
 	struct staged_steps steps;
 
 	if (!schema_upgrade_reached(d, SCHEMA_USAGE))
 		return job;
 	*copy = *job;
-	list_steps(job, &steps);
+	list_steps(job, only_ended, &steps);
 	d->accounting.last_end_us = 0;
 	for (const struct job_entry *step = entry->next_step ? entry->next_step : entry; step;
 	     step = step->next_step)
-		if (job_state_is_assigned(step->state) && !is_still_assigned(step, &steps))
+		if (!is_still_assigned(step, &steps) && job_state_is_assigned(step->state))
 			end_attempt(d, step, copy, &steps);
 	if (becomes_ready(entry, copy))
 		copy->ready_us = now_us(d);
 	copy->real_end_us = find_real_end_us(d, entry, copy);
-	copy->fits_workers = fits_workers(d, entry, copy, &steps);
+	if (!only_ended)
+		copy->fits_workers = fits_workers(d, entry, copy, &steps);
 	return copy;
 }
 

@@ -38,8 +38,10 @@ bool accounting_was_forgotten(const struct job_entry *entry, const struct attemp
 void accounting_set_reports(struct director *d, const struct attempt_report *reports,
 			    uint32_t count);
 /* Compare `job` with its entry, which still shows the previous state. Returns the record to stage:
- * `job`, or `copy` with its history, times and holdings updated. */
+ * `job`, or `copy` with its history, times and holdings updated. `only_ended` is as for
+ * txn_stage_task_end(), or NULL. */
 const struct job *accounting_observe(struct director *d, const struct job_entry *entry,
-				     const struct job *job, struct job *copy);
+				     const struct job *job, const struct parallel_step *only_ended,
+				     struct job *copy);
 /* Add the usage that accounting_observe() found to the batch that has the job's record. */
 void accounting_stage(struct director *d, struct pending_batch *batch);

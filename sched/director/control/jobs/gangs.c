@@ -95,6 +95,22 @@ bool gangs_result_is_independent(const struct job_entry *task, const struct atte
 	return is_success(report) || (is_stopped && !job_entry_command_has_ended(task));
 }
 
+/* Tasks often succeed one by one. If each such change decoded and indexed all of them, a job would cost
+ * the square of their number. */
+static struct pending_batch *stage_results(struct director *d, struct job_entry *entry,
+					   struct job *job, const struct attempt_report *reports,
+					   uint32_t count, bool ends_attempt)
+{
+	if (count == 1 && is_success(reports) && job->state == JOB_EXECUTING && !ends_attempt) {
+		const struct parallel_step task =
+			gang_record_success(job, reports, txn_stamp(d), txn_step_buffers(d));
+
+		return txn_stage_task_end(d, entry, job, &task);
+	}
+	gang_finish_tasks(job, reports, count, txn_stamp(d), txn_step_buffers(d));
+	return txn_stage_job(d, entry, job);
+}
+
 struct pending_batch *gangs_record_results(struct director *d, struct job_entry *entry,
 					   struct job *job, const struct attempt_report *reports,
 					   uint32_t count)
@@ -108,9 +124,8 @@ struct pending_batch *gangs_record_results(struct director *d, struct job_entry 
 	else
 		for (uint32_t i = 0; i < count; i++)
 			begin_wait(d, job_index_find_step(&d->jobs, reports[i].attempt));
-	gang_finish_tasks(job, reports, count, txn_stamp(d), txn_step_buffers(d));
 	accounting_set_reports(d, reports, count);
-	struct pending_batch *batch = txn_stage_job(d, entry, job);
+	struct pending_batch *batch = stage_results(d, entry, job, reports, count, ends_attempt);
 
 	accounting_set_reports(d, NULL, 0);
 	return batch;
