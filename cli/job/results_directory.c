@@ -232,7 +232,7 @@ int results_directory_open(struct results_directory *d, const char *path, struct
 	if (!pending_syncs_enter(&d->unsynced, d->fd))
 		return fail_on(d, "open", "");
 	/* Even if the directory exists, because a command that was killed may have created it. */
-	pending_syncs_add_ancestors(&d->unsynced, d->fd);
+	pending_syncs_add_with_ancestors(&d->unsynced, d->fd);
 	const int code = read_for_job(d, job, named_by);
 
 	return code == EXIT_OK && d->content.len == 0 ? claim(d, job, named_by) : code;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,6 +12,8 @@
 #include "core/os/fd.h"
 
 #define WRITEBACK_COUNT_MIN 8u
+/* Descriptors that are left for the rest of the process. */
+#define SPARE_DESCRIPTORS 16u
 
 bool pending_syncs_enter(struct pending_syncs *p, int directory)
 {
@@ -27,21 +30,42 @@ bool pending_syncs_enter(struct pending_syncs *p, int directory)
 	return true;
 }
 
+static bool has_directory(const struct pending_syncs *p, const struct stat *st)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (S_ISDIR(st->st_mode) && st->st_dev == p->device &&
+		    p->files[i].inode == st->st_ino)
+			return true;
+	return false;
+}
+
+/* `fd` was the lowest free descriptor. */
+static bool leaves_spare_descriptors(int fd)
+{
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+	       (rlim_t)fd + SPARE_DESCRIPTORS < limit.rlim_cur;
+}
+
 static bool add_file(struct pending_syncs *p, int parent, const char *path)
 {
 	struct stat st;
 
 	if (fstatat(parent, path, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return false;
-	for (size_t i = 0; i < p->count; i++)
-		if (S_ISDIR(st.st_mode) && st.st_dev == p->device && p->files[i].inode == st.st_ino)
-			return true;
+	if (has_directory(p, &st))
+		return true;
 	if (p->count == PENDING_SYNCS_MAX)
 		return false;
 	const int fd = openat(parent, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
 		return false;
+	if (!leaves_spare_descriptors(fd)) {
+		fd_close(fd);
+		return false;
+	}
 	p->files[p->count++] = (struct pending_file){fd, S_ISDIR(st.st_mode) ? st.st_ino : 0};
 	return true;
 }
@@ -91,23 +115,26 @@ void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *nam
 	closedir(list);
 }
 
-void pending_syncs_add_ancestors(struct pending_syncs *p, int directory)
+void pending_syncs_add_with_ancestors(struct pending_syncs *p, int directory)
 {
 	char path[sizeof("/..") * (PENDING_SYNCS_MAX + 1)] = ".";
 	ino_t previous_inode = 0;
 	struct stat st;
 
-	for (size_t level = 0; level < PENDING_SYNCS_MAX; level++) {
-		memcpy(path + strlen(path), "/..", sizeof("/.."));
-		if (fstatat(directory, path, &st, 0) != 0)
-			break;
-		if (st.st_dev != p->device || st.st_ino == previous_inode)
+	for (size_t level = 0; level < PENDING_SYNCS_MAX && !p->needs_file_system; level++) {
+		if (fstatat(directory, path, &st, 0) != 0) {
+			/* This user has not created a directory that it cannot search. */
+			p->needs_file_system = errno != EACCES;
+			return;
+		}
+		if (st.st_dev != p->device || st.st_ino == previous_inode || has_directory(p, &st))
 			return;
 		previous_inode = st.st_ino;
 		/* This user has created nothing in a closed directory, as /home often is. */
 		if (faccessat(directory, path, R_OK, AT_EACCESS) == 0 ||
 		    faccessat(directory, path, W_OK, AT_EACCESS) == 0)
 			pending_syncs_add(p, directory, path);
+		memcpy(path + strlen(path), "/..", sizeof("/.."));
 	}
 	p->needs_file_system = true;
 }

@@ -28,9 +28,9 @@ bool pending_syncs_enter(struct pending_syncs *p, int directory);
 void pending_syncs_add(struct pending_syncs *p, int parent, const char *path);
 /* A new directory, and all that it holds. */
 void pending_syncs_add_tree(struct pending_syncs *p, int parent, const char *name);
-/* The directories above a new one. Its path is durable only if each of them is, and another command
- * may have created them a moment ago. */
-void pending_syncs_add_ancestors(struct pending_syncs *p, int directory);
+/* `directory` and those above it, up to one that has been added. Its path is durable only if each of
+ * them is, and another command may have created them a moment ago. */
+void pending_syncs_add_with_ancestors(struct pending_syncs *p, int directory);
 bool pending_syncs_flush(struct pending_syncs *p);
 /* Syncs nothing. */
 void pending_syncs_fini(struct pending_syncs *p);

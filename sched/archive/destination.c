@@ -35,8 +35,7 @@ struct target {
 	struct tar_reader *in;
 	const struct tar_entry *entry;
 	char name[PATH_MAX];
-	const char *base;     /* the last component of `name` */
-	uint32_t new_parents; /* how many of the directories above it have been created */
+	const char *base; /* the last component of `name` */
 	char temporary[32];
 };
 
@@ -80,22 +79,19 @@ static bool failed_to_sync(void)
 
 bool destination_open(struct destination *d, const char *directory, uint64_t submitted_us)
 {
-	const bool exists = chdir(directory) == 0;
-	const bool is_entered = exists || create_and_enter(directory);
+	const bool is_entered = chdir(directory) == 0 || create_and_enter(directory);
 
 	*d = (struct destination){.fd = is_entered ? open(".", DIRECTORY_FLAGS) : -1,
 				  .submitted_us = submitted_us};
 	if (d->fd < 0)
 		return report("cannot create %s: %s", directory, strerror(errno));
 	act_as_owner(".");
-	if (!exists) {
-		if (!pending_syncs_enter(&d->unsynced, d->fd)) {
-			fd_close(d->fd);
-			return failed_to_sync();
-		}
-		pending_syncs_add(&d->unsynced, d->fd, ".");
-		pending_syncs_add_ancestors(&d->unsynced, d->fd);
+	if (!pending_syncs_enter(&d->unsynced, d->fd)) {
+		fd_close(d->fd);
+		return failed_to_sync();
 	}
+	/* Even if the directory exists, because a download that was killed may have created it. */
+	pending_syncs_add_with_ancestors(&d->unsynced, d->fd);
 	id_map_init(&d->written, FILE_NAMES_MAX);
 	return true;
 }
@@ -146,7 +142,6 @@ static bool enter_parent(const struct destination *d, struct target *t, const ch
 
 		*slash = '\0';
 		why = component[0] ? enter(component, 0777, &created) : "its name is absolute";
-		t->new_parents += created;
 		*slash = '/';
 	}
 	t->base = component;
@@ -336,22 +331,6 @@ bool destination_sync(struct destination *d)
 	return pending_syncs_flush(&d->unsynced) || failed_to_sync();
 }
 
-/* The current directory, and the `levels` above it. */
-static void add_changed_directories(struct destination *d, uint32_t levels)
-{
-	char path[sizeof("/..") * PENDING_SYNCS_MAX] = ".";
-
-	if (levels >= PENDING_SYNCS_MAX) {
-		d->unsynced.needs_file_system = true;
-		return;
-	}
-	pending_syncs_add(&d->unsynced, AT_FDCWD, path);
-	for (size_t i = 0; i < levels; i++) {
-		memcpy(path + strlen(path), "/..", sizeof("/.."));
-		pending_syncs_add(&d->unsynced, AT_FDCWD, path);
-	}
-}
-
 bool destination_write(struct destination *d, struct tar_reader *in, const struct tar_entry *entry,
 		       bool unchanged)
 {
@@ -362,7 +341,7 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 		return false;
 	if (!pending_syncs_enter(&d->unsynced, AT_FDCWD))
 		return failed_to_sync();
-	add_changed_directories(d, t.new_parents);
+	pending_syncs_add_with_ancestors(&d->unsynced, AT_FDCWD);
 	if (entry->kind != TAR_DIRECTORY)
 		return write_file(d, &t, unchanged);
 	/* Directories stay writable, so that they can be filled and removed. */
@@ -370,8 +349,8 @@ bool destination_write(struct destination *d, struct tar_reader *in, const struc
 
 	if (created)
 		defer(d, &t);
-	if (created && !why)
-		add_changed_directories(d, 0);
+	if (!why)
+		pending_syncs_add(&d->unsynced, AT_FDCWD, ".");
 	return !why || failed(&t, why);
 }
 
