@@ -530,10 +530,9 @@ static int copy_all(struct downloader *d, const char *job)
 void download_warn_unconfirmed(const char *job, const char *advice)
 {
 	fail(EXIT_OK,
-	     "warning: this copy may lack some files, so the results are not confirmed, and stay "
-	     "in "
-	     "the quota. %sOnce you have what you need, `witan job delete-results %.8s` deletes "
-	     "the rest",
+	     "warning: this copy may lack some files, so the results are not confirmed, and the "
+	     "cluster keeps them. %sOnce you have what you need, `witan job delete-results %.8s` "
+	     "deletes the rest",
 	     advice, job);
 }
 

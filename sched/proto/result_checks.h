@@ -5,7 +5,9 @@
  *     director --FRAME_RESULT_STATES--> worker      those that are to have another state
  *
  * The director also sends states unasked, or has the worker check again. A lost frame only keeps an
- * archive for longer, because a worker checks all of them whenever it attaches. */
+ * archive for longer, because a worker checks all of them whenever it attaches.
+ *
+ * RESULT_SENT from the director changes no state. It says that a dependent has received the archive. */
 #pragma once
 
 #include "sched/proto/worker_protocol.h"

@@ -44,10 +44,15 @@ static inline bool result_room_blocks_jobs(struct result_room room)
 	return room.is_full;
 }
 
+static inline uint64_t result_owner_bytes_max(uint64_t spool_max)
+{
+	return spool_max / 100 * RESULTS_OWNER_PERCENT;
+}
+
 static inline bool result_usage_fills_owner(struct result_usage usage, uint64_t spool_max)
 {
 	return usage.count >= PROMISED_PER_OWNER_MAX ||
-	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_OWNER_PERCENT);
+	       (spool_max > 0 && usage.bytes >= result_owner_bytes_max(spool_max));
 }
 
 static inline bool result_usage_fills_total(struct result_usage usage, uint64_t spool_max)

@@ -3,6 +3,7 @@
 #include "core/base/minmax.h"
 #include "sched/proto/disk_reserve.h"
 #include "sched/worker/internal.h"
+#include "sched/worker/unfetched.h"
 
 #define INTERVAL_US      UINT64_C(2000000)
 #define IDLE_INTERVAL_US UINT64_C(30000000)
@@ -66,6 +67,14 @@ uint64_t disk_space_deadline_us(const struct worker *w)
 				   : next_measurement_us(w);
 }
 
+/* Delivered results may fill the disk until only a spool of the default size still fits. */
+static enum disk_room find_disk_room(uint64_t disk_size, uint64_t free_bytes)
+{
+	if (disk_size == 0 || free_bytes == 0)
+		return DISK_ROOM_UNKNOWN;
+	return free_bytes >= disk_default_spool_max(disk_size) ? DISK_ROOM_ENOUGH : DISK_ROOM_SHORT;
+}
+
 bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
 {
 	const uint64_t free_bytes = event->read.free_bytes; /* 0 if unknown */
@@ -88,6 +97,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
 	w->space.is_full = is_full;
 	w->space.new_free_bytes = free_bytes;
+	promised_set_disk_room(&w->spool, find_disk_room(w->space.disk_size, free_bytes));
 	return true;
 }
 

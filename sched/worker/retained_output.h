@@ -15,6 +15,7 @@ struct stored_result {
 	uint8_t move_state; /* enum move_state */
 	bool shared;        /* other steps of the job use the same directory */
 	bool is_input;      /* see struct result_check; it is not stored */
+	bool was_delivered; /* see unfetched.h */
 };
 
 /* The transition must be legal. */

@@ -624,6 +624,8 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	stored_result_move(&entry->results, RESULT_PROMISED);
 	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
 		stored_result_move(&entry->results, RESULT_RELEASED);
+	else if (read_file(loader, spool_path(entry->attempt, SPOOL_DELIVERED_FILE).s) == OK)
+		entry->results.was_delivered = true;
 	return err;
 }
 

@@ -164,12 +164,24 @@ void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint6
 	move_behind_queue(entry, &s->promised, wall_us);
 }
 
-enum counted { COUNT_ALL, COUNT_WITHOUT_INPUTS };
+/* Which of the promised archives count. Flags. */
+enum counted {
+	COUNT_ALL = 0,
+	COUNT_WITHOUT_INPUTS = 1,
+	COUNT_WITHOUT_DELIVERED = 2, /* but with those that a dependent still needs */
+};
+
+static bool is_counted(const struct stored_result *result, enum counted counted)
+{
+	if (result->is_input)
+		return !(counted & COUNT_WITHOUT_INPUTS);
+	return !(result->was_delivered && (counted & COUNT_WITHOUT_DELIVERED));
+}
 
 static bool next_counted(const struct spool *s, enum counted counted, struct promised_cursor *held)
 {
 	while (promised_next(s, held))
-		if (counted == COUNT_ALL || !held->results->is_input)
+		if (is_counted(held->results, counted))
 			return true;
 	return false;
 }
@@ -308,43 +320,91 @@ static bool is_recovering(const struct spool *s)
 }
 
 /* Whether the archives of unknown owners could fill somebody's quota. */
-static bool may_hide_full_owner(const struct spool *s, uint64_t spool_max)
+static bool may_hide_full_owner(const struct spool *s, enum counted counted, uint64_t spool_max)
 {
 	const uint32_t unknown = 0;
 
-	return count_usage(s, COUNT_ALL, &unknown).count > 0 &&
-	       result_usage_fills_owner(count_usage(s, COUNT_ALL, NULL), spool_max);
+	return count_usage(s, counted, &unknown).count > 0 &&
+	       result_usage_fills_owner(count_usage(s, counted, NULL), spool_max);
+}
+
+/* The part of `own` that is delivered and exceeds the owner's quota. It was admitted while the disk had
+ * room, and must not take the room that the quota leaves for other owners. */
+static struct result_usage find_delivered_excess(const struct spool *s, enum counted counted,
+						 uint32_t owner, struct result_usage own,
+						 uint64_t spool_max)
+{
+	const struct result_usage undelivered =
+		count_usage(s, counted | COUNT_WITHOUT_DELIVERED, &owner);
+	const uint64_t bytes_max = max_u64(undelivered.bytes, result_owner_bytes_max(spool_max));
+	const uint64_t count_max = max_u64(undelivered.count, PROMISED_PER_OWNER_MAX);
+
+	return (struct result_usage){.bytes = own.bytes - min_u64(own.bytes, bytes_max),
+				     .count = own.count - (uint32_t)min_u64(own.count, count_max)};
 }
 
 static struct result_room find_room(const struct spool *s, enum counted counted, uint64_t spool_max)
 {
-	const struct result_usage total = count_usage(s, counted, NULL);
-	struct result_room room = {.spool_max = spool_max,
-				   .is_full = result_usage_fills_total(total, spool_max)};
+	struct result_usage total = count_usage(s, counted, NULL);
+	struct result_room room = {.spool_max = spool_max};
 
-	if (room.is_full || !result_usage_fills_owner(total, spool_max))
+	if (!result_usage_fills_owner(total, spool_max))
 		return room;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const struct promised_cursor leader = find_majority(s, counted, i == 0);
+		const bool by_size = i == 0;
+		const struct promised_cursor leader = find_majority(s, counted, by_size);
 
-		if (leader.results &&
-		    result_usage_fills_owner(count_usage(s, counted, &leader.results->owner),
-					     spool_max))
-			room.full_owners[i] = leader.attempt.job;
+		if (!leader.results)
+			continue;
+		const uint32_t owner = leader.results->owner;
+		const struct result_usage own = count_usage(s, counted, &owner);
+
+		if (!result_usage_fills_owner(own, spool_max))
+			continue;
+		room.full_owners[i] = leader.attempt.job;
+		if (s->disk_room == DISK_ROOM_UNKNOWN)
+			continue;
+		const struct result_usage excess =
+			find_delivered_excess(s, counted, owner, own, spool_max);
+
+		if (by_size)
+			total.bytes -= excess.bytes;
+		else
+			total.count -= excess.count;
 	}
+	if (result_usage_fills_total(total, spool_max))
+		return (struct result_room){.spool_max = spool_max, .is_full = true};
 	return room;
+}
+
+static bool has_room_for_delivered(const struct spool *s)
+{
+	if (s->disk_room != DISK_ROOM_ENOUGH)
+		return false;
+	return retained_outputs_count(&s->promised) < SPOOL_DELIVERED_MAX;
 }
 
 struct result_room promised_room(const struct spool *s, uint64_t spool_max)
 {
-	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
+	const enum counted counted =
+		has_room_for_delivered(s) ? COUNT_WITHOUT_DELIVERED : COUNT_ALL;
+
+	if (is_recovering(s) || may_hide_full_owner(s, counted, spool_max))
 		return (struct result_room){.spool_max = spool_max, .is_full = true};
-	struct result_room room = find_room(s, COUNT_ALL, spool_max);
+	struct result_room room = find_room(s, counted, spool_max);
 
 	if (result_room_blocks_jobs(room))
-		room.admits_dependents =
-			!result_room_blocks_jobs(find_room(s, COUNT_WITHOUT_INPUTS, spool_max));
+		room.admits_dependents = !result_room_blocks_jobs(
+			find_room(s, counted | COUNT_WITHOUT_INPUTS, spool_max));
 	return room;
+}
+
+void promised_set_disk_room(struct spool *s, enum disk_room room)
+{
+	if (room == s->disk_room)
+		return;
+	s->disk_room = room;
+	s->results_changed = true;
 }
 
 uint64_t promised_bytes(const struct spool *s)
@@ -380,25 +440,56 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 	retained_outputs_add(&s->promised, &output);
 }
 
+/* NULL unless the attempt's archive is promised. Unlike promised_find(), this begins with the newest. */
+static struct stored_result *find_promised_result(struct spool *s, struct attempt attempt)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+
+	if (entry)
+		return stored_result_is_promised(&entry->results) ? &entry->results : NULL;
+	const struct retained_output *output = retained_outputs_find(&s->promised, attempt);
+
+	return output ? &s->promised.items[output - s->promised.items].results : NULL;
+}
+
+void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox)
+{
+	struct stored_result *result = find_promised_result(s, attempt);
+
+	if (!result || result->was_delivered)
+		return;
+	result->was_delivered = true;
+	s->results_changed = true;
+	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_DELIVERED_FILE).s, BYTES("\n"), 0);
+}
+
+static void handle_download(struct spool *s, const struct output_request *request, size_t len,
+			    struct outbox *outbox)
+{
+	const uint64_t offset = request->offset[STREAM_OUT];
+	struct stored_result *result = find_promised_result(s, request->attempt);
+	/* The footer, which a client reads early, lies beyond the end. */
+	const bool has_end = result && offset <= result->end && offset + len >= result->end;
+
+	if (!has_end)
+		return;
+	promised_mark_delivered(s, request->attempt, outbox);
+	if (result->state == RESULT_PROMISED && !request->keeps_promise)
+		change_state(s, request->attempt, result, RESULT_SENT, outbox);
+}
+
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			  uint64_t wall_us, struct outbox *outbox)
 {
-	const uint64_t offset = request->offset[STREAM_OUT];
-	const bool is_download = request->use == RESULTS_FETCH && !request->keeps_promise;
 	struct promised_cursor held;
 
-	if (request->use == RESULTS_KEEP) {
-		keep_for_dependent(s, request->attempt, offset, wall_us, outbox);
-	} else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held)) {
+	if (request->use == RESULTS_KEEP)
+		keep_for_dependent(s, request->attempt, request->offset[STREAM_OUT], wall_us,
+				   outbox);
+	else if (request->use == RESULTS_RELEASE && promised_find(s, request->attempt, &held))
 		promised_release(s, &held, outbox);
-	} else if (is_download && promised_find(s, request->attempt, &held)) {
-		/* The footer, which a client reads early, lies beyond the end. */
-		const bool has_end =
-			offset <= held.results->end && offset + len >= held.results->end;
-
-		if (has_end && held.results->state == RESULT_PROMISED)
-			change_state(s, held.attempt, held.results, RESULT_SENT, outbox);
-	}
+	else if (request->use == RESULTS_FETCH)
+		handle_download(s, request, len, outbox);
 }
 
 /* --- Iteration --- */

@@ -1,7 +1,10 @@
 /* The result archives in the spool: their states (sched/proto/result_checks.h) and their quota.
  *
  * An attempt with a promised archive is in the spool's table or in its `promised` queue, and no limit
- * evicts it. Once released it is ordinary output. */
+ * evicts it. Once released it is ordinary output.
+ *
+ * An archive that a client or dependent has read to its end is delivered. It stays promised until its
+ * owner confirms it, but while the disk has room it does not count towards the quota. */
 #pragma once
 
 #include "core/machine/outbox.h"
@@ -20,6 +23,8 @@ void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct 
 /* Apply the `use` of a request for which `len` bytes were sent. */
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			  uint64_t wall_us, struct outbox *outbox);
+/* Does nothing unless the attempt's archive is promised. */
+void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox);
 /* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */
 enum result_state promised_state(struct spool *s, struct attempt attempt);
 /* Change that state, and the files with it. The attempt must be known, and the transition legal. */
@@ -27,6 +32,7 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 			struct outbox *outbox);
 /* It is full for as long as a recovery leaves that in doubt. */
 struct result_room promised_room(const struct spool *s, uint64_t spool_max);
+void promised_set_disk_room(struct spool *s, enum disk_room room);
 
 struct promised_cursor {
 	uint32_t queue_index, table_index; /* of the next candidates */

@@ -118,8 +118,8 @@ class Job:
         if not receipt:
             return
         if any(loss["kind"] not in HARMLESS_LOSSES and not loss.get("never_saved") for loss in losses):
-            warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and stay "
-                          "in the quota. Fetch an array's elements singly; once you have what you need, "
+            warnings.warn(f"job {self.id}: this copy may lack some files, so the results are not confirmed, and the "
+                          "cluster keeps them. Fetch an array's elements singly; once you have what you need, "
                           "delete_results() deletes the rest", stacklevel=3)
             return
         try:
@@ -174,7 +174,7 @@ class Job:
         return contents
 
     def delete_results(self) -> None:
-        """Delete the result files of an ended job, which frees their part of the quota."""
+        """Delete the result files of an ended job, which frees their disk space."""
         self._transport.call("DELETE", f"{self._path}/files")
 
 

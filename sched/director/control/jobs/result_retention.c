@@ -396,10 +396,73 @@ static bool has_succeeded_by_itself(const struct job *job)
 	return false;
 }
 
-static bool took_all_files(const struct job *dependent, const struct job_input *input)
+static bool has_received_inputs(const struct job *dependent)
 {
-	return has_succeeded_by_itself(dependent) && input->path.len == 0 &&
+	return has_succeeded_by_itself(dependent) &&
 	       !job_inputs_are_pending(&dependent->spec.exec_options.files.inputs);
+}
+
+struct source_list {
+	struct result_source *items;
+	uint32_t count, capacity;
+};
+
+/* Add the archives that still count towards their workers' quotas. */
+static void add_originals(const struct director *d, const struct job_entry *entry,
+			  struct source_list *list)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
+		if (original_is_replaced(d, entry, sources[i].attempt))
+			continue;
+		GROW(list->items, list->capacity, list->count + 1, 16);
+		list->items[list->count++] = sources[i];
+	}
+}
+
+static int compare_workers(const void *a, const void *b)
+{
+	const struct result_source *x = a, *y = b;
+
+	return id_compare(&x->worker, &y->worker);
+}
+
+static void send_deliveries(struct director *d, const struct source_list *list)
+{
+	for (uint32_t i = 0; i < list->count;) {
+		const struct id id = list->items[i].worker;
+		const struct worker_entry *worker = worker_table_find(&d->workers, id);
+		struct result_checks states = {0};
+
+		while (i < list->count && id_equal(list->items[i].worker, id) &&
+		       states.count < RESULT_CHECKS_MAX)
+			states.items[states.count++] = (struct result_check){
+				.attempt = list->items[i++].attempt, .state = RESULT_SENT};
+		if (worker && worker_entry_is_accepted(worker) &&
+		    worker->schema_version >= SCHEMA_RETENTION)
+			send_states(d, worker, &states);
+	}
+}
+
+/* A dependent receives whole archives, even if it takes only some files. Their workers cannot tell. */
+static void notify_of_delivery(struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	struct source_list list = {0};
+
+	if (!array)
+		add_originals(d, entry, &list);
+	for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+	     entry = job_list_next(entry))
+		add_originals(d, entry, &list);
+	if (list.count > 0)
+		qsort(list.items, list.count, sizeof(*list.items), compare_workers);
+	send_deliveries(d, &list);
+	free(list.items);
 }
 
 /* Returns false if it has to be tried again. */
@@ -416,13 +479,17 @@ static bool release_input(struct director *d, const struct job *dependent,
 			result_retention_notify(d, entry->id);
 		return true;
 	}
-	if (!took_all_files(dependent, input) || !schema_upgrade_reached(d, SCHEMA_RETENTION))
+	if (!has_received_inputs(dependent) || !schema_upgrade_reached(d, SCHEMA_RETENTION))
 		return true;
-	if (!may_stage(d, entry))
+	const bool took_all_files = input->path.len == 0;
+
+	if (took_all_files && !may_stage(d, entry))
 		return false;
-	if (txn_read_job(d, entry, &job) == OK &&
+	if (took_all_files && txn_read_job(d, entry, &job) == OK &&
 	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+	else
+		notify_of_delivery(d, entry);
 	return true;
 }
 
