@@ -57,9 +57,11 @@ static void apply_schema_version(struct director *d, uint32_t version)
 		exit_unsupported(d, reason);
 		return;
 	}
-	if (version > d->schema_upgrade.version.committed && d->serving)
+	if (version > d->schema_upgrade.version.committed && d->serving) {
 		outbox_log(d->outbox, LOG_LEVEL_INFO, "state schema upgraded: level=%u from=%u",
 			   version, d->schema_upgrade.version.committed);
+		result_retention_level_raised(d, d->schema_upgrade.version.committed, version);
+	}
 	schema_upgrade_set_committed(d, version);
 }
 

@@ -19,7 +19,8 @@ CODEC(result_checks,
       FIELDS_RESULT_ROOM(room),
       FIELD_U32(keep_s),
       FIELD_BOOL(is_answer),
-      FIELD_ENUM(check_again, CHECK_SCOPE_COUNT));
+      FIELD_ENUM(check_again, CHECK_SCOPE_COUNT),
+      FIELDS_IF_SET(FIELD_BOOL(holds_nothing)));
 
 uint32_t result_checks_hash_owner(const char *name)
 {

@@ -48,7 +48,8 @@ struct result_checks {
 	struct result_check items[RESULT_CHECKS_MAX];
 	/* From the worker. */
 	struct result_room room;
-	uint32_t keep_s; /* its output_keep_s */
+	uint32_t keep_s;    /* its output_keep_s */
+	bool holds_nothing; /* no archive is promised, or about to be saved */
 	/* From the director. */
 	bool is_answer;
 	enum check_scope check_again;

@@ -58,7 +58,11 @@ void result_checks_attached(struct worker *w, bool is_supported)
 	w->spool.results_changed = true; /* perhaps since the attach request */
 	w->next_retention_us = 0;
 	repeat_round(&w->result_checks);
-	want_round(&w->result_checks, CHECK_PROMISED);
+	/* After an upgrade, the director has yet to learn which archives were fetched. */
+	want_round(&w->result_checks,
+		   w->result_checks.has_attached ? CHECK_PROMISED : CHECK_STORED);
+	w->result_checks.has_attached = is_supported;
+	w->result_checks.has_reported_empty = false;
 }
 
 /* --- Asking --- */
@@ -90,6 +94,21 @@ void result_checks_send_room(struct worker *w, struct outbox *outbox)
 	w->result_checks.room = room;
 	if (is_new)
 		send_checks(w, &(struct result_checks){0}, outbox);
+}
+
+/* Once after attaching, and once in each drain, because the worker may be removed then. */
+static void report_if_empty(struct worker *w, struct outbox *outbox)
+{
+	struct worker_result_checks *checks = &w->result_checks;
+
+	if (checks->has_reported_empty && checks->empty_move_round == w->moves.round)
+		return;
+	/* A worker that is still recovering its archives counts as full. */
+	if (checks->room.is_full || worker_holds_results(w) || worker_will_save_results(w))
+		return;
+	checks->has_reported_empty = true;
+	checks->empty_move_round = w->moves.round;
+	send_checks(w, &(struct result_checks){.holds_nothing = true}, outbox);
 }
 
 static void add_to_round(struct worker_result_checks *checks, struct attempt attempt,
@@ -182,6 +201,7 @@ void result_checks_turn(struct worker *w, struct outbox *outbox)
 	}
 	if (!checks->is_supported)
 		return;
+	report_if_empty(w, outbox);
 	if (checks->answer_due_us != 0 && w->now_us >= checks->answer_due_us)
 		repeat_round(checks);
 	const bool is_due = w->now_us >= checks->next_overdue_us;

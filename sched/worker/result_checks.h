@@ -10,6 +10,9 @@ struct worker_result_checks {
 	struct result_room room; /* as the director knows it */
 	enum check_scope wanted; /* for the next round */
 	uint64_t next_overdue_us, next_promised_us;
+	bool has_attached;         /* since the agent started */
+	bool has_reported_empty;   /* in this session */
+	uint64_t empty_move_round; /* the round of moves at that time */
 
 	/* The round in progress. */
 	enum check_scope scope;

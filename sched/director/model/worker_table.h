@@ -184,6 +184,7 @@ struct worker_entry {
 	bool results_are_full;
 	bool admits_dependents;
 	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
+	uint64_t held_no_results_us; /* the latest stamp when it reported `holds_nothing`, or 0 */
 
 	/* Assigned jobs, maintained by the job index. */
 	LIST_HEAD(, job_entry) jobs;

@@ -231,6 +231,31 @@ static enum result_state check_archive(struct director *d, const struct worker_e
 	return next == RESULT_PROMISED ? check->state : next;
 }
 
+/* Below level 8 a download released an archive on its worker, and left no trace in the job's record.
+ * Record it now, unless a copy or the archive's age may be why it was released. Returns false if that
+ * has to be tried again. */
+static bool adopt_release(struct director *d, const struct worker_entry *worker,
+			  const struct result_check *check, uint32_t worker_keep_s)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	struct result_copy copy;
+	struct job job;
+
+	if (check->state != RESULT_RELEASED || !entry || !entry->ended || entry->results_keep_s > 0)
+		return true;
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION) || !results_await_owner(d, entry) ||
+	    results_have_expired(d, entry, worker_keep_s))
+		return true;
+	if (entry->replicate || result_copy_find(d->map, check->attempt, &copy))
+		return true;
+	if (!may_stage(d, entry))
+		return false;
+	if (txn_read_job(d, entry, &job) == OK && id_equal(job.worker, worker->id) &&
+	    has_one_source(&job) && result_sources_include(&job, check->attempt, worker->id))
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+	return true;
+}
+
 static void send_states(struct director *d, const struct worker_entry *worker,
 			struct result_checks *states)
 {
@@ -264,6 +289,8 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 	    result_checks_decode(event->frame.body, &checks) != OK)
 		return;
 	result_quota_set_room(d, worker, &checks.room);
+	if (checks.holds_nothing)
+		worker->held_no_results_us = d->txn.stamp_us;
 	for (uint32_t i = 0; i < checks.count; i++) {
 		const struct result_check *check = &checks.items[i];
 		struct result_check next = {.attempt = check->attempt,
@@ -271,6 +298,8 @@ void result_retention_handle_checks(struct director *d, const struct event *even
 						    check_archive(d, worker, check, checks.keep_s)};
 
 		add_details(d, check, &next);
+		if (!adopt_release(d, worker, check, checks.keep_s))
+			answer.check_again = CHECK_STORED;
 		if (next.state != check->state || next.owner != 0)
 			answer.items[answer.count++] = next;
 	}
@@ -333,6 +362,12 @@ static void notify_all_workers(struct director *d, enum check_scope scope)
 		if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_RETENTION)
 			send_states(d, worker, &(struct result_checks){.check_again = scope});
 	}
+}
+
+void result_retention_level_raised(struct director *d, uint32_t from, uint32_t to)
+{
+	if (from < SCHEMA_RETENTION && to >= SCHEMA_RETENTION)
+		notify_all_workers(d, CHECK_STORED); /* for adopt_release() */
 }
 
 void result_retention_notify(struct director *d, struct id job)
