@@ -117,6 +117,7 @@ int command_submit(struct command_context *ctx, struct id *job, bool *has_result
 	if (code == EXIT_OK)
 		code = file_options_apply(ctx->line, &submission.uploads, ctx->client,
 					  submission.method, &submission.request, has_results);
+	submission.line = ctx->line;
 	if (code == EXIT_OK)
 		code = submission_send(&submission, ctx->client, job);
 	if (code == EXIT_OK)

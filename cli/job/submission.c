@@ -95,6 +95,18 @@ static bool has_scheduler_without_tables(struct client *c)
 	return is_old;
 }
 
+/* The key may stand for the same job with an upload from version 0.4.0, in which the same files had
+ * another id. Returns true, at most once, if the request should be repeated with that id. */
+static bool switch_to_legacy_upload(struct submission *submission, struct client *c)
+{
+	const struct command_line *line = submission->line;
+
+	if (!line || submission->method != RPC_SUBMIT || !submission->has_explicit_key)
+		return false;
+	submission->line = NULL;
+	return file_options_use_legacy_upload(line, &submission->uploads, c, &submission->request);
+}
+
 static int call_until_answered(struct submission *submission, struct client *c, struct bytes *body)
 {
 	struct retry retry = retry_forever(RETRY_REQUEST);
@@ -112,6 +124,9 @@ static int call_until_answered(struct submission *submission, struct client *c, 
 			idempotency_key_drop_time(submission->key, &submission->request);
 			continue;
 		}
+		if (code == EXIT_USAGE && c->error_kind == RPC_ERROR_CONFLICT &&
+		    switch_to_legacy_upload(submission, c))
+			continue;
 		if (code == EXIT_INTERRUPTED)
 			return fail_outcome_unknown(submission, code, c->error);
 		if (code == EXIT_USAGE && submission->method == RPC_LINES_PUT)

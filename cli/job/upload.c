@@ -32,6 +32,7 @@ struct uploader {
 	struct bytes paths;
 	int fd;
 	enum pack_format format;
+	bool is_legacy;          /* see PREPARE_LEGACY_FORMAT */
 	bool is_whole;           /* sent as one blob, instead of only what has changed */
 	bool is_hashed;          /* `expected` was known before sending */
 	struct blob_id expected; /* the size and hash of the blob */
@@ -51,7 +52,9 @@ static int rewind_content(struct uploader *u, const char *activity)
 		return lseek(u->fd, 0, SEEK_SET) == 0
 			       ? EXIT_OK
 			       : client_fail(u->c, EXIT_ERROR, strerror(errno));
-	if (!files_child_start(&u->packer, "pack", u->directory, u->paths, STDOUT_FILENO))
+	const char *verb = u->is_legacy ? PACK_LEGACY_VERB : "pack";
+
+	if (!files_child_start(&u->packer, verb, u->directory, u->paths, STDOUT_FILENO))
 		return client_fail(u->c, EXIT_ERROR, "");
 	u->fd = u->packer.fd;
 	return EXIT_OK;
@@ -168,10 +171,10 @@ static bool asks_first(const struct uploader *u)
 static bool start_preparing(struct uploader *u)
 {
 	const char *verb = u->rereads ? "reread" : "prepare";
+	const char *format = u->is_legacy ? PREPARE_LEGACY_FORMAT : pack_format_name(u->format);
 	char numbers[48];
-	const int len =
-		snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32 "%c%s", size_max(u),
-			 '\0', u->preparations++, '\0', pack_format_name(u->format));
+	const int len = snprintf(numbers, sizeof(numbers), "%" PRIu64 "%c%" PRIu32 "%c%s",
+				 size_max(u), '\0', u->preparations++, '\0', format);
 	AUTO_BUFFER arguments = BUFFER_INIT(sizeof(numbers) + u->paths.len);
 
 	buffer_must_append(&arguments, bytes_of(numbers, (size_t)len + 1));
@@ -343,6 +346,20 @@ int upload_paths(struct client *c, const char *directory, struct bytes paths, bo
 		 struct blob_id *out)
 {
 	struct uploader u = {.c = c, .rereads = rereads, .directory = directory, .paths = paths};
+
+	return upload(&u, out);
+}
+
+int upload_paths_legacy(struct client *c, const char *directory, struct bytes paths, bool rereads,
+			struct blob_id *out)
+{
+	struct uploader u = {.c = c,
+			     .rereads = rereads,
+			     .directory = directory,
+			     .paths = paths,
+			     .format = PACKS_HEADLESS,
+			     .is_legacy = true,
+			     .preparations = 1}; /* the first upload has printed the warnings */
 
 	return upload(&u, out);
 }

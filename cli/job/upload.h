@@ -14,6 +14,10 @@ int upload_refuse_input(uint64_t limit);
  * the cache shows as unchanged are read. */
 int upload_paths(struct client *c, const char *directory, struct bytes paths, bool rereads,
 		 struct blob_id *out);
+/* The same in the formats of version 0.4.0, which give the id that the same files had then. It may
+ * fail without a message if they cannot have been uploaded in that way. */
+int upload_paths_legacy(struct client *c, const char *directory, struct bytes paths, bool rereads,
+			struct blob_id *out);
 /* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
  * the upload's id. */
 int upload_input(struct client *c, int fd, struct blob_id *id);

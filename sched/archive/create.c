@@ -14,6 +14,7 @@
 
 #include "core/base/minmax.h"
 #include "sched/archive/ignore.h"
+#include "sched/archive/legacy_tar.h"
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
@@ -29,6 +30,7 @@
 
 struct creator {
 	struct tar_writer archive;
+	struct legacy_tar *legacy; /* if set, it is written instead of `archive` */
 	struct tar_entry entry;
 	struct tar_ranges ranges; /* of `entry` */
 	/* Files may vanish or shrink, because a parallel step is still running. */
@@ -92,7 +94,16 @@ static void describe(struct creator *c, enum tar_kind kind, const char *name, co
 
 static bool write_header(struct creator *c)
 {
+	if (c->legacy)
+		return legacy_tar_begin_entry(c->legacy, &c->entry, &c->ranges);
 	return tar_writer_begin_entry(&c->archive, &c->entry, &c->ranges);
+}
+
+static bool write_data(struct creator *c, uint64_t offset, struct bytes data)
+{
+	if (c->legacy)
+		return legacy_tar_write(c->legacy, offset, data);
+	return tar_writer_write(&c->archive, data);
 }
 
 /* Lists the ranges that hold data, if the file has holes. The last range ends at the file's size,
@@ -129,7 +140,7 @@ static bool write_range(struct creator *c, int fd, const char *path, struct tar_
 
 		if (n <= 0)
 			return n == 0 || report("cannot read %s: %s", path, strerror(errno));
-		if (!tar_writer_write(&c->archive, bytes_of(data, (size_t)n)))
+		if (!write_data(c, range->offset, bytes_of(data, (size_t)n)))
 			return false;
 		range->offset += (size_t)n;
 		range->len -= (size_t)n;
@@ -426,6 +437,21 @@ bool create_upload(int fd, char *const *paths)
 	const bool ok = creator_finish(&c, add_upload(&c, paths));
 
 	return fclose(stream) == 0 ? ok : ok && report_write_error();
+}
+
+bool create_legacy_upload(int fd, char *const *paths)
+{
+	struct creator c = {.legacy = legacy_tar_open(fd)};
+	bool ok = false;
+
+	if (c.legacy) {
+		const bool is_added = add_upload(&c, paths);
+
+		ok = legacy_tar_close(c.legacy) && is_added;
+	}
+	free(c.ranges.items);
+	close(fd);
+	return ok;
 }
 
 bool check_upload(char *const *paths, struct upload_check *check, upload_visitor *visitor,

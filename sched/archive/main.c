@@ -6,6 +6,8 @@
  *     witan-files reread DIRECTORY SIZE TRY FORMAT PATH...
  *                                              the same, but read the unchanged files too
  *     witan-files pack DIRECTORY PATH...       write an archive to stdout
+ *     witan-files pack-legacy DIRECTORY PATH...
+ *                                              the same, as version 0.4.0 did (legacy_tar.h)
  *     witan-files unpack DIRECTORY PATTERNS [START END SUBMITTED]
  *                                              read one from stdin
  *     witan-files unpack-series . PATTERNS     unpack many, each into its own directory
@@ -36,14 +38,17 @@ static bool enter(const char *directory)
 
 static bool prepare(char **argv)
 {
-	const struct prepare_options options = {
-		.size_max = strtoull(argv[3], NULL, 10),
-		.format = strcmp(argv[5], pack_format_name(PACKS_HEADLESS)) == 0 ? PACKS_HEADLESS
-										 : PACKS_WITH_HEADS,
-		.is_retry = strcmp(argv[4], "0") != 0,
-		.rereads = strcmp(argv[1], "reread") == 0};
+	const bool is_legacy = strcmp(argv[5], PREPARE_LEGACY_FORMAT) == 0;
+	const bool is_headless =
+		is_legacy || strcmp(argv[5], pack_format_name(PACKS_HEADLESS)) == 0;
+	const struct prepare_options options = {.size_max = strtoull(argv[3], NULL, 10),
+						.format = is_headless ? PACKS_HEADLESS
+								      : PACKS_WITH_HEADS,
+						.is_legacy = is_legacy,
+						.is_retry = strcmp(argv[4], "0") != 0,
+						.rereads = strcmp(argv[1], "reread") == 0};
 
-	if (strcmp(argv[5], pack_format_name(options.format)) != 0)
+	if (!is_legacy && strcmp(argv[5], pack_format_name(options.format)) != 0)
 		return report("witan-files is of another version");
 	return enter(argv[2]) && prepare_upload(argv + 6, &options);
 }
@@ -103,6 +108,9 @@ int main(int argc, char **argv)
 	if (argc >= 4 && strcmp(argv[1], "pack") == 0)
 		return enter(argv[2]) && create_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
 										: EXIT_ERROR;
+	if (argc >= 4 && strcmp(argv[1], PACK_LEGACY_VERB) == 0)
+		return enter(argv[2]) && create_legacy_upload(STDOUT_FILENO, argv + 3) ? EXIT_OK
+										       : EXIT_ERROR;
 	if ((argc == 4 || argc == 7) && strcmp(argv[1], "unpack") == 0)
 		return unpack(argc, argv) ? EXIT_OK : EXIT_ERROR;
 	if (argc == 4 && strcmp(argv[1], UNPACK_SERIES_VERB) == 0) {

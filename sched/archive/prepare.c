@@ -204,6 +204,12 @@ static bool send_listed(const struct listing *listing, char *const *paths,
 	if (options->rereads)
 		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
+
+	/* Version 0.4.0 would have left a cache, so all files would be sent for nothing. */
+	if (options->is_legacy && cache[0] && !had_cache) {
+		upload_index_fini(&index);
+		return false;
+	}
 	enum outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */
@@ -240,7 +246,8 @@ bool prepare_upload(char *const *paths, const struct prepare_options *options)
 	} else if (ok &&
 		   listing.size + (uint64_t)listing.count * TAR_HEADER_BYTES <= SMALL_UPLOAD_MAX) {
 		cli_send(PREPARE_SMALL, BYTES(""));
-		ok = create_upload(STDIN_FILENO, paths);
+		ok = options->is_legacy ? create_legacy_upload(STDIN_FILENO, paths)
+					: create_upload(STDIN_FILENO, paths);
 	} else if (ok) {
 		ok = send_listed(&listing, paths, options);
 	}

@@ -26,5 +26,10 @@ static inline const char *pack_format_name(enum pack_format format)
 	return format == PACKS_WITH_HEADS ? "--heads" : "--headless";
 }
 
-#define PREPARE_HEADER_SIZE 5u
-#define PREPARE_MESSAGE_MAX (256u << 20)
+/* Instead of the format: PACKS_HEADLESS, and archives as version 0.4.0 wrote them, so that the upload
+ * gets the id that it had then. */
+#define PREPARE_LEGACY_FORMAT "--legacy"
+#define PACK_LEGACY_VERB      "pack-legacy"
+
+#define PREPARE_HEADER_SIZE   5u
+#define PREPARE_MESSAGE_MAX   (256u << 20)

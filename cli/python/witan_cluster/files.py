@@ -49,8 +49,11 @@ class Packer(tarfile.TarFile):
             raise WitanError(f"cannot read {tarinfo.name}: its size is not that of its content; use a copy of it")
 
 
-def pack(paths: list[str], out: IO[bytes]) -> None:
-    """Write a tar archive with the names that `witan run --upload` gives the files."""
+def pack(paths: list[str], out: IO[bytes]) -> bool:
+    """Write a tar archive with the names that `witan run --upload` gives the files.
+
+    Returns whether witan-files has written it.
+    """
     try:
         if paths and os.path.exists(".witanignore"):
             raise HasIgnoreFile()
@@ -65,10 +68,12 @@ def pack(paths: list[str], out: IO[bytes]) -> None:
         out.seek(0)
         out.truncate()
         pack_as_cli(paths, out)
+        return True
+    return False
 
 
-def pack_as_cli(paths: list[str], out: IO[bytes]) -> None:
-    packer = subprocess.run(["witan-files", "pack", ".", *paths], stdout=out, stderr=subprocess.PIPE)
+def pack_as_cli(paths: list[str], out: IO[bytes], verb: str = "pack") -> None:
+    packer = subprocess.run(["witan-files", verb, ".", *paths], stdout=out, stderr=subprocess.PIPE)
     if packer.returncode:
         raise WitanError(packer.stderr.decode(errors="replace").strip()) from None
 
@@ -92,6 +97,16 @@ def upload(transport: Transport, content: IO[bytes]) -> str:
         return str(response["id"])
 
     return transport.retry(send)
+
+
+def upload_legacy(transport: Transport, paths: list[str]) -> str:
+    """Store the archive that witan-files wrote in version 0.4.0. Returns its id, or "" after a failure."""
+    with tempfile.TemporaryFile() as archive:
+        try:
+            pack_as_cli(paths, archive, "pack-legacy")
+            return upload(transport, archive)
+        except WitanError:
+            return ""
 
 
 def differs_in_cli(path: str) -> bool:
