@@ -239,6 +239,7 @@ static void schedule(struct director *d)
 	event_log_turn(d);
 	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
+	job_numbers_turn(d);
 	schema_upgrade_turn(d);
 	limit_records_turn(d);
 	share_records_turn(d);

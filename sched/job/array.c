@@ -247,6 +247,14 @@ bool job_array_contains(const struct job_array *array, uint32_t index)
 	       (array->runs.len == 0 || find_run(array, index).first <= index);
 }
 
+bool job_array_contains_all(const struct job_array *array, const struct job_array *indexes)
+{
+	for (uint32_t i = indexes->first; i <= indexes->last; i = job_array_next(indexes, i))
+		if (!job_array_contains(array, i))
+			return false;
+	return true;
+}
+
 uint32_t job_array_next(const struct job_array *array, uint32_t index)
 {
 	if (array->runs.len == 0 || index >= array->last)

@@ -64,6 +64,7 @@ struct job_array_text {
 struct job_array_text job_array_text(const struct job_array *array);
 uint32_t job_array_count(const struct job_array *array);
 bool job_array_contains(const struct job_array *array, uint32_t index);
+bool job_array_contains_all(const struct job_array *array, const struct job_array *indexes);
 /* The index after `index`; above `last` if there is none. */
 uint32_t job_array_next(const struct job_array *array, uint32_t index);
 /* How many of the array's indexes are below `index`, which is one of them; and the reverse. */

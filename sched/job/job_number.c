@@ -10,7 +10,8 @@
 #define INVERSE_MULTIPLIER 0x0e8b2f51u
 _Static_assert((uint32_t)(MULTIPLIER *INVERSE_MULTIPLIER) == 1, "not inverses");
 
-CODEC(job_numbering, FIELD_U32(salt), FIELD_U32(next), FIELD_U64(generation));
+CODEC(job_numbering, FIELD_U32(salt), FIELD_U32(next), FIELD_U64(generation),
+      FIELDS_IF_SET(FIELD_U32(legacy_end)));
 
 bool job_numbering_read(const struct kv *map, struct job_numbering *out)
 {

@@ -17,6 +17,9 @@ struct job_numbering {
 	uint32_t salt;
 	uint32_t next;
 	uint64_t generation; /* of the store, when it was written */
+	/* The jobs with lower numbers were submitted below SCHEMA_ELEMENTS. Directors before 0.6.0 drop
+	 * it, which makes it 0. */
+	uint32_t legacy_end;
 };
 
 MUST_USE enum err job_numbering_encode(const struct job_numbering *numbering, struct buffer *out);

@@ -10,6 +10,7 @@
 #include "sched/api/jobs.h"
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/jobs/prerequisite.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/placement/size_warning.h"
@@ -158,11 +159,23 @@ static void describe_warning(const struct director *d, struct id job,
 			 "your limit is running=0, so the job waits until an admin raises it");
 }
 
+static void describe_dependency_warning(const struct director *d, struct id id,
+					char out[PLACEMENT_REASON_MAX])
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	struct job job;
+
+	if (entry && job_index_as_array(&d->jobs, entry) && txn_read_job(d, entry, &job) == OK)
+		prerequisite_describe_warning(d, &job, out, PLACEMENT_REASON_MAX);
+}
+
 static void send_job_id(struct director *d, struct id job, const struct reply_target *reply)
 {
 	struct submit_response response = {.job = job, .position = d->txn.applied_position};
 
 	describe_warning(d, job, response.warning);
+	if (!response.warning[0])
+		describe_dependency_warning(d, job, response.warning);
 	reply_body(reply, ENCODE_BODY(d, submit_response_encode, &response), d->outbox);
 }
 

@@ -23,6 +23,22 @@ static struct array_state *find_array(const struct director *d,
 	return entry ? job_index_as_array(&d->jobs, entry) : NULL;
 }
 
+static bool has_ended(const struct array_state *other)
+{
+	return other->entry->ended && job_entry_is_committed(other->entry);
+}
+
+/* In version 0.4.0, the dependency otherwise acted as `afterok`. */
+static bool applies_by_legacy_rules(const struct job *job, const struct array_state *other)
+{
+	const uint32_t finished = other->progress.succeeded + other->progress.failed +
+				  other->ended[ELEMENT_SUCCEEDED].count +
+				  other->ended[ELEMENT_FAILED].count;
+
+	return has_ended(other) && finished == job_array_count(&other->range) &&
+	       job_array_contains_all(&other->range, &job->spec.array);
+}
+
 bool corresponding_applies(const struct director *d, const struct job *job,
 			   const struct job_dependency *dependency)
 {
@@ -34,8 +50,9 @@ bool corresponding_applies(const struct director *d, const struct job *job,
 
 	if (!other)
 		return false;
-	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS) &&
-	    !(other->entry->ended && job_entry_is_committed(other->entry)))
+	if (prerequisite_has_legacy_rules(d, job))
+		return applies_by_legacy_rules(job, other);
+	if (!schema_upgrade_reached(d, SCHEMA_ELEMENTS) && !has_ended(other))
 		return false;
 	return array_state_count_ended_records(other) + other->progress.succeeded +
 		       other->progress.failed >
@@ -155,7 +172,7 @@ static bool decide_out_of_turn(struct director *d, struct array_state *elements,
 		return true;
 	const enum prerequisite_status status = check_element(d, array, index, reason);
 	const bool cancels =
-		status == PREREQUISITE_FAILED && !prerequisite_failure_keeps_pending(array);
+		status == PREREQUISITE_FAILED && !prerequisite_failure_keeps_pending(d, array);
 
 	if (status != PREREQUISITE_MET && !arrays_has_room_for_record(d, elements))
 		return status == PREREQUISITE_FAILED;
@@ -211,7 +228,7 @@ static enum step decide_element(struct director *d, struct array_state *elements
 		return STEP_PASSED;
 	const enum outlook outlook = worst_outlook(d, array, index);
 	const bool cancels = status == PREREQUISITE_FAILED &&
-			     !(has_records && prerequisite_failure_keeps_pending(array));
+			     !(has_records && prerequisite_failure_keeps_pending(d, array));
 
 	if (outlook == OUTLOOK_HOPELESS ||
 	    (!has_records && !(cancels && arrays_has_room_for_record(d, elements))))

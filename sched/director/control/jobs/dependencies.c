@@ -77,7 +77,7 @@ static void stage_remaining(struct director *d, struct job_entry *entry, struct 
 static void stage_unmet(struct director *d, struct job_entry *entry, struct job *job,
 			const char reason[JOB_REASON_MAX])
 {
-	if (!prerequisite_failure_keeps_pending(job))
+	if (!prerequisite_failure_keeps_pending(d, job))
 		job_cancel(job, reason, txn_stamp(d));
 	else if (job->state == JOB_PENDING)
 		memcpy(job->reason, reason, JOB_REASON_MAX);
@@ -112,7 +112,7 @@ static void follow_arrays(struct director *d, struct job_entry *entry, struct jo
 	} else if (!elements_are_cancelled(job) &&
 		   corresponding_advance(d, job_index_as_array(&d->jobs, entry), job) ==
 			   CORRESPONDING_REST_FAILED &&
-		   !prerequisite_failure_keeps_pending(job)) {
+		   !prerequisite_failure_keeps_pending(d, job)) {
 		job->progress.rest_cancelled = true;
 		(void)txn_stage_job(d, entry, job);
 	}

@@ -24,6 +24,29 @@ static struct job_numbering load_numbering(const struct director *d, uint32_t ra
 	return numbering;
 }
 
+/* Unlike schema_upgrade_reached(), this does not count as a request that has missed a level. */
+static bool is_legacy_level(const struct director *d)
+{
+	return schema_version_read(d->map) < SCHEMA_ELEMENTS;
+}
+
+void job_numbers_turn(struct director *d)
+{
+	struct job_numbers_state *state = &d->job_numbers;
+	struct job_numbering stored;
+
+	if (state->has_checked_record)
+		return;
+	state->has_checked_record = true;
+	if (!is_legacy_level(d) || !job_numbering_read(d->map, &stored) || stored.legacy_end > 0)
+		return;
+	if (state->numbering.next == 0)
+		state->numbering = load_numbering(d, 0);
+	state->numbering.legacy_end = state->numbering.next;
+	state->staged_token = 0;
+	job_numbers_stage(d, pending_batches_current(&d->batches));
+}
+
 /* By a job from before the numbers, or from before they wrapped around. */
 static bool is_taken(const struct director *d, struct id id)
 {
@@ -45,11 +68,15 @@ struct id job_numbers_take(struct director *d, const struct job_spec *spec, stru
 	if (numbering->next == 0)
 		*numbering = load_numbering(d, get_u32(id.b));
 	do {
-		if (numbering->next == 0 || numbering->next >= UINT32_MAX - element_count)
+		if (numbering->next == 0 || numbering->next >= UINT32_MAX - element_count) {
 			numbering->next = 1;
+			numbering->legacy_end = 0;
+		}
 		id = job_number_into_id(numbering->salt, numbering->next++, id);
 	} while (is_taken(d, id));
 	numbering->next += element_count;
+	if (is_legacy_level(d))
+		numbering->legacy_end = numbering->next;
 	d->job_numbers.staged_token = 0;
 	return id;
 }
@@ -84,6 +111,16 @@ uint32_t job_numbers_of(const struct director *d, const struct job *job)
 	return array ? job_number_from_id(numbering.salt, job->array_id) + 1 +
 			       job_array_position(&array->range, job->array_index)
 		     : 0;
+}
+
+bool job_numbers_is_legacy(const struct director *d, const struct job *job)
+{
+	struct job_numbering numbering = d->job_numbers.numbering;
+
+	if (numbering.next == 0 && !job_numbering_read(d->map, &numbering))
+		return false;
+	return job_number_from_id(numbering.salt, job_is_element(job) ? job->array_id : job->id) <
+	       numbering.legacy_end;
 }
 
 const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,

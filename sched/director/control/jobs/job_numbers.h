@@ -14,9 +14,13 @@ struct director;
 struct job_numbers_state {
 	struct job_numbering numbering; /* `next` is 0 until this director numbers a job */
 	uint64_t staged_token;          /* of the batch that has `numbering`, or 0 */
+	bool has_checked_record;        /* see job_numbers_turn() */
 };
 
 void job_numbers_start(struct director *d);
+/* Call before the level can rise. If an older director has numbered jobs below SCHEMA_ELEMENTS, this
+ * records them as legacy jobs. */
+void job_numbers_turn(struct director *d);
 /* Put the next number into a new job's random id, and reserve one for each of its elements. */
 struct id job_numbers_take(struct director *d, const struct job_spec *spec, struct id id);
 /* Call with the batch of each new job. */
@@ -26,6 +30,8 @@ void job_numbers_stage(struct director *d, struct pending_batch *batch);
 bool job_numbers_is_used(const struct director *d, uint32_t number);
 /* 0 while the cluster has no numbers. */
 uint32_t job_numbers_of(const struct director *d, const struct job *job);
+/* Whether the job is known to have been submitted below SCHEMA_ELEMENTS. */
+bool job_numbers_is_legacy(const struct director *d, const struct job *job);
 /* The array that has an element with this number, and that element's index; or NULL. */
 const struct array_state *job_numbers_find_element(const struct director *d, uint32_t salt,
 						   uint32_t number, uint32_t *index);

@@ -22,9 +22,16 @@ static bool would_stay_pending_in_slurm(const struct job *job)
 	       slurm_of(job).on_invalid_dependency != SLURM_INVALID_DEPENDENCY_KILL;
 }
 
-bool prerequisite_failure_keeps_pending(const struct job *job)
+bool prerequisite_has_legacy_rules(const struct director *d, const struct job *job)
 {
-	return slurm_of(job).on_invalid_dependency == SLURM_INVALID_DEPENDENCY_WAIT;
+	return job_numbers_is_legacy(d, job) &&
+	       slurm_client_is_before_0_6(job->spec.exec_options.secrets);
+}
+
+bool prerequisite_failure_keeps_pending(const struct director *d, const struct job *job)
+{
+	return slurm_of(job).on_invalid_dependency == SLURM_INVALID_DEPENDENCY_WAIT &&
+	       !prerequisite_has_legacy_rules(d, job);
 }
 
 static bool needs_result(enum dependency_condition condition)
@@ -34,14 +41,20 @@ static bool needs_result(enum dependency_condition condition)
 }
 
 /* For a prerequisite that has ended. */
-static enum prerequisite_status check_result(const struct job *dependent,
+static enum prerequisite_status check_result(const struct director *d, const struct job *dependent,
 					     enum dependency_condition condition,
 					     const struct job *job, char reason[JOB_REASON_MAX])
 {
 	if (condition != DEPENDENCY_SINGLETON && slurm_of(dependent).role != SLURM_ROLE_NONE &&
-	    would_stay_pending_in_slurm(job)) {
-		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran",
-			 job_name_text(job).s);
+	    would_stay_pending_in_slurm(job) && !prerequisite_has_legacy_rules(d, dependent)) {
+		const bool cancel_would_do =
+			!needs_result(condition) || condition == DEPENDENCY_FAILED;
+
+		snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE "%s never ran%s",
+			 job_name_text(job).s,
+			 cancel_would_do ? " (submit it with --kill-on-invalid-dep=yes to count "
+					   "that as an end)"
+					 : "");
 		return PREREQUISITE_FAILED;
 	}
 	if (!needs_result(condition) || job_succeeded(job) != (condition == DEPENDENCY_FAILED))
@@ -76,11 +89,39 @@ enum prerequisite_status prerequisite_check(const struct director *d, const stru
 		job_view_present(d, &view);
 		if (!job_view_is_committed(d, &view) || !job_state_is_ended(view.job.state))
 			return PREREQUISITE_PENDING;
-		return check_result(dependent, dependency->condition, &view.job, reason);
+		return check_result(d, dependent, dependency->condition, &view.job, reason);
 	}
 	if (!needs_result(dependency->condition))
 		return PREREQUISITE_MET;
 	snprintf(reason, JOB_REASON_MAX, END_TEXT_PREREQUISITE_GONE "%.8s is no longer available",
 		 dependency->job);
 	return PREREQUISITE_FAILED;
+}
+
+void prerequisite_describe_warning(const struct director *d, const struct job *job, char *out,
+				   size_t size)
+{
+	struct dependency_reader reader = dependencies_read(job->spec.dependencies);
+	struct id id;
+
+	if (!job_is_array(job) || prerequisite_has_legacy_rules(d, job))
+		return;
+	for (struct job_dependency dependency; dependencies_next(&reader, &dependency);) {
+		if (dependency.condition != DEPENDENCY_CORRESPONDING)
+			continue;
+		must_ok(id_parse(dependency.job, &id));
+		const struct job_entry *entry = job_index_find(&d->jobs, id);
+		const struct array_state *other =
+			entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+		if (!other || job_array_contains_all(&other->range, &job->spec.array))
+			continue;
+		const uint32_t number = job_numbers_of(d, &(struct job){.id = id});
+
+		snprintf(out, size,
+			 "array %u lacks some of this job's indexes, and if it fails, the other "
+			 "elements may still run; afterok:%u cancels them all instead",
+			 number, number);
+		return;
+	}
 }
