@@ -17,6 +17,8 @@
 #define MATCH_COST_MIN UINT64_C(50)
 /* A job may write all its files again on purpose, so the rest are only counted. */
 #define OVERWRITTEN_NAMED_MAX 5u
+/* Likewise, each attempt may continue a series of files on purpose. */
+#define EARLIER_NAMED_MAX 5u
 
 struct pattern {
 	char *text;
@@ -38,6 +40,8 @@ struct result_losses {
 	uint64_t not_run_count;
 	uint64_t released_count;
 	uint64_t overwritten_count;
+	uint64_t earlier_count;
+	bool lacks_earlier;
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -56,6 +60,7 @@ const char *loss_kind_name(enum loss_kind kind)
 		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
 		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
 		[LOSS_RELEASED] = "released",   [LOSS_OVERWRITTEN] = "overwritten",
+		[LOSS_EARLIER] = "earlier",
 	};
 
 	return names[kind];
@@ -244,14 +249,28 @@ static void add_overwritten(struct result_losses *l, const char *name)
 		       name);
 }
 
+static void add_earlier(struct result_losses *l, const char *name)
+{
+	l->earlier_count++;
+	if (l->earlier_count <= EARLIER_NAMED_MAX)
+		report(l, LOSS_EARLIER, name,
+		       "%s is from an earlier attempt; to get only the last attempt's files, have "
+		       "the "
+		       "job write them elsewhere, and move them into the download paths at its end",
+		       name);
+}
+
 static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 {
 	const bool is_unchanged = entry->position >= l->changed_size;
 
+	l->lacks_earlier = l->lacks_earlier || entry->lacks_earlier;
 	if (!match_patterns(l, entry->name, is_unchanged || entry->was_uploaded))
 		return;
 	if (entry->overwrote)
 		add_overwritten(l, entry->name);
+	else if (entry->is_earlier)
+		add_earlier(l, entry->name);
 	add_parents(l, entry->name);
 	struct version *version = find_or_add(l, entry->name, strlen(entry->name));
 
@@ -308,6 +327,14 @@ void result_losses_finish(struct result_losses *l)
 		report(l, LOSS_OVERWRITTEN, "",
 		       "%" PRIu64 " more file(s) replace what an earlier attempt wrote",
 		       l->overwritten_count - OVERWRITTEN_NAMED_MAX);
+	if (l->earlier_count > EARLIER_NAMED_MAX)
+		report(l, LOSS_EARLIER, "", "%" PRIu64 " more file(s) are from an earlier attempt",
+		       l->earlier_count - EARLIER_NAMED_MAX);
+	if (l->lacks_earlier)
+		report(l, LOSS_INCOMPLETE, "",
+		       "the files of earlier attempts are missing, unless the job wrote them "
+		       "again: it "
+		       "continued from a checkpoint without them");
 	if (l->released_count > 0)
 		report(l, LOSS_RELEASED, "",
 		       "the files of %" PRIu64 " of the array's elements or steps are left out: "

@@ -10,12 +10,13 @@ enum loss_kind {
 	LOSS_MISSING,    /* an attempt saved no archive; found by the caller */
 	LOSS_LOST,       /* it saved one, which is gone or damaged; likewise */
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
-	LOSS_INCOMPLETE, /* one element has none */
+	LOSS_INCOMPLETE, /* one element has none, or a checkpoint has dropped some */
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */
 	LOSS_OVERWRITTEN, /* `path` has displaced an earlier attempt's file; reported only a few times */
-	LOSS_LINK,        /* the link's target is not in the results; it may exist where they go */
+	LOSS_EARLIER,   /* only an earlier attempt has written `path`; reported only a few times */
+	LOSS_LINK,      /* the link's target is not in the results; it may exist where they go */
 	LOSS_UNCHECKED, /* further losses may go unreported */
 	LOSS_KIND_COUNT,
 };

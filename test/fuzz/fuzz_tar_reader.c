@@ -83,7 +83,8 @@ static void check_header(struct archive_entry *header, const struct tar_entry *e
 	must((uint64_t)archive_entry_size(header) == entry->size);
 	must(archive_entry_mtime(header) == entry->mtime.tv_sec);
 	must(archive_entry_mtime_nsec(header) == entry->mtime.tv_nsec);
-	must(archive_entry_xattr_count(header) == entry->was_uploaded + entry->overwrote);
+	must(archive_entry_xattr_count(header) ==
+	     entry->was_uploaded + entry->overwrote + entry->is_earlier + entry->lacks_earlier);
 	must(entry->kind != TAR_LINK || strcmp(target ? target : "", entry->target) == 0);
 }
 
