@@ -49,6 +49,13 @@ struct id checkpoint_holder(const struct job *job)
 	return attempt_history_find(job->history, job->attempt, &last) ? last.worker : job->worker;
 }
 
+static bool exceeded_limit_with_results(const struct job_checkpoint *checkpoint)
+{
+	return (checkpoint->outcome == CHECKPOINT_OVER_OWNER_LIMIT ||
+		checkpoint->outcome == CHECKPOINT_OVER_FILES_MAX) &&
+	       checkpoint->results_attempt >= checkpoint->checked_attempt;
+}
+
 struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint)
 {
 	static const char *const reasons[CHECKPOINT_OUTCOME_COUNT] = {
@@ -70,8 +77,11 @@ struct checkpoint_text checkpoint_reason(const struct job_checkpoint *checkpoint
 	struct checkpoint_text text = {""};
 
 	if (checkpoint->outcome != CHECKPOINT_STORED)
-		snprintf(text.s, sizeof(text.s), "attempt %u %s", checkpoint->checked_attempt,
-			 reasons[checkpoint->outcome]);
+		snprintf(text.s, sizeof(text.s), "attempt %u %s%s", checkpoint->checked_attempt,
+			 reasons[checkpoint->outcome],
+			 exceeded_limit_with_results(checkpoint)
+				 ? " (it includes the result files; --download fewer to shrink it)"
+				 : "");
 	return text;
 }
 
