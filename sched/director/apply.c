@@ -97,6 +97,8 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 			job_index_remove(&d->jobs, entry);
 		return;
 	}
+	if (entry && entry->stages_task_end)
+		return; /* the index has it, and NOTIFY_COMMITTED follows */
 	if (job_decode(record, &job) != OK || !id_equal(job.id, id)) {
 		outbox_log(d->outbox, LOG_LEVEL_ERROR, "ignoring unreadable job record: id=%s",
 			   id_text(id).s);

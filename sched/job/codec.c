@@ -87,18 +87,54 @@ static enum err check_job(struct job *job)
 		return ERR_MALFORMED;
 	if (job_spec_task_count(&job->spec) > STEPS_MAX)
 		return ERR_MALFORMED;
-	if (job->step >= job_spec_step_count(&job->spec) || !parallel_block_is_valid(job))
+	if (job->step >= job_spec_step_count(&job->spec))
 		return ERR_MALFORMED;
 	return OK;
+}
+
+/* What the table is decoded into. */
+struct job_reader {
+	struct job job;  /* must be first */
+	bool is_trusted; /* the lists need no validation */
+};
+
+static bool is_trusted(const struct job *job)
+{
+	return ((const struct job_reader *)job)->is_trusted;
+}
+
+/* Returns its bytes, or none if it is empty. */
+static struct bytes skip_list(struct unpack *u)
+{
+	const struct bytes start = u->remaining;
+	const uint32_t count = unpack_array(u, 0);
+
+	unpack_skip(u, count);
+	return count > 0 ? unpack_since(u, start) : (struct bytes){0};
+}
+
+static void unpack_parallel_block(struct unpack *u, struct job *job)
+{
+	struct unpack block;
+
+	if (!is_trusted(job)) {
+		job->parallel_steps = parallel_steps_decode(u, &job->restart_pending);
+		return;
+	}
+	job->parallel_steps = skip_list(u);
+	if (unpack_init_array(&block, job->parallel_steps) > 0)
+		job->restart_pending = unpack_bool(&block);
 }
 
 CODEC_ADAPTERS(spec, struct job, pack_spec(p, value),
 	       job_spec_decode(u, unpack_array(u, 1), &value->spec));
 CODEC_ADAPTERS(blob_id, struct blob_id, blob_id_encode(p, value), *value = blob_id_decode(u));
-CODEC_VALUE_TYPE(step_results, struct bytes, field_encode_array, step_results_decode);
-CODEC_VALUE_TYPE(history, struct bytes, field_encode_array, attempt_history_decode);
+CODEC_ADAPTERS(step_results, struct job, field_encode_array(p, value->step_results),
+	       value->step_results = is_trusted(value) ? skip_list(u) : step_results_decode(u));
+CODEC_ADAPTERS(history, struct job, field_encode_array(p, value->history),
+	       value->history = is_trusted(value) ? skip_list(u) : attempt_history_decode(u));
 CODEC_ADAPTERS(parallel_block, struct job, field_encode_array(p, value->parallel_steps),
-	       value->parallel_steps = parallel_steps_decode(u, &value->restart_pending));
+	       unpack_parallel_block(u, value));
 
 CODEC_TABLE(job, job,
 	    FIELD_VERSION(RECORD_VERSION),
@@ -127,7 +163,7 @@ CODEC_TABLE(job, job,
 		      FIELD_ID(workdir_worker),
 		      FIELD_U32(workdir_attempt),
 		      FIELD_U64(due_us),
-		      FIELD_CUSTOM(step_results, step_results)),
+		      FIELD_OF_MESSAGE(step_results)),
 	    FIELDS_IF(has_parallel_block, FIELD_OF_MESSAGE(parallel_block)),
 	    FIELDS_IF(has_array_fields,
 		      FIELD_BOOL(archived_unsuccessful),
@@ -148,7 +184,7 @@ CODEC_TABLE(job, job,
 		      FIELD_U32(losses.last_attempt),
 		      FIELD_BOOL(losses.limit_reached)),
 	    FIELDS_IF_SET(FIELD_STR(account)),
-	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_CUSTOM(history, history)),
+	    FIELDS_IF(has_history, FIELD_U64(ready_us), FIELD_OF_MESSAGE(history)),
 	    FIELDS_IF_SET(FIELD_BOOL(requeue)),
 	    FIELDS_IF_SET(FIELD_U64(results_kept_until_us)),
 	    FIELDS_IF(has_checkpoint,
@@ -176,7 +212,32 @@ CODEC_TABLE(job, job,
 	    FIELDS_IF_SET(FIELD_BOOL(progress.has_reader)),
 	    FIELDS_IF_SET(FIELD_U32(checkpoint.results_attempt),
 			  FIELD_BOOL(checkpoint.has_no_results)));
-CODEC_DECODER(job, job, check_job);
+
+static enum err decode_job(struct bytes record, bool trusts_lists, struct job *out)
+{
+	struct job_reader reader;
+
+	reader.is_trusted = trusts_lists;
+	enum err err = codec_decode_new(job_table(), record, &reader, sizeof(reader.job));
+
+	if (err == OK)
+		err = check_job(&reader.job);
+	if (err == OK && !trusts_lists && !parallel_block_is_valid(&reader.job))
+		err = ERR_MALFORMED;
+	if (err == OK)
+		*out = reader.job;
+	return err;
+}
+
+enum err job_decode(struct bytes record, struct job *out)
+{
+	return decode_job(record, false, out);
+}
+
+enum err job_decode_trusted(struct bytes record, struct job *out)
+{
+	return decode_job(record, true, out);
+}
 
 enum err job_encode(const struct job *job, struct buffer *out)
 {

@@ -100,14 +100,15 @@ static const char *find_fault(const struct growth_row *row, double ratio)
 
 static bool check_row(const char *program, const struct growth_row *row)
 {
+	const uint32_t large_size = row->large_size ? row->large_size : row->size * GROWTH_FACTOR;
 	const uint64_t small = count_per_job(program, row, row->size);
-	const uint64_t large = count_per_job(program, row, row->size * GROWTH_FACTOR);
+	const uint64_t large = count_per_job(program, row, large_size);
 	const double ratio = (double)large / (double)small;
 	const char *fault = find_fault(row, ratio);
 	const char *verdict = row->known_ratio_max == 0 ? "ok" : "known failure";
 
-	printf("%-20s %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
-	       small, large, ratio, row->ratio_max, fault ? fault : verdict);
+	printf("%-20s %5u %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
+	       large_size, small, large, ratio, row->ratio_max, fault ? fault : verdict);
 	fflush(stdout);
 	return !fault;
 }
@@ -136,8 +137,8 @@ int main(int argc, char **argv)
 		errx(EXIT_NO_COUNT, "usage: sim-growth [ROW-PREFIX]");
 	if (!RUNNING_ON_VALGRIND)
 		exec_under_callgrind(argv[0], prefix);
-	printf("%-20s %5s %10s %10s %6s %6s\n", "instructions per job", "n", "at n", "at 10n",
-	       "ratio", "limit");
+	printf("%-20s %5s %5s %10s %10s %6s %6s\n", "instructions per job", "n", "m", "at n",
+	       "at m", "ratio", "limit");
 	for (const struct growth_row *row = growth_rows; row->name; row++) {
 		if (!text_has_prefix(row->name, prefix))
 			continue;

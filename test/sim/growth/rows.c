@@ -1,9 +1,13 @@
 /* The workloads of sim-growth. In each, the measured jobs run one at a time. */
 #include "test/sim/growth/rows.h"
 
+#include "core/base/limits.h"
+
 /* Limits on the ratio. Both leave room for a logarithmic factor. */
-#define CONSTANT       1.1
-#define LINEAR         12.0
+#define CONSTANT 1.1
+#define LINEAR   12.0
+/* The most that the widest job may cost, in jobs of 16 tasks. */
+#define WIDEST         25.0
 
 #define MEASURED_JOBS  10u
 #define JOBS_PER_MERGE 64u /* MERGE_AFTER_RECORDS in usage_ledger.c */
@@ -150,14 +154,19 @@ static struct workload busy_workers(uint32_t size)
 	return workload;
 }
 
-static struct workload tasks_ending_apart(uint32_t size)
+static struct workload one_wide_job(uint32_t workers, uint32_t tasks)
 {
-	struct workload workload = workload_uniform(WIDE_WORKERS, 1);
+	struct workload workload = workload_uniform(workers, 1);
 
 	workload_add(&workload, (struct workload_job){.submit_us = COUNT_FROM_US + RUN_US,
-						      .nodes = size,
+						      .nodes = tasks,
 						      .run_us = RUN_US});
 	return workload;
+}
+
+static struct workload tasks_ending_apart(uint32_t size)
+{
+	return one_wide_job(WIDE_WORKERS, size);
 }
 
 static struct workload tasks_ending_together(uint32_t size)
@@ -166,6 +175,11 @@ static struct workload tasks_ending_together(uint32_t size)
 
 	workload.is_batched = true;
 	return workload;
+}
+
+static struct workload widest_job_ending_apart(uint32_t size)
+{
+	return one_wide_job(STEPS_MAX, size);
 }
 
 const struct growth_row growth_rows[] = {
@@ -181,6 +195,7 @@ const struct growth_row growth_rows[] = {
 	{"workers.idle", idle_workers, CONSTANT, .size = 50, .known_ratio_max = 4.5},
 	{"workers.busy", busy_workers, CONSTANT, .size = 50, .known_ratio_max = 4.7},
 	{"tasks.together", tasks_ending_together, LINEAR, .size = 10},
-	{"tasks.apart", tasks_ending_apart, LINEAR, .size = 10, .known_ratio_max = 60},
+	{"tasks.apart", tasks_ending_apart, LINEAR, .size = 10},
+	{"tasks.widest", widest_job_ending_apart, WIDEST, .size = 16, .large_size = STEPS_MAX},
 	{0},
 };

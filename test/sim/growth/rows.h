@@ -10,8 +10,9 @@
 struct growth_row {
 	const char *name;
 	struct workload (*build)(uint32_t size);
-	double ratio_max; /* of the cost at GROWTH_FACTOR times `size` to that at `size` */
+	double ratio_max; /* of the cost at `large_size` to that at `size` */
 	uint32_t size;
+	uint32_t large_size; /* 0 for GROWTH_FACTOR times `size` */
 	/* If not 0, the row is known to exceed ratio_max, and must not get worse than this. */
 	double known_ratio_max;
 };
