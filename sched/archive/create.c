@@ -563,7 +563,6 @@ static bool add_changed_results(struct creator *c, const struct result_sources *
 {
 	c->tolerate_changes = true;
 	c->uploaded = sources->uploaded;
-	c->entry.lacks_earlier = sources->earlier.is_incomplete;
 	return add_earlier_results(c, sources) && add_results(c, sources->patterns);
 }
 

@@ -64,14 +64,12 @@ bool name_set_excludes(const struct name_set *set, const char *name, bool is_dir
 	return false;
 }
 
-static bool copy_entry(const struct earlier_results *earlier, struct tar_reader *in,
-		       const struct tar_entry *entry, struct tar_writer *out)
+static bool copy_entry(struct tar_reader *in, const struct tar_entry *entry, struct tar_writer *out)
 {
 	struct tar_entry copy = *entry;
 	struct tar_piece piece;
 
 	copy.is_earlier = entry->kind != TAR_DIRECTORY;
-	copy.lacks_earlier = earlier->is_incomplete;
 	if (!tar_writer_begin_entry(out, &copy, tar_reader_ranges(in)))
 		return false;
 	while (tar_reader_read(in, &piece))
@@ -118,7 +116,7 @@ bool earlier_results_copy(const struct earlier_results *earlier, struct bytes pa
 			ok = false;
 		else if (!name_set_excludes(newer, entry->name, is_directory))
 			ok = name_set_add(copied, entry->name, is_directory) &&
-			     copy_entry(earlier, in, entry, out);
+			     copy_entry(in, entry, out);
 		else if (!is_directory)
 			ok = name_set_add(dropped, entry->name, false);
 	}

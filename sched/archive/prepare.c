@@ -204,12 +204,6 @@ static bool send_listed(const struct listing *listing, char *const *paths,
 	if (options->rereads)
 		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
-
-	/* Version 0.4.0 would have left a cache, so all files would be sent for nothing. */
-	if (options->is_legacy && cache[0] && !had_cache) {
-		upload_index_fini(&index);
-		return false;
-	}
 	enum outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */

@@ -102,10 +102,13 @@ static void apply_job(struct director *d, struct bytes name, struct bytes record
 	if (job_decode(record, &job) != OK || !id_equal(job.id, id)) {
 		outbox_log(d->outbox, LOG_LEVEL_ERROR, "ignoring unreadable job record: id=%s",
 			   id_text(id).s);
+		if (entry)
+			entry->is_unreadable = true;
 		return;
 	}
 	job_stats_count(&d->job_stats, &job);
 	entry = job_index_update(&d->jobs, &job);
+	entry->is_unreadable = false;
 	if (entry->pending_token)
 		return; /* this director's own batch; NOTIFY_COMMITTED follows */
 	job_watch_notify(d, entry);

@@ -41,7 +41,6 @@ struct result_losses {
 	uint64_t released_count;
 	uint64_t overwritten_count;
 	uint64_t earlier_count;
-	bool lacks_earlier;
 	bool is_unchecked;     /* that has been reported */
 	uint64_t wildcard_len; /* of all patterns that have one */
 	struct pattern *patterns;
@@ -255,8 +254,8 @@ static void add_earlier(struct result_losses *l, const char *name)
 	if (l->earlier_count <= EARLIER_NAMED_MAX)
 		report(l, LOSS_EARLIER, name,
 		       "%s is from an earlier attempt; to get only the last attempt's files, have "
-		       "the "
-		       "job write them elsewhere, and move them into the download paths at its end",
+		       "the job write them elsewhere, and move them into the download paths at its "
+		       "end",
 		       name);
 }
 
@@ -264,7 +263,6 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 {
 	const bool is_unchanged = entry->position >= l->changed_size;
 
-	l->lacks_earlier = l->lacks_earlier || entry->lacks_earlier;
 	if (!match_patterns(l, entry->name, is_unchanged || entry->was_uploaded))
 		return;
 	if (entry->overwrote)
@@ -330,11 +328,6 @@ void result_losses_finish(struct result_losses *l)
 	if (l->earlier_count > EARLIER_NAMED_MAX)
 		report(l, LOSS_EARLIER, "", "%" PRIu64 " more file(s) are from an earlier attempt",
 		       l->earlier_count - EARLIER_NAMED_MAX);
-	if (l->lacks_earlier)
-		report(l, LOSS_INCOMPLETE, "",
-		       "the files of earlier attempts are missing, unless the job wrote them "
-		       "again: it "
-		       "continued from a checkpoint without them");
 	if (l->released_count > 0)
 		report(l, LOSS_RELEASED, "",
 		       "the files of %" PRIu64 " of the array's elements or steps are left out: "

@@ -10,7 +10,7 @@ enum loss_kind {
 	LOSS_MISSING,    /* an attempt saved no archive; found by the caller */
 	LOSS_LOST,       /* it saved one, which is gone or damaged; likewise */
 	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
-	LOSS_INCOMPLETE, /* one element has none, or a checkpoint has dropped some */
+	LOSS_INCOMPLETE, /* one element has none */
 	LOSS_NOT_RUN,    /* some elements never started */
 	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
 	LOSS_REPLACED,   /* a later archive has other content for `path` */

@@ -20,8 +20,6 @@
 #define OVERWROTE_ATTRIBUTE "user.witan.overwrote"
 /* This one marks a file that an earlier attempt has written. */
 #define EARLIER_ATTRIBUTE "user.witan.earlier"
-/* The entries of an archive have this one if a checkpoint has dropped the files of earlier attempts. */
-#define LACKS_EARLIER_ATTRIBUTE "user.witan.lacks-earlier"
 
 /* witan writes only the first three. */
 enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_HARD_LINK, TAR_SPECIAL };
@@ -38,7 +36,6 @@ struct tar_entry {
 	bool is_sparse;
 	bool overwrote;     /* it has OVERWROTE_ATTRIBUTE */
 	bool is_earlier;    /* it has EARLIER_ATTRIBUTE */
-	bool lacks_earlier; /* it has LACKS_EARLIER_ATTRIBUTE */
 	bool was_uploaded;  /* it has UPLOADED_ATTRIBUTE */
 	struct id uploaded; /* its value, or id_none */
 	uint64_t position;  /* of its first header, in the archive */

@@ -43,6 +43,24 @@ static void fuzz_layouts(const struct job_spec *spec)
 	}
 }
 
+/* Both decoders read an accepted record alike. */
+static void fuzz_trusted(struct bytes record)
+{
+	AUTO_BUFFER checked = BUFFER_INIT(FRAME_MAX);
+	AUTO_BUFFER trusted = BUFFER_INIT(FRAME_MAX);
+	struct job job;
+
+	if (job_decode(record, &job) != OK)
+		return;
+	const bool restart_pending = job.restart_pending;
+
+	must_ok(job_encode(&job, &checked));
+	must_ok(job_decode_trusted(record, &job));
+	must_ok(job_encode(&job, &trusted));
+	must(bytes_equal(buffer_bytes(&checked), buffer_bytes(&trusted)));
+	must(job.restart_pending == restart_pending);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct bytes body = bytes_of(data, size), name;
@@ -52,6 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > FRAME_MAX / 4)
 		return 0;
 	ROUND_TRIP(job, body);
+	fuzz_trusted(body);
 	ROUND_TRIP(submit_request, body);
 	ROUND_TRIP(submit_response, body);
 	ROUND_TRIP(job_list_request, body);

@@ -84,7 +84,7 @@ static void check_header(struct archive_entry *header, const struct tar_entry *e
 	must(archive_entry_mtime(header) == entry->mtime.tv_sec);
 	must(archive_entry_mtime_nsec(header) == entry->mtime.tv_nsec);
 	must(archive_entry_xattr_count(header) ==
-	     entry->was_uploaded + entry->overwrote + entry->is_earlier + entry->lacks_earlier);
+	     entry->was_uploaded + entry->overwrote + entry->is_earlier);
 	must(entry->kind != TAR_LINK || strcmp(target ? target : "", entry->target) == 0);
 }
 

@@ -11,7 +11,7 @@ import warnings
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import TYPE_CHECKING, Any, Iterable, Iterator
 from urllib.parse import quote
 
 from . import files, output
@@ -21,6 +21,8 @@ from .transport import Transport, with_query
 POLL_S = 10.0
 # The kinds of loss that concern only what the job did not save. After any other, the copy may be incomplete.
 HARMLESS_LOSSES = ("unmatched", "incomplete", "not_run", "released", "dangling_link", "overwritten")
+EARLIER_MARK = "SCHILY.xattr.user.witan.earlier"
+EARLIER_NAMED_MAX = 5
 
 
 def describe_failure(status: dict[str, Any]) -> str:
@@ -113,6 +115,15 @@ class Job:
         printable = "".join(character if character.isprintable() else "?" for character in loss["message"])
         warnings.warn(f"job {self.id}: {printable}", stacklevel=stacklevel)
 
+    def _log_earlier(self, entries: Iterable[tarfile.TarInfo]) -> None:
+        """A log message, because nothing is missing, and a program may turn warnings into errors."""
+        names = [entry.name for entry in entries if EARLIER_MARK in entry.pax_headers]
+        if names:
+            logging.getLogger(__package__).warning(
+                "job %s: %d file(s) are from an earlier attempt, such as %s; to get only the last attempt's files, "
+                "have the job write them elsewhere, and move them into the download paths at its end",
+                self.id, len(names), ", ".join(map(repr, names[:EARLIER_NAMED_MAX])))
+
     def _confirm(self, receipt: str, losses: list[dict[str, str]]) -> None:
         """The caller has the results, so a failure only warns."""
         if not receipt:
@@ -135,6 +146,7 @@ class Job:
         """
         with self._results() as (archive, losses, receipt):
             paths = files.unpack(archive, Path(to), overwrite)
+            self._log_earlier(files.list_entries(archive).values())
         for loss in losses:
             if loss["kind"] != "dangling_link" or not os.path.exists(Path(to, loss["path"])):
                 self._warn(loss)
@@ -150,6 +162,7 @@ class Job:
         entry = files.list_entries(archive).get(PurePosixPath(name))
         if not entry or not entry.isfile():
             raise FileNotFoundError(f"job {self.id} saved no file {name!r}")
+        self._log_earlier([entry])
         return entry
 
     def read(self, name: str) -> bytes:

@@ -52,22 +52,21 @@ static void results_call_fini(void *state)
 
 static void append_warning(struct results_call *r, const struct result_loss *loss)
 {
-	json_t *warning = json_pack("{s:s,s:o,s:o}", "kind", loss_kind_name(loss->kind), "path",
-				    value_from_string(loss->path), "message",
-				    value_from_string(loss->message));
-
-	/* Clients of version 0.5.0 do not know this kind, and would otherwise not confirm. */
-	if (loss->kind == LOSS_EARLIER)
-		json_object_set_new(warning, "never_saved", json_true());
-	json_array_append_new(r->warnings, warning);
+	json_array_append_new(r->warnings,
+			      json_pack("{s:s,s:o,s:o}", "kind", loss_kind_name(loss->kind), "path",
+					value_from_string(loss->path), "message",
+					value_from_string(loss->message)));
 }
 
 static void add_warning(void *context, const struct result_loss *loss)
 {
 	struct results_call *r = context;
 
+	/* Clients take any warning to mean that something is missing. The entries have a mark. */
+	if (loss->kind == LOSS_EARLIER)
+		return;
 	/* These few take no room, because an omitted warning keeps a client from confirming. */
-	if (loss->kind == LOSS_OVERWRITTEN || loss->kind == LOSS_EARLIER)
+	if (loss->kind == LOSS_OVERWRITTEN)
 		r->warnings_max++;
 	/* Clients fail for a lost archive, so the first is never left out. */
 	if (json_array_size(r->warnings) < r->warnings_max ||
@@ -412,7 +411,7 @@ static API_SCHEMA(
 	      "If the results lack something, end the archive with " REPORT_NAME
 	      ", whose owner is `" REPORT_OWNER
 	      "`: a list of {kind, path, message}. One of kind `missing` has never_saved if there "
-	      "is nothing of it to confirm, and one of kind `earlier` always has"),
+	      "is nothing of it to confirm"),
 	FIELD("dry_run", BOOL,
 	      "Read and check the results, but leave them out. Tells why a transfer broke off"),
 	FIELD("confirm", BOOL,

@@ -74,7 +74,10 @@ enum err txn_read_job(const struct director *d, const struct job_entry *entry, s
 		value = buffer_bytes(&pending->record);
 	else if (!state_find(d->map, state_key_job(entry->id), &value))
 		return ERR_NOT_FOUND;
-	enum err err = job_decode_trusted(value, out);
+	const struct job_entry *whole = entry->parent ? entry->parent : entry;
+	enum err err =
+		whole->is_unreadable ? job_decode(value, out) : job_decode_trusted(value, out);
+
 	if (err == OK && entry->parent && !parallel_select_step(out, entry->step))
 		err = ERR_NOT_FOUND;
 	return err;

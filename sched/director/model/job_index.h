@@ -103,6 +103,7 @@ struct job_entry {
 	bool moves_interim_results : 1; /* their copy is requested or recorded; for result_copies.c */
 	unsigned save_failure : 2;      /* of the report that waits for its checkpoint */
 	bool counts_as_queued : 1;      /* in its owner's `queued` */
+	bool is_unreadable : 1;         /* the map has a later record, which job_decode() rejects */
 	bool stages_task_end : 1;       /* see job_index_stage_task_end() */
 	uint8_t port_shift;
 	uint8_t wait_doublings; /* for retry_waits.c */

@@ -3,7 +3,6 @@ import collections
 import contextlib
 import datetime
 import io
-import json
 import re
 import tarfile
 import time
@@ -185,8 +184,7 @@ def check_results(case, index, attempts):
         return
     if not case.require(response.status == 200, f"no results: {response.data}"):
         return
-    losses = [loss for loss in json.loads(warnings or "[]") if loss["kind"] != "earlier" or not case.job["checkpoint"]]
-    case.expect("warnings of the download", losses, [])
+    case.expect("warnings of the download", warnings, "")
     for key in latest:
         case.expect(f"results/{key}", files.get(f"results/{key}"), f"{key}\n")
     if not case.job["directory"]:
