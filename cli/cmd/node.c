@@ -316,7 +316,7 @@ static int shut_down(struct command_context *ctx, enum rpc_method method, const 
 		code = node_results_follow_leave(c, node, request.force);
 	if (code != EXIT_OK && request.deadline_ms > 0 && c->fd >= 0)
 		fputs("After a leave with --deadline, it may take no new jobs for a few minutes; "
-		      "see its log.\n",
+		      "a restart of its agent ends that pause.\n",
 		      stderr);
 	if (code != EXIT_OK)
 		return code;

@@ -18,7 +18,6 @@
 #include "net/node/store_duty.h"
 #include "net/transport/link.h"
 #include "sched/director/director.h"
-#include "sched/proto/disk_reserve.h"
 #include "sched/state/schema_version.h"
 #include "sched/store/embedded/embedded.h"
 #include "sched/store/embedded/no_replica.h"
@@ -370,8 +369,7 @@ static enum err open_worker(struct node *n, const struct node_options *options, 
 		.max_output = settings->max_output,
 		.image_cache_max = settings->image_cache_max,
 		.output_keep_s = settings->output_keep_s,
-		.spool_max = settings->spool_max ? settings->spool_max
-						 : disk_default_spool_max(options->disk_size),
+		.spool_max = settings->spool_max ? settings->spool_max : options->disk_size / 10,
 		.data_dir = options->root,
 		.user = settings->job_user,
 		.any_user = options->uid == 0,

@@ -165,7 +165,7 @@
 	  .after_s = 30) \
 	X(PROBLEM_RESULTS_FULL, "results-full", DIRECTOR, WARNING, \
 	  "jobs that save results wait for room", \
-	  "fetch or delete results: see `witan node results`") \
+	  "fetch or delete results: see `witan node results NODE`") \
 	X(PROBLEM_CHECKPOINT_UNSTORED, "checkpoint-unstored", DIRECTOR, WARNING, \
 	  "jobs wait for their owner, because their only checkpoint could not be stored", \
 	  "fix the cause, then resume or retry them; they start over") \

@@ -6,16 +6,10 @@
 #define DISK_RESERVE_BYTES   (UINT64_C(16) << 20)
 #define DISK_RESERVE_DIVISOR 16u /* for a small disk */
 #define DISK_FULL_BYTES      (UINT64_C(1) << 20)
-#define DISK_SPOOL_DIVISOR   10u
 
 static inline uint64_t disk_reserve_bytes(uint64_t disk_size)
 {
 	return min_u64(DISK_RESERVE_BYTES, disk_size / DISK_RESERVE_DIVISOR);
-}
-
-static inline uint64_t disk_default_spool_max(uint64_t disk_size)
-{
-	return disk_size / DISK_SPOOL_DIVISOR;
 }
 
 /* With less free space, the disk counts as full. */

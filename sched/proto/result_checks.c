@@ -20,7 +20,8 @@ CODEC(result_checks,
       FIELD_U32(keep_s),
       FIELD_BOOL(is_answer),
       FIELD_ENUM(check_again, CHECK_SCOPE_COUNT),
-      FIELDS_IF_SET(FIELD_BOOL(holds_nothing)));
+      FIELDS_IF_SET(FIELD_BOOL(holds_nothing)),
+      FIELDS_IF_SET(FIELDS_EXEMPT_RESULTS(room)));
 
 uint32_t result_checks_hash_owner(const char *name)
 {

@@ -267,7 +267,7 @@ static void take_entry(struct result_losses *l, const struct tar_entry *entry)
 		return;
 	if (entry->overwrote)
 		add_overwritten(l, entry->name);
-	else if (entry->is_earlier)
+	if (entry->is_earlier)
 		add_earlier(l, entry->name);
 	add_parents(l, entry->name);
 	struct version *version = find_or_add(l, entry->name, strlen(entry->name));

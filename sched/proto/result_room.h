@@ -30,11 +30,16 @@ struct result_room {
 	bool is_full;                           /* for all owners */
 	struct id full_owners[FULL_OWNERS_MAX]; /* a job of each, or id_none */
 	bool admits_dependents; /* a quota is full, but none would be without the inputs */
+	/* Delivered results that do not count: all if `is_full`, or else a full owner's. The director
+	 * cannot tell them from the others. */
+	struct result_usage exempt;
 };
 
 #define FIELDS_RESULT_ROOM(member)                                                                 \
 	FIELD_U64(member.spool_max), FIELD_BOOL(member.is_full), FIELD_ID(member.full_owners[0]),  \
 		FIELD_ID(member.full_owners[1]), FIELD_BOOL(member.admits_dependents)
+
+#define FIELDS_EXEMPT_RESULTS(member) FIELD_U64(member.exempt.bytes), FIELD_U32(member.exempt.count)
 
 static inline bool result_room_blocks_jobs(struct result_room room)
 {
@@ -44,15 +49,10 @@ static inline bool result_room_blocks_jobs(struct result_room room)
 	return room.is_full;
 }
 
-static inline uint64_t result_owner_bytes_max(uint64_t spool_max)
-{
-	return spool_max / 100 * RESULTS_OWNER_PERCENT;
-}
-
 static inline bool result_usage_fills_owner(struct result_usage usage, uint64_t spool_max)
 {
 	return usage.count >= PROMISED_PER_OWNER_MAX ||
-	       (spool_max > 0 && usage.bytes >= result_owner_bytes_max(spool_max));
+	       (spool_max > 0 && usage.bytes >= spool_max / 100 * RESULTS_OWNER_PERCENT);
 }
 
 static inline bool result_usage_fills_total(struct result_usage usage, uint64_t spool_max)

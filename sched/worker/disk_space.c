@@ -1,5 +1,6 @@
 /* Watches the free space of the spool's disk. Job output bypasses the agent, and jobs fail on a full
- * disk, so it is measured before a job starts and while any runs, and rarely otherwise. */
+ * disk, so it is measured before a job starts, while any runs, after results are delivered, and
+ * rarely otherwise. */
 #include "core/base/minmax.h"
 #include "sched/proto/disk_reserve.h"
 #include "sched/worker/internal.h"
@@ -14,6 +15,7 @@
 
 static void measure(struct worker *w, struct outbox *outbox)
 {
+	w->spool.has_new_delivery = false;
 	w->space.requested_us = w->now_us;
 	w->space.token = ++w->last_token;
 	outbox_read(outbox, "spool", 0, 0, w->space.token);
@@ -48,7 +50,7 @@ static uint64_t next_measurement_us(const struct worker *w)
 
 	if (w->space.token != 0 || (is_idle && w->space.disk_size == 0))
 		return UINT64_MAX;
-	if (w->space.requested_us == 0)
+	if (w->space.requested_us == 0 || (w->spool.has_new_delivery && w->space.disk_size != 0))
 		return 0;
 	return w->space.requested_us + (is_idle ? IDLE_INTERVAL_US : INTERVAL_US);
 }
@@ -65,14 +67,6 @@ uint64_t disk_space_deadline_us(const struct worker *w)
 {
 	return w->space.has_waiter ? w->space.requested_us + SAMPLE_WAIT_US
 				   : next_measurement_us(w);
-}
-
-/* Delivered results may fill the disk until only a spool of the default size still fits. */
-static enum disk_room find_disk_room(uint64_t disk_size, uint64_t free_bytes)
-{
-	if (disk_size == 0 || free_bytes == 0)
-		return DISK_ROOM_UNKNOWN;
-	return free_bytes >= disk_default_spool_max(disk_size) ? DISK_ROOM_ENOUGH : DISK_ROOM_SHORT;
 }
 
 bool disk_space_handle_read(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -97,7 +91,7 @@ bool disk_space_handle_read(struct worker *w, const struct event *event, struct 
 		outbox_log(outbox, LOG_LEVEL_INFO, "disk has free space again");
 	w->space.is_full = is_full;
 	w->space.new_free_bytes = free_bytes;
-	promised_set_disk_room(&w->spool, find_disk_room(w->space.disk_size, free_bytes));
+	promised_exempt_delivered(&w->spool, free_bytes, w->spool_max, outbox);
 	return true;
 }
 

@@ -81,6 +81,8 @@ static bool rooms_equal(const struct result_room *a, const struct result_room *b
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++)
 		if (!id_equal(a->full_owners[i], b->full_owners[i]))
 			return false;
+	if (a->exempt.bytes != b->exempt.bytes || a->exempt.count != b->exempt.count)
+		return false;
 	return a->is_full == b->is_full && a->admits_dependents == b->admits_dependents;
 }
 
@@ -266,7 +268,7 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
 
 	if (check->state == RESULT_SENT)
-		promised_mark_delivered(&w->spool, check->attempt, outbox);
+		promised_mark_delivered(&w->spool, check->attempt);
 	if (releases)
 		log_if_expired(w, check->attempt, outbox);
 	if (releases || deletes || keeps) {

@@ -61,6 +61,27 @@ void retained_outputs_add(struct retained_outputs *outputs, const struct retaine
 	outputs->bytes += output->bytes;
 }
 
+void retained_outputs_append(struct retained_outputs *outputs, const struct retained_output *output)
+{
+	reserve_one(outputs);
+	outputs->items[outputs->end++] = *output;
+	outputs->bytes += output->bytes;
+}
+
+static int compare_end_times(const void *a, const void *b)
+{
+	const struct retained_output *x = a, *y = b;
+
+	return (x->ended_wall_us > y->ended_wall_us) - (x->ended_wall_us < y->ended_wall_us);
+}
+
+void retained_outputs_sort(struct retained_outputs *outputs)
+{
+	if (retained_outputs_count(outputs) > 1)
+		qsort(outputs->items + outputs->first, retained_outputs_count(outputs),
+		      sizeof(*outputs->items), compare_end_times);
+}
+
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
 						    struct attempt attempt)
 {

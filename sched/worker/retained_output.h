@@ -7,6 +7,9 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/result_checks.h"
 
+/* See unfetched.h. Only the last is stored. */
+enum delivery { DELIVERY_NONE, DELIVERY_COUNTED, DELIVERY_EXEMPT };
+
 /* An attempt's archive of result files. */
 struct stored_result {
 	uint64_t end;       /* a client that has RESULTS_FILE up to here has all of it */
@@ -15,7 +18,7 @@ struct stored_result {
 	uint8_t move_state; /* enum move_state */
 	bool shared;        /* other steps of the job use the same directory */
 	bool is_input;      /* see struct result_check; it is not stored */
-	bool was_delivered; /* see unfetched.h */
+	uint8_t delivery;   /* enum delivery */
 };
 
 /* The transition must be legal. */
@@ -49,6 +52,10 @@ void retained_outputs_fini(struct retained_outputs *outputs);
 uint32_t retained_outputs_count(const struct retained_outputs *outputs);
 /* Insert a copy in order of end time. Invalidates pointers to items. */
 void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output);
+/* For many outputs in any order. Sort them before using the queue. */
+void retained_outputs_append(struct retained_outputs *outputs,
+			     const struct retained_output *output);
+void retained_outputs_sort(struct retained_outputs *outputs);
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
 						    struct attempt attempt);
 /* Returns NULL if the queue is empty. */

@@ -259,7 +259,9 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .results = entry->results,
 					       .owner = entry->owner};
 
-	if (stored_result_is_promised(&entry->results))
+	if (stored_result_is_promised(&entry->results) && s->is_loading)
+		retained_outputs_append(&s->promised, &output);
+	else if (stored_result_is_promised(&entry->results))
 		retained_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable,
@@ -624,8 +626,8 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	stored_result_move(&entry->results, RESULT_PROMISED);
 	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
 		stored_result_move(&entry->results, RESULT_RELEASED);
-	else if (read_file(loader, spool_path(entry->attempt, SPOOL_DELIVERED_FILE).s) == OK)
-		entry->results.was_delivered = true;
+	else if (read_file(loader, spool_path(entry->attempt, SPOOL_EXEMPT_FILE).s) == OK)
+		entry->results.delivery = DELIVERY_EXEMPT;
 	return err;
 }
 
@@ -690,11 +692,14 @@ enum err spool_load(struct spool *s, const struct disk_reader *disk, const uint8
 	if (err != OK && !is_torn(err))
 		fail_load(&loader, SPOOL_EPOCH_FILE, err);
 	count_torn(&loader, err);
+	s->is_loading = true;
 	if (loader.err == OK) {
 		err = disk->list(disk->self, "spool", load_entry, &loader);
 		if (err != OK && err != ERR_NOT_FOUND)
 			fail_load(&loader, "spool", err);
 	}
 	sort_and_trim(s);
+	retained_outputs_sort(&s->promised);
+	s->is_loading = false;
 	return loader.err;
 }

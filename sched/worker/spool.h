@@ -7,7 +7,7 @@
  *       out.index                output timestamps (sched/proto/output_index.h)
  *       out.files                result files (sched/proto/job_files.h)
  *       released                 the result files may be evicted (unfetched.h)
- *       delivered                they have been read to their end (unfetched.h)
+ *       exempt                   they do not count towards the quota (unfetched.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
  *   spool/tmp-KEY/               temporary directory (sched/proto/job_tmpdir.h)
@@ -38,15 +38,15 @@
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
 
-#define SPOOL_EPOCH_FILE     "spool/epoch"
-#define SPOOL_RELEASED_FILE  "released"
-#define SPOOL_DELIVERED_FILE "delivered"
+#define SPOOL_EPOCH_FILE    "spool/epoch"
+#define SPOOL_RELEASED_FILE "released"
+#define SPOOL_EXEMPT_FILE   "exempt"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
-/* With this many promised archives, the delivered ones count towards the quota on any disk. */
-#define SPOOL_DELIVERED_MAX 100000u
+/* Further delivered archives count towards the quota on any disk. */
+#define SPOOL_EXEMPT_MAX 100000u
 /* Those, the quota, and the attempts that were under way when it filled. Further results are refused. */
-#define SPOOL_PROMISED_MAX (SPOOL_DELIVERED_MAX + PROMISED_MAX + 2u * SLOTS_MAX)
+#define SPOOL_PROMISED_MAX (SPOOL_EXEMPT_MAX + PROMISED_MAX + 2u * SLOTS_MAX)
 /* A power failure can leave every retained attempt without its status, so all must fit. */
 #define SPOOL_ENTRIES_MAX                                                                          \
 	(KEEPER_ATTEMPTS_MAX + 2u * SPOOL_FINISHED_MAX + RETAINED_OUTPUTS_MAX + SPOOL_PROMISED_MAX)
@@ -191,9 +191,6 @@ static inline bool spool_entry_is_held(const struct spool_entry *entry)
 	return entry->state <= SPOOL_ENDED;
 }
 
-/* Whether the disk has room for delivered results beyond their quota. */
-enum disk_room { DISK_ROOM_UNKNOWN, DISK_ROOM_ENOUGH, DISK_ROOM_SHORT };
-
 struct spool {
 	/* Idle entries first, oldest first; then the active ones in arrival order. */
 	struct spool_entry **entries;
@@ -206,7 +203,9 @@ struct spool {
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
 	struct retained_outputs promised;
-	enum disk_room disk_room;      /* at the last measurement */
+	bool has_counted_deliveries;   /* an archive may be DELIVERY_COUNTED */
+	bool has_new_delivery;         /* cleared by disk_space.c */
+	bool is_loading;               /* `promised` is not sorted yet */
 	bool results_changed;          /* one has changed its state; cleared by result_checks.c */
 	bool director_expires_results; /* as the last one that the worker attached to did */
 	struct fence highest_fence;    /* the value on disk */

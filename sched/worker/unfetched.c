@@ -164,18 +164,24 @@ void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint6
 	move_behind_queue(entry, &s->promised, wall_us);
 }
 
-/* Which of the promised archives count. Flags. */
-enum counted {
-	COUNT_ALL = 0,
-	COUNT_WITHOUT_INPUTS = 1,
-	COUNT_WITHOUT_DELIVERED = 2, /* but with those that a dependent still needs */
-};
+/* Which of the promised archives a sum includes. */
+enum counted { COUNT_FOR_QUOTA, COUNT_WITHOUT_INPUTS, COUNT_EXEMPT, COUNT_ALL };
 
 static bool is_counted(const struct stored_result *result, enum counted counted)
 {
-	if (result->is_input)
-		return !(counted & COUNT_WITHOUT_INPUTS);
-	return !(result->was_delivered && (counted & COUNT_WITHOUT_DELIVERED));
+	const bool is_exempt = result->delivery == DELIVERY_EXEMPT && !result->is_input;
+
+	switch (counted) {
+	case COUNT_FOR_QUOTA:
+		return !is_exempt;
+	case COUNT_WITHOUT_INPUTS:
+		return !is_exempt && !result->is_input;
+	case COUNT_EXEMPT:
+		return is_exempt;
+	case COUNT_ALL:
+		break;
+	}
+	return true;
 }
 
 static bool next_counted(const struct spool *s, enum counted counted, struct promised_cursor *held)
@@ -205,11 +211,11 @@ static struct result_usage count_usage(const struct spool *s, enum counted count
 static const char *exceeded_limit(const struct spool *s, uint32_t owner, uint64_t bytes,
 				  const uint64_t *spool_max)
 {
-	struct result_usage total = count_usage(s, COUNT_ALL, NULL);
-
 	if (!spool_max)
-		return total.count >= SPOOL_PROMISED_MAX ? "spool_max" : NULL;
-	struct result_usage own = count_usage(s, COUNT_ALL, &owner);
+		return count_usage(s, COUNT_ALL, NULL).count >= SPOOL_PROMISED_MAX ? "spool_max"
+										   : NULL;
+	struct result_usage total = count_usage(s, COUNT_FOR_QUOTA, NULL);
+	struct result_usage own = count_usage(s, COUNT_FOR_QUOTA, &owner);
 
 	own.bytes += bytes;
 	total.bytes += bytes;
@@ -320,91 +326,104 @@ static bool is_recovering(const struct spool *s)
 }
 
 /* Whether the archives of unknown owners could fill somebody's quota. */
-static bool may_hide_full_owner(const struct spool *s, enum counted counted, uint64_t spool_max)
+static bool may_hide_full_owner(const struct spool *s, uint64_t spool_max)
 {
 	const uint32_t unknown = 0;
 
-	return count_usage(s, counted, &unknown).count > 0 &&
-	       result_usage_fills_owner(count_usage(s, counted, NULL), spool_max);
+	return count_usage(s, COUNT_FOR_QUOTA, &unknown).count > 0 &&
+	       result_usage_fills_owner(count_usage(s, COUNT_FOR_QUOTA, NULL), spool_max);
 }
 
-/* The part of `own` that is delivered and exceeds the owner's quota. It was admitted while the disk had
- * room, and must not take the room that the quota leaves for other owners. */
-static struct result_usage find_delivered_excess(const struct spool *s, enum counted counted,
-						 uint32_t owner, struct result_usage own,
-						 uint64_t spool_max)
+static struct result_room everybody_waits(const struct spool *s, uint64_t spool_max)
 {
-	const struct result_usage undelivered =
-		count_usage(s, counted | COUNT_WITHOUT_DELIVERED, &owner);
-	const uint64_t bytes_max = max_u64(undelivered.bytes, result_owner_bytes_max(spool_max));
-	const uint64_t count_max = max_u64(undelivered.count, PROMISED_PER_OWNER_MAX);
-
-	return (struct result_usage){.bytes = own.bytes - min_u64(own.bytes, bytes_max),
-				     .count = own.count - (uint32_t)min_u64(own.count, count_max)};
+	return (struct result_room){.spool_max = spool_max,
+				    .is_full = true,
+				    .exempt = count_usage(s, COUNT_EXEMPT, NULL)};
 }
 
 static struct result_room find_room(const struct spool *s, enum counted counted, uint64_t spool_max)
 {
-	struct result_usage total = count_usage(s, counted, NULL);
+	const struct result_usage total = count_usage(s, counted, NULL);
 	struct result_room room = {.spool_max = spool_max};
 
+	if (result_usage_fills_total(total, spool_max))
+		return everybody_waits(s, spool_max);
 	if (!result_usage_fills_owner(total, spool_max))
 		return room;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
-		const bool by_size = i == 0;
-		const struct promised_cursor leader = find_majority(s, counted, by_size);
+		const struct promised_cursor leader = find_majority(s, counted, i == 0);
 
 		if (!leader.results)
 			continue;
-		const uint32_t owner = leader.results->owner;
-		const struct result_usage own = count_usage(s, counted, &owner);
+		const uint32_t *owner = &leader.results->owner;
 
-		if (!result_usage_fills_owner(own, spool_max))
+		if (!result_usage_fills_owner(count_usage(s, counted, owner), spool_max))
 			continue;
+		const struct result_usage exempt = count_usage(s, COUNT_EXEMPT, owner);
+
 		room.full_owners[i] = leader.attempt.job;
-		if (s->disk_room == DISK_ROOM_UNKNOWN)
-			continue;
-		const struct result_usage excess =
-			find_delivered_excess(s, counted, owner, own, spool_max);
-
-		if (by_size)
-			total.bytes -= excess.bytes;
-		else
-			total.count -= excess.count;
+		room.exempt.bytes = max_u64(room.exempt.bytes, exempt.bytes);
+		room.exempt.count = (uint32_t)max_u64(room.exempt.count, exempt.count);
 	}
-	if (result_usage_fills_total(total, spool_max))
-		return (struct result_room){.spool_max = spool_max, .is_full = true};
 	return room;
-}
-
-static bool has_room_for_delivered(const struct spool *s)
-{
-	if (s->disk_room != DISK_ROOM_ENOUGH)
-		return false;
-	return retained_outputs_count(&s->promised) < SPOOL_DELIVERED_MAX;
 }
 
 struct result_room promised_room(const struct spool *s, uint64_t spool_max)
 {
-	const enum counted counted =
-		has_room_for_delivered(s) ? COUNT_WITHOUT_DELIVERED : COUNT_ALL;
-
-	if (is_recovering(s) || may_hide_full_owner(s, counted, spool_max))
-		return (struct result_room){.spool_max = spool_max, .is_full = true};
-	struct result_room room = find_room(s, counted, spool_max);
+	if (is_recovering(s) || may_hide_full_owner(s, spool_max))
+		return everybody_waits(s, spool_max);
+	struct result_room room = find_room(s, COUNT_FOR_QUOTA, spool_max);
 
 	if (result_room_blocks_jobs(room))
-		room.admits_dependents = !result_room_blocks_jobs(
-			find_room(s, counted | COUNT_WITHOUT_INPUTS, spool_max));
+		room.admits_dependents =
+			!result_room_blocks_jobs(find_room(s, COUNT_WITHOUT_INPUTS, spool_max));
 	return room;
 }
 
-void promised_set_disk_room(struct spool *s, enum disk_room room)
+/* A small archive runs short of inodes first: its directory takes up to eight, and ext4 has one for
+ * every 16 KiB by default. */
+static uint64_t room_needed(const struct promised_cursor *held)
 {
-	if (room == s->disk_room)
+	return max_u64(held->disk_bytes, 8 * (UINT64_C(16) << 10));
+}
+
+static struct result_usage count_exempted(const struct spool *s)
+{
+	struct result_usage usage = {0};
+
+	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
+		if (held.results->delivery != DELIVERY_EXEMPT)
+			continue;
+		usage.bytes += room_needed(&held);
+		usage.count++;
+	}
+	return usage;
+}
+
+/* Exempt archives never exceed the free space, and leave room for a full spool. */
+void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t spool_max,
+			       struct outbox *outbox)
+{
+	if (!s->has_counted_deliveries || free_bytes == 0 || free_bytes < spool_max)
 		return;
-	s->disk_room = room;
-	s->results_changed = true;
+	struct result_usage exempt = count_exempted(s);
+
+	s->has_counted_deliveries = false;
+	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
+		if (held.results->delivery != DELIVERY_COUNTED)
+			continue;
+		if (exempt.count >= SPOOL_EXEMPT_MAX ||
+		    exempt.bytes + room_needed(&held) > free_bytes) {
+			s->has_counted_deliveries = true;
+			continue;
+		}
+		held.results->delivery = DELIVERY_EXEMPT;
+		exempt.bytes += room_needed(&held);
+		exempt.count++;
+		s->results_changed = true;
+		outbox_put_lazy(outbox, spool_path(held.attempt, SPOOL_EXEMPT_FILE).s, BYTES("\n"),
+				0);
+	}
 }
 
 uint64_t promised_bytes(const struct spool *s)
@@ -452,15 +471,14 @@ static struct stored_result *find_promised_result(struct spool *s, struct attemp
 	return output ? &s->promised.items[output - s->promised.items].results : NULL;
 }
 
-void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox)
+void promised_mark_delivered(struct spool *s, struct attempt attempt)
 {
 	struct stored_result *result = find_promised_result(s, attempt);
 
-	if (!result || result->was_delivered)
+	if (!result || result->delivery != DELIVERY_NONE)
 		return;
-	result->was_delivered = true;
-	s->results_changed = true;
-	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_DELIVERED_FILE).s, BYTES("\n"), 0);
+	result->delivery = DELIVERY_COUNTED;
+	s->has_counted_deliveries = s->has_new_delivery = true;
 }
 
 static void handle_download(struct spool *s, const struct output_request *request, size_t len,
@@ -473,7 +491,7 @@ static void handle_download(struct spool *s, const struct output_request *reques
 
 	if (!has_end)
 		return;
-	promised_mark_delivered(s, request->attempt, outbox);
+	promised_mark_delivered(s, request->attempt);
 	if (result->state == RESULT_PROMISED && !request->keeps_promise)
 		change_state(s, request->attempt, result, RESULT_SENT, outbox);
 }

@@ -4,7 +4,8 @@
  * evicts it. Once released it is ordinary output.
  *
  * An archive that a client or dependent has read to its end is delivered. It stays promised until its
- * owner confirms it, but while the disk has room it does not count towards the quota. */
+ * owner confirms it, but once the disk has room it becomes exempt from the quota. That is final, so the
+ * quota that remains is always the whole one, and nobody waits for another owner's exempt archives. */
 #pragma once
 
 #include "core/machine/outbox.h"
@@ -24,7 +25,7 @@ void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct 
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			  uint64_t wall_us, struct outbox *outbox);
 /* Does nothing unless the attempt's archive is promised. */
-void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox);
+void promised_mark_delivered(struct spool *s, struct attempt attempt);
 /* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */
 enum result_state promised_state(struct spool *s, struct attempt attempt);
 /* Change that state, and the files with it. The attempt must be known, and the transition legal. */
@@ -32,7 +33,9 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 			struct outbox *outbox);
 /* It is full for as long as a recovery leaves that in doubt. */
 struct result_room promised_room(const struct spool *s, uint64_t spool_max);
-void promised_set_disk_room(struct spool *s, enum disk_room room);
+/* Exempt the delivered archives for which the disk has room. `free_bytes` is 0 if unknown. */
+void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t spool_max,
+			       struct outbox *outbox);
 
 struct promised_cursor {
 	uint32_t queue_index, table_index; /* of the next candidates */

@@ -116,6 +116,8 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
+	uint64_t
+		logged_absence_us; /* the start of the last one whose expiry was logged as postponed */
 	struct worker_reboot reboot;
 	uint32_t extension_ms;
 	bool is_working_scheduler;
@@ -184,6 +186,7 @@ struct worker_entry {
 	bool results_are_full;
 	bool admits_dependents;
 	uint32_t full_owners[FULL_OWNERS_MAX]; /* hashes of their keys, or 0 */
+	struct result_usage exempt_results;    /* see struct result_room */
 	uint64_t held_no_results_us; /* the latest stamp when it reported `holds_nothing`, or 0 */
 
 	/* Assigned jobs, maintained by the job index. */

@@ -403,8 +403,8 @@ static void format_loss(const struct held_results *results, bool powered_off,
 
 	snprintf(text, RPC_ERROR_MAX,
 		 "cannot remove %.64s: it has the only copy of %zu job result(s). Start it and run "
-		 "`witan node leave` there, or force the removal to give them up, with a client "
-		 "of 0.5.0 or later. %sThe jobs:",
+		 "`witan node leave` there, or force the removal to give them up (--force, from "
+		 "0.5.0 on). %sThe jobs:",
 		 results->name, count,
 		 powered_off ? "If it had running jobs, they count as lost now, and may restart "
 			       "elsewhere. "

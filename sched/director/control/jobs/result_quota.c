@@ -66,6 +66,7 @@ void result_quota_set_room(struct director *d, struct worker_entry *worker,
 	bool is_full = room->is_full;
 
 	worker->spool_max = room->spool_max;
+	worker->exempt_results = room->exempt;
 	worker->admits_dependents = room->admits_dependents;
 	for (uint32_t i = 0; i < FULL_OWNERS_MAX; i++) {
 		const uint32_t hash = hash_owner_of(d, room->full_owners[i]);
@@ -301,15 +302,28 @@ static bool is_state_filled_by_arrays(const struct director *d, const struct job
 	       exceeds_shared_quota(d, count_unfinished(d, NULL, NULL).bytes);
 }
 
-/* The same for its files on that worker. */
+/* The least that the arrays count towards the worker's quota: any of their results may be exempt. */
+static struct result_usage count_in_quota(const struct director *d, const struct owner_entry *owner,
+					  const struct worker_entry *worker)
+{
+	struct result_usage usage = count_unfinished(d, owner, worker);
+
+	usage.bytes -= min_u64(usage.bytes, worker->exempt_results.bytes);
+	usage.count -= (uint32_t)min_u64(usage.count, worker->exempt_results.count);
+	return usage;
+}
+
+/* Whether downloading the ended jobs would still leave no room for the flow's files on that worker. */
 static bool is_filled_by_arrays(const struct director *d, const struct worker_entry *worker,
 				const struct job_flow *flow)
 {
 	if (!worker->results_are_full && !worker->full_owners[0] && !worker->full_owners[1])
 		return false;
-	return result_usage_fills_owner(count_unfinished(d, flow->submitter->owner, worker),
-					worker->spool_max) ||
-	       result_usage_fills_total(count_unfinished(d, NULL, worker), worker->spool_max);
+	if (result_usage_fills_owner(count_in_quota(d, flow->submitter->owner, worker),
+				     worker->spool_max))
+		return true;
+	return worker->results_are_full &&
+	       result_usage_fills_total(count_in_quota(d, NULL, worker), worker->spool_max);
 }
 
 /* A worker that is out of service may return, and the array then continues there. */

@@ -91,7 +91,6 @@ void worker_admin_turn(struct director *d)
 		if (delay_us != UINT64_MAX)
 			schedule_check(d, delay_us);
 	}
-	worker_expiry_end_round(d);
 	const uint64_t records_delay_us = scheduler_records_check(d);
 
 	if (records_delay_us != UINT64_MAX)

@@ -16,7 +16,6 @@ struct director;
 struct worker_admin_timer {
 	uint64_t check_us;
 	uint64_t results_searched_us; /* for worker_expiry.c */
-	uint64_t expiry_checked_us;   /* likewise; by the wall clock */
 	uint64_t schedulers_token;    /* the last batch to change a scheduler's record */
 	uint64_t drains_token;        /* likewise for the drain of a name */
 	bool has_made_copies;         /* see scheduler_records_enable() */

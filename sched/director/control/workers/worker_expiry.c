@@ -82,13 +82,12 @@ static uint64_t expire(struct director *d, struct worker_entry *worker)
 	return UINT64_MAX;
 }
 
-static uint64_t keep_for_results(struct director *d, const struct worker_entry *worker,
-				 uint64_t due_us)
+static uint64_t keep_for_results(struct director *d, struct worker_entry *worker)
 {
 	char name[NAME_MAX_LEN + 1];
 
 	worker_entry_name(worker, name);
-	if (due_us > d->worker_admin.expiry_checked_us)
+	if (worker->logged_absence_us != worker->absence.since_us)
 		outbox_log_event(
 			d->outbox, LOG_LEVEL_WARN, LOG_EVENT_OTHER,
 			log_subject_named(worker->id, name),
@@ -96,12 +95,8 @@ static uint64_t keep_for_results(struct director *d, const struct worker_entry *
 			"results; jobs that need them wait. Start it, or give them up with "
 			"`witan node remove --force`: name=%s",
 			name);
+	worker->logged_absence_us = worker->absence.since_us;
 	return RECHECK_US;
-}
-
-void worker_expiry_end_round(struct director *d)
-{
-	d->worker_admin.expiry_checked_us = clock_step_expiry_us(&d->wall_clock.step);
 }
 
 uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
@@ -135,6 +130,6 @@ uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker)
 						   : due_us - now_us;
 	search_for_results(d, worker);
 	if (now_us < since_us + worker->sole_copy_keep_s * UINT64_C(1000000))
-		return keep_for_results(d, worker, due_us);
+		return keep_for_results(d, worker);
 	return expire(d, worker);
 }

@@ -19,5 +19,3 @@ struct director;
 /* Stage the change that is due for this worker, if any. Returns the time until its next check, or
  * UINT64_MAX if none is needed before its connection, gossip state or record changes. */
 uint64_t worker_expiry_check(struct director *d, struct worker_entry *worker);
-/* Call after checking all workers, so that each postponed expiry is logged once. */
-void worker_expiry_end_round(struct director *d);

@@ -11,6 +11,7 @@
 #define END       5000u
 #define SPOOL_MAX UINT64_C(1000000)
 #define NO_LIMIT  UINT64_C(0)
+#define PLENTY    (UINT64_C(1) << 40)
 
 enum owner { ALICE = 1, BOB };
 
@@ -26,7 +27,6 @@ static int set_up(void **state)
 
 	f = (struct fixture){.outbox = outbox_open()};
 	spool_init(&f.spool);
-	promised_set_disk_room(&f.spool, DISK_ROOM_ENOUGH);
 	*state = &f;
 	return 0;
 }
@@ -52,10 +52,14 @@ static struct attempt add(struct fixture *f, uint64_t bytes, struct stored_resul
 	return attempt;
 }
 
-static void add_delivered_up_to(struct fixture *f, uint32_t count)
+static void deliver(struct fixture *f, enum owner owner, uint64_t bytes)
 {
-	while (f->count < count)
-		add(f, 1, (struct stored_result){.owner = ALICE, .was_delivered = true});
+	promised_mark_delivered(&f->spool, add(f, bytes, (struct stored_result){.owner = owner}));
+}
+
+static void measure_disk(struct fixture *f, uint64_t free_bytes)
+{
+	promised_exempt_delivered(&f->spool, free_bytes, SPOOL_MAX, f->outbox);
 }
 
 static void read_range(struct fixture *f, struct attempt attempt, enum results_use use,
@@ -85,8 +89,10 @@ static void only_a_download_of_the_end_delivers(void **state)
 	read_range(f, attempt, RESULTS_FETCH, 0, END - 1);
 	read_range(f, attempt, RESULTS_FETCH, END + 1024, 16);
 	read_range(f, attempt, RESULTS_COPY, 0, END);
+	measure_disk(f, PLENTY);
 	assert_string_equal(who_waits(f, SPOOL_MAX), "everybody");
 	read_range(f, attempt, RESULTS_FETCH, 0, END);
+	measure_disk(f, PLENTY);
 	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
 	assert_int_equal(promised_state(&f->spool, attempt), RESULT_PROMISED);
 	assert_false(spool_evict_next(&f->spool, 0, 1, UINT64_MAX, &evicted));
@@ -97,31 +103,74 @@ static void input_of_a_waiting_dependent_counts(void **state)
 	struct fixture *f = *state;
 
 	add(f, SPOOL_MAX * 8 / 10,
-	    (struct stored_result){.owner = ALICE, .was_delivered = true, .is_input = true});
+	    (struct stored_result){.owner = ALICE, .delivery = DELIVERY_EXEMPT, .is_input = true});
 	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
 	assert_true(promised_room(&f->spool, SPOOL_MAX).admits_dependents);
 }
 
-static void short_disk_leaves_other_owners_their_room(void **state)
+static void exempt_results_never_exceed_the_free_space(void **state)
 {
 	struct fixture *f = *state;
 
-	add(f, 5 * SPOOL_MAX, (struct stored_result){.owner = ALICE, .was_delivered = true});
-	promised_set_disk_room(&f->spool, DISK_ROOM_SHORT);
+	deliver(f, ALICE, 5 * SPOOL_MAX);
+	deliver(f, ALICE, SPOOL_MAX * 8 / 10);
+	measure_disk(f, 5 * SPOOL_MAX);
 	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
-	add(f, SPOOL_MAX / 10, (struct stored_result){.owner = BOB});
+	assert_int_equal(promised_room(&f->spool, SPOOL_MAX).exempt.bytes, 5 * SPOOL_MAX);
+	measure_disk(f, 6 * SPOOL_MAX);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
+}
+
+static void exemption_needs_room_for_a_full_spool(void **state)
+{
+	struct fixture *f = *state;
+
+	deliver(f, ALICE, SPOOL_MAX * 8 / 10);
+	measure_disk(f, SPOOL_MAX - 1);
 	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
-	add(f, SPOOL_MAX / 10, (struct stored_result){.owner = BOB});
+	measure_disk(f, SPOOL_MAX);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
+}
+
+static void small_results_leave_inodes(void **state)
+{
+	struct fixture *f = *state;
+
+	while (f->count < PROMISED_PER_OWNER_MAX + 100)
+		deliver(f, ALICE, 1);
+	measure_disk(f, 100 * (128 << 10));
+	assert_string_equal(who_waits(f, NO_LIMIT), "one owner");
+	measure_disk(f, 101 * (128 << 10));
+	assert_string_equal(who_waits(f, NO_LIMIT), "nobody");
+}
+
+static void short_disk_leaves_the_whole_quota(void **state)
+{
+	struct fixture *f = *state;
+
+	deliver(f, ALICE, 5 * SPOOL_MAX);
+	deliver(f, BOB, 5 * SPOOL_MAX);
+	measure_disk(f, PLENTY);
+	deliver(f, BOB, SPOOL_MAX / 2);
+	measure_disk(f, 1);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
+	deliver(f, ALICE, SPOOL_MAX / 2);
+	measure_disk(f, 1);
 	assert_string_equal(who_waits(f, SPOOL_MAX), "everybody");
 }
 
-static void number_of_delivered_results_has_its_own_limit(void **state)
+static void number_of_exempt_results_has_its_own_limit(void **state)
 {
 	struct fixture *f = *state;
 
-	add_delivered_up_to(f, SPOOL_DELIVERED_MAX - 1);
+	while (f->count < SPOOL_EXEMPT_MAX - 1)
+		add(f, 1, (struct stored_result){.owner = ALICE, .delivery = DELIVERY_EXEMPT});
+	while (f->count < SPOOL_EXEMPT_MAX + PROMISED_PER_OWNER_MAX - 1)
+		deliver(f, ALICE, 1);
+	measure_disk(f, PLENTY);
 	assert_string_equal(who_waits(f, NO_LIMIT), "nobody");
-	add_delivered_up_to(f, SPOOL_DELIVERED_MAX);
+	deliver(f, ALICE, 1);
+	measure_disk(f, PLENTY);
 	assert_string_equal(who_waits(f, NO_LIMIT), "one owner");
 }
 
@@ -131,8 +180,11 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {TEST(only_a_download_of_the_end_delivers),
 					   TEST(input_of_a_waiting_dependent_counts),
-					   TEST(short_disk_leaves_other_owners_their_room),
-					   TEST(number_of_delivered_results_has_its_own_limit)};
+					   TEST(exempt_results_never_exceed_the_free_space),
+					   TEST(exemption_needs_room_for_a_full_spool),
+					   TEST(small_results_leave_inodes),
+					   TEST(short_disk_leaves_the_whole_quota),
+					   TEST(number_of_exempt_results_has_its_own_limit)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

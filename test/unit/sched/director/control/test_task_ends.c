@@ -67,10 +67,42 @@ static void success_counts_if_it_commits_after_its_rollback(void **state)
 	expect_running_tasks(w, end_task_with_outcome(w, STORE_UNSURE), WORKERS - 1);
 }
 
+/* As from a bug, or a later version. The entry stays, and its record must be validated again. */
+static void unreadable_record_is_not_trusted(void **state)
+{
+	struct world *w = world_with_workers(state, WORKERS, 1);
+	const struct id id = SUBMIT(ALICE, .nodes = WORKERS)->id;
+	const struct state_key key = state_key_job(id);
+	AUTO_BUFFER record = BUFFER_INIT(JOB_RECORD_MAX);
+	AUTO_BUFFER encoded = BUFFER_INIT(2 * JOB_RECORD_MAX);
+	struct batch batch;
+	struct job job;
+
+	assert_true(job_record_read(w->kv, id, &job));
+	job.step_results = BYTES("\x91\x91\x63"); /* one result that is too short */
+	assert_int_equal(job_encode(&job, &record), OK);
+	batch_init(&batch);
+	assert_int_equal(batch_put(&batch, state_key_bytes(&key), buffer_bytes(&record)), OK);
+	assert_int_equal(batch_encode(&batch, 1, &encoded), OK);
+	batch_fini(&batch);
+	assert_int_equal(batch_apply(buffer_bytes(&encoded), w->kv), OK);
+	const struct notification applied = {
+		.kind = NOTIFY_APPLIED,
+		.batch = {.batch = buffer_bytes(&encoded), .position = ++w->position}};
+
+	for (int i = 0; i < DIRECTORS; i++) {
+		world_tell(w, i, &applied);
+		assert_int_equal(txn_read_job(w->director[i],
+					      job_index_find(&w->director[i]->jobs, id), &job),
+				 ERR_MALFORMED);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(each_success_frees_its_slot),
+		trace_test(unreadable_record_is_not_trusted),
 		trace_test(task_runs_on_if_its_success_is_not_committed),
 		trace_test(success_counts_if_it_commits_after_its_rollback),
 	};
