@@ -204,6 +204,12 @@ static bool send_listed(const struct listing *listing, char *const *paths,
 	if (options->rereads)
 		upload_index_forget_versions(&index);
 	const bool had_cache = index.pack_count > 0;
+
+	/* New packs differ from those of version 0.4.0, so only its cache can give the same id. */
+	if (options->is_legacy && cache[0] && !had_cache) {
+		upload_index_fini(&index);
+		return false;
+	}
 	enum outcome outcome = store_upload(listing, options, &index);
 
 	/* New packs hold nothing that is unused. */

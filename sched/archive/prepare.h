@@ -10,9 +10,9 @@
 struct prepare_options {
 	uint64_t size_max;
 	enum pack_format format;
-	bool is_legacy; /* PREPARE_LEGACY_FORMAT */
-	bool is_retry;  /* leave out the warnings of the first try */
-	bool rereads;   /* read even the files that the cache shows as unchanged */
+	bool is_legacy; /* PREPARE_LEGACY_FORMAT; fails silently if no such upload can have been made */
+	bool is_retry; /* leave out the warnings of the first try */
+	bool rereads;  /* read even the files that the cache shows as unchanged */
 };
 
 /* `paths` is NULL-terminated. */
