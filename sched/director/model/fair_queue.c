@@ -47,11 +47,18 @@ void job_flow_mark_unplaceable(struct job_flow *flow)
 	flow->kept_as_of_us = submitter->turn.last_start_us;
 }
 
-void submitter_expire_marks(struct submitter *submitter, const struct worker_table *workers)
+uint64_t fair_queue_workers_version(const struct fair_queue *queue)
 {
-	if (submitter->table_version != workers->version)
+	return queue->workers->version + queue->eligibility_version;
+}
+
+void submitter_expire_marks(struct submitter *submitter, const struct fair_queue *queue)
+{
+	const uint64_t version = fair_queue_workers_version(queue);
+
+	if (submitter->workers_version != version)
 		unmark_flows(submitter);
-	submitter->table_version = workers->version;
+	submitter->workers_version = version;
 }
 
 /* The log is emptied once it is longer than the list of marked flows, so a start pays for one flow. */

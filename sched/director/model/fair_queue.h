@@ -9,8 +9,9 @@
  * The queue has no order beyond that of a flow: see sched/director/placement/planner.h. Running
  * jobs keep their flow. The lists are intrusive, so adding a job to a flow allocates nothing.
  *
- * A flow whose selector matches no worker is marked as unplaceable until the worker table changes.
- * Neither a plan nor a start visits it, so its kept place is brought up to date only when needed. */
+ * A flow that too few workers could hold even when idle is marked as unplaceable, until the workers
+ * change. Neither a plan nor a start visits it, so its kept place is brought up to date only when
+ * needed. */
 #pragma once
 
 #include <stdbool.h>
@@ -72,6 +73,10 @@ struct job_class {
 	struct bytes refusers;     /* ids of the workers that have refused the jobs' input */
 	uint64_t serial;           /* unique within the queue, from 1 */
 	uint32_t ref_count;        /* flows */
+
+	/* A cache of sched/director/placement/eligibility.h. */
+	bool is_too_large;        /* for the selector's workers */
+	uint64_t workers_version; /* see fair_queue_workers_version(); 0 at first */
 };
 
 /* A cache for a flow that its selector does not describe. */
@@ -123,7 +128,7 @@ struct submitter {
 	TAILQ_HEAD(, job_flow) waiting_flows;
 	TAILQ_HEAD(, job_flow) placeable_flows; /* the unmarked ones, in the same order */
 	uint32_t unplaceable_count;
-	uint64_t table_version;       /* the workers', for which the marks hold */
+	uint64_t workers_version;     /* for which the marks hold */
 	struct turn_log missed_turns; /* by the marked flows */
 	LIST_ENTRY(submitter) owner_link;
 };
@@ -173,8 +178,10 @@ void fair_queue_remove(struct fair_queue *queue, struct job_flow *flow, struct q
 void submitter_update_places(struct submitter *submitter);
 /* Take a waiting flow out of `placeable_flows`. */
 void job_flow_mark_unplaceable(struct job_flow *flow);
-/* Put all marked flows back if the worker table has changed. Call before reading `placeable_flows`. */
-void submitter_expire_marks(struct submitter *submitter, const struct worker_table *workers);
+/* Changes with the worker table, and with each fair_queue_reconsider(). Never 0. */
+uint64_t fair_queue_workers_version(const struct fair_queue *queue);
+/* Put all marked flows back if that version has changed. Call before reading `placeable_flows`. */
+void submitter_expire_marks(struct submitter *submitter, const struct fair_queue *queue);
 /* Forget the turns and places that lie after `wall_us`. */
 void fair_queue_rewind(struct fair_queue *queue, uint64_t wall_us);
 
@@ -185,7 +192,8 @@ void fair_queue_remove_running(struct fair_queue *queue, const struct job_flow *
 			       const struct job_size *held);
 /* Bring the owner's fair-share use up to date. */
 void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner);
-/* Call when an owner's limits have changed, or the workers that some jobs avoid. */
+/* Call when an owner's limits have changed, a worker's slots, or the workers that some jobs avoid or
+ * wait for. */
 void fair_queue_reconsider(struct fair_queue *queue);
 
 /* What the owner's limits count for the flow's next job. It borrows from the flow. */

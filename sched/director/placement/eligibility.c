@@ -177,10 +177,75 @@ bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int
 	return true;
 }
 
-/* A flow's own workers are among its selector's, unless it is pinned. */
-bool eligibility_needs_other_workers(const struct job_flow *flow)
+/* `size` is that on one node. A job that is larger than every worker runs alone on one, unless it can
+ * have several nodes: see placement_find_need(). */
+static bool could_hold(const struct worker_entry *worker, const struct job_size *size)
 {
-	const struct job_class *job_class = flow->job_class;
+	if (size->tasks_per_node > MAX(worker->slots, 1))
+		return false;
+	if (size->nodes > 0 || size->layouts.processes > 0)
+		return fit_is_possible(worker, size);
+	const struct job_need need = fit_need_on(worker, size);
 
-	return id_is_none(job_class->pinned_worker) && !job_class->selector->eligible.bits;
+	return fit_is_possible(worker, &need.size);
+}
+
+static bool has_enough_workers(const struct worker_table *table, const uint64_t *eligible,
+			       const struct job_size *size, int64_t *budget)
+{
+	uint32_t missing = MAX(size->nodes, 1);
+
+	WORKER_SET_FOREACH(i, eligible, eligible, table->count)
+	{
+		(*budget)--;
+		missing -= could_hold(table->entries[i], size);
+		if (missing == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_too_large(const struct worker_table *table, const struct job_class *job_class,
+			 int64_t *budget)
+{
+	const uint64_t *eligible = job_class->selector->eligible.bits;
+	const struct job_size *narrowest = &job_class->node_size;
+	uint32_t nodes = MAX(narrowest->nodes, 1);
+
+	if (has_enough_workers(table, eligible, narrowest, budget))
+		return false;
+	if (narrowest->layouts.processes == 0)
+		return true;
+	while ((nodes = job_layouts_next(&narrowest->layouts, nodes)) != 0) {
+		struct resource_set named;
+		const struct job_size size = job_size_with_nodes(narrowest, nodes, &named);
+
+		if (has_enough_workers(table, eligible, &size, budget))
+			return false;
+	}
+	return true;
+}
+
+/* A flow's own workers are among its selector's, unless it is pinned. */
+bool eligibility_is_unplaceable(const struct fair_queue *queue, const struct job_flow *flow,
+				const uint64_t *awaited, int64_t *budget)
+{
+	struct job_class *job_class = flow->job_class;
+	const struct worker_table *table = queue->workers;
+	const uint64_t *eligible = job_class->selector->eligible.bits;
+	const uint64_t version = fair_queue_workers_version(queue);
+
+	if (!id_is_none(job_class->pinned_worker))
+		return false;
+	if (!eligible)
+		return true;
+	if (job_class->workers_version != version) {
+		if (*budget <= 0)
+			return false;
+		job_class->is_too_large = is_too_large(table, job_class, budget);
+		job_class->workers_version = version;
+	}
+	/* The size of a worker is unknown until it has attached. */
+	return job_class->is_too_large &&
+	       worker_set_next(eligible, awaited, 0, table->count) == table->count;
 }

@@ -16,6 +16,8 @@ struct eligibility {
  * `budget`. Returns false if it would have to, and nothing is left. */
 bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int64_t *budget,
 		      struct eligibility *out);
-/* After eligibility_find() has found no worker: whether only a change of the worker table can give the
- * flow one. */
-bool eligibility_needs_other_workers(const struct job_flow *flow);
+/* Call after eligibility_find(). Whether the flow's jobs could not start even if all workers were idle,
+ * and can wait for none of the `awaited` ones. This holds until fair_queue_workers_version() changes.
+ * `budget` is used as above; if the answer is not known and nothing is left, it is false. */
+bool eligibility_is_unplaceable(const struct fair_queue *queue, const struct job_flow *flow,
+				const uint64_t *awaited, int64_t *budget);

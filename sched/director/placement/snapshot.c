@@ -16,6 +16,9 @@
  * left, so that its jobs do not keep those of others out. The rest waits for the next pass. */
 #define ELIGIBILITY_BUDGET   400000
 #define ELIGIBILITY_PER_FLOW 16
+/* Likewise to find the flows that are too large. Those that it does not reach stay in the plan. */
+#define SIZE_CHECK_BUDGET   100000
+#define SIZE_CHECK_PER_FLOW 4
 
 /* --- Limits --- */
 
@@ -238,7 +241,7 @@ static void read_submitters(struct snapshot *s)
 		      compare_submitters);
 }
 
-static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget)
+static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, int64_t *size_budget)
 {
 	const struct fair_queue *queue = &s->request.index->fair_queue;
 	struct submitter *submitter = s->submitters[index].submitter;
@@ -249,10 +252,10 @@ static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget)
 		next = TAILQ_NEXT(flow, placeable_link);
 		if (!eligibility_find(queue, flow, budget, &eligibility))
 			s->lacks_flows = true;
+		else if (eligibility_is_unplaceable(queue, flow, s->awaited, size_budget))
+			job_flow_mark_unplaceable(flow);
 		else if (eligibility.workers->bits)
 			read_flow(s, flow, index, &eligibility);
-		else if (eligibility_needs_other_workers(flow))
-			job_flow_mark_unplaceable(flow);
 	}
 }
 
@@ -260,10 +263,12 @@ static void read_flows(struct snapshot *s, const struct fair_queue *queue)
 {
 	int64_t budget =
 		ELIGIBILITY_BUDGET + ELIGIBILITY_PER_FLOW * (int64_t)queue->waiting_flow_count;
+	int64_t size_budget =
+		SIZE_CHECK_BUDGET + SIZE_CHECK_PER_FLOW * (int64_t)queue->waiting_flow_count;
 	uint32_t flows_max = queue->waiting_flow_count;
 
 	for (uint32_t i = 0; i < s->submitter_count; i++) {
-		submitter_expire_marks(s->submitters[i].submitter, queue->workers);
+		submitter_expire_marks(s->submitters[i].submitter, queue);
 		flows_max -= s->submitters[i].submitter->unplaceable_count;
 	}
 	s->flows = grow_resize(NULL, flows_max + 1, sizeof(*s->flows));
@@ -273,7 +278,7 @@ static void read_flows(struct snapshot *s, const struct fair_queue *queue)
 
 		budget -= share;
 		submitter->first_flow = s->flow_count;
-		read_flows_of(s, i, &share);
+		read_flows_of(s, i, &share, &size_budget);
 		submitter->flow_count = s->flow_count - submitter->first_flow;
 		budget += share;
 	}

@@ -81,6 +81,34 @@ static struct workload distinct_constraints(uint32_t size)
 	return workload;
 }
 
+/* Each job has a size of its own. */
+static struct workload with_oversized(uint32_t count, struct workload_job job)
+{
+	struct workload workload = half_busy_cluster();
+
+	for (uint32_t i = 0; i < count; i++) {
+		job.memory_gib++;
+		workload_add(&workload, job);
+	}
+	return workload;
+}
+
+static struct workload missing_gpus(uint32_t size)
+{
+	return with_oversized(size, (struct workload_job){.nodes = 1, .gpus = 1});
+}
+
+/* A job of one node would run alone on the largest worker. */
+static struct workload too_many_cores(uint32_t size)
+{
+	return with_oversized(size, (struct workload_job){.nodes = FEW_WORKERS, .cores = 2});
+}
+
+static struct workload too_many_nodes(uint32_t size)
+{
+	return with_oversized(size, (struct workload_job){.nodes = FEW_WORKERS + 1});
+}
+
 /* Further jobs cause the history's usage to be merged before the count, which then includes one merge
  * at either size. */
 static struct workload with_history(uint32_t jobs, uint32_t owners)
@@ -186,6 +214,9 @@ const struct growth_row growth_rows[] = {
 	{"queued.behind", queued_behind, CONSTANT, .size = 500},
 	{"queued.blocked", queued_blocked, CONSTANT, .size = 500},
 	{"constraints", distinct_constraints, CONSTANT, .size = 200},
+	{"oversized.gpus", missing_gpus, CONSTANT, .size = 200},
+	{"oversized.cores", too_many_cores, CONSTANT, .size = 200},
+	{"oversized.nodes", too_many_nodes, CONSTANT, .size = 200},
 	{"ended", ended_jobs, CONSTANT, .size = 500},
 	{"owners.past", past_owners, CONSTANT, .size = 200},
 	{"owners.blocked", blocked_owners, CONSTANT, .size = 100, .known_ratio_max = 8.2},

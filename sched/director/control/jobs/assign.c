@@ -45,11 +45,12 @@ static void observe_worker(struct director *d, struct worker_entry *worker)
 	const uint32_t state = plan_state_of(d, worker);
 	const bool has_capacity = worker_entry_has_capacity(worker);
 	const bool is_alternative = avoidance_is_alternative(&d->workers, worker);
+	const bool is_newly_awaited = state & ~worker->plan_state & WORKER_AWAITED;
 
 	queue->version += state != worker->plan_state;
 	d->workers.version += has_capacity != worker->had_capacity;
 	if (is_alternative != worker->was_alternative || worker->slots != worker->planned_slots ||
-	    worker->refused_owner_count != worker->planned_refused_owners)
+	    worker->refused_owner_count != worker->planned_refused_owners || is_newly_awaited)
 		fair_queue_reconsider(queue);
 	worker->plan_state = state;
 	worker->had_capacity = has_capacity;

@@ -89,7 +89,7 @@ static void rewind_clock(struct pair *pair)
 static void change_workers_and_compare(struct pair *pair)
 {
 	pair->marked.workers.version++;
-	submitter_expire_marks(submitter_of(&pair->marked), &pair->marked.workers);
+	submitter_expire_marks(submitter_of(&pair->marked), &pair->marked.queue);
 	const struct job_flow *actual = TAILQ_FIRST(&submitter_of(&pair->marked)->placeable_flows);
 	const struct job_flow *expected;
 

@@ -222,9 +222,11 @@ static void why_names_the_limit_within_which_room_is_kept(void **state)
 	assert_true(says(why(w, job), "has the limit cpu=10, with 1 in use; keeping room for job"));
 }
 
-/* Each has a constraint of its own, so the planner learns nothing from one about the next. */
+/* Each has a constraint of its own, so the planner learns nothing from one about the next. They need
+ * a worker that is unreachable. If it did not exist, plans would leave them out. */
 static void submit_jobs_that_never_fit(struct world *w, uint32_t count)
 {
+	world_cut(w, 0);
 	w->director[w->leader]->config.jobs_max = JOBS_MAX;
 	for (uint32_t i = 0; i < count; i++) {
 		char text[32];
@@ -233,7 +235,7 @@ static void submit_jobs_that_never_fit(struct world *w, uint32_t count)
 
 		snprintf(text, sizeof(text), "rack!=%u", i);
 		assert_int_equal(string_array_encode(&constraint, 1, &encoded), OK);
-		SUBMIT(ALICE, .nodes = WORKERS + 1, .constraints = buffer_bytes(&encoded));
+		SUBMIT(ALICE, .nodes = WORKERS, .constraints = buffer_bytes(&encoded));
 	}
 }
 
@@ -256,7 +258,7 @@ static void one_owner_cannot_use_up_the_checks_of_constraints(void **state)
 	struct snapshot snapshot;
 
 	submit_jobs_that_never_fit(w, 6000);
-	SUBMIT(BOB, .nodes = WORKERS + 1);
+	SUBMIT(BOB, .nodes = WORKERS);
 	d->workers.version++; /* as when a worker joins */
 	const struct plan_request request = plan_request_of(d);
 
