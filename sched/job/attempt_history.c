@@ -28,19 +28,12 @@ CODEC_TABLE(past_attempt, past_attempt,
 	    FIELD_ENUM(cause, ATTEMPT_CAUSE_COUNT),
 	    FIELD_I32(exit_code));
 
-/* `encoded` may be NULL. */
-static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX],
-				struct bytes *encoded)
+static uint32_t unpack_attempts(struct unpack *u, struct past_attempt out[ATTEMPT_HISTORY_MAX])
 {
 	const uint32_t count = unpack_array_in(u, 0, ATTEMPT_HISTORY_MAX);
 
-	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++) {
-		const struct bytes start = u->remaining;
-
+	for (uint32_t i = 0; i < count && unpack_err(u) == OK; i++)
 		codec_unpack(u, past_attempt_table(), &out[i]);
-		if (encoded)
-			encoded[i] = unpack_since(u, start);
-	}
 	return unpack_err(u) == OK ? count : 0;
 }
 
@@ -49,7 +42,7 @@ struct bytes attempt_history_decode(struct unpack *u)
 	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	const struct bytes start = u->remaining;
 
-	if (unpack_attempts(u, attempts, NULL) == 0)
+	if (unpack_attempts(u, attempts) == 0)
 		return (struct bytes){0};
 	return unpack_since(u, start);
 }
@@ -60,22 +53,51 @@ uint32_t attempt_history_list(struct bytes history, struct past_attempt out[ATTE
 
 	if (history.len == 0)
 		return 0;
-	return unpack_attempts(&u, out, NULL);
+	return unpack_attempts(&u, out);
+}
+
+/* Returns the number of attempts, without decoding any. */
+static uint32_t split_history(struct bytes history, struct bytes encoded[ATTEMPT_HISTORY_MAX])
+{
+	struct unpack u = unpack_of(history);
+	const uint32_t count = history.len > 0 ? unpack_array_in(&u, 0, ATTEMPT_HISTORY_MAX) : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		encoded[i] = unpack_raw(&u, history.len);
+	return unpack_err(&u) == OK ? count : 0;
+}
+
+static struct past_attempt decode_attempt(struct bytes encoded)
+{
+	struct unpack u = unpack_of(encoded);
+	struct past_attempt attempt = {0};
+
+	codec_unpack(&u, past_attempt_table(), &attempt);
+	return attempt;
+}
+
+/* In a full history. Of attempts that ended together, the later entry counts as the last. */
+static bool ended_last(const struct bytes *encoded, uint32_t index, uint64_t ended_us)
+{
+	for (uint32_t i = index + 1; i < ATTEMPT_HISTORY_MAX; i++)
+		if (decode_attempt(encoded[i]).ended_us >= ended_us)
+			return false;
+	for (uint32_t i = 0; i < index; i++)
+		if (decode_attempt(encoded[i]).ended_us > ended_us)
+			return false;
+	return true;
 }
 
 /* The oldest, but the other tasks of a multi-node job must not push out those that were lost, nor the
  * one that ended last. */
-static uint32_t find_expendable(const struct past_attempt *attempts, uint32_t latest_number)
+static uint32_t find_expendable(const struct bytes *encoded, uint32_t latest_number)
 {
-	uint32_t last = 0;
-
-	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++)
-		if (attempts[i].ended_us >= attempts[last].ended_us)
-			last = i;
 	for (uint32_t i = 0; i < ATTEMPT_HISTORY_MAX; i++) {
-		const bool is_needed = i == last || attempt_was_interrupted(&attempts[i]);
+		const struct past_attempt attempt = decode_attempt(encoded[i]);
 
-		if (attempts[i].number != latest_number || !is_needed)
+		if (attempt.number != latest_number)
+			return i;
+		if (!attempt_was_interrupted(&attempt) && !ended_last(encoded, i, attempt.ended_us))
 			return i;
 	}
 	return 0;
@@ -107,29 +129,30 @@ bool attempt_history_find(struct bytes history, uint32_t number, struct past_att
 }
 
 /* Copying an attempt is cheaper than encoding it, but fields of a later version could make it too long. */
-static void copy_attempt(struct pack *p, struct bytes encoded, const struct past_attempt *attempt)
+static void copy_attempt(struct pack *p, struct bytes encoded)
 {
-	if (encoded.len <= PAST_ATTEMPT_SIZE_MAX)
+	if (encoded.len <= PAST_ATTEMPT_SIZE_MAX) {
 		pack_raw(p, encoded);
-	else
-		codec_pack(p, past_attempt_table(), attempt);
+		return;
+	}
+	const struct past_attempt attempt = decode_attempt(encoded);
+
+	codec_pack(p, past_attempt_table(), &attempt);
 }
 
 struct bytes attempt_history_append(struct bytes history, const struct past_attempt *attempt,
 				    struct buffer *scratch)
 {
 	AUTO_BUFFER changed = BUFFER_INIT(ATTEMPT_HISTORY_SIZE_MAX);
-	struct past_attempt attempts[ATTEMPT_HISTORY_MAX];
 	struct bytes encoded[ATTEMPT_HISTORY_MAX];
-	struct unpack u = unpack_of(history);
-	const uint32_t count = history.len > 0 ? unpack_attempts(&u, attempts, encoded) : 0;
+	const uint32_t count = split_history(history, encoded);
 	const bool is_full = count == ATTEMPT_HISTORY_MAX;
-	const uint32_t dropped = is_full ? find_expendable(attempts, attempt->number) : count;
+	const uint32_t dropped = is_full ? find_expendable(encoded, attempt->number) : count;
 	struct pack p = pack_message(&changed, is_full ? count : count + 1);
 
 	for (uint32_t i = 0; i < count; i++)
 		if (i != dropped)
-			copy_attempt(&p, encoded[i], &attempts[i]);
+			copy_attempt(&p, encoded[i]);
 	codec_pack(&p, past_attempt_table(), attempt);
 	must(pack_err(&p) == OK);
 	buffer_clear(scratch);
