@@ -113,6 +113,8 @@ uint64_t owner_limit(const struct owner_table *table, const struct owner_entry *
 
 bool owner_has_size_limits(const struct owner_table *table, const struct owner_entry *owner)
 {
+	if (!owner->limits && !table->defaults)
+		return false;
 	return limit_is_number(owner_limit(table, owner, LIMIT_RUNNING)) ||
 	       limit_is_number(owner_limit(table, owner, LIMIT_CPU)) ||
 	       limit_is_number(owner_limit(table, owner, LIMIT_MEMORY)) ||

@@ -43,9 +43,14 @@ static bool contender_is_before(enum order_kind kind, const struct contender *a,
 	(void)kind;
 	if (a->rank != b->rank)
 		return a->rank < b->rank;
-	const uint64_t x_us = contender_waits_since_us(a, x), y_us = contender_waits_since_us(b, y);
+	if (a->waits_since_us != b->waits_since_us)
+		return a->waits_since_us < b->waits_since_us;
+	return is_older(x, y);
+}
 
-	return x_us != y_us ? x_us < y_us : is_older(x, y);
+static void note_first_flow(struct contender *contender)
+{
+	contender->waits_since_us = contender_waits_since_us(contender, contender->flows[0]);
 }
 
 #define DEFINE_SIFT_DOWN(name, type, is_before)                                                    \
@@ -78,8 +83,10 @@ void order_begin(struct order *order)
 
 		for (uint32_t k = contender->flow_count / 2; k-- > 0;)
 			sift_flow(order->kind, contender->flows, contender->flow_count, k);
-		if (contender->flow_count > 0)
-			order->contenders[count++] = contender;
+		if (contender->flow_count == 0)
+			continue;
+		note_first_flow(contender);
+		order->contenders[count++] = contender;
 	}
 	order->count = count;
 	for (uint32_t i = count / 2; i-- > 0;)
@@ -95,10 +102,12 @@ static void restore_heaps(struct order *order)
 {
 	struct contender *first = order->contenders[0];
 
-	if (first->flow_count > 0)
+	if (first->flow_count > 0) {
 		sift_flow(order->kind, first->flows, first->flow_count, 0);
-	else
+		note_first_flow(first);
+	} else {
 		order->contenders[0] = order->contenders[--order->count];
+	}
 	if (order->count > 0)
 		sift_contender(order->kind, order->contenders, order->count, 0);
 }

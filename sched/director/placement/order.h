@@ -19,6 +19,7 @@ struct contender {
 	bool has_started; /* so that the kept places of its later jobs have lapsed */
 	struct waiting **flows;
 	uint32_t flow_count;
+	uint64_t waits_since_us; /* of its first flow; set by the order */
 };
 
 /* Of each owner's flows. The owners go by fair-share rank, then by sched/director/model/turn.h. */

@@ -13,6 +13,8 @@ static bool limits_fit(struct pass *pass, const struct plan_flow *flow)
 {
 	struct queue_plan *plan = pass->plan;
 
+	if (pass->snapshot->limit_count == 0)
+		return true;
 	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
 		if (timeline_limit_fits(pass->timeline, flow, scope))
 			continue;
@@ -34,6 +36,8 @@ unsigned pass_find_full_limits(struct pass *pass, const struct plan_flow *flow)
 {
 	unsigned scopes = 0;
 
+	if (pass->snapshot->limit_count == 0)
+		return 0;
 	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++)
 		scopes |= (unsigned)!timeline_limit_fits(pass->timeline, flow, scope) << scope;
 	return scopes;

@@ -16,12 +16,25 @@ static int64_t *row_at(const struct profile *profile, uint32_t i)
 	return &profile->cells[(size_t)i * (1 + profile->dims)];
 }
 
+static void grow_cells(struct profile *profile, uint32_t needed)
+{
+	const bool is_inline = profile->cells == profile->inline_cells;
+
+	if (is_inline)
+		profile->cells = NULL;
+	GROW(profile->cells, profile->cell_capacity, needed, PROFILE_INLINE_CELLS);
+	if (is_inline)
+		memcpy(profile->cells, profile->inline_cells,
+		       profile->row_count * row_size(profile));
+}
+
 /* Returns the new last row, which is not initialized. */
 static int64_t *append_row(struct profile *profile)
 {
-	const uint32_t width = 1 + profile->dims;
+	const uint32_t needed = (profile->row_count + 1) * (1 + profile->dims);
 
-	GROW(profile->cells, profile->cell_capacity, (profile->row_count + 1) * width, 4 * width);
+	if (needed > profile->cell_capacity)
+		grow_cells(profile, needed);
 	return row_at(profile, profile->row_count++);
 }
 
@@ -35,13 +48,18 @@ static void append_amounts(struct profile *profile, int64_t time_ms, const int64
 
 void profile_init(struct profile *profile, int64_t now_ms, uint32_t dims, const int64_t *capacity)
 {
-	*profile = (struct profile){.dims = dims};
+	profile->cells = profile->inline_cells;
+	profile->cell_capacity = PROFILE_INLINE_CELLS;
+	profile->dims = dims;
+	profile->row_count = 0;
+	profile->is_sorted = false;
 	append_amounts(profile, now_ms, capacity);
 }
 
 void profile_fini(struct profile *profile)
 {
-	free(profile->cells);
+	if (profile->cells != profile->inline_cells)
+		free(profile->cells);
 }
 
 const int64_t *profile_free_now(const struct profile *profile)

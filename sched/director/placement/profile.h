@@ -5,13 +5,17 @@
 #include <stdint.h>
 
 #define NEVER_MS INT64_MAX
+/* Enough for a worker that runs up to three tasks, and has no named resources. */
+#define PROFILE_INLINE_CELLS 16u
 
 /* Each row is a time followed by `dims` amounts. The first row has what is free now. Most plans need
- * no more, so until `is_sorted`, the other rows only say what is given back when. */
+ * no more, so until `is_sorted`, the other rows only say what is given back when.
+ * A profile must not be moved or copied. */
 struct profile {
-	int64_t *cells;
+	int64_t *cells; /* `inline_cells`, or owned */
 	uint32_t dims, row_count, cell_capacity;
 	bool is_sorted;
+	int64_t inline_cells[PROFILE_INLINE_CELLS];
 };
 
 static inline int64_t end_of(int64_t start_ms, int64_t duration_ms)

@@ -220,6 +220,14 @@ static int compare_submitters(const void *a, const void *b)
 	return (x->owner > y->owner) - (x->owner < y->owner);
 }
 
+static bool has_one_level(const struct snapshot *s)
+{
+	for (uint32_t i = 1; i < s->submitter_count; i++)
+		if (s->submitters[i].level != s->submitters[0].level)
+			return false;
+	return true;
+}
+
 static void read_submitters(struct snapshot *s)
 {
 	struct submitter *submitter;
@@ -236,7 +244,7 @@ static void read_submitters(struct snapshot *s)
 							.turn = submitter->turn};
 			s->ordinary_submitters += submitter->level > JOB_PRIORITY_MAX;
 		}
-	if (s->submitter_count > 1)
+	if (!has_one_level(s)) /* they are already in the order of their owners */
 		qsort(s->submitters, s->submitter_count, sizeof(*s->submitters),
 		      compare_submitters);
 }

@@ -19,9 +19,26 @@ static void pool_init(const struct timeline *t, struct pool *pool, uint32_t dims
 	profile_init(&pool->profile, t->snapshot->now_ms, dims, capacity);
 	if (!t->has_worst_case)
 		return;
-	profile_init(&pool->worst_case, t->snapshot->now_ms, dims, capacity);
+	pool->worst_case = must_malloc(sizeof(*pool->worst_case));
+	profile_init(pool->worst_case, t->snapshot->now_ms, dims, capacity);
 	pool->beside_long_running = must_calloc(dims, sizeof(*capacity));
 	memcpy(pool->beside_long_running, capacity, dims * sizeof(*capacity));
+}
+
+static void pool_fini(struct pool *pool)
+{
+	profile_fini(&pool->profile);
+	free(pool->guarded);
+	if (!pool->worst_case)
+		return;
+	profile_fini(pool->worst_case);
+	free(pool->worst_case);
+	free(pool->beside_long_running);
+}
+
+static uint32_t count_rows(const struct pool *pool)
+{
+	return pool->profile.row_count + (pool->worst_case ? pool->worst_case->row_count : 0);
 }
 
 void pool_set_holder(struct pool *pool, const struct job_entry *job)
@@ -49,7 +66,7 @@ static bool risks_higher(const struct timeline *t, const struct pool *pool,
 			 const struct plan_flow *flow, const int64_t *amounts)
 {
 	return flow->is_estimated && pool->higher_ms != 0 &&
-	       !profile_fits_now(&pool->worst_case, pool->higher_ms + 1 - t->snapshot->now_ms,
+	       !profile_fits_now(pool->worst_case, pool->higher_ms + 1 - t->snapshot->now_ms,
 				 amounts);
 }
 
@@ -210,7 +227,7 @@ static void add_to_worst_case(const struct timeline *t, const struct plan_task *
 	const int64_t now_ms = t->snapshot->now_ms;
 	const int64_t end_ms = task->is_estimated ? NEVER_MS : plan_task_end_ms(task, now_ms);
 
-	profile_take(&use->pool->worst_case, now_ms, end_ms, use->amounts);
+	profile_take(use->pool->worst_case, now_ms, end_ms, use->amounts);
 	if (!is_overdue || now_ms - task->start_ms < t->snapshot->request.long_running_after_ms)
 		return;
 	for (uint32_t k = 0; k < use->pool->profile.dims; k++)
@@ -325,11 +342,8 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 		for (struct use *use = uses; use < uses + count; use++) {
 			profile_take(&use->pool->profile, start_ms, end_ms, use->amounts);
 			if (firm)
-				profile_take(&use->pool->worst_case, start_ms, end_ms,
-					     use->amounts);
-			t->work +=
-				(use->pool->profile.row_count + use->pool->worst_case.row_count) /
-				4;
+				profile_take(use->pool->worst_case, start_ms, end_ms, use->amounts);
+			t->work += count_rows(use->pool) / 4;
 			pool_set_holder(use->pool, reservation->job);
 			needs_overdue |= use->pool->overdue_ms <= start_ms;
 			if (guards)
@@ -654,12 +668,8 @@ void timeline_init(struct timeline *t, const struct snapshot *s)
 
 void timeline_fini(struct timeline *t)
 {
-	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++) {
-		profile_fini(&t->workers[i].profile);
-		profile_fini(&t->workers[i].worst_case);
-		free(t->workers[i].beside_long_running);
-		free(t->workers[i].guarded);
-	}
+	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++)
+		pool_fini(&t->workers[i]);
 	free(t->workers);
 	free(t->candidates);
 }

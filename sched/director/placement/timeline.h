@@ -7,10 +7,10 @@
 /* A worker or a limit. */
 struct pool {
 	struct profile profile;
-	/* These two exist only if the timeline has_worst_case. The first is the profile if no running job
-	 * without a timeout ever ends. The second is the capacity less the amounts of the overdue jobs that
-	 * have run for long_running_after_s; owned. */
-	struct profile worst_case;
+	/* These two are owned, and exist only if the timeline has_worst_case. The first is the profile if no
+	 * running job without a timeout ever ends. The second is the capacity less the amounts of the overdue
+	 * jobs that have run for long_running_after_s. */
+	struct profile *worst_case;
 	int64_t *beside_long_running;
 	int64_t overdue_ms; /* the first expected end of a job that is overdue */
 	int64_t closed_ms;  /* further jobs must end by then */

@@ -19,15 +19,16 @@
 static uint32_t plan_state_of(const struct director *d, const struct worker_entry *worker)
 {
 	const struct worker_table *table = &d->workers;
+	const bool is_schedulable = worker_entry_is_schedulable(table, worker);
 	uint32_t state = 0;
 
 	if (!d->assign.awaits_no_worker && announce_awaits_worker(d, worker))
 		state |= WORKER_AWAITED;
-	if (!worker->shortage && worker_entry_takes_new_jobs(table, worker))
+	if (!worker->shortage && (is_schedulable || worker_entry_takes_new_jobs(table, worker)))
 		state |= WORKER_IN_SERVICE;
 	if (worker->gang_wait_us)
 		return state;
-	if (worker_entry_is_schedulable(table, worker))
+	if (is_schedulable)
 		return state | WORKER_READY |
 		       (worker_entry_can_preassign(table, worker) ? WORKER_PREASSIGNS : 0);
 	if (worker_entry_has_pinned_jobs(worker) && worker_entry_pinned_slots(table, worker) > 0 &&
@@ -222,11 +223,11 @@ void assign_turn(struct director *d)
 		return;
 	if (awaits_reports(d))
 		return;
-	const bool has_room = observe_workers(d);
-
 	if (queue->count == 0)
 		postponed_starts_clear(queue);
-	if (queue->count == 0 || !has_room) {
+	const bool could_start = queue->count > 0 && observe_workers(d);
+
+	if (!could_start) {
 		skip_plan(d);
 		return;
 	}
