@@ -268,7 +268,7 @@ static void apply_state(struct worker *w, const struct result_check *check, stru
 		check->state == RESULT_PROMISED && state == RESULT_SENT && check->owner == 0;
 
 	if (check->state == RESULT_SENT)
-		promised_mark_delivered(&w->spool, check->attempt);
+		promised_mark_delivered(&w->spool, check->attempt, outbox);
 	if (releases)
 		log_if_expired(w, check->attempt, outbox);
 	if (releases || deletes || keeps) {

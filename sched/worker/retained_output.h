@@ -7,7 +7,7 @@
 #include "sched/proto/output_index.h"
 #include "sched/proto/result_checks.h"
 
-/* See unfetched.h. Only the last is stored. */
+/* See unfetched.h. */
 enum delivery { DELIVERY_NONE, DELIVERY_COUNTED, DELIVERY_EXEMPT };
 
 /* An attempt's archive of result files. */

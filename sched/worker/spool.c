@@ -614,6 +614,20 @@ static void count_torn(struct spool_loader *loader, enum err err)
 		is_torn(err) && (loader->spool->scratch.len > 0 || err == ERR_TOO_BIG);
 }
 
+static void read_delivery(struct spool_loader *loader, struct spool_entry *entry)
+{
+	struct spool *s = loader->spool;
+
+	if (read_file(loader, spool_path(entry->attempt, SPOOL_DELIVERED_FILE).s) != OK)
+		return;
+	if (bytes_equal(buffer_bytes(&s->scratch), BYTES(SPOOL_EXEMPT_TEXT))) {
+		entry->results.delivery = DELIVERY_EXEMPT;
+		return;
+	}
+	entry->results.delivery = DELIVERY_COUNTED;
+	s->has_counted_deliveries = true;
+}
+
 static enum err read_status(struct spool_loader *loader, struct spool_entry *entry)
 {
 	enum err err = read_file(loader, spool_path(entry->attempt, "status").s);
@@ -626,8 +640,8 @@ static enum err read_status(struct spool_loader *loader, struct spool_entry *ent
 	stored_result_move(&entry->results, RESULT_PROMISED);
 	if (read_file(loader, spool_path(entry->attempt, SPOOL_RELEASED_FILE).s) == OK)
 		stored_result_move(&entry->results, RESULT_RELEASED);
-	else if (read_file(loader, spool_path(entry->attempt, SPOOL_EXEMPT_FILE).s) == OK)
-		entry->results.delivery = DELIVERY_EXEMPT;
+	else
+		read_delivery(loader, entry);
 	return err;
 }
 

@@ -7,7 +7,7 @@
  *       out.index                output timestamps (sched/proto/output_index.h)
  *       out.files                result files (sched/proto/job_files.h)
  *       released                 the result files may be evicted (unfetched.h)
- *       exempt                   they do not count towards the quota (unfetched.h)
+ *       delivered                they have been read; SPOOL_EXEMPT_TEXT if exempt (unfetched.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
  *   spool/tmp-KEY/               temporary directory (sched/proto/job_tmpdir.h)
@@ -38,9 +38,10 @@
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
 
-#define SPOOL_EPOCH_FILE    "spool/epoch"
-#define SPOOL_RELEASED_FILE "released"
-#define SPOOL_EXEMPT_FILE   "exempt"
+#define SPOOL_EPOCH_FILE     "spool/epoch"
+#define SPOOL_RELEASED_FILE  "released"
+#define SPOOL_DELIVERED_FILE "delivered"
+#define SPOOL_EXEMPT_TEXT    "exempt\n"
 /* Disk usage of an attempt without output: its directory, assignment and status. */
 #define SPOOL_DIRECTORY_OVERHEAD (UINT64_C(16) << 10)
 /* Further delivered archives count towards the quota on any disk. */

@@ -169,7 +169,7 @@ enum counted { COUNT_FOR_QUOTA, COUNT_WITHOUT_INPUTS, COUNT_EXEMPT, COUNT_ALL };
 
 static bool is_counted(const struct stored_result *result, enum counted counted)
 {
-	const bool is_exempt = result->delivery == DELIVERY_EXEMPT && !result->is_input;
+	const bool is_exempt = result->delivery == DELIVERY_EXEMPT;
 
 	switch (counted) {
 	case COUNT_FOR_QUOTA:
@@ -412,7 +412,7 @@ void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t sp
 	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
 		if (held.results->delivery != DELIVERY_COUNTED)
 			continue;
-		if (exempt.count >= SPOOL_EXEMPT_MAX ||
+		if (held.results->is_input || exempt.count >= SPOOL_EXEMPT_MAX ||
 		    exempt.bytes + room_needed(&held) > free_bytes) {
 			s->has_counted_deliveries = true;
 			continue;
@@ -421,8 +421,8 @@ void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t sp
 		exempt.bytes += room_needed(&held);
 		exempt.count++;
 		s->results_changed = true;
-		outbox_put_lazy(outbox, spool_path(held.attempt, SPOOL_EXEMPT_FILE).s, BYTES("\n"),
-				0);
+		outbox_put_lazy(outbox, spool_path(held.attempt, SPOOL_DELIVERED_FILE).s,
+				BYTES(SPOOL_EXEMPT_TEXT), 0);
 	}
 }
 
@@ -471,7 +471,7 @@ static struct stored_result *find_promised_result(struct spool *s, struct attemp
 	return output ? &s->promised.items[output - s->promised.items].results : NULL;
 }
 
-void promised_mark_delivered(struct spool *s, struct attempt attempt)
+void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox)
 {
 	struct stored_result *result = find_promised_result(s, attempt);
 
@@ -479,6 +479,7 @@ void promised_mark_delivered(struct spool *s, struct attempt attempt)
 		return;
 	result->delivery = DELIVERY_COUNTED;
 	s->has_counted_deliveries = s->has_new_delivery = true;
+	outbox_put_lazy(outbox, spool_path(attempt, SPOOL_DELIVERED_FILE).s, BYTES("\n"), 0);
 }
 
 static void handle_download(struct spool *s, const struct output_request *request, size_t len,
@@ -491,7 +492,7 @@ static void handle_download(struct spool *s, const struct output_request *reques
 
 	if (!has_end)
 		return;
-	promised_mark_delivered(s, request->attempt);
+	promised_mark_delivered(s, request->attempt, outbox);
 	if (result->state == RESULT_PROMISED && !request->keeps_promise)
 		change_state(s, request->attempt, result, RESULT_SENT, outbox);
 }

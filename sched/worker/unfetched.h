@@ -25,7 +25,7 @@ void promised_add_checkpoint(struct spool *s, struct spool_entry *entry, struct 
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
 			  uint64_t wall_us, struct outbox *outbox);
 /* Does nothing unless the attempt's archive is promised. */
-void promised_mark_delivered(struct spool *s, struct attempt attempt);
+void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox);
 /* The state of the attempt's archive; RESULT_NONE for an unknown attempt. */
 enum result_state promised_state(struct spool *s, struct attempt attempt);
 /* Change that state, and the files with it. The attempt must be known, and the transition legal. */

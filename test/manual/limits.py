@@ -76,7 +76,7 @@ LIMITS = {
         "The end of each output stream": "OUTPUT_TAIL_MAX",
         "Output, on each worker": "output_keep_s, RETAINED_OUTPUTS_MAX, FREE_SPACE_MIN, SPOOL_FINISHED_MAX",
         "Quota for result files, on each worker":
-            "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX, SPOOL_DELIVERED_MAX",
+            "RESULTS_TOTAL_PERCENT, PROMISED_MAX, RESULTS_OWNER_PERCENT, PROMISED_PER_OWNER_MAX, SPOOL_EXEMPT_MAX",
         "Unused uploads": "BLOB_EXPIRY_US / SECOND_US",
         "Job events for watchers": "JOB_EVENTS_MAX",
         "Audit log": "AUDIT_MAX",

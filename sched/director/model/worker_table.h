@@ -116,8 +116,8 @@ struct worker_entry {
 	uint64_t registered_us;
 	struct worker_admin_state admin;
 	struct worker_absence absence;
-	uint64_t
-		logged_absence_us; /* the start of the last one whose expiry was logged as postponed */
+	/* The start of the last absence whose expiry was logged as postponed. */
+	uint64_t logged_absence_us;
 	struct worker_reboot reboot;
 	uint32_t extension_ms;
 	bool is_working_scheduler;

@@ -54,7 +54,8 @@ static struct attempt add(struct fixture *f, uint64_t bytes, struct stored_resul
 
 static void deliver(struct fixture *f, enum owner owner, uint64_t bytes)
 {
-	promised_mark_delivered(&f->spool, add(f, bytes, (struct stored_result){.owner = owner}));
+	promised_mark_delivered(&f->spool, add(f, bytes, (struct stored_result){.owner = owner}),
+				f->outbox);
 }
 
 static void measure_disk(struct fixture *f, uint64_t free_bytes)
@@ -98,14 +99,24 @@ static void only_a_download_of_the_end_delivers(void **state)
 	assert_false(spool_evict_next(&f->spool, 0, 1, UINT64_MAX, &evicted));
 }
 
-static void input_of_a_waiting_dependent_counts(void **state)
+static void input_of_a_waiting_dependent_does_not_become_exempt(void **state)
+{
+	struct fixture *f = *state;
+	const struct stored_result input = {.owner = ALICE, .is_input = true};
+
+	promised_mark_delivered(&f->spool, add(f, SPOOL_MAX * 8 / 10, input), f->outbox);
+	measure_disk(f, PLENTY);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
+	assert_true(promised_room(&f->spool, SPOOL_MAX).admits_dependents);
+}
+
+static void exempt_result_stays_so_as_an_input(void **state)
 {
 	struct fixture *f = *state;
 
-	add(f, SPOOL_MAX * 8 / 10,
+	add(f, 5 * SPOOL_MAX,
 	    (struct stored_result){.owner = ALICE, .delivery = DELIVERY_EXEMPT, .is_input = true});
-	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
-	assert_true(promised_room(&f->spool, SPOOL_MAX).admits_dependents);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
 }
 
 static void exempt_results_never_exceed_the_free_space(void **state)
@@ -178,13 +189,15 @@ static void number_of_exempt_results_has_its_own_limit(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {TEST(only_a_download_of_the_end_delivers),
-					   TEST(input_of_a_waiting_dependent_counts),
-					   TEST(exempt_results_never_exceed_the_free_space),
-					   TEST(exemption_needs_room_for_a_full_spool),
-					   TEST(small_results_leave_inodes),
-					   TEST(short_disk_leaves_the_whole_quota),
-					   TEST(number_of_exempt_results_has_its_own_limit)};
+	const struct CMUnitTest tests[] = {
+		TEST(only_a_download_of_the_end_delivers),
+		TEST(input_of_a_waiting_dependent_does_not_become_exempt),
+		TEST(exempt_result_stays_so_as_an_input),
+		TEST(exempt_results_never_exceed_the_free_space),
+		TEST(exemption_needs_room_for_a_full_spool),
+		TEST(small_results_leave_inodes),
+		TEST(short_disk_leaves_the_whole_quota),
+		TEST(number_of_exempt_results_has_its_own_limit)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
