@@ -86,6 +86,7 @@ struct attach_request {
 	 * attempts are still assigned to it. The director refuses it, and renews no lease. */
 	bool lacks_keeper;
 	struct result_room result_room;
+	bool holds_nothing; /* see struct result_checks */
 	bool joins_drained; /* if this request registers it, it is to be drained */
 	char name[NAME_MAX_LEN +
 		  1]; /* in case gossip has not told it yet; "" from older versions */

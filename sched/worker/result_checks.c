@@ -62,7 +62,6 @@ void result_checks_attached(struct worker *w, bool is_supported)
 	want_round(&w->result_checks,
 		   w->result_checks.has_attached ? CHECK_PROMISED : CHECK_STORED);
 	w->result_checks.has_attached = is_supported;
-	w->result_checks.has_reported_empty = false;
 }
 
 /* --- Asking --- */
@@ -98,17 +97,20 @@ void result_checks_send_room(struct worker *w, struct outbox *outbox)
 		send_checks(w, &(struct result_checks){0}, outbox);
 }
 
-/* Once after attaching, and once in each drain, because the worker may be removed then. */
+bool result_checks_holds_nothing(const struct worker *w)
+{
+	/* A worker that is still recovering its archives counts as full. */
+	return !w->result_checks.room.is_full && !worker_holds_results(w) &&
+	       !worker_will_save_results(w);
+}
+
+/* The attach request says so too. Repeat it in each drain, because the worker may be removed then. */
 static void report_if_empty(struct worker *w, struct outbox *outbox)
 {
 	struct worker_result_checks *checks = &w->result_checks;
 
-	if (checks->has_reported_empty && checks->empty_move_round == w->moves.round)
+	if (checks->empty_move_round == w->moves.round || !result_checks_holds_nothing(w))
 		return;
-	/* A worker that is still recovering its archives counts as full. */
-	if (checks->room.is_full || worker_holds_results(w) || worker_will_save_results(w))
-		return;
-	checks->has_reported_empty = true;
 	checks->empty_move_round = w->moves.round;
 	send_checks(w, &(struct result_checks){.holds_nothing = true}, outbox);
 }

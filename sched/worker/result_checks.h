@@ -10,9 +10,9 @@ struct worker_result_checks {
 	struct result_room room; /* as the director knows it */
 	enum check_scope wanted; /* for the next round */
 	uint64_t next_overdue_us, next_promised_us;
-	bool has_attached;         /* since the agent started */
-	bool has_reported_empty;   /* in this session */
-	uint64_t empty_move_round; /* the round of moves at that time */
+	bool has_attached; /* since the agent started */
+	/* The last round of moves in which it reported holding nothing. */
+	uint64_t empty_move_round;
 
 	/* The round in progress. */
 	enum check_scope scope;
@@ -25,6 +25,8 @@ struct worker_result_checks {
 struct worker;
 
 void result_checks_fini(struct worker *w);
+/* No archive is promised, or about to be saved. */
+bool result_checks_holds_nothing(const struct worker *w);
 void result_checks_attached(struct worker *w, bool is_supported);
 void result_checks_handle_states(struct worker *w, const struct event *event,
 				 struct outbox *outbox);

@@ -212,6 +212,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	request->highest_fence = w->session.highest_fence;
 	w->result_checks.room = promised_room(&w->spool, w->spool_max);
 	request->result_room = w->result_checks.room;
+	request->holds_nothing = result_checks_holds_nothing(w);
 	request->lacks_keeper = keeper_client_has_problem(w);
 	if (request->lacks_keeper) {
 		request->self_test.result = SELF_TEST_FAILED;

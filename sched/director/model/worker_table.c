@@ -437,7 +437,6 @@ void worker_entry_attach(struct worker_entry *worker, const struct attach_reques
 	must(attach->slots <= SLOTS_MAX);
 	worker_entry_move_session(worker, WORKER_SESSION_ATTACHING);
 	worker->powered_off = false;
-	worker->held_no_results_us = 0; /* it reports that again */
 	worker->peer = *peer;
 	if (!worker->has_node_info) /* a worker can attach before gossip has told of it */
 		worker->addr = peer->addr;

@@ -321,6 +321,7 @@ void attach_handle_request(struct director *d, const struct event *event)
 	else
 		drains_inherit(d, worker, attach.joins_drained);
 	result_quota_set_room(d, worker, &attach.result_room);
+	worker->held_no_results_us = attach.holds_nothing ? d->txn.stamp_us : 0;
 	if (worker->absence.since_us || worker_entry_is_draining(worker))
 		worker_admin_check_now(d);
 	compare_settings(d, worker, &attach);
