@@ -8,6 +8,23 @@
 
 /* --- Unplaceable flows --- */
 
+static void link_to_class(struct job_flow *flow)
+{
+	struct job_class *job_class = flow->job_class;
+
+	if (LIST_EMPTY(&job_class->placeable_flows))
+		LIST_INSERT_HEAD(&job_class->queue->placeable_classes, job_class, placeable_link);
+	LIST_INSERT_HEAD(&job_class->placeable_flows, flow, class_link);
+}
+
+static void remove_placeable_flow(struct job_flow *flow)
+{
+	TAILQ_REMOVE(&flow->submitter->placeable_flows, flow, placeable_link);
+	LIST_REMOVE(flow, class_link);
+	if (LIST_EMPTY(&flow->job_class->placeable_flows))
+		LIST_REMOVE(flow->job_class, placeable_link);
+}
+
 /* Call before a change to the flow's first job. */
 static void replay_missed_turns(struct job_flow *flow)
 {
@@ -29,6 +46,8 @@ static void unmark_flows(struct submitter *submitter)
 	TAILQ_INIT(&submitter->placeable_flows);
 	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link) {
 		replay_missed_turns(flow);
+		if (flow->is_unplaceable)
+			link_to_class(flow);
 		flow->is_unplaceable = false;
 		TAILQ_INSERT_TAIL(&submitter->placeable_flows, flow, placeable_link);
 	}
@@ -42,7 +61,7 @@ void job_flow_mark_unplaceable(struct job_flow *flow)
 	must(flow->job_count > 0 && !flow->is_unplaceable);
 	if (submitter->unplaceable_count++ == 0)
 		submitter->missed_turns.count = 0;
-	TAILQ_REMOVE(&submitter->placeable_flows, flow, placeable_link);
+	remove_placeable_flow(flow);
 	flow->is_unplaceable = true;
 	flow->kept_as_of_us = submitter->turn.last_start_us;
 }
@@ -88,6 +107,7 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 	if (flow->job_count++ == 0) {
 		TAILQ_INSERT_TAIL(&flow->submitter->waiting_flows, flow, waiting_link);
 		TAILQ_INSERT_TAIL(&flow->submitter->placeable_flows, flow, placeable_link);
+		link_to_class(flow);
 		queue->waiting_flow_count++;
 	}
 	queue->waiting_gang_count += may_take_several_workers(flow);
@@ -103,7 +123,7 @@ static void remove_waiting_flow(struct fair_queue *queue, struct job_flow *flow)
 	if (flow->is_unplaceable)
 		submitter->unplaceable_count--;
 	else
-		TAILQ_REMOVE(&submitter->placeable_flows, flow, placeable_link);
+		remove_placeable_flow(flow);
 	queue->waiting_flow_count--;
 	flow->is_unplaceable = false;
 	flow->kept = (struct kept_place){0};

@@ -73,6 +73,9 @@ struct job_class {
 	struct bytes refusers;     /* ids of the workers that have refused the jobs' input */
 	uint64_t serial;           /* unique within the queue, from 1 */
 	uint32_t ref_count;        /* flows */
+	struct fair_queue *queue;
+	LIST_HEAD(, job_flow) placeable_flows;
+	LIST_ENTRY(job_class) placeable_link; /* while it has one */
 
 	/* A cache of sched/director/placement/eligibility.h. */
 	bool is_too_large;        /* for the selector's workers */
@@ -110,6 +113,7 @@ struct job_flow {
 	LIST_ENTRY(job_flow) submitter_link;
 	TAILQ_ENTRY(job_flow) waiting_link;   /* while it has a job */
 	TAILQ_ENTRY(job_flow) placeable_link; /* likewise, unless it is_unplaceable */
+	LIST_ENTRY(job_flow) class_link;      /* likewise */
 	bool is_unplaceable;
 	uint64_t kept_as_of_us;       /* if so, the last start that `kept` reflects */
 	uint32_t postponed_count;     /* its first jobs, in the queue's `postponed` */
@@ -142,6 +146,8 @@ struct fair_queue {
 	uint32_t waiting_flow_count, waiting_gang_count;
 	uint32_t preemptible_running;
 	struct postponed_starts postponed;
+	LIST_HEAD(, job_class) placeable_classes; /* those that have a placeable flow */
+	uint64_t marks_version; /* the workers' version at which all marks were last checked */
 
 	uint64_t version; /* incremented by each change that could affect the plan */
 	/* Incremented when a flow's own eligibility may have changed, but the worker table has not. */

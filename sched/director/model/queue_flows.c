@@ -112,6 +112,7 @@ static struct job_class *find_or_add_class(struct fair_queue *queue, const struc
 
 	*job_class = wanted;
 	job_class->serial = ++queue->last_serial;
+	job_class->queue = queue;
 	if (key->refusers.len > 0)
 		job_class->refusers.data =
 			memcpy(sets + set_count, key->refusers.data, key->refusers.len);

@@ -177,6 +177,19 @@ bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int
 	return true;
 }
 
+bool eligibility_excludes_all(const struct job_class *job_class, const uint64_t *workers)
+{
+	const struct worker_table *table = job_class->queue->workers;
+	const struct worker_selector *selector = job_class->selector;
+
+	if (!id_is_none(job_class->pinned_worker) || !is_current(&selector->eligible, table))
+		return false;
+	/* Only eligibility_find() works out what limits and demand count for a job that runs alone. */
+	if (job_class->size.exclusive || may_be_oversized(selector, &job_class->size))
+		return false;
+	return worker_set_next(selector->eligible.bits, workers, 0, table->count) == table->count;
+}
+
 /* `size` is that on one node. A job that is larger than every worker runs alone on one, unless it can
  * have several nodes: see placement_find_need(). */
 static bool could_hold(const struct worker_entry *worker, const struct job_size *size)

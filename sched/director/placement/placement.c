@@ -211,13 +211,16 @@ static bool read_room(void *context, const struct worker_entry *worker, struct r
 {
 	const struct selection *selection = context;
 
+	/* The commonest reason, and the cheapest to test. */
+	if (worker->used_slots >= worker->slots && !selection->req->need.size.is_admin_exec)
+		return false;
 	*left = worker->allocations.free;
 	left->slots = (int64_t)worker->slots - worker->used_slots;
 	return placement_check(selection->table, worker, selection->req) == PLACEMENT_OK;
 }
 
-struct worker_entry *placement_select(const struct worker_table *table,
-				      const struct placement_requirements *req)
+bool placement_select_member(const struct worker_table *table,
+			     const struct placement_requirements *req, uint32_t *member)
 {
 	struct selection selection = {table, req};
 	uint32_t members[STEPS_MAX];
@@ -225,6 +228,17 @@ struct worker_entry *placement_select(const struct worker_table *table,
 	worker_group_refresh(table, req->group);
 	if (!choice_make(req, choice_next_member(req->group),
 			 (struct room_reader){read_room, &selection}, members))
+		return false;
+	*member = members[0];
+	return true;
+}
+
+struct worker_entry *placement_select(const struct worker_table *table,
+				      const struct placement_requirements *req)
+{
+	uint32_t member;
+
+	if (!placement_select_member(table, req, &member))
 		return NULL;
-	return req->group->members[members[0]].worker;
+	return req->group->members[member].worker;
 }

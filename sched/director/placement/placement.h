@@ -80,6 +80,9 @@ const char *placement_reject_reason(const struct worker_table *table,
 /* The best worker that passes them all, or NULL. */
 struct worker_entry *placement_select(const struct worker_table *table,
 				      const struct placement_requirements *req);
+/* The same as its position in the group. Returns false if there is none. */
+bool placement_select_member(const struct worker_table *table,
+			     const struct placement_requirements *req, uint32_t *member);
 /* Explain why such a job is waiting. Returns `out`. */
 const char *placement_pending_reason(const struct worker_table *table,
 				     const struct placement_requirements *req,

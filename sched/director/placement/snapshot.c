@@ -267,7 +267,7 @@ static void read_flows_of(struct snapshot *s, uint32_t index, int64_t *budget, i
 	}
 }
 
-static void read_flows(struct snapshot *s, const struct fair_queue *queue)
+static void read_flows(struct snapshot *s, struct fair_queue *queue)
 {
 	int64_t budget =
 		ELIGIBILITY_BUDGET + ELIGIBILITY_PER_FLOW * (int64_t)queue->waiting_flow_count;
@@ -279,6 +279,7 @@ static void read_flows(struct snapshot *s, const struct fair_queue *queue)
 		submitter_expire_marks(s->submitters[i].submitter, queue);
 		flows_max -= s->submitters[i].submitter->unplaceable_count;
 	}
+	queue->marks_version = fair_queue_workers_version(queue);
 	s->flows = grow_resize(NULL, flows_max + 1, sizeof(*s->flows));
 	for (uint32_t i = 0; i < s->submitter_count; i++) {
 		struct plan_submitter *submitter = &s->submitters[i];
@@ -368,7 +369,7 @@ void snapshot_take(struct snapshot *s, const struct plan_request *request)
 	read_owners(s, index);
 	window_note_running_jobs(request);
 	read_submitters(s);
-	read_flows(s, &index->fair_queue);
+	read_flows(s, &request->index->fair_queue);
 	read_tasks(s);
 	for (uint32_t i = 0; i < s->flow_count; i++)
 		if (s->flows[i].is_array)

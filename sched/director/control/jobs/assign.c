@@ -9,6 +9,7 @@
 #include "sched/director/control/jobs/plan_request.h"
 #include "sched/director/control/jobs/plan_starts.h"
 #include "sched/director/placement/admin_exec.h"
+#include "sched/director/placement/trivial_plan.h"
 #include "sched/job/gang.h"
 
 #define AWAITED_CHECK_US UINT64_C(100000)
@@ -72,10 +73,7 @@ static bool observe_workers(struct director *d)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		observe_worker(d, worker);
-		has_room |=
-			worker->plan_state &
-				(WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS) ||
-			(worker->plan_state & WORKER_READY && worker->used_slots < worker->slots);
+		has_room |= trivial_plan_worker_has_room(worker);
 	}
 	return has_room;
 }
@@ -210,6 +208,36 @@ static void skip_plan(struct director *d)
 	planner_skip(&d->assign.planner, &request);
 }
 
+static bool may_plan(struct director *d)
+{
+	return planner_is_due(&d->assign.planner, &d->jobs.fair_queue, d->now_us) &&
+	       txn_has_capacity(d);
+}
+
+/* In place of a plan, for a job that no other competes with. Returns false if it needs one. */
+static bool start_lone_job(struct director *d, struct job_entry *job)
+{
+	const struct plan_request request = plan_request_of(d);
+	struct lone_start start;
+
+	if (!job || !trivial_plan_find_start(&request, job, &start))
+		return false;
+	planner_skip(&d->assign.planner, &request);
+	d->jobs.fair_queue.plan_serial++; /* the start outdates explanations */
+	plan_starts_carry_out_lone(d, start);
+	return true;
+}
+
+static void serve_queue(struct director *d)
+{
+	const struct startable_jobs startable = trivial_plan_find_startable(&d->jobs.fair_queue);
+
+	if (!startable.any)
+		skip_plan(d);
+	else if (!start_lone_job(d, startable.only))
+		plan_and_assign(d);
+}
+
 void assign_turn(struct director *d)
 {
 	struct fair_queue *queue = &d->jobs.fair_queue;
@@ -225,14 +253,17 @@ void assign_turn(struct director *d)
 		return;
 	if (queue->count == 0)
 		postponed_starts_clear(queue);
+	/* This spares the visit to every worker. */
+	if (queue->count == 1 && may_plan(d))
+		(void)start_lone_job(d, trivial_plan_only_job(queue));
 	const bool could_start = queue->count > 0 && observe_workers(d);
 
 	if (!could_start) {
 		skip_plan(d);
 		return;
 	}
-	if (planner_is_due(planner, queue, d->now_us) && txn_has_capacity(d))
-		plan_and_assign(d);
+	if (may_plan(d))
+		serve_queue(d);
 	d->assign.has_backlog = planner_is_due(planner, queue, d->now_us);
 }
 

@@ -78,10 +78,12 @@ static void record_turn(const struct starter *s, const struct plan_start *start)
 	turn_record_start(&flow->submitter->turn, start->stamp, s->d->txn.stamp_us);
 	if (start->member == NO_INDEX)
 		return;
-	if (flow->job_class->size.preemptible)
+	if (flow->job_class->size.preemptible) {
 		group->next_preemptible_member = start->member + 1;
-	else
-		choice_record(group, group->members[start->member].worker);
+		return;
+	}
+	choice_record(group, group->members[start->member].worker);
+	group->last_selected_index = start->member;
 }
 
 /* The job has its turn as if it started, and the start remembers the place that it had. */
@@ -201,4 +203,21 @@ void plan_starts_carry_out(struct director *d, const struct snapshot *snapshot,
 	}
 	if (s.batch)
 		group_records_stage_cursors(d, s.batch);
+}
+
+/* As a plan of one start, whose snapshot has only that flow and that worker. */
+void plan_starts_carry_out_lone(struct director *d, struct lone_start lone)
+{
+	const struct job_class *job_class = lone.job->flow->job_class;
+	struct plan_worker worker = {.entry = job_class->group->members[lone.member].worker};
+	struct plan_flow flow = {.flow = lone.job->flow, .size = &job_class->size};
+	struct plan_start start = {.job = lone.job,
+				   .stamp = lone.job->queue_node.stamp,
+				   .nodes = 1,
+				   .member = lone.member};
+	uint32_t worker_index = 0;
+	const struct snapshot snapshot = {.workers = &worker, .flows = &flow};
+	struct queue_plan plan = {.starts = &start, .workers = &worker_index, .start_count = 1};
+
+	plan_starts_carry_out(d, &snapshot, &plan);
 }

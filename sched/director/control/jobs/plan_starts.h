@@ -6,9 +6,12 @@
 #pragma once
 
 #include "sched/director/placement/plan.h"
+#include "sched/director/placement/trivial_plan.h"
 
 struct director;
 
 /* Replaces the queue's postponed starts. Afterwards, `was_postponed` marks those in the plan. */
 void plan_starts_carry_out(struct director *d, const struct snapshot *snapshot,
 			   struct queue_plan *plan);
+/* The same for the start that trivial_plan.h has found. */
+void plan_starts_carry_out_lone(struct director *d, struct lone_start lone);
