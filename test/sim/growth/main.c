@@ -36,7 +36,7 @@ static void start_counting_when_due(struct cluster *c)
 static uint32_t run_workload(const struct growth_row *row, uint32_t size)
 {
 	static const uint64_t events_us[] = {COUNT_FROM_US, NEVER};
-	struct workload workload = row->build(size);
+	struct workload workload = growth_row_build(row, size);
 	uint32_t started = 0;
 
 	cluster_run(&(struct cluster){.workload = &workload,
@@ -107,7 +107,7 @@ static bool check_row(const char *program, const struct growth_row *row)
 	const char *fault = find_fault(row, ratio);
 	const char *verdict = row->known_ratio_max == 0 ? "ok" : "known failure";
 
-	printf("%-20s %5u %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
+	printf("%-22s %5u %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
 	       large_size, small, large, ratio, row->ratio_max, fault ? fault : verdict);
 	fflush(stdout);
 	return !fault;
@@ -137,7 +137,7 @@ int main(int argc, char **argv)
 		errx(EXIT_NO_COUNT, "usage: sim-growth [ROW-PREFIX]");
 	if (!RUNNING_ON_VALGRIND)
 		exec_under_callgrind(argv[0], prefix);
-	printf("%-20s %5s %5s %10s %10s %6s %6s\n", "instructions per job", "n", "m", "at n",
+	printf("%-22s %5s %5s %10s %10s %6s %6s\n", "instructions per job", "n", "m", "at n",
 	       "at m", "ratio", "limit");
 	for (const struct growth_row *row = growth_rows; row->name; row++) {
 		if (!text_has_prefix(row->name, prefix))

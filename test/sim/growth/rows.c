@@ -210,6 +210,16 @@ static struct workload widest_job_ending_apart(uint32_t size)
 	return one_wide_job(STEPS_MAX, size);
 }
 
+struct workload growth_row_build(const struct growth_row *row, uint32_t size)
+{
+	struct workload workload = row->build(size);
+
+	for (uint32_t i = 0; row->is_sized && i < workload.count; i++)
+		if (workload.jobs[i].cores == 0)
+			workload.jobs[i].cores = 1;
+	return workload;
+}
+
 const struct growth_row growth_rows[] = {
 	{"queued.behind", queued_behind, CONSTANT, .size = 500},
 	{"queued.blocked", queued_blocked, CONSTANT, .size = 500},
@@ -228,5 +238,18 @@ const struct growth_row growth_rows[] = {
 	{"tasks.together", tasks_ending_together, LINEAR, .size = 10},
 	{"tasks.apart", tasks_ending_apart, LINEAR, .size = 10},
 	{"tasks.widest", widest_job_ending_apart, WIDEST, .size = 16, .large_size = STEPS_MAX},
+	{"sized.queued.blocked", queued_blocked, CONSTANT, .size = 500, .is_sized = true},
+	{"sized.constraints", distinct_constraints, CONSTANT, .size = 200, .is_sized = true},
+	{"sized.oversized.gpus", missing_gpus, CONSTANT, .size = 200, .is_sized = true},
+	{"sized.oversized.cores", too_many_cores, CONSTANT, .size = 200, .is_sized = true},
+	{"sized.oversized.nodes", too_many_nodes, CONSTANT, .size = 200, .is_sized = true},
+	{"sized.ended", ended_jobs, CONSTANT, .size = 500, .is_sized = true},
+	{"sized.owners.past", past_owners, CONSTANT, .size = 200, .is_sized = true},
+	{"sized.owners.blocked", blocked_owners, CONSTANT, .size = 100, .is_sized = true,
+	 .known_ratio_max = 6.1},
+	{"sized.workers.idle", idle_workers, CONSTANT, .size = 50, .is_sized = true,
+	 .known_ratio_max = 4.1},
+	{"sized.workers.busy", busy_workers, CONSTANT, .size = 50, .is_sized = true,
+	 .known_ratio_max = 3.6},
 	{0},
 };
