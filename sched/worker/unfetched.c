@@ -412,7 +412,7 @@ void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t sp
 	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
 		if (held.results->delivery != DELIVERY_COUNTED)
 			continue;
-		if (held.results->is_input || exempt.count >= SPOOL_EXEMPT_MAX ||
+		if (exempt.count >= SPOOL_EXEMPT_MAX ||
 		    exempt.bytes + room_needed(&held) > free_bytes) {
 			s->has_counted_deliveries = true;
 			continue;

@@ -99,17 +99,6 @@ static void only_a_download_of_the_end_delivers(void **state)
 	assert_false(spool_evict_next(&f->spool, 0, 1, UINT64_MAX, &evicted));
 }
 
-static void input_of_a_waiting_dependent_does_not_become_exempt(void **state)
-{
-	struct fixture *f = *state;
-	const struct stored_result input = {.owner = ALICE, .is_input = true};
-
-	promised_mark_delivered(&f->spool, add(f, SPOOL_MAX * 8 / 10, input), f->outbox);
-	measure_disk(f, PLENTY);
-	assert_string_equal(who_waits(f, SPOOL_MAX), "one owner");
-	assert_true(promised_room(&f->spool, SPOOL_MAX).admits_dependents);
-}
-
 static void exempt_result_stays_so_as_an_input(void **state)
 {
 	struct fixture *f = *state;
@@ -189,15 +178,13 @@ static void number_of_exempt_results_has_its_own_limit(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {
-		TEST(only_a_download_of_the_end_delivers),
-		TEST(input_of_a_waiting_dependent_does_not_become_exempt),
-		TEST(exempt_result_stays_so_as_an_input),
-		TEST(exempt_results_never_exceed_the_free_space),
-		TEST(exemption_needs_room_for_a_full_spool),
-		TEST(small_results_leave_inodes),
-		TEST(short_disk_leaves_the_whole_quota),
-		TEST(number_of_exempt_results_has_its_own_limit)};
+	const struct CMUnitTest tests[] = {TEST(only_a_download_of_the_end_delivers),
+					   TEST(exempt_result_stays_so_as_an_input),
+					   TEST(exempt_results_never_exceed_the_free_space),
+					   TEST(exemption_needs_room_for_a_full_spool),
+					   TEST(small_results_leave_inodes),
+					   TEST(short_disk_leaves_the_whole_quota),
+					   TEST(number_of_exempt_results_has_its_own_limit)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
