@@ -232,6 +232,20 @@ static bool may_schedule(const struct director *d)
 	return txn_may_flush(d) && failover_may_commit(d);
 }
 
+static void upgrade_schema(struct director *d)
+{
+	const uint32_t from = d->schema_upgrade.version.committed;
+	const uint32_t to = schema_upgrade_turn(d);
+	char text[AUDIT_TEXT_MAX];
+
+	/* A new cluster starts at SCHEMA_INITIAL, and its first rise is no upgrade. */
+	if (to == 0 || from == SCHEMA_INITIAL)
+		return;
+	snprintf(text, sizeof(text), "state level %u to %u", from, to);
+	txn_audit(d, pending_batches_current(&d->batches), &(struct reply_target){0}, "upgrade",
+		  text);
+}
+
 /* New jobs are accepted last, so that one record can both accept and assign them. */
 static void schedule(struct director *d)
 {
@@ -240,7 +254,7 @@ static void schedule(struct director *d)
 	usage_ledger_turn(&d->accounting.ledger, d->map, &d->batches);
 	access_records_turn(d);
 	job_numbers_turn(d);
-	schema_upgrade_turn(d);
+	upgrade_schema(d);
 	limit_records_turn(d);
 	share_records_turn(d);
 	failing_workers_store(d);

@@ -2,11 +2,8 @@
  * one. */
 #include "sched/director/control/role/schema_upgrade.h"
 
-#include <stdio.h>
-
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/txn.h"
 
 /* How long a new director waits for live workers to attach and report their version. */
 #define UPGRADE_WAIT_US UINT64_C(5000000)
@@ -62,19 +59,7 @@ bool schema_upgrade_is_under_way(const struct director *d)
 	       worker_table_supports_schema(&d->workers, version->committed + 1, false);
 }
 
-/* A new cluster starts at SCHEMA_INITIAL, and its first rise is no upgrade. */
-static void audit_upgrade(struct director *d, struct pending_batch *batch, uint32_t target)
-{
-	const uint32_t committed = d->schema_upgrade.version.committed;
-	char text[AUDIT_TEXT_MAX];
-
-	if (committed == SCHEMA_INITIAL)
-		return;
-	snprintf(text, sizeof(text), "state level %u to %u", committed, target);
-	txn_audit(d, batch, &(struct reply_target){0}, "upgrade", text);
-}
-
-void schema_upgrade_turn(struct director *d)
+uint32_t schema_upgrade_turn(struct director *d)
 {
 	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade.version);
 
@@ -83,12 +68,12 @@ void schema_upgrade_turn(struct director *d)
 	       !worker_table_supports_schema(&d->workers, target, awaits_reports(d)))
 		target--;
 	if (schema_upgrade_reached(d, target))
-		return;
+		return 0;
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	pending_batch_put(&d->batches, batch, schema_version_key(),
 			  ENCODE_RECORD(d, schema_version_encode, target));
-	audit_upgrade(d, batch, target);
 	d->schema_upgrade.version.upgrade_token = batch->token;
+	return target;
 }
 
 void schema_upgrade_batch_done(struct director *d, uint64_t token)

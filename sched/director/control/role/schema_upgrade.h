@@ -34,8 +34,9 @@ void schema_upgrade_set_announced(struct director *d, uint32_t version);
  * for seconds at most, even if the upgrade cannot be committed. */
 bool schema_upgrade_is_under_way(const struct director *d);
 
-/* Stage an upgrade if the schedulers and workers allow one. */
-void schema_upgrade_turn(struct director *d);
+/* Stage an upgrade in the current batch, if the schedulers and workers allow one. Returns its version,
+ * or 0. */
+uint32_t schema_upgrade_turn(struct director *d);
 
 /* Call when a batch has committed or failed. */
 void schema_upgrade_batch_done(struct director *d, uint64_t token);
