@@ -39,6 +39,8 @@
 #define FIRST_PORT        18081u
 #define FIRST_PUBLIC_PORT 17080u /* leaves 8080 to an installed node */
 #define LINK_RETRY_MS     200
+#define SOCKET_WAIT_MS    5000
+#define SOCKET_POLL_MS    10
 #define STOP_TIMEOUT_MS   5000 /* from SIGTERM to SIGKILL */
 #define REAP_TIMEOUT_MS   5000 /* for killing orphaned keepers and jobs */
 #define ARGS_MAX          (SETTING_COUNT + 16u)
@@ -375,6 +377,19 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 	return fail(EXIT_ERROR, "cannot start %s: %s", node->name, strerror(errno));
 }
 
+/* A script may use the socket as soon as it has been printed. Gives up if the node exits. */
+static void wait_for_socket(const struct dev_cluster *d)
+{
+	const int64_t deadline_ms = monotonic_ms() + SOCKET_WAIT_MS;
+	struct pollfd hangup = {.fd = d->nodes[0].stderr_fd};
+	char socket[PATH_MAX];
+
+	build_path(d, d->nodes[0].name, "socket", socket);
+	while (access(socket, F_OK) != 0 && monotonic_ms() < deadline_ms)
+		if (poll(&hangup, 1, SOCKET_POLL_MS) > 0)
+			return;
+}
+
 static void print_instructions(const struct dev_cluster *d)
 {
 	char socket[PATH_MAX], config[PATH_MAX];
@@ -623,6 +638,7 @@ static int run_cluster(struct dev_cluster *d)
 	for (uint32_t i = 0; i < d->node_count && code == EXIT_OK; i++)
 		code = node_start(d, &d->nodes[i]);
 	if (code == EXIT_OK) {
+		wait_for_socket(d);
 		print_instructions(d);
 		code = supervise(d);
 	}
