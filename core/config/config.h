@@ -245,8 +245,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(store, FLAG, preferred, "no", 0, 1, PLAIN,                                               \
 	  "Switch the director role over to this scheduler after a failover")                      \
 	X(store, NUMBER, max_state_level, "0", 0, 1000, PLAIN,                                     \
-	  "Level above which this scheduler keeps the state from rising, to allow a downgrade; "   \
-	  "0: no limit")                                                                           \
+	  "Highest state level that this scheduler allows, to keep a downgrade open; 0: no limit") \
 	X(jobs, NUMBER, lease_s, "60", 1, 86400, SHARED,                                           \
 	  "Time for which a worker keeps restartable jobs running without contact to the "         \
 	  "director")                                                                              \
@@ -295,8 +294,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
 	  "Time for which a worker keeps the output and results of finished jobs")                 \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
-	  "Total size limit for the output of finished jobs, except results that were read but "   \
-	  "not confirmed; 0: a tenth of the disk")                                                 \
+	  "Size limit for the output and unread results of finished jobs; 0: a tenth of the disk") \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
 	X(jobs, SIZE, image_cache_max, "0", 0, (1ull << 50), PLAIN,                                \
