@@ -17,7 +17,9 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,9 +30,11 @@
 #include "cli/setup/dev_login.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
+#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/os/procfs.h"
 #include "sched/proto/keeper_start.h"
@@ -377,6 +381,17 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 	return fail(EXIT_ERROR, "cannot start %s: %s", node->name, strerror(errno));
 }
 
+/* The file may be left from a node that was killed. */
+static bool is_listening(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	AUTO_FD fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 || !bytes_to_string(bytes_str(path), address.sun_path, sizeof(address.sun_path)))
+		return false;
+	return connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
+}
+
 /* A script may use the socket as soon as it has been printed. Gives up if the node exits. */
 static void wait_for_socket(const struct dev_cluster *d)
 {
@@ -385,7 +400,7 @@ static void wait_for_socket(const struct dev_cluster *d)
 	char socket[PATH_MAX];
 
 	build_path(d, d->nodes[0].name, "socket", socket);
-	while (access(socket, F_OK) != 0 && monotonic_ms() < deadline_ms)
+	while (!is_listening(socket) && monotonic_ms() < deadline_ms)
 		if (poll(&hangup, 1, SOCKET_POLL_MS) > 0)
 			return;
 }
