@@ -235,15 +235,14 @@ static bool may_schedule(const struct director *d)
 static void upgrade_schema(struct director *d)
 {
 	const uint32_t from = d->schema_upgrade.version.committed;
-	const uint32_t to = schema_upgrade_turn(d);
+	const struct staged_upgrade upgrade = schema_upgrade_turn(d);
 	char text[AUDIT_TEXT_MAX];
 
 	/* A new cluster starts at SCHEMA_INITIAL, and its first rise is no upgrade. */
-	if (to == 0 || from == SCHEMA_INITIAL)
+	if (!upgrade.batch || from == SCHEMA_INITIAL)
 		return;
-	snprintf(text, sizeof(text), "state level %u to %u", from, to);
-	txn_audit(d, pending_batches_current(&d->batches), &(struct reply_target){0}, "upgrade",
-		  text);
+	snprintf(text, sizeof(text), "state level %u to %u", from, upgrade.version);
+	txn_audit(d, upgrade.batch, &(struct reply_target){0}, "upgrade", text);
 }
 
 /* New jobs are accepted last, so that one record can both accept and assign them. */

@@ -59,7 +59,7 @@ bool schema_upgrade_is_under_way(const struct director *d)
 	       worker_table_supports_schema(&d->workers, version->committed + 1, false);
 }
 
-uint32_t schema_upgrade_turn(struct director *d)
+struct staged_upgrade schema_upgrade_turn(struct director *d)
 {
 	uint32_t target = schema_version_upgrade_target(&d->schema_upgrade.version);
 
@@ -68,12 +68,12 @@ uint32_t schema_upgrade_turn(struct director *d)
 	       !worker_table_supports_schema(&d->workers, target, awaits_reports(d)))
 		target--;
 	if (schema_upgrade_reached(d, target))
-		return 0;
+		return (struct staged_upgrade){0};
 	struct pending_batch *batch = pending_batches_current(&d->batches);
 	pending_batch_put(&d->batches, batch, schema_version_key(),
 			  ENCODE_RECORD(d, schema_version_encode, target));
 	d->schema_upgrade.version.upgrade_token = batch->token;
-	return target;
+	return (struct staged_upgrade){.batch = batch, .version = target};
 }
 
 void schema_upgrade_batch_done(struct director *d, uint64_t token)

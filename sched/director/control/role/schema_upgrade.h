@@ -8,6 +8,7 @@
 #include "sched/state/schema_version.h"
 
 struct director;
+struct pending_batch;
 
 struct schema_upgrade_state {
 	struct schema_version version;
@@ -34,9 +35,13 @@ void schema_upgrade_set_announced(struct director *d, uint32_t version);
  * for seconds at most, even if the upgrade cannot be committed. */
 bool schema_upgrade_is_under_way(const struct director *d);
 
-/* Stage an upgrade in the current batch, if the schedulers and workers allow one. Returns its version,
- * or 0. */
-uint32_t schema_upgrade_turn(struct director *d);
+struct staged_upgrade {
+	struct pending_batch *batch; /* NULL if there is none */
+	uint32_t version;
+};
+
+/* Stage an upgrade if the schedulers and workers allow one. */
+struct staged_upgrade schema_upgrade_turn(struct director *d);
 
 /* Call when a batch has committed or failed. */
 void schema_upgrade_batch_done(struct director *d, uint64_t token);
