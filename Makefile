@@ -251,9 +251,11 @@ $(B)/sim: $(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(foreach f,$(deps_n
 	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAPS:%=-Wl,--wrap=crypto_%) -o $@ \
 		$(patsubst %.c,$(B)/%.o,$(SIM_SOURCES)) $(READER) $(call link,net) $(PKG_LIBS) $(READER_LIBS)
 
+# See test/sim/schedule/trivial.c.
+SCHEDULE_WRAPS := trivial_plan_find trivial_plan_find_for_one
 $(B)/sim-schedule: $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/schedule/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(SCHEDULE_WRAPS:%=-Wl,--wrap=%) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
 GROWTH_SOURCES := $(wildcard test/sim/growth/*.c) $(addprefix test/sim/schedule/,cluster.c requests.c room.c workload.c)
 $(B)/sim-growth: $(patsubst %.c,$(B)/%.o,$(GROWTH_SOURCES)) $(foreach f,$(deps_sched),$(call archive,$(f)))
@@ -274,7 +276,7 @@ flags_launcher := $(LAUNCHER_CFLAGS) $(LAUNCHER_SHARED)
 flags_unit     := $(UNIT_CFLAGS_$(MODE))
 flags_fuzzers  := $(FUZZ_TARGET_CFLAGS) $(FUZZ_TARGET_LDFLAGS)
 # The archives depend on these, and every program links an archive.
-flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) \
+flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) $(SCHEDULE_WRAPS) \
                   $(foreach l,READER HTTP CURL IMAGE PACK TAR TLS UNIT SWIM,$(l) $($(l)_LIBS)) \
                   $(foreach f,$(FOLDERS),$(deps_$(f)))
 

@@ -50,6 +50,7 @@ static void unmark_flows(struct submitter *submitter)
 			link_to_class(flow);
 		flow->is_unplaceable = false;
 		TAILQ_INSERT_TAIL(&submitter->placeable_flows, flow, placeable_link);
+		submitter_heap_update_flow(flow);
 	}
 	submitter->unplaceable_count = 0;
 }
@@ -110,6 +111,7 @@ void fair_queue_add(struct fair_queue *queue, struct job_flow *flow, struct queu
 		link_to_class(flow);
 		queue->waiting_flow_count++;
 	}
+	submitter_heap_update_flow(flow);
 	queue->waiting_gang_count += may_take_several_workers(flow);
 	queue->count++;
 	queue->version++;
@@ -161,6 +163,7 @@ void submitter_update_places(struct submitter *submitter)
 		const struct queue_node *node = first_undecided(flow);
 
 		turn_update_place(&submitter->turn, node ? node->stamp : UINT64_MAX, &flow->kept);
+		submitter_heap_update_flow(flow);
 	}
 	log_missed_turn(submitter);
 	submitter->turn.has_starts = false;
@@ -170,8 +173,10 @@ static void forget_places(const struct submitter *submitter)
 {
 	struct job_flow *flow;
 
-	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link)
+	TAILQ_FOREACH (flow, &submitter->waiting_flows, waiting_link) {
 		flow->kept = (struct kept_place){0};
+		submitter_heap_update_flow(flow);
+	}
 }
 
 void fair_queue_rewind(struct fair_queue *queue, uint64_t wall_us)
@@ -195,6 +200,7 @@ void fair_queue_charge(struct fair_queue *queue, struct owner_entry *owner)
 {
 	if (fair_share_is_on(&queue->owners.share))
 		fair_share_charge(&queue->owners.share, &owner->share, &owner->ordinary);
+	submitter_heap_update_rank(queue, owner);
 }
 
 void fair_queue_add_running(struct fair_queue *queue, const struct job_flow *flow,

@@ -6,8 +6,8 @@
  *           class       what they need; shared between owners
  *             selector  the workers that they may use; shared between sizes and timeouts
  *
- * The queue has no order beyond that of a flow: see sched/director/placement/planner.h. Running
- * jobs keep their flow. The lists are intrusive, so adding a job to a flow allocates nothing.
+ * The queue knows the order within a flow, and which flow is first (submitter_heap.h). For the rest, see
+ * sched/director/placement/planner.h. Running jobs keep their flow.
  *
  * A flow that too few workers could hold even when idle is marked as unplaceable, until the workers
  * change. Neither a plan nor a start visits it, so its kept place is brought up to date only when
@@ -22,6 +22,7 @@
 #include "sched/director/model/owner_table.h"
 #include "sched/director/model/postponed_starts.h"
 #include "sched/director/model/stamp_list.h"
+#include "sched/director/model/submitter_heap.h"
 #include "sched/director/model/turn.h"
 #include "sched/director/model/worker_table.h"
 
@@ -135,6 +136,8 @@ struct submitter {
 	uint64_t workers_version;     /* for which the marks hold */
 	struct turn_log missed_turns; /* by the marked flows */
 	LIST_ENTRY(submitter) owner_link;
+	uint32_t heap_index;            /* in the queue's `order`, or 0 */
+	struct queue_position earliest; /* there; the true position may be later */
 };
 
 struct fair_queue {
@@ -146,6 +149,7 @@ struct fair_queue {
 	uint32_t waiting_flow_count, waiting_gang_count;
 	uint32_t preemptible_running;
 	struct postponed_starts postponed;
+	struct submitter_heap order;
 	LIST_HEAD(, job_class) placeable_classes; /* those that have a placeable flow */
 	uint64_t marks_version; /* the workers' version at which all marks were last checked */
 

@@ -157,6 +157,7 @@ static struct submitter *find_or_add_submitter(struct fair_queue *queue, const s
 static void free_submitter(struct fair_queue *queue, struct submitter *submitter)
 {
 	LIST_REMOVE(submitter, owner_link);
+	submitter_heap_remove(&queue->order, submitter);
 	owner_table_remove_if_unused(&queue->owners, submitter->owner);
 	free(submitter->missed_turns.items);
 	free(submitter);
@@ -254,6 +255,7 @@ void fair_queue_fini(struct fair_queue *queue)
 	must(queue->postponed.count == 0);
 	while (queue->flows)
 		free_flow(queue, *(struct job_flow **)queue->flows);
+	free(queue->order.items);
 	owner_table_fini(&queue->owners);
 	fair_queue_init(queue, queue->workers);
 }

@@ -36,8 +36,8 @@ void turn_log_add(struct turn_log *log, const struct turn *turn)
 	log->items[log->count++] = *turn;
 }
 
-/* An update that starts a job no later than this one sets its place anew, so only the last of those
- * counts. Of the updates that follow, which all pass the job, only the first counts. */
+/* Starting a job that is not younger than the waiting one overwrites the kept place, so only the last
+ * such update counts. The later updates all start younger jobs, and only the first of them counts. */
 void turn_log_replay(const struct turn_log *log, uint64_t since_us, uint64_t job_stamp,
 		     struct kept_place *kept)
 {

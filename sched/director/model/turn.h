@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/base/minmax.h"
+
 /* Of a waiting job: its owner's last start before a later job passed it. */
 struct kept_place {
 	bool is_kept;
@@ -22,6 +24,13 @@ struct turn {
 	uint64_t oldest_stamp, newest_stamp;
 	uint64_t previous_start_us;
 };
+
+/* Since when a job has waited for its turn, given its owner's last start. */
+static inline uint64_t turn_waits_since_us(uint64_t last_start_us, struct kept_place kept,
+					   uint64_t job_stamp)
+{
+	return max_u64(kept.is_kept ? kept.last_start_us : last_start_us, job_stamp);
+}
 
 void turn_record_start(struct turn *turn, uint64_t job_stamp, uint64_t now_us);
 /* After some starts, call this for each of the waiting jobs, and then clear `has_starts`. */

@@ -12,12 +12,16 @@ bool choice_make(const struct placement_requirements *req, uint32_t next_member,
 	const uint32_t nodes = MAX(req->need.size.nodes, 1);
 	struct score scores[STEPS_MAX];
 	uint32_t count = 0;
+	bool skips_idle = false;
 	struct room left;
 
 	for (uint32_t i = 0; i < group->member_count; i++) {
 		const uint32_t member = (next_member + i) % group->member_count;
+		const struct worker_entry *worker = group->members[member].worker;
 
-		if (!reader.read(reader.context, group->members[member].worker, &left))
+		if (skips_idle && worker->used_slots == 0)
+			continue;
+		if (!reader.read(reader.context, worker, &left))
 			continue;
 		const struct score score = score_worker(req, &group->members[member], &left);
 
@@ -32,8 +36,11 @@ bool choice_make(const struct placement_requirements *req, uint32_t next_member,
 		}
 		scores[at] = score;
 		members[at] = member;
-		if (count == nodes && scores[count - 1].is_perfect)
+		if (count < nodes)
+			continue;
+		if (scores[count - 1].is_perfect)
 			break;
+		skips_idle = reader.has_no_planned_starts && scores[count - 1].beats_idle;
 	}
 	return count == nodes;
 }

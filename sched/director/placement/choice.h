@@ -8,6 +8,7 @@
 struct room_reader {
 	bool (*read)(void *context, const struct worker_entry *worker, struct room *left);
 	void *context;
+	bool has_no_planned_starts; /* so a worker without used slots is idle */
 };
 
 /* Store the positions in the group of the job's workers. Returns false if too few have room. The

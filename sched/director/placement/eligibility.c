@@ -177,7 +177,7 @@ bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int
 	return true;
 }
 
-bool eligibility_excludes_all(const struct job_class *job_class, const uint64_t *workers)
+bool eligibility_is_bounded_by_selector(const struct job_class *job_class)
 {
 	const struct worker_table *table = job_class->queue->workers;
 	const struct worker_selector *selector = job_class->selector;
@@ -185,9 +185,7 @@ bool eligibility_excludes_all(const struct job_class *job_class, const uint64_t 
 	if (!id_is_none(job_class->pinned_worker) || !is_current(&selector->eligible, table))
 		return false;
 	/* Only eligibility_find() works out what limits and demand count for a job that runs alone. */
-	if (job_class->size.exclusive || may_be_oversized(selector, &job_class->size))
-		return false;
-	return worker_set_next(selector->eligible.bits, workers, 0, table->count) == table->count;
+	return !job_class->size.exclusive && !may_be_oversized(selector, &job_class->size);
 }
 
 /* `size` is that on one node. A job that is larger than every worker runs alone on one, unless it can

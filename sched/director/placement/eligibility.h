@@ -16,8 +16,8 @@ struct eligibility {
  * `budget`. Returns false if it would have to, and nothing is left. */
 bool eligibility_find(const struct fair_queue *queue, struct job_flow *flow, int64_t *budget,
 		      struct eligibility *out);
-/* Whether the cache shows that the class's jobs may use none of this set of workers. */
-bool eligibility_excludes_all(const struct job_class *job_class, const uint64_t *workers);
+/* Whether the class's jobs need its node_size, on one of the workers in its selector's cache. */
+bool eligibility_is_bounded_by_selector(const struct job_class *job_class);
 /* Call after eligibility_find(). Whether the flow's jobs could not start even if all workers were idle,
  * and can wait for none of the `awaited` ones. This holds until fair_queue_workers_version() changes.
  * `budget` is used as above; if the answer is not known and nothing is left, it is false. */

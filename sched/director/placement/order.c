@@ -1,8 +1,6 @@
 /* Binary heaps of flows and of contenders. */
 #include "sched/director/placement/order.h"
 
-#include "core/base/minmax.h"
-
 static bool is_older(const struct waiting *a, const struct waiting *b)
 {
 	if (a->next.stamp != b->next.stamp)
@@ -27,11 +25,10 @@ static bool flow_is_before(enum order_kind kind, const struct waiting *a, const 
 
 uint64_t contender_waits_since_us(const struct contender *contender, const struct waiting *waiting)
 {
-	const struct kept_place *kept = &waiting->flow->kept;
-	const bool is_kept = kept->is_kept && !contender->has_started;
+	struct kept_place kept = waiting->flow->kept;
 
-	return max_u64(is_kept ? kept->last_start_us : contender->last_start_us,
-		       waiting->next.stamp);
+	kept.is_kept = kept.is_kept && !contender->has_started;
+	return turn_waits_since_us(contender->last_start_us, kept, waiting->next.stamp);
 }
 
 /* Owners take turns in either kind of order. */

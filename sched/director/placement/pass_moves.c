@@ -80,7 +80,8 @@ static void choose_free_workers(struct move *move, const struct job_entry *job, 
 	request->read_hints(request->context, job, &hints);
 	const struct placement_requirements req = plan_requirements(move->flow, &hints);
 
-	if (!choice_make(&req, 0, (struct room_reader){read_free_room, move}, members))
+	if (!choice_make(&req, 0, (struct room_reader){.read = read_free_room, .context = move},
+			 members))
 		return;
 	for (uint32_t i = 0; i < move->flow->nodes; i++)
 		workers[i] = req.group->members[members[i]].worker->table_index;

@@ -203,7 +203,7 @@ static bool choose_workers(struct pass *pass, const struct plan_flow *flow,
 {
 	const struct snapshot *s = pass->snapshot;
 	struct room_search search = {pass, flow, false};
-	const struct room_reader reader = {read_room, &search};
+	const struct room_reader reader = {.read = read_room, .context = &search};
 	const bool rotates = flow->size->nodes == 0;
 	const uint32_t next_member = rotates ? pass->next_members[flow->group] : 0;
 	uint32_t members[STEPS_MAX];

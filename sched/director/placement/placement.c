@@ -223,11 +223,11 @@ bool placement_select_member(const struct worker_table *table,
 			     const struct placement_requirements *req, uint32_t *member)
 {
 	struct selection selection = {table, req};
+	const struct room_reader reader = {read_room, &selection, .has_no_planned_starts = true};
 	uint32_t members[STEPS_MAX];
 
 	worker_group_refresh(table, req->group);
-	if (!choice_make(req, choice_next_member(req->group),
-			 (struct room_reader){read_room, &selection}, members))
+	if (!choice_make(req, choice_next_member(req->group), reader, members))
 		return false;
 	*member = members[0];
 	return true;

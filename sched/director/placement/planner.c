@@ -220,6 +220,11 @@ bool planner_is_due(struct planner *planner, const struct fair_queue *queue, uin
 	return false;
 }
 
+void planner_charge(struct planner *planner, uint64_t work, uint64_t now_us)
+{
+	planner->charged_us = MAX(planner->charged_us, now_us) + work / WORK_PER_US;
+}
+
 static void mark_current(struct planner *planner, const struct fair_queue *queue)
 {
 	planner->has_planned = true;
@@ -259,5 +264,5 @@ void planner_run(struct planner *planner, const struct plan_request *request, ui
 	if (snapshot->lacks_flows)
 		planner->deadline_us = planner->review_us = now_us;
 	if (!plan->is_partial)
-		planner->charged_us = MAX(planner->charged_us, now_us) + work / WORK_PER_US;
+		planner_charge(planner, work, now_us);
 }

@@ -30,7 +30,9 @@ bool planner_can_repeat(const struct planner *planner, const struct fair_queue *
 /* Plan, and note the result. The caller carries it out, and releases the snapshot and the plan. */
 void planner_run(struct planner *planner, const struct plan_request *request, uint64_t now_us,
 		 struct snapshot *snapshot, struct queue_plan *plan);
-/* In place of planner_run(), if no job can start. */
+/* Count work against the plans' share of the time, in the units of timeline.work. */
+void planner_charge(struct planner *planner, uint64_t work, uint64_t now_us);
+/* In place of planner_run(), if the plan is known and has no reservations. */
 void planner_skip(struct planner *planner, const struct plan_request *request);
 /* False while previews have used their share of the time. */
 bool planner_may_preview(const struct planner *planner, uint64_t now_us);

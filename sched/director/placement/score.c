@@ -3,6 +3,11 @@
 
 #include <sys/param.h>
 
+/* The fields of a packing score, from the highest. */
+enum { GPU_BITS = 12, CPU_BITS = 24, MEMORY_MIB_BITS = 28 };
+/* What an idle worker without GPUs scores for a job that reserves anything. */
+#define IDLE_PACKING_SCORE (UINT64_MAX << (CPU_BITS + MEMORY_MIB_BITS))
+
 /* Rendezvous hashing: the worker with the highest hash gets the key. Adding or removing a worker
  * moves only the keys that it wins or had. */
 static uint64_t rendezvous_hash(struct bytes key, struct id id)
@@ -28,7 +33,6 @@ static uint64_t append_field(uint64_t score, int64_t value, unsigned bits)
 static uint64_t packing_score(const struct placement_requirements *req,
 			      const struct worker_entry *worker, const struct room *left)
 {
-	enum { GPU_BITS = 12, CPU_BITS = 24, MEMORY_MIB_BITS = 28 };
 	const struct resources *capacity = &worker->capacity;
 	int64_t gpu_rank = INT64_MAX, cpu_percent = INT64_MAX, memory = INT64_MAX;
 
@@ -82,9 +86,12 @@ struct score score_worker(const struct placement_requirements *req,
 	} else if (req->group->record.policy == POLICY_LEAST_LOADED) {
 		score.fit = 1000 - worker_entry_load(worker, used_slots(worker, left));
 	} else {
+		const bool has_best_rank =
+			id_is_none(req->preferred) && member->priority == req->group->max_priority;
+
 		score.fit = packing_score(req, worker, left);
-		score.is_perfect = score.fit == UINT64_MAX && id_is_none(req->preferred) &&
-				   member->priority == req->group->max_priority;
+		score.is_perfect = has_best_rank && score.fit == UINT64_MAX;
+		score.beats_idle = has_best_rank && score.fit >= IDLE_PACKING_SCORE;
 	}
 	return score;
 }

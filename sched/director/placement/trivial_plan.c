@@ -4,8 +4,20 @@
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/worker_set.h"
 
-/* Unlike a plan, the search is not paced, so it must be short. */
+/* With more classes than this, the caches of a real plan make it the cheaper one. */
 #define CLASSES_MAX 256u
+/* In these states, a worker may take a job without having a free slot. */
+#define STATES_WITH_EXTRA_SLOTS (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS)
+
+struct search {
+	struct fair_queue *queue;
+	uint64_t *with_room; /* owned; see trivial_plan_worker_has_room() */
+	/* Once a job is assumed to have started: the job, its worker, and the room that is left there. */
+	const struct job_entry *started;
+	const struct worker_entry *worker;
+	struct room left;
+	uint64_t work;
+};
 
 static bool has_windows_or_preemption(const struct fair_queue *queue)
 {
@@ -13,13 +25,28 @@ static bool has_windows_or_preemption(const struct fair_queue *queue)
 	       queue->postponed.count > 0;
 }
 
-/* --- The jobs that might start --- */
+/* NULL if several of the class's jobs wait, or an array. */
+static struct job_entry *only_job_of(const struct job_class *job_class)
+{
+	const struct job_flow *flow = LIST_FIRST(&job_class->placeable_flows);
+
+	if (flow->job_count > 1 || LIST_NEXT(flow, class_link) || !id_is_none(flow->array))
+		return NULL;
+	return job_flow_first(flow);
+}
+
+/* --- The room that is free --- */
+
+static bool has_slot_beside(const struct worker_entry *worker, uint32_t used_slots)
+{
+	if (worker->plan_state & STATES_WITH_EXTRA_SLOTS)
+		return true;
+	return worker->plan_state & WORKER_READY && used_slots < worker->slots;
+}
 
 bool trivial_plan_worker_has_room(const struct worker_entry *worker)
 {
-	if (worker->plan_state & (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS))
-		return true;
-	return worker->plan_state & WORKER_READY && worker->used_slots < worker->slots;
+	return has_slot_beside(worker, worker->used_slots);
 }
 
 /* The caller owns the set. */
@@ -32,61 +59,66 @@ static uint64_t *find_workers_with_room(const struct worker_table *table)
 	return workers;
 }
 
-/* NULL if several of the class's jobs wait. */
-static struct job_entry *only_job_of(const struct job_class *job_class)
+static bool any_has_room(const struct search *s, const uint64_t *workers)
 {
-	const struct job_flow *flow = LIST_FIRST(&job_class->placeable_flows);
+	const uint32_t count = s->queue->workers->count;
 
-	return flow->job_count == 1 && !LIST_NEXT(flow, class_link) ? job_flow_first(flow) : NULL;
+	return worker_set_next(workers, s->with_room, 0, count) < count;
 }
 
-struct startable_jobs trivial_plan_find_startable(const struct fair_queue *queue)
+static void assume_start(struct search *s, struct lone_start start)
 {
-	struct startable_jobs found = {0};
+	const struct job_class *job_class = start.job->flow->job_class;
+	const struct worker_table *table = s->queue->workers;
+	const struct worker_entry *worker = job_class->group->members[start.member].worker;
+
+	s->started = start.job;
+	s->worker = worker;
+	s->left = worker->allocations.free;
+	room_subtract(&s->left, &worker->capacity, &job_class->size);
+	worker_set_put(s->with_room, worker_table_upper_bound(table, worker->id) - 1,
+		       has_slot_beside(worker, worker->used_slots + 1));
+}
+
+/* --- The jobs that might start --- */
+
+static bool can_be_ruled_out(const struct job_class *job_class)
+{
+	return !job_class->size.preemptible && eligibility_is_bounded_by_selector(job_class);
+}
+
+static bool class_may_fit(struct search *s, const struct job_class *job_class)
+{
+	const struct worker_table *table = s->queue->workers;
+
+	if (s->started && only_job_of(job_class) == s->started)
+		return false;
+	if (!can_be_ruled_out(job_class))
+		return true;
+	WORKER_SET_FOREACH(i, job_class->selector->eligible.bits, s->with_room, table->count)
+	{
+		const struct worker_entry *worker = table->entries[i];
+		const struct room *left =
+			worker == s->worker ? &s->left : &worker->allocations.free;
+
+		s->work++;
+		if (room_fits(left, &worker->capacity, &job_class->node_size))
+			return true;
+	}
+	return false;
+}
+
+static bool any_job_may_fit(struct search *s)
+{
 	const struct job_class *job_class;
 	uint32_t visited = 0;
 
-	/* For a multi-node job, even a plan without starts keeps idle workers from leaving. */
-	if (has_windows_or_preemption(queue) || queue->waiting_gang_count > 0 ||
-	    queue->marks_version != fair_queue_workers_version(queue))
-		return (struct startable_jobs){.any = true};
-	uint64_t *with_room = find_workers_with_room(queue->workers);
-
-	LIST_FOREACH (job_class, &queue->placeable_classes, placeable_link) {
-		if (++visited > CLASSES_MAX) {
-			found = (struct startable_jobs){.any = true};
-			break;
-		}
-		if (!job_class->size.preemptible && eligibility_excludes_all(job_class, with_room))
-			continue;
-		found.only = found.any ? NULL : only_job_of(job_class);
-		found.any = true;
-		if (!found.only)
-			break;
-	}
-	free(with_room);
-	return found;
-}
-
-struct job_entry *trivial_plan_only_job(const struct fair_queue *queue)
-{
-	const struct job_class *job_class = LIST_FIRST(&queue->placeable_classes);
-
-	must(queue->count == 1);
-	return job_class ? only_job_of(job_class) : NULL;
-}
-
-/* --- The start of the only one --- */
-
-static bool needs_only_a_slot(const struct job_flow *flow)
-{
-	const struct job_size *size = &flow->job_class->size;
-
-	if (job_size_any(size) || size->nodes > 0 || size->layouts.processes > 0)
+	if (!any_has_room(s, s->with_room))
 		return false;
-	if (size->preemptible || size->is_admin_exec)
-		return false;
-	return id_is_none(flow->array) && id_is_none(flow->job_class->pinned_worker);
+	LIST_FOREACH (job_class, &s->queue->placeable_classes, placeable_link)
+		if (++visited > CLASSES_MAX || class_may_fit(s, job_class))
+			return true;
+	return false;
 }
 
 static bool has_limits(const struct worker_table *table, const struct job_flow *flow)
@@ -96,21 +128,113 @@ static bool has_limits(const struct worker_table *table, const struct job_flow *
 	       owner_has_size_limits(flow->owners, flow->submitter->owner);
 }
 
-bool trivial_plan_find_start(const struct plan_request *request, struct job_entry *job,
-			     struct lone_start *out)
+/* The job that no reservation can be in the way of, wherever it is in the order, or NULL. */
+static struct job_entry *find_uncontested_job(const struct search *s)
+{
+	const struct job_class *job_class;
+	struct job_entry *job = NULL;
+	uint32_t visited = 0;
+
+	LIST_FOREACH (job_class, &s->queue->placeable_classes, placeable_link) {
+		if (++visited > CLASSES_MAX)
+			return NULL;
+		if (can_be_ruled_out(job_class) &&
+		    !any_has_room(s, job_class->selector->eligible.bits))
+			continue;
+		if (job || !only_job_of(job_class))
+			return NULL;
+		job = only_job_of(job_class);
+	}
+	return job && !has_limits(s->queue->workers, job->flow) ? job : NULL;
+}
+
+static struct job_entry *find_candidate(struct search *s)
+{
+	struct job_entry *uncontested = find_uncontested_job(s);
+
+	if (uncontested)
+		return uncontested;
+	const struct job_flow *first = submitter_heap_first_flow(s->queue, &s->work);
+
+	return first ? job_flow_first(first) : NULL;
+}
+
+/* --- The start --- */
+
+static bool is_one_ordinary_task(const struct job_class *job_class)
+{
+	const struct job_size *size = &job_class->size;
+
+	if (size->nodes > 0 || size->layouts.processes > 0)
+		return false;
+	return !size->preemptible && !size->is_admin_exec && id_is_none(job_class->pinned_worker);
+}
+
+static bool is_within_limits(const struct worker_table *table, const struct job_flow *flow)
+{
+	if (!has_limits(table, flow))
+		return true;
+	const struct owner_entry *owner = flow->submitter->owner;
+	const struct limit_excess excess =
+		owner_find_excess(flow->owners, owner, &owner->running, &flow->job_class->size);
+
+	return excess.bound == BOUND_NONE && !job_flow_full_group(table, flow);
+}
+
+/* For a job that no reservation is in the way of. Returns false if it needs a plan. */
+static bool find_start(const struct plan_request *request, struct job_entry *job,
+		       struct lone_start *out)
 {
 	const struct job_index *index = request->index;
 	struct job_hints hints;
 
-	if (has_windows_or_preemption(&index->fair_queue) || !needs_only_a_slot(job->flow) ||
-	    has_limits(index->workers, job->flow) || !job_index_may_start(index, job))
+	if (!job || !is_one_ordinary_task(job->flow->job_class) ||
+	    !is_within_limits(index->workers, job->flow) || !job_index_may_start(index, job))
 		return false;
 	struct placement_requirements req = placement_flow_requirements(index->workers, job->flow);
 
+	if (req.need.alone)
+		return false;
 	request->read_hints(request->context, job, &hints);
 	req.affinity_key = bytes_str(hints.affinity);
 	req.preferred = hints.preferred;
 	req.passes_holds = true; /* those of an earlier plan */
 	out->job = job;
 	return placement_select_member(index->workers, &req, &out->member);
+}
+
+struct trivial_plan trivial_plan_find(const struct plan_request *request)
+{
+	struct fair_queue *queue = &request->index->fair_queue;
+	struct trivial_plan plan = {.kind = TRIVIAL_PLAN_UNKNOWN};
+
+	/* For a multi-node job, even a plan without starts keeps idle workers from leaving. */
+	if (has_windows_or_preemption(queue) || queue->waiting_gang_count > 0 ||
+	    queue->marks_version != fair_queue_workers_version(queue))
+		return plan;
+	struct search s = {.queue = queue, .with_room = find_workers_with_room(queue->workers)};
+
+	if (!any_job_may_fit(&s)) {
+		plan.kind = TRIVIAL_PLAN_EMPTY;
+	} else if (find_start(request, find_candidate(&s), &plan.start)) {
+		assume_start(&s, plan.start);
+		if (!any_job_may_fit(&s))
+			plan.kind = TRIVIAL_PLAN_ONE_START;
+	}
+	free(s.with_room);
+	plan.work = s.work;
+	return plan;
+}
+
+struct trivial_plan trivial_plan_find_for_one(const struct plan_request *request)
+{
+	const struct fair_queue *queue = &request->index->fair_queue;
+	const struct job_class *job_class = LIST_FIRST(&queue->placeable_classes);
+	struct trivial_plan plan = {.kind = TRIVIAL_PLAN_UNKNOWN};
+
+	must(queue->count == 1);
+	if (job_class && !has_windows_or_preemption(queue) &&
+	    find_start(request, only_job_of(job_class), &plan.start))
+		plan.kind = TRIVIAL_PLAN_ONE_START;
+	return plan;
 }

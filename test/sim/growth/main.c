@@ -87,30 +87,18 @@ static uint64_t count_per_job(const char *program, const struct growth_row *row,
 	return read_total(profile) / jobs;
 }
 
-/* NULL if the row passes. */
-static const char *find_fault(const struct growth_row *row, double ratio)
-{
-	if (row->known_ratio_max == 0)
-		return ratio > row->ratio_max ? "FAILED" : NULL;
-	if (ratio <= row->ratio_max)
-		return "FAILED: it is within its limit; remove known_ratio_max in "
-		       "test/sim/growth/rows.c";
-	return ratio > row->known_ratio_max ? "FAILED: the known failure has got worse" : NULL;
-}
-
 static bool check_row(const char *program, const struct growth_row *row)
 {
 	const uint32_t large_size = row->large_size ? row->large_size : row->size * GROWTH_FACTOR;
 	const uint64_t small = count_per_job(program, row, row->size);
 	const uint64_t large = count_per_job(program, row, large_size);
 	const double ratio = (double)large / (double)small;
-	const char *fault = find_fault(row, ratio);
-	const char *verdict = row->known_ratio_max == 0 ? "ok" : "known failure";
+	const bool passes = ratio <= row->ratio_max;
 
 	printf("%-22s %5u %5u %10" PRIu64 " %10" PRIu64 " %6.2f %6.2f  %s\n", row->name, row->size,
-	       large_size, small, large, ratio, row->ratio_max, fault ? fault : verdict);
+	       large_size, small, large, ratio, row->ratio_max, passes ? "ok" : "FAILED");
 	fflush(stdout);
-	return !fault;
+	return passes;
 }
 
 static void exec_under_callgrind(const char *program, const char *prefix)

@@ -13,10 +13,7 @@ struct growth_row {
 	double ratio_max; /* of the cost at `large_size` to that at `size` */
 	uint32_t size;
 	uint32_t large_size; /* 0 for GROWTH_FACTOR times `size` */
-	/* Its jobs reserve a core, so that even a lone one needs a plan; see trivial_plan.h. */
-	bool is_sized;
-	/* If not 0, the row is known to exceed ratio_max, and must not get worse than this. */
-	double known_ratio_max;
+	bool is_sized;       /* its jobs reserve a core, and so are packed */
 };
 
 struct workload growth_row_build(const struct growth_row *row, uint32_t size);

@@ -17,8 +17,9 @@
 #define LONG_QUEUE               128u
 
 static const struct check *const all_checks[] = {
-	priority_checks, starvation_checks, independence_checks, preemption_checks, form_checks,
-	forecast_checks, uniform_checks,    exception_checks,    window_checks,     untimed_checks};
+	priority_checks, starvation_checks, independence_checks, preemption_checks,
+	form_checks,     forecast_checks,   uniform_checks,      exception_checks,
+	window_checks,   untimed_checks,    trivial_checks};
 
 static struct {
 	const struct check *check;     /* NULL between runs */

@@ -16,7 +16,7 @@ struct check {
 /* Each ends with a check without a name. */
 extern const struct check priority_checks[], starvation_checks[], independence_checks[],
 	preemption_checks[], form_checks[], forecast_checks[], uniform_checks[], exception_checks[],
-	window_checks[], untimed_checks[];
+	window_checks[], untimed_checks[], trivial_checks[];
 
 struct check_options {
 	const char *name; /* of a check or a property, or `all` */

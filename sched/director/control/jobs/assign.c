@@ -214,28 +214,22 @@ static bool may_plan(struct director *d)
 	       txn_has_capacity(d);
 }
 
-/* In place of a plan, for a job that no other competes with. Returns false if it needs one. */
-static bool start_lone_job(struct director *d, struct job_entry *job)
+/* Returns false if a real plan is needed. */
+static bool try_trivial_plan(struct director *d,
+			     struct trivial_plan (*find)(const struct plan_request *request))
 {
 	const struct plan_request request = plan_request_of(d);
-	struct lone_start start;
+	const struct trivial_plan plan = find(&request);
 
-	if (!job || !trivial_plan_find_start(&request, job, &start))
+	planner_charge(&d->assign.planner, plan.work, d->now_us);
+	if (plan.kind == TRIVIAL_PLAN_UNKNOWN)
 		return false;
 	planner_skip(&d->assign.planner, &request);
-	d->jobs.fair_queue.plan_serial++; /* the start outdates explanations */
-	plan_starts_carry_out_lone(d, start);
+	if (plan.kind == TRIVIAL_PLAN_ONE_START) {
+		d->jobs.fair_queue.plan_serial++; /* the start outdates explanations */
+		plan_starts_carry_out_lone(d, plan.start);
+	}
 	return true;
-}
-
-static void serve_queue(struct director *d)
-{
-	const struct startable_jobs startable = trivial_plan_find_startable(&d->jobs.fair_queue);
-
-	if (!startable.any)
-		skip_plan(d);
-	else if (!start_lone_job(d, startable.only))
-		plan_and_assign(d);
 }
 
 void assign_turn(struct director *d)
@@ -255,15 +249,15 @@ void assign_turn(struct director *d)
 		postponed_starts_clear(queue);
 	/* This spares the visit to every worker. */
 	if (queue->count == 1 && may_plan(d))
-		(void)start_lone_job(d, trivial_plan_only_job(queue));
+		(void)try_trivial_plan(d, trivial_plan_find_for_one);
 	const bool could_start = queue->count > 0 && observe_workers(d);
 
 	if (!could_start) {
 		skip_plan(d);
 		return;
 	}
-	if (may_plan(d))
-		serve_queue(d);
+	if (may_plan(d) && !try_trivial_plan(d, trivial_plan_find))
+		plan_and_assign(d);
 	d->assign.has_backlog = planner_is_due(planner, queue, d->now_us);
 }
 

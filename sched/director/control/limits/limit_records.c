@@ -16,11 +16,15 @@ static void reload(struct director *d, const char *key)
 	if (strcmp(key, LIMITS_DEFAULT_OWNER) != 0) {
 		struct owner_entry *owner = owner_table_add(table, key);
 
-		if (owner_table_set_limits(table, owner, &limits))
+		if (owner_table_set_limits(table, owner, &limits)) {
+			submitter_heap_update_rank(queue, owner);
 			fair_queue_reconsider(queue);
+		}
 		owner_table_remove_if_unused(table, owner);
 	} else if (owner_table_set_limits(table, NULL, &limits)) {
 		share_records_configure(d);
+		for (uint32_t i = 0; i < table->count; i++)
+			submitter_heap_update_rank(queue, table->entries[i]);
 		fair_queue_reconsider(queue);
 	}
 }

@@ -99,6 +99,7 @@ void share_records_move_use(struct director *d, const char *from_key, const char
 	to->share.is_dirty = true;
 	fair_queue_charge(queue, to);
 	from->share = (struct share_account){0};
+	fair_queue_charge(queue, from);
 	owner_table_remove_if_unused(&queue->owners, from);
 }
 

@@ -143,11 +143,38 @@ static void job_leaves_a_free_slot_that_is_reserved(void **state)
 	assert_int_equal(SUBMIT(BOB, .timeout_ms = HOUR_MS)->state, JOB_QUEUED);
 }
 
+static void end_after(struct world *w, const struct job_entry *job, uint64_t run_us)
+{
+	advance(w, run_us);
+	report_exit(w, job, 0);
+}
+
+/* Bob has used more than Alice when both queue behind Carol's job. */
+static void new_weight_counts_for_the_next_start(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+
+	set_limit(w, "default", LIMIT_FAIR_SHARE, 1);
+	end_after(w, SUBMIT(ALICE, .priority = 50), 1000000);
+	end_after(w, SUBMIT(BOB, .priority = 50), 2000000);
+	const struct job_entry *running = SUBMIT(CAROL, .priority = 50);
+	const struct job_entry *urgent = SUBMIT(CAROL, .priority = 90);
+
+	SUBMIT(ALICE, .priority = 50);
+	const struct job_entry *bobs = SUBMIT(BOB, .priority = 50);
+
+	set_limit(w, bobs->flow->submitter->owner->key, LIMIT_WEIGHT, 10);
+	end_after(w, running, 1000000); /* the first start after a new limit is always planned */
+	end_after(w, urgent, 1000000);
+	expect_on(w, bobs, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(starts_are_those_of_a_plan),
 		trace_test(job_for_a_full_worker_starts_when_that_has_room),
+		trace_test(new_weight_counts_for_the_next_start),
 		trace_test(only_job_keeps_to_its_owners_limit),
 		trace_test(job_leaves_a_free_slot_that_is_reserved),
 	};
