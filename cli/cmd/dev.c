@@ -17,12 +17,11 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/base/agent_dir.h"
 #include "cli/base/clock.h"
 #include "cli/base/files.h"
 #include "cli/cmd/commands.h"
@@ -382,25 +381,15 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 }
 
 /* The file may be left from a node that was killed. */
-static bool is_listening(const char *path)
-{
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	AUTO_FD fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-	if (fd < 0 || !bytes_to_string(bytes_str(path), address.sun_path, sizeof(address.sun_path)))
-		return false;
-	return connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-}
-
 /* A script may use the socket as soon as it has been printed. Gives up if the node exits. */
 static void wait_for_socket(const struct dev_cluster *d)
 {
 	const int64_t deadline_ms = monotonic_ms() + SOCKET_WAIT_MS;
 	struct pollfd hangup = {.fd = d->nodes[0].stderr_fd};
-	char socket[PATH_MAX];
+	char data_dir[PATH_MAX];
 
-	build_path(d, d->nodes[0].name, "socket", socket);
-	while (!is_listening(socket) && monotonic_ms() < deadline_ms)
+	build_path(d, d->nodes[0].name, "", data_dir);
+	while (!agent_dir_is_running(data_dir) && monotonic_ms() < deadline_ms)
 		if (poll(&hangup, 1, SOCKET_POLL_MS) > 0)
 			return;
 }

@@ -294,7 +294,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(jobs, NUMBER, output_keep_s, "604800", 60, 31536000, PLAIN,                              \
 	  "Time for which a worker keeps the output and results of finished jobs")                 \
 	X(jobs, SIZE, spool_max, "0", 0, (1ull << 50), PLAIN,                                      \
-	  "Size limit for the output and unread results of finished jobs; 0: a tenth of the disk") \
+	  "Quota for the output and results of finished jobs; 0: a tenth of the disk") \
 	X(jobs, SIZE, files_max, "0", 0, (1ull << 50), PLAIN,                                      \
 	  "Total size limit for uploaded files on this node; 0: a tenth of the disk")              \
 	X(jobs, SIZE, image_cache_max, "0", 0, (1ull << 50), PLAIN,                                \

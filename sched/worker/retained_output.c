@@ -52,13 +52,13 @@ static void reserve_one(struct retained_outputs *outputs)
 
 void retained_outputs_add(struct retained_outputs *outputs, const struct retained_output *output)
 {
-	reserve_one(outputs);
-	uint32_t i = outputs->end++;
+	retained_outputs_append(outputs, output);
+	uint32_t i = outputs->end - 1;
+
 	for (; i > outputs->first && outputs->items[i - 1].ended_wall_us > output->ended_wall_us;
 	     i--)
 		outputs->items[i] = outputs->items[i - 1];
 	outputs->items[i] = *output;
-	outputs->bytes += output->bytes;
 }
 
 void retained_outputs_append(struct retained_outputs *outputs, const struct retained_output *output)
