@@ -29,11 +29,9 @@
 #include "cli/setup/dev_login.h"
 #include "cli/setup/key_files.h"
 #include "cli/setup/ports.h"
-#include "core/base/bytes_ops.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
-#include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/os/procfs.h"
 #include "sched/proto/keeper_start.h"
@@ -380,7 +378,6 @@ static int node_start(struct dev_cluster *d, struct dev_node *node)
 	return fail(EXIT_ERROR, "cannot start %s: %s", node->name, strerror(errno));
 }
 
-/* The file may be left from a node that was killed. */
 /* A script may use the socket as soon as it has been printed. Gives up if the node exits. */
 static void wait_for_socket(const struct dev_cluster *d)
 {
