@@ -15,6 +15,11 @@ struct constraint_reader {
 	uint32_t remaining;
 };
 
+static inline bool constraints_any(struct bytes constraints)
+{
+	return constraints.len > 1; /* an empty array takes one byte */
+}
+
 void constraint_reader_init(struct constraint_reader *reader, struct bytes constraints);
 bool constraint_reader_next(struct constraint_reader *reader, struct selector *out);
 /* Look up the label or attribute that a constraint tests; `node` yields its name. Returns false if it is

@@ -163,6 +163,7 @@ void submitter_update_places(struct submitter *submitter)
 		const struct queue_node *node = first_undecided(flow);
 
 		turn_update_place(&submitter->turn, node ? node->stamp : UINT64_MAX, &flow->kept);
+		/* A job that was queued since turn_record_start() may have got an earlier place. */
 		submitter_heap_update_flow(flow);
 	}
 	log_missed_turn(submitter);

@@ -137,7 +137,7 @@ struct submitter {
 	struct turn_log missed_turns; /* by the marked flows */
 	LIST_ENTRY(submitter) owner_link;
 	uint32_t heap_index;            /* in the queue's `order`, or 0 */
-	struct queue_position earliest; /* there; the true position may be later */
+	struct queue_position earliest; /* a lower bound of its position */
 };
 
 struct fair_queue {

@@ -4,7 +4,7 @@
 #include "core/base/grow.h"
 #include "sched/director/model/fair_queue.h"
 
-/* A plan divides by the scale, and may round ranks that are this close in either order. */
+/* A plan divides by the scale, and so may order ranks differently that are equal or this close here. */
 #define RANK_TOLERANCE 1e-9
 
 static bool position_is_before(const struct queue_position *a, const struct queue_position *b)

@@ -1,7 +1,7 @@
 /* Finds the first job of the queue's order without visiting every owner.
  *
  * The heap is lazy: it has a lower bound of each submitter's position, which is corrected only when it
- * comes to the top. Starts and the passing of time move a submitter back, and so need no update. */
+ * comes to the top. So a change that moves a submitter back, such as growing use, needs no update. */
 #pragma once
 
 #include <stdint.h>

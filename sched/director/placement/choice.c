@@ -40,7 +40,7 @@ bool choice_make(const struct placement_requirements *req, uint32_t next_member,
 			continue;
 		if (scores[count - 1].is_perfect)
 			break;
-		skips_idle = reader.has_no_planned_starts && scores[count - 1].beats_idle;
+		skips_idle = reader.has_no_planned_starts && scores[count - 1].rules_out_idle;
 	}
 	return count == nodes;
 }

@@ -8,6 +8,7 @@
 #include "sched/director/placement/choice.h"
 #include "sched/director/placement/result_room.h"
 #include "sched/director/placement/window_fit.h"
+#include "sched/director/placement/worker_set.h"
 
 /* --- filtering --- */
 
@@ -19,13 +20,21 @@ static bool has_capabilities(const struct worker_entry *worker,
 	       (req->required_capabilities & ~(worker->capabilities | RESULT_ROOM_BITS)) == 0;
 }
 
+static bool meets_constraints(const struct worker_entry *worker,
+			      const struct placement_requirements *req)
+{
+	struct selector failed;
+
+	if (req->matching)
+		return worker_set_has(req->matching, worker->table_index);
+	return !constraint_find_unmet(worker, req->constraints, &failed);
+}
+
 enum placement_reject placement_check_attributes(const struct worker_table *table,
 						 const struct worker_entry *worker,
 						 const struct placement_requirements *req)
 {
-	struct selector failed;
-
-	if (constraint_find_unmet(worker, req->constraints, &failed))
+	if (!meets_constraints(worker, req))
 		return PLACEMENT_CONSTRAINT_FAILED;
 	if (table->schedulers_only && !worker->is_scheduler)
 		return PLACEMENT_NOT_SCHEDULER;
@@ -177,9 +186,17 @@ static enum avoidance find_avoidance(const struct worker_table *table,
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow)
 {
+	return placement_flow_requirements_among(table, flow, NULL);
+}
+
+struct placement_requirements placement_flow_requirements_among(const struct worker_table *table,
+								const struct job_flow *flow,
+								const uint64_t *matching)
+{
 	const struct job_class *job_class = flow->job_class;
 	struct placement_requirements req = {.group = job_class->group,
 					     .constraints = job_class->constraints,
+					     .matching = matching,
 					     .required_capabilities =
 						     job_class->required_capabilities,
 					     .skips_gpu_only = job_class->selector->skips_gpu_only,

@@ -21,6 +21,7 @@ struct window; /* sched/director/model/window_table.h */
 struct placement_requirements {
 	struct worker_group *group; /* never NULL; `all` by default */
 	struct bytes constraints;   /* see sched/director/model/constraint.h */
+	const uint64_t *matching;   /* if not NULL, the set of workers that meet them */
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	bool skips_gpu_only;
@@ -60,6 +61,10 @@ const struct worker_entry *placement_find_within_limits(const struct worker_tabl
 /* The requirements common to a flow, without an affinity key. */
 struct placement_requirements placement_flow_requirements(const struct worker_table *table,
 							  const struct job_flow *flow);
+/* The same with `matching`, which may also leave out workers that fail another filter. */
+struct placement_requirements placement_flow_requirements_among(const struct worker_table *table,
+								const struct job_flow *flow,
+								const uint64_t *matching);
 /* How many workers in service could run the flow's jobs, up to `max`. Those to avoid count too. */
 uint32_t placement_count_eligible(const struct worker_table *table, const struct job_flow *flow,
 				  uint32_t max);

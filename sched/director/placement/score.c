@@ -91,7 +91,7 @@ struct score score_worker(const struct placement_requirements *req,
 
 		score.fit = packing_score(req, worker, left);
 		score.is_perfect = has_best_rank && score.fit == UINT64_MAX;
-		score.beats_idle = has_best_rank && score.fit >= IDLE_PACKING_SCORE;
+		score.rules_out_idle = has_best_rank && score.fit >= IDLE_PACKING_SCORE;
 	}
 	return score;
 }

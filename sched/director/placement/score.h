@@ -7,9 +7,9 @@
 /* Higher is better, field by field. */
 struct score {
 	uint64_t rank, fit;
-	uint32_t emptiness; /* only for a gang */
-	bool is_perfect;    /* no member can be better */
-	bool beats_idle;    /* no member without jobs can be better */
+	uint32_t emptiness;  /* only for a gang */
+	bool is_perfect;     /* no member can be better */
+	bool rules_out_idle; /* no member without jobs can be better */
 };
 
 /* `left` is the worker's room before the job, with its slots. */

@@ -1,17 +1,16 @@
-/* Rules out waiting jobs by class, and chooses the worker of the one that is left. */
+/* Rules out waiting jobs by class, and finds the one start that needs no reservations. */
 #include "sched/director/placement/trivial_plan.h"
 
+#include "sched/director/model/constraint.h"
 #include "sched/director/placement/placement.h"
 #include "sched/director/placement/worker_set.h"
 
 /* With more classes than this, the caches of a real plan make it the cheaper one. */
 #define CLASSES_MAX 256u
-/* In these states, a worker may take a job without having a free slot. */
-#define STATES_WITH_EXTRA_SLOTS (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS)
 
 struct search {
 	struct fair_queue *queue;
-	uint64_t *with_room; /* owned; see trivial_plan_worker_has_room() */
+	uint64_t *with_room; /* owned; see has_slot_beside() */
 	/* Once a job is assumed to have started: the job, its worker, and the room that is left there. */
 	const struct job_entry *started;
 	const struct worker_entry *worker;
@@ -37,16 +36,13 @@ static struct job_entry *only_job_of(const struct job_class *job_class)
 
 /* --- The room that is free --- */
 
-static bool has_slot_beside(const struct worker_entry *worker, uint32_t used_slots)
+/* For a job that is neither pinned nor an admin's exec, after so many other starts there. */
+static bool has_slot_beside(const struct worker_entry *worker, uint32_t starts)
 {
-	if (worker->plan_state & STATES_WITH_EXTRA_SLOTS)
-		return true;
-	return worker->plan_state & WORKER_READY && used_slots < worker->slots;
-}
-
-bool trivial_plan_worker_has_room(const struct worker_entry *worker)
-{
-	return has_slot_beside(worker, worker->used_slots);
+	if (!(worker->plan_state & WORKER_READY) || worker->allocations.exclusive)
+		return false;
+	return worker->plan_state & WORKER_PREASSIGNS ||
+	       worker->used_slots + starts < worker->slots;
 }
 
 /* The caller owns the set. */
@@ -55,7 +51,7 @@ static uint64_t *find_workers_with_room(const struct worker_table *table)
 	uint64_t *workers = worker_set_new(table->count);
 
 	for (uint32_t i = 0; i < table->count; i++)
-		worker_set_put(workers, i, trivial_plan_worker_has_room(table->entries[i]));
+		worker_set_put(workers, i, has_slot_beside(table->entries[i], 0));
 	return workers;
 }
 
@@ -76,15 +72,18 @@ static void assume_start(struct search *s, struct lone_start start)
 	s->worker = worker;
 	s->left = worker->allocations.free;
 	room_subtract(&s->left, &worker->capacity, &job_class->size);
+	/* Its table_index is only that of the last snapshot. */
 	worker_set_put(s->with_room, worker_table_upper_bound(table, worker->id) - 1,
-		       has_slot_beside(worker, worker->used_slots + 1));
+		       has_slot_beside(worker, 1));
 }
 
 /* --- The jobs that might start --- */
 
 static bool can_be_ruled_out(const struct job_class *job_class)
 {
-	return !job_class->size.preemptible && eligibility_is_bounded_by_selector(job_class);
+	if (job_class->size.preemptible || job_class->size.is_admin_exec)
+		return false;
+	return eligibility_is_bounded_by_selector(job_class);
 }
 
 static bool class_may_fit(struct search *s, const struct job_class *job_class)
@@ -113,8 +112,6 @@ static bool any_job_may_fit(struct search *s)
 	const struct job_class *job_class;
 	uint32_t visited = 0;
 
-	if (!any_has_room(s, s->with_room))
-		return false;
 	LIST_FOREACH (job_class, &s->queue->placeable_classes, placeable_link)
 		if (++visited > CLASSES_MAX || class_may_fit(s, job_class))
 			return true;
@@ -172,8 +169,6 @@ static bool is_one_ordinary_task(const struct job_class *job_class)
 
 static bool is_within_limits(const struct worker_table *table, const struct job_flow *flow)
 {
-	if (!has_limits(table, flow))
-		return true;
 	const struct owner_entry *owner = flow->submitter->owner;
 	const struct limit_excess excess =
 		owner_find_excess(flow->owners, owner, &owner->running, &flow->job_class->size);
@@ -181,19 +176,34 @@ static bool is_within_limits(const struct worker_table *table, const struct job_
 	return excess.bound == BOUND_NONE && !job_flow_full_group(table, flow);
 }
 
+/* Returns false if the job needs a plan. Its submitter decides how long its constraints take to
+ * evaluate, so that is left to a plan, which has a budget for it and caches the result. */
+static bool find_requirements(const struct worker_table *table, const struct job_flow *flow,
+			      struct placement_requirements *out)
+{
+	const struct job_class *job_class = flow->job_class;
+	const uint64_t *matching = NULL;
+
+	if (eligibility_is_bounded_by_selector(job_class))
+		matching = job_class->selector->eligible.bits;
+	if (!matching && constraints_any(job_class->constraints))
+		return false;
+	*out = placement_flow_requirements_among(table, flow, matching);
+	return !out->need.alone;
+}
+
 /* For a job that no reservation is in the way of. Returns false if it needs a plan. */
 static bool find_start(const struct plan_request *request, struct job_entry *job,
 		       struct lone_start *out)
 {
 	const struct job_index *index = request->index;
+	struct placement_requirements req;
 	struct job_hints hints;
 
 	if (!job || !is_one_ordinary_task(job->flow->job_class) ||
 	    !is_within_limits(index->workers, job->flow) || !job_index_may_start(index, job))
 		return false;
-	struct placement_requirements req = placement_flow_requirements(index->workers, job->flow);
-
-	if (req.need.alone)
+	if (!find_requirements(index->workers, job->flow, &req))
 		return false;
 	request->read_hints(request->context, job, &hints);
 	req.affinity_key = bytes_str(hints.affinity);

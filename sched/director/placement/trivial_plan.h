@@ -4,11 +4,11 @@
  * is empty. It is one start if a job fits, no other job fits beside it, and either
  *
  *  - it is the first of the queue's order, or
- *  - no other job may use a worker with a free slot, and it has no limit in which one could reserve.
+ *  - no other job may use a worker with a free slot, and no limit of an owner or group applies to it.
  *
  * These are the plans of a director that sees one submission or end at a time. One that sees many
- * divides the cost of a real plan among them. Any doubt leads to a real plan, as do multi-node jobs,
- * windows and preemption. */
+ * divides the cost of a real plan among them. Any doubt leads to a real plan, as do windows,
+ * preemption, and waiting jobs that run alone or on several nodes. */
 #pragma once
 
 #include "sched/director/placement/snapshot.h"
@@ -24,8 +24,7 @@ struct trivial_plan {
 	uint64_t work; /* that the search took, in the units of timeline.work */
 };
 
-/* These two need the current worker_entry.plan_state. The first is whether any job could get a slot. */
-bool trivial_plan_worker_has_room(const struct worker_entry *worker);
+/* Needs the current worker_entry.plan_state. */
 struct trivial_plan trivial_plan_find(const struct plan_request *request);
-/* For a queue of one job. This does not need those states, and finds only a start. */
+/* For a queue of one job. It reads no plan_state, and never answers TRIVIAL_PLAN_EMPTY. */
 struct trivial_plan trivial_plan_find_for_one(const struct plan_request *request);

@@ -165,6 +165,20 @@ static struct workload owners_with_fair_share(uint32_t size)
 	return workload;
 }
 
+/* The first worker has a free slot that no job can get. */
+static struct workload owners_beside_exclusive_job(uint32_t size)
+{
+	struct workload workload = owners_in_turn(size);
+
+	workload.workers = FEW_WORKERS;
+	workload.kinds[1] = workload.kinds[0];
+	workload.kinds[0].of[SLOTS] = 2;
+	workload.jobs[1].run_us = workload.jobs[0].run_us;
+	workload.jobs[0] = (struct workload_job){
+		.nodes = 1, .run_us = NEVER, .exclusive = true, .excluded = SECOND_WORKER};
+	return workload;
+}
+
 static struct workload idle_workers(uint32_t size)
 {
 	struct workload workload = workload_uniform(size, 1);
@@ -232,6 +246,7 @@ const struct growth_row growth_rows[] = {
 	{"owners.blocked", blocked_owners, CONSTANT, .size = 100},
 	{"owners.turns", owners_in_turn, CONSTANT, .size = 100},
 	{"owners.fair-share", owners_with_fair_share, CONSTANT, .size = 100},
+	{"owners.exclusive", owners_beside_exclusive_job, CONSTANT, .size = 100},
 	{"workers.idle", idle_workers, CONSTANT, .size = 50},
 	{"workers.busy", busy_workers, CONSTANT, .size = 50},
 	{"tasks.together", tasks_ending_together, LINEAR, .size = 10},

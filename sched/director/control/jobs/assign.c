@@ -63,6 +63,13 @@ static void observe_worker(struct director *d, struct worker_entry *worker)
 		d->assign.awaited_check_us = d->now_us + AWAITED_CHECK_US;
 }
 
+static bool may_have_slot(const struct worker_entry *worker)
+{
+	if (worker->plan_state & (WORKER_RUNS_PINNED | WORKER_RUNS_ADMIN_EXEC | WORKER_PREASSIGNS))
+		return true;
+	return worker->plan_state & WORKER_READY && worker->used_slots < worker->slots;
+}
+
 /* Returns false if no job could start, whatever it needs. */
 static bool observe_workers(struct director *d)
 {
@@ -73,7 +80,7 @@ static bool observe_workers(struct director *d)
 		struct worker_entry *worker = d->workers.entries[i];
 
 		observe_worker(d, worker);
-		has_room |= trivial_plan_worker_has_room(worker);
+		has_room |= may_have_slot(worker);
 	}
 	return has_room;
 }

@@ -169,12 +169,29 @@ static void new_weight_counts_for_the_next_start(void **state)
 	expect_on(w, bobs, 0);
 }
 
+static void limit_bounds_the_demand_of_exclusive_jobs_in_a_full_cluster(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 1);
+	const struct job_entry *urgent[3];
+
+	set_limit(w, "default", LIMIT_CPU, 100);
+	for (int i = 0; i < 3; i++)
+		urgent[i] = SUBMIT(ALICE, .priority = 60);
+	report_exit(w, urgent[0], 0);
+	for (int i = 0; i < 10; i++)
+		SUBMIT(BOB, .priority = 50, .exclusive = true);
+	report_exit(w, urgent[1], 0);
+	assert_int_equal(director_demand(w->director[w->leader])->groups[0]->demand[DEMAND_SLOTS],
+			 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(starts_are_those_of_a_plan),
 		trace_test(job_for_a_full_worker_starts_when_that_has_room),
 		trace_test(new_weight_counts_for_the_next_start),
+		trace_test(limit_bounds_the_demand_of_exclusive_jobs_in_a_full_cluster),
 		trace_test(only_job_keeps_to_its_owners_limit),
 		trace_test(job_leaves_a_free_slot_that_is_reserved),
 	};
