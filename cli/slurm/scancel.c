@@ -234,6 +234,22 @@ static void read_variables(struct slurm_options *options)
 		slurm_option_set(options, "full", "");
 }
 
+static struct slurm_jobs make_filter(const struct slurm_options *options, const struct words *ids)
+{
+	struct slurm_jobs jobs = slurm_jobs_filter(options, slurm_option(options, "state"));
+
+	jobs.ids = ids->count ? words_join(ids, ",") : NULL;
+	jobs.has_exact_name = true;
+	return jobs;
+}
+
+/* Even for an admin. */
+static void default_to_own_jobs(struct slurm_jobs *jobs)
+{
+	if (!jobs->ids && !jobs->users && getuid() != 0)
+		jobs->only_own = true;
+}
+
 /* Returns NULL or an error message. */
 static const char *check_selection(const struct slurm_options *options,
 				   const struct slurm_jobs *jobs)
@@ -283,6 +299,32 @@ static void warn_of_name_list(const struct slurm_jobs *filter)
 		     words_join(&spared, "` and `"));
 }
 
+/* `given` has only the filters of the command line. */
+static void warn_of_variables(const struct slurm_options *given,
+			      const struct slurm_options *options, const struct words *ids,
+			      uint32_t selected_count)
+{
+	struct words names = {0};
+
+	for (const struct query_variable *variable = variables; variable->name; variable++)
+		if (variable->option && slurm_option(options, variable->option) &&
+		    !slurm_option(given, variable->option))
+			words_add(&names, variable->name);
+	if (names.count == 0)
+		return;
+	struct slurm_jobs jobs = make_filter(given, ids);
+
+	if (check_selection(given, &jobs))
+		return;
+	default_to_own_jobs(&jobs);
+	(void)slurm_jobs_read(&jobs);
+	if (jobs.count > selected_count)
+		fail(0,
+		     "warning: leaving jobs that the command line selects; unset %s to include "
+		     "them",
+		     words_join(&names, " and "));
+}
+
 int scancel_run(struct slurm_options *options)
 {
 	const char *signal_name = slurm_option(options, "signal");
@@ -293,22 +335,21 @@ int scancel_run(struct slurm_options *options)
 		return slurm_fail("cannot send the signal `%s`", signal_name);
 	if (!read_ids(&options->arguments, &ids))
 		return 1;
-	read_variables(options);
-	struct slurm_jobs jobs = slurm_jobs_filter(options, slurm_option(options, "state"));
+	const struct slurm_options given = *options;
 
-	jobs.ids = ids.count ? words_join(&ids, ",") : NULL;
-	jobs.has_exact_name = true;
+	read_variables(options);
+	struct slurm_jobs jobs = make_filter(options, &ids);
 	const char *error = check_selection(options, &jobs);
 
 	if (error)
 		return slurm_fail("%s", error);
 	query_warn_of_other_clusters(slurm_option(options, "clusters"));
-	if (!jobs.ids && !jobs.users) /* even for an admin */
-		jobs.only_own = jobs.only_own || getuid() != 0;
+	default_to_own_jobs(&jobs);
 	const struct slurm_jobs filter = jobs;
 
 	(void)slurm_jobs_read(&jobs);
 	warn_of_name_list(&filter);
+	warn_of_variables(&given, options, &ids, jobs.count);
 	slurm_jobs_warn_of_replaced_owner(options, &filter, jobs.count);
 	return number == SIGKILL ? cancel_all(&jobs, &ids)
 				 : signal_all(options, &jobs, &ids, number);
