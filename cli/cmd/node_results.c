@@ -71,7 +71,7 @@ static void print_jobs(const struct held_results *results)
 					   : "");
 	if (count > NAMED_JOBS_MAX)
 		fprintf(stderr, "  and %zu more; see `witan node results` while it runs\n",
-			count - NAMED_JOBS_MAX);
+			held_results_total(results) - NAMED_JOBS_MAX);
 }
 
 /* Returns EXIT_ERROR if there are any, unless `advice` is NULL: then it is only a warning. */
@@ -83,7 +83,8 @@ static int report_results(const struct held_results *results, const char *advice
 	if (count == 0)
 		return EXIT_OK;
 	fail(code, "%s%s holds the only copy of %zu unfetched job result(s)%s%s",
-	     advice ? "" : "warning: ", results->name, count, results->bytes ? ", " : "",
+	     advice ? "" : "warning: ", results->name, held_results_total(results),
+	     results->bytes ? ", " : "",
 	     results->bytes ? resources_memory_text(results->bytes).s : "");
 	print_jobs(results);
 	if (advice)
@@ -271,8 +272,8 @@ static int release_all(struct client *c, struct held_results *results)
 	int code = EXIT_OK;
 
 	/* Ends when a request makes no progress, because jobs may keep saving new results. */
-	for (size_t before = SIZE_MAX; code == EXIT_OK && held_results_count(results) < before;) {
-		before = held_results_count(results);
+	for (size_t before = SIZE_MAX; code == EXIT_OK && held_results_total(results) < before;) {
+		before = held_results_total(results);
 		code = call_node(c, results->worker, (struct held_results_request){.release = true},
 				 results);
 	}
@@ -296,6 +297,11 @@ int node_results_run(struct command_context *ctx)
 		code = call_director(c, node, &results);
 	for (size_t i = 0; code == EXIT_OK && i < held_results_count(&results); i++)
 		puts(id_text(held_results_job(&results, i)).s);
+	if (code == EXIT_OK && results.unlisted > 0)
+		fail(EXIT_OK,
+		     "warning: these are the oldest %zu of %zu results on %s; `witan jobs "
+		     "--results` lists more",
+		     held_results_count(&results), held_results_total(&results), node);
 	if (code == EXIT_OK && option_is_set(ctx->line, "--release"))
 		code = release_all(c, &results);
 	return code == EXIT_OK ? code

@@ -39,7 +39,8 @@ CODEC(held_results,
       FIELD_U32(running),
       FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, PROMISED_MAX)),
       FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)),
-      FIELDS_IF_SET(FIELD_BOOL(runs_hooks)));
+      FIELDS_IF_SET(FIELD_BOOL(runs_hooks)),
+      FIELDS_IF_SET(FIELD_U32(unlisted)));
 
 CODEC(held_results_request,
       FIELD_BOOL(release),

@@ -28,12 +28,18 @@ struct held_results {
 	struct bytes
 		move_states; /* borrowed; while it is moving: an enum move_state for each job */
 	enum leave_state leave;
-	bool runs_hooks; /* such as the last job's epilog, for which a drain waits too */
+	bool runs_hooks;   /* such as the last job's epilog, for which a drain waits too */
+	uint32_t unlisted; /* the results for which `jobs` has no room */
 };
 
 static inline size_t held_results_count(const struct held_results *results)
 {
 	return results->jobs.len / sizeof(struct id);
+}
+
+static inline size_t held_results_total(const struct held_results *results)
+{
+	return held_results_count(results) + results->unlisted;
 }
 
 struct id held_results_job(const struct held_results *results, size_t index);

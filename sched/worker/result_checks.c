@@ -150,9 +150,10 @@ static void begin_round(struct worker *w, enum check_scope scope, bool finds_exp
 {
 	struct worker_result_checks *checks = &w->result_checks;
 	const uint64_t cutoff_wall_us = finds_expired ? output_retention_cutoff_us(w) : 0;
+	struct promised_cursor held = {.skips_dormant = scope < CHECK_PROMISED && !finds_expired};
 
 	checks->scope = scope;
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);)
+	while (promised_next(&w->spool, &held))
 		if (scope >= CHECK_PROMISED || held.results->state == RESULT_SENT ||
 		    held.results->owner == 0 || held.ended_wall_us < cutoff_wall_us)
 			add_to_round(checks, held.attempt, held.results);
@@ -180,11 +181,13 @@ static void send_next_frame(struct worker *w, struct outbox *outbox)
 /* Such a director does not learn of downloads, and expects the worker to act on them. */
 static void release_sent(struct worker *w, struct outbox *outbox)
 {
-	for (struct promised_cursor held = {0}; promised_next(&w->spool, &held);) {
+	const struct promised_cursor start = {.skips_dormant = true};
+
+	for (struct promised_cursor held = start; promised_next(&w->spool, &held);) {
 		if (held.results->state != RESULT_SENT)
 			continue;
 		promised_release(&w->spool, &held, outbox);
-		held = (struct promised_cursor){0}; /* a release invalidates it */
+		held = start; /* a release invalidates it */
 	}
 }
 
@@ -237,7 +240,7 @@ uint64_t result_checks_deadline_us(const struct worker *w)
 
 /* --- Answers --- */
 
-static void log_if_expired(const struct worker *w, struct attempt attempt, struct outbox *outbox)
+static void log_if_expired(struct worker *w, struct attempt attempt, struct outbox *outbox)
 {
 	struct promised_cursor held;
 

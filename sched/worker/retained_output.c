@@ -85,9 +85,13 @@ void retained_outputs_sort(struct retained_outputs *outputs)
 const struct retained_output *retained_outputs_find(const struct retained_outputs *outputs,
 						    struct attempt attempt)
 {
-	for (uint32_t i = outputs->end; i > outputs->first; i--)
-		if (attempt_equal(outputs->items[i - 1].attempt, attempt))
-			return &outputs->items[i - 1];
+	/* Clients ask for the newest, while expiry and drains begin with the oldest. */
+	for (uint32_t low = outputs->first, high = outputs->end; low < high; low++, high--) {
+		if (attempt_equal(outputs->items[high - 1].attempt, attempt))
+			return &outputs->items[high - 1];
+		if (attempt_equal(outputs->items[low].attempt, attempt))
+			return &outputs->items[low];
+	}
 	return NULL;
 }
 

@@ -130,7 +130,7 @@ static uint64_t size_limit(const struct worker *w)
 
 	if (w->spool_max == 0 || spool_retained_bytes(&w->spool) <= w->spool_max)
 		return w->spool_max;
-	return w->spool_max + max_u64(promised_bytes(&w->spool), quota) - quota;
+	return w->spool_max + max_u64(promised_usage(&w->spool).bytes, quota) - quota;
 }
 
 static uint64_t time_to_next_check_us(const struct worker *w)
@@ -182,12 +182,15 @@ bool worker_will_save_results(const struct worker *w)
 void worker_encode_results(const struct worker *w, struct buffer *out)
 {
 	struct held_results results = {.worker = w->self, .runs_hooks = hooks_are_running(w)};
+	const struct result_usage usage = promised_usage(&w->spool);
 	AUTO_BUFFER states = BUFFER_INIT(PROMISED_MAX);
 	AUTO_BUFFER jobs = BUFFER_INIT(PROMISED_MAX * sizeof(struct id));
 
 	memcpy(results.name, w->name, sizeof(results.name));
-	results.bytes = promised_list(&w->spool, &jobs);
+	promised_list(&w->spool, &jobs);
 	results.jobs = buffer_bytes(&jobs);
+	results.bytes = usage.bytes;
+	results.unlisted = usage.count - (uint32_t)held_results_count(&results);
 	results.is_moving = moves_list_states(w, &states);
 	results.move_states = buffer_bytes(&states);
 	for (uint32_t i = w->spool.idle_count; i < w->spool.count; i++)

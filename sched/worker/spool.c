@@ -111,7 +111,7 @@ void spool_fini(struct spool *s)
 		free_entry(s->entries[i]);
 	free(s->entries);
 	evictable_outputs_fini(&s->evictable);
-	retained_outputs_fini(&s->promised);
+	promised_outputs_fini(&s->promised);
 	buffer_fini(&s->scratch);
 	*s = (struct spool){0};
 }
@@ -260,9 +260,9 @@ static void retain_output_only(struct spool *s, struct spool_entry *entry)
 					       .owner = entry->owner};
 
 	if (stored_result_is_promised(&entry->results) && s->is_loading)
-		retained_outputs_append(&s->promised, &output);
+		promised_outputs_append(&s->promised, &output);
 	else if (stored_result_is_promised(&entry->results))
-		retained_outputs_add(&s->promised, &output);
+		promised_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable,
 				      failed || has_results ? OUTPUT_PREFERRED : OUTPUT_PLAIN,
@@ -294,14 +294,14 @@ uint64_t spool_retained_bytes(const struct spool *s)
 	for (uint32_t i = s->idle_count; i < s->count; i++)
 		if (is_finished(s->entries[i]))
 			bytes += s->entries[i]->disk_bytes;
-	return bytes + s->evictable.bytes + s->promised.bytes;
+	return bytes + s->evictable.bytes + s->promised.active.bytes + s->promised.dormant.bytes;
 }
 
 const struct retained_output *spool_find_retained(const struct spool *s, struct attempt attempt)
 {
 	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
 
-	return found ? found : retained_outputs_find(&s->promised, attempt);
+	return found ? found : promised_outputs_find(&s->promised, attempt);
 }
 
 static const struct retained_output *next_by_age(struct spool *s, uint64_t cutoff_wall_us)
@@ -406,12 +406,7 @@ bool spool_evict_next(struct spool *s, uint64_t cutoff_wall_us, uint64_t bytes_m
 
 bool spool_expire_promised(struct spool *s, uint64_t cutoff_wall_us, struct attempt *out)
 {
-	const struct retained_output *oldest = retained_outputs_oldest(&s->promised);
-
-	if (oldest == NULL || oldest->ended_wall_us >= cutoff_wall_us)
-		return false;
-	*out = retained_outputs_take(&s->promised, oldest).attempt;
-	return true;
+	return promised_outputs_take_expired(&s->promised, cutoff_wall_us, out);
 }
 
 uint64_t spool_oldest_end_us(const struct spool *s)
@@ -713,7 +708,7 @@ enum err spool_load(struct spool *s, const struct disk_reader *disk, const uint8
 			fail_load(&loader, "spool", err);
 	}
 	sort_and_trim(s);
-	retained_outputs_sort(&s->promised);
+	promised_outputs_sort(&s->promised);
 	s->is_loading = false;
 	return loader.err;
 }

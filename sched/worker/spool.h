@@ -37,6 +37,7 @@
 #include "sched/proto/worker_protocol.h"
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
+#include "sched/worker/promised_outputs.h"
 
 #define SPOOL_EPOCH_FILE     "spool/epoch"
 #define SPOOL_RELEASED_FILE  "released"
@@ -203,7 +204,7 @@ struct spool {
 	SLIST_HEAD(spool_bucket, spool_entry) buckets[SPOOL_BUCKETS]; /* the entries, by attempt */
 	/* Older attempts that have left the table. */
 	struct evictable_outputs evictable;
-	struct retained_outputs promised;
+	struct promised_outputs promised;
 	bool has_counted_deliveries;   /* an archive may be DELIVERY_COUNTED */
 	bool has_new_delivery;         /* cleared by disk_space.c */
 	bool is_loading;               /* `promised` is not sorted yet */

@@ -38,13 +38,10 @@ static uint64_t bytes_without_results(uint64_t bytes, uint64_t output_size)
 /* Remove the attempt from whichever queue has it. */
 static bool take_retained(struct spool *s, struct attempt attempt, struct retained_output *out)
 {
-	const struct retained_output *found = retained_outputs_find(&s->promised, attempt);
-
-	if (found) {
-		*out = retained_outputs_take(&s->promised, found);
+	if (promised_outputs_take(&s->promised, attempt, out))
 		return true;
-	}
-	found = evictable_outputs_find(&s->evictable, attempt);
+	const struct retained_output *found = evictable_outputs_find(&s->evictable, attempt);
+
 	if (found)
 		*out = evictable_outputs_take(&s->evictable, found);
 	return found != NULL;
@@ -85,7 +82,7 @@ void promised_set_state(struct spool *s, struct attempt attempt, enum result_sta
 		output.bytes = bytes_without_results(output.bytes, output.size[STREAM_OUT] +
 									   output.size[STREAM_ERR]);
 	if (stored_result_is_promised(&output.results))
-		retained_outputs_add(&s->promised, &output);
+		promised_outputs_add(&s->promised, &output);
 	else
 		evictable_outputs_add(&s->evictable, OUTPUT_PREFERRED, &output);
 }
@@ -161,7 +158,8 @@ void promised_keep_order(const struct spool *s, struct spool_entry *entry, uint6
 			move_behind(entry, s->entries[i]->attempt, s->entries[i]->ended_wall_us);
 	for (uint32_t i = 0; (queue = evictable_outputs_queue(&s->evictable, i)); i++)
 		move_behind_queue(entry, queue, wall_us);
-	move_behind_queue(entry, &s->promised, wall_us);
+	move_behind_queue(entry, &s->promised.active, wall_us);
+	move_behind_queue(entry, &s->promised.dormant, wall_us);
 }
 
 /* Which of the promised archives a sum includes. */
@@ -196,9 +194,15 @@ static bool next_counted(const struct spool *s, enum counted counted, struct pro
 static struct result_usage count_usage(const struct spool *s, enum counted counted,
 				       const uint32_t *owner)
 {
+	const bool counts_exempt = counted == COUNT_EXEMPT || counted == COUNT_ALL;
+	struct promised_cursor held = {.skips_dormant = !counts_exempt || !owner};
 	struct result_usage usage = {0};
 
-	for (struct promised_cursor held = {0}; next_counted(s, counted, &held);) {
+	if (counts_exempt && !owner) {
+		usage.bytes = s->promised.dormant.bytes;
+		usage.count = retained_outputs_count(&s->promised.dormant);
+	}
+	while (next_counted(s, counted, &held)) {
 		if (owner && held.results->owner != *owner)
 			continue;
 		usage.bytes += held.disk_bytes;
@@ -297,7 +301,8 @@ static struct promised_cursor find_majority(const struct spool *s, enum counted 
 	struct promised_cursor leader = {0};
 	uint64_t lead = 0;
 
-	for (struct promised_cursor held = {0}; next_counted(s, counted, &held);) {
+	for (struct promised_cursor held = {.skips_dormant = true};
+	     next_counted(s, counted, &held);) {
 		const uint64_t weight = by_size ? held.disk_bytes : 1;
 
 		if (leader.results && leader.results->owner == held.results->owner) {
@@ -380,21 +385,15 @@ struct result_room promised_room(const struct spool *s, uint64_t spool_max)
 	return room;
 }
 
-/* A small archive runs short of inodes first: its directory takes up to eight, and ext4 has one for
- * every 16 KiB by default. */
-static uint64_t room_needed(const struct promised_cursor *held)
-{
-	return max_u64(held->disk_bytes, 8 * (UINT64_C(16) << 10));
-}
-
 static struct result_usage count_exempted(const struct spool *s)
 {
-	struct result_usage usage = {0};
+	struct result_usage usage = {.bytes = s->promised.dormant_room,
+				     .count = retained_outputs_count(&s->promised.dormant)};
 
-	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
+	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);) {
 		if (held.results->delivery != DELIVERY_EXEMPT)
 			continue;
-		usage.bytes += room_needed(&held);
+		usage.bytes += promised_room_needed(held.disk_bytes);
 		usage.count++;
 	}
 	return usage;
@@ -409,26 +408,27 @@ void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t sp
 	struct result_usage exempt = count_exempted(s);
 
 	s->has_counted_deliveries = false;
-	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
+	for (struct promised_cursor held = {.skips_dormant = true}; promised_next(s, &held);) {
 		if (held.results->delivery != DELIVERY_COUNTED)
 			continue;
 		if (exempt.count >= SPOOL_EXEMPT_MAX ||
-		    exempt.bytes + room_needed(&held) > free_bytes) {
+		    exempt.bytes + promised_room_needed(held.disk_bytes) > free_bytes) {
 			s->has_counted_deliveries = true;
 			continue;
 		}
 		held.results->delivery = DELIVERY_EXEMPT;
-		exempt.bytes += room_needed(&held);
+		exempt.bytes += promised_room_needed(held.disk_bytes);
 		exempt.count++;
 		s->results_changed = true;
 		outbox_put_lazy(outbox, spool_path(held.attempt, SPOOL_DELIVERED_FILE).s,
 				BYTES(SPOOL_EXEMPT_TEXT), 0);
 	}
+	promised_outputs_move_dormant(&s->promised);
 }
 
-uint64_t promised_bytes(const struct spool *s)
+struct result_usage promised_usage(const struct spool *s)
 {
-	return count_usage(s, COUNT_ALL, NULL).bytes;
+	return count_usage(s, COUNT_ALL, NULL);
 }
 
 /* --- Reads --- */
@@ -456,19 +456,15 @@ static void keep_for_dependent(struct spool *s, struct attempt attempt, uint64_t
 		return;
 	if (!s->director_expires_results)
 		output.ended_wall_us = wall_us;
-	retained_outputs_add(&s->promised, &output);
+	promised_outputs_add(&s->promised, &output);
 }
 
-/* NULL unless the attempt's archive is promised. Unlike promised_find(), this begins with the newest. */
+/* NULL unless the attempt's archive is promised. */
 static struct stored_result *find_promised_result(struct spool *s, struct attempt attempt)
 {
-	struct spool_entry *entry = spool_find(s, attempt);
+	struct promised_cursor held;
 
-	if (entry)
-		return stored_result_is_promised(&entry->results) ? &entry->results : NULL;
-	const struct retained_output *output = retained_outputs_find(&s->promised, attempt);
-
-	return output ? &s->promised.items[output - s->promised.items].results : NULL;
+	return promised_find(s, attempt, &held) ? held.results : NULL;
 }
 
 void promised_mark_delivered(struct spool *s, struct attempt attempt, struct outbox *outbox)
@@ -494,7 +490,7 @@ static void handle_download(struct spool *s, const struct output_request *reques
 		return;
 	promised_mark_delivered(s, request->attempt, outbox);
 	if (result->state == RESULT_PROMISED && !request->keeps_promise)
-		change_state(s, request->attempt, result, RESULT_SENT, outbox);
+		promised_set_state(s, request->attempt, RESULT_SENT, outbox);
 }
 
 void promised_handle_read(struct spool *s, const struct output_request *request, size_t len,
@@ -513,49 +509,73 @@ void promised_handle_read(struct spool *s, const struct output_request *request,
 
 /* --- Iteration --- */
 
-bool promised_find(const struct spool *s, struct attempt attempt, struct promised_cursor *out)
+static void read_output(struct promised_cursor *cursor, const struct retained_output *output)
 {
-	for (*out = (struct promised_cursor){0}; promised_next(s, out);)
-		if (attempt_equal(out->attempt, attempt))
-			return true;
-	return false;
+	cursor->attempt = output->attempt;
+	cursor->ended_wall_us = output->ended_wall_us;
+	cursor->disk_bytes = output->bytes;
+	cursor->results = (struct stored_result *)&output->results;
+}
+
+/* Returns false unless its archive is promised. */
+static bool read_entry(struct promised_cursor *cursor, struct spool_entry *entry)
+{
+	if (!stored_result_is_promised(&entry->results))
+		return false;
+	cursor->attempt = entry->attempt;
+	cursor->ended_wall_us = entry->ended_wall_us;
+	cursor->disk_bytes = entry->disk_bytes;
+	cursor->results = &entry->results;
+	return true;
+}
+
+bool promised_find(struct spool *s, struct attempt attempt, struct promised_cursor *out)
+{
+	struct spool_entry *entry = spool_find(s, attempt);
+
+	*out = (struct promised_cursor){0};
+	if (entry)
+		return read_entry(out, entry);
+	const struct retained_output *output = promised_outputs_find(&s->promised, attempt);
+
+	if (output)
+		read_output(out, output);
+	return output != NULL;
+}
+
+static const struct retained_output *output_or_null(const struct retained_outputs *queue,
+						    uint32_t index)
+{
+	return index < queue->end - queue->first ? &queue->items[queue->first + index] : NULL;
 }
 
 bool promised_next(const struct spool *s, struct promised_cursor *cursor)
 {
-	const uint32_t index = s->promised.first + cursor->queue_index;
+	const struct retained_output *active =
+		output_or_null(&s->promised.active, cursor->active_index);
+	const struct retained_output *dormant =
+		cursor->skips_dormant ? NULL
+				      : output_or_null(&s->promised.dormant, cursor->dormant_index);
 
-	if (index < s->promised.end) {
-		struct retained_output *output = &s->promised.items[index];
-
-		cursor->queue_index++;
-		cursor->attempt = output->attempt;
-		cursor->ended_wall_us = output->ended_wall_us;
-		cursor->disk_bytes = output->bytes;
-		cursor->results = &output->results;
+	if (dormant && (!active || dormant->ended_wall_us < active->ended_wall_us)) {
+		cursor->dormant_index++;
+		read_output(cursor, dormant);
 		return true;
 	}
-	while (cursor->table_index < s->count) {
-		struct spool_entry *entry = s->entries[cursor->table_index++];
-
-		if (!stored_result_is_promised(&entry->results))
-			continue;
-		cursor->attempt = entry->attempt;
-		cursor->ended_wall_us = entry->ended_wall_us;
-		cursor->disk_bytes = entry->disk_bytes;
-		cursor->results = &entry->results;
+	if (active) {
+		cursor->active_index++;
+		read_output(cursor, active);
 		return true;
 	}
+	while (cursor->table_index < s->count)
+		if (read_entry(cursor, s->entries[cursor->table_index++]))
+			return true;
 	return false;
 }
 
-uint64_t promised_list(const struct spool *s, struct buffer *jobs)
+void promised_list(const struct spool *s, struct buffer *jobs)
 {
-	uint64_t bytes = 0;
-
-	for (struct promised_cursor held = {0}; promised_next(s, &held);) {
-		bytes += held.disk_bytes;
-		(void)!buffer_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id)));
-	}
-	return bytes;
+	for (struct promised_cursor held = {0}; promised_next(s, &held);)
+		if (buffer_append(jobs, bytes_of(&held.attempt.job, sizeof(struct id))) != OK)
+			break;
 }

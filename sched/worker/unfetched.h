@@ -1,6 +1,6 @@
 /* The result archives in the spool: their states (sched/proto/result_checks.h) and their quota.
  *
- * An attempt with a promised archive is in the spool's table or in its `promised` queue, and no limit
+ * An attempt with a promised archive is in the spool's table or in its `promised` queues, and no limit
  * evicts it. Once released it is ordinary output.
  *
  * An archive that a client or dependent has read to its end is delivered. It stays promised until its
@@ -38,7 +38,8 @@ void promised_exempt_delivered(struct spool *s, uint64_t free_bytes, uint64_t sp
 			       struct outbox *outbox);
 
 struct promised_cursor {
-	uint32_t queue_index, table_index; /* of the next candidates */
+	bool skips_dormant; /* set by the caller; see promised_outputs.h */
+	uint32_t active_index, dormant_index, table_index; /* of the next candidates */
 	struct attempt attempt;
 	uint64_t ended_wall_us;
 	uint64_t disk_bytes;
@@ -48,11 +49,12 @@ struct promised_cursor {
 /* Advance a cursor that starts as zero. Returns false after the last promised archive. None may be
  * added or released in between. */
 bool promised_next(const struct spool *s, struct promised_cursor *cursor);
-bool promised_find(const struct spool *s, struct attempt attempt, struct promised_cursor *out);
+/* The result cannot be advanced. */
+bool promised_find(struct spool *s, struct attempt attempt, struct promised_cursor *out);
 void promised_release(struct spool *s, const struct promised_cursor *held, struct outbox *outbox);
-/* Returns the disk usage of the promised archives. Appends their job ids to `jobs`. */
-uint64_t promised_list(const struct spool *s, struct buffer *jobs);
-uint64_t promised_bytes(const struct spool *s);
+/* Append the job ids of the promised archives, as far as they fit. */
+void promised_list(const struct spool *s, struct buffer *jobs);
+struct result_usage promised_usage(const struct spool *s);
 
 /* Of the parallel steps in one directory, the one with the latest end time has the job's results. If
  * the clock was set back since another ended, move the times of `entry` behind that one's. */

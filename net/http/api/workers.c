@@ -126,7 +126,7 @@ static void on_count(struct api_call *call, struct bytes body)
 
 	if (decoded) {
 		json_object_set_new(call->result, "unfetched_results",
-				    value_from_u64(held_results_count(&results)));
+				    value_from_u64(held_results_total(&results)));
 		json_object_set_new(call->result, "runs_hooks", json_boolean(results.runs_hooks));
 	}
 	if (!decoded || call->method == RPC_NODE_RESULTS) {

@@ -46,7 +46,7 @@ static struct attempt add(struct fixture *f, uint64_t bytes, struct stored_resul
 
 	result.end = END;
 	result.state = RESULT_PROMISED;
-	retained_outputs_add(
+	promised_outputs_add(
 		&f->spool.promised,
 		&(struct retained_output){.attempt = attempt, .bytes = bytes, .results = result});
 	return attempt;
@@ -174,6 +174,48 @@ static void number_of_exempt_results_has_its_own_limit(void **state)
 	assert_string_equal(who_waits(f, NO_LIMIT), "one owner");
 }
 
+static uint32_t count_visited_for_each_job(const struct fixture *f)
+{
+	uint32_t count = 0;
+
+	for (struct promised_cursor held = {.skips_dormant = true};
+	     promised_next(&f->spool, &held);)
+		count++;
+	return count;
+}
+
+static void exempt_results_are_not_visited_until_they_change(void **state)
+{
+	struct fixture *f = *state;
+	const struct output_request by_old_client = {.attempt = {.job = {{1}}, .number = 2},
+						     .use = RESULTS_FETCH};
+
+	add(f, 10, (struct stored_result){.owner = BOB});
+	for (int i = 0; i < 3; i++)
+		deliver(f, ALICE, 100);
+	measure_disk(f, PLENTY);
+	assert_int_equal(count_visited_for_each_job(f), 1);
+	promised_handle_read(&f->spool, &by_old_client, END, 1, f->outbox);
+	assert_int_equal(count_visited_for_each_job(f), 2);
+	assert_int_equal(promised_usage(&f->spool).count, 4);
+	assert_int_equal(promised_usage(&f->spool).bytes, 310);
+}
+
+static void deleted_result_leaves_its_room_to_another(void **state)
+{
+	struct fixture *f = *state;
+	const struct attempt first =
+		add(f, 5 * SPOOL_MAX,
+		    (struct stored_result){.owner = ALICE, .delivery = DELIVERY_EXEMPT});
+
+	deliver(f, ALICE, SPOOL_MAX);
+	measure_disk(f, 5 * SPOOL_MAX);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "everybody");
+	promised_set_state(&f->spool, first, RESULT_NONE, f->outbox);
+	measure_disk(f, 5 * SPOOL_MAX);
+	assert_string_equal(who_waits(f, SPOOL_MAX), "nobody");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -182,6 +224,8 @@ int main(void)
 					   TEST(exempt_result_stays_so_as_an_input),
 					   TEST(exempt_results_never_exceed_the_free_space),
 					   TEST(exemption_needs_room_for_a_full_spool),
+					   TEST(exempt_results_are_not_visited_until_they_change),
+					   TEST(deleted_result_leaves_its_room_to_another),
 					   TEST(small_results_leave_inodes),
 					   TEST(short_disk_leaves_the_whole_quota),
 					   TEST(number_of_exempt_results_has_its_own_limit)};
