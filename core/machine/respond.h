@@ -4,6 +4,12 @@
 #include "core/machine/outbox.h"
 #include "core/proto/rpc.h"
 
+/* By these ids a node finds the module that a response is for. The other modules count their requests
+ * upwards, and never reach them. */
+#define LEAVE_CHECK_REQUEST_ID   UINT64_MAX
+#define MEMBER_SEARCH_REQUEST_ID (UINT64_MAX - 1)
+#define DIRECTOR_REQUEST_ID      (UINT64_MAX - 2)
+
 /* A response that does not fit in a frame is replaced with an error. */
 void outbox_respond(struct outbox *outbox, const struct peer *to, enum link_purpose purpose,
 		    uint64_t request_id, struct rpc_response response);

@@ -20,10 +20,8 @@
 
 #define REQUEST_INTERVAL_US UINT64_C(300000)
 #define CLIENT_WAIT_US      UINT64_C(5000000)
-/* Other modules count their requests upwards, and never reach this. */
-#define REQUEST_ID      UINT64_MAX
-#define LOGGED_JOBS_MAX 1000u
-#define NAMED_JOBS_MAX  10u /* in a response */
+#define LOGGED_JOBS_MAX     1000u
+#define NAMED_JOBS_MAX      10u /* in a response */
 
 void leave_check_begin(struct node *n, uint64_t deadline_us)
 {
@@ -101,7 +99,7 @@ static void log_results(struct node *n, const struct held_results *results)
 	if (count > LOGGED_JOBS_MAX)
 		outbox_log(n->effects, LOG_LEVEL_WARN,
 			   "further result files were not moved: jobs=%zu",
-			   count - LOGGED_JOBS_MAX);
+			   held_results_total(results) - LOGGED_JOBS_MAX);
 }
 
 static const char *describe_obstacle(const struct held_results *results)
@@ -156,7 +154,7 @@ static void ask_director(struct node *n)
 		.arguments = OUTBOX_ENCODE(n->effects, worker_admin_request_encode, &args)};
 
 	outbox_send_request(n->effects, &(struct peer){.id = info->id, .addr = info->addr},
-			    PURPOSE_RPC, REQUEST_ID, &request);
+			    PURPOSE_RPC, LEAVE_CHECK_REQUEST_ID, &request);
 }
 
 static enum leave_verdict decide(struct node *n)
@@ -304,7 +302,7 @@ bool leave_check_take_response(struct node *n, const struct event *event)
 	struct rpc_response response;
 	struct held_results results;
 
-	if (event->frame.request_id != REQUEST_ID)
+	if (event->frame.request_id != LEAVE_CHECK_REQUEST_ID)
 		return false;
 	if (n->lifecycle.state != LIFECYCLE_STOPPING_WORKER || check->round == 0 ||
 	    check->is_going || !id_equal(event->frame.peer.id, n->lifecycle.leader) ||

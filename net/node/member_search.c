@@ -11,8 +11,6 @@
 #include "net/node/internal.h"
 #include "sched/api/column_reader.h"
 
-/* Other modules count their requests upwards, and leave_check.c has UINT64_MAX. */
-#define REQUEST_ID     (UINT64_MAX - 1)
 #define ASKED_PER_POLL 128u
 #define ANSWER_WAIT_US UINT64_C(2000000)
 /* A client that has been silent for this long has given up. */
@@ -32,7 +30,7 @@ static void ask_member(struct node *n, struct id member)
 		.method = RPC_MEMBERS, .hops = 1, .arguments = buffer_bytes(&arguments)};
 
 	outbox_send_request(n->effects, &(struct peer){.id = info->id, .addr = info->addr},
-			    PURPOSE_RPC, REQUEST_ID, &request);
+			    PURPOSE_RPC, MEMBER_SEARCH_REQUEST_ID, &request);
 }
 
 static void ask_more_members(struct node *n)
@@ -97,7 +95,7 @@ bool member_search_take_response(struct node *n, const struct event *event)
 	struct rpc_response response;
 	AUTO_TABLE members = {0};
 
-	if (event->frame.request_id != REQUEST_ID)
+	if (event->frame.request_id != MEMBER_SEARCH_REQUEST_ID)
 		return false;
 	if (id_is_none(search->wanted))
 		return true;

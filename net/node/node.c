@@ -3,6 +3,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
+#include "core/machine/respond.h"
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/access_gate.h"
@@ -141,6 +142,10 @@ static void route_response(struct node *n, const struct event *event)
 
 	if (leave_check_take_response(n, event) || member_search_take_response(n, event))
 		return;
+	if (event->frame.request_id == DIRECTOR_REQUEST_ID) {
+		step_component(n, COMPONENT_DIRECTOR, event);
+		return;
+	}
 	if (credential_manager_owns_response(n, event)) {
 		step_component(n, COMPONENT_CREDENTIALS, event);
 		return;

@@ -178,6 +178,8 @@ static void handle_frame(struct director *d, const struct event *event)
 		reports_handle(d, &event->frame.peer, event->frame.body);
 	else if (event->frame.type == FRAME_MOVE_REQUEST)
 		result_moves_handle_request(d, event);
+	else if (event->frame.type == FRAME_RESPONSE)
+		result_moves_handle_response(d, event);
 	else if (event->frame.type == FRAME_RESULT_CHECKS)
 		result_retention_handle_checks(d, event);
 	else if (event->frame.type == FRAME_TIMEOUT_ANSWER)

@@ -1,24 +1,63 @@
 /* Takes over the promised results of workers that are drained or leave. */
 #include "sched/director/control/workers/result_moves.h"
 
+#include "core/machine/respond.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/checkpoints.h"
 #include "sched/director/control/jobs/result_retention.h"
 #include "sched/job/result_sources.h"
+#include "sched/proto/held_results.h"
 #include "sched/proto/result_moves.h"
 
-static void send_states(struct director *d, const struct peer *to, struct result_moves *moves)
+/* A worker before 0.5.0 does not say by itself that it holds no results; see sole_copies.c. */
+static void ask_for_results(struct director *d, const struct worker_entry *worker)
+{
+	const struct held_results_request list_only = {0};
+
+	outbox_request(d->outbox, &worker->peer, PURPOSE_RPC, DIRECTOR_REQUEST_ID, RPC_NODE_RESULTS,
+		       ENCODE_BODY(d, held_results_request_encode, &list_only));
+}
+
+void result_moves_handle_response(struct director *d, const struct event *event)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct rpc_response response;
+	struct held_results results;
+
+	/* Only on this link is the answer in order with the worker's reports. */
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    worker->peer.link != event->frame.peer.link)
+		return;
+	if (rpc_response_decode(event->frame.body, &response) != OK || response.code != EXIT_OK ||
+	    held_results_decode(response.body, &results) != OK)
+		return;
+	if (held_results_total(&results) == 0 && results.running == 0)
+		worker->held_no_results_us = d->txn.stamp_us;
+}
+
+static bool are_all_done(const struct result_moves *moves)
+{
+	for (uint32_t i = 0; i < moves->count; i++)
+		if (moves->items[i].state != MOVE_DONE)
+			return false;
+	return true;
+}
+
+static void send_states(struct director *d, const struct worker_entry *worker,
+			const struct peer *to, struct result_moves *moves)
 {
 	moves->fence = d->fence;
 	outbox_frame(d->outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
 		     ENCODE_BODY(d, result_moves_encode, moves));
+	if (worker->schema_version < SCHEMA_RETENTION && are_all_done(moves))
+		ask_for_results(d, worker);
 }
 
 void result_moves_remind(struct director *d, const struct worker_entry *worker)
 {
 	if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_CHECKPOINTS)
-		send_states(d, &worker->peer, &(struct result_moves){0});
+		send_states(d, worker, &worker->peer, &(struct result_moves){0});
 }
 
 static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
@@ -189,5 +228,5 @@ void result_moves_handle_request(struct director *d, const struct event *event)
 	}
 	/* A leave waits for as long as it hears that moves are pending. */
 	if (!is_pending || result_moves_can_commit(d))
-		send_states(d, &event->frame.peer, &moves);
+		send_states(d, worker, &event->frame.peer, &moves);
 }
