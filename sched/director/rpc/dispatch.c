@@ -120,7 +120,7 @@ static void refuse_below_level(struct director *d, const struct rpc_method_info 
 
 	snprintf(reason, sizeof(reason),
 		 "this request needs every node to run %s or later; `witan members -o wide` "
-		 "has their versions",
+		 "has their versions" HELD_LEVEL_HINT,
 		 schema_version_release(method->level));
 	if (method->level_code != EXIT_OK)
 		reply_refuse(d, reply, method->level_code, reason);

@@ -75,7 +75,7 @@ static void create_invite(struct director *d, const struct invite_request *args,
 	if (args->login_users.len > 0 && !schema_upgrade_reached(d, SCHEMA_ACCOUNTS)) {
 		reply_refuse(d, reply, EXIT_NO_DIRECTOR,
 			     "some nodes run a version without login nodes; upgrade them, then try "
-			     "again");
+			     "again" HELD_LEVEL_HINT);
 		return;
 	}
 	if (args->login_users.len > 0 && (invite.roles & ROLE_SCHEDULER))

@@ -22,7 +22,8 @@
 #include "sched/job/gang.h"
 
 #define ERROR_ACTION_NEEDS_UPGRADE                                                                 \
-	"some nodes run a version that does not support this action; upgrade them, then try again"
+	"some nodes run a version that does not support this action; upgrade them, then try "      \
+	"again" HELD_LEVEL_HINT
 
 static void commit_with_warning(struct director *d, const struct job_entry *entry,
 				const struct job *job, const char *action, const char *warning,

@@ -18,7 +18,7 @@ const char *certified_labels_check_available(const struct director *d, uint8_t *
 	*code = EXIT_NO_DIRECTOR;
 	if (!schema_upgrade_reached(d, SCHEMA_CERTIFIED))
 		return "some nodes run a version without certified labels; upgrade them, then try "
-		       "again";
+		       "again" HELD_LEVEL_HINT;
 	return NULL;
 }
 

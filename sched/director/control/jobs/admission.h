@@ -20,7 +20,7 @@
 
 #define ERROR_JOB_NEEDS_UPGRADE                                                                    \
 	"some nodes run a version that does not support this kind of job; upgrade them, then try " \
-	"again (a scheduler's max_state_level has the same effect)"
+	"again" HELD_LEVEL_HINT
 
 struct director;
 

@@ -514,13 +514,14 @@ static bool release_input(struct director *d, const struct job *dependent,
 			result_retention_notify(d, entry->id);
 		return true;
 	}
-	if (!has_received_inputs(dependent) || !schema_upgrade_reached(d, SCHEMA_RETENTION))
+	if (!has_received_inputs(dependent))
 		return true;
 	const bool took_all_files = input->path.len == 0;
+	const bool may_confirm = took_all_files && schema_upgrade_reached(d, SCHEMA_RETENTION);
 
-	if (took_all_files && !may_stage(d, entry))
+	if (may_confirm && !may_stage(d, entry))
 		return false;
-	if (took_all_files && txn_read_job(d, entry, &job) == OK &&
+	if (may_confirm && txn_read_job(d, entry, &job) == OK &&
 	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
 		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
 	else

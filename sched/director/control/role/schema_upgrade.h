@@ -7,6 +7,9 @@
 
 #include "sched/state/schema_version.h"
 
+/* Ends a refusal that blames nodes of an older version. */
+#define HELD_LEVEL_HINT " (a scheduler's max_state_level has the same effect)"
+
 struct director;
 struct pending_batch;
 
