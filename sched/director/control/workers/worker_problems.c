@@ -53,6 +53,15 @@ static void count_node(struct version_tally *tally, const struct worker_entry *n
 		tally->example = node;
 }
 
+static bool is_level_held(const struct director *d)
+{
+	const uint32_t level = schema_version_read(d->map);
+
+	if (!d->serving && level == SCHEMA_INITIAL)
+		return false; /* it may not have the state yet */
+	return level < d->schema_upgrade.version.supported && !schema_upgrade_is_under_way(d);
+}
+
 /* A scheduler's limit looks like an older version to the director. */
 static void add_held_level(const struct director *d, struct problem_list *list)
 {
@@ -86,8 +95,7 @@ static void list_versions(const struct director *d, struct problem_list *list)
 		problem_add(list, PROBLEM_UPGRADE_UNFINISHED, PROBLEM_SUBJECT_CLUSTER,
 			    "%u node(s) do not run " WITAN_VERSION ", such as %s with %s",
 			    different.count, different.example->name, different.example->version);
-	else if (d->serving && schema_version_read(d->map) < d->schema_upgrade.version.supported &&
-		 !schema_upgrade_is_under_way(d))
+	else if (is_level_held(d))
 		add_held_level(d, list);
 	if (silent.count == 0)
 		return;
