@@ -43,8 +43,9 @@ static uint32_t count_rows(const struct pool *pool)
 
 void pool_set_holder(struct pool *pool, const struct job_entry *job)
 {
-	if (pool->holder)
+	if (pool->holder && !pool->holder_is_successor)
 		return;
+	pool->holder_is_successor = false;
 	pool->holder = job;
 	pool->holder_level = job->flow->submitter->level;
 }
@@ -248,6 +249,8 @@ void timeline_add_task(struct timeline *t, const struct plan_task *task, int sig
 		profile_take(&use->pool->profile, now_ms, end_ms, use->amounts);
 		if (t->has_worst_case)
 			add_to_worst_case(t, task, use, is_overdue);
+		if (use != uses)
+			succession_add(&t->successions[use->pool - t->limits], task, sign, end_ms);
 		if (is_overdue)
 			use->pool->overdue_ms = MIN(use->pool->overdue_ms, end_ms);
 	}
@@ -324,15 +327,24 @@ static void mark_firm(struct timeline *t, const struct plan_flow *flow,
 	t->has_new_firm = true;
 }
 
+static void note_holder(struct pool *pool, const struct reservation *reservation)
+{
+	if (reservation->predecessor && pool->holder)
+		return;
+	pool_set_holder(pool, reservation->job);
+	pool->holder_is_successor = reservation->predecessor != NULL;
+}
+
 bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 		      const struct reservation *reservation)
 {
 	const int64_t start_ms = reservation->start_ms,
 		      end_ms = end_of(start_ms, flow->duration_ms);
-	const bool guards = start_ms < reservation->soon_ms;
+	const bool is_successor = reservation->predecessor != NULL;
+	const bool guards = !is_successor && start_ms < reservation->soon_ms;
 	const uint32_t *workers = reservation->workers;
 	struct use uses[1 + SCOPE_COUNT];
-	const bool firm = t->has_worst_case && is_firm(t, flow, workers);
+	const bool firm = !is_successor && t->has_worst_case && is_firm(t, flow, workers);
 	bool needs_overdue = false;
 
 	for (uint32_t i = 0; i < flow->nodes; i++) {
@@ -344,13 +356,15 @@ bool timeline_reserve(struct timeline *t, const struct plan_flow *flow,
 			if (firm)
 				profile_take(use->pool->worst_case, start_ms, end_ms, use->amounts);
 			t->work += count_rows(use->pool) / 4;
-			pool_set_holder(use->pool, reservation->job);
+			note_holder(use->pool, reservation);
 			needs_overdue |= use->pool->overdue_ms <= start_ms;
 			if (guards)
 				guard(use->pool, use->amounts, use == uses ? 1 : flow->nodes,
 				      start_ms);
 		}
 	}
+	if (is_successor)
+		reservation->predecessor->end_ms = end_ms;
 	if (firm)
 		mark_firm(t, flow, reservation);
 	return needs_overdue;
@@ -600,12 +614,48 @@ static void choose_candidates(const struct timeline *t, uint32_t count, int64_t 
 		out->workers[i] = t->candidates[i].worker;
 }
 
+static bool running_jobs_fill_limit(const struct timeline *t, const struct plan_flow *flow,
+				    enum limit_scope scope)
+{
+	int64_t amounts[DIMS_MAX];
+
+	if (flow->limits[scope] == NO_INDEX)
+		return false;
+	job_amounts(t, flow, scope, flow->size, amounts);
+	return !profile_fits_now(&t->limits[flow->limits[scope]].profile, 1, amounts);
+}
+
+/* The job whose place is free for this one at `start_ms`, or NULL. See succession.h. */
+static struct predecessor *find_predecessor(struct timeline *t, const struct plan_flow *flow,
+					    int64_t start_ms)
+{
+	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+		if (!running_jobs_fill_limit(t, flow, scope))
+			continue;
+		const struct succession *succession = &t->successions[flow->limits[scope]];
+		struct predecessor *first = succession_find(succession, t->snapshot, flow);
+
+		t->work += succession->count / 8;
+		if (first && first->end_ms == start_ms &&
+		    worker_earliest(t, flow, first->worker, start_ms) == start_ms)
+			return first;
+	}
+	return NULL;
+}
+
 bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t from_ms,
 		   struct reservation *out)
 {
 	bool has_estimates = false;
 
 	from_ms = limits_earliest(t, flow, from_ms);
+	out->predecessor = from_ms == NEVER_MS ? NULL : find_predecessor(t, flow, from_ms);
+	if (out->predecessor) {
+		out->start_ms = from_ms;
+		out->nodes = 1;
+		out->workers[0] = out->predecessor->worker;
+		return true;
+	}
 	const uint32_t count = from_ms == NEVER_MS ? 0 : list_candidates(t, flow);
 
 	out->start_ms = NEVER_MS;
@@ -651,6 +701,8 @@ void timeline_init(struct timeline *t, const struct snapshot *s)
 			       .work = 4 * (uint64_t)(s->worker_count + s->limit_count)};
 	t->workers = grow_resize(NULL, s->worker_count + s->limit_count + 1, sizeof(struct pool));
 	t->limits = t->workers + s->worker_count;
+	if (s->limit_count > 0)
+		t->successions = must_calloc(s->limit_count, sizeof(*t->successions));
 	for (uint32_t i = 0; i < s->worker_count; i++) {
 		const struct resources *offered = &s->workers[i].entry->capacity;
 		const struct room all = room_of(offered);
@@ -670,6 +722,9 @@ void timeline_fini(struct timeline *t)
 {
 	for (uint32_t i = 0; i < t->snapshot->worker_count + t->snapshot->limit_count; i++)
 		pool_fini(&t->workers[i]);
+	for (uint32_t i = 0; i < t->snapshot->limit_count; i++)
+		succession_fini(&t->successions[i]);
+	free(t->successions);
 	free(t->workers);
 	free(t->candidates);
 }

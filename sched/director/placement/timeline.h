@@ -3,6 +3,7 @@
 #pragma once
 
 #include "sched/director/placement/snapshot.h"
+#include "sched/director/placement/succession.h"
 
 /* A worker or a limit. */
 struct pool {
@@ -17,6 +18,7 @@ struct pool {
 	/* The first job for which room is kept, or NULL. */
 	const struct job_entry *holder;
 	uint32_t holder_level;
+	bool holder_is_successor; /* it keeps no free room, so a later holder explains more */
 	/* Until `guarded_ms`, jobs without a timeout must leave these amounts free. Owned. */
 	int64_t *guarded;
 	int64_t guarded_ms;
@@ -41,17 +43,19 @@ struct reservation {
 	const struct job_entry *job;
 	int64_t soon_ms;
 	int64_t start_ms;
+	struct predecessor *predecessor; /* whose place it takes, or NULL */
 	uint32_t nodes;
 	uint32_t workers[STEPS_MAX];
 };
 
 struct timeline {
 	const struct snapshot *snapshot;
-	struct pool *workers, *limits; /* one array */
-	struct candidate *candidates;  /* scratch */
-	bool has_worst_case;           /* several priorities wait, and jobs without a timeout */
-	bool has_new_firm;             /* a pool's firm_ms may be after its higher_ms */
-	uint64_t work;                 /* in steps of about 20 ns */
+	struct pool *workers, *limits;  /* one array */
+	struct succession *successions; /* by limit */
+	struct candidate *candidates;   /* scratch */
+	bool has_worst_case;            /* several priorities wait, and jobs without a timeout */
+	bool has_new_firm;              /* a pool's firm_ms may be after its higher_ms */
+	uint64_t work;                  /* in steps of about 20 ns */
 };
 
 /* With the snapshot's tasks that are not preemptible. */

@@ -106,6 +106,65 @@ static bool urgent_jobs_keep_their_room(struct workload *workload)
 	return urgent.has_kept_room;
 }
 
+/* --- Equal jobs at their limit keep only the room that they use --- */
+
+#define URGENT_OWNER       0u
+#define THROTTLED_PRIORITY 1u
+
+/* The urgent jobs come first, and so reach their limit at once. The others are equal too. */
+static struct workload draw_throttled_jobs(struct rng *rng)
+{
+	const uint32_t workers = (uint32_t)rng_between(rng, 1, 3);
+	struct workload workload = workload_uniform(workers, 4);
+	const struct job_mix mix = untimed_mix(rng);
+	const uint32_t limit = (uint32_t)rng_between(rng, 1, workers + 1);
+	struct workload_job urgent = {
+		.nodes = 1, .owner = URGENT_OWNER, .priority = THROTTLED_PRIORITY};
+	struct workload_job other = {.nodes = 1, .owner = URGENT_OWNER + 1, .submit_us = SECOND_US};
+
+	urgent.cores = (uint32_t)rng_between(rng, 0, 2);
+	other.cores = (uint32_t)rng_between(rng, 0, 1);
+	urgent.array = random_percent(rng, 70);
+	if (urgent.array && random_percent(rng, 50))
+		urgent.max_parallel = limit;
+	else if (urgent.cores > 0 && random_percent(rng, 50))
+		workload.limits[URGENT_OWNER].of[CORES] = limit * urgent.cores;
+	else
+		workload.limits[URGENT_OWNER].of[SLOTS] = limit;
+	for (uint32_t i = 0; i < 20; i++) {
+		urgent.run_us = random_time_us(rng, &mix, COARSE_GRAIN_US, LONGEST_US);
+		workload_add(&workload, urgent);
+	}
+	for (uint32_t i = 0; i < 60; i++) {
+		other.run_us = random_time_us(rng, &mix, COARSE_GRAIN_US, LONGEST_US);
+		workload_add(&workload, other);
+	}
+	return workload;
+}
+
+static void check_no_room_is_idle(struct cluster *c)
+{
+	for (uint32_t i = 0; i < c->submitted; i++)
+		if (waits_beside_room(c, &c->workload->jobs[i]))
+			errx(1, "job %u waits beside free room at %.3f s", i, seconds(c->now_us));
+}
+
+static bool throttled_jobs_keep_no_room(struct workload *workload)
+{
+	struct workload alone = workload_copy(workload);
+
+	while (alone.count > 0 && alone.jobs[alone.count - 1].owner != URGENT_OWNER)
+		alone.count--;
+	cluster_run(&(struct cluster){.workload = workload, .observe = check_no_room_is_idle});
+	if (alone.count > 0)
+		cluster_run(&(struct cluster){.workload = &alone});
+	for (uint32_t i = 0; i < alone.count; i++)
+		if (alone.jobs[i].start_us != workload->jobs[i].start_us)
+			errx(1, "a lower priority delays job %u", i);
+	free(alone.jobs);
+	return alone.count < workload->count;
+}
+
 /* --- Owners take turns in backfilling --- */
 
 /* Each worker's only GPU is taken, and a further GPU job waits. The others differ only in their owners,
@@ -238,6 +297,7 @@ static bool running_jobs_correct_estimates(struct workload *workload)
 
 const struct check untimed_checks[] = {
 	{"untimed.priority", 100, draw_urgent_jobs, urgent_jobs_keep_their_room},
+	{"untimed.throttled", 60, draw_throttled_jobs, throttled_jobs_keep_no_room},
 	{"untimed.turns", 40, draw_sweeps, owners_take_turns},
 	{"untimed.window", 60, draw_window, running_jobs_correct_estimates},
 	{0},

@@ -1,0 +1,50 @@
+/* Jobs that wait for a limit which equal jobs fill. */
+#include "test/unit/sched/director_queue.h"
+
+static struct world *world_with_alice_at_her_limit(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+
+	set_limit(w, "default", LIMIT_RUNNING, 1);
+	SUBMIT(ALICE, .priority = 90);
+	return w;
+}
+
+static void equal_job_keeps_no_room(void **state)
+{
+	struct world *w = world_with_alice_at_her_limit(state);
+
+	SUBMIT(ALICE, .priority = 90);
+	assert_true(job_state_is_assigned(SUBMIT(CAROL, .priority = 10)->state));
+}
+
+static void larger_job_keeps_its_room(void **state)
+{
+	struct world *w = world_with_alice_at_her_limit(state);
+
+	SUBMIT(ALICE, .priority = 90, .exclusive = true);
+	assert_int_equal(SUBMIT(CAROL, .priority = 10)->state, JOB_QUEUED);
+}
+
+static void why_names_the_job_that_keeps_the_room(void **state)
+{
+	struct world *w = world_with_alice_at_her_limit(state);
+	char expected[64];
+
+	SUBMIT(ALICE, .priority = 90);
+	const struct job_entry *large = SUBMIT(BOB, .priority = 50, .exclusive = true);
+
+	snprintf(expected, sizeof(expected), "keeping room for job %.8s", id_text(large->id).s);
+	assert_true(says(why(w, SUBMIT(CAROL, .priority = 10)), expected));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		trace_test(equal_job_keeps_no_room),
+		trace_test(larger_job_keeps_its_room),
+		trace_test(why_names_the_job_that_keeps_the_room),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
