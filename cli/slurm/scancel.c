@@ -320,8 +320,8 @@ static void warn_of_variables(const struct slurm_options *given,
 	(void)slurm_jobs_read(&jobs);
 	if (jobs.count > selected_count)
 		fail(0,
-		     "warning: leaving jobs that the command line selects; unset %s to include "
-		     "them",
+		     "warning: leaving jobs that the command line alone would select; the "
+		     "environment adds the filter %s",
 		     words_join(&names, " and "));
 }
 
