@@ -21,7 +21,8 @@ struct window; /* sched/director/model/window_table.h */
 struct placement_requirements {
 	struct worker_group *group; /* never NULL; `all` by default */
 	struct bytes constraints;   /* see sched/director/model/constraint.h */
-	const uint64_t *matching;   /* if not NULL, the set of workers that meet them */
+	/* If not NULL, the workers that meet them, from a current cache: their table_index is valid. */
+	const uint64_t *matching;
 	/* EXEC_CAP_* bits. */
 	uint32_t required_capabilities;
 	bool skips_gpu_only;

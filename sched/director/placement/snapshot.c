@@ -31,6 +31,7 @@ static uint32_t add_count_limit(struct snapshot *s, int64_t count)
 {
 	GROW(s->limits, s->limit_capacity, s->limit_count + 1, 4);
 	s->limits[s->limit_count].dims = 1;
+	s->limits[s->limit_count].max_parallel = 0;
 	s->limits[s->limit_count].capacity[DIM_SLOTS] = count;
 	s->limits[s->limit_count].bounds[DIM_SLOTS] = BOUND_RUNNING;
 	return s->limit_count++;
@@ -179,6 +180,7 @@ static void read_array(struct snapshot *s, struct plan_flow *flow, struct array_
 		return;
 	/* read_tasks() adds the running elements back, so that their ends make room. */
 	flow->limits[SCOPE_ARRAY] = add_count_limit(s, (int64_t)parallel_max - array->active.count);
+	s->limits[flow->limits[SCOPE_ARRAY]].max_parallel = parallel_max;
 	array->plan_limit = flow->limits[SCOPE_ARRAY] + 1;
 }
 

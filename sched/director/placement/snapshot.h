@@ -27,6 +27,8 @@ struct plan_limit {
 	int64_t capacity[DIMS_MAX];
 	const char *names[DIMS_MAX];
 	enum owner_bound bounds[DIMS_MAX];
+	/* Only for an array. Its capacity is less by the active elements that hold no room. */
+	uint32_t max_parallel;
 };
 
 struct plan_owner {

@@ -621,6 +621,11 @@ static bool running_jobs_fill_limit(const struct timeline *t, const struct plan_
 
 	if (flow->limits[scope] == NO_INDEX)
 		return false;
+	const struct plan_limit *limit = &t->snapshot->limits[flow->limits[scope]];
+
+	/* An element that waits for a retry or saves a checkpoint leaves no place when it ends. */
+	if (limit->capacity[DIM_SLOTS] < limit->max_parallel)
+		return false;
 	job_amounts(t, flow, scope, flow->size, amounts);
 	return !profile_fits_now(&t->limits[flow->limits[scope]].profile, 1, amounts);
 }

@@ -38,11 +38,29 @@ static void why_names_the_job_that_keeps_the_room(void **state)
 	assert_true(says(why(w, SUBMIT(CAROL, .priority = 10)), expected));
 }
 
+static void element_in_its_backoff_keeps_room_from_a_lower_priority(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 2);
+	const struct job_step step = {
+		.name = "a", .command = COMMAND, .retries = 1, .backoff_ms = MINUTE_MS};
+	const struct job_array range = {.first = 1, .last = 9, .step = 1, .max_parallel = 2};
+	AUTO_BUFFER steps = BUFFER_INIT(FRAME_MAX);
+
+	assert_int_equal(job_steps_encode(&step, 1, &steps), OK);
+	const struct id array =
+		SUBMIT(ALICE, .priority = 90, .steps = buffer_bytes(&steps), .array = range)->id;
+	const struct job_entry *low = SUBMIT(CAROL, .priority = 10);
+
+	report_exit(w, find_job(w, job_array_element_id(array, 1)), 1);
+	assert_int_equal(low->state, JOB_QUEUED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		trace_test(equal_job_keeps_no_room),
 		trace_test(larger_job_keeps_its_room),
+		trace_test(element_in_its_backoff_keeps_room_from_a_lower_priority),
 		trace_test(why_names_the_job_that_keeps_the_room),
 	};
 
