@@ -9,7 +9,7 @@
 /* Starts as zero. */
 struct promised_outputs {
 	struct retained_outputs dormant; /* exempt, RESULT_PROMISED, and of a known owner */
-	struct retained_outputs active;  /* all others, and any that became so after it was added */
+	struct retained_outputs active;  /* all others, and any that became dormant in place */
 	uint64_t dormant_room;           /* the sum of their promised_room_needed() */
 };
 
