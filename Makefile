@@ -106,7 +106,7 @@ missing_libs  = $(shell for p in $(PKGS) libcurl expat jansson libmicrohttpd gnu
 missing_libs += $(shell $(CC) $(CPPFLAGS) -E -include csv.h -x c /dev/null >/dev/null 2>&1 || echo libcsv)
 require = $(if $(1),$(error missing $(1); run: sudo apt-get install $(shell sed -n 's/^build //p' test/packages)))
 check_tools    = $(call require,$(or $(missing_tools),$(strip $(missing_libs))))
-check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; run: sudo rm -rf build))
+check_writable = $(if $(shell test ! -e build -o -w build || echo no),$(error cannot write to build/; use a clone of your own or run: sudo chown -R $(shell id -un) build))
 # Before the first compilation only: installing a finished build needs no compiler.
 check_once     = $(if $(checked),,$(eval checked := yes)$(check_writable)$(check_tools))
 .PHONY: writable
@@ -271,14 +271,16 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 
 # Outputs depend on files in $(B)/flags instead of on this one. Those leave out the caller's CC and CFLAGS, and whatever
 # pkg-config says: `sudo make install` must install what `make CFLAGS=...` has built.
-flags_compile  := $(OWN_CFLAGS)
+# A checksum of the lines that use the flags covers edits to the recipes.
+checksum_of_lines = $(shell grep -E '$(1)' Makefile | cksum)
+flags_compile  := $(OWN_CFLAGS) $(call checksum_of_lines,ALL_CFLAGS|\<(PKG_C|C|CPP)FLAGS *[:+?]?= )
 flags_launcher := $(LAUNCHER_CFLAGS) $(LAUNCHER_SHARED)
 flags_unit     := $(UNIT_CFLAGS_$(MODE))
 flags_fuzzers  := $(FUZZ_TARGET_CFLAGS) $(FUZZ_TARGET_LDFLAGS)
 # The archives depend on these, and every program links an archive.
 flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) $(SCHEDULE_WRAPS) \
                   $(foreach l,READER HTTP CURL IMAGE PACK TAR TLS UNIT SWIM,$(l) $($(l)_LIBS)) \
-                  $(foreach f,$(FOLDERS),$(deps_$(f)))
+                  $(foreach f,$(FOLDERS),$(deps_$(f))) $(call checksum_of_lines,LDFLAGS\>|_LIBS|_libs|^..B./)
 
 define record_flags
 ifneq ($$(strip $$(file <$(B)/flags/$(1))),$$(strip $$(flags_$(1))))

@@ -32,7 +32,10 @@ class Rebuilds(unittest.TestCase):
                                    ("CFLAGS_debug :=", "CFLAGS_debug := -DTEXT='\"a\\nb\"'", {*SOURCES, PROGRAM}),
                                    ("VERSION := ", "VERSION := 1", {*SOURCES, PROGRAM}),
                                    ("LAUNCHER_CFLAGS  :=", "LAUNCHER_CFLAGS := -O0", {"core/os/process.c", PROGRAM}),
-                                   ("--as-needed", "--no-as-needed", {PROGRAM})):
+                                   ("--as-needed", "--no-as-needed", {PROGRAM}),
+                                   (" -c $< -o $@", " -DIN_RECIPE -c $< -o $@", {*SOURCES, PROGRAM}),
+                                   ("\nFOLDERS :=", "\nCFLAGS += -DADDED\nFOLDERS :=", {*SOURCES, PROGRAM}),
+                                   ("$(call link,cli) $(PKG_LIBS)", "$(call link,cli)", {PROGRAM})):
             self.assertIn(old, makefile.read_text())
             makefile.write_text(makefile.read_text().replace(old, new))
             self.assertEqual(self.rebuilt(), expected, new)
