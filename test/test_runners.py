@@ -46,6 +46,7 @@ class Choice(SmallTree):
     def test_mistake_in_the_manifest_names_its_line(self):
         for line, message in (("b quick 1 -- true", "expected NAME"), ("b daily 1 1 -- true", "unknown tier"),
                               ("b ci 1 1 lock=x -- true", "unknown option"), ("b ci 1 1", "no command"),
+                              ("b ci 1 1 --", "no command"),
                               ("a ci 1 1 -- true", "also on line 2"), ("b ci 1 1 builds=x -- true", "has no row"),
                               ("b ci 1 1 slices=0 -- true", "1 or more"), ("b ci 1 1 each=*.x -- true", "no file"),
                               ("  b ci 1 1 -- false", "looks like a row"),
@@ -168,6 +169,28 @@ class Resuming(SmallTree):
         (self.root / "build/started").unlink()
         self.assertIn("3 passed, 1 failed", self.check("all", "t", code=1))
         self.assertEqual(self.take_runs(), ["t/fails", "t/hangs", "t/last"])
+
+    def test_killed_run_stops_its_tests(self):
+        os.mkfifo(self.root / "build/started")
+        self.manifest("a all 1 0 -- echo >build/started; sleep 60")
+        with subprocess.Popen([self.root / "test/check", "a"], env=self.environment,
+                              stdout=subprocess.DEVNULL) as check:
+            (self.root / "build/started").read_text()
+            check.kill()
+        subprocess.check_call(["flock", "--timeout=30", self.root / "build/check/running.lock", "true"])
+
+    def test_pass_is_not_remembered_if_an_input_was_changed_and_restored(self):
+        self.write("source", "bad\n")
+        self.manifest(noting("a", "all 1 0", "echo good >source; echo bad >source"))
+        for _ in range(2):
+            self.check("all", "a")
+            self.assertEqual(self.take_runs(), ["a"])
+
+    def test_input_may_be_a_built_folder(self):
+        self.manifest("a all 1 0 inputs={B}/data -- grep good {B}/data/file")
+        for text, code in (("good", 0), ("bad", 1)):
+            self.write("build/release/data/file", text)
+            self.check("all", "a", code=code)
 
     def test_pass_holds_until_an_input_changes(self):
         self.script("lab/a", '. "$(dirname "$0")/library"; : "guide/read.md" $SEED; echo ok a | tee -a build/ran')

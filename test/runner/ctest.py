@@ -25,6 +25,8 @@ BURST_FACTOR = 1.25
 PERCENT_MIN = 12
 # `test` is also a package of Python's own, so -m would not find this one.
 TASK_PROGRAM = "import sys; sys.path.insert(0, 'test'); from runner.task import main; main(sys.argv[1])"
+# So that a run which is killed leaves nothing running.
+ENDS_WITH_PARENT = ["setpriv", "--pdeathsig", "TERM"]
 
 
 @dataclass
@@ -53,7 +55,8 @@ def write_project(directory: Path, tasks: list[Task], budget: Budget) -> None:
     for position, task in enumerate(tasks):
         row = task.row
         resources = ",".join(f"{pool}:{slots}" for pool, slots in budget.demand(row).items())
-        text += cmake_call("add_test", row.name, sys.executable, "-B", "-S", "-c", TASK_PROGRAM, task.store())
+        text += cmake_call("add_test", row.name, *ENDS_WITH_PARENT, sys.executable, "-B", "-S", "-c", TASK_PROGRAM,
+                           task.store())
         text += cmake_call("set_tests_properties", row.name, "PROPERTIES", "WORKING_DIRECTORY", Path.cwd(),
                            "COST", len(tasks) - position, "RESOURCE_GROUPS", resources,
                            "DEPENDS", ";".join(row.builds), "RESOURCE_LOCK", ";".join(row.locks))
@@ -66,7 +69,7 @@ def run_tasks(directory: Path, tasks: list[Task], budget: Budget, on_end: Callab
     """When this is interrupted, the tasks have been told to stop, but may still be cleaning up."""
     write_project(directory, tasks, budget)
     # With --parallel 1, CTest would ignore COST.
-    command = ["ctest", "--verbose", "--parallel", str(len(tasks) + 1), "--resource-spec-file",
+    command = [*ENDS_WITH_PARENT, "ctest", "--verbose", "--parallel", str(len(tasks) + 1), "--resource-spec-file",
                str((directory / "resources.json").resolve())]
     with subprocess.Popen(command, cwd=directory, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
                           errors="replace", preexec_fn=os.setpgrp) as ctest:

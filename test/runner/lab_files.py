@@ -54,5 +54,5 @@ class LabFiles:
         return self.references[path]
 
     def used_by(self, lab: str) -> set[str]:
-        """The lab and its libraries."""
-        return reachable(files_below(self.root, lab), self.direct_references)
+        """The lab and its libraries. An empty name, which would mean the whole tree, has none."""
+        return reachable(files_below(self.root, lab), self.direct_references) if lab else set()

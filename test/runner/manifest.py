@@ -82,7 +82,7 @@ def set_options(row: Row, words: Iterable[str]) -> None:
 
 def parse_row(text: str) -> tuple[Row, list[str]]:
     """Returns the row without its options, and the options."""
-    columns, _, command = text.partition(" -- ")
+    columns, _, command = text.removesuffix(" --").partition(" -- ")
     match = COLUMNS.fullmatch(columns)
     if not match:
         raise ValueError("expected NAME TIER SECONDS CPU_SECONDS [OPTION...] [-- COMMAND]")

@@ -43,7 +43,8 @@ def input_files(root: Path, row: Row) -> set[str]:
             paths = {path for path in paths if not matches(path, pattern[1:])}
         elif found := {path for path in sources if matches(path, pattern)}:
             paths |= found
-        elif built := set(filter(os.path.isfile, glob.glob(os.path.join(glob.escape(str(root)), pattern)))):
+        elif built := {file for path in glob.glob(os.path.join(glob.escape(str(root)), pattern))
+                       for file in files_below(root, path)}:
             paths |= built
         else:  # its pass would outlast any change
             raise FileNotFoundError(f"inputs={pattern} matches no file; correct line {row.line} of {MANIFEST}")
@@ -53,6 +54,11 @@ def input_files(root: Path, row: Row) -> set[str]:
         pages = tuple(re.findall(r"([\w/-]*\.md)[\"']", text))
         paths |= libraries | {path for path in sources if path.endswith(pages)}
     return paths
+
+
+def change_times(root: Path, row: Row) -> dict[str, int]:
+    """Unlike a hash, these also show a file that was changed and then restored."""
+    return {path: (root / path).stat().st_ctime_ns for path in input_files(root, row)}
 
 
 def inputs_hash(root: Path, row: Row, environment: str) -> str:

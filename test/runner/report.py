@@ -11,7 +11,7 @@ from .task import Outcome, Result, Task, inner_skips, read_result
 LINES_SHOWN = 30
 LINE_LENGTH_MAX = 500
 LOW_DISK_BYTES = 1 << 30  # one lab can need nearly as much
-CONTRACT_ADVICE = ("A contract/ test is a lab as it was released, with its files in build/contract/lab.\n"
+CONTRACT_ADVICE = ("A contract/ test is a lab as it was released, and leaves its nodes' files in build/contract/lab.\n"
                    "If today's version passes, a released program would probably fail too.\n"
                    "test/contract/waivers gives the exceptions.")
 
@@ -91,5 +91,7 @@ class Report:
             print(f"not run, because their build failed: {not_built}")
         if remembered := self.count(Outcome.REMEMBERED):
             print(f"passed earlier with the same inputs: {remembered}; to run them again, remove build/passes")
+        if self.passed == 0 and not self.failed:
+            print("no test has run, which counts as a failure")
         print(f"{self.passed} passed, {len(self.failed) + not_built} failed, {self.skipped} skipped")
         return self.passed > 0 and not self.failed and not not_built

@@ -15,7 +15,7 @@ from enum import Enum
 from pathlib import Path
 
 from .manifest import BUILD_TIER, Row
-from .passes import PASSES, inputs_hash
+from .passes import PASSES, change_times, inputs_hash
 
 SKIPPED_CODE = 77
 CLEANUP_S = 30
@@ -164,6 +164,7 @@ class Task:
 
     def execute_unless_passed(self) -> Result:
         """A pass is stored as its log. It counts only if its inputs did not change while the test ran."""
+        times = change_times(Path(), self.row)
         key = inputs_hash(Path(), self.row, self.environment_hash)
         if (PASSES / key).exists():
             shutil.copyfile(PASSES / key, self.log)
@@ -172,7 +173,7 @@ class Task:
         is_whole = all(part in self.row.may_skip for part, _ in inner_skips(self.log.read_text(errors="replace")))
         if result.outcome != Outcome.PASSED or not is_whole:
             return result
-        if key == inputs_hash(Path(), self.row, self.environment_hash):
+        if times == change_times(Path(), self.row):
             self.remember_pass(key)
         return result
 
