@@ -193,7 +193,7 @@ $(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) 
 	$(Q)$(CC) $(ALL_LDFLAGS) $(LAUNCHER_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS)
 
 # The folders are prerequisites too, so that removing a file counts as a change.
-$(B)/assets.c: net/http/embed-assets $(wildcard net/http/assets) $(call find,net/http/assets,*)
+$(B)/assets.c: $(B)/flags/link net/http/embed-assets $(wildcard net/http/assets) $(call find,net/http/assets,*)
 	@mkdir -p $(@D)
 	$(Q)net/http/embed-assets net/http/assets >$@.new && mv $@.new $@
 $(B)/assets.o: $(B)/assets.c $(B)/flags/compile
@@ -271,16 +271,14 @@ $(B)/swim: $(patsubst %.c,$(B)/%.o,$(SWIM_SOURCES)) $(foreach f,$(deps_gossip),$
 
 # Outputs depend on files in $(B)/flags instead of on this one. Those leave out the caller's CC and CFLAGS, and whatever
 # pkg-config says: `sudo make install` must install what `make CFLAGS=...` has built.
-# A checksum of the lines that use the flags covers edits to the recipes.
-checksum_of_lines = $(shell grep -E '$(1)' Makefile | cksum)
-flags_compile  := $(OWN_CFLAGS) $(call checksum_of_lines,ALL_CFLAGS|\<(PKG_C|C|CPP)FLAGS *[:+?]?= )
+# Checksums cover edits to the rules: for objects those that use the flags, and for the quicker linking all of them.
+build_rules    := sed -e '/^\# --- main targets/,/^\# ---/d' -e '/^\# --- static checks/,$$d' -e '/^\#/d' -e '/^$$/d' Makefile
+flags_compile  := $(OWN_CFLAGS) $(shell $(build_rules) | grep -E 'ALL_CFLAGS|\<(PKG_C|C|CPP)FLAGS *[:+?]?=' | cksum)
 flags_launcher := $(LAUNCHER_CFLAGS) $(LAUNCHER_SHARED)
 flags_unit     := $(UNIT_CFLAGS_$(MODE))
 flags_fuzzers  := $(FUZZ_TARGET_CFLAGS) $(FUZZ_TARGET_LDFLAGS)
 # The archives depend on these, and every program links an archive.
-flags_link     := $(OWN_LDFLAGS) $(LAUNCHER_LDFLAGS) $(filter-out $(MSGPACK),$(PKGS)) $(SIM_WRAPS) $(SCHEDULE_WRAPS) \
-                  $(foreach l,READER HTTP CURL IMAGE PACK TAR TLS UNIT SWIM,$(l) $($(l)_LIBS)) \
-                  $(foreach f,$(FOLDERS),$(deps_$(f))) $(call checksum_of_lines,LDFLAGS\>|_LIBS|_libs|^..B./)
+flags_link     := $(OWN_LDFLAGS) $(shell $(build_rules) | grep -v '^[A-Z_]*CFLAGS_' | cksum)
 
 define record_flags
 ifneq ($$(strip $$(file <$(B)/flags/$(1))),$$(strip $$(flags_$(1))))

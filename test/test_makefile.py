@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An edit of the Makefile rebuilds what its flags change, and nothing else."""
+"""An edit of the Makefile recompiles only what its flags change, and an edit of any build rule relinks."""
 import os
 import re
 import subprocess
@@ -34,7 +34,10 @@ class Rebuilds(unittest.TestCase):
                                    ("LAUNCHER_CFLAGS  :=", "LAUNCHER_CFLAGS := -O0", {"core/os/process.c", PROGRAM}),
                                    ("--as-needed", "--no-as-needed", {PROGRAM}),
                                    (" -c $< -o $@", " -DIN_RECIPE -c $< -o $@", {*SOURCES, PROGRAM}),
-                                   ("\nFOLDERS :=", "\nCFLAGS += -DADDED\nFOLDERS :=", {*SOURCES, PROGRAM}),
+                                   ("\nFOLDERS :=", "\nCFLAGS+=-DADDED\nFOLDERS :=", {*SOURCES, PROGRAM}),
+                                   ("LINT_CFLAGS =", "LINT_CFLAGS = -DLINT", set()),
+                                   ("@test/demo ", "@test/demo --other ", set()),
+                                   ("link = -Wl,", "link = -Wl,-O1,", {PROGRAM}),
                                    ("$(call link,cli) $(PKG_LIBS)", "$(call link,cli)", {PROGRAM})):
             self.assertIn(old, makefile.read_text())
             makefile.write_text(makefile.read_text().replace(old, new))
