@@ -56,9 +56,9 @@ def input_files(root: Path, row: Row) -> set[str]:
     return paths
 
 
-def change_times(root: Path, row: Row) -> dict[str, int]:
+def modification_times(root: Path, row: Row) -> dict[str, int]:
     """Unlike a hash, these also show a file that was changed and then restored."""
-    return {path: (root / path).stat().st_ctime_ns for path in input_files(root, row)}
+    return {path: (root / path).stat().st_mtime_ns for path in input_files(root, row)}
 
 
 def inputs_hash(root: Path, row: Row, environment: str) -> str:

@@ -15,7 +15,7 @@ from enum import Enum
 from pathlib import Path
 
 from .manifest import BUILD_TIER, Row
-from .passes import PASSES, change_times, inputs_hash
+from .passes import PASSES, inputs_hash, modification_times
 
 SKIPPED_CODE = 77
 CLEANUP_S = 30
@@ -164,7 +164,7 @@ class Task:
 
     def execute_unless_passed(self) -> Result:
         """A pass is stored as its log. It counts only if its inputs did not change while the test ran."""
-        times = change_times(Path(), self.row)
+        times = modification_times(Path(), self.row)
         key = inputs_hash(Path(), self.row, self.environment_hash)
         if (PASSES / key).exists():
             shutil.copyfile(PASSES / key, self.log)
@@ -173,9 +173,16 @@ class Task:
         is_whole = all(part in self.row.may_skip for part, _ in inner_skips(self.log.read_text(errors="replace")))
         if result.outcome != Outcome.PASSED or not is_whole:
             return result
-        if times == change_times(Path(), self.row):
+        is_untouched = times == modification_times(Path(), self.row)
+        if is_untouched and key == inputs_hash(Path(), self.row, self.environment_hash):
             self.remember_pass(key)
+        else:
+            self.warn("this pass is not stored, because an input changed while the test ran")
         return result
+
+    def warn(self, text: str) -> None:
+        with self.log.open("a") as log:
+            print(f"\nwarning: {text}", file=log)
 
     def remember_pass(self, key: str) -> None:
         try:
@@ -183,8 +190,7 @@ class Task:
             shutil.copyfile(self.log, PASSES / f"{key}.new")
             (PASSES / f"{key}.new").rename(PASSES / key)
         except OSError as error:
-            with self.log.open("a") as log:
-                print(f"\nwarning: cannot store this pass in {PASSES}: {error.strerror}", file=log)
+            self.warn(f"cannot store this pass in {PASSES}: {error.strerror}")
 
     def run(self) -> Result:
         if obstacle := self.obstacle():
