@@ -32,7 +32,7 @@ static void note_holds(const struct timeline *timeline, bool preemptible)
 	for (uint32_t i = 0; i < timeline->snapshot->worker_count; i++) {
 		const struct pool *pool = &timeline->workers[i];
 
-		if (pool->holder)
+		if (pool_keeps_free_room(pool))
 			timeline->snapshot->workers[i].entry->holds[preemptible] =
 				(struct worker_hold){pool->holder->id, pool->holder_level};
 	}

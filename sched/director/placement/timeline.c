@@ -41,9 +41,14 @@ static uint32_t count_rows(const struct pool *pool)
 	return pool->profile.row_count + (pool->worst_case ? pool->worst_case->row_count : 0);
 }
 
+bool pool_keeps_free_room(const struct pool *pool)
+{
+	return pool->holder && !pool->holder_is_successor;
+}
+
 void pool_set_holder(struct pool *pool, const struct job_entry *job)
 {
-	if (pool->holder && !pool->holder_is_successor)
+	if (pool_keeps_free_room(pool))
 		return;
 	pool->holder_is_successor = false;
 	pool->holder = job;
@@ -614,7 +619,7 @@ static void choose_candidates(const struct timeline *t, uint32_t count, int64_t 
 		out->workers[i] = t->candidates[i].worker;
 }
 
-static bool running_jobs_fill_limit(const struct timeline *t, const struct plan_flow *flow,
+static bool running_jobs_fill_limit(struct timeline *t, const struct plan_flow *flow,
 				    enum limit_scope scope)
 {
 	int64_t amounts[DIMS_MAX];
@@ -626,13 +631,40 @@ static bool running_jobs_fill_limit(const struct timeline *t, const struct plan_
 	/* An element that waits for a retry or saves a checkpoint leaves no place when it ends. */
 	if (limit->capacity[DIM_SLOTS] < limit->max_parallel)
 		return false;
+	const struct profile *profile = &t->limits[flow->limits[scope]].profile;
+	const uint64_t *eligible = flow->eligible->bits;
+
 	job_amounts(t, flow, scope, flow->size, amounts);
-	return !profile_fits_now(&t->limits[flow->limits[scope]].profile, 1, amounts);
+	if (!profile_fits_now(profile, 1, amounts))
+		return true;
+	if (scope != SCOPE_OWNER || !flow->alone)
+		return false;
+	WORKER_SET_FOREACH(i, eligible, eligible, t->snapshot->worker_count)
+	{
+		t->work += 2;
+		if (whole_amounts(t, flow, i, amounts) && profile_fits_now(profile, 1, amounts))
+			return false;
+	}
+	return true;
 }
 
-/* The job whose place is free for this one at `start_ms`, or NULL. See succession.h. */
+/* Any of the jobs may be the first to end, so no reservation or window may claim the place of one. */
+static bool are_places_unclaimed(struct timeline *t, const struct plan_flow *flow,
+				 const struct succession *succession)
+{
+	for (uint32_t i = 0; i < succession->count; i++) {
+		const struct predecessor *job = &succession->jobs[i];
+
+		if (pool_keeps_free_room(&t->workers[job->worker]) ||
+		    skip_windows(t, flow, job->worker, job->end_ms) != job->end_ms)
+			return false;
+	}
+	return true;
+}
+
+/* The job whose end, from `from_ms` on, frees a place for this one; or NULL. See succession.h. */
 static struct predecessor *find_predecessor(struct timeline *t, const struct plan_flow *flow,
-					    int64_t start_ms)
+					    int64_t from_ms)
 {
 	for (enum limit_scope scope = 0; scope < SCOPE_COUNT; scope++) {
 		if (!running_jobs_fill_limit(t, flow, scope))
@@ -640,9 +672,12 @@ static struct predecessor *find_predecessor(struct timeline *t, const struct pla
 		const struct succession *succession = &t->successions[flow->limits[scope]];
 		struct predecessor *first = succession_find(succession, t->snapshot, flow);
 
-		t->work += succession->count / 8;
-		if (first && first->end_ms == start_ms &&
-		    worker_earliest(t, flow, first->worker, start_ms) == start_ms)
+		t->work += succession->count / 4;
+		if (!first || first->end_ms < from_ms || first->end_ms == NEVER_MS)
+			continue;
+		if (are_places_unclaimed(t, flow, succession) &&
+		    limits_earliest(t, flow, first->end_ms) == first->end_ms &&
+		    worker_earliest(t, flow, first->worker, first->end_ms) == first->end_ms)
 			return first;
 	}
 	return NULL;
@@ -656,7 +691,7 @@ bool timeline_find(struct timeline *t, const struct plan_flow *flow, int64_t fro
 	from_ms = limits_earliest(t, flow, from_ms);
 	out->predecessor = from_ms == NEVER_MS ? NULL : find_predecessor(t, flow, from_ms);
 	if (out->predecessor) {
-		out->start_ms = from_ms;
+		out->start_ms = out->predecessor->end_ms;
 		out->nodes = 1;
 		out->workers[0] = out->predecessor->worker;
 		return true;

@@ -98,5 +98,7 @@ bool timeline_reserve(struct timeline *timeline, const struct plan_flow *flow,
 		      const struct reservation *reservation);
 /* From here on, the reservations so far are of a higher priority. */
 void timeline_begin_priority(struct timeline *timeline);
+/* Whether the pool has a holder that needs more than the place of its predecessor. */
+bool pool_keeps_free_room(const struct pool *pool);
 /* Name the job as the one that the pool is kept for, unless there is an earlier one. */
 void pool_set_holder(struct pool *pool, const struct job_entry *job);

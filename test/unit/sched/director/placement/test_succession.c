@@ -55,6 +55,53 @@ static void element_in_its_backoff_keeps_room_from_a_lower_priority(void **state
 	assert_int_equal(low->state, JOB_QUEUED);
 }
 
+static void room_is_kept_if_another_job_claims_a_predecessors_place(void **state)
+{
+	struct world *w = empty_world(state);
+
+	add_worker(w, 0, 2, 2);
+	set_limit(w, "default", LIMIT_RUNNING, 2);
+	SUBMIT(ALICE, .priority = 90);
+	const struct job_entry *filler = SUBMIT(BOB, .priority = 90);
+
+	advance(w, SECOND);
+	add_worker(w, 1, 1, 1);
+	const struct job_entry *second = SUBMIT(ALICE, .priority = 90);
+
+	report_exit(w, filler, 0);
+	const struct job_entry *pinned = SUBMIT(BOB, .priority = 95, .constraints = ON_W1);
+	const struct job_entry *third = SUBMIT(ALICE, .priority = 90);
+
+	SUBMIT(CAROL, .priority = 10);
+	report_exit(w, second, 0);
+	assert_true(job_state_is_assigned(pinned->state));
+	assert_true(job_state_is_assigned(third->state));
+}
+
+static void equal_exclusive_job_keeps_no_idle_worker(void **state)
+{
+	struct world *w = world_with_workers(state, 2, 2);
+
+	set_limit(w, "default", LIMIT_CPU, 200);
+	const struct job_entry *filler = SUBMIT(BOB, .exclusive = true, .constraints = ON_W0);
+
+	SUBMIT(ALICE, .priority = 90, .exclusive = true);
+	report_exit(w, filler, 0);
+	assert_int_equal(SUBMIT(ALICE, .priority = 90, .exclusive = true)->state, JOB_QUEUED);
+	assert_true(job_state_is_assigned(SUBMIT(CAROL, .priority = 10)->state));
+}
+
+static void why_asks_for_no_timeout_beside_a_successor(void **state)
+{
+	struct world *w = world_with_workers(state, 1, 4);
+
+	set_limit(w, "default", LIMIT_RUNNING, 1);
+	SUBMIT(ALICE, .priority = 90);
+	SUBMIT(CAROL, .priority = 10);
+	SUBMIT(ALICE, .priority = 90);
+	assert_false(says(why(w, SUBMIT(CAROL, .priority = 10)), "--timeout"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -62,6 +109,9 @@ int main(void)
 		trace_test(larger_job_keeps_its_room),
 		trace_test(element_in_its_backoff_keeps_room_from_a_lower_priority),
 		trace_test(why_names_the_job_that_keeps_the_room),
+		trace_test(room_is_kept_if_another_job_claims_a_predecessors_place),
+		trace_test(equal_exclusive_job_keeps_no_idle_worker),
+		trace_test(why_asks_for_no_timeout_beside_a_successor),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
