@@ -299,10 +299,20 @@ static void warn_of_name_list(const struct slurm_jobs *filter)
 		     words_join(&spared, "` and `"));
 }
 
+/* Both are in ascending order. */
+static bool includes_all(const struct slurm_jobs *selected, const struct slurm_jobs *wanted)
+{
+	uint32_t found = 0;
+
+	for (uint32_t i = 0; i < selected->count && found < wanted->count; i++)
+		found += selected->items[i]->number == wanted->items[found]->number;
+	return found == wanted->count;
+}
+
 /* `given` has only the filters of the command line. */
 static void warn_of_variables(const struct slurm_options *given,
 			      const struct slurm_options *options, const struct words *ids,
-			      uint32_t selected_count)
+			      const struct slurm_jobs *selected)
 {
 	struct words names = {0};
 
@@ -318,7 +328,7 @@ static void warn_of_variables(const struct slurm_options *given,
 		return;
 	default_to_own_jobs(&jobs);
 	(void)slurm_jobs_read(&jobs);
-	if (jobs.count > selected_count)
+	if (!includes_all(selected, &jobs))
 		fail(0,
 		     "warning: leaving jobs that the command line alone would select; the "
 		     "environment adds the filter %s",
@@ -349,7 +359,7 @@ int scancel_run(struct slurm_options *options)
 
 	(void)slurm_jobs_read(&jobs);
 	warn_of_name_list(&filter);
-	warn_of_variables(&given, options, &ids, jobs.count);
+	warn_of_variables(&given, options, &ids, &jobs);
 	slurm_jobs_warn_of_replaced_owner(options, &filter, jobs.count);
 	return number == SIGKILL ? cancel_all(&jobs, &ids)
 				 : signal_all(options, &jobs, &ids, number);
