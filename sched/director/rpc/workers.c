@@ -540,6 +540,9 @@ void rpc_handle_worker_results(struct director *d, const struct rpc_request *req
 	struct sole_copies found = find_for_caller(d, worker, &args, &reply->caller);
 	const struct held_results results = describe_copies(worker, &found);
 
+	/* The caller may power the worker off before its next reminder. */
+	if (worker_entry_is_draining(worker))
+		result_moves_ask_old_worker(d, worker);
 	/* A leave waits for as long as it hears that an audit is pending. */
 	if (args.action == WORKER_ACTION_LEAVE && held_results_are_pending(&results) &&
 	    !result_moves_can_commit(d))

@@ -58,7 +58,7 @@ struct fake {
 	struct held_attempt held[HELD_MAX];
 	uint32_t count;
 	uint64_t lease_us; /* its own end */
-	uint32_t leases, attaches, directs;
+	uint32_t leases, attaches, directs, requests;
 	/* From the last grant: the longest grace, and the change of the extension. */
 	uint32_t grace_ms, extension_ms;
 	uint64_t extension_serial;
@@ -379,7 +379,9 @@ static void fake_hear(struct world *w, struct fake *f, const struct effect *e)
 	case FRAME_RESULT_STATES:
 	case FRAME_STOP_REQUEST:
 	case FRAME_STOP_READY:
-	case FRAME_REQUEST: /* to keep or release result files */
+		break;
+	case FRAME_REQUEST: /* to list, keep or release result files */
+		f->requests++;
 		break;
 	default:
 		fail_msg("frame %u to a worker", e->frame.type);

@@ -10,11 +10,12 @@
 #include "sched/proto/held_results.h"
 #include "sched/proto/result_moves.h"
 
-/* A worker before 0.5.0 does not say by itself that it holds no results; see sole_copies.c. */
-static void ask_for_results(struct director *d, const struct worker_entry *worker)
+void result_moves_ask_old_worker(struct director *d, const struct worker_entry *worker)
 {
 	const struct held_results_request list_only = {0};
 
+	if (worker->schema_version >= SCHEMA_RETENTION || !worker_entry_is_accepted(worker))
+		return;
 	outbox_request(d->outbox, &worker->peer, PURPOSE_RPC, DIRECTOR_REQUEST_ID, RPC_NODE_RESULTS,
 		       ENCODE_BODY(d, held_results_request_encode, &list_only));
 }
@@ -50,8 +51,8 @@ static void send_states(struct director *d, const struct worker_entry *worker,
 	moves->fence = d->fence;
 	outbox_frame(d->outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
 		     ENCODE_BODY(d, result_moves_encode, moves));
-	if (worker->schema_version < SCHEMA_RETENTION && are_all_done(moves))
-		ask_for_results(d, worker);
+	if (are_all_done(moves))
+		result_moves_ask_old_worker(d, worker);
 }
 
 void result_moves_remind(struct director *d, const struct worker_entry *worker)
