@@ -1,7 +1,8 @@
 /* The attempts with a promised archive that have left the spool's table.
  *
  * Up to SPOOL_EXEMPT_MAX of them are exempt from the quota (unfetched.h), and only wait to expire. Those
- * have a queue of their own with running totals, so that the work for each job need not visit them. */
+ * have a queue of their own with running totals, so that an ordinary job's work need not visit them. They are
+ * still walked for a later attempt, which may supersede one, and while an owner's quota is full. */
 #pragma once
 
 #include "sched/worker/retained_output.h"
