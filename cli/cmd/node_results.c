@@ -289,8 +289,9 @@ int node_results_run(struct command_context *ctx)
 	if (!node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
 	int code = call_director(c, node, &results);
+	const bool is_known = code == EXIT_OK;
 
-	if (code == EXIT_OK)
+	if (is_known)
 		code = call_node(c, results.worker, list_only, &results);
 	/* Only an admin may ask the worker. The director lists an operator's own results. */
 	if (code == EXIT_DENIED && !option_is_set(ctx->line, "--release"))
@@ -304,6 +305,11 @@ int node_results_run(struct command_context *ctx)
 		     held_results_count(&results), held_results_total(&results), node);
 	if (code == EXIT_OK && option_is_set(ctx->line, "--release"))
 		code = release_all(c, &results);
-	return code == EXIT_OK ? code
-			       : fail(code, "cannot get the results on %s: %s", node, c->error);
+	if (code == EXIT_OK)
+		return code;
+	fail(code, "cannot get the results on %s: %s", node, c->error);
+	/* The director's records are less exact than the worker's list, but all that is left. */
+	if (is_known && call_director(c, node, &results) == EXIT_OK)
+		(void)report_recorded(&results, NULL);
+	return code;
 }
