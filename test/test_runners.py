@@ -170,6 +170,25 @@ class Resuming(SmallTree):
         self.assertIn("3 passed, 1 failed", self.check("all", "t", code=1))
         self.assertEqual(self.take_runs(), ["t/fails", "t/hangs", "t/last"])
 
+    def test_test_that_is_interrupted_as_it_starts_is_stopped(self):
+        program = """if True:
+            import os, pathlib, signal, subprocess
+            from runner import task
+            started = []
+            class Interrupted(subprocess.Popen):
+                def __init__(self, *arguments, **options):
+                    super().__init__(*arguments, **options)
+                    started.append(self)
+                    os.kill(os.getpid(), signal.SIGTERM)
+            subprocess.Popen = Interrupted
+            task.handle_stop_signals()
+            try:
+                task.run_command(["sleep", "5"], pathlib.Path(os.devnull))
+            except KeyboardInterrupt:
+                print(started[0].returncode)
+            """
+        self.assertEqual(subprocess.check_output(["python3", "-B", "-c", program], cwd=self.root / "test"), b"-2\n")
+
     def test_killed_run_stops_its_tests(self):
         os.mkfifo(self.root / "build/started")
         self.manifest("a all 1 0 -- echo >build/started; sleep 60")

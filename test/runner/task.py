@@ -79,12 +79,20 @@ def handle_stop_signals() -> None:
             signal.signal(number, interrupt_once)
 
 
+def prepare_child() -> None:
+    os.setpgrp()
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
+
+
 def run_command(command: list[str], log: Path) -> int:
     """An interrupted command gets SIGINT, on which a lab removes its namespaces and cgroups."""
+    # An interruption before the `try` would leave the command running.
+    signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
     with log.open("wb") as output:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                   preexec_fn=os.setpgrp)
+                                   preexec_fn=prepare_child)
     try:
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
         return process.wait()
     except KeyboardInterrupt:
         with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
