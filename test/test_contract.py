@@ -72,5 +72,8 @@ class Contract(SmallTree):
         self.write("test/contract/waivers", "release 0000000")
         self.assertIn("history has commit 0000000", self.check("ci", CI="true", code=1))
 
+    def test_released_lab_is_skipped_with_the_error_of_git(self):
+        self.assertIn("not a git repository", self.check("contract/greeting", GIT_DIR="/dev/null/x", code=1))
+
 
 unittest.main()

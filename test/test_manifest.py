@@ -4,7 +4,7 @@ import re
 import unittest
 from pathlib import Path
 
-from runner.contract import WAIVERS, has_commit, unpack
+from runner.contract import WAIVERS, commit_error, unpack
 from runner.lab_files import LabFiles, files_below
 from runner.manifest import BUILD_TIER, Manifest, matches
 from runner.passes import source_files
@@ -63,7 +63,7 @@ class RealManifest(unittest.TestCase):
     def test_the_releases_ci_labs_stay_whole_in_ci(self):
         """A released lab runs with today's row, so a weaker row would hide a break as an edited lab did."""
         commit, waivers = read_waivers(ROOT / WAIVERS)
-        if not has_commit(ROOT, commit):
+        if commit_error(ROOT, commit):
             self.skipTest("the row contract/release reports that")
         released = unpack(ROOT, commit, waivers) / "test"
         labs = " ".join(re.findall(r"(?m)^\tlabs\+?=\((.*?)\)", (released / "check").read_text())).split()

@@ -205,6 +205,19 @@ class Resuming(SmallTree):
             self.check("all", "a")
             self.assertEqual(self.take_runs(), ["a"])
 
+    def test_failure_in_any_tier_ends_a_remembered_pass(self):
+        self.manifest("a ci 1 0 -- test ! -e build/flaky")
+        self.check("all", "a")
+        self.write("build/flaky", "")
+        self.check("ci", "a", code=1)
+        self.check("all", "a", code=1)
+
+    def test_other_files_among_the_logs_stay(self):
+        self.manifest("a ci 1 0 -- true")
+        other = self.write("logs/run/other", "")
+        self.check("ci", "a", CHECK_LOGS="logs")
+        self.assertTrue(other.exists())
+
     def test_input_may_be_a_built_folder(self):
         self.manifest("a all 1 0 inputs={B}/data -- grep good {B}/data/file")
         for text, code in (("good", 0), ("bad", 1)):

@@ -15,11 +15,16 @@ from .manifest import MANIFEST, Manifest, Row, UsageError
 from .waivers import Waiver, read_waivers
 
 WAIVERS = "test/contract/waivers"
+NO_RELEASE_ROW = "contract/release"  # stands for all others if git cannot read the release
 
 
-def has_commit(root: Path, commit: str) -> bool:
+def commit_error(root: Path, commit: str) -> str:
+    """Why git cannot read the commit, or an empty string."""
+    if not shutil.which("git"):
+        return "git is not installed"
     command = ["git", "-C", str(root), "cat-file", "-e", f"{commit}^{{commit}}"]
-    return bool(shutil.which("git")) and subprocess.run(command, capture_output=True).returncode == 0
+    result = subprocess.run(command, capture_output=True, text=True)
+    return "" if result.returncode == 0 else result.stderr.partition("\n")[0] or "git failed"
 
 
 def unpack(root: Path, commit: str, waivers: list[Waiver]) -> Path:
@@ -65,9 +70,9 @@ def contract_rows(manifest: Manifest) -> list[Row]:
     if not path.is_file():
         raise UsageError(f"there is no file of waivers at {path}")
     commit, waivers = read_waivers(path)
-    if not has_commit(root, commit):
-        reason = f"needs a clone whose history has commit {commit}"
-        return [Row("contract/release", "ci", None, 0, f"echo {reason}; exit 77")]
+    if error := commit_error(root, commit):
+        reason = shlex.quote(f"needs a clone whose history has commit {commit} ({error})")
+        return [Row(NO_RELEASE_ROW, "ci", None, 0, f"echo {reason}; exit 77")]
     released = LabFiles(unpack(root, commit, waivers))
     tree = str(released.root.relative_to(root))
     rows = []

@@ -20,6 +20,7 @@ from .passes import PASSES, inputs_hash, modification_times
 SKIPPED_CODE = 77
 CLEANUP_S = 30
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+TASKS_FOLDER = "check-tasks"  # among the logs; each run empties it
 RUNNING_LOCK = "running.lock"  # each task holds it shared
 
 
@@ -42,7 +43,7 @@ class Result:
 
 def read_result(logs: Path, name: str) -> Result:
     try:
-        fields = json.loads((logs / "run" / f"{name}.result").read_text())
+        fields = json.loads((logs / TASKS_FOLDER / f"{name}.result").read_text())
     except (OSError, ValueError):
         return Result(Outcome.FAILED, "it stored no result; it was killed, or the disk is full")
     return Result(Outcome(fields.pop("outcome")), **fields)
@@ -123,8 +124,13 @@ class Task:
     def log(self) -> Path:
         return Path(self.logs, f"{self.row.name}.log")
 
+    @property
+    def passes(self) -> Path:
+        """The folder with a log for each hash of inputs that has passed."""
+        return PASSES / f"{self.row.name}.passes"
+
     def file(self, suffix: str) -> Path:
-        return Path(self.logs, "run", f"{self.row.name}.{suffix}")
+        return Path(self.logs, TASKS_FOLDER, f"{self.row.name}.{suffix}")
 
     def store(self) -> Path:
         for path in (self.log, self.file("task")):
@@ -174,8 +180,8 @@ class Task:
         """A pass is stored as its log. It counts only if its inputs did not change while the test ran."""
         times = modification_times(Path(), self.row)
         key = inputs_hash(Path(), self.row, self.environment_hash)
-        if (PASSES / key).exists():
-            shutil.copyfile(PASSES / key, self.log)
+        if (self.passes / key).exists():
+            shutil.copyfile(self.passes / key, self.log)
             return Result(Outcome.REMEMBERED)
         result = self.execute()
         is_whole = all(part in self.row.may_skip for part, _ in inner_skips(self.log.read_text(errors="replace")))
@@ -194,18 +200,20 @@ class Task:
 
     def remember_pass(self, key: str) -> None:
         try:
-            PASSES.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(self.log, PASSES / f"{key}.new")
-            (PASSES / f"{key}.new").rename(PASSES / key)
+            self.passes.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(self.log, self.passes / f"{key}.new")
+            (self.passes / f"{key}.new").rename(self.passes / key)
         except OSError as error:
             self.warn(f"cannot store this pass in {PASSES}: {error.strerror}")
 
     def run(self) -> Result:
         if obstacle := self.obstacle():
             return obstacle
-        if self.environment_hash and self.row.tier != BUILD_TIER:
-            return self.execute_unless_passed()
-        return self.execute()
+        remembers = self.environment_hash and self.row.tier != BUILD_TIER
+        result = self.execute_unless_passed() if remembers else self.execute()
+        if result.outcome == Outcome.FAILED:  # in any tier, because the test may be flaky
+            shutil.rmtree(self.passes, ignore_errors=True)
+        return result
 
 
 def main(path: str) -> None:
