@@ -9,6 +9,16 @@ void worker_set_idle_leave(struct worker *w, uint32_t seconds)
 	w->idle.leave_after_us = seconds * SECOND_US;
 }
 
+/* Not once for each idle period, because every failed move reads the files and so begins another. */
+static void warn_once(struct worker *w, struct id job, const char *reason, struct outbox *outbox)
+{
+	if (id_equal(job, w->idle.warned_job))
+		return;
+	w->idle.warned_job = job;
+	outbox_log(outbox, LOG_LEVEL_WARN, "idle, but keeping a job's files: job=%s why=\"%s\"",
+		   id_text(job).s, reason);
+}
+
 /* Starts to move the results. Returns true once the worker has no files that a job needs. */
 static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *outbox)
 {
@@ -16,14 +26,10 @@ static bool release_files(struct worker *w, uint32_t lease_ms, struct outbox *ou
 	const bool has_results = promised_next(&w->spool, &held);
 	const bool is_stuck = has_results && held.results->move_state != MOVE_PENDING;
 
-	if ((is_stuck || w->workdirs.count > 0) && w->idle.warned_us < w->idle.since_us) {
-		w->idle.warned_us = w->now_us;
-		outbox_log(outbox, LOG_LEVEL_WARN,
-			   "idle, but keeping a job's files: job=%s why=\"%s\"",
-			   id_text(is_stuck ? held.attempt.job : w->workdirs.items[0].job).s,
-			   is_stuck ? move_state_reason(held.results->move_state)
-				    : "it can continue here");
-	}
+	if (is_stuck)
+		warn_once(w, held.attempt.job, move_state_reason(held.results->move_state), outbox);
+	else if (w->workdirs.count > 0 && !has_results)
+		warn_once(w, w->workdirs.items[0].job, "it can continue here", outbox);
 	if (has_results)
 		moves_continue(w, w->now_us + lease_ms * UINT64_C(1000));
 	return !has_results && w->workdirs.count == 0;

@@ -101,7 +101,8 @@ struct worker {
 	struct worker_result_checks result_checks;
 	struct {
 		uint64_t leave_after_us; /* 0: never */
-		uint64_t since_us, warned_us, withdrawn_us;
+		uint64_t since_us, withdrawn_us;
+		struct id warned_job; /* the last one that was logged as the reason to stay */
 	} idle;
 	struct session_refusals session_refusals;
 	struct passed_reboot reboot;
