@@ -280,6 +280,23 @@ static int release_all(struct client *c, struct held_results *results)
 	return code;
 }
 
+static void print_ids(const struct held_results *results)
+{
+	for (size_t i = 0; i < held_results_count(results); i++)
+		puts(id_text(held_results_job(results, i)).s);
+}
+
+/* The director's records are less exact than the worker's own list. */
+static void print_recorded_ids(struct client *c, const char *node)
+{
+	struct held_results results;
+
+	if (call_director(c, node, &results) != EXIT_OK || held_results_count(&results) == 0)
+		return;
+	fail(EXIT_OK, "the director's records name these jobs with results there:");
+	print_ids(&results);
+}
+
 int node_results_run(struct command_context *ctx)
 {
 	const char *node = ctx->line->arguments[0];
@@ -289,15 +306,17 @@ int node_results_run(struct command_context *ctx)
 	if (!node[0])
 		return fail(EXIT_USAGE, "NODE is empty; `witan workers` lists the workers");
 	int code = call_director(c, node, &results);
-	const bool is_known = code == EXIT_OK;
+	bool is_unreachable = false;
 
-	if (is_known)
+	if (code == EXIT_OK) {
 		code = call_node(c, results.worker, list_only, &results);
+		is_unreachable = code != EXIT_OK && code != EXIT_DENIED;
+	}
 	/* Only an admin may ask the worker. The director lists an operator's own results. */
 	if (code == EXIT_DENIED && !option_is_set(ctx->line, "--release"))
 		code = call_director(c, node, &results);
-	for (size_t i = 0; code == EXIT_OK && i < held_results_count(&results); i++)
-		puts(id_text(held_results_job(&results, i)).s);
+	if (code == EXIT_OK)
+		print_ids(&results);
 	if (code == EXIT_OK && results.unlisted > 0)
 		fail(EXIT_OK,
 		     "warning: these are the oldest %zu of %zu results on %s; `witan jobs "
@@ -308,8 +327,7 @@ int node_results_run(struct command_context *ctx)
 	if (code == EXIT_OK)
 		return code;
 	fail(code, "cannot get the results on %s: %s", node, c->error);
-	/* The director's records are less exact than the worker's list, but all that is left. */
-	if (is_known && call_director(c, node, &results) == EXIT_OK)
-		(void)report_recorded(&results, NULL);
+	if (is_unreachable)
+		print_recorded_ids(c, node);
 	return code;
 }
