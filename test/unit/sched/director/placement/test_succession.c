@@ -1,4 +1,5 @@
 /* Jobs that wait for a limit which equal jobs fill. */
+#include "sched/api/windows.h"
 #include "test/unit/sched/director_queue.h"
 
 static struct world *world_with_alice_at_her_limit(void **state)
@@ -55,10 +56,9 @@ static void element_in_its_backoff_keeps_room_from_a_lower_priority(void **state
 	assert_int_equal(low->state, JOB_QUEUED);
 }
 
-static void room_is_kept_if_another_job_claims_a_predecessors_place(void **state)
+/* Alice's two jobs fill her limit, and w0 has a free slot. Returns her job on w1. */
+static const struct job_entry *run_alice_on_two_workers(struct world *w)
 {
-	struct world *w = empty_world(state);
-
 	add_worker(w, 0, 2, 2);
 	set_limit(w, "default", LIMIT_RUNNING, 2);
 	SUBMIT(ALICE, .priority = 90);
@@ -69,6 +69,35 @@ static void room_is_kept_if_another_job_claims_a_predecessors_place(void **state
 	const struct job_entry *second = SUBMIT(ALICE, .priority = 90);
 
 	report_exit(w, filler, 0);
+	return second;
+}
+
+static void room_is_kept_if_a_window_claims_a_predecessors_place(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct job_entry *second = run_alice_on_two_workers(w);
+	const struct window_request request = {.name = "power",
+					       .fields = WINDOW_FIELD_START | WINDOW_FIELD_LENGTH |
+							 WINDOW_FIELD_WORKERS,
+					       .start_us = w->wall_us + SECOND / 10,
+					       .length_us = 60 * (uint64_t)SECOND,
+					       .workers = BYTES("\x91\xa2w1")};
+	struct buffer body = BUFFER_INIT(FRAME_MAX);
+	const uint64_t call =
+		ask(w, RPC_WINDOW_CHANGE, 0, window_request_encode(&request, &body), &body);
+
+	assert_int_equal(answer_of(w, call)->code, EXIT_OK);
+	const struct job_entry *third = SUBMIT(ALICE, .priority = 90);
+
+	SUBMIT(CAROL, .priority = 10);
+	report_exit(w, second, 0);
+	assert_true(job_state_is_assigned(third->state));
+}
+
+static void room_is_kept_if_another_job_claims_a_predecessors_place(void **state)
+{
+	struct world *w = empty_world(state);
+	const struct job_entry *second = run_alice_on_two_workers(w);
 	const struct job_entry *pinned = SUBMIT(BOB, .priority = 95, .constraints = ON_W1);
 	const struct job_entry *third = SUBMIT(ALICE, .priority = 90);
 
@@ -110,6 +139,7 @@ int main(void)
 		trace_test(element_in_its_backoff_keeps_room_from_a_lower_priority),
 		trace_test(why_names_the_job_that_keeps_the_room),
 		trace_test(room_is_kept_if_another_job_claims_a_predecessors_place),
+		trace_test(room_is_kept_if_a_window_claims_a_predecessors_place),
 		trace_test(equal_exclusive_job_keeps_no_idle_worker),
 		trace_test(why_asks_for_no_timeout_beside_a_successor),
 	};
