@@ -117,6 +117,7 @@ struct worker {
 	struct health_check health_check;
 	struct hooks hooks;
 	char advertised_problem[SELF_TEST_DETAIL_MAX];
+	bool offer_has_changed; /* its slots, health or capacity, since the last ATTACH */
 	struct host_load load;
 	uint64_t cpu_token, memory_token; /* of the latest load sample; 0: none */
 

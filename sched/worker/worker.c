@@ -206,6 +206,7 @@ static void send_attach(struct worker *w, const struct peer *to, struct outbox *
 	struct attach_request *request = must_calloc(1, sizeof(*request));
 
 	must(may_send_attach(w));
+	w->offer_has_changed = false;
 	request->node = w->self;
 	request->boot = w->boot;
 	memcpy(request->machine_boot, w->machine_boot, sizeof(request->machine_boot));
@@ -475,15 +476,22 @@ static bool handle_load_sample(struct worker *w, const struct event *event)
 }
 
 /* The slot count is part of ATTACH, so attach again. */
+/* An ATTACH has the inventory, so it waits while the keeper is being replaced. */
+static void send_changed_offer(struct worker *w, struct outbox *outbox)
+{
+	if (w->offer_has_changed && w->session.attached && keeper_client_is_ready(w)) {
+		struct peer to = w->session.director;
+		send_attach(w, &to, outbox);
+	}
+}
+
 static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
 	/* An ATTACH in flight has the old count, and must be repeated. */
 	session_inventory_changed(&w->session);
-	if (w->session.attached && keeper_client_is_ready(w)) {
-		struct peer to = w->session.director;
-		send_attach(w, &to, outbox);
-	}
+	w->offer_has_changed = true;
+	send_changed_offer(w, outbox);
 }
 
 static void handle_lease_grant(struct worker *w, const struct event *event, struct outbox *outbox)
@@ -612,6 +620,7 @@ void worker_advance(struct worker *w, struct outbox *outbox)
 	advance_hooks(w, outbox);
 	disk_space_turn(w, outbox);
 	health_turn(w, outbox);
+	send_changed_offer(w, outbox);
 	workdirs_turn(w, outbox);
 	result_checks_turn(w, outbox);
 	moves_turn(w, outbox);
