@@ -113,13 +113,21 @@ static bool update_self_test(struct worker *w, struct outbox *outbox)
 	return changed;
 }
 
+/* The last ATTACH is out of date, whether or not it has been answered. */
+static void attach_again(struct worker *w)
+{
+	session_inventory_changed(&w->session);
+	if (w->session.attached)
+		session_detach(&w->session, w->now_us);
+}
+
 void keeper_client_turn(struct worker *w, struct outbox *outbox)
 {
 	if (w->keeper_state != KEEPER_READY && w->now_us >= w->next_keeper_list_us)
 		request_inventory(w, outbox);
 	/* The cluster may have become secure. */
-	if (w->keeper_state == KEEPER_READY && update_self_test(w, outbox) && w->session.attached)
-		session_detach(&w->session, w->now_us);
+	if (w->keeper_state == KEEPER_READY && update_self_test(w, outbox))
+		attach_again(w);
 	replace_idle_keeper(w, outbox);
 }
 
@@ -622,9 +630,9 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	const bool retested = update_self_test(w, outbox);
 	const bool is_old = strcmp(message->list_end.release, WITAN_VERSION) != 0 &&
 			    message->list_end.started_us < w->session.started_us;
-	bool lost = false, capabilities_changed = w->session.attached &&
-						  (retested || w->capabilities != capabilities ||
-						   w->keeper_is_old != is_old);
+	const bool has_changed =
+		retested || w->capabilities != capabilities || w->keeper_is_old != is_old;
+	bool lost = false;
 
 	if (w->spool.torn_files > 0)
 		outbox_log(outbox, LOG_LEVEL_WARN,
@@ -659,8 +667,10 @@ static void handle_list_end(struct worker *w, const struct keeper_message *messa
 	if (w->session.lease_expires_us > message->list_end.lease_expires_us ||
 	    w->held_terms.terms.extension_serial != 0)
 		keeper_client_send_lease(w, outbox);
+	if (lost || has_changed)
+		attach_again(w);
 	/* The next ATTACH informs the director, which applies on_lost to lost attempts. */
-	if (lost || capabilities_changed)
+	if (lost)
 		session_detach(&w->session, w->now_us);
 	outbox_log(outbox, LOG_LEVEL_DEBUG,
 		   "received the keeper's inventory: count=%u strays=%u pid=%d",

@@ -35,7 +35,7 @@ bool worker_can_restart(const struct worker *w)
  * session's first lease, even if it has to ask for another inventory. */
 bool worker_can_stop(const struct worker *w)
 {
-	return worker_is_drained(w) && w->session.lease_granted;
+	return worker_is_drained(w) && w->session.lease_granted && !w->offer_has_changed;
 }
 
 void worker_leave(struct worker *w)

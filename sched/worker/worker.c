@@ -475,7 +475,6 @@ static bool handle_load_sample(struct worker *w, const struct event *event)
 	return true;
 }
 
-/* The slot count is part of ATTACH, so attach again. */
 /* An ATTACH has the inventory, so it waits while the keeper is being replaced. */
 static void send_changed_offer(struct worker *w, struct outbox *outbox)
 {
@@ -485,6 +484,7 @@ static void send_changed_offer(struct worker *w, struct outbox *outbox)
 	}
 }
 
+/* The slot count is part of ATTACH, so attach again. */
 static void advertise_slots(struct worker *w, uint64_t now_us, struct outbox *outbox)
 {
 	w->now_us = now_us;
