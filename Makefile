@@ -153,7 +153,7 @@ $(B)/witan: $(B)/cli/main.o $(foreach f,$(FOLDERS),$(call archive,$(f)))
 
 # It is called through links, in a directory that users put on their PATH.
 SLURM_COMMANDS := sbatch srun salloc squeue scancel sacct sinfo scontrol sacctmgr
-$(B)/witan-slurm: $(patsubst %.c,$(B)/%.o,$(wildcard cli/slurm/*.c)) $(foreach f,$(FOLDERS),$(call archive,$(f)))
+$(B)/witan-slurm: $(patsubst %.c,$(B)/%.o,$(call find,cli/slurm,*.c)) $(foreach f,$(FOLDERS),$(call archive,$(f)))
 	@[ "$(V)" = 1 ] || echo "  LINK  $@"
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,cli) $(PKG_LIBS)
 	$(Q)mkdir -p $(B)/slurm && for name in $(SLURM_COMMANDS); do ln -sf ../witan-slurm $(B)/slurm/$$name; done
@@ -185,7 +185,7 @@ $(B)/witan-image: $(patsubst %.c,$(B)/%.o,$(SUPERVISOR) sched/supervisor/main.c)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) $(call link,sched) $(PKG_LIBS) $(IMAGE_LIBS)
 
 # The launcher runs as root. It shares a few functions with the worker and the keeper, and links only those.
-LAUNCHER_SHARED := $(addprefix sched/,spawn/exec spawn/files_helper spawn/image_helper proto/worker_protocol) core/os/process
+LAUNCHER_SHARED := $(addprefix sched/,spawn/exec spawn/files_helper spawn/image_helper proto/messages/worker_protocol) core/os/process
 $(LAUNCHER_SHARED:%=$(B)/%.o): ALL_CFLAGS += $(LAUNCHER_CFLAGS)
 $(LAUNCHER_SHARED:%=$(B)/%.o): $(B)/flags/launcher
 $(B)/witan-launcher: $(patsubst %.c,$(B)/%.o,$(wildcard sched/launcher/os/*.c)) $(foreach f,$(deps_sched),$(call archive,$(f)))
@@ -457,12 +457,13 @@ $(B)/fuzz_earlier_results $(B)/fuzz_tar_reader: READER_LIBS += $(TAR_LIBS)
 $(B)/fuzz_image: $(patsubst %,$(B)/sched/%.o,image/config supervisor/plan report/report)
 $(B)/fuzz_cdi: $(B)/sched/image/cdi.o $(B)/sched/report/report.o
 $(B)/fuzz_cdi: READER_LIBS += $(IMAGE_LIBS)
-$(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,format options pmi protocol request script strings values)
-$(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/connection base/clock base/fail base/retry base/status_line)
-$(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,element_names results_index upload_origin)
+$(B)/fuzz_slurm: $(patsubst %,$(B)/cli/slurm/%.o,listings/format mpi/pmi runtime/protocol strings \
+	$(addprefix options/,options request script values))
+$(B)/fuzz_slurm_handshake: $(patsubst %,$(B)/cli/%.o,slurm/runtime/connection base/clock base/fail base/retry base/status_line)
+$(B)/fuzz_rerun: $(patsubst %,$(B)/cli/job/%.o,sweep/element_names sweep/results_index files/upload_origin)
 $(B)/fuzz_problem_tracker: $(B)/cli/watcher/problem_tracker.o
 $(B)/fuzz_settings_record: $(B)/cli/doctor/settings_record.o
-$(B)/fuzz_error_line: $(B)/cli/job/error_line.o
+$(B)/fuzz_error_line: $(B)/cli/job/follow/error_line.o
 fuzz-build: $(addprefix $(B)/,$(fuzzers))
 fuzz:
 	@$(MAKE) --no-print-directory MODE=fuzz CC=clang fuzz-build

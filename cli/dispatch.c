@@ -11,7 +11,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/format/help.h"
-#include "cli/job/command_warnings.h"
+#include "cli/job/submit/command_warnings.h"
 
 /* --- help --- */
 

@@ -5,14 +5,14 @@
 
 #include "cli/client/arguments.h"
 #include "cli/cmd/listing.h"
-#include "cli/job/gather.h"
-#include "cli/job/standard_input.h"
-#include "cli/job/submit_options.h"
-#include "cli/job/sweep_warnings.h"
+#include "cli/job/submit/standard_input.h"
+#include "cli/job/submit/submit_options.h"
+#include "cli/job/sweep/gather.h"
+#include "cli/job/sweep/sweep_warnings.h"
 #include "cli/session/terminal_job.h"
 #include "core/proto/node_rpc.h"
 #include "sched/api/jobs.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 static const char *const json_format_names[] = {"table", "json", "jsonl", NULL};
 

@@ -24,7 +24,7 @@ struct command_context {
 	char config_error[CONFIG_ERROR_MAX];
 	struct id terminal; /* `run --pty`: the session of the job to submit */
 	char unsent_input_file
-		[PATH_MAX]; /* set by command_submit(); see cli/job/sweep_warnings.h */
+		[PATH_MAX]; /* set by command_submit(); see cli/job/sweep/sweep_warnings.h */
 };
 
 extern const struct command_option output_options[];        /* -o */
@@ -55,5 +55,5 @@ int certificate_fetch_status(struct client *client, struct https_status *status)
 /* Check the name of a service or calendar entry. */
 int command_check_name(const char *name);
 
-/* Submit the job that the command line describes (cli/job/submit_options.h). */
+/* Submit the job that the command line describes (cli/job/submit/submit_options.h). */
 int command_submit(struct command_context *ctx, struct id *job, bool *has_results);

@@ -34,7 +34,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/keeper_start.h"
+#include "sched/proto/messages/keeper_start.h"
 
 #define NODES_MAX         32u
 #define FIRST_PORT        18081u

@@ -1,6 +1,6 @@
 /* `witan exec`: run a command on every matching worker.
  *
- * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/exec_task.h). A
+ * RPC_PLAN lists the workers that match, and each gets a job pinned to it (cli/job/follow/exec_task.h). A
  * worker that is unavailable, at the start or while its job is queued, counts as failed. Workers
  * that were shut down or replaced before the start are skipped. For an admin, drained and unhealthy
  * workers are available. */
@@ -14,11 +14,11 @@
 #include "cli/cmd/common.h"
 #include "cli/format/listing_reader.h"
 #include "cli/format/worker_row.h"
-#include "cli/job/env_list.h"
-#include "cli/job/exec_task.h"
-#include "cli/job/file_options.h"
-#include "cli/job/limit_flags.h"
-#include "cli/job/standard_input.h"
+#include "cli/job/files/file_options.h"
+#include "cli/job/follow/exec_task.h"
+#include "cli/job/submit/env_list.h"
+#include "cli/job/submit/limit_flags.h"
+#include "cli/job/submit/standard_input.h"
 #include "core/base/must.h"
 #include "sched/api/limits.h"
 #include "sched/api/worker_columns.h"

@@ -6,11 +6,11 @@
 #include "cli/client/pages.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/job/constraint_option.h"
+#include "cli/job/submit/constraint_option.h"
 #include "core/base/text.h"
 #include "sched/api/groups.h"
 #include "sched/api/worker_columns.h"
-#include "sched/job/spec.h"
+#include "sched/job/spec/spec.h"
 
 #define CONSTRAINTS_MAX 16u
 

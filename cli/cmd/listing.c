@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "cli/client/watch.h"
-#include "cli/job/parse_time.h"
+#include "cli/job/submit/parse_time.h"
 #include "core/base/text.h"
 
 static int set_limit(void *target, const char *value)

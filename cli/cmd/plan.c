@@ -2,7 +2,7 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
-#include "cli/job/submit_options.h"
+#include "cli/job/submit/submit_options.h"
 
 static int show_plan(struct command_context *ctx, const struct submission *submission)
 {

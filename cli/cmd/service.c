@@ -3,11 +3,11 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/job/file_options.h"
-#include "cli/job/source.h"
+#include "cli/job/files/file_options.h"
+#include "cli/job/submit/source.h"
 #include "core/base/text.h"
 #include "sched/api/services.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 /* Call `method` for the service that the first argument names. `file` is NULL except for a put. */
 static int call_service(struct command_context *ctx, enum rpc_method method, const char *file,

@@ -3,7 +3,7 @@
 
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
-#include "cli/job/submit_options.h"
+#include "cli/job/submit/submit_options.h"
 
 static int run_submit(struct command_context *ctx)
 {

@@ -8,9 +8,9 @@
 #include "cli/cmd/commands.h"
 #include "cli/cmd/common.h"
 #include "cli/cmd/listing.h"
-#include "cli/job/parse_time.h"
+#include "cli/job/submit/parse_time.h"
 #include "core/base/text.h"
-#include "sched/job/array.h"
+#include "sched/job/arrays/array.h"
 
 #define DAY_US UINT64_C(86400000000)
 

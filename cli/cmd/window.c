@@ -6,13 +6,13 @@
 #include "cli/client/arguments.h"
 #include "cli/cmd/commands.h"
 #include "cli/cmd/listing.h"
-#include "cli/job/parse_time.h"
+#include "cli/job/submit/parse_time.h"
 #include "core/base/minmax.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/windows.h"
-#include "sched/job/spec.h"
+#include "sched/job/spec/spec.h"
 
 /* --- Listings --- */
 

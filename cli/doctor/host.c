@@ -13,7 +13,7 @@
 #include "core/config/job_rlimits.h"
 #include "core/os/fd.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/keeper_start.h"
+#include "sched/proto/messages/keeper_start.h"
 
 #define SYSTEM_UID_MAX 999u /* logind leaves these alone */
 

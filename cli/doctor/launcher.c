@@ -6,7 +6,7 @@
 #include "cli/format/listing_reader.h"
 #include "core/proto/node_columns.h"
 #include "sched/api/column_compat.h"
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 
 static void check_setting(struct doctor *d, const char *check, bool wanted, bool works,
 			  const char *problem, const char *effect)

@@ -9,7 +9,7 @@
 #include "cli/base/retry.h"
 #include "cli/client/arguments.h"
 #include "cli/client/failover.h"
-#include "cli/job/progress.h"
+#include "cli/job/follow/progress.h"
 #include "core/base/text.h"
 #include "sched/api/job_steps.h"
 

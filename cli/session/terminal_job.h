@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/base/options.h"
-#include "cli/job/submission.h"
+#include "cli/job/submit/submission.h"
 
 extern const struct command_option terminal_job_options[];
 

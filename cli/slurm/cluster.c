@@ -15,12 +15,12 @@
 #include "cli/base/settings.h"
 #include "cli/client/failover.h"
 #include "cli/client/target.h"
-#include "cli/slurm/protocol.h"
+#include "cli/slurm/runtime/protocol.h"
 #include "core/base/bytes_ops.h"
 #include "core/os/fd.h"
 #include "sched/api/column_reader.h"
-#include "sched/job/spec.h"
-#include "sched/proto/job_token.h"
+#include "sched/job/spec/spec.h"
+#include "sched/proto/exec/job_token.h"
 
 static struct config config;
 

@@ -1,8 +1,8 @@
 /* The entry points of witan-slurm. Each returns the exit code. */
 #pragma once
 
-#include "cli/slurm/options.h"
-#include "cli/slurm/protocol.h"
+#include "cli/slurm/options/options.h"
+#include "cli/slurm/runtime/protocol.h"
 
 extern const struct slurm_option squeue_options[], sacct_options[], scancel_options[],
 	sinfo_options[], scontrol_options[], sacctmgr_options[];

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "cli/base/fail.h"
-#include "cli/slurm/attached.h"
 #include "cli/slurm/commands.h"
-#include "cli/slurm/request.h"
+#include "cli/slurm/options/request.h"
+#include "cli/slurm/runtime/attached.h"
 
 static const struct slurm_command {
 	const char *name, *arguments;

@@ -16,7 +16,7 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/api/files.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 
 /* For an election, and for a director that first has to fetch or verify the blob. */
 #define PATIENCE_MS           30000

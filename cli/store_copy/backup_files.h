@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "cli/client/local.h"
-#include "sched/proto/blob_hash.h"
+#include "sched/proto/files/blob_hash.h"
 #include "sched/state/backup_file.h"
 
 /* Download, verify and append the blobs in `list` (see backup_response), and their parts. */

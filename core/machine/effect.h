@@ -91,7 +91,7 @@ struct spawn_request {
 	uint64_t start_deadline_us;
 	bool create_workdir;  /* the directory is managed by witan and created for the child */
 	bool require_workdir; /* it must exist already, as an earlier step used it */
-	uint64_t tmpdir_key;  /* create this one (sched/proto/job_tmpdir.h); 0: none */
+	uint64_t tmpdir_key;  /* create this one (sched/proto/exec/job_tmpdir.h); 0: none */
 
 	/* Run under the uid that is reserved for this job owner; "": not isolated. */
 	char isolated_owner[NAME_MAX_LEN + 1];
@@ -111,7 +111,7 @@ struct spawn_request {
 
 	struct id job;
 	uint32_t attempt;
-	/* For the helper of a session (sched/proto/session_protocol.h); otherwise zero. */
+	/* For the helper of a session (sched/proto/messages/session_protocol.h); otherwise zero. */
 	struct id session;
 	bool joins_attempt; /* whose cgroups and workdir exist already; it has no output files */
 	bool only_signals;  /* so the job's directory may be gone */

@@ -13,10 +13,10 @@
 #include "sched/auth/login_users.h"
 #include "sched/auth/owner.h"
 #include "sched/director/director.h"
-#include "sched/job/codec.h"
-#include "sched/proto/job_token.h"
-#include "sched/proto/output_protocol.h"
-#include "sched/proto/session_protocol.h"
+#include "sched/job/records/codec.h"
+#include "sched/proto/exec/job_token.h"
+#include "sched/proto/messages/output_protocol.h"
+#include "sched/proto/messages/session_protocol.h"
 #include "sched/store/store.h"
 
 #define SMALL_BODY_MAX 256u /* an authorize_request */

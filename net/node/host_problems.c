@@ -10,7 +10,7 @@
 #include "discovery/discovery.h"
 #include "gossip/swim.h"
 #include "net/node/internal.h"
-#include "sched/proto/disk_reserve.h"
+#include "sched/proto/files/disk_reserve.h"
 #include "sched/store/store.h"
 
 /* A twentieth of a large disk would still be plenty. */

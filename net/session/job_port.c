@@ -15,7 +15,7 @@
 
 #include "core/os/fd.h"
 #include "net/os/sockaddr.h"
-#include "sched/proto/launcher_protocol.h"
+#include "sched/proto/messages/launcher_protocol.h"
 
 #define LISTENERS_MAX 1024u /* with SO_REUSEPORT, a server can have one for each thread */
 /* A socket that one process is passing to another is briefly in neither. */

@@ -13,8 +13,8 @@
 #include "core/base/signal_name.h"
 #include "core/proto/rpc.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/job_image.h"
-#include "sched/proto/session_spec.h"
+#include "sched/proto/exec/job_image.h"
+#include "sched/proto/exec/session_spec.h"
 
 #define PIDS_PER_TICK_MAX 16384
 

@@ -9,8 +9,8 @@
 #include "core/base/limits.h"
 #include "core/base/must.h"
 #include "sched/keeper/os/client.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/keeper_rlimits.h"
+#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/proto/messages/keeper_rlimits.h"
 
 struct keeper_link {
 	uv_loop_t *loop;

@@ -2,7 +2,7 @@
 #include "sched/api/calendar.h"
 
 #include "core/base/codec.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 static enum err check_put_request(const struct calendar_put_request *request)
 {

@@ -2,10 +2,10 @@
 #include "sched/api/file_references.h"
 
 #include "sched/api/calendar.h"
-#include "sched/job/codec.h"
-#include "sched/job/result_copy.h"
-#include "sched/job/service.h"
-#include "sched/job/stored_upload.h"
+#include "sched/job/file/service.h"
+#include "sched/job/file/stored_upload.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/result_copy.h"
 
 static enum blob_need need_of(enum job_state state)
 {

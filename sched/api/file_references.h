@@ -1,7 +1,7 @@
 /* The blobs that the replicated state refers to, which schedulers keep and backups can include. */
 #pragma once
 
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 /* What refers to a blob in the replicated state. Lower values are evicted first. */
 enum blob_need {

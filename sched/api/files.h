@@ -3,9 +3,9 @@
 #pragma once
 
 #include "core/proto/rpc.h"
-#include "sched/job/array.h"
-#include "sched/job/result_sources.h"
-#include "sched/proto/job_files.h"
+#include "sched/job/arrays/array.h"
+#include "sched/job/records/result_sources.h"
+#include "sched/proto/files/job_files.h"
 
 /* Content per request. It fits an HTTP body, and is hashed in a fraction of a millisecond.
  * Copies of results are read as output, so the sizes are the same. */
@@ -52,7 +52,7 @@ MUST_USE enum err upload_write_decode(struct bytes body, struct upload_write *ou
  *     has it from this user. EXIT_USAGE means: send an archive. --- */
 
 struct upload_query {
-	struct bytes parts; /* as in a root (sched/proto/blob_parts.h) */
+	struct bytes parts; /* as in a root (sched/proto/files/blob_parts.h) */
 };
 
 MUST_USE enum err upload_query_encode(const struct upload_query *query, struct buffer *out);

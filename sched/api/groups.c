@@ -8,7 +8,7 @@
 #include "core/base/codec.h"
 #include "core/base/text.h"
 #include "core/config/config.h"
-#include "sched/job/certified_label.h"
+#include "sched/job/spec/certified_label.h"
 #include "sched/proto/protocol_fields.h"
 
 const char *const group_policy_names[POLICY_COUNT + 1] = {

@@ -1,8 +1,8 @@
-/* The RPCs with which a worker gets the inputs of a job (sched/proto/job_inputs.h) from any
+/* The RPCs with which a worker gets the inputs of a job (sched/proto/files/job_inputs.h) from any
  * scheduler. Decoded messages borrow from their input. */
 #pragma once
 
-#include "sched/job/input_list.h"
+#include "sched/job/records/input_list.h"
 
 /* A page ends with the job or element that reaches this many entries. */
 #define INPUT_PAGE_ENTRIES 512u

@@ -3,7 +3,7 @@
 
 #include "core/proto/invite.h"
 #include "sched/auth/login_users.h"
-#include "sched/job/certified_label.h"
+#include "sched/job/spec/certified_label.h"
 
 /* An invite's record names each node that has used it. Larger fleets use an unlimited invite. */
 #define INVITE_USES_MAX 1000u

@@ -1,8 +1,8 @@
 /* RPC_JOB_RERUN: [prefix, upload] -> empty or [warning]. A retry with another upload. */
 #pragma once
 
-#include "sched/job/array.h"
-#include "sched/proto/job_files.h"
+#include "sched/job/arrays/array.h"
+#include "sched/proto/files/job_files.h"
 
 struct job_rerun_request {
 	char prefix[JOB_REF_LEN + 1];

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "sched/api/jobs.h"
-#include "sched/job/step_results.h"
+#include "sched/job/records/step_results.h"
 
 /* The step's latest attempt, running or recorded. Its number is 0 if the step never started. */
 struct step_result job_status_last_attempt(const struct job_status *status, uint32_t step);

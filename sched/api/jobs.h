@@ -9,7 +9,7 @@
 #include "core/proto/rpc.h"
 #include "sched/job/failure_text.h"
 #include "sched/job/job.h"
-#include "sched/job/submit_request.h"
+#include "sched/job/spec/submit_request.h"
 
 /* --- RPC_SUBMIT: submit_request -> [job, position] --- */
 
@@ -118,7 +118,7 @@ struct job_status {
 	uint64_t cursor; /* for the next request */
 	bool held;       /* waiting because the role is held for a stopped director */
 	uint32_t step_count;
-	struct bytes step_results; /* see sched/job/step_results.h */
+	struct bytes step_results; /* see sched/job/records/step_results.h */
 	struct bytes step_names;   /* encoded array of strings; may be empty */
 	/* Empty if the job has no worker or the director is too old to send it. */
 	char worker_name[NAME_MAX_LEN + 1];

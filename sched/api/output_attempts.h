@@ -6,7 +6,7 @@
 #pragma once
 
 #include "sched/api/job_steps.h"
-#include "sched/proto/output_index.h"
+#include "sched/proto/exec/output_index.h"
 
 /* Where a reader is. It holds nothing about a scheduler, so a reader can resume through any. */
 struct output_position {

@@ -1,12 +1,12 @@
 /* Reads an attempt's stdout and stderr in chunks and interleaves them in their original order,
- * using the output index (sched/proto/output_index.h).
+ * using the output index (sched/proto/exec/output_index.h).
  *
  * The module does no I/O: it produces requests and consumes their responses. Reads are pipelined
  * while the index shows more data. Nothing is buffered; data that arrives out of order is requested
  * again. */
 #pragma once
 
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 
 /* Reads in flight, not counting the long poll. The window is halved after each failure. */
 #define MERGE_WINDOW 4u

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/proto/column.h"
-#include "sched/job/worker_reboot.h"
+#include "sched/job/records/worker_reboot.h"
 
 #define REBOOT_NODES_MAX         4096u
 #define REBOOT_TIMEOUT_DEFAULT_S 900u

@@ -8,7 +8,7 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
-#include "sched/proto/spool_path.h"
+#include "sched/proto/exec/spool_path.h"
 
 /* Reads of one block: as listed, after its node has checked its copy, and from the director. */
 #define DAMAGED_READS_MAX 3u

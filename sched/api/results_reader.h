@@ -1,5 +1,5 @@
 /* Reads one attempt's result archive with RPC_OUTPUT, and hands out only blocks that match their
- * checksums (sched/proto/results_footer.h). It leaves out the end-of-archive marker, so that the
+ * checksums (sched/proto/results/results_footer.h). It leaves out the end-of-archive marker, so that the
  * entries of several archives and one results_trailer() form a valid archive.
  *
  * A damaged block is requested again: first from the same node, which then checks its copy, and
@@ -8,8 +8,8 @@
 
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
-#include "sched/proto/output_protocol.h"
-#include "sched/proto/result_losses.h"
+#include "sched/proto/messages/output_protocol.h"
+#include "sched/proto/results/result_losses.h"
 
 /* Checksums in memory, which cover 256 MiB. */
 #define READER_CHECKSUMS_MAX 1024u

@@ -1,7 +1,7 @@
 /* Director API for services. RPC_SERVICE responds with an encoded service_record. */
 #pragma once
 
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 /* --- RPC_SERVICE_PUT: [name, text]; RPC_SERVICE, RPC_SERVICE_REMOVE: [name, ""] --- */
 

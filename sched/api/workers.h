@@ -7,7 +7,7 @@
 #include "core/base/bytes.h"
 #include "core/base/err.h"
 #include "core/base/limits.h"
-#include "sched/job/worker_record.h"
+#include "sched/job/records/worker_record.h"
 
 /* A worker's status as the director reports it. "Disabled" is a separate flag; new attempts start
  * only on a worker that is connected and not disabled.

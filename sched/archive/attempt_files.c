@@ -17,7 +17,7 @@
 #include "sched/archive/tree_extract.h"
 #include "sched/archive/verified_file.h"
 #include "sched/image/upload_overlay.h"
-#include "sched/proto/job_inputs.h"
+#include "sched/proto/files/job_inputs.h"
 #include "sched/report/report.h"
 
 /* What the job was submitted with. */

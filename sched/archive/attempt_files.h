@@ -1,4 +1,4 @@
-/* The supervisor's steps for a job that has files. See sched/proto/job_files.h. */
+/* The supervisor's steps for a job that has files. See sched/proto/files/job_files.h. */
 #pragma once
 
 #include "sched/supervisor/supervisor.h"

@@ -14,9 +14,9 @@
 #include "sched/archive/create.h"
 #include "sched/archive/extract.h"
 #include "sched/archive/verified_file.h"
-#include "sched/proto/job_files.h"
-#include "sched/proto/path_pattern.h"
-#include "sched/proto/save_failure.h"
+#include "sched/proto/files/job_files.h"
+#include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/save_failure.h"
 #include "sched/report/report.h"
 
 #define TAR_END_SIZE 1024u

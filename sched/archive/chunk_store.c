@@ -12,7 +12,7 @@
 #include "sched/archive/chunker.h"
 #include "sched/archive/file_digest.h"
 #include "sched/archive/manifest.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 #include "sched/report/report.h"
 
 #define KEYS_MAX (1u << 26)

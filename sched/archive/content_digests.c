@@ -13,7 +13,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/os/fd.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/disk_room.h"
 
 /* The digests of an upload up to this size take a few milliseconds, so there is always time. */

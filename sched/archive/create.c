@@ -18,8 +18,8 @@
 #include "sched/archive/results_writer.h"
 #include "sched/archive/tar_writer.h"
 #include "sched/archive/upload_check.h"
-#include "sched/proto/job_inputs.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/job_inputs.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
 
 #define BLOCK_BYTES (64 << 10)

@@ -4,7 +4,7 @@
 
 #include "core/base/limits.h"
 #include "sched/archive/digest.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
 
 enum name_kind {

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "sched/archive/workdir_writer.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
 
 #define READ_BYTES (256 << 10)

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "sched/archive/upload_index.h"
-#include "sched/proto/pack_head.h"
+#include "sched/proto/files/pack_head.h"
 
 struct id chunk_digest(const struct pack_segment *chunk);
 /* Of the file whose chunks are the last in the index. */

@@ -11,7 +11,7 @@
 #include "core/base/text.h"
 #include "core/base/text_file.h"
 #include "core/base/text_value.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
 
 #define IGNORE_FILE      ".witanignore"

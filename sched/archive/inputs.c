@@ -13,9 +13,9 @@
 #include "core/base/must.h"
 #include "core/os/fd.h"
 #include "sched/archive/extract.h"
-#include "sched/proto/job_inputs.h"
-#include "sched/proto/path_pattern.h"
-#include "sched/proto/result_losses.h"
+#include "sched/proto/files/job_inputs.h"
+#include "sched/proto/files/path_pattern.h"
+#include "sched/proto/results/result_losses.h"
 #include "sched/report/report.h"
 
 #define STAGING_DIRECTORY ".witan-inputs"

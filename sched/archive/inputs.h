@@ -1,4 +1,4 @@
-/* Unpacks the bundle of a job's inputs (sched/proto/job_inputs.h) below INPUTS_DIRECTORY.
+/* Unpacks the bundle of a job's inputs (sched/proto/files/job_inputs.h) below INPUTS_DIRECTORY.
  *
  * Whoever wrote the bundle is not trusted. Its bytes are hashed as they are unpacked into a temporary
  * directory, and the files get their places only if all hashes match. Errors are printed. */

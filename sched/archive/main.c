@@ -27,8 +27,8 @@
 #include "sched/archive/extract.h"
 #include "sched/archive/prepare.h"
 #include "sched/archive/series.h"
-#include "sched/proto/job_files.h"
-#include "sched/proto/unpack_series.h"
+#include "sched/proto/files/job_files.h"
+#include "sched/proto/files/unpack_series.h"
 #include "sched/report/report.h"
 
 static bool enter(const char *directory)

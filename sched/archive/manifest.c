@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 #define NANOSECONDS 1000000000
 #define FIELD_COUNT 8u

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "core/base/pack.h"
-#include "sched/proto/pack_head.h"
+#include "sched/proto/files/pack_head.h"
 
 /* These bound the memory for unpacking to about 300 MiB. A larger upload is sent as an archive. */
 #define MANIFEST_SIZE_MAX    (128u << 20)

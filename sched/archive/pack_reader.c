@@ -9,7 +9,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/blob_hash.h"
+#include "sched/proto/files/blob_hash.h"
 #include "sched/report/report.h"
 
 #define WINDOW_BYTES (256u << 10)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "sched/archive/manifest.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 
 struct pack_set {
 	struct blob_parts parts;

@@ -12,7 +12,7 @@
 #include "core/os/fd.h"
 #include "core/proto/rpc.h"
 #include "sched/archive/manifest.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 #include "sched/report/report.h"
 
 /* Each pack costs a file and a sync on every scheduler. A client without a cache sends whole packs. */

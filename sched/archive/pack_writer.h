@@ -1,4 +1,4 @@
-/* Collects chunks into packs, and passes those to the CLI (sched/proto/prepare_protocol.h). A pack
+/* Collects chunks into packs, and passes those to the CLI (sched/proto/files/prepare_protocol.h). A pack
  * ends after a chunk that its digest selects, so the same files give the same packs on any machine.
  * If the CLI has gone, the process ends. */
 #pragma once
@@ -6,8 +6,8 @@
 #include <zstd.h>
 
 #include "sched/archive/upload_index.h"
-#include "sched/proto/pack_head.h"
-#include "sched/proto/prepare_protocol.h"
+#include "sched/proto/files/pack_head.h"
+#include "sched/proto/files/prepare_protocol.h"
 
 struct open_pack {
 	struct buffer body;     /* as in a raw pack */

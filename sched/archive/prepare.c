@@ -10,7 +10,7 @@
 #include "sched/archive/chunk_store.h"
 #include "sched/archive/create.h"
 #include "sched/archive/manifest.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 #include "sched/report/report.h"
 
 /* Up to this size, with a header for each entry, one archive is cheaper than several parts. */

@@ -1,11 +1,11 @@
 /* The client's side of an upload: checks the files, and has the CLI store those that have changed, or
- * an archive (sched/proto/prepare_protocol.h). The socket is standard input. Errors are printed. */
+ * an archive (sched/proto/files/prepare_protocol.h). The socket is standard input. Errors are printed. */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "sched/proto/prepare_protocol.h"
+#include "sched/proto/files/prepare_protocol.h"
 
 struct prepare_options {
 	uint64_t size_max;

@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "core/os/clock.h"
 #include "core/os/fd.h"
-#include "sched/proto/results_footer.h"
+#include "sched/proto/results/results_footer.h"
 #include "sched/report/report.h"
 
 /* The disk writes this much while the next is packed, which shortens the final sync. */

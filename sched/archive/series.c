@@ -8,7 +8,7 @@
 
 #include "core/os/fd.h"
 #include "sched/archive/extract.h"
-#include "sched/proto/unpack_series.h"
+#include "sched/proto/files/unpack_series.h"
 #include "sched/report/report.h"
 
 /* Returns false once the CLI has closed the socket. */

@@ -1,4 +1,4 @@
-/* Unpacks the results of many elements in one process (sched/proto/unpack_series.h). */
+/* Unpacks the results of many elements in one process (sched/proto/files/unpack_series.h). */
 #pragma once
 
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* Reads the entries of an untrusted tar archive. It decodes the format that witan writes
- * (sched/proto/tar_header.h) itself. From the first entry of any other format on, it passes the archive
+ * (sched/proto/files/tar_header.h) itself. From the first entry of any other format on, it passes the archive
  * to libarchive. Prints no errors. */
 #pragma once
 

@@ -1,8 +1,8 @@
-/* Writes a tar archive (sched/proto/tar_header.h) through a callback. After a failure, which the
+/* Writes a tar archive (sched/proto/files/tar_header.h) through a callback. After a failure, which the
  * callback has reported, every call fails. */
 #pragma once
 
-#include "sched/proto/tar_header.h"
+#include "sched/proto/files/tar_header.h"
 
 /* A part of a sparse file that holds data. */
 struct tar_range {

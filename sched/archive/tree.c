@@ -1,4 +1,4 @@
-/* Receives the descriptors that the keeper has queued (sched/proto/blob_parts.h). */
+/* Receives the descriptors that the keeper has queued (sched/proto/files/blob_parts.h). */
 #include "sched/archive/tree.h"
 
 #include <assert.h>
@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/proto/part_order.h"
+#include "sched/proto/files/part_order.h"
 #include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 

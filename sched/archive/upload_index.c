@@ -16,7 +16,7 @@
 #include "core/os/cache_directory.h"
 #include "core/os/fd.h"
 #include "sched/archive/chunker.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 
 /* Version 1 vouched for files that were mapped for writing, and had unchecked pack hashes. */
 #define CACHE_VERSION  0x77750002u

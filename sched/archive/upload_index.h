@@ -7,7 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "sched/proto/prepare_protocol.h"
+#include "sched/proto/files/prepare_protocol.h"
 
 /* These are saved as they are, so they have no padding. */
 struct indexed_pack {

@@ -11,8 +11,8 @@
 #include "core/base/grow.h"
 #include "sched/archive/digest.h"
 #include "sched/archive/file_digest.h"
-#include "sched/proto/job_inputs.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/job_inputs.h"
+#include "sched/proto/files/path_pattern.h"
 #include "sched/report/report.h"
 
 /* The content has to be compared too: a fast job can rewrite a file within the same second. */

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "sched/archive/tar_reader.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 struct verified_file;
 

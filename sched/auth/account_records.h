@@ -13,7 +13,7 @@
 #pragma once
 
 #include "sched/auth/principal.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 #define ACCOUNT_NAME_RULE                                                                          \
 	"an account name has up to 64 letters, digits and . _ - @ $ \\, and is not a number"

@@ -1,4 +1,4 @@
-/* The replicated record of a node's certified labels (sched/job/certified_label.h).
+/* The replicated record of a node's certified labels (sched/job/spec/certified_label.h).
  *
  *     certified/ID   [certified_us, labels]
  *
@@ -7,8 +7,8 @@
  * the worker's registration, and no renewal or rotation touches it. */
 #pragma once
 
-#include "sched/job/certified_label.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/spec/certified_label.h"
 
 struct certified_record {
 	uint64_t certified_us;

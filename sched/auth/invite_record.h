@@ -5,8 +5,8 @@
 #pragma once
 
 #include "core/proto/invite.h"
-#include "sched/job/certified_label.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/spec/certified_label.h"
 
 struct invite_record {
 	struct invite_hash hash;

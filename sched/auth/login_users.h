@@ -8,7 +8,7 @@
 #pragma once
 
 #include "sched/auth/principal.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 #define LOGIN_USERS_MAX      4000u
 #define LOGIN_USERS_MAX_LEN  65536u

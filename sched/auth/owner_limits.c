@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/limits.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "sched/proto/resources.h"
 
 #define COUNT_MAX       1000000000u

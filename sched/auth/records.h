@@ -10,7 +10,7 @@
 #include "sched/auth/password.h"
 #include "sched/auth/principal.h"
 #include "sched/auth/token.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 /* Every change scans the tokens, and each listing is one response. More are refused. */
 #define USERS_MAX        1000u

@@ -5,9 +5,9 @@
 
 #include "sched/auth/account_records.h"
 #include "sched/auth/owner.h"
-#include "sched/job/codec.h"
-#include "sched/proto/job_token.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/job/records/codec.h"
+#include "sched/proto/exec/job_token.h"
+#include "sched/proto/exec/slurm_job.h"
 
 /* Root has rights by its uid alone. With a service or --user, someone else controls the job. */
 static bool may_act_for_owner(const struct job *job)

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "core/base/codec.h"
-#include "sched/job/service.h"
-#include "sched/job/spec.h"
+#include "sched/job/file/service.h"
+#include "sched/job/spec/spec.h"
 
 const char *const catchup_names[] = {"last", "none", "all", NULL};
 

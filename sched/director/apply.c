@@ -5,14 +5,14 @@
 
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/control/workers/worker_registry.h"
 #include "sched/director/leadership.h"
 #include "sched/director/model/audit.h"
-#include "sched/job/codec.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 
 void apply_load_state(struct director *d)
 {

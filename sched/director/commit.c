@@ -2,10 +2,10 @@
 #include "sched/director/commit.h"
 
 #include "core/base/must.h"
+#include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/jobs/dependencies.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/attach.h"
 #include "sched/director/control/workers/worker_command.h"

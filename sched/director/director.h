@@ -7,7 +7,7 @@
  * In:  notifications from the store, gossip and the node; link events; time zone files; client
  *      requests; and workers' attach requests, reports and lease requests.
  * Out: commit, fence and leadership requests to the store; NOTIFY_STOPPED; responses to clients;
- *      and the messages of sched/proto/worker_protocol.h.
+ *      and the messages of sched/proto/messages/worker_protocol.h.
  *
  * Invariants:
  *  1. A client gets a job id only after the job is durable. One idempotency key yields one job.
@@ -37,7 +37,7 @@
 #include "core/proto/rpc.h"
 #include "sched/api/workers.h"
 #include "sched/director/model/reboot_plan.h"
-#include "sched/job/result_copy.h"
+#include "sched/job/records/result_copy.h"
 #include "sched/state/kv.h"
 
 struct credentials;

@@ -4,7 +4,7 @@
 #include "core/base/must.h"
 #include "sched/director/commit.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/workers/attach.h"
 
 static void start_serving(struct director *d, const struct notification *notification)

@@ -1,8 +1,8 @@
 /* Asks the director's modules for their entries of the problem list. */
 #include "sched/api/problem.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoint_problems.h"
-#include "sched/director/control/jobs/queue_problems.h"
+#include "sched/director/control/queue/queue_problems.h"
+#include "sched/director/control/results/checkpoint_problems.h"
 #include "sched/director/control/services/calendar_problems.h"
 #include "sched/director/control/services/service_failures.h"
 #include "sched/director/control/workers/window_problems.h"

@@ -16,7 +16,7 @@
 #include "sched/image/id_range.h"
 #include "sched/image/joins.h"
 #include "sched/image/pull.h"
-#include "sched/proto/exec_options.h"
+#include "sched/proto/exec/exec_options.h"
 #include "sched/report/report.h"
 
 struct attempt_image {

@@ -1,7 +1,7 @@
 /* The steps of an attempt that has an image. A process has one attempt. Failures are reported. */
 #pragma once
 
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 /* As in struct job_image. */
 struct image_plan {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 static bool read_text(const json_t *object, const char *key, const char **out)
 {

@@ -5,7 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/os/directory.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 struct fd_path {
 	char s[320];

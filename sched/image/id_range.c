@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 #define ZFS_MAGIC 0x2fc12fc1
 #define MAP_MAX   128 /* two lines */

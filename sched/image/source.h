@@ -5,7 +5,7 @@
 
 #include "sched/image/cache.h"
 #include "sched/image/tool.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 struct source {
 	struct image_reference reference;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/base/bytes.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 
 #define TAG_URL_MAX 512
 

@@ -21,7 +21,7 @@
 #include "sched/image/files.h"
 #include "sched/image/id_filter.h"
 #include "sched/image/id_range.h"
-#include "sched/proto/job_image.h"
+#include "sched/proto/exec/job_image.h"
 #include "sched/report/disk_room.h"
 #include "sched/report/report.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "sched/image/attempt_image.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 struct overlay_upload {
 	const struct blob_id *id;

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "sched/job/attempt_history.h"
 #include "sched/job/job.h"
+#include "sched/job/records/attempt_history.h"
 
 bool checkpoint_save_has_failed(const struct job_checkpoint *checkpoint)
 {

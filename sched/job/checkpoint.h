@@ -14,7 +14,7 @@
  * like results. The director tries again at each audit, for a drain, and before a resume or retry. */
 #pragma once
 
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 /* Stored format. */
 enum checkpoint_outcome {

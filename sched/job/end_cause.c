@@ -6,7 +6,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/proto/end_reason.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 #define CODE_TERMINATED 143 /* 128 + SIGTERM */
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/base/text.h"
-#include "sched/job/step_results.h"
+#include "sched/job/records/step_results.h"
 
 uint32_t job_failure_step(const struct job_failure *failure)
 {

@@ -8,7 +8,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 
 static void store_tasks(struct job *job, const struct parallel_step *tasks,
 			struct parallel_buffers buffers)

@@ -9,9 +9,9 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/job/attempt_history.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/proto/job_inputs.h"
+#include "sched/job/records/attempt_history.h"
+#include "sched/proto/files/job_inputs.h"
 
 bool job_is_array(const struct job *job)
 {

@@ -21,12 +21,12 @@
 #include "core/base/bytes.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "sched/job/array.h"
+#include "sched/job/arrays/array.h"
 #include "sched/job/checkpoint.h"
 #include "sched/job/job_state.h"
-#include "sched/job/spec.h"
-#include "sched/job/step_results.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/job/records/step_results.h"
+#include "sched/job/spec/spec.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 #define JOB_FREE_TRIALS_MAX  10u
 #define JOB_REASON_MAX       128u
@@ -42,7 +42,7 @@ struct job_losses {
 	bool limit_reached; /* on_lost = restart no longer applies */
 };
 
-/* See sched/director/control/jobs/result_retention.h. */
+/* See sched/director/control/results/result_retention.h. */
 struct job_results {
 	uint32_t keep_s; /* the longest output_keep_s of its workers; 0 if they did not say */
 	uint64_t bytes;  /* of its largest archive */
@@ -76,7 +76,7 @@ struct job {
 	struct resource_usage usage; /* CPU time of all reported attempts, and their highest peak */
 	struct job_losses losses;    /* since submission or the last `job retry` */
 
-	struct bytes history; /* see sched/job/attempt_history.h */
+	struct bytes history; /* see sched/job/records/attempt_history.h */
 	uint64_t ready_us;    /* when it could first start, if that was not at its submission */
 	bool requeue;         /* JOB_ABORTING: queue it again once the attempt has ended */
 	bool preempted;       /* the director has aborted the latest attempt to make room */
@@ -104,7 +104,7 @@ struct job {
 	/* The attempt that created that directory; part of its name. */
 	uint32_t workdir_attempt;
 	uint64_t due_us;           /* wall-clock start time of a scheduled job */
-	struct bytes step_results; /* see sched/job/step_results.h */
+	struct bytes step_results; /* see sched/job/records/step_results.h */
 
 	/* Parallel steps; see sched/job/parallel_steps.h. */
 	struct bytes parallel_steps; /* empty unless a block is in progress */
@@ -123,12 +123,12 @@ struct job {
 	struct array_progress progress; /* arrays only */
 	struct id array_id;             /* parent of an array element, otherwise id_none */
 	uint32_t array_index;
-	/* Of an element; see sched/director/control/jobs/elements.h. They need SCHEMA_ELEMENTS. */
+	/* Of an element; see sched/director/control/arrays/elements.h. They need SCHEMA_ELEMENTS. */
 	bool awaits_turn; /* it is pending or stopped, and only its array can start it */
 	bool has_own_priority, has_own_timeout; /* that value no longer follows its array's */
 };
 
-/* An array never runs itself; its elements do. See sched/job/array.h. */
+/* An array never runs itself; its elements do. See sched/job/arrays/array.h. */
 bool job_is_array(const struct job *job);
 bool job_is_element(const struct job *job);
 bool job_succeeded(const struct job *job);

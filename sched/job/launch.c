@@ -11,7 +11,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/base/signal_name.h"
-#include "sched/proto/session_spec.h"
+#include "sched/proto/exec/session_spec.h"
 
 void launch_add(struct launch_variables *variables, const char *format, ...)
 {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sched/keeper/keeper.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 
 #define REASON_SIZE      128u
 #define WITHDRAWN_REASON "its early start was withdrawn"

@@ -22,7 +22,7 @@
 
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 
 /* How long a keeper with no agent and no running job stays alive: while it holds unacknowledged
  * results, and before its first agent connects. */

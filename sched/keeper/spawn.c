@@ -7,9 +7,9 @@
 #include "core/base/must.h"
 #include "sched/keeper/internal.h"
 #include "sched/proto/end_reason.h"
-#include "sched/proto/exec_strings.h"
+#include "sched/proto/exec/exec_strings.h"
+#include "sched/proto/exec/session_argv.h"
 #include "sched/proto/os_error.h"
-#include "sched/proto/session_argv.h"
 
 #define CODE_NOT_EXECUTED 126 /* as in the shell */
 #define CODE_NOT_FOUND    127

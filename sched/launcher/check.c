@@ -1,8 +1,8 @@
 /* Checks of a launch order. */
 #include "sched/launcher/check.h"
 
-#include "sched/proto/node_name.h"
-#include "sched/proto/reboot_protocol.h"
+#include "sched/proto/exec/node_name.h"
+#include "sched/proto/messages/reboot_protocol.h"
 
 #define NOBODY_UID 65534u
 #define NO_UID_16  65535u

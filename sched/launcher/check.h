@@ -1,9 +1,9 @@
 /* The launcher's decisions: whether an order is authentic, and which accounts it may use. */
 #pragma once
 
-#include "sched/proto/hook_order.h"
-#include "sched/proto/launcher_protocol.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/hook_order.h"
+#include "sched/proto/messages/launcher_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 /* From root-owned files and the kernel. */
 struct launch_policy {

@@ -5,7 +5,7 @@
  * later than that one. No ticket is therefore accepted twice, whatever the load or the clock. */
 #pragma once
 
-#include "sched/proto/launch_ticket.h"
+#include "sched/proto/messages/launch_ticket.h"
 
 /* With 2,000 launches a second, a ticket may wait for half a minute. */
 #define USED_TICKET_BUCKETS 4096u

@@ -1,7 +1,7 @@
 /* Frames with descriptors on the blocking socket between the keeper and the launcher. */
 #pragma once
 
-#include "sched/proto/launcher_protocol.h"
+#include "sched/proto/messages/launcher_protocol.h"
 
 /* All return false, with errno, on failure. The connection is then unusable. */
 

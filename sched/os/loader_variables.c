@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "core/base/must.h"
-#include "sched/proto/job_image.h"
-#include "sched/proto/session_spec.h"
+#include "sched/proto/exec/job_image.h"
+#include "sched/proto/exec/session_spec.h"
 
 #define DEFERRED "WITAN_DEFERRED_"
 

@@ -10,7 +10,7 @@
 
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/proto/session_argv.h"
+#include "sched/proto/exec/session_argv.h"
 
 static const char *const marker_prefixes[MARKER_COUNT] = {
 	"WITAN_JOB=", "WITAN_STEP=", "WITAN_ATTEMPT="};

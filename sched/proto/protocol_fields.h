@@ -3,8 +3,8 @@
 
 #include "core/base/codec.h"
 #include "core/base/limits.h"
+#include "sched/proto/messages/self_test.h"
 #include "sched/proto/resources.h"
-#include "sched/proto/self_test.h"
 
 /* A `struct attempt` and a `struct fence` each take three consecutive fields. */
 #define FIELDS_ATTEMPT(member)                                                                     \

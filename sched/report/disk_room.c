@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
-#include "sched/proto/disk_reserve.h"
+#include "sched/proto/files/disk_reserve.h"
 
 #define UNCHECKED_BYTES_MAX (128u << 10)
 

@@ -1,4 +1,4 @@
-/* Keeps witan-files and witan-image out of a worker's reserve (sched/proto/disk_reserve.h). */
+/* Keeps witan-files and witan-image out of a worker's reserve (sched/proto/files/disk_reserve.h). */
 #pragma once
 
 #include <stdbool.h>

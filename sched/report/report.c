@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 
 #include "core/base/text.h"
-#include "sched/proto/job_files.h"
+#include "sched/proto/files/job_files.h"
 
 static bool has_seen_damage, has_seen_full_disk;
 static void (*await_release)(void);

@@ -21,7 +21,7 @@
 #include "core/os/fd.h"
 #include "sched/os/cgroup.h"
 #include "sched/os/loader_variables.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 #include "sched/spawn/device_filter.h"
 #include "sched/spawn/exec_child.h"
 #include "sched/spawn/image_helper.h"

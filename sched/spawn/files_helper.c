@@ -14,8 +14,8 @@
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/os/session_socket.h"
-#include "sched/proto/results_footer.h"
-#include "sched/proto/session_protocol.h"
+#include "sched/proto/messages/session_protocol.h"
+#include "sched/proto/results/results_footer.h"
 #include "sched/spawn/job_dirs.h"
 #include "sched/spawn/upload_parts.h"
 

@@ -1,5 +1,5 @@
 /* What the keeper does for a job with an image: it opens witan-image, and offers a cache directory.
- * The rest is in the helper's arguments (sched/proto/exec_strings.h). */
+ * The rest is in the helper's arguments (sched/proto/exec/exec_strings.h). */
 #pragma once
 
 #include "sched/spawn/launch_plan.h"

@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "sched/os/dir_pool.h"
 #include "sched/os/file_owner.h"
-#include "sched/proto/job_tmpdir.h"
+#include "sched/proto/exec/job_tmpdir.h"
 
 size_t job_dirs_data_length(const char *out)
 {

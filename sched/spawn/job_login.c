@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "core/os/fd.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 
 #define IF_EXPOSED   "; if others could read the key, revoke it"
 #define KEY_TEXT_LEN (2 * JOB_KEY_SIZE)

@@ -1,4 +1,4 @@
-/* Gives a Slurm job its token, on a worker that has a job key (sched/proto/job_token.h). */
+/* Gives a Slurm job its token, on a worker that has a job key (sched/proto/exec/job_token.h). */
 #pragma once
 
 #include "sched/spawn/launch_plan.h"

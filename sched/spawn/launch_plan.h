@@ -3,8 +3,8 @@
 
 #include "sched/os/interpreter.h"
 #include "sched/os/job_user.h"
-#include "sched/proto/exec_options.h"
-#include "sched/proto/job_token.h"
+#include "sched/proto/exec/exec_options.h"
+#include "sched/proto/exec/job_token.h"
 #include "sched/spawn/exec.h"
 #include "sched/spawn/files_helper.h"
 #include "sched/spawn/rlimits.h"

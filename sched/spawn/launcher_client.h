@@ -2,9 +2,9 @@
  * accounts. Each such job has a connection, which the next one reuses. */
 #pragma once
 
-#include "sched/proto/launcher_protocol.h"
-#include "sched/proto/reboot_protocol.h"
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/launcher_protocol.h"
+#include "sched/proto/messages/reboot_protocol.h"
+#include "sched/proto/messages/self_test.h"
 #include "sched/spawn/exec.h"
 
 struct launcher_client;

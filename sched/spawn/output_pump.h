@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "sched/proto/output_index.h"
+#include "sched/proto/exec/output_index.h"
 
 /* Must not be moved while its thread runs. */
 struct output_pump {

@@ -12,7 +12,7 @@
 #include "core/base/must.h"
 #include "sched/os/cgroup.h"
 #include "sched/os/file_owner.h"
-#include "sched/proto/exec_options.h"
+#include "sched/proto/exec/exec_options.h"
 
 #define CPU_PERIOD_US 100000u /* CPU quota period; the kernel's default */
 /* What a session takes before its command does any work. */

@@ -13,8 +13,8 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/fd.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/part_order.h"
+#include "sched/proto/files/part_order.h"
+#include "sched/proto/messages/keeper_protocol.h"
 
 /* Above the descriptors that a new child of the keeper copies (exec_child.c). */
 #define SOCKET_FD_MIN 256

@@ -16,7 +16,7 @@
  *     version  adds
  *        1     the base records, and the role, held and audit rows, which the earliest
  *              version skips
- *        2     the optional fields of a job spec (sched/job/spec.h) and the steps in a job
+ *        2     the optional fields of a job spec (sched/job/spec/spec.h) and the steps in a job
  *              record; worker groups and their round-robin position; services; the calendar;
  *              a worker's admin state (disabled, draining, restarting)
  *        3     parallel steps, with their state at the end of the job record; job

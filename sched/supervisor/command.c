@@ -22,7 +22,7 @@
 #include "sched/os/interpreter.h"
 #include "sched/os/loader_variables.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/save_failure.h"
+#include "sched/proto/results/save_failure.h"
 #include "sched/report/report.h"
 #include "sched/supervisor/descendants.h"
 

@@ -6,8 +6,8 @@
 
 #include "core/base/signal_name.h"
 #include "core/base/text.h"
-#include "sched/proto/job_inputs.h"
-#include "sched/proto/reserved_variables.h"
+#include "sched/proto/exec/reserved_variables.h"
+#include "sched/proto/files/job_inputs.h"
 #include "sched/report/report.h"
 
 bool plan_has_later_steps(const struct job_plan *plan)

@@ -2,7 +2,7 @@
  * name is therefore complete, even after a power failure. A table that is a cache gets no syncs. */
 #pragma once
 
-#include "sched/proto/blob_hash.h"
+#include "sched/proto/files/blob_hash.h"
 #include "sched/transfer/blob_table.h"
 
 /* In this order. Only a writer that defers its sync stays in WRITER_FINISHED. */

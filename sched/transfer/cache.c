@@ -3,7 +3,7 @@
  * After a power failure such a file may have its name and not its content. UNSYNCED_MARKER is durable
  * before the first of them gets its name, and stays for as long as any may exist. A worker that finds
  * it checks each file before its first use. A scheduler never finds it (net/uv/blob_cache.h). */
-#include "sched/proto/unsynced_marker.h"
+#include "sched/proto/files/unsynced_marker.h"
 #include "sched/transfer/internal.h"
 
 void cache_load(struct transfer *t, const struct disk_reader *disk)

@@ -2,7 +2,7 @@
  * confirm nothing. They only leave less to do for the copy of the root (replicate.c), which asks the
  * schedulers in the same order. */
 #include "core/base/grow.h"
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 #include "sched/transfer/internal.h"
 
 struct early_copy {

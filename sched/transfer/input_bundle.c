@@ -1,4 +1,4 @@
-/* Builds the bundle of a job's inputs (sched/proto/job_inputs.h) in the worker's cache. It reads the
+/* Builds the bundle of a job's inputs (sched/proto/files/job_inputs.h) in the worker's cache. It reads the
  * list by pages, and the archives through one window, so many small ones cost few round trips. An
  * archive that is in this worker's spool is read there. If a scheduler fails, the next continues. */
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "core/machine/respond.h"
-#include "sched/proto/spool_path.h"
+#include "sched/proto/exec/spool_path.h"
 #include "sched/transfer/internal.h"
 
 #define BUNDLE_WINDOW 8u

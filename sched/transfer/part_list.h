@@ -1,7 +1,7 @@
 /* The lists of the most recently used roots, in memory. */
 #pragma once
 
-#include "sched/proto/part_order.h"
+#include "sched/proto/files/part_order.h"
 #include "sched/transfer/internal.h"
 
 struct part_list {

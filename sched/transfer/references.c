@@ -2,10 +2,10 @@
 #include "sched/api/calendar.h"
 #include "sched/api/job_rerun.h"
 #include "sched/api/services.h"
-#include "sched/job/codec.h"
+#include "sched/job/file/stored_upload.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/stored_upload.h"
-#include "sched/job/submit_request.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/spec/submit_request.h"
 #include "sched/transfer/internal.h"
 
 struct job_files references_in_request(const struct rpc_request *request)

@@ -12,8 +12,8 @@
 
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/proto/results_footer.h"
-#include "sched/proto/spool_path.h"
+#include "sched/proto/exec/spool_path.h"
+#include "sched/proto/results/results_footer.h"
 #include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 

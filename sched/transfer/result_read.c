@@ -10,8 +10,8 @@
 #include "core/base/bytes_ops.h"
 #include "core/base/grow.h"
 #include "core/base/must.h"
-#include "sched/proto/output_protocol.h"
-#include "sched/proto/tar_scanner.h"
+#include "sched/proto/files/tar_scanner.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "sched/transfer/internal.h"
 
 /* Chunks in progress. Further requests are refused as retryable. */

@@ -3,7 +3,7 @@
 
 #include "core/base/grow.h"
 #include "core/machine/respond.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/schema_version.h"
 #include "sched/transfer/internal.h"
 

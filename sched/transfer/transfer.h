@@ -14,7 +14,7 @@
 #include "core/machine/outbox.h"
 #include "sched/api/files.h"
 #include "sched/api/problem.h"
-#include "sched/proto/part_order.h"
+#include "sched/proto/files/part_order.h"
 #include "sched/state/kv.h"
 
 struct transfer_config {

@@ -2,7 +2,7 @@
  * disk, so it is measured before a job starts, while any runs, after results are delivered, and
  * rarely otherwise. */
 #include "core/base/minmax.h"
-#include "sched/proto/disk_reserve.h"
+#include "sched/proto/files/disk_reserve.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
 

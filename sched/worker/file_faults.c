@@ -1,5 +1,5 @@
 /* Recognizes an attempt whose supervisor has found its files damaged, or no room for them
- * (sched/proto/job_files.h). */
+ * (sched/proto/files/job_files.h). */
 #include <stdio.h>
 #include <string.h>
 

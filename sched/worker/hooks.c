@@ -11,7 +11,7 @@
 #include "core/base/must.h"
 #include "core/proto/fetch.h"
 #include "sched/api/problem.h"
-#include "sched/proto/launcher_protocol.h"
+#include "sched/proto/messages/launcher_protocol.h"
 #include "sched/worker/hook_environment.h"
 #include "sched/worker/hook_record.h"
 #include "sched/worker/internal.h"

@@ -29,7 +29,7 @@
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
 #include "sched/proto/attempt.h"
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 
 struct problem_list;
 struct worker;

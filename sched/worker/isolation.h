@@ -4,7 +4,7 @@
 
 #include "core/machine/outbox.h"
 #include "core/proto/trust.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 struct isolation_config {
 	bool always;

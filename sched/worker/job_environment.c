@@ -5,9 +5,9 @@
 
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
-#include "sched/proto/job_inputs.h"
-#include "sched/proto/job_tmpdir.h"
-#include "sched/proto/reserved_variables.h"
+#include "sched/proto/exec/job_tmpdir.h"
+#include "sched/proto/exec/reserved_variables.h"
+#include "sched/proto/files/job_inputs.h"
 #include "sched/worker/device_env.h"
 
 #define WORKER_ENV_MAX (16u + SECRETS_MAX) /* variables that the worker adds */

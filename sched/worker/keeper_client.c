@@ -5,9 +5,9 @@
 
 #include "core/base/backoff.h"
 #include "core/base/must.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/launcher_protocol.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
+#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/proto/messages/launcher_protocol.h"
 #include "sched/worker/device_env.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/job_environment.h"

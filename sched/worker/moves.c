@@ -2,7 +2,7 @@
 #include "sched/worker/moves.h"
 
 #include "core/base/minmax.h"
-#include "sched/proto/result_moves.h"
+#include "sched/proto/results/result_moves.h"
 #include "sched/worker/internal.h"
 #include "sched/worker/unfetched.h"
 

@@ -1,4 +1,4 @@
-/* The worker's side of sched/proto/result_moves.h. */
+/* The worker's side of sched/proto/results/result_moves.h. */
 #pragma once
 
 #include "core/machine/outbox.h"

@@ -3,7 +3,7 @@
  * The keeper enforces that by itself. The agent repeats its arithmetic only to tell the operator. */
 #pragma once
 
-#include "sched/proto/lease_terms.h"
+#include "sched/proto/messages/lease_terms.h"
 
 struct problem_list;
 struct worker;

@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/machine/respond.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 #include "sched/worker/unfetched.h"
 
 #define POLL_US          UINT64_C(50000)   /* without keeper notifications */

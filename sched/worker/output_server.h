@@ -1,4 +1,4 @@
-/* The output server handles long-poll reads of job output (sched/proto/output_protocol.h). It
+/* The output server handles long-poll reads of job output (sched/proto/messages/output_protocol.h). It
  * responds when data is available, the attempt has ended, or the request's wait time is over.
  *
  *   DUE --scheduled--> READING --reads complete--> (response)
@@ -20,7 +20,7 @@
 #include "core/base/request_table.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "sched/worker/spool.h"
 
 enum output_reader_state {

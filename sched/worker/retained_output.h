@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-#include "sched/proto/output_index.h"
-#include "sched/proto/result_checks.h"
+#include "sched/proto/exec/output_index.h"
+#include "sched/proto/results/result_checks.h"
 
 /* See unfetched.h. */
 enum delivery { DELIVERY_NONE, DELIVERY_COUNTED, DELIVERY_EXEMPT };

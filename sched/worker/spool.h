@@ -4,13 +4,13 @@
  *   spool/JOB.STEP.NUMBER/
  *       order                    assignment, accept time and boot id, while waiting to start
  *       out, err                 job output, written by the keeper
- *       out.index                output timestamps (sched/proto/output_index.h)
- *       out.files                result files (sched/proto/job_files.h)
+ *       out.index                output timestamps (sched/proto/exec/output_index.h)
+ *       out.files                result files (sched/proto/files/job_files.h)
  *       released                 the result files may be evicted (unfetched.h)
  *       delivered                they have been read; SPOOL_EXEMPT_TEXT if exempt (unfetched.h)
  *       work/                    private workdir, if the attempt has one
  *       status                   result, once acknowledged or after a second without that
- *   spool/tmp-KEY/               temporary directory (sched/proto/job_tmpdir.h)
+ *   spool/tmp-KEY/               temporary directory (sched/proto/exec/job_tmpdir.h)
  *   spool/JOB.RUN/               workdir shared by a job's steps (workdir_table.h)
  *
  * This module defines the table, paths and formats, and loads the files at startup. The worker
@@ -30,11 +30,11 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/machine/disk.h"
-#include "sched/proto/held_results.h"
-#include "sched/proto/part_order.h"
-#include "sched/proto/save_failure.h"
-#include "sched/proto/spool_path.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/exec/spool_path.h"
+#include "sched/proto/files/part_order.h"
+#include "sched/proto/messages/worker_protocol.h"
+#include "sched/proto/results/held_results.h"
+#include "sched/proto/results/save_failure.h"
 #include "sched/worker/evictable_output.h"
 #include "sched/worker/outage_deadline.h"
 #include "sched/worker/promised_outputs.h"

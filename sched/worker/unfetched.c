@@ -8,7 +8,7 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
-#include "sched/proto/tar_scanner.h"
+#include "sched/proto/files/tar_scanner.h"
 
 /* An archive without entries has only its end marker. */
 #define EMPTY_ARCHIVE_SIZE (UINT64_C(2) * TAR_BLOCK_SIZE)

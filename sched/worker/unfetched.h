@@ -1,4 +1,4 @@
-/* The result archives in the spool: their states (sched/proto/result_checks.h) and their quota.
+/* The result archives in the spool: their states (sched/proto/results/result_checks.h) and their quota.
  *
  * An attempt with a promised archive is in the spool's table or in its `promised` queues, and no limit
  * evicts it. Once released it is ordinary output.
@@ -9,7 +9,7 @@
 #pragma once
 
 #include "core/machine/outbox.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "sched/worker/spool.h"
 
 /* Promise the results of an attempt that has just ended. `header` is the start of RESULTS_FILE. They

@@ -33,10 +33,10 @@
 #include "core/machine/disk.h"
 #include "core/machine/event.h"
 #include "core/machine/outbox.h"
-#include "sched/proto/job_files.h"
-#include "sched/proto/part_order.h"
+#include "sched/proto/files/job_files.h"
+#include "sched/proto/files/part_order.h"
+#include "sched/proto/messages/self_test.h"
 #include "sched/proto/resources.h"
-#include "sched/proto/self_test.h"
 #include "sched/worker/health_check.h"
 #include "sched/worker/hooks.h"
 #include "sched/worker/isolation.h"
@@ -60,7 +60,7 @@ struct worker_config {
 	uint64_t output_keep_s;      /* maximum age of retained output; 0: unlimited */
 	uint64_t spool_max;          /* maximum bytes of retained output; 0: unlimited */
 	char name[NAME_MAX_LEN + 1];
-	/* see sched/proto/config_compat.h */
+	/* see sched/proto/messages/config_compat.h */
 	char shared_settings[SHARED_SETTINGS_MAX];
 	const char *data_dir;       /* absolute; copied */
 	const char *socket;         /* WITAN_SOCKET of jobs, or NULL; copied */

@@ -21,7 +21,7 @@
 #include "core/base/must.h"
 #include "core/proto/listing.h"
 #include "sched/api/jobs.h"
-#include "sched/job/codec.h"
+#include "sched/job/records/codec.h"
 #include "test/bench/agent.h"
 #include "test/bench/bare.h"
 #include "test/bench/gearman.h"

@@ -224,7 +224,7 @@ class RealTree(unittest.TestCase):
     def test_a_change_to_stored_state_or_to_a_lab_picks_its_lab(self) -> None:
         tree = SourceTree(HERE.parents[1])
         for path, lab in (("sched/state/schema_version.h", "lab/upgrade-data"),
-                          ("sched/job/codec.c", "lab/upgrade-data"),
+                          ("sched/job/records/codec.c", "lab/upgrade-data"),
                           ("sched/auth/records.c", "lab/upgrade-secure"),
                           ("test/lab/combination/dimensions.py", "lab/combinations/short"),
                           ("test/lab/weather", "lab/weather")):

@@ -18,7 +18,7 @@
 #include "sched/api/workers.h"
 #include "sched/auth/redact.h"
 #include "sched/director/control/jobs/event_log.h"
-#include "sched/proto/job_token.h"
+#include "sched/proto/exec/job_token.h"
 #include "test/fuzz/accepted.h"
 #include "test/fuzz/round_trip.h"
 

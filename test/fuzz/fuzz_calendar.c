@@ -3,7 +3,7 @@
 
 #include "core/base/must.h"
 #include "sched/calendar/calendar.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

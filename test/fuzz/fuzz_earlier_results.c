@@ -12,7 +12,7 @@
 
 #include "core/base/must.h"
 #include "sched/archive/earlier_results.h"
-#include "sched/proto/path_pattern.h"
+#include "sched/proto/files/path_pattern.h"
 #include "test/fuzz/tar_checksums.h"
 
 #define PATTERNS   BYTES("out\n*.log")

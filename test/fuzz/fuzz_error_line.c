@@ -2,7 +2,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "cli/job/error_line.h"
+#include "cli/job/follow/error_line.h"
 #include "core/base/must.h"
 #include "core/base/text.h"
 

@@ -3,7 +3,7 @@
 #include "sched/api/calendar.h"
 #include "sched/api/groups.h"
 #include "sched/api/services.h"
-#include "sched/job/submit_request.h"
+#include "sched/job/spec/submit_request.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

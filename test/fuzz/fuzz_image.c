@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "sched/image/config.h"
-#include "sched/proto/exec_strings.h"
+#include "sched/proto/exec/exec_strings.h"
 #include "sched/supervisor/plan.h"
 #include "test/fuzz/accepted.h"
 

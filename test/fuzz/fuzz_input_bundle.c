@@ -20,7 +20,7 @@
 
 #include "core/base/must.h"
 #include "sched/archive/inputs.h"
-#include "sched/proto/job_inputs.h"
+#include "sched/proto/files/job_inputs.h"
 #include "test/fuzz/tar_checksums.h"
 
 #define FLAG_WRONG_ARCHIVE_HASH 1u

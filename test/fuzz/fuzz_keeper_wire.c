@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "core/base/must.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/keeper_rlimits.h"
+#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/proto/messages/keeper_rlimits.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,7 +8,7 @@
 #include "sched/launcher/check.h"
 #include "sched/launcher/name_services.h"
 #include "sched/launcher/subordinate_ids.h"
-#include "sched/proto/exec_strings.h"
+#include "sched/proto/exec/exec_strings.h"
 #include "sched/worker/hook_environment.h"
 #include "sched/worker/hook_record.h"
 #include "sched/worker/job_environment.h"

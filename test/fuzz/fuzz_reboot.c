@@ -4,7 +4,7 @@
 #include "core/base/must.h"
 #include "sched/api/reboots.h"
 #include "sched/launcher/check.h"
-#include "sched/proto/reboot_protocol.h"
+#include "sched/proto/messages/reboot_protocol.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

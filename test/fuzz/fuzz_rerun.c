@@ -1,7 +1,7 @@
 /* What `witan job rerun` reads and sends: a results directory's index, the record of an upload's
  * paths, and the request. */
-#include "cli/job/results_index.h"
-#include "cli/job/upload_origin.h"
+#include "cli/job/files/upload_origin.h"
+#include "cli/job/sweep/results_index.h"
 #include "core/base/must.h"
 #include "sched/api/job_rerun.h"
 

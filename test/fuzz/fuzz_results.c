@@ -3,7 +3,7 @@
 
 #include "core/base/minmax.h"
 #include "core/base/must.h"
-#include "sched/proto/result_losses.h"
+#include "sched/proto/results/result_losses.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

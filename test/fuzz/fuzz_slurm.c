@@ -1,11 +1,11 @@
 /* Batch scripts, option values, output formats, and the messages of supervisors. */
 #include <string.h>
 
-#include "cli/slurm/format.h"
-#include "cli/slurm/pmi.h"
-#include "cli/slurm/protocol.h"
-#include "cli/slurm/request.h"
-#include "cli/slurm/script.h"
+#include "cli/slurm/listings/format.h"
+#include "cli/slurm/mpi/pmi.h"
+#include "cli/slurm/options/request.h"
+#include "cli/slurm/options/script.h"
+#include "cli/slurm/runtime/protocol.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 #include "test/fuzz/accepted.h"

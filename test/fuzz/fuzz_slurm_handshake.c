@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cli/slurm/connection.h"
+#include "cli/slurm/runtime/connection.h"
 #include "core/base/bytes_ops.h"
 #include "core/base/must.h"
 

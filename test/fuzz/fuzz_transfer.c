@@ -3,8 +3,8 @@
 
 #include "core/base/must.h"
 #include "sched/api/results_reader.h"
-#include "sched/job/job_file.h"
-#include "sched/job/stored_upload.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/file/stored_upload.h"
 #include "test/fuzz/round_trip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -8,7 +8,7 @@
 #include "sched/api/files.h"
 #include "sched/archive/tree.h"
 #include "sched/archive/upload_index.h"
-#include "sched/proto/pack_head.h"
+#include "sched/proto/files/pack_head.h"
 #include "sched/report/report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

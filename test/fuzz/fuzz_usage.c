@@ -2,7 +2,7 @@
 #include "core/base/must.h"
 #include "sched/api/usage.h"
 #include "sched/director/model/usage_record.h"
-#include "sched/job/attempt_history.h"
+#include "sched/job/records/attempt_history.h"
 #include "test/fuzz/accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

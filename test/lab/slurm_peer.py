@@ -1,4 +1,4 @@
-"""The connections of cli/slurm/connection.h, written from that description, with libsodium's primitives."""
+"""The connections of cli/slurm/runtime/connection.h, written from that description, with libsodium's primitives."""
 import ctypes
 import ctypes.util
 import hashlib

@@ -10,7 +10,7 @@
 #include "sched/api/calendar.h"
 #include "sched/api/services.h"
 #include "sched/calendar/calendar.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 #include "test/sim/sim.h"
 
 #define SECOND_US  UINT64_C(1000000)

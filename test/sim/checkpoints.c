@@ -13,7 +13,7 @@
 #include "sched/api/jobs.h"
 #include "sched/api/limits.h"
 #include "sched/api/workers.h"
-#include "sched/proto/spool_path.h"
+#include "sched/proto/exec/spool_path.h"
 #include "sched/worker/spool.h"
 #include "test/sim/database.h"
 #include "test/sim/result_files.h"

@@ -9,7 +9,7 @@
 #include "core/proto/rpc.h"
 #include "net/node/internal.h"
 #include "sched/api/workers.h"
-#include "sched/job/codec.h"
+#include "sched/job/records/codec.h"
 #include "test/sim/mix.h"
 #include "test/sim/sim.h"
 

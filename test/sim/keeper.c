@@ -7,7 +7,7 @@
 
 #include "core/base/must.h"
 #include "sched/keeper/keeper.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 #include "sched/worker/spool.h"
 #include "test/sim/checkpoints.h"
 #include "test/sim/file_checks.h"

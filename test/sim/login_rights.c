@@ -11,7 +11,7 @@
 #include "sched/api/jobs.h"
 #include "sched/api/keys.h"
 #include "sched/director/control/context.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 
 #define USERS "alice:1000,bob"
 _Static_assert(TRIAL_OWNER_UID == 1000, "USERS names it");

@@ -7,9 +7,9 @@
 #include "core/base/grow.h"
 #include "core/base/must.h"
 #include "sched/api/limits.h"
-#include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 #include "test/sim/mix.h"
 #include "test/sim/reservations.h"
 

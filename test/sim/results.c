@@ -13,7 +13,7 @@
 #include "sched/api/job_columns.h"
 #include "sched/api/jobs.h"
 #include "sched/api/results_reader.h"
-#include "sched/proto/spool_path.h"
+#include "sched/proto/exec/spool_path.h"
 #include "test/sim/database.h"
 #include "test/sim/result_files.h"
 #include "test/sim/uploads.h"

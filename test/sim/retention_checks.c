@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "core/base/minmax.h"
-#include "sched/job/array.h"
-#include "sched/proto/spool_path.h"
+#include "sched/job/arrays/array.h"
+#include "sched/proto/exec/spool_path.h"
 #include "test/sim/retention_interim.h"
 
 uint64_t events_seen[SEEN_COUNT];

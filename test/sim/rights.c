@@ -17,7 +17,7 @@
 #include "sched/auth/certified_record.h"
 #include "sched/auth/principal.h"
 #include "sched/director/control/context.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "sched/store/store.h"
 #include "test/sim/login_rights.h"
 #include "test/sim/secure.h"

@@ -14,9 +14,9 @@
 #include "net/transport/link_internal.h"
 #include "sched/api/files.h"
 #include "sched/api/jobs.h"
-#include "sched/proto/blob_hash.h"
-#include "sched/proto/blob_parts.h"
-#include "sched/proto/unsynced_marker.h"
+#include "sched/proto/files/blob_hash.h"
+#include "sched/proto/files/blob_parts.h"
+#include "sched/proto/files/unsynced_marker.h"
 #include "test/sim/database.h"
 
 #define SECOND_US   UINT64_C(1000000)

@@ -6,10 +6,10 @@
 
 #include "core/base/must.h"
 #include "sched/director/model/usage_record.h"
-#include "sched/job/attempt_history.h"
-#include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/attempt_history.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 #include "test/sim/reservations.h"

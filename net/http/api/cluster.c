@@ -11,7 +11,7 @@
 #include "sched/api/member_filter.h"
 #include "sched/api/record_columns.h"
 #include "sched/api/worker_columns.h"
-#include "sched/job/certified_label.h"
+#include "sched/job/spec/certified_label.h"
 
 /* --- status and health --- */
 

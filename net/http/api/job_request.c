@@ -8,9 +8,9 @@
 #include "core/base/text_file.h"
 #include "net/http/api/job_table.h"
 #include "net/http/api/value.h"
-#include "sched/job/builder.h"
-#include "sched/job/job_file.h"
-#include "sched/job/variables.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/spec/builder.h"
+#include "sched/job/spec/variables.h"
 
 #define JOB_ID_PATTERN "^[0-9A-Fa-fn][0-9A-Fa-f.-]*$"
 

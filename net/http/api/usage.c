@@ -5,8 +5,8 @@
 #include "net/http/api/page.h"
 #include "net/http/api/value.h"
 #include "sched/api/activity_columns.h"
-#include "sched/job/array.h"
-#include "sched/job/attempt_history.h"
+#include "sched/job/arrays/array.h"
+#include "sched/job/records/attempt_history.h"
 
 static API_SCHEMA(query_schema, NULL, &page_schema,
 		  FIELD("by", STRING, "What to group by: " USAGE_BY_RULE " (default: owner)",

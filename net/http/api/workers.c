@@ -8,7 +8,7 @@
 #include "net/http/api/value.h"
 #include "sched/api/drain_columns.h"
 #include "sched/api/worker_columns.h"
-#include "sched/proto/held_results.h"
+#include "sched/proto/results/held_results.h"
 
 static const struct api_field worker_fields[] = {WORKER_COLUMNS(COLUMN_FIELD)};
 static const struct api_schema worker_schema = {"Worker", API_COLUMNS(worker_fields, &worker_view),

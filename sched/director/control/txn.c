@@ -8,9 +8,9 @@
 #include "sched/director/control/change_keys.h"
 #include "sched/director/control/context.h"
 #include "sched/director/model/audit.h"
-#include "sched/job/codec.h"
 #include "sched/job/gang.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 
 #define BATCH_LINGER_US 10000u
 

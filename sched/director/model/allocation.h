@@ -4,7 +4,7 @@
 
 #include <sys/queue.h>
 
-#include "sched/job/spec.h"
+#include "sched/job/spec/spec.h"
 #include "sched/proto/resources.h"
 
 /* What one attempt reserves besides its slot, and for how long. */

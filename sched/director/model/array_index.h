@@ -73,7 +73,7 @@ struct array_state {
 	uint32_t highest_index;         /* no higher index has a record */
 	/* While it `follows`, only elements below this index may start without a record. */
 	uint32_t cleared_index;
-	bool follows; /* see sched/director/control/jobs/corresponding.h */
+	bool follows; /* see sched/director/control/arrays/corresponding.h */
 	struct index_stack out_of_turn;
 	uint32_t awaited_end;    /* from the last results_request that had one; otherwise 0 */
 	uint64_t awaited_us;     /* when that arrived, on the monotonic clock */

@@ -13,7 +13,7 @@
 #include "core/base/err.h"
 #include "core/base/id.h"
 #include "core/base/limits.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/kv.h"
 
 struct audit_record {

@@ -13,8 +13,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/id.h"
-#include "sched/job/dependency.h"
 #include "sched/job/job.h"
+#include "sched/job/spec/dependency.h"
 
 struct dependency_edge {
 	struct dependent *dependent;
@@ -49,7 +49,7 @@ struct dependency_index {
 
 void dependency_index_init(struct dependency_index *index);
 void dependency_index_fini(struct dependency_index *index);
-/* Replace the job's dependencies (sched/job/dependency.h) and mark it dirty. An empty list removes
+/* Replace the job's dependencies (sched/job/spec/dependency.h) and mark it dirty. An empty list removes
  * the job. */
 void dependency_index_set(struct dependency_index *index, struct id job, struct bytes dependencies);
 /* The same with the job's inputs, for as long as it may run or be retried. */

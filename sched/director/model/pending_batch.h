@@ -13,7 +13,7 @@
 #include "core/base/id.h"
 #include "core/machine/event.h"
 #include "sched/auth/principal.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 #include "sched/state/batch.h"
 
 /* See sched/director/control/change_keys.h. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "sched/director/model/worker_group.h"
-#include "sched/job/codec.h"
+#include "sched/job/records/codec.h"
 
 /* A job that has started must be able to end: until then, nobody can fetch or delete the results of
  * its earlier attempts and steps. An element's steps were admitted with the element. */

@@ -2,9 +2,9 @@
 #include "sched/director/model/restored_state.h"
 
 #include "sched/auth/records.h"
-#include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/schema_version.h"
 
 /* If the agent that was assigned an attempt does not have it, a director concludes that the

@@ -4,7 +4,7 @@
 #include "core/base/codec.h"
 #include "core/base/must.h"
 #include "sched/calendar/civil.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 CODEC_TABLE(usage_row, usage_row,
 	    FIELD_ENUM(tier, USAGE_JOURNAL),

@@ -22,9 +22,9 @@
 #include "core/proto/node_info.h"
 #include "sched/api/workers.h"
 #include "sched/director/model/allocation.h"
-#include "sched/job/worker_reboot.h"
-#include "sched/job/worker_record.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/job/records/worker_reboot.h"
+#include "sched/job/records/worker_record.h"
+#include "sched/proto/messages/worker_protocol.h"
 #include "sched/state/kv.h"
 
 #define PREASSIGNED_MAX        16u /* per worker */
@@ -171,7 +171,7 @@ struct worker_entry {
 	bool powered_off; /* an admin has told this director so, and it has not attached since */
 	uint64_t source_until_us;           /* a result that only it has is needed */
 	uint64_t uncopied_until_us;         /* likewise, and its copy has failed */
-	uint64_t move_round;                /* see sched/proto/result_moves.h */
+	uint64_t move_round;                /* see sched/proto/results/result_moves.h */
 	uint64_t leave_round;               /* see struct worker_admin_request */
 	uint32_t sole_copy_keep_s;          /* see sole_copies_mark_workers() */
 	uint64_t lease_requested_us;        /* by the worker's clock */
@@ -181,7 +181,7 @@ struct worker_entry {
 	enum lease_request_state lease_request;
 	TAILQ_ENTRY(worker_entry) lease_link;
 	uint32_t schema_version; /* highest version that the worker supports */
-	/* Its quota for results; see sched/proto/result_room.h. */
+	/* Its quota for results; see sched/proto/results/result_room.h. */
 	uint64_t spool_max;
 	bool results_are_full;
 	bool admits_dependents;

@@ -1,5 +1,5 @@
 /* Whether a job that saves results has room for them: in its worker's quota
- * (sched/proto/result_room.h), and for its record in the state. */
+ * (sched/proto/results/result_room.h), and for its record in the state. */
 #pragma once
 
 #include "sched/director/model/fair_queue.h"

@@ -11,7 +11,7 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 void rpc_calendar_not_found(struct director *d, const char *name, const struct reply_target *reply)
 {

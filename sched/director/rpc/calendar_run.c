@@ -8,7 +8,7 @@
 #include "sched/director/control/services/calendar_overlap.h"
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/idempotency.h"
+#include "sched/job/spec/idempotency.h"
 
 static void submit_run(struct director *d, struct next_run *item,
 		       const struct service_submit_request *args, const struct reply_target *reply)

@@ -11,8 +11,8 @@
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/worker_listing.h"
-#include "sched/job/certified_label.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/spec/certified_label.h"
 
 /* Write the group's record, or delete it if `record` is empty. Responds after the commit. */
 static void stage_change(struct director *d, const char *name, struct bytes record,

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "sched/director/control/access/authorize.h"
+#include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
 
 void job_change_audit(struct director *d, struct pending_batch *batch, const struct job *job,
 		      const char *action, const struct reply_target *reply)

@@ -7,7 +7,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 static void add_gap(const struct director *d, struct job_event_cursor cursor, const char *reason,
 		    struct buffer *events)

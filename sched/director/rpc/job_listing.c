@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "core/base/text.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/elements.h"
 #include "sched/director/rpc/job_rows.h"
 #include "sched/director/rpc/paging.h"
 

@@ -4,10 +4,10 @@
 
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/jobs/job_lookup.h"
 #include "sched/director/control/jobs/steps.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/checkpoint_retry.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/job_actions.h"
 

@@ -3,8 +3,8 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/jobs/job_lookup.h"
-#include "sched/director/control/jobs/result_originals.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/result_originals.h"
 #include "sched/director/rpc/handlers.h"
 
 /* Indexes examined for one page, which bounds the time that it takes. */

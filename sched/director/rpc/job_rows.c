@@ -9,17 +9,17 @@
 #include "core/base/must.h"
 #include "sched/api/job_columns.h"
 #include "sched/auth/owner.h"
+#include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/replication.h"
+#include "sched/director/control/results/replication.h"
 #include "sched/director/model/attempt_state.h"
 #include "sched/director/rpc/job_actions.h"
 #include "sched/director/rpc/job_attributes.h"
-#include "sched/job/attribute.h"
-#include "sched/job/columns.h"
+#include "sched/job/arrays/columns.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/failure_text.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/spec/attribute.h"
 
 /* Bytes of the command that stand in for a name, in a listing without JSON columns. */
 #define COMMAND_SHORT 24u

@@ -6,14 +6,14 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/access/authorize.h"
+#include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
 #include "sched/director/control/limits/limit_checks.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/job_change.h"
-#include "sched/job/codec.h"
 #include "sched/job/launch.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/job/records/codec.h"
+#include "sched/proto/exec/slurm_job.h"
 
 static bool has_slurm_signal(const struct job_spec *spec)
 {

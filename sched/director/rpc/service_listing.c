@@ -4,9 +4,9 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/job/job_file.h"
-#include "sched/job/service.h"
-#include "sched/job/state_key.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/file/service.h"
+#include "sched/job/records/state_key.h"
 
 struct service_row {
 	struct bytes name;

@@ -15,9 +15,9 @@
 #include "sched/director/control/services/service_records.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/submit.h"
-#include "sched/job/idempotency.h"
-#include "sched/job/service.h"
-#include "sched/job/state_key.h"
+#include "sched/job/file/service.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/spec/idempotency.h"
 
 #define SERVICE_ERROR_MAX (JOB_FILE_ERROR_MAX + NAME_MAX_LEN + 64u)
 

@@ -11,8 +11,8 @@
 #include "sched/director/control/reply.h"
 #include "sched/director/rpc/key_scope.h"
 #include "sched/director/rpc/submit_inputs.h"
-#include "sched/job/dependency.h"
-#include "sched/job/idempotency.h"
+#include "sched/job/spec/dependency.h"
+#include "sched/job/spec/idempotency.h"
 
 /* Replace the job references in `spec` with full ids, stored in `encoded`. Returns false after
  * refusing the request. */

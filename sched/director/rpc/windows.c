@@ -13,7 +13,7 @@
 #include "sched/director/model/audit.h"
 #include "sched/director/rpc/handlers.h"
 #include "sched/director/rpc/paging.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
 
 /* A text names so many of a window's workers. */
 #define NAMED_WORKERS_MAX 4u

@@ -11,14 +11,14 @@
 #include "sched/director/control/access/authorize.h"
 #include "sched/director/control/context.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/result_moves.h"
+#include "sched/director/control/results/sole_copies.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/removals.h"
-#include "sched/director/control/workers/result_moves.h"
 #include "sched/director/control/workers/scheduler_records.h"
-#include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/job/worker_record.h"
-#include "sched/proto/held_results.h"
+#include "sched/job/records/worker_record.h"
+#include "sched/proto/results/held_results.h"
 
 #define NAMED_JOBS_MAX 10u /* in a refusal */
 

@@ -2,8 +2,8 @@
 #include <signal.h>
 
 #include "sched/keeper/os/children_internal.h"
-#include "sched/proto/exec_options.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/exec_options.h"
+#include "sched/proto/exec/slurm_job.h"
 
 /* Between memory checks, where cgroup v2 does not enforce the limit. */
 #define MEMORY_CHECK_INTERVAL_US UINT64_C(100000)

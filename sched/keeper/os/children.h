@@ -18,7 +18,7 @@
 #include "core/machine/outbox.h"
 #include "sched/keeper/keeper.h"
 #include "sched/os/job_namespace.h"
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 #include "sched/spawn/launcher_client.h"
 
 struct children;

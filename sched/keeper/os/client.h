@@ -1,7 +1,7 @@
 /* The agent's entry point to the keeper process. */
 #pragma once
 
-#include "sched/proto/keeper_start.h"
+#include "sched/proto/messages/keeper_start.h"
 
 /* Connect to the data directory's keeper, starting one if none is listening. Returns a
  * non-blocking, close-on-exec stream socket, or a negative errno. Blocks for a few milliseconds at

@@ -38,8 +38,8 @@
 #include "sched/keeper/os/socket.h"
 #include "sched/os/file_owner.h"
 #include "sched/os/job_user.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/keeper_rlimits.h"
+#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/proto/messages/keeper_rlimits.h"
 #include "sched/spawn/rlimits.h"
 
 /* An agent with this many unread bytes is disconnected. It then reconnects. */

@@ -1,6 +1,6 @@
 /* The `witan keeper` process, which performs the I/O for the keeper core.
  *
- * It listens on a Unix socket in the data directory and speaks sched/proto/keeper_protocol.h. It
+ * It listens on a Unix socket in the data directory and speaks sched/proto/messages/keeper_protocol.h. It
  * serves one agent at a time, the newest, which must run as the keeper's user or as root. One
  * poll() covers the sockets, signals, inotify and a CLOCK_BOOTTIME timer, so it needs no event
  * library. */

@@ -13,7 +13,7 @@
 #include "core/base/limits.h"
 #include "core/os/fd.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/keeper_start.h"
+#include "sched/proto/messages/keeper_start.h"
 
 #define LOCK_FILE "keeper.lock"
 #define PATH_SIZE (KEEPER_TEXT_MAX + 32)

@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 
 /* For the keeper, before it starts a job. Returns the descriptor that holds the lock, or -1 with
  * errno set. */

@@ -2,7 +2,7 @@
  *
  * An idle job has one-shot inotify watches and costs nothing. A job that is writing is polled every
  * OUTPUT_INDEX_INTERVAL_US instead, which avoids inotify's cost per write. Growth is recorded in
- * the index (sched/proto/output_index.h), and a stream that exceeds max_output loses its middle.
+ * the index (sched/proto/exec/output_index.h), and a stream that exceeds max_output loses its middle.
  * All jobs share one `inotify_fd`. If that is -1, idle jobs are polled too. */
 #pragma once
 
@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "core/base/limits.h"
-#include "sched/proto/output_index.h"
+#include "sched/proto/exec/output_index.h"
 
 struct output_watch {
 	char paths[STREAM_COUNT][KEEPER_TEXT_MAX];

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sched/proto/exec_options.h"
+#include "sched/proto/exec/exec_options.h"
 #include "sched/spawn/owner_table.h"
 
 /* `true` ends within milliseconds unless the machine stalls. */

@@ -2,7 +2,7 @@
  * that works. */
 #pragma once
 
-#include "sched/proto/self_test.h"
+#include "sched/proto/messages/self_test.h"
 #include "sched/spawn/exec.h"
 
 #define SELF_TEST_NO_CGROUPS "jobs run without cgroups"

@@ -12,7 +12,7 @@
 #include "core/os/deadline_notice.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
-#include "sched/proto/exec_strings.h"
+#include "sched/proto/exec/exec_strings.h"
 #include "sched/spawn/exec_child.h"
 
 struct descriptor {

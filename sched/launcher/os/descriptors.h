@@ -4,7 +4,7 @@
  * pipes and cgroups, and no program is taken from them. */
 #pragma once
 
-#include "sched/proto/launcher_protocol.h"
+#include "sched/proto/messages/launcher_protocol.h"
 #include "sched/spawn/launch_plan.h"
 
 /* The plan gets its own copies. It needs its user. On failure, sets plan->error. */

@@ -20,9 +20,9 @@
 #include "sched/launcher/os/descriptors.h"
 #include "sched/launcher/os/image_range.h"
 #include "sched/os/launcher_socket.h"
-#include "sched/proto/exec_strings.h"
-#include "sched/proto/reserved_variables.h"
-#include "sched/proto/session_argv.h"
+#include "sched/proto/exec/exec_strings.h"
+#include "sched/proto/exec/reserved_variables.h"
+#include "sched/proto/exec/session_argv.h"
 #include "sched/worker/job_environment.h"
 
 /* In memory, like the boot id that each ticket names. */

@@ -15,7 +15,7 @@
 #include "core/os/fd.h"
 #include "sched/launcher/host/protected_path.h"
 #include "sched/launcher/os/hook_process.h"
-#include "sched/proto/node_name.h"
+#include "sched/proto/exec/node_name.h"
 #include "sched/spawn/launch_plan.h"
 #include "sched/worker/hook_environment.h"
 

@@ -22,7 +22,7 @@
 #include "sched/os/launcher_socket.h"
 #include "sched/os/process_tree.h"
 #include "sched/os/procfs.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 
 /* A killed process that waits for a file server may not exit. The job ends after this long anyway. */
 #define KILL_WAIT_US    UINT64_C(2000000)

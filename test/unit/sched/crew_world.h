@@ -13,7 +13,7 @@
 
 #include "sched/director/model/worker_group.h"
 #include "sched/director/placement/choice.h"
-#include "sched/job/spec.h"
+#include "sched/job/spec/spec.h"
 
 static const uint8_t no_fingerprint[16];
 

@@ -5,7 +5,7 @@
 #include "core/base/rng.h"
 #include "sched/api/calendar.h"
 #include "sched/calendar/calendar.h"
-#include "sched/job/dependency.h"
+#include "sched/job/spec/dependency.h"
 #include "test/unit/sched/director_fate.h"
 #include "test/unit/sched/director_plan.h"
 

@@ -21,9 +21,9 @@
 #include "core/proto/rpc.h"
 #include "sched/api/jobs.h"
 #include "sched/director/director.h"
-#include "sched/job/codec.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/batch.h"
 #include "sched/state/schema_version.h"
 

@@ -26,7 +26,7 @@
 #include "sched/keeper/os/client.h"
 #include "sched/keeper/os/daemon.h"
 #include "sched/keeper/os/socket.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 
 #define WAIT_MS 8000
 

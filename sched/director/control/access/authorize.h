@@ -30,7 +30,7 @@
 #include "sched/api/workers.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/txn.h"
-#include "sched/job/spec.h"
+#include "sched/job/spec/spec.h"
 
 /* Only root may set the user that a job runs as. `author_uid` wrote the specification: for a
  * service that is its owner, not the user who runs it. */

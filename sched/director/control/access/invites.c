@@ -10,7 +10,7 @@
 #include "sched/director/control/access/certified_labels.h"
 #include "sched/director/control/access/login_nodes.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 /* An unlimited invite remembers only its latest nodes; forgetting one costs a miscount. */
 #define RECENT_NODES_MAX 64u

@@ -10,7 +10,7 @@
 #include "sched/auth/login_users.h"
 #include "sched/director/control/access/invites.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 /* The shortest phase. Packets under the previous key arrive, and a new director finds its nodes. */
 #define PHASE_MIN_US SECOND_US

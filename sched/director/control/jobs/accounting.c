@@ -7,10 +7,10 @@
 
 #include "core/base/grow.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
-#include "sched/job/attempt_history.h"
-#include "sched/job/codec.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/job/end_cause.h"
+#include "sched/job/records/attempt_history.h"
+#include "sched/job/records/codec.h"
 
 /* Bounds the rows of one attempt. What it used earlier counts for the first of these days. */
 #define SPLIT_DAYS_MAX 366u

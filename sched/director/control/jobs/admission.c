@@ -14,10 +14,10 @@
 #include "sched/director/control/services/calendar_records.h"
 #include "sched/director/control/workers/group_records.h"
 #include "sched/director/placement/size_warning.h"
-#include "sched/job/codec.h"
-#include "sched/job/idempotency.h"
 #include "sched/job/launch.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/spec/idempotency.h"
 
 /* A start time further in the past is a mistake, not a submission that waited for a director. */
 #define START_TIME_PAST_MAX_US       (GENERATED_KEY_TTL_S * UINT64_C(1000000))

@@ -8,8 +8,8 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/checkpoint_retry.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/checkpoint_retry.h"
 
 void deferred_actions_add(struct director *d, struct id job, const struct job_action_request *args,
 			  const struct reply_target *reply, bool may_await_checkpoint)

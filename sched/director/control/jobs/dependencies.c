@@ -4,11 +4,11 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
+#include "sched/director/control/arrays/corresponding.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/corresponding.h"
-#include "sched/director/control/jobs/elements.h"
 #include "sched/director/control/jobs/prerequisite.h"
-#include "sched/job/dependency.h"
+#include "sched/job/spec/dependency.h"
 #include "sched/proto/end_reason.h"
 
 /* Unlike times of submission, numbers keep their order when a clock is corrected. */

@@ -9,13 +9,13 @@
 #include "core/base/must.h"
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
-#include "sched/job/codec.h"
 #include "sched/job/gang.h"
-#include "sched/proto/blob_parts.h"
-#include "sched/proto/hook_order.h"
+#include "sched/job/records/codec.h"
+#include "sched/proto/files/blob_parts.h"
+#include "sched/proto/messages/hook_order.h"
 
 void job_attempts_reset(struct director *d)
 {

@@ -12,7 +12,7 @@
 #include "sched/director/model/worker_table.h"
 #include "sched/job/job.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 struct director;
 

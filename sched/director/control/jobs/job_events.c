@@ -8,9 +8,9 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/calendar_failures.h"
 #include "sched/director/control/services/service_failures.h"
-#include "sched/job/attempt_history.h"
 #include "sched/job/failure_text.h"
 #include "sched/job/parallel_steps.h"
+#include "sched/job/records/attempt_history.h"
 
 /* --- Classifying --- */
 

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "core/proto/rpc.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 #define ERROR_INVALID_REFERENCE "not a valid job id or id prefix"
 #define ERROR_NO_JOB            "no job %.36s; `witan jobs --all` lists the ids"

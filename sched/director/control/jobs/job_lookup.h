@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "sched/director/control/jobs/elements.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"

@@ -3,7 +3,7 @@
 
 #include "core/base/bytes_ops.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 void job_numbers_start(struct director *d)
 {

@@ -1,10 +1,10 @@
-/* Gives out job numbers (sched/job/job_number.h). The next number commits together with the jobs
+/* Gives out job numbers (sched/job/records/job_number.h). The next number commits together with the jobs
  * that took the ones before it, so no client sees a number twice. */
 #pragma once
 
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/job_number.h"
+#include "sched/job/records/job_number.h"
 
 /* A restore or a confirmed loss forgets jobs whose numbers are in use in file names and scripts. */
 #define JOB_NUMBERS_PER_GENERATION 1000000u

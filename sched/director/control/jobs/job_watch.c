@@ -9,11 +9,11 @@
 #include "core/base/must.h"
 #include "core/proto/rpc.h"
 #include "sched/auth/owner.h"
+#include "sched/director/control/arrays/arrays.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
-#include "sched/director/control/jobs/elements.h"
-#include "sched/director/control/jobs/replication.h"
 #include "sched/director/control/reply.h"
+#include "sched/director/control/results/replication.h"
 
 /* What users see of a waiting element changes with its array, whose commits do not wake it. */
 #define WAITING_ELEMENT_POLL_MS 1000u

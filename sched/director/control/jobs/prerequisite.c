@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "core/base/must.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/elements.h"
 #include "sched/proto/end_reason.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 
 static struct slurm_invocation slurm_of(const struct job *job)
 {

@@ -3,8 +3,8 @@
 
 #include <stdbool.h>
 
-#include "sched/job/dependency.h"
 #include "sched/job/job.h"
+#include "sched/job/spec/dependency.h"
 
 struct director;
 

@@ -8,9 +8,9 @@
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "sched/auth/records.h"
+#include "sched/director/control/arrays/arrays.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/arrays.h"
-#include "sched/job/idempotency.h"
+#include "sched/job/spec/idempotency.h"
 
 #define KEY_SCAN_INTERVAL_US 60000000u /* between scans */
 #define KEY_SCAN_PAUSE_US    100000u   /* between the chunks of one scan */

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "core/base/limits.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 #define KEY_PERIODS (USER_KEY_TTL_S / GENERATED_KEY_TTL_S)
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/pinned_jobs.h"
+#include "sched/director/control/queue/pinned_jobs.h"
 #include "sched/director/placement/window_fit.h"
 #include "sched/job/end_cause.h"
 #include "sched/job/gang.h"

@@ -7,7 +7,7 @@
 #include "core/base/grow.h"
 #include "core/base/minmax.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/reply.h"
 #include "sched/director/control/workers/worker_command.h"
 

@@ -6,8 +6,8 @@
 
 #include "core/base/minmax.h"
 #include "sched/director/control/access/authorize.h"
+#include "sched/director/control/arrays/elements.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/elements.h"
 
 static const char *refuse(const struct director *d, const struct owner *owner,
 			  const struct limit_excess *excess, const char *what,

@@ -21,7 +21,7 @@
 #include "sched/api/role.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/role_codec.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 struct director;
 

@@ -9,7 +9,7 @@
 #include "sched/calendar/calendar.h"
 #include "sched/director/model/pending_batch.h"
 #include "sched/director/model/pending_submit.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 struct director;
 

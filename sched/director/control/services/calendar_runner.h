@@ -9,8 +9,8 @@
 #include "core/machine/event.h"
 #include "sched/auth/principal.h"
 #include "sched/calendar/next_runs.h"
-#include "sched/job/job_file.h"
-#include "sched/job/spec.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/spec/spec.h"
 
 struct director;
 

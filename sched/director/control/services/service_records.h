@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "sched/job/job_file.h"
-#include "sched/job/service.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/file/service.h"
 
 struct director;
 

@@ -7,7 +7,7 @@
 
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back_checks.h"
+#include "sched/director/control/queue/given_back_checks.h"
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_command.h"
 #include "sched/director/control/workers/worker_registry.h"

@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/retry_waits.h"
+#include "sched/director/control/queue/retry_waits.h"
 #include "sched/director/control/workers/pause_records.h"
 #include "sched/director/placement/placement.h"
 #include "sched/job/parallel_steps.h"

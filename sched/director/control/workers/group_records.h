@@ -4,7 +4,7 @@
 #include <stdbool.h>
 
 #include "sched/director/model/pending_batch.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 struct director;
 

@@ -11,7 +11,7 @@
 #include "sched/director/control/context.h"
 #include "sched/director/control/services/service_records.h"
 #include "sched/job/gang.h"
-#include "sched/proto/reboot_protocol.h"
+#include "sched/proto/messages/reboot_protocol.h"
 
 #define AUDIT_REPEAT_US UINT64_C(10000000)
 

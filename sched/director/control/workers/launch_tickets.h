@@ -1,9 +1,9 @@
 /* Decides which Unix account a job runs as, and signs that for the worker's launcher. */
 #pragma once
 
-#include "sched/proto/hook_order.h"
-#include "sched/proto/launch_ticket.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/hook_order.h"
+#include "sched/proto/messages/launch_ticket.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 struct director;
 struct job;

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/lease_terms.h"
+#include "sched/proto/messages/lease_terms.h"
 
 struct director;
 

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 static struct grace_terms lower_of(struct grace_terms a, struct grace_terms b)
 {

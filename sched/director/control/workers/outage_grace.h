@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "sched/director/model/job_index.h"
-#include "sched/job/grace_record.h"
+#include "sched/job/records/grace_record.h"
 
 struct director;
 

@@ -10,7 +10,7 @@
 #include "sched/director/control/workers/drains.h"
 #include "sched/director/control/workers/worker_problems.h"
 #include "sched/director/control/workers/worker_registry.h"
-#include "sched/proto/reboot_protocol.h"
+#include "sched/proto/messages/reboot_protocol.h"
 
 /* A reboot takes minutes, so polling is soon enough for everything that it waits for. */
 #define POLL_US UINT64_C(500000)

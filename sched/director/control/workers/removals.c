@@ -3,7 +3,7 @@
 
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 struct removal {
 	uint64_t removed_us;

@@ -5,7 +5,7 @@
 
 #include "core/base/codec.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 
 #define RECHECK_US (10 * SECOND_US)
 /* Further records of schedulers that are down expire at once. */

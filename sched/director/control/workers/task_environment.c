@@ -6,7 +6,7 @@
 
 #include "sched/director/control/context.h"
 #include "sched/job/parallel_steps.h"
-#include "sched/proto/node_name.h"
+#include "sched/proto/exec/node_name.h"
 
 /* Below Linux's ephemeral ports. Each job has two, and its number keeps them apart from others'. */
 #define FIRST_PORT  20000u

@@ -8,12 +8,12 @@
 #include "core/base/must.h"
 #include "sched/auth/owner.h"
 #include "sched/director/control/context.h"
-#include "sched/director/control/jobs/given_back.h"
+#include "sched/director/control/queue/given_back.h"
 #include "sched/director/control/workers/preassign.h"
 #include "sched/director/control/workers/task_environment.h"
 #include "sched/job/launch.h"
 #include "sched/proto/end_reason.h"
-#include "sched/proto/slurm_job.h"
+#include "sched/proto/exec/slurm_job.h"
 
 /* Without a digest, the attempt only resolves the tag (control/jobs/image_pin.h). */
 static void complete_image(const struct director *d, const struct job *job,

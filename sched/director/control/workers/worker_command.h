@@ -9,7 +9,7 @@
 #include "sched/auth/principal.h"
 #include "sched/director/model/job_index.h"
 #include "sched/director/model/worker_table.h"
-#include "sched/proto/session_protocol.h"
+#include "sched/proto/messages/session_protocol.h"
 
 struct director;
 

@@ -7,8 +7,8 @@
 #include "core/base/text.h"
 #include "core/machine/log_event.h"
 #include "sched/director/control/context.h"
+#include "sched/director/control/results/sole_copies.h"
 #include "sched/director/control/workers/drains.h"
-#include "sched/director/control/workers/sole_copies.h"
 #include "sched/director/control/workers/worker_registry.h"
 
 /* Delay before revisiting a worker whose change is due but cannot be made yet. */

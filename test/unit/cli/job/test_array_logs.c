@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cli/job/array_follow.h"
+#include "cli/job/follow/array_follow.h"
 #include "test/unit/sched/director_trace.h"
 
 struct logs_command {

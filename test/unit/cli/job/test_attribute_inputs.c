@@ -12,11 +12,11 @@
 #include <stdio.h>
 
 #include "cli/cmd/commands.h"
-#include "cli/job/submit_options.h"
+#include "cli/job/submit/submit_options.h"
 #include "core/base/text.h"
 #include "net/http/api/limits.h"
-#include "sched/job/attribute.h"
-#include "sched/job/job_file.h"
+#include "sched/job/file/job_file.h"
+#include "sched/job/spec/attribute.h"
 #include "sched/state/schema_version.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 

@@ -12,9 +12,9 @@
 #include <stdio.h>
 
 #include "cli/cmd/commands.h"
-#include "cli/job/file_options.h"
-#include "cli/job/submit_options.h"
-#include "sched/job/job_file.h"
+#include "cli/job/files/file_options.h"
+#include "cli/job/submit/submit_options.h"
+#include "sched/job/file/job_file.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 #define WORDS_MAX 32u

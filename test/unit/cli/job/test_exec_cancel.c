@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/exec_task.h"
+#include "cli/job/follow/exec_task.h"
 
 static void expect_reason(bool connection_lost, const char *reason)
 {

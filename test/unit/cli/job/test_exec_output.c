@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/exec_output.h"
+#include "cli/job/follow/exec_output.h"
 #include "core/base/must.h"
 
 struct paper {

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/exec_task.h"
+#include "cli/job/follow/exec_task.h"
 #include "core/base/must.h"
 
 static const struct id job = {{1}}, node = {{2}};

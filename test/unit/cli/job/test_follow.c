@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/follow.h"
+#include "cli/job/follow/follow.h"
 #include "core/proto/rpc.h"
 
 static int code_of(struct follow_result o)

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/limit_flags.h"
+#include "cli/job/submit/limit_flags.h"
 #include "core/proto/rpc.h"
 
 static void what_is_no_size_no_number_and_no_name_is_refused(void **state)

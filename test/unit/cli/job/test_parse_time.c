@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/parse_time.h"
+#include "cli/job/submit/parse_time.h"
 
 #define SECOND UINT64_C(1000000)
 #define NOON   (UINT64_C(1797768000) * SECOND) /* 2026-12-20T12:00:00Z, 13:00 in Berlin */

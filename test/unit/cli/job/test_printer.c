@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/printer.h"
+#include "cli/job/follow/printer.h"
 
 static void lines_are_recounted_after_older_output_is_dropped(void **state)
 {

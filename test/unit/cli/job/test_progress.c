@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/progress.h"
+#include "cli/job/follow/progress.h"
 
 #define BEGIN 5000
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cli/job/results_index.h"
+#include "cli/job/sweep/results_index.h"
 #include "core/base/rng.h"
 
 #define SEEDS       50u

@@ -10,8 +10,8 @@
 #include <string.h>
 
 #include "cli/cmd/commands.h"
-#include "cli/job/submit_options.h"
-#include "sched/job/submit_request.h"
+#include "cli/job/submit/submit_options.h"
+#include "sched/job/spec/submit_request.h"
 
 #define JOB_FILE "conf/examples/jobs/hello.job"
 

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/job/failure_groups.h"
-#include "cli/job/sweep_counts.h"
+#include "cli/job/sweep/failure_groups.h"
+#include "cli/job/sweep/sweep_counts.h"
 #include "core/base/rng.h"
 #include "core/base/text.h"
 

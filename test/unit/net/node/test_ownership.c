@@ -6,8 +6,8 @@
 #include "sched/api/calendar.h"
 #include "sched/api/jobs.h"
 #include "sched/api/services.h"
-#include "sched/job/job_file.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/job/file/job_file.h"
+#include "sched/proto/messages/output_protocol.h"
 
 #define JOB          "[job]\nrun = true\n"
 #define JOB_WITH_ENV JOB "env = KEY=private\n[parameter level]\ndefault = 1\n"

@@ -10,7 +10,7 @@
 #include "sched/api/column_compat.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/worker_columns.h"
-#include "sched/proto/exec_options.h"
+#include "sched/proto/exec/exec_options.h"
 
 /* Read `column` from a listing that has only the column `name`. */
 static struct listing_cell derive(const struct column *column, const char *name,

@@ -7,8 +7,8 @@
 #include <sodium.h>
 
 #include "sched/auth/token_check.h"
-#include "sched/job/codec.h"
-#include "sched/proto/job_token.h"
+#include "sched/job/records/codec.h"
+#include "sched/proto/exec/job_token.h"
 
 #define KEY_EXPIRY_US 1000u
 

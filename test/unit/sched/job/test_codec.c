@@ -8,10 +8,10 @@
 #include <cmocka.h>
 
 #include "sched/api/jobs.h"
-#include "sched/job/codec.h"
-#include "sched/job/idempotency.h"
-#include "sched/job/state_key.h"
-#include "sched/job/worker_record.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
+#include "sched/job/records/worker_record.h"
+#include "sched/job/spec/idempotency.h"
 
 #define COMMAND BYTES("\x92\xa2ls\xa1/")
 #define ENV                                                                                        \

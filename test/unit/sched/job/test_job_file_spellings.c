@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "sched/calendar/cron.h"
-#include "sched/job/job_file.h"
+#include "sched/job/file/job_file.h"
 
 static void parse(const char *text, struct job_file *file)
 {

@@ -11,7 +11,7 @@
 
 #include "core/base/must.h"
 #include "sched/keeper/keeper.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 
 #define SECOND UINT64_C(1000000)
 

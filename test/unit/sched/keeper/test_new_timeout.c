@@ -9,7 +9,7 @@
 
 #include "core/os/deadline_notice.h"
 #include "sched/keeper/keeper.h"
-#include "sched/proto/keeper_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define PID       1000

@@ -10,7 +10,7 @@
 #include "core/proto/identity.h"
 #include "sched/launcher/check.h"
 #include "sched/launcher/used_tickets.h"
-#include "sched/proto/reboot_protocol.h"
+#include "sched/proto/messages/reboot_protocol.h"
 
 #define NOW_S  UINT64_C(1800000000)
 #define SERIAL 42u

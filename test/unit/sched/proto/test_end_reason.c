@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "sched/proto/end_reason.h"
-#include "sched/proto/keeper_protocol.h"
-#include "sched/proto/worker_protocol.h"
+#include "sched/proto/messages/keeper_protocol.h"
+#include "sched/proto/messages/worker_protocol.h"
 
 /* Changing one of these strings breaks rolling upgrades. */
 static const struct {

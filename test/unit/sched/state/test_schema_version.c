@@ -1,5 +1,5 @@
 /* The state's level: its row; who raises it, and when; and who stops before it. */
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "sched/state/schema_version.h"
 #include "test/unit/sched/director_talk.h"
 

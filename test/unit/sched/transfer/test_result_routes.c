@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "sched/transfer/internal.h"
 
 enum node { NO_NODE, FIRST_STANDBY, SECOND_STANDBY, WORKER };

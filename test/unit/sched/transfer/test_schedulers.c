@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "sched/transfer/internal.h"
 
 #define ONE_DAY_US (86400 * SECOND_US)

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/job/codec.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/codec.h"
+#include "sched/job/records/state_key.h"
 #include "sched/transfer/limits.h"
 #include "sched/transfer/transfer.h"
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "sched/proto/blob_parts.h"
+#include "sched/proto/files/blob_parts.h"
 #include "sched/transfer/part_list.h"
 #include "sched/transfer/results.h"
 

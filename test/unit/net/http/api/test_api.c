@@ -11,7 +11,7 @@
 #include "sched/api/groups.h"
 #include "sched/api/job_output.h"
 #include "sched/api/jobs.h"
-#include "sched/proto/output_protocol.h"
+#include "sched/proto/messages/output_protocol.h"
 #include "test/unit/net/http/api/fake_exchange.h"
 
 #define JOB(fields) "POST /v1/jobs\n{'command':['true']" fields "}"

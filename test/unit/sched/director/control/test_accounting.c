@@ -2,7 +2,7 @@
 #include "core/proto/listing_query.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/usage.h"
-#include "sched/job/attempt_history.h"
+#include "sched/job/records/attempt_history.h"
 #include "test/unit/sched/director_trace.h"
 
 #define DAY_US  (USAGE_DAY_MS * 1000)

@@ -1,5 +1,5 @@
 /* Arrays: one record, and elements that come to be when they begin. */
-#include "sched/job/dependency.h"
+#include "sched/job/spec/dependency.h"
 #include "test/unit/sched/director_talk.h"
 
 static struct world *upgraded(void)

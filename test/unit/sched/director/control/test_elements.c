@@ -4,7 +4,7 @@
 #include "core/proto/listing_query.h"
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
-#include "sched/job/dependency.h"
+#include "sched/job/spec/dependency.h"
 #include "test/unit/sched/director_trace.h"
 
 enum { SIZE = 6, SLOTS = 2, SEEDS = 30, STEPS = 60, DEPENDENTS = 4 };

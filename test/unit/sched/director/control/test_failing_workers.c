@@ -1,7 +1,7 @@
 /* Whole workloads on four workers of four slots, of which some fail every job. */
 #define WORLD_WORKERS 4
 
-#include "sched/director/control/jobs/wait_reason.h"
+#include "sched/director/control/queue/wait_reason.h"
 #include "test/unit/sched/director_workloads.h"
 
 enum { BROKEN = 3 };

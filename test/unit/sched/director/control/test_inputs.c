@@ -1,7 +1,7 @@
 /* Inputs and the copies of their results: retention, failover and the schema gate. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
-#include "sched/job/result_copy.h"
+#include "sched/job/records/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
 #define MINUTE  (60 * (uint64_t)SECOND)

@@ -2,7 +2,7 @@
  * random histories. */
 #include "core/base/text.h"
 #include "sched/director/control/context.h"
-#include "sched/job/state_key.h"
+#include "sched/job/records/state_key.h"
 #include "test/unit/sched/director_plan.h"
 
 enum { SEEDS = 6, SUBMISSIONS = 70, ELEMENTS = 2, NUMBERS_MAX = SUBMISSIONS * (1 + ELEMENTS) };

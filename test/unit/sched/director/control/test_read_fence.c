@@ -4,7 +4,7 @@
 #include "sched/api/limits.h"
 #include "sched/api/role.h"
 #include "sched/api/services.h"
-#include "sched/proto/session_protocol.h"
+#include "sched/proto/messages/session_protocol.h"
 #include "test/unit/sched/director_trace.h"
 
 static const struct question {

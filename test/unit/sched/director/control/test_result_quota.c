@@ -1,7 +1,7 @@
 /* The records of promised results stay in a state that is nearly full, and make new jobs wait. */
 #include "sched/api/files.h"
 #include "sched/director/control/context.h"
-#include "sched/job/result_copy.h"
+#include "sched/job/records/result_copy.h"
 #include "test/unit/sched/director_talk.h"
 
 #define STATE_SIZE  (256u << 10)

@@ -2,8 +2,8 @@
 #include "sched/api/files.h"
 #include "sched/api/workers.h"
 #include "sched/director/control/context.h"
-#include "sched/proto/held_results.h"
-#include "sched/proto/result_moves.h"
+#include "sched/proto/results/held_results.h"
+#include "sched/proto/results/result_moves.h"
 #include "test/unit/sched/director_talk.h"
 
 #define EXPIRY_US (UINT64_C(100) * SECOND)

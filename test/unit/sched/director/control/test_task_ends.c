@@ -1,7 +1,7 @@
 /* A task that succeeds while others of its job run, with each outcome of the commit. */
 #define WORLD_WORKERS 3
 
-#include "sched/job/attempt_history.h"
+#include "sched/job/records/attempt_history.h"
 #include "test/unit/sched/director_queue.h"
 
 static void end_task(struct world *w, struct id job, uint32_t rank)

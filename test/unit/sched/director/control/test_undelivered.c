@@ -1,5 +1,5 @@
 /* An assignment whose worker disconnects while it is being committed. */
-#include "sched/director/control/jobs/checkpoints.h"
+#include "sched/director/control/results/checkpoints.h"
 #include "test/unit/sched/director_trace.h"
 
 static struct world *world_with_undelivered_job(void **state)

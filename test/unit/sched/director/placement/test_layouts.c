@@ -1,7 +1,7 @@
 /* Jobs that leave their number of nodes to the planner. */
 #include "core/base/rng.h"
-#include "sched/director/control/jobs/assign.h"
-#include "sched/director/control/jobs/plan_request.h"
+#include "sched/director/control/queue/assign.h"
+#include "sched/director/control/queue/plan_request.h"
 #include "sched/director/placement/forecast.h"
 #include "test/unit/sched/director_queue.h"
 

@@ -1,7 +1,7 @@
 /* Jobs that must start, or must not, whatever else waits. */
 #define WORLD_WORKERS 100
 
-#include "sched/director/control/jobs/plan_request.h"
+#include "sched/director/control/queue/plan_request.h"
 #include "test/unit/sched/director_queue.h"
 
 static void no_job_is_preassigned_beside_an_exclusive_one(void **state)

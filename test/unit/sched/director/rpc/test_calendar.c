@@ -6,8 +6,8 @@
 #include "sched/api/calendar.h"
 #include "sched/api/services.h"
 #include "sched/calendar/calendar.h"
-#include "sched/job/idempotency.h"
-#include "sched/job/service.h"
+#include "sched/job/file/service.h"
+#include "sched/job/spec/idempotency.h"
 #include "sched/state/schema_version.h"
 
 #define SECONDS_MAX 8000

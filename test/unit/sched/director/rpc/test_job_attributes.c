@@ -11,7 +11,7 @@
 #include "sched/api/column_reader.h"
 #include "sched/api/job_columns.h"
 #include "sched/director/rpc/job_attributes.h"
-#include "sched/job/attribute.h"
+#include "sched/job/spec/attribute.h"
 
 static char text[2048];
 

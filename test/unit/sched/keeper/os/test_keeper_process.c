@@ -1,5 +1,5 @@
 /* What a keeper promises of each child, and to its agents. */
-#include "sched/proto/output_index.h"
+#include "sched/proto/exec/output_index.h"
 #include "test/unit/sched/keeper_world.h"
 
 static uint64_t now_us(void)

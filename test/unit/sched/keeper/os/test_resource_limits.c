@@ -14,7 +14,7 @@
 
 #include "core/base/must.h"
 #include "sched/keeper/os/children.h"
-#include "sched/proto/exec_options.h"
+#include "sched/proto/exec/exec_options.h"
 #include "sched/spawn/resource_limits.h"
 
 struct tree {

@@ -1,0 +1,72 @@
+/* --upload, --download and --stdin, and the `upload` key of job files: sends the content, and adds
+ * the references to the job. Functions print their errors and return the exit code. */
+#pragma once
+
+#include "cli/base/options.h"
+#include "cli/client/local.h"
+#include "cli/job/files/upload_origin.h"
+#include "sched/job/spec/spec.h"
+
+#define UPLOAD_OPTION                                                                              \
+	{                                                                                          \
+		.name = "--upload", .value = "PATH",                                               \
+		.help = "Copy a local file or directory into the job's directory, except what "    \
+			".witanignore lists",                                                      \
+		.max_count = UNLIMITED, .kind = VALUE_FILE                                         \
+	}
+#define REREAD_OPTION                                                                              \
+	{                                                                                          \
+		.name = "--reread",                                                                \
+		.help = "Read all the files to upload, even those whose size and times are "       \
+			"unchanged"                                                                \
+	}
+#define DOWNLOAD_OPTION                                                                            \
+	{                                                                                          \
+		.name = "--download", .value = "PATH",                                             \
+		.help = "Keep this path or quoted wildcard as a result, which `run` and `job "     \
+			"fetch` copy to the current directory",                                    \
+		.max_count = UNLIMITED                                                             \
+	}
+#define INPUT_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--input", .alias = "--results-of", .value = "ID[:PATH]",                  \
+		.help = "Start after that job or array has succeeded, with its result files in "   \
+			"inputs/1, "                                                               \
+			"or inputs/1/INDEX; the next --input goes to inputs/2",                    \
+		.max_count = UNLIMITED, .kind = VALUE_JOB                                          \
+	}
+#define STDIN_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--stdin",                                                                 \
+		.help = "Read standard input to its end, and pass it to the job"                   \
+	}
+
+/* The `upload` keys of a job file. */
+struct job_file_uploads {
+	const char *job_file; /* the paths are relative to it */
+	struct buffer paths;  /* NUL-terminated strings */
+};
+
+/* What a job file or else --upload names; the paths may be empty. Here and below, `listed` may be
+ * NULL. Call upload_origin_fini() in either case. */
+int file_options_read_origin(const struct command_line *line, const struct job_file_uploads *listed,
+			     struct upload_origin *out);
+/* Remember that for a job that has been submitted. */
+void file_options_save_origin(const struct command_line *line,
+			      const struct job_file_uploads *listed, struct id job);
+/* Apply --upload and --stdin. */
+int file_options_send_input(const struct command_line *line, const struct job_file_uploads *listed,
+			    struct client *c, struct job_files *files);
+/* Apply all the options to an encoded request, and tell whether the job has result files. */
+int file_options_apply(const struct command_line *line, const struct job_file_uploads *listed,
+		       struct client *c, enum rpc_method method, struct buffer *request,
+		       bool *has_results);
+/* Upload the files of an encoded request again as version 0.4.0 did, and name that upload instead.
+ * Returns whether the request has changed. Keeps the client's error. */
+bool file_options_use_legacy_upload(const struct command_line *line,
+				    const struct job_file_uploads *listed, struct client *c,
+				    struct buffer *request);
+/* For a service or calendar entry: send the files that the valid `text` lists, and add its
+ * `upload_id`. */
+int file_options_store_uploads(const struct command_line *line, struct client *c,
+			       const char *job_file, struct buffer *text);

@@ -1,0 +1,23 @@
+/* Sends content to the director, and waits for its second copy. The id that the director returns
+ * must have the hash of what was sent. After a failover it starts over. Functions
+ * print their errors and return the exit code. */
+#pragma once
+
+#include "cli/client/local.h"
+#include "sched/proto/files/job_files.h"
+
+/* The director's files_max, or BLOB_SIZE_MAX if it does not tell. Prints nothing. */
+uint64_t upload_size_max(struct client *c);
+/* Report that standard input exceeds that limit. */
+int upload_refuse_input(uint64_t limit);
+/* `paths` holds NUL-terminated strings, relative to `directory`. With `rereads`, even the files that
+ * the cache shows as unchanged are read. */
+int upload_paths(struct client *c, const char *directory, struct bytes paths, bool rereads,
+		 struct blob_id *out);
+/* The same in the formats of version 0.4.0, which give the id that the same files had then. It may
+ * fail without a message if they cannot have been uploaded in that way. */
+int upload_paths_legacy(struct client *c, const char *directory, struct bytes paths, bool rereads,
+			struct blob_id *out);
+/* Upload the copy of standard input in `fd`. `id` has the size and hash of the original, and becomes
+ * the upload's id. */
+int upload_input(struct client *c, int fd, struct blob_id *id);

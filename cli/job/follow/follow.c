@@ -1,0 +1,608 @@
+/* Follows a job: tracks its status, and drives a reader of its output (sched/api/job_output.h). */
+#include "cli/job/follow/follow.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/base/clock.h"
+#include "cli/base/fail.h"
+#include "cli/base/retry.h"
+#include "cli/client/arguments.h"
+#include "cli/client/failover.h"
+#include "cli/job/follow/printer.h"
+#include "cli/job/follow/progress.h"
+#include "core/base/bytes_ops.h"
+#include "core/base/must.h"
+#include "sched/api/job_output.h"
+
+#define LONG_POLL_MS        20000u
+#define RESPONSE_TIMEOUT_MS 60000
+/* A remote client has 64 calls in progress at most, so many tasks must take turns. */
+#define LONG_POLLS_MAX 32u
+#define SHORT_POLL_MS  250u
+/* Requests for output may fail for this long before that is reported. */
+#define SILENT_FAILURES_MS 1000
+/* In flight for one follower. Only a search for a worker needs more than TASK_REQUESTS_MAX. */
+#define REQUESTS_MAX      32u
+#define TASK_REQUESTS_MAX (MERGE_WINDOW + 1)
+/* --tail reads at least this much, and eight times more each time it finds too few lines. */
+#define TAIL_BYTES_MIN          (64u << 10)
+#define BYTES_PER_LINE_ESTIMATE 128u
+
+struct pending_request {
+	uint64_t request_id; /* 0 if the slot is free */
+	struct job_output_request request;
+};
+
+struct follower {
+	const struct follow_options *options;
+	struct client *client;
+	struct job_status status; /* the latest; borrows from status_body */
+	struct buffer status_body;
+	bool has_status;
+	bool job_ended;
+	bool needs_task_followers;  /* the job is a gang, so this follower prints nothing */
+	uint64_t status_request_id; /* 0 if none is outstanding */
+	struct output_selection selection;
+	struct job_output reader;    /* once there is a status */
+	enum output_refusal refusal; /* of the selection */
+	bool reader_ended;
+	struct pending_request requests[REQUESTS_MAX];
+	struct output_position announced; /* the last attempt that began */
+	struct printer printer;
+	uint64_t tail_bytes; /* how far before the end reading started */
+	bool output_lost;    /* some output was unavailable */
+	bool output_cut;
+	bool worker_is_silent;
+	bool delay_reported; /* of the current series of failed requests */
+	int failure_code; /* not EXIT_OK if following cannot go on; client->error has the message */
+	bool director_lost;
+	bool requeue_reported;
+	struct job_progress progress;
+};
+
+static uint64_t now_us(void)
+{
+	return (uint64_t)monotonic_ms() * 1000;
+}
+
+static void request_status(struct follower *f)
+{
+	struct job_wait_request request = {
+		.cursor = f->has_status ? f->status.cursor : JOB_CURSOR_NOW,
+		.wait_ms = f->options->until_end && f->has_status ? LONG_POLL_MS : 0};
+
+	id_format(f->options->job, request.prefix);
+	const struct bytes arguments = ARGUMENTS(job_wait_request_encode, &request);
+	f->status_request_id = client_send(f->client, RPC_JOB_WAIT, id_none, arguments);
+}
+
+static void notify_user(const struct follower *f, const char *text)
+{
+	if (!f->options->quiet && text[0])
+		fail(EXIT_OK, "%s", text);
+}
+
+/* --- printing --- */
+
+static void announce_attempt(struct follower *f)
+{
+	const struct output_position at = f->reader.attempts.at;
+	const bool has_steps = f->status.step_count > 1;
+	char text[160], name[NAME_MAX_LEN + 1];
+
+	if (f->announced.attempt > 0 && at.step <= f->announced.step) {
+		const bool only_step =
+			at.step == f->announced.step && has_steps && !f->status.is_gang;
+
+		snprintf(text, sizeof(text), "retrying %s: attempt %u",
+			 only_step ? "the step" : "the job", at.attempt);
+		notify_user(f, text);
+	}
+	if (has_steps && isatty(STDERR_FILENO) && !f->options->step[0]) {
+		job_status_step_name(&f->status, at.step, name);
+		snprintf(text, sizeof(text), "step %u of %u%s%s", at.step + 1, f->status.step_count,
+			 name[0] ? ": " : "", name);
+		notify_user(f, text);
+	}
+	f->announced = at;
+}
+
+static void on_data(void *context, uint32_t stream, uint64_t wall_us, struct bytes data)
+{
+	struct follower *f = context;
+
+	printer_write(&f->printer, stream, wall_us, data);
+}
+
+static void on_gap(void *context, uint32_t stream, uint64_t bytes)
+{
+	struct follower *f = context;
+
+	f->output_cut = true;
+	printer_gap(&f->printer, stream, bytes);
+}
+
+static void on_loss(void *context, const struct output_loss *loss)
+{
+	static const char *const name[STREAM_COUNT] = {"stdout", "stderr"};
+	struct follower *f = context;
+
+	/* The next attempt replaces the output of a lost one, so `run` still succeeds. */
+	if (f->options->attempt > 0 || !output_attempts_is_superseded(&f->reader.attempts))
+		f->output_lost = true;
+	f->worker_is_silent = f->worker_is_silent || f->delay_reported;
+	if (loss->stream == STREAM_COUNT)
+		fail(EXIT_OK, "… output unavailable: %.*s …", BYTES_ARG(loss->reason));
+	else
+		fail(EXIT_OK, "… %llu bytes of %s unavailable: %.*s …",
+		     (unsigned long long)loss->bytes, name[loss->stream], BYTES_ARG(loss->reason));
+}
+
+/* --tail has reached the end: print the last lines, or read again from further back if too few were
+ * found. */
+static void finish_tail(struct follower *f)
+{
+	const uint64_t *start = f->reader.merge.start_offset;
+	const bool has_earlier_output =
+		start[STREAM_OUT] + start[STREAM_ERR] > 0 && !f->output_lost;
+
+	if (has_earlier_output && printer_buffered_lines(&f->printer) < f->options->tail_lines &&
+	    f->tail_bytes < PRINTER_BUFFER_MAX / 8) {
+		f->tail_bytes *= 8;
+		printer_restart(&f->printer);
+		job_output_rewind(&f->reader, f->tail_bytes);
+		return;
+	}
+	printer_flush_tail(&f->printer, f->options->tail_lines);
+}
+
+/* --- driving the reader --- */
+
+static struct pending_request *find_free_slot(struct follower *f)
+{
+	const uint32_t limit = f->status.is_gang ? TASK_REQUESTS_MAX : REQUESTS_MAX;
+
+	for (struct pending_request *slot = f->requests; slot < f->requests + limit; slot++)
+		if (slot->request_id == 0 || job_output_is_obsolete(&f->reader, &slot->request))
+			return slot;
+	return NULL;
+}
+
+static uint32_t poll_ms(const struct follower *f)
+{
+	if (f->printer.buffering) /* --tail first collects only what has been written so far */
+		return 0;
+	return f->status.is_gang && f->status.step_count > LONG_POLLS_MAX ? SHORT_POLL_MS
+									  : LONG_POLL_MS;
+}
+
+/* Carry out the reader's actions until it has to wait. */
+static void drive_reader(struct follower *f)
+{
+	if (!f->has_status || f->reader_ended)
+		return;
+	if (f->printer.buffering && f->reader.state == OUTPUT_READING &&
+	    merge_is_caught_up(&f->reader.merge))
+		finish_tail(f);
+	while (!f->printer.closed) {
+		struct pending_request *slot = find_free_slot(f);
+		struct job_output_request request;
+
+		switch (job_output_next(&f->reader, now_us(), poll_ms(f), slot ? &request : NULL)) {
+		case OUTPUT_SEND:
+			must(slot != NULL);
+			slot->request = request;
+			slot->request_id =
+				client_send(f->client, request.method, request.node,
+					    ARGUMENTS(job_output_encode, &f->reader, &request));
+			if (slot->request_id == 0)
+				return; /* connection lost */
+			break;
+		case OUTPUT_PAUSE:
+			retry_pause(RETRY_REQUEST);
+			break;
+		case OUTPUT_ATTEMPT_BEGAN:
+			announce_attempt(f);
+			break;
+		case OUTPUT_ATTEMPT_ENDED:
+			if (f->printer.buffering)
+				finish_tail(f);
+			break;
+		case OUTPUT_END:
+			f->reader_ended = true;
+			return;
+		case OUTPUT_WAIT:
+		case OUTPUT_WAIT_FOR_JOB:
+			return;
+		}
+	}
+}
+
+static void start_reader(struct follower *f)
+{
+	const struct output_sink sink = {{f, on_data, on_gap}, on_loss};
+
+	if (!f->status.is_array)
+		f->refusal = job_output_init(&f->reader, &f->selection, &f->status, sink);
+	f->reader_ended = f->status.is_array || f->refusal != OUTPUT_ACCEPTED;
+}
+
+/* --- responses --- */
+
+/* Print the reason once when the job becomes held, stopped or scheduled for later. */
+static void report_pause(const struct follower *f, const struct job_status *status)
+{
+	bool paused = status->state == JOB_STOPPED || status->state == JOB_SCHEDULED;
+
+	if (status->held && !(f->has_status && f->status.held))
+		notify_user(f, status->reason);
+	else if (paused && !(f->has_status && f->status.state == status->state))
+		notify_user(f, status->reason);
+}
+
+/* A job that a worker refuses is offered to others before it fails. Give the reason at once. */
+static void report_requeue(struct follower *f, const struct job_status *status)
+{
+	if (f->requeue_reported || !f->options->until_end || status->state != JOB_QUEUED ||
+	    status->attempt == 0 || status->held)
+		return;
+	f->requeue_reported = true;
+	if (!f->has_status || f->status.state != JOB_SCHEDULED) /* else report_pause() gave it */
+		notify_user(f, status->reason);
+}
+
+/* A response is only valid until the next receive. */
+static void keep_status(struct follower *f, struct bytes body)
+{
+	buffer_clear(&f->status_body);
+	buffer_must_append(&f->status_body, body);
+	must_ok(job_status_decode(buffer_bytes(&f->status_body), &f->status));
+}
+
+static void handle_status(struct follower *f, const struct rpc_response *response)
+{
+	struct job_status status;
+	bool first = !f->has_status;
+
+	if (job_status_decode(response->body, &status) != OK)
+		return;
+	f->needs_task_followers =
+		status.is_gang && !f->options->step[0] && status.step_count - 1 < STEPS_MAX;
+	if (f->needs_task_followers) {
+		f->status.step_count = status.step_count;
+		return;
+	}
+	f->director_lost = false;
+	if (f->has_status && status.unknown && !f->status.unknown)
+		notify_user(f, "the worker is unreachable; waiting for it");
+	report_pause(f, &status);
+	report_requeue(f, &status);
+	f->has_status = true;
+	f->job_ended = job_state_is_ended(status.state);
+	keep_status(f, response->body);
+	if (first)
+		start_reader(f);
+}
+
+static void give_up(struct follower *f, int code, const struct rpc_response *response)
+{
+	f->failure_code = code;
+	client_fail_response(f->client, response);
+}
+
+static void report_delay(struct follower *f, const struct rpc_response *response)
+{
+	const uint64_t since_us = f->reader.failing_since_us;
+
+	if (since_us == 0) {
+		f->delay_reported = false;
+		return;
+	}
+	if (f->delay_reported || !client_is_retryable(response->code) ||
+	    now_us() - since_us < SILENT_FAILURES_MS * UINT64_C(1000))
+		return;
+	/* The status has a message of its own for this, and only one task's follower prints it. */
+	if (f->options->until_end && output_attempts_is_live(&f->reader.attempts) &&
+	    (f->status.unknown || f->options->quiet))
+		return;
+	f->delay_reported = true;
+	fail(EXIT_OK, "cannot fetch the output: %.*s; waiting for it", BYTES_ARG(response->error));
+}
+
+/* Returns true if the next request should wait a moment. */
+static bool handle_output(struct follower *f, struct pending_request *slot,
+			  const struct rpc_response *response)
+{
+	slot->request_id = 0;
+	/* The token has expired, or the job is someone else's. */
+	if (response->code == EXIT_DENIED && slot->request.method == RPC_OUTPUT) {
+		give_up(f, EXIT_DENIED, response);
+		return false;
+	}
+	const bool should_pause =
+		job_output_handle_response(&f->reader, now_us(), &slot->request, response);
+
+	if (f->reader.state != OUTPUT_DRAINED && f->reader.state != OUTPUT_BETWEEN_ATTEMPTS)
+		report_delay(f, response);
+	return should_pause;
+}
+
+/* Without --follow, the wait has the same limit as any other command's. */
+static void wait_for_director(struct follower *f, const struct rpc_response *response)
+{
+	client_fail_response(f->client, response);
+	if (!failover_wait(f->client, monotonic_ms()))
+		f->failure_code = response->code;
+}
+
+static void handle_response(struct follower *f, uint64_t request_id,
+			    const struct rpc_response *response, bool *back_off)
+{
+	if (request_id == f->status_request_id) {
+		f->status_request_id = 0;
+		if (response->code == EXIT_OK) {
+			failover_end(f->client);
+			handle_status(f, response);
+			return;
+		}
+		/* The token has expired, or the job has been evicted from the history. */
+		if (!client_is_retryable(response->code)) {
+			give_up(f, response->code == EXIT_DENIED ? EXIT_DENIED : EXIT_ERROR,
+				response);
+			return;
+		}
+		if (!f->options->until_end) {
+			wait_for_director(f, response);
+			return;
+		}
+		if (!f->director_lost && response->code != EXIT_TIMEOUT && !f->options->quiet)
+			fail(EXIT_OK, "waiting for the director: %.*s", BYTES_ARG(response->error));
+		f->director_lost = true;
+		*back_off = true;
+		return;
+	}
+	for (struct pending_request *slot = f->requests; slot < f->requests + REQUESTS_MAX; slot++)
+		if (slot->request_id == request_id) {
+			*back_off |= handle_output(f, slot, response);
+			return;
+		}
+}
+
+/* --- main loop --- */
+
+static bool is_finished(const struct follower *f)
+{
+	if (f->needs_task_followers || f->refusal != OUTPUT_ACCEPTED)
+		return true;
+	if (f->has_status && f->status.is_array && !f->options->wait_for_array)
+		return true;
+	return f->reader_ended && (f->job_ended || !f->options->until_end);
+}
+
+/* The job is unaffected by the loss of the node that we talk to, so resume where the output stopped. */
+static bool reconnect(struct follower *all, uint32_t count)
+{
+	for (struct follower *f = all; f < all + count; f++) {
+		f->status_request_id = 0;
+		memset(f->requests, 0, sizeof(f->requests));
+		job_output_reset_requests(&f->reader);
+	}
+	return (all->options->until_end || all->client->remote ||
+		all->client->wait == WAIT_ALWAYS) &&
+	       client_reconnect(all->client, AGENT_RESTART_TIMEOUT_MS);
+}
+
+static void report_progress(struct follower *f)
+{
+	char text[PROGRESS_TEXT_MAX];
+
+	if ((f->options->report_progress || f->options->report_waiting) && f->has_status &&
+	    progress_next_message(&f->progress, &f->status, monotonic_ms(), text))
+		notify_user(f, text);
+}
+
+static bool all_are_finished(const struct follower *all, uint32_t count)
+{
+	uint32_t finished = 0;
+
+	for (const struct follower *f = all; f < all + count; f++) {
+		if (f->printer.closed || f->failure_code != EXIT_OK)
+			return true;
+		finished += is_finished(f);
+	}
+	return finished == count;
+}
+
+/* The followers share the first one's requests for the job's status. */
+static void share_status_request(struct follower *all, uint32_t count)
+{
+	if (!all->status_request_id && !all->job_ended &&
+	    (all->options->until_end || !all->has_status))
+		request_status(all);
+	for (struct follower *f = all; f < all + count; f++)
+		f->status_request_id = all->status_request_id;
+}
+
+static int report_refusal(struct follower *f)
+{
+	if (f->refusal == OUTPUT_NO_SUCH_STEP)
+		return fail(EXIT_USAGE, "the job has no step `%s`", f->options->step);
+	if (f->refusal == OUTPUT_NO_SUCH_ATTEMPT) {
+		fail(EXIT_OK, "the job has no attempt %u", f->options->attempt);
+		f->output_lost = true;
+	}
+	return EXIT_OK;
+}
+
+static int follow_loop(struct follower *all, uint32_t count)
+{
+	const struct follow_options *options = all->options;
+	const int timeout_ms = options->report_progress || options->report_waiting
+				       ? PROGRESS_DELAY_MS
+				       : RESPONSE_TIMEOUT_MS;
+	struct retry retry = retry_forever(RETRY_IMMINENT); /* an attempt may be about to start */
+
+	while (!all_are_finished(all, count)) {
+		struct rpc_response response;
+		uint64_t request_id = 0;
+		bool back_off = false;
+
+		share_status_request(all, count);
+		if (!all->job_ended) /* the final message follows the output */
+			report_progress(all);
+		const bool received =
+			client_receive(all->client, timeout_ms, &request_id, &response);
+
+		for (uint32_t i = 0; received && i < count; i++)
+			handle_response(&all[i], request_id, &response, &back_off);
+		if (!received && all->client->fd < 0 && !reconnect(all, count))
+			return EXIT_UNAVAILABLE;
+		if (options->interrupted && *options->interrupted)
+			return EXIT_INTERRUPTED;
+		if (back_off)
+			(void)retry_wait(&retry);
+		for (uint32_t i = 0; i < count; i++)
+			drive_reader(&all[i]);
+	}
+	if (all->failure_code != EXIT_OK)
+		return all->failure_code;
+	report_progress(all);
+	return report_refusal(all);
+}
+
+static void follower_init(struct follower *f, struct client *c,
+			  const struct follow_options *options)
+{
+	uint64_t estimate = options->tail_lines < PRINTER_BUFFER_MAX
+				    ? options->tail_lines * BYTES_PER_LINE_ESTIMATE
+				    : PRINTER_BUFFER_MAX;
+
+	*f = (struct follower){.options = options,
+			       .client = c,
+			       .tail_bytes = estimate > TAIL_BYTES_MIN ? estimate : TAIL_BYTES_MIN,
+			       .progress.brief = !options->report_progress};
+	f->selection = (struct output_selection){
+		.step = options->step,
+		.attempt = options->attempt,
+		.follow = options->until_end,
+		.skip_stream = {options->skip_stream[STREAM_OUT], options->skip_stream[STREAM_ERR]},
+		.needs_times = options->timestamps,
+		.tail = options->tail,
+		.tail_bytes = f->tail_bytes,
+		.since_us = options->since_us};
+	printer_init(&f->printer, options->timestamps, options->tail);
+	f->printer.label = options->label;
+	memcpy(f->printer.files, options->files, sizeof(options->files));
+	buffer_init(&f->status_body, FRAME_MAX);
+}
+
+int follow_exit_code(const struct follow_result *result)
+{
+	bool ok = result->state == JOB_DONE || result->state == JOB_EXECUTED;
+
+	return result->code != 0 || (ok && !result->stdout_closed && !result->output_lost &&
+				     !result->output_cut)
+		       ? result->code
+		       : EXIT_RUN_FAILED;
+}
+
+static void follower_fini(struct follower *f)
+{
+	job_output_fini(&f->reader);
+	printer_fini(&f->printer);
+	buffer_fini(&f->status_body);
+}
+
+/* The status of a job that was queued again no longer says where its last attempt ran. */
+static void suggest_earlier_attempt(const struct follower *f)
+{
+	const struct id_text job = id_text(f->options->job);
+
+	if (f->options->until_end || f->options->attempt > 0 || f->status.attempt == 0)
+		return;
+	for (uint32_t step = 0; step < f->status.step_count; step++)
+		if (job_status_last_attempt(&f->status, step).attempt >= f->status.attempt)
+			return;
+	if (f->status.step_count > 1 && !f->status.is_gang)
+		fprintf(stderr,
+			"witan: for the job's earlier output, add an --attempt from "
+			"`witan job attempts %s`\n",
+			job.s);
+	else
+		fprintf(stderr,
+			"witan: for the job's earlier output, run `witan logs %s --attempt %u`\n",
+			job.s, f->status.attempt);
+}
+
+static int run_followers(struct follower *all, uint32_t count, struct follow_result *out)
+{
+	const int code = follow_loop(all, count);
+
+	if (code == EXIT_OK)
+		suggest_earlier_attempt(all);
+	/* `run --key` can find a job that has been archived since. */
+	*out = (struct follow_result){
+		.state = all->status.archived_unsuccessful ? JOB_FAILED : all->status.state,
+		.code = all->status.exit_code,
+		.signal = all->status.signal,
+		.is_array = all->status.is_array};
+	if (all->has_status)
+		out->failure = job_status_failure(&all->status);
+	/* A multi-step job without a reason of its own names the step that failed. */
+	const bool names_step = all->status.step_count > 1 && !all->status.reason[0];
+
+	memcpy(out->reason, names_step ? out->failure.s : all->status.reason, sizeof(out->reason));
+	for (struct follower *f = all; f < all + count; f++) {
+		out->stdout_closed |= f->printer.closed;
+		out->output_lost |= f->output_lost;
+		out->output_cut |= f->output_cut;
+		out->worker_is_silent |= f->worker_is_silent;
+		follower_fini(f);
+	}
+	return code;
+}
+
+/* Print the output of all tasks as it comes, with a follower for each. */
+static int follow_tasks(struct client *c, const struct follow_options *options, uint32_t count,
+			struct follow_result *out)
+{
+	struct task {
+		struct follow_options options;
+		char step[12], label[32];
+	} *tasks = must_calloc(count, sizeof(*tasks));
+	struct follower *all = must_calloc(count, sizeof(*all));
+
+	for (uint32_t rank = 0; rank < count; rank++) {
+		struct task *task = &tasks[rank];
+
+		snprintf(task->step, sizeof(task->step), "%u", rank + 1);
+		snprintf(task->label, sizeof(task->label),
+			 "%s%u: ", options->label ? options->label : "", rank);
+		task->options = *options;
+		task->options.step = task->step;
+		task->options.label = options->label_ranks ? task->label : options->label;
+		task->options.quiet |= rank > 0;
+		follower_init(&all[rank], c, &task->options);
+		all[rank].printer.whole_lines = task->options.label != NULL;
+	}
+	const int code = run_followers(all, count, out);
+
+	free(all);
+	free(tasks);
+	return code;
+}
+
+int follow_job(struct client *c, const struct follow_options *options, struct follow_result *out)
+{
+	struct follower f;
+
+	follower_init(&f, c, options);
+	const int code = run_followers(&f, 1, out);
+
+	return code == EXIT_OK && f.needs_task_followers
+		       ? follow_tasks(c, options, f.status.step_count, out)
+		       : code;
+}

@@ -1,0 +1,62 @@
+/* Streams a job's output to stdout and stderr and waits for its result.
+ *
+ * Status is long-polled from the director (RPC_JOB_WAIT) and output from the worker (RPC_OUTPUT,
+ * see sched/api/job_output.h). Following continues across a change of director. */
+#pragma once
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "cli/client/local.h"
+#include "sched/api/jobs.h"
+#include "sched/proto/exec/output_index.h"
+
+struct follow_options {
+	struct id job;
+	bool until_end;       /* if false, print the existing output and return */
+	bool quiet;           /* print no status messages on stderr */
+	bool report_progress; /* report waiting, start and duration (progress.h) */
+	bool report_waiting;  /* report only the reason for a long wait */
+	bool wait_for_array;  /* if false, return at once for an array job */
+	bool has_key;         /* submitted with --key, so another `run` may be following it too */
+	const char *step;     /* name or number of the only step to print; "" for all */
+	uint32_t attempt;     /* 0 for the latest */
+	bool skip_stream[STREAM_COUNT];
+	bool label_ranks; /* start the lines of a multi-node job with their task's rank */
+	bool timestamps;
+	FILE *files[STREAM_COUNT]; /* optional: instead of stdout and stderr */
+	const char *label;         /* starts every line; may be NULL */
+	bool tail;                 /* start with the last tail_lines lines */
+	uint64_t tail_lines;
+	uint64_t since_us;                  /* skip output before this wall-clock time */
+	volatile sig_atomic_t *interrupted; /* optional; set by a signal handler */
+};
+
+#define LABEL_OPTION                                                                               \
+	{                                                                                          \
+		.name = "--label", .alias = "--tag-output",                                        \
+		.help = "Start each line of a multi-node job with its task's rank"                 \
+	}
+
+struct follow_result {
+	enum job_state state;
+	int32_t code, signal;
+	char reason[JOB_REASON_MAX]; /* empty if a single command ended by itself */
+	struct failure_text failure; /* empty unless the job has ended without success */
+	bool stdout_closed;          /* following stopped; the job may still be running */
+	bool output_lost;            /* some output was unavailable */
+	bool worker_is_silent;       /* that was after waiting for its worker in vain */
+	bool output_cut;             /* the worker dropped some, at max_output or on a full disk */
+	bool is_array;               /* no output was printed; see cli/job/follow/array_follow.h */
+};
+
+/* The job's exit code, or EXIT_RUN_FAILED if that would be 0 although the job did not succeed or
+ * its output is incomplete. */
+int follow_exit_code(const struct follow_result *result);
+
+/* Returns the status of following, not of the job: EXIT_OK with `out` filled in, EXIT_UNAVAILABLE
+ * if the local node is gone, EXIT_ERROR if the job is no longer known (both with c->error set),
+ * EXIT_USAGE after reporting an unknown step, or EXIT_INTERRUPTED. Without `until_end`, it also fails
+ * like client_call() if no director returns. */
+MUST_USE int follow_job(struct client *c, const struct follow_options *options,
+			struct follow_result *out);

@@ -1,0 +1,30 @@
+/* Submits a job exactly once. The request is repeated until a director accepts it, and its
+ * idempotency key makes the repeats safe. */
+#pragma once
+
+#include "cli/client/local.h"
+#include "cli/job/files/file_options.h"
+#include "cli/job/sweep/line_file.h"
+#include "core/base/limits.h"
+#include "sched/job/spec/submit_request.h"
+
+#define SUBMIT_TIMEOUT_MS 15000 /* per try */
+
+struct submission {
+	enum rpc_method method;     /* RPC_SUBMIT or RPC_SERVICE_SUBMIT */
+	struct buffer request;      /* encoded */
+	char key[JOB_KEY_MAX + 1];  /* the idempotency key in `request` */
+	bool has_explicit_key;      /* from --key, so it must not be altered */
+	bool rereads;               /* --reread, which extends to a worker's copy for --overlay */
+	struct line_file line_file; /* stored before the job, if it has lines */
+	struct job_file_uploads uploads;
+	/* Names the files to upload, with `uploads`. NULL if they cannot be sent again. */
+	const struct command_line *line;
+};
+
+/* Validate a job and make it the request. Prints any error and returns the exit code. */
+int submission_encode(struct submission *submission, const struct submit_request *request);
+/* `c` must be connected. Starts catching interrupts (cli/base/prompt.h). Prints any error and
+ * returns the exit code. */
+int submission_send(struct submission *submission, struct client *c, struct id *job);
+void submission_fini(struct submission *submission);

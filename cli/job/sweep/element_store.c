@@ -1,0 +1,279 @@
+/* A batch takes three rounds of requests ahead: the statuses, which hold short output, the places of
+ * the archives, and their first blocks. Small elements need no others. */
+#include "cli/job/sweep/element_store.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "cli/base/fail.h"
+#include "cli/client/arguments.h"
+#include "cli/job/follow/follow.h"
+#include "cli/job/follow/printer.h"
+#include "core/base/bytes_ops.h"
+#include "core/os/fd.h"
+
+#define PRINT_CHUNK_SIZE 65536u
+
+static const char *const stream_names[STREAM_COUNT] = {"stdout", "stderr"};
+
+static uint64_t number_of(const struct element_copy *copy, enum job_column column)
+{
+	return job_detail_cell(copy->detail, column).number;
+}
+
+static bool has_downloads(const struct element_copy *copy)
+{
+	return job_detail_cell(copy->detail, JOB_COLUMN_DOWNLOAD).text.len > 0;
+}
+
+static bool read_status(const struct element_copy *copy, struct job_status *out)
+{
+	return job_status_decode(buffer_bytes(&copy->status), out) == OK &&
+	       out->attempt == number_of(copy, JOB_COLUMN_ATTEMPT);
+}
+
+/* --- Output --- */
+
+/* The status has the end of each stream, as the worker reported it when the command ended. */
+static bool has_whole_output(const struct job_status *status)
+{
+	const bool is_reported = job_status_succeeded(status) ||
+				 (status->state == JOB_FAILED && !job_status_lacks_output(status));
+
+	return is_reported && status->step_count == 1 && !status->is_gang &&
+	       status->out_size == status->out_tail.len && status->err_size == status->err_tail.len;
+}
+
+static enum results_gap gap_of_lost_output(const struct element_copy *copy,
+					   const struct follow_result *result)
+{
+	struct job_status status;
+
+	if (read_status(copy, &status) && status.worker_is_removed)
+		return GAP_WORKER_GONE;
+	return result->worker_is_silent ? GAP_UNREACHABLE : GAP_REMOVED;
+}
+
+static int follow_into(struct element_store *store, const struct element_copy *copy,
+		       const struct follow_options *options, enum results_gap *gap)
+{
+	const char *path = copy->download.directory;
+	struct client *c = store->downloads.c;
+	struct follow_result result;
+	const int code = follow_job(c, options, &result);
+
+	if (code == EXIT_INTERRUPTED)
+		return code;
+	if (code == EXIT_ERROR) {
+		*gap = GAP_FORGOTTEN;
+		return EXIT_OK;
+	}
+	if (code != EXIT_OK)
+		return fail(code, "cannot read the output for %s: %s", path, c->error);
+	if (result.stdout_closed)
+		return fail(EXIT_ERROR, "cannot write the output in %s", path);
+	if (result.output_cut)
+		fail(EXIT_OK,
+		     "warning: the output in %s has a gap: it exceeded --max-output, or the "
+		     "worker's disk was full",
+		     path);
+	store->has_cut_output = store->has_cut_output || result.output_cut;
+	if (result.worker_is_silent)
+		(void)!id_map_add(&store->downloads.unreachable,
+				  job_detail_id(copy->detail, JOB_COLUMN_WORKER_ID), 0);
+	if (result.output_lost)
+		*gap = gap_of_lost_output(copy, &result);
+	return EXIT_OK;
+}
+
+static int fail_to_write(const struct element_copy *copy, uint32_t stream)
+{
+	return fail(EXIT_ERROR, "cannot write %s/%s: %s", copy->download.directory,
+		    stream_names[stream], strerror(errno));
+}
+
+static int write_tails(const struct element_copy *copy, const struct job_status *status,
+		       FILE *const files[STREAM_COUNT])
+{
+	const struct bytes tails[STREAM_COUNT] = {status->out_tail, status->err_tail};
+
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (!fd_write_all(fileno(files[i]), tails[i]))
+			return fail_to_write(copy, i);
+	return EXIT_OK;
+}
+
+/* Waits for an unreachable worker once, and not for each of its elements. */
+static int store_output(struct element_store *store, const struct element_copy *copy,
+			enum results_gap *gap)
+{
+	struct results_entry *entry = copy->entry;
+	uint32_t *const numbers[STREAM_COUNT] = {&entry->stdout_name, &entry->stderr_name};
+	struct follow_options options = {.job = copy->download.job,
+					 .quiet = true,
+					 .step = "",
+					 .label_ranks = store->label_ranks,
+					 .interrupted = store->downloads.c->interrupted};
+	const struct id worker = job_detail_id(copy->detail, JOB_COLUMN_WORKER_ID);
+	struct job_status status;
+	const bool is_in_status = read_status(copy, &status) && has_whole_output(&status);
+	int code = EXIT_OK;
+
+	if (!is_in_status && id_map_find(&store->downloads.unreachable, worker) != ID_MAP_NONE) {
+		*gap = GAP_UNREACHABLE;
+		return EXIT_OK;
+	}
+	for (uint32_t i = 0; i < STREAM_COUNT && code == EXIT_OK; i++)
+		code = results_directory_create_output(store->directory, entry->name,
+						       stream_names[i], numbers[i],
+						       &options.files[i]);
+	if (code == EXIT_OK)
+		code = is_in_status ? write_tails(copy, &status, options.files)
+				    : follow_into(store, copy, &options, gap);
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (options.files[i] && fclose(options.files[i]) != 0 && code == EXIT_OK)
+			code = fail_to_write(copy, i);
+	return code;
+}
+
+bool element_store_print(const struct element_store *store, const struct results_entry *entry)
+{
+	const uint32_t numbers[STREAM_COUNT] = {entry->stdout_name, entry->stderr_name};
+	uint8_t chunk[PRINT_CHUNK_SIZE];
+	struct printer printer;
+	ssize_t len;
+
+	printer_init(&printer, false, false);
+	for (uint32_t i = 0; i < STREAM_COUNT && numbers[i] > 0; i++) {
+		AUTO_FD fd = results_directory_open_output(store->directory, entry->name,
+							   stream_names[i], numbers[i]);
+
+		if (fd < 0)
+			fail(EXIT_OK, "warning: cannot print %s/%s/%s: %s", store->directory->path,
+			     entry->name, stream_names[i], strerror(errno));
+		while (fd >= 0 && !printer.closed && !client_is_interrupted(store->downloads.c) &&
+		       (len = read(fd, chunk, sizeof(chunk))) > 0)
+			printer_write(&printer, i, 0, bytes_of(chunk, (size_t)len));
+	}
+	printer_fini(&printer);
+	return !printer.closed;
+}
+
+/* --- An element --- */
+
+/* If the supervisor could not save the files, its message ends the element's stderr. */
+static void explain_unsaved(struct element_store *store, const struct element_copy *copy)
+{
+	struct job_status status;
+	struct bytes last = {0};
+
+	if (store->has_explained_unsaved || !read_status(copy, &status))
+		return;
+	for (struct bytes rest = status.err_tail; rest.len > 0;)
+		last = bytes_split(rest, '\n', &rest);
+	fail(EXIT_OK, "%s: the element saved no files (%s)%s%.*s", copy->download.directory,
+	     job_status_failure(&status).s, last.len > 0 ? "; its stderr ends with: " : "",
+	     BYTES_ARG(last));
+	store->has_explained_unsaved = true;
+}
+
+static int store_files(struct element_store *store, struct element_copy *copy,
+		       enum results_gap *gap)
+{
+	static const enum results_gap gaps[] = {[DOWNLOAD_STORED] = GAP_NONE,
+						[DOWNLOAD_NEVER_SAVED] = GAP_NEVER_SAVED,
+						[DOWNLOAD_REMOVED] = GAP_REMOVED,
+						[DOWNLOAD_UNREACHABLE] = GAP_UNREACHABLE,
+						[DOWNLOAD_WORKER_GONE] = GAP_WORKER_GONE,
+						[DOWNLOAD_NO_ROOM] = GAP_OTHER,
+						[DOWNLOAD_FAILED] = GAP_OTHER};
+	struct element_download *download = &copy->download;
+	const int code =
+		has_downloads(copy) ? download_element(&store->downloads, download) : EXIT_OK;
+
+	*gap = gaps[download->outcome];
+	if (download->outcome == DOWNLOAD_NO_ROOM)
+		return fail(EXIT_ERROR, "there is no room for more results in %s",
+			    store->directory->path);
+	if (download->outcome == DOWNLOAD_NEVER_SAVED)
+		explain_unsaved(store, copy);
+	return code;
+}
+
+static int copy_element(struct element_store *store, struct element_copy *copy)
+{
+	struct results_entry *entry = copy->entry;
+	enum results_gap gap = GAP_NONE, output_gap = GAP_NONE;
+	int code = results_directory_add(store->directory, entry->name);
+
+	entry->stored_attempt = entry->stdout_name = entry->stderr_name = 0;
+	entry->receipt = 0;
+	if (code == EXIT_OK)
+		code = store_files(store, copy, &gap);
+	if (code == EXIT_OK)
+		code = store_output(store, copy, &output_gap);
+	if (code == EXIT_OK)
+		results_directory_finish(store->directory, entry->name);
+	if (gap == GAP_NONE || output_gap == GAP_UNREACHABLE)
+		gap = output_gap;
+	entry->lacks_path = copy->download.lacks_path;
+	entry->may_lack_versions = copy->download.may_lack_versions;
+	entry->saved_nothing = gap == GAP_NEVER_SAVED;
+	*copy->gap = code == EXIT_OK ? gap : GAP_OTHER;
+	if (*copy->gap != GAP_NONE && *copy->gap != GAP_NEVER_SAVED)
+		return code;
+	entry->stored_attempt = (uint32_t)number_of(copy, JOB_COLUMN_ATTEMPT);
+	if (!entry->may_lack_versions)
+		entry->receipt = copy->download.receipt;
+	return EXIT_OK;
+}
+
+/* --- A batch --- */
+
+static void prefetch_batch(struct element_store *store, struct element_copy *batch, uint32_t count)
+{
+	struct download_series *series = &store->downloads;
+	struct prefetch prefetch = {0};
+
+	for (struct element_copy *copy = batch; copy < batch + count; copy++) {
+		struct job_wait_request request = {0};
+
+		id_format(copy->download.job, request.prefix);
+		prefetch_send(&prefetch, series->c, RPC_JOB_WAIT, id_none,
+			      ARGUMENTS(job_wait_request_encode, &request), &copy->status);
+	}
+	prefetch_finish(&prefetch, series->c);
+	for (uint32_t i = 0; i < count; i++)
+		if (has_downloads(&batch[i]))
+			download_prefetch_page(series, &prefetch, &batch[i].download);
+	prefetch_finish(&prefetch, series->c);
+	for (uint32_t i = 0; i < count; i++)
+		download_prefetch_block(series, &prefetch, &batch[i].download);
+	prefetch_finish(&prefetch, series->c);
+}
+
+int element_store_copy(struct element_store *store, struct element_copy *batch, uint32_t count)
+{
+	struct client *c = store->downloads.c;
+	char path[PATH_MAX + ELEMENT_NAME_MAX];
+	int code = EXIT_OK;
+
+	for (struct element_copy *copy = batch; copy < batch + count; copy++)
+		copy->download = (struct element_download){
+			.job = job_detail_id(copy->detail, JOB_COLUMN_ID),
+			.directory = path,
+			.has_succeeded = number_of(copy, JOB_COLUMN_SUCCEEDED)};
+	prefetch_batch(store, batch, count);
+	for (struct element_copy *copy = batch; copy < batch + count; copy++) {
+		snprintf(path, sizeof(path), "%s/%s", store->directory->path, copy->entry->name);
+		if (code == EXIT_OK && client_is_interrupted(c))
+			code = EXIT_INTERRUPTED;
+		if (code == EXIT_OK && c->fd < 0 && !client_reconnect(c, AGENT_RESTART_TIMEOUT_MS))
+			code = fail(EXIT_UNAVAILABLE, "%s", c->error);
+		if (code == EXIT_OK)
+			code = copy_element(store, copy);
+		element_download_fini(&copy->download);
+		buffer_fini(&copy->status);
+	}
+	return code;
+}

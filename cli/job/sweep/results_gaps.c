@@ -1,0 +1,80 @@
+/* Counts the gaps by cause, and words the advice. */
+#include "cli/job/sweep/results_gaps.h"
+
+#include <stdio.h>
+
+#include "cli/base/fail.h"
+#include "cli/base/shell_word.h"
+
+static const struct gap_text {
+	const char *cause;
+	const char *verb; /* of the `witan job` command that helps; NULL if none does */
+	const char *advice;
+} texts[GAP_COUNT] = {
+	[GAP_NEVER_SAVED] = {"ended without saving files; results.csv and their stderr tell why",
+			     "rerun", "runs the failed ones again"},
+	[GAP_CANCELLED] = {"were cancelled before they saved files", "fetch", "adds it"},
+	[GAP_REMOVED] = {"had files or output that their worker no longer has; those go after a "
+			 "complete download, after `witan job delete-results`, or when they expire",
+			 NULL, "use an earlier copy, or submit those elements again"},
+	[GAP_FORGOTTEN] = {"left the job history before they were stored here", NULL,
+			   "use an earlier copy, or submit those elements again with `witan run "
+			   "--results`, which stores each when it ends"},
+	[GAP_UNREACHABLE] = {"are on a worker that does not answer", "fetch",
+			     "adds them once it is back"},
+	[GAP_WORKER_GONE] = {"are on a worker that was removed or lost", NULL,
+			     "submit those elements again, unless you can start that worker and "
+			     "fetch them"},
+	[GAP_HELD_BACK] = {"wait to run again, and are not updated", "rerun", "runs them"},
+	[GAP_OTHER] = {"could not be stored, for the reasons above", "fetch", "tries again"},
+};
+
+void results_gaps_add(struct results_gaps *gaps, const struct results_entry *entry,
+		      enum results_gap gap, bool has_succeeded)
+{
+	gaps->total++;
+	gaps->may_lack_versions = gaps->may_lack_versions || entry->may_lack_versions;
+	gaps->succeeded += has_succeeded;
+	gaps->lacking_path += has_succeeded && entry->lacks_path;
+	if (gaps->counts[gap]++ == 0)
+		gaps->first_index[gap] = entry->index;
+}
+
+static void report_gap(const struct results_gaps *gaps, enum results_gap gap, struct id job,
+		       const char *directory)
+{
+	const struct gap_text *text = &texts[gap];
+	char elements[64];
+
+	snprintf(elements, sizeof(elements), "%u of %u elements (%s %u)", gaps->counts[gap],
+		 gaps->total, gaps->counts[gap] == 1 ? "index" : "first index",
+		 gaps->first_index[gap]);
+	if (gaps->is_cancelled && (gap == GAP_NEVER_SAVED || gap == GAP_HELD_BACK))
+		fail(EXIT_OK, "%s %s; the job was cancelled, so submit them again", elements,
+		     text->cause);
+	else if (gap == GAP_CANCELLED)
+		fail(EXIT_OK,
+		     "%s %s; `witan job retry %.8s.%u` runs one again, and `witan job %s %.8s "
+		     "--results %s` %s",
+		     elements, text->cause, id_text(job).s, gaps->first_index[gap], text->verb,
+		     id_text(job).s, shell_word(directory).s, text->advice);
+	else if (text->verb)
+		fail(EXIT_OK, "%s %s; `witan job %s %.8s --results %s` %s", elements, text->cause,
+		     text->verb, id_text(job).s, shell_word(directory).s, text->advice);
+	else
+		fail(EXIT_OK, "%s %s; %s", elements, text->cause, text->advice);
+}
+
+int results_gaps_report(const struct results_gaps *gaps, struct id job, const char *directory)
+{
+	for (enum results_gap gap = GAP_NONE + 1; gap < GAP_COUNT; gap++)
+		if (gaps->counts[gap] > 0)
+			report_gap(gaps, gap, job, directory);
+	/* As in a merged download, a path that no element has is an error. */
+	if (gaps->lacking_path > 0 && gaps->lacking_path == gaps->succeeded)
+		return fail(EXIT_ERROR, "no element left a file for every --download path");
+	if (gaps->lacking_path > 0)
+		fail(EXIT_OK, "warning: %u of %u elements left no file for a --download path",
+		     gaps->lacking_path, gaps->total);
+	return gaps->counts[GAP_NONE] == gaps->total ? EXIT_OK : EXIT_ERROR;
+}

@@ -1,0 +1,75 @@
+/* Encodes and decodes the index of a results directory. */
+#include "cli/job/sweep/results_index.h"
+
+#include "core/base/codec.h"
+
+#define FORMAT_VERSION 1u
+#define LENGTH_SIZE    4u
+
+CODEC_TABLE(results_header, results_header, FIELD_VERSION(FORMAT_VERSION), FIELD_ID(job),
+	    FIELD_STR(named_by), FIELD_BIN(line, RESULTS_INDEX_MAX));
+CODEC_TABLE(results_entry, results_entry, FIELD_U32(index), FIELD_STR(name),
+	    FIELD_U32(stored_attempt), FIELD_BOOL(lacks_path), FIELD_BIN(line, RESULTS_INDEX_MAX),
+	    FIELDS_OPTIONAL(FIELD_U32(stdout_name), FIELD_U32(stderr_name),
+			    FIELD_BOOL(saved_nothing), FIELD_U64(receipt)),
+	    FIELDS_IF_SET(FIELD_BOOL(may_lack_versions)));
+
+static enum err add_record(struct buffer *out, const struct codec_field *table, const void *record)
+{
+	const size_t start = out->len;
+
+	if (!buffer_reserve(out, LENGTH_SIZE))
+		return ERR_FULL;
+	out->len += LENGTH_SIZE;
+	const enum err err = codec_encode(table, record, out);
+
+	if (err == OK)
+		put_u32(out->data + start, (uint32_t)(out->len - start - LENGTH_SIZE));
+	else
+		out->len = start;
+	return err;
+}
+
+static bool take_record(struct bytes *rest, const struct codec_field *table, void *out)
+{
+	if (rest->len < LENGTH_SIZE || get_u32(rest->data) > rest->len - LENGTH_SIZE)
+		return false;
+	const struct bytes record = bytes_of(rest->data + LENGTH_SIZE, get_u32(rest->data));
+
+	if (codec_decode(table, record, out) != OK)
+		return false;
+	*rest = bytes_of(record.data + record.len, rest->len - LENGTH_SIZE - record.len);
+	return true;
+}
+
+enum err results_index_add_header(struct buffer *index, const struct results_header *header)
+{
+	return add_record(index, results_header_table(), header);
+}
+
+enum err results_index_add_entry(struct buffer *entries, const struct results_entry *entry)
+{
+	return add_record(entries, results_entry_table(), entry);
+}
+
+bool results_index_next(struct bytes *entries, struct results_entry *out)
+{
+	return take_record(entries, results_entry_table(), out);
+}
+
+bool results_index_read(struct bytes content, struct results_header *header, struct bytes *entries)
+{
+	struct results_entry entry;
+	int64_t previous = -1;
+
+	if (!take_record(&content, results_header_table(), header))
+		return false;
+	*entries = content;
+	while (content.len > 0) {
+		if (!results_index_next(&content, &entry) || entry.index <= previous ||
+		    !element_name_is_safe(entry.name))
+			return false;
+		previous = entry.index;
+	}
+	return true;
+}

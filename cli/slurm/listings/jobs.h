@@ -1,0 +1,84 @@
+/* Reads jobs from the director, and describes them in Slurm's terms. */
+#pragma once
+
+#include "cli/slurm/options/request.h"
+#include "core/base/id.h"
+
+enum slurm_state {
+	SLURM_PENDING,
+	SLURM_RUNNING,
+	SLURM_SUSPENDED,
+	SLURM_COMPLETING,
+	SLURM_COMPLETED, /* this and the following have ended */
+	SLURM_CANCELLED,
+	SLURM_FAILED,
+	SLURM_TIMEOUT,
+	SLURM_NODE_FAIL,
+	SLURM_OUT_OF_MEMORY,
+	SLURM_STATE_COUNT
+};
+
+#define SLURM_ALL_STATES    ((1u << SLURM_STATE_COUNT) - 1)
+#define SLURM_ACTIVE_STATES ((1u << SLURM_COMPLETED) - 1)
+
+/* The full name and the short one. */
+extern const char *const slurm_state_names[SLURM_STATE_COUNT][2];
+
+/* A job, an element of an array, or the elements that have not started. */
+struct slurm_job {
+	struct id id;
+	uint32_t number;
+	uint32_t array_number; /* 0 unless it is part of an array */
+	const char *indexes;   /* `3`, or `3-9%2` if `is_folded` */
+	bool is_folded, is_unstarted, is_held;
+	enum slurm_state state;
+	const char *name, *user, *reason, *partition;
+	const char *worker; /* see slurm_job_nodes() */
+	uint32_t uid, step_count, attempt, priority;
+	uint32_t exit_code, signal;
+	uint64_t submitted_us, started_us, ended_us;
+	uint64_t expected_start_us; /* 0 unless it is pending and the director knows */
+	uint64_t limit_s;           /* its own timeout or its owner's default; 0 for none */
+	bool is_supervised;         /* by witan-slurm; a native job has no options */
+	const struct slurm_options *options; /* `arguments` is the command */
+	struct slurm_request request;
+	struct slurm_shape shape;
+};
+
+/* The caller sets the first group of members, and zeroes the rest. */
+struct slurm_jobs {
+	uint32_t states; /* a bit for each; 0 for all */
+	const char *ids, *users, *names, *partitions, *nodes, *accounts; /* lists; NULL for all */
+	bool only_own;
+	bool has_exact_name; /* `names` is one name; otherwise, names match in any case */
+	bool has_partitions_in_any_case;
+	bool unfolds; /* a row for each element that has not started */
+
+	struct words hosts; /* of `nodes` */
+	struct slurm_job **items;
+	uint32_t count, capacity;
+	uint32_t last_array, first_unstarted; /* the array that was read last, and an index in it */
+	uint64_t last_ended_us; /* of the job that slurm_jobs_add() found last; 0 if it is active */
+};
+
+/* The filters that squeue and scancel share. With `states` NULL, the active jobs pass. */
+struct slurm_jobs slurm_jobs_filter(const struct slurm_options *options, const char *states);
+/* Of --me and --user, only the last counts. Warn if both would select more than `selected_count`
+ * rows. `filter` has not been read. */
+void slurm_jobs_warn_of_replaced_owner(const struct slurm_options *options,
+				       const struct slurm_jobs *filter, uint32_t selected_count);
+/* Add the rows of `12` or `12_3` that pass the filters. Returns false if there is no such job. */
+bool slurm_jobs_add(struct slurm_jobs *jobs, const char *id);
+/* Read all that pass, in ascending order. Returns false if `ids` has none that exists. */
+bool slurm_jobs_read(struct slurm_jobs *jobs);
+/* Exits if a name is unknown. An empty list gives a bit that no job has, and NULL gives 0. */
+uint32_t slurm_states_parse(const char *list);
+
+const char *slurm_job_id(const struct slurm_job *job);
+/* The actual time or else the expected one; 0 if neither is known. */
+uint64_t slurm_job_start_us(const struct slurm_job *job);
+uint64_t slurm_job_end_us(const struct slurm_job *job);
+/* All jobs are measured at the same moment. */
+uint64_t slurm_job_elapsed_s(const struct slurm_job *job);
+/* Asks the director if the job has several. */
+const char *slurm_job_nodes(const struct slurm_job *job);

@@ -1,0 +1,29 @@
+/* The stored lists of `--each-line` (sched/job/arrays/lines.h).
+ *
+ * A row is deleted once it has expired and no array needs it. A new array may use only unexpired
+ * rows, so it never relies on one whose deletion is being committed. */
+#pragma once
+
+#include "sched/auth/principal.h"
+#include "sched/job/arrays/lines.h"
+#include "sched/job/records/state_key.h"
+
+struct director;
+struct pending_batch;
+
+struct line_records_state {
+	uint64_t write_token;    /* the latest batch that changes a row */
+	uint64_t sweep_us;       /* when the sweep continues */
+	struct state_key cursor; /* the last key visited; empty between sweeps */
+};
+
+struct pending_batch *line_records_stage(struct director *d, struct lines_part part,
+					 const struct principal *owner);
+/* Whether a new array may use the list. */
+bool line_records_are_complete(const struct director *d, const struct job_lines *lines,
+			       const struct principal *owner);
+/* `line` borrows from the map. Returns false if the line is not stored. */
+bool line_records_find(const struct director *d, struct id list, uint32_t number,
+		       struct bytes *line);
+/* Stage a bounded number of deletions. */
+void line_records_sweep(struct director *d);

@@ -1,0 +1,41 @@
+/* The scheduling loop: has the planner plan the queue, and carries the plan out. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "sched/director/model/job_index.h"
+#include "sched/director/placement/planner.h"
+#include "sched/job/spec/spec.h"
+
+struct director;
+
+struct assign_state {
+	bool has_backlog; /* the last turn ended with a plan due */
+	struct planner planner;
+	uint64_t awaited_check_us; /* when to look again for workers that have not attached, or 0 */
+	uint64_t reports_until_us; /* until when deferred reports put off the plan, or 0 */
+	bool awaits_no_worker;     /* for the rest of this term */
+};
+
+/* What a plan made now has for one queued job. */
+struct job_preview {
+	const struct worker_entry *workers[STEPS_MAX]; /* where it starts */
+	uint32_t worker_count;                         /* 0 if it does not */
+	bool awaits_room;                              /* there, from preemptible jobs */
+	bool has_reservation;
+};
+
+/* `spec` is that of a job that has no record, and otherwise NULL. */
+void assign_preview(struct director *d, const struct job_entry *entry, const struct job_spec *spec,
+		    struct job_preview *out);
+/* The whole of such a plan, for a listing. The caller releases it. Only while jobs may be assigned. */
+void assign_list_plan(struct director *d, struct snapshot *snapshot, struct queue_plan *plan);
+
+/* Stop a preemptible job like `job requeue`, unless it has an uncommitted change. */
+void assign_preempt(struct director *d, struct job_entry *entry);
+
+/* Assign queued jobs until jobs, free workers or batch capacity run out. */
+void assign_turn(struct director *d);
+uint64_t assign_deadline_us(const struct director *d);
+/* Forget the plan. */
+void assign_stop(struct director *d);

@@ -1,0 +1,45 @@
+/* Reads the jobs' preferences from their records. */
+#include "sched/director/control/queue/plan_request.h"
+
+#include <string.h>
+
+#include "core/base/minmax.h"
+#include "sched/api/groups.h"
+#include "sched/director/control/context.h"
+
+void plan_request_read_spec_hints(const struct job_entry *entry, const struct job_spec *spec,
+				  struct job_hints *out)
+{
+	const bool by_name = entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
+
+	if (spec->affinity[0] || by_name)
+		memcpy(out->affinity, spec->affinity[0] ? spec->affinity : spec->name,
+		       sizeof(out->affinity));
+	if (!spec->affinity[0])
+		out->preferred = spec->exec_options.files.inputs.holder;
+}
+
+void plan_request_read_hints(const void *context, const struct job_entry *entry,
+			     struct job_hints *out)
+{
+	const struct director *d = context;
+	const bool has_hints = entry->has_affinity || entry->has_inputs ||
+			       entry->flow->job_class->group->record.policy == POLICY_AFFINITY;
+	struct job job;
+
+	*out = (struct job_hints){.may_preassign = entry->on_lost == ON_LOST_RESTART &&
+						   !entry->parent &&
+						   job_events_allow_preassign(d, entry)};
+	if (has_hints && txn_read_job(d, entry, &job) == OK)
+		plan_request_read_spec_hints(entry, &job.spec, out);
+}
+
+struct plan_request plan_request_of(const struct director *d)
+{
+	return (struct plan_request){.index = (struct job_index *)&d->jobs,
+				     .stamp_us = max_u64(d->wall_us, d->txn.stamp_us),
+				     .long_running_after_ms =
+					     d->config.long_running_after_s * INT64_C(1000),
+				     .read_hints = plan_request_read_hints,
+				     .context = d};
+}

@@ -1,0 +1,688 @@
+/* Queues and runs the tasks that copy result archives, and stages the records of their outcomes. */
+#include "sched/director/control/results/result_copies.h"
+
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "sched/auth/owner_limits.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/copy_rule.h"
+#include "sched/director/control/results/result_originals.h"
+#include "sched/director/control/workers/scheduler_records.h"
+#include "sched/proto/files/job_inputs.h"
+
+/* The pauses grow with the number of copies, so that their share of the CPU does not. */
+#define AUDIT_PAUSE_US          UINT64_C(60000000)
+#define AUDIT_PAUSE_PER_COPY_US UINT64_C(20000)
+#define SHORT_PAUSE_US          UINT64_C(1000000)
+#define SHORT_PAUSE_PER_COPY_US UINT64_C(200)
+
+static void push_job(struct copy_stack *stack, struct id job, enum copy_origin origin)
+{
+	copy_stack_push(stack, (struct copy_item){.job = job, .origin = origin});
+}
+
+static void push_checkpoint(struct copy_stack *stack, const struct job_entry *entry,
+			    enum copy_origin origin)
+{
+	copy_stack_push(stack, (struct copy_item){.job = entry->id,
+						  .kind = COPY_KIND_CHECKPOINT,
+						  .attempt = entry->attempt,
+						  .origin = origin});
+}
+
+static bool is_uncommitted(const struct director *d, uint64_t batch_token)
+{
+	const struct pending_batch *oldest = TAILQ_FIRST(&d->batches.list);
+
+	return oldest && oldest->token <= batch_token;
+}
+
+void result_copies_fini(struct director *d)
+{
+	free(d->result_copies.fresh.items);
+	free(d->result_copies.audit.items);
+	free(d->result_copies.delayed.items);
+	copy_backlog_clear(&d->result_copies.backlog);
+	free(d->result_copies.tasks);
+}
+
+void result_copies_start(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	state->task_count = 0;
+	state->audit_us = d->now_us;
+	state->is_audit_wanted = true;
+	state->audit_token = state->release_token = 0;
+	state->sweep_us = state->delayed_us = UINT64_MAX;
+}
+
+/* --- Queueing --- */
+
+/* With any change of its job, a copy of interim results may become final or outdated. */
+static void review_interim_copy(struct director *d, struct job_entry *entry)
+{
+	struct result_copy copy;
+	struct bytes record;
+
+	if (!state_find(d->map, result_copy_key(job_entry_attempt(entry)), &record) ||
+	    result_copy_decode(record, &copy) != OK)
+		return;
+	copy_note_in_entry(d, entry, &copy);
+	original_keep_interim(d, entry);
+	if (copy_is_due_for_release(d, entry, &copy))
+		result_copies_sweep_soon(d);
+}
+
+static void schedule_audit(struct director *d)
+{
+	if (d->result_copies.audit_us == UINT64_MAX)
+		d->result_copies.audit_us = d->now_us + AUDIT_PAUSE_US;
+}
+
+static bool is_move(const struct job_entry *entry)
+{
+	return entry->has_moved_results || entry->moves_interim_results;
+}
+
+static void queue_if_needed(struct director *d, struct job_entry *entry)
+{
+	if (!entry || entry->copy_queued || !copy_is_needed(d, entry))
+		return;
+	entry->copy_queued = true;
+	if (is_move(entry))
+		d->result_copies.requested_us = d->now_us;
+	push_job(&d->result_copies.fresh, entry->id, COPY_ORIGIN_REQUEST);
+}
+
+static void queue_inputs(struct director *d, struct bytes text)
+{
+	for (struct job_input input; job_inputs_next(&text, &input);) {
+		struct job_entry *entry = job_index_find(&d->jobs, job_input_id(&input));
+		const struct array_state *array =
+			entry ? job_index_as_array(&d->jobs, entry) : NULL;
+
+		queue_if_needed(d, entry);
+		for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+		     entry = job_list_next(entry))
+			queue_if_needed(d, entry);
+	}
+}
+
+static struct copy_task *find_task(const struct result_copies_state *state, struct attempt attempt)
+{
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (attempt_equal(state->tasks[i].copy.attempt, attempt))
+			return &state->tasks[i];
+	return NULL;
+}
+
+void result_copies_job_committed(struct director *d, struct job_entry *entry)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct job job;
+
+	if (entry->has_checkpoint)
+		review_interim_copy(d, entry);
+	/* A task of an earlier attempt would overwrite the next record. Checkpoints have none. */
+	for (uint32_t i = state->task_count; i-- > 0;) {
+		const struct attempt attempt = state->tasks[i].copy.attempt;
+
+		if (id_equal(attempt.job, entry->id) && !(attempt.step & ATTEMPT_CHECKPOINT) &&
+		    !copy_is_kept(d, entry, attempt))
+			state->tasks[i] = state->tasks[--state->task_count];
+	}
+	queue_if_needed(d, entry);
+	if (entry->checkpoint_retry == COPY_RETRY_QUEUED)
+		result_copies_queue_checkpoint(d, entry);
+	if (entry->has_checkpoint_holder)
+		schedule_audit(d);
+	if (!entry->has_inputs || job_index_parent_array(&d->jobs, entry))
+		return;
+	if (entry->ended)
+		state->sweep_us = state->next_sweep_us;
+	else if (txn_read_job(d, entry, &job) == OK &&
+		 job_inputs_are_pending(&job.spec.exec_options.files.inputs))
+		queue_inputs(d, job.spec.exec_options.files.inputs.text);
+}
+
+void result_copies_queue_checkpoint(struct director *d, const struct job_entry *entry)
+{
+	d->result_copies.requested_us = d->now_us;
+	push_checkpoint(&d->result_copies.fresh, entry, COPY_ORIGIN_REQUEST);
+}
+
+void result_copies_move_interim(struct director *d, struct job_entry *entry)
+{
+	if (entry->moves_interim_results)
+		return;
+	entry->moves_interim_results = true;
+	queue_if_needed(d, entry);
+}
+
+void result_copies_sweep_soon(struct director *d)
+{
+	d->result_copies.sweep_us = d->result_copies.next_sweep_us;
+}
+
+void result_copies_worker_attached(struct director *d)
+{
+	if (d->result_copies.audit_us != UINT64_MAX) /* otherwise there are no records */
+		result_copies_sweep_soon(d);
+}
+
+void result_copies_audit_soon(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (state->audit_us == UINT64_MAX)
+		return;
+	state->audit_us = min_u64(state->audit_us, state->next_sweep_us);
+	state->is_audit_wanted = true;
+}
+
+static uint32_t count_audit_tasks(const struct result_copies_state *state)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < state->task_count; i++)
+		count += copy_task_is_check(&state->tasks[i]);
+	return count;
+}
+
+/* Retries share the stack, but never lie above an audit's items. */
+static bool has_audit_items(const struct result_copies_state *state)
+{
+	return state->audit.count > 0 &&
+	       state->audit.items[state->audit.count - 1].origin == COPY_ORIGIN_AUDIT;
+}
+
+bool result_copies_await_audit(const struct director *d)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	return state->is_audit_wanted || has_audit_items(state) || count_audit_tasks(state) > 0 ||
+	       is_uncommitted(d, state->audit_token);
+}
+
+/* --- Records --- */
+
+static uint32_t token_slot(struct id job)
+{
+	return (uint32_t)(id_hash(job) % COPY_TOKEN_SLOTS);
+}
+
+static bool is_slot_staged(const struct director *d, uint32_t slot)
+{
+	return is_uncommitted(d, d->result_copies.batch_tokens[slot]);
+}
+
+static void stage_copy(struct director *d, const struct result_copy *copy)
+{
+	struct pending_batch *batch = pending_batches_current(&d->batches);
+
+	d->result_copies.batch_tokens[token_slot(copy->attempt.job)] = batch->token;
+	stage_put(d, batch, result_copy_key(copy->attempt),
+		  ENCODE_RECORD(d, result_copy_encode, copy));
+}
+
+static void mark_dependents(struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_parent_array(&d->jobs, entry);
+
+	dependency_index_job_ended(&d->jobs.inputs, entry->id);
+	if (array)
+		dependency_index_job_ended(&d->jobs.inputs, array->job);
+}
+
+void result_copies_apply(struct director *d, struct bytes record)
+{
+	struct result_copy copy;
+	const bool is_valid = result_copy_decode(record, &copy) == OK;
+	struct job_entry *entry = is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
+
+	if (!entry)
+		return;
+	mark_dependents(d, entry);
+	copy_note_in_entry(d, entry, &copy);
+	if (!d->serving) /* it may serve again, and then evaluates only the marked dependents */
+		return;
+	if (!copy.needed)
+		queue_if_needed(d, entry); /* a dependent may have come since it was staged */
+	else if (original_is_replaced(d, entry, copy.attempt))
+		original_tell_worker(d, &copy, RESULTS_RELEASE);
+}
+
+static void count_if_pinned(struct result_copies_state *state, const struct result_copy *copy)
+{
+	if (result_copy_is_pinned(copy)) {
+		state->pinned_bytes += copy->blob.size;
+		state->pinned_count++;
+	}
+}
+
+/* Delete the records of jobs that are gone, and release the copies that are no longer needed.
+ * Returns the number of records. */
+static uint32_t sweep_records(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct bytes key = state_key_prefix(STATE_RESULT_COPY), record, name;
+	struct result_copy copy = {0};
+	uint32_t count = 0;
+	bool complete = true, has_skipped = false;
+	bool was_staged[COPY_TOKEN_SLOTS]; /* before this sweep, which stages each record once */
+
+	for (uint32_t slot = 0; slot < COPY_TOKEN_SLOTS; slot++)
+		was_staged[slot] = is_slot_staged(d, slot);
+	state->pinned_bytes = state->pinned_count = 0;
+	for (; kv_next(d->map, key, &key, &record) == OK &&
+	       state_key_kind(key, &name) == STATE_RESULT_COPY;
+	     count++) {
+		const bool is_valid = result_copy_decode(record, &copy) == OK;
+		struct job_entry *entry =
+			is_valid ? job_index_find(&d->jobs, copy.attempt.job) : NULL;
+
+		if (entry)
+			copy_note_in_entry(d, entry, &copy); /* the index may have been rebuilt */
+		if (entry && outbox_has_space(d->outbox))    /* its worker may have been away */
+			original_keep_interim(d, entry);
+		if (entry && !copy_is_due_for_release(d, entry, &copy)) {
+			count_if_pinned(state, &copy);
+			continue;
+		}
+		if (entry && was_staged[token_slot(entry->id)]) {
+			/* This record may be outdated, and must not overwrite its successor. */
+			count_if_pinned(state, &copy);
+			has_skipped = true;
+			continue;
+		}
+		complete = complete && txn_has_capacity(d) && outbox_has_space(d->outbox);
+		if (!complete)
+			continue;
+		state->release_token = pending_batches_current(&d->batches)->token;
+		if (entry) {
+			struct copy_task *outdated = find_task(state, copy.attempt);
+
+			if (outdated) /* its outcome would be based on the earlier record */
+				*outdated = state->tasks[--state->task_count];
+			copy.needed = false;
+			stage_copy(d, &copy);
+		} else {
+			pending_batch_delete(&d->batches, pending_batches_current(&d->batches),
+					     key);
+		}
+	}
+	state->next_sweep_us = d->now_us + SHORT_PAUSE_US + count * SHORT_PAUSE_PER_COPY_US;
+	state->sweep_us = complete && !has_skipped ? UINT64_MAX : state->next_sweep_us;
+	if (state->sweep_us == UINT64_MAX)
+		state->swept_us = d->now_us;
+	return count;
+}
+
+static void begin_audit(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const struct job_order *order = &d->jobs.order;
+	const uint32_t record_count = sweep_records(d);
+
+	state->is_audit_wanted = false;
+	state->audit.count = state->delayed.count = 0;
+	/* What the audit does not queue again, a worker's next report or request does. */
+	copy_backlog_clear(&state->backlog);
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (!(state->tasks[i].copy.attempt.step & ATTEMPT_CHECKPOINT))
+			state->tasks[i].origin = COPY_ORIGIN_OUTDATED;
+	for (uint32_t i = 0; i < order->count; i++) {
+		const struct job_entry *entry = order->slots[i].entry;
+
+		if (entry && copy_is_needed(d, entry))
+			push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
+		if (entry && checkpoints_await_room(d, entry))
+			push_checkpoint(&state->audit, entry, COPY_ORIGIN_AUDIT);
+	}
+	state->audit_us =
+		record_count + state->audit.count == 0
+			? UINT64_MAX
+			: d->now_us + AUDIT_PAUSE_US + state->audit.count * AUDIT_PAUSE_PER_COPY_US;
+}
+
+/* --- Tasks --- */
+
+/* `item` stands for the task while its worker has too many. */
+static void add_task(struct director *d, const struct copy_task *task, struct copy_item item)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (copy_task_is_check(task) ||
+	    copy_tasks_admit_worker(state->tasks, state->task_count, task->copy.worker)) {
+		state->tasks[state->task_count++] = *task;
+		return;
+	}
+	copy_backlog_add(&state->backlog, task->copy.worker, item);
+	schedule_audit(d); /* which drops the repetitions */
+}
+
+/* Tasks that were queued together share one count of the usage. A first try has its own full wait. */
+static void mark_awaited(const struct director *d, struct copy_task *task)
+{
+	task->awaited_since_us = task->waits_for_room ? d->now_us : d->result_copies.requested_us;
+}
+
+static void start_checkpoint_task(struct director *d, struct copy_item item)
+{
+	struct copy_task task;
+
+	if (!checkpoints_prepare_task(d, job_index_find(&d->jobs, item.job), &task) ||
+	    task.copy.attempt.number != item.attempt)
+		return;
+	struct copy_task *running = find_task(&d->result_copies, task.copy.attempt);
+
+	if (item.origin == COPY_ORIGIN_REQUEST)
+		mark_awaited(d, &task);
+	if (!running)
+		add_task(d, &task, item);
+	else if (running->awaited_since_us == 0)
+		running->awaited_since_us = task.awaited_since_us;
+}
+
+static struct copy_task task_for_source(const struct director *d, const struct job *job,
+					const struct result_source *source, enum copy_origin origin)
+{
+	const struct owner owner = OWNER_OF(d->map, job);
+	struct copy_task task = {.copy = {.attempt = source->attempt, .worker = source->worker},
+				 .uid = job->uid,
+				 .origin = origin,
+				 .owner_limit = owner_limits_stored_files(d->map, &owner)};
+
+	(void)result_copy_find(d->map, source->attempt, &task.copy);
+	task.waits_for_room = result_sources_await_attempt(job) && task.copy.state == COPY_PENDING;
+	task.was_admitted = source->attempt.number < job->attempt && job->checkpoint.attempt > 0 &&
+			    copy_state_is_stored(task.copy.state);
+	return task;
+}
+
+/* If the tasks do not all fit, the rest goes back on the stack. */
+static void start_source_tasks(struct director *d, struct copy_item item, bool is_fresh)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct job_entry *entry = job_index_find(&d->jobs, item.job);
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (entry && is_fresh)
+		entry->copy_queued = false;
+	if (!entry || !job_entry_is_committed(entry) || !copy_is_needed(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return; /* a commit queues it again */
+	uint32_t end = result_sources_list(&job, sources);
+
+	if (item.kind == COPY_KIND_ONE_SOURCE && item.source < end)
+		end = item.source + 1;
+	schedule_audit(d);
+	for (; item.source < end; item.source++) {
+		struct copy_task task =
+			task_for_source(d, &job, &sources[item.source], item.origin);
+		/* A move that has failed may be retried, or have got a dependent. */
+		const bool is_settled =
+			task.copy.needed &&
+			!(is_move(entry) && copy_state_is_outstanding(task.copy.state));
+		struct copy_item single = item;
+
+		if ((is_settled && is_fresh) || find_task(state, task.copy.attempt))
+			continue;
+		if (state->task_count == COPY_TASKS_MAX) {
+			copy_stack_push(is_fresh ? &state->fresh : &state->audit, item);
+			return;
+		}
+		if (is_move(entry) && item.origin == COPY_ORIGIN_REQUEST)
+			mark_awaited(d, &task);
+		single.kind = COPY_KIND_ONE_SOURCE;
+		add_task(d, &task, single);
+	}
+}
+
+static struct copy_item pop_item(struct result_copies_state *state, const struct copy_stack *stack)
+{
+	if (stack == &state->fresh)
+		return state->fresh.items[--state->fresh.count];
+	if (stack == &state->audit)
+		return state->audit.items[--state->audit.count];
+	return copy_backlog_pop(&state->backlog, stack);
+}
+
+/* For the item on top of `stack`. */
+static void start_tasks(struct director *d, const struct copy_stack *stack)
+{
+	struct result_copies_state *state = &d->result_copies;
+	const bool is_fresh = stack == &state->fresh;
+	const struct copy_item item = pop_item(state, stack);
+
+	if (!state->tasks)
+		state->tasks = grow_resize(NULL, COPY_TASKS_MAX, sizeof(*state->tasks));
+	if (item.kind == COPY_KIND_CHECKPOINT)
+		start_checkpoint_task(d, item);
+	else
+		start_source_tasks(d, item, is_fresh);
+}
+
+static void finish_task(struct director *d, const struct copy_task *task,
+			const struct copy_outcome *outcome)
+{
+	struct result_copies_state *state = &d->result_copies;
+	struct job_entry *entry = job_index_find(&d->jobs, task->copy.attempt.job);
+
+	if (!entry || !copy_is_kept(d, entry, task->copy.attempt))
+		return;
+	const struct result_copy copy = {.attempt = task->copy.attempt,
+					 .worker = task->copy.worker,
+					 .blob = outcome->blob,
+					 .state = outcome->state,
+					 .needed = !copy_is_evictable(entry)};
+
+	/* After a success, the retry is under way until its record is committed. */
+	if (entry->copy_retry == COPY_RETRY_QUEUED && !copy_state_is_stored(copy.state))
+		entry->copy_retry = COPY_RETRY_FAILED;
+	if (outcome->may_improve) {
+		push_job(&state->delayed, entry->id, COPY_ORIGIN_REQUEST);
+		state->delayed_us = min_u64(state->delayed_us, d->now_us + SHORT_PAUSE_US);
+	}
+	if (task->origin == COPY_ORIGIN_OUTDATED && copy_state_is_stored(copy.state))
+		push_job(&state->audit, entry->id, COPY_ORIGIN_AUDIT);
+	/* The worker may have released its archive for the copy that is now given up. */
+	const bool is_given_up = result_copy_is_pinned(&task->copy) &&
+				 (copy.state == COPY_NO_QUOTA || copy.state == COPY_DISK_FAILED);
+
+	if (!copy_state_is_stored(copy.state) &&
+	    (inputs_has_dependents(d, entry) || (is_given_up && results_await_owner(d, entry))))
+		original_tell_worker(d, &copy, RESULTS_KEEP);
+	const struct worker_entry *worker = worker_table_find(&d->workers, copy.worker);
+
+	if (copy.state == COPY_UNREACHABLE && worker && worker_entry_is_attached(worker))
+		mark_dependents(d, entry); /* their reason may say that they wait for the worker */
+	if (copy.state == task->copy.state && task->copy.needed)
+		return;
+	if (!result_copy_is_pinned(&task->copy))
+		count_if_pinned(state, &copy);
+	stage_copy(d, &copy);
+	if (task->origin != COPY_ORIGIN_REQUEST)
+		state->audit_token = pending_batches_current(&d->batches)->token;
+}
+
+static void finish_checkpoint_task(struct director *d, const struct copy_task *task,
+				   const struct copy_outcome *outcome)
+{
+	checkpoints_finish_task(d, task, outcome);
+	const struct pending_batch *newest = TAILQ_LAST_FAST(&d->batches.list, pending_batch, link);
+
+	if (newest && task->replaced.size > 0 && copy_state_is_stored(outcome->state))
+		d->result_copies.release_token = newest->token;
+}
+
+static bool may_stage(const struct director *d)
+{
+	return d->serving && txn_has_capacity(d) && !txn_is_blocked(d) && failover_may_commit(d);
+}
+
+bool result_copies_retry_once(struct director *d, struct job_entry *entry, struct attempt attempt)
+{
+	/* A task that is under way may have begun before there was room. */
+	if (entry->copy_retry == COPY_RETRY_NONE && !find_task(&d->result_copies, attempt)) {
+		entry->copy_retry = COPY_RETRY_QUEUED;
+		queue_if_needed(d, entry);
+	}
+	return entry->copy_retry == COPY_RETRY_QUEUED || find_task(&d->result_copies, attempt);
+}
+
+void result_copies_turn(struct director *d)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	if (!may_stage(d))
+		return;
+	/* A routine audit does not restart a slow one, which would then never end. */
+	if (d->now_us >= state->audit_us && !state->is_audit_wanted && result_copies_await_audit(d))
+		state->audit_us = d->now_us + AUDIT_PAUSE_US;
+	if (d->now_us >= state->audit_us)
+		begin_audit(d);
+	if (d->now_us >= state->sweep_us)
+		(void)sweep_records(d);
+	if (d->now_us < state->delayed_us)
+		return;
+	state->delayed_us = state->delayed.count == 0
+				    ? UINT64_MAX
+				    : d->now_us + SHORT_PAUSE_US +
+					      state->delayed.count * SHORT_PAUSE_PER_COPY_US;
+	if (has_audit_items(state))
+		return;
+	/* A job with several archives may be there several times in a row. */
+	for (uint32_t i = 0; i < state->delayed.count; i++)
+		if (i == 0 ||
+		    !id_equal(state->delayed.items[i].job, state->delayed.items[i - 1].job))
+			copy_stack_push(&state->audit, state->delayed.items[i]);
+	state->delayed.count = 0;
+}
+
+/* New copies come first, but leave half of the tasks to an audit. */
+static const struct copy_stack *next_stack(const struct result_copies_state *state)
+{
+	if (has_audit_items(state) && count_audit_tasks(state) < COPY_TASKS_MAX / 2)
+		return &state->audit;
+	if (state->fresh.count > 0)
+		return &state->fresh;
+	const struct copy_stack *held =
+		copy_backlog_next(&state->backlog, state->tasks, state->task_count);
+
+	return held ? held : &state->audit;
+}
+
+bool result_copies_may_be_staged(const struct director *d, struct id job)
+{
+	return is_slot_staged(d, token_slot(job));
+}
+
+/* A task starts from the committed record, so its outcome would overwrite one that is staged. */
+static bool can_start_task(const struct director *d)
+{
+	const struct result_copies_state *state = &d->result_copies;
+	const struct copy_stack *stack = next_stack(state);
+
+	return state->task_count < COPY_TASKS_MAX && stack->count > 0 &&
+	       !result_copies_may_be_staged(d, stack->items[stack->count - 1].job);
+}
+
+/* An idle worker stays while an input is copied, and after a failure until the next audit is done. */
+static void keep_source(const struct director *d, struct worker_entry *worker, struct id job,
+			enum copy_state state)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+	const bool awaits_audit = state != COPY_PENDING && d->result_copies.audit_us != UINT64_MAX;
+	const uint64_t from_us = awaits_audit ? d->result_copies.audit_us : d->now_us;
+
+	if (!entry || !inputs_has_dependents(d, entry))
+		return;
+	worker->source_until_us = max_u64(worker->source_until_us, from_us + AUDIT_PAUSE_US);
+	if (state != COPY_PENDING)
+		worker->uncopied_until_us = worker->source_until_us;
+}
+
+static bool may_be_queued(const struct result_copies_state *state, struct id worker)
+{
+	return state->fresh.count + state->audit.count > 0 ||
+	       copy_backlog_find(&state->backlog, worker);
+}
+
+bool result_copies_may_read(const struct director *d, const struct worker_entry *worker)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	for (uint32_t i = 0; i < state->task_count; i++)
+		if (id_equal(state->tasks[i].copy.worker, worker->id))
+			return true;
+	return may_be_queued(state, worker->id);
+}
+
+bool result_copies_may_need(const struct director *d, const struct worker_entry *worker)
+{
+	return d->now_us < worker->source_until_us || may_be_queued(&d->result_copies, worker->id);
+}
+
+/* A task waits for one sweep only, because a busy cluster always has another due. */
+static bool is_release_pending(const struct director *d, const struct copy_task *task)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	return (state->sweep_us != UINT64_MAX && state->swept_us <= task->awaited_since_us) ||
+	       is_uncommitted(d, state->release_token);
+}
+
+void result_copies_run_tasks(struct director *d, copy_lookup *lookup, void *context)
+{
+	struct result_copies_state *state = &d->result_copies;
+
+	for (uint32_t left = SWEEP_PER_TURN; left > 0 && can_start_task(d) && may_stage(d); left--)
+		start_tasks(d, next_stack(state));
+	for (uint32_t i = state->task_count; d->serving && i-- > 0;) {
+		struct copy_task task = state->tasks[i];
+		struct worker_entry *worker = worker_table_find(&d->workers, task.copy.worker);
+
+		scheduler_records_enable(d);
+		task.worker_removed = !worker || !worker->registered;
+		task.is_scheduler_down =
+			result_copy_is_pinned(&task.copy) && scheduler_records_any_down(d);
+		task.pinned_bytes = state->pinned_bytes;
+		task.pinned_count = state->pinned_count;
+		task.is_release_pending = is_release_pending(d, &task);
+		const struct copy_outcome outcome = lookup(context, &task);
+		const bool is_routine_check = outcome.state == COPY_PENDING &&
+					      !outcome.reads_worker && task.copy.needed &&
+					      copy_state_is_stored(task.copy.state);
+
+		if (worker && !copy_state_is_stored(outcome.state) && !is_routine_check)
+			keep_source(d, worker, task.copy.attempt.job, outcome.state);
+		if (outcome.state == COPY_PENDING)
+			continue;
+		state->tasks[i] = state->tasks[--state->task_count];
+		if (task.copy.attempt.step & ATTEMPT_CHECKPOINT)
+			finish_checkpoint_task(d, &task, &outcome);
+		else
+			finish_task(d, &task, &outcome);
+	}
+	state->running_count = d->serving ? state->task_count : 0;
+}
+
+uint64_t result_copies_deadline_us(const struct director *d)
+{
+	const struct result_copies_state *state = &d->result_copies;
+
+	/* The transfer of a dropped task ends only with a run that omits it. */
+	if (state->running_count > (d->serving ? state->task_count : 0))
+		return d->now_us;
+	if (!may_stage(d))
+		return UINT64_MAX;
+	if (can_start_task(d))
+		return d->now_us;
+	return min_u64(state->audit_us, min_u64(state->sweep_us, state->delayed_us));
+}

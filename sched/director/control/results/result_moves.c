@@ -1,0 +1,233 @@
+/* Takes over the promised results of workers that are drained or leave. */
+#include "sched/director/control/results/result_moves.h"
+
+#include "core/machine/respond.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/results/checkpoint_retry.h"
+#include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_retention.h"
+#include "sched/job/records/result_sources.h"
+#include "sched/proto/results/held_results.h"
+#include "sched/proto/results/result_moves.h"
+
+void result_moves_ask_old_worker(struct director *d, const struct worker_entry *worker)
+{
+	const struct held_results_request list_only = {0};
+
+	if (worker->schema_version >= SCHEMA_RETENTION || !worker_entry_is_accepted(worker))
+		return;
+	outbox_request(d->outbox, &worker->peer, PURPOSE_RPC, DIRECTOR_REQUEST_ID, RPC_NODE_RESULTS,
+		       ENCODE_BODY(d, held_results_request_encode, &list_only));
+}
+
+void result_moves_handle_response(struct director *d, const struct event *event)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct rpc_response response;
+	struct held_results results;
+
+	/* Only on this link is the answer in order with the worker's reports. */
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    worker->peer.link != event->frame.peer.link)
+		return;
+	if (rpc_response_decode(event->frame.body, &response) != OK || response.code != EXIT_OK ||
+	    held_results_decode(response.body, &results) != OK)
+		return;
+	if (held_results_total(&results) == 0 && results.running == 0)
+		worker->held_no_results_us = d->txn.stamp_us;
+}
+
+static bool are_all_done(const struct result_moves *moves)
+{
+	for (uint32_t i = 0; i < moves->count; i++)
+		if (moves->items[i].state != MOVE_DONE)
+			return false;
+	return true;
+}
+
+static void send_states(struct director *d, const struct worker_entry *worker,
+			const struct peer *to, struct result_moves *moves)
+{
+	moves->fence = d->fence;
+	outbox_frame(d->outbox, to, PURPOSE_RPC, FRAME_MOVE_STATES, 0,
+		     ENCODE_BODY(d, result_moves_encode, moves));
+	if (are_all_done(moves))
+		result_moves_ask_old_worker(d, worker);
+}
+
+void result_moves_remind(struct director *d, const struct worker_entry *worker)
+{
+	if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_CHECKPOINTS)
+		send_states(d, worker, &worker->peer, &(struct result_moves){0});
+}
+
+static enum move_state state_of_copy(const struct director *d, struct attempt attempt)
+{
+	static const enum move_state states[COPY_STATE_COUNT] = {
+		[COPY_REPLICATED] = MOVE_DONE,         [COPY_SINGLE] = MOVE_DONE,
+		[COPY_NO_QUOTA] = MOVE_NO_QUOTA,       [COPY_DISK_FAILED] = MOVE_DISK_FAILED,
+		[COPY_UNREACHABLE] = MOVE_UNREACHABLE, [COPY_LOST] = MOVE_UNREADABLE,
+		[COPY_DAMAGED] = MOVE_UNREADABLE,
+	};
+	struct result_copy copy;
+
+	if (!result_copy_find(d->map, attempt, &copy) || !copy.needed)
+		return MOVE_PENDING;
+	return copy.state == COPY_SINGLE && id_equal(copy.worker, d->config.self)
+		       ? MOVE_NO_SCHEDULER
+		       : states[copy.state];
+}
+
+/* A worker forgets its failures when it begins a round. There may be room or a route by now. */
+static enum move_state current_state(struct director *d, struct job_entry *entry,
+				     const struct result_move *move)
+{
+	const enum move_state state = state_of_copy(d, move->attempt);
+
+	if (!move_state_is_retried(state) || move->state != MOVE_PENDING)
+		return state;
+	if (result_copies_retry_once(d, entry, move->attempt))
+		return MOVE_PENDING;
+	entry->copy_retry = COPY_RETRY_NONE;
+	return state;
+}
+
+/* A worker before 0.5.0 cannot decode MOVE_UNREACHABLE. */
+static enum move_state state_for_old_worker(const struct director *d, struct attempt attempt)
+{
+	const enum move_state state = state_of_copy(d, attempt);
+
+	return state == MOVE_UNREACHABLE ? MOVE_PENDING : state;
+}
+
+static bool needs_copy(const struct director *d, const struct job_entry *entry)
+{
+	return results_are_promised(d, entry) ||
+	       (entry->replicate && results_fate(d, entry) == RESULTS_CONFIRMED);
+}
+
+static enum move_state state_for_worker(struct director *d, struct job_entry *entry,
+					const struct result_move *move,
+					const struct worker_entry *worker)
+{
+	return worker->schema_version >= SCHEMA_MOVE_RETRIES
+		       ? current_state(d, entry, move)
+		       : state_for_old_worker(d, move->attempt);
+}
+
+static enum move_state move_interim(struct director *d, struct job_entry *entry,
+				    const struct result_move *move,
+				    const struct worker_entry *worker)
+{
+	const bool runs_again = job_state_is_assigned(entry->state);
+	struct result_copy copy;
+
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return MOVE_DONE;
+	if (runs_again && result_copy_find(d->map, move->attempt, &copy))
+		return MOVE_DONE; /* whatever the outcome, because the new attempt has the files */
+	result_copies_move_interim(d, entry);
+	const enum move_state state = state_for_worker(d, entry, move, worker);
+
+	/* Staying repairs no archive, and the checkpoint too is only on the director. */
+	return state == MOVE_UNREADABLE || state == MOVE_NO_SCHEDULER ? MOVE_DONE : state;
+}
+
+static enum move_state move_results(struct director *d, const struct result_move *move,
+				    const struct worker_entry *worker)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
+	struct job job;
+
+	if (!schema_upgrade_reached(d, SCHEMA_CHECKPOINTS))
+		return MOVE_OLD_SCHEMA;
+	if (!entry)
+		return MOVE_DONE;
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return MOVE_PENDING;
+	if (!entry->ended && job_has_shared_workdir(&job))
+		return MOVE_NOT_ENDED;
+	if (!entry->ended && id_equal(job.worker, worker->id) &&
+	    attempt_equal(move->attempt, job_attempt(&job)))
+		return MOVE_PENDING; /* its report is on the way */
+	if (result_retention_record_return(d, entry, move->attempt, worker->id))
+		return MOVE_PENDING;
+	if (!result_sources_include(&job, move->attempt, worker->id))
+		return MOVE_DONE;
+	if (result_sources_are_interim(&job))
+		return move_interim(d, entry, move, worker);
+	if (!needs_copy(d, entry))
+		return MOVE_DONE;
+	if (clock_step_expiry_us(&d->wall_clock.step) < job.results_kept_until_us)
+		return state_for_worker(d, entry, move, worker);
+	if (txn_has_capacity(d) && failover_may_commit(d)) {
+		job.results_kept_until_us = d->wall_us + (move->keep_s + UINT64_C(1)) * 1000000;
+		(void)txn_stage_job(d, entry, &job);
+	}
+	return MOVE_PENDING;
+}
+
+static enum move_state move_checkpoint(struct director *d, const struct result_move *move)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, move->attempt.job);
+	struct job job;
+
+	if (!entry || !checkpoints_await_room_for(d, entry, move->attempt))
+		return MOVE_DONE;
+	if (txn_read_job(d, entry, &job) != OK ||
+	    (move->state == MOVE_PENDING && checkpoint_retry_once(d, entry) == COPY_RETRY_QUEUED))
+		return MOVE_PENDING;
+	checkpoint_retry_forget(d, entry); /* that of a request that overlapped */
+	return job.checkpoint.outcome == CHECKPOINT_DISK_FAILED ? MOVE_DISK_FAILED : MOVE_NO_QUOTA;
+}
+
+static enum move_state advance(struct director *d, const struct result_move *move,
+			       const struct worker_entry *worker)
+{
+	const enum move_state state = move_results(d, move, worker);
+
+	return state == MOVE_DONE ? move_checkpoint(d, move) : state;
+}
+
+/* The outcome of a retry in an earlier round must not pass for that of a new one. */
+static void forget_retries(struct director *d)
+{
+	for (uint32_t i = 0; i < d->jobs.order.count; i++) {
+		const struct job_entry *entry = d->jobs.order.slots[i].entry;
+
+		if (entry && entry->copy_retry != COPY_RETRY_NONE)
+			job_index_find(&d->jobs, entry->id)->copy_retry = COPY_RETRY_NONE;
+		if (entry && entry->checkpoint_retry != COPY_RETRY_NONE)
+			checkpoint_retry_forget(d, job_index_find(&d->jobs, entry->id));
+	}
+}
+
+bool result_moves_can_commit(const struct director *d)
+{
+	return !d->txn.last_commit_failed && txn_has_capacity(d) && failover_may_commit(d);
+}
+
+void result_moves_handle_request(struct director *d, const struct event *event)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct result_moves moves;
+
+	if (result_moves_decode(event->frame.body, &moves) != OK || moves.count == 0)
+		return;
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    !(worker_entry_is_draining(worker) || moves.is_leaving))
+		return;
+	if (moves.round != worker->move_round) {
+		worker->move_round = moves.round;
+		forget_retries(d);
+	}
+	bool is_pending = false;
+
+	for (uint32_t i = 0; i < moves.count; i++) {
+		moves.items[i].state = advance(d, &moves.items[i], worker);
+		is_pending |= moves.items[i].state == MOVE_PENDING;
+	}
+	/* A leave waits for as long as it hears that moves are pending. */
+	if (!is_pending || result_moves_can_commit(d))
+		send_states(d, worker, &event->frame.peer, &moves);
+}

@@ -1,0 +1,688 @@
+/* Confirmations and deletions of result files, and the workers' questions about them. */
+#include "sched/director/control/results/result_retention.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/minmax.h"
+#include "sched/api/results_reader.h"
+#include "sched/director/control/context.h"
+#include "sched/director/control/results/checkpoint_retry.h"
+#include "sched/director/control/results/checkpoints.h"
+#include "sched/director/control/results/result_originals.h"
+#include "sched/director/control/workers/worker_command.h"
+#include "sched/job/records/attempt_history.h"
+#include "sched/proto/files/job_inputs.h"
+#include "sched/proto/results/result_checks.h"
+
+/* For an array with more elements, every worker checks its archives instead. */
+#define NOTIFIED_ELEMENTS_MAX 64u
+
+/* --- Records --- */
+
+static void record_saving_attempt(struct job_checkpoint *checkpoint,
+				  const struct attempt_report *report)
+{
+	if (report->results_bytes > 0) {
+		checkpoint->results_attempt = report->attempt.number;
+		checkpoint->has_no_results = false;
+		return;
+	}
+	/* A first checkpoint may be stored later, without another report. */
+	if (checkpoint->attempt != report->attempt.number && checkpoint->attempt > 0)
+		return;
+	if (report->results_keep_s == 0) { /* a worker before 0.5.0 may have saved some */
+		checkpoint->results_attempt = 0;
+		checkpoint->has_no_results = false;
+	} else if (checkpoint->results_attempt == 0) {
+		checkpoint->has_no_results = true;
+	}
+}
+
+void result_retention_record_report(const struct director *d, struct job *job,
+				    const struct attempt_report *report)
+{
+	struct job_results *results = &job->results;
+
+	if (job->spec.exec_options.files.download.len == 0 ||
+	    !schema_upgrade_reached(d, SCHEMA_RETENTION))
+		return;
+	job->tracks_results = true;
+	results->keep_s = (uint32_t)max_u64(results->keep_s, report->results_keep_s);
+	if (report->results_keep_s > 0 && job_spec_step_count(&job->spec) == 1)
+		results->bytes = 0; /* the attempt replaces the only archive */
+	results->bytes = max_u64(results->bytes, report->results_bytes);
+	if (job->spec.checkpoint[0] != '\0')
+		record_saving_attempt(&job->checkpoint, report);
+}
+
+void result_retention_record_retry(const struct director *d, struct job *job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job->id);
+
+	if (entry && job->checkpoint.checked_attempt > 0 && results_are_released(d, entry))
+		job->checkpoint.has_no_results = true;
+}
+
+struct pending_batch *result_retention_stage(struct director *d, struct job_entry *entry,
+					     struct job *job, enum results_fate fate)
+{
+	must(entry->ended && (fate == RESULTS_CONFIRMED || fate == RESULTS_DELETED));
+	uint64_t *covered_us =
+		fate == RESULTS_DELETED ? &job->results.deleted_us : &job->results.confirmed_us;
+
+	*covered_us = max_u64(*covered_us, job->ended_us);
+	job->results.released_count = job->progress.succeeded + job->progress.failed;
+	struct pending_batch *batch = txn_stage_job(d, entry, job);
+
+	pending_batch_on_commit(batch, &(struct commit_action){.kind = ON_COMMIT_RELEASE_RESULTS,
+							       .subject = job->id});
+	return batch;
+}
+
+static bool may_stage(const struct director *d, const struct job_entry *entry)
+{
+	return job_entry_is_committed(entry) && txn_has_capacity(d) && failover_may_commit(d);
+}
+
+/* --- The workers --- */
+
+static bool has_one_source(const struct job *job)
+{
+	struct result_source sources[STEPS_MAX];
+
+	return result_sources_list(job, sources) == 1;
+}
+
+/* The state that one of an ended job's archives is to have on its worker. */
+static enum result_state wanted_state(const struct director *d, const struct job_entry *entry,
+				      struct attempt attempt, bool was_sent, uint64_t worker_keep_s)
+{
+	const enum results_fate fate = results_fate(d, entry);
+	const bool has_expired = results_have_expired(d, entry, worker_keep_s);
+	/* The copy that --replicate asks for outlives a download, and needs the archive first. */
+	const bool awaits_copy =
+		entry->replicate && fate != RESULTS_ABSENT && !original_has_copy(d, attempt);
+
+	if (checkpoints_await_room_for(d, entry, attempt))
+		return RESULT_PROMISED;
+	if (fate == RESULTS_DELETED)
+		return RESULT_NONE;
+	if (original_is_replaced(d, entry, attempt))
+		return RESULT_RELEASED;
+	if (results_await_dependent(d, entry))
+		return RESULT_PROMISED;
+	if (has_expired)
+		return RESULT_RELEASED;
+	return awaits_copy || (fate == RESULTS_UNCLAIMED && !was_sent) ? RESULT_PROMISED
+								       : RESULT_RELEASED;
+}
+
+static bool has_unsaved_source(const struct job *job, const struct result_source *sources,
+			       uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (sources[i].was_lost ||
+		    step_results_at(job->step_results, sources[i].attempt.step).saved_nothing)
+			return true;
+	return false;
+}
+
+/* A worker may have released an archive that turns out to be the job's result after all:
+ *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
+ *  - for that of a later step, if that step is then retried, and is lost or saves nothing. */
+static void promise_released_archives(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || results_are_in_last_attempt(entry) || !results_await_owner(d, entry) ||
+	    txn_read_job(d, entry, &job) != OK)
+		return;
+	const uint32_t count = result_sources_list(&job, sources);
+
+	if (entry->has_steps && !has_unsaved_source(&job, sources, count))
+		return;
+	for (uint32_t i = 0; i < count; i++)
+		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
+		    RESULT_PROMISED)
+			original_keep(d, &sources[i]);
+}
+
+/* For a job that has not ended: whether the worker keeps the attempt only for a checkpoint that has
+ * since been stored or given up. */
+static bool is_needless_checkpoint(const struct director *d, const struct job_entry *entry,
+				   struct attempt attempt)
+{
+	struct job job;
+
+	if (!entry->has_checkpoint || checkpoints_await_room_for(d, entry, attempt) ||
+	    !job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return false;
+	const bool saved_no_results = attempt.number == job.attempt &&
+				      !job_state_is_assigned(job.state) && job.results.keep_s > 0 &&
+				      job.results.bytes == 0;
+
+	return job.spec.exec_options.files.download.len == 0 || saved_no_results;
+}
+
+bool result_retention_record_return(struct director *d, struct job_entry *entry,
+				    struct attempt attempt, struct id worker)
+{
+	struct job job;
+
+	if (!entry->ended || !entry->has_checkpoint || txn_read_job(d, entry, &job) != OK)
+		return false;
+	if (!attempt_equal(attempt, job_attempt(&job)) || !id_equal(worker, job.worker) ||
+	    !result_sources_omit_lost_attempt(&job))
+		return false;
+	if (may_stage(d, entry)) {
+		job.checkpoint.results_attempt = job.attempt;
+		(void)txn_stage_job(d, entry, &job);
+	}
+	return true;
+}
+
+/* A download by a client that cannot confirm counts for each archive, and for the record if that is
+ * the only one. Returns the archive's next state. */
+static enum result_state check_archive(struct director *d, const struct worker_entry *worker,
+				       const struct result_check *check, uint32_t worker_keep_s)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	const bool was_sent = check->state == RESULT_SENT;
+	struct job job;
+
+	if (!entry)
+		return RESULT_RELEASED;
+	if (!entry->ended)
+		return is_needless_checkpoint(d, entry, check->attempt) ? RESULT_RELEASED
+									: check->state;
+	const enum results_fate fate = results_fate(d, entry);
+
+	if (fate == RESULTS_UNCLAIMED && check->state != RESULT_RELEASED &&
+	    result_retention_record_return(d, entry, check->attempt, worker->id))
+		return check->state;
+	/* Most checks are about a job's last attempt, and need not read its record. */
+	if (fate == RESULTS_DELETED ||
+	    (!was_sent && attempt_equal(check->attempt, job_entry_attempt(entry))))
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	if (!job_entry_is_committed(entry) || txn_read_job(d, entry, &job) != OK)
+		return check->state;
+	if (!result_sources_include(&job, check->attempt, worker->id)) {
+		/* A later attempt or step has replaced it. The worker may have been away when the
+		 * job ended. */
+		if (check->state != RESULT_RELEASED)
+			promise_released_archives(d, entry);
+		return RESULT_RELEASED;
+	}
+	if (fate != RESULTS_UNCLAIMED)
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	if (was_sent && has_one_source(&job) && schema_upgrade_reached(d, SCHEMA_RETENTION)) {
+		if (!may_stage(d, entry))
+			return check->state;
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+		return wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+	}
+	const enum result_state next =
+		wanted_state(d, entry, check->attempt, was_sent, worker_keep_s);
+
+	/* Only the worker knows of this download. */
+	return next == RESULT_PROMISED ? check->state : next;
+}
+
+/* Below level 8 a download released an archive on its worker, and left no trace in the job's record.
+ * Record it now, unless a copy or the archive's age may be why it was released. Returns false if that
+ * has to be tried again. */
+static bool adopt_release(struct director *d, const struct worker_entry *worker,
+			  const struct result_check *check, uint32_t worker_keep_s)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	struct result_copy copy;
+	struct job job;
+
+	if (check->state != RESULT_RELEASED || !entry || !entry->ended || entry->results_keep_s > 0)
+		return true;
+	if (!schema_upgrade_reached(d, SCHEMA_RETENTION) || !results_await_owner(d, entry) ||
+	    results_have_expired(d, entry, worker_keep_s))
+		return true;
+	if (entry->replicate || result_copy_find(d->map, check->attempt, &copy))
+		return true;
+	if (!may_stage(d, entry))
+		return false;
+	if (txn_read_job(d, entry, &job) == OK && id_equal(job.worker, worker->id) &&
+	    has_one_source(&job) && result_sources_include(&job, check->attempt, worker->id))
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+	return true;
+}
+
+static void send_states(struct director *d, const struct worker_entry *worker,
+			struct result_checks *states)
+{
+	states->fence = d->fence;
+	outbox_frame(d->outbox, &worker->peer, PURPOSE_RPC, FRAME_RESULT_STATES, 0,
+		     ENCODE_BODY(d, result_checks_encode, states));
+}
+
+/* Fill in the answer's owner and `is_input`, unless the worker has both right. */
+static void add_details(const struct director *d, const struct result_check *check,
+			struct result_check *answer)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, check->attempt.job);
+	struct job job;
+
+	if (!entry)
+		return;
+	answer->is_input = results_await_dependent(d, entry);
+	if (check->owner == 0 && txn_read_job(d, entry, &job) == OK)
+		answer->owner = result_checks_hash_owner(worker_command_owner(&job).s);
+	else if (answer->is_input != check->is_input)
+		answer->owner = check->owner;
+}
+
+void result_retention_handle_checks(struct director *d, const struct event *event)
+{
+	struct worker_entry *worker = worker_table_find(&d->workers, event->frame.peer.id);
+	struct result_checks checks, answer = {.is_answer = true};
+
+	if (!worker || !worker_entry_is_accepted(worker) ||
+	    result_checks_decode(event->frame.body, &checks) != OK)
+		return;
+	result_quota_set_room(d, worker, &checks.room);
+	if (checks.holds_nothing)
+		worker->held_no_results_us = d->txn.stamp_us;
+	for (uint32_t i = 0; i < checks.count; i++) {
+		const struct result_check *check = &checks.items[i];
+		struct result_check next = {.attempt = check->attempt,
+					    .state =
+						    check_archive(d, worker, check, checks.keep_s)};
+
+		add_details(d, check, &next);
+		if (!adopt_release(d, worker, check, checks.keep_s))
+			answer.check_again = CHECK_STORED;
+		if (next.state != check->state || next.owner != 0)
+			answer.items[answer.count++] = next;
+	}
+	if (checks.count > 0)
+		send_states(d, worker, &answer);
+}
+
+static void notify_source(struct director *d, const struct job_entry *entry,
+			  const struct result_source *source)
+{
+	const struct worker_entry *worker = worker_table_find(&d->workers, source->worker);
+	const enum result_state state = wanted_state(d, entry, source->attempt, false, UINT32_MAX);
+
+	if (!worker || !worker_entry_is_accepted(worker) || state == RESULT_PROMISED)
+		return;
+	if (worker->schema_version >= SCHEMA_RETENTION)
+		send_states(d, worker,
+			    &(struct result_checks){
+				    .count = 1,
+				    .items = {{.attempt = source->attempt, .state = state}}});
+	else
+		results_request_chunk(
+			&worker->peer, PURPOSE_RPC, 0,
+			(struct results_chunk){worker->id, source->attempt, 0, RESULTS_RELEASE},
+			d->outbox);
+}
+
+static void notify_job(struct director *d, const struct job_entry *entry)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;)
+		notify_source(d, entry, &sources[i]);
+}
+
+static void notify_last_worker(struct director *d, const struct job_entry *entry)
+{
+	const struct attempt attempt = job_entry_attempt(entry);
+	struct past_attempt last;
+	struct job job;
+
+	if (!is_needless_checkpoint(d, entry, attempt) || txn_read_job(d, entry, &job) != OK ||
+	    !attempt_history_find(job.history, attempt.number, &last))
+		return;
+	const struct worker_entry *worker = worker_table_find(&d->workers, last.worker);
+
+	if (worker && worker_entry_is_accepted(worker) &&
+	    worker->schema_version >= SCHEMA_RETENTION)
+		send_states(d, worker, &(struct result_checks){.check_again = CHECK_PROMISED});
+}
+
+static void notify_all_workers(struct director *d, enum check_scope scope)
+{
+	for (uint32_t i = 0; i < d->workers.count; i++) {
+		const struct worker_entry *worker = d->workers.entries[i];
+
+		if (worker_entry_is_accepted(worker) && worker->schema_version >= SCHEMA_RETENTION)
+			send_states(d, worker, &(struct result_checks){.check_again = scope});
+	}
+}
+
+void result_retention_level_raised(struct director *d, uint32_t from, uint32_t to)
+{
+	if (from < SCHEMA_RETENTION && to >= SCHEMA_RETENTION)
+		notify_all_workers(d, CHECK_STORED); /* for adopt_release() */
+}
+
+void result_retention_notify(struct director *d, struct id job)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, job);
+
+	if (!entry)
+		return;
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+
+	if (array || entry->has_copy || entry->replicate)
+		result_copies_sweep_soon(d);
+	if (!array && !entry->ended) {
+		notify_last_worker(d, entry);
+	} else if (!array) {
+		notify_job(d, entry);
+	} else if (results_element_count(array) > NOTIFIED_ELEMENTS_MAX) {
+		notify_all_workers(d, entry->results_fate == RESULTS_DELETED ? CHECK_STORED
+									     : CHECK_PROMISED);
+	} else {
+		for (uint32_t i = 0; i < RESULTS_ELEMENT_LISTS; i++)
+			for (entry = job_list_first(results_element_list(array, i)); entry;
+			     entry = job_list_next(entry))
+				notify_job(d, entry);
+	}
+}
+
+void result_retention_copy_applied(struct director *d, struct bytes record)
+{
+	struct result_copy copy;
+
+	if (!d->serving || result_copy_decode(record, &copy) != OK || !copy.needed ||
+	    !copy_state_is_stored(copy.state))
+		return;
+	const struct job_entry *entry = job_index_find(&d->jobs, copy.attempt.job);
+
+	if (entry && results_fate(d, entry) == RESULTS_CONFIRMED &&
+	    !original_is_replaced(d, entry, copy.attempt))
+		result_retention_notify(d, entry->id);
+}
+
+/* --- Dependents --- */
+
+void result_retention_job_committed(struct director *d, const struct job_entry *entry)
+{
+	struct result_retention_state *state = &d->result_retention;
+
+	promise_released_archives(d, entry);
+	if (!entry->has_inputs || !entry->ended || job_index_parent_array(&d->jobs, entry))
+		return;
+	GROW(state->dependents, state->capacity, state->count + 1, 16);
+	state->dependents[state->count++] = entry->id;
+}
+
+/* A job also succeeds if its steps are skipped, perhaps because it could not unpack its inputs. */
+static bool has_succeeded_by_itself(const struct job *job)
+{
+	for (uint32_t i = 0; i < job_spec_step_count(&job->spec); i++)
+		if (step_results_at(job->step_results, i).state != STEP_SKIPPED)
+			return job_succeeded(job);
+	return false;
+}
+
+static bool has_received_inputs(const struct job *dependent)
+{
+	return has_succeeded_by_itself(dependent) &&
+	       !job_inputs_are_pending(&dependent->spec.exec_options.files.inputs);
+}
+
+struct source_list {
+	struct result_source *items;
+	uint32_t count, capacity;
+};
+
+/* Add the archives that still count towards their workers' quotas. */
+static void add_originals(const struct director *d, const struct job_entry *entry,
+			  struct source_list *list)
+{
+	struct result_source sources[STEPS_MAX];
+	struct job job;
+
+	if (!entry->ended || txn_read_job(d, entry, &job) != OK)
+		return;
+	for (uint32_t i = result_sources_list(&job, sources); i-- > 0;) {
+		if (original_is_replaced(d, entry, sources[i].attempt))
+			continue;
+		GROW(list->items, list->capacity, list->count + 1, 16);
+		list->items[list->count++] = sources[i];
+	}
+}
+
+static int compare_workers(const void *a, const void *b)
+{
+	const struct result_source *x = a, *y = b;
+
+	return id_compare(&x->worker, &y->worker);
+}
+
+static void send_deliveries(struct director *d, const struct source_list *list)
+{
+	for (uint32_t i = 0; i < list->count;) {
+		const struct id id = list->items[i].worker;
+		const struct worker_entry *worker = worker_table_find(&d->workers, id);
+		struct result_checks states = {0};
+
+		while (i < list->count && id_equal(list->items[i].worker, id) &&
+		       states.count < RESULT_CHECKS_MAX)
+			states.items[states.count++] = (struct result_check){
+				.attempt = list->items[i++].attempt, .state = RESULT_SENT};
+		if (worker && worker_entry_is_accepted(worker) &&
+		    worker->schema_version >= SCHEMA_RETENTION)
+			send_states(d, worker, &states);
+	}
+}
+
+/* A dependent receives whole archives, even if it takes only some files. Their workers cannot tell. */
+static void notify_of_delivery(struct director *d, const struct job_entry *entry)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	struct source_list list = {0};
+
+	if (!array)
+		add_originals(d, entry, &list);
+	for (entry = array ? job_list_first(&array->ended[ELEMENT_SUCCEEDED]) : NULL; entry;
+	     entry = job_list_next(entry))
+		add_originals(d, entry, &list);
+	if (list.count > 0)
+		qsort(list.items, list.count, sizeof(*list.items), compare_workers);
+	send_deliveries(d, &list);
+	free(list.items);
+}
+
+/* Returns false if it has to be tried again. */
+static bool release_input(struct director *d, const struct job *dependent,
+			  const struct job_input *input)
+{
+	struct job_entry *entry = job_index_find(&d->jobs, job_input_id(input));
+	struct job job;
+
+	if (!entry || !entry->ended)
+		return true;
+	if (!results_await_owner(d, entry)) {
+		if (!results_await_dependent(d, entry))
+			result_retention_notify(d, entry->id);
+		return true;
+	}
+	if (!has_received_inputs(dependent))
+		return true;
+	const bool took_all_files = input->path.len == 0;
+	const bool may_confirm = took_all_files && schema_upgrade_reached(d, SCHEMA_RETENTION);
+
+	if (may_confirm && !may_stage(d, entry))
+		return false;
+	if (may_confirm && txn_read_job(d, entry, &job) == OK &&
+	    strcmp(OWNER_OF(d->map, &job).key, OWNER_OF(d->map, dependent).key) == 0)
+		(void)result_retention_stage(d, entry, &job, RESULTS_CONFIRMED);
+	else
+		notify_of_delivery(d, entry);
+	return true;
+}
+
+static bool release_inputs(struct director *d, struct id id)
+{
+	const struct job_entry *entry = job_index_find(&d->jobs, id);
+	bool is_done = true;
+	struct job dependent;
+
+	if (!entry || txn_read_job(d, entry, &dependent) != OK)
+		return true;
+	struct bytes text = dependent.spec.exec_options.files.inputs.text;
+
+	for (struct job_input input; job_inputs_next(&text, &input);)
+		is_done = release_input(d, &dependent, &input) && is_done;
+	return is_done;
+}
+
+/* Whatever has to wait does so for a commit, which causes another turn. */
+void result_retention_turn(struct director *d)
+{
+	struct result_retention_state *state = &d->result_retention;
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < state->count; i++)
+		if (!release_inputs(d, state->dependents[i]))
+			state->dependents[kept++] = state->dependents[i];
+	state->count = kept;
+}
+
+void result_retention_fini(struct director *d)
+{
+	free(d->result_retention.dependents);
+}
+
+/* --- Reporting --- */
+
+bool result_retention_needs_record(const struct director *d, const struct job_entry *entry)
+{
+	return results_await_owner(d, entry) || checkpoint_retry_is_needed(d, entry);
+}
+
+bool result_retention_uses_quota(const struct director *d, const struct job_entry *entry)
+{
+	if (checkpoints_await_room(d, entry))
+		return true;
+	if (results_fate(d, entry) == RESULTS_ABSENT)
+		return false;
+	return results_await_owner(d, entry) ||
+	       wanted_state(d, entry, job_entry_attempt(entry), false, d->config.output_keep_s) ==
+		       RESULT_PROMISED;
+}
+
+struct places {
+	struct id worker; /* the first */
+	bool has_more_workers;
+	bool has_schedulers;
+	bool has_remaining_worker; /* one that is not removed */
+};
+
+static void add_archive(const struct director *d, const struct job_entry *entry,
+			struct attempt attempt, struct id worker, struct places *places)
+{
+	struct result_copy copy;
+	const bool has_copy = entry->has_copy && result_copy_find(d->map, attempt, &copy) &&
+			      copy.needed && copy_state_is_stored(copy.state);
+	const bool has_original = !has_copy || (entry->replicate && copy.state != COPY_REPLICATED);
+
+	places->has_schedulers = places->has_schedulers || has_copy;
+	if (!has_original || id_is_none(worker))
+		return;
+	if (id_is_none(places->worker))
+		places->worker = worker;
+	if (!worker_table_is_removed(&d->workers, worker))
+		places->has_remaining_worker = true;
+	places->has_more_workers = places->has_more_workers || !id_equal(worker, places->worker);
+}
+
+static void add_sources(const struct director *d, const struct job_entry *entry,
+			const struct job *job, struct places *places)
+{
+	struct result_source sources[STEPS_MAX];
+
+	for (uint32_t i = result_sources_list(job, sources); i-- > 0;)
+		add_archive(d, entry, sources[i].attempt, sources[i].worker, places);
+}
+
+/* The last attempt stands for the element, unless it has a checkpoint or ended in the queue. */
+static void add_element(const struct director *d, const struct job_entry *entry,
+			struct places *places)
+{
+	struct job job;
+
+	if (!id_is_none(entry->worker_id) && !entry->has_checkpoint)
+		add_archive(d, entry, job_entry_attempt(entry), entry->worker_id, places);
+	else if (entry->results_fate != RESULTS_ABSENT && txn_read_job(d, entry, &job) == OK)
+		add_sources(d, entry, &job, places);
+}
+
+static struct places find_places(const struct director *d, const struct job_entry *entry,
+				 const struct job *job)
+{
+	const struct array_state *array = job_index_as_array(&d->jobs, entry);
+	struct places places = {0};
+
+	if (!array)
+		add_sources(d, entry, job, &places);
+	for (uint32_t i = 0; array && i < RESULTS_ELEMENT_LISTS; i++)
+		for (entry = job_list_first(results_element_list(array, i)); entry;
+		     entry = job_list_next(entry))
+			add_element(d, entry, &places);
+	return places;
+}
+
+bool result_retention_has_place(const struct director *d, const struct job_entry *entry,
+				const struct job *job)
+{
+	const struct places places = find_places(d, entry, job);
+
+	return places.has_schedulers || places.has_remaining_worker;
+}
+
+static const char *describe_term(const struct director *d, const struct job_entry *entry,
+				 bool has_copy)
+{
+	if (results_await_dependent(d, entry))
+		return "; kept while a dependent needs them";
+	if (results_await_owner(d, entry))
+		return "";
+	if (entry->replicate && has_copy)
+		return "; kept while the job is in the history";
+	return results_fate(d, entry) == RESULTS_CONFIRMED ? "; confirmed, and may be gone"
+							   : "; expired, and may be gone";
+}
+
+const char *result_retention_describe(const struct director *d, const struct job_entry *entry,
+				      const struct job *job, char out[REASON_TEXT_MAX])
+{
+	const enum results_fate fate = results_fate(d, entry);
+	char name[NAME_MAX_LEN + 1] = "";
+
+	if (fate == RESULTS_ABSENT || fate == RESULTS_DELETED)
+		return fate == RESULTS_DELETED ? "deleted" : "";
+	const struct places places = find_places(d, entry, job);
+	const struct worker_entry *worker = worker_table_find(&d->workers, places.worker);
+	const bool has_worker = !id_is_none(places.worker);
+
+	if (!has_worker && !places.has_schedulers)
+		return "";
+	if (!worker_table_is_removed(&d->workers, places.worker))
+		worker_entry_name(worker, name);
+	else if (has_worker)
+		snprintf(name, sizeof(name), "the removed node %.8s", id_text(places.worker).s);
+	snprintf(out, REASON_TEXT_MAX, "on %s%s%s%s%s",
+		 places.has_schedulers ? "the schedulers" : "",
+		 places.has_schedulers && has_worker ? " and " : "", name,
+		 places.has_more_workers ? " and other workers" : "",
+		 describe_term(d, entry, places.has_schedulers));
+	return out;
+}

@@ -1,0 +1,116 @@
+/* Execution options of a job: resource limits and secrets, and their encoding.
+ *
+ * Options are a trailing field of ASSIGNMENT and of the keeper's SPAWN. A version that predates
+ * them would skip the field and run the job without its limits. To prevent that, the command moves
+ * inside the options whenever one is set, and the original command field is left empty, which such
+ * a version rejects.
+ *
+ * Encoding: one array of tag, value, tag, value, ... with ascending tags, empty if no option is
+ * set. An unknown tag is ERR_VERSION. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "core/base/limits.h"
+#include "core/base/pack.h"
+#include "sched/proto/exec/job_image.h"
+#include "sched/proto/exec/session_spec.h"
+#include "sched/proto/exec/supervision.h"
+#include "sched/proto/files/job_files.h"
+
+/* Zero means unlimited. */
+struct resource_limits {
+	uint64_t memory;      /* bytes */
+	uint32_t cpu_percent; /* 100 per core */
+	uint32_t processes;
+};
+
+struct resource_limits_text {
+	char s[112];
+};
+
+/* Format as "memory=512MiB cpu=1.50 processes=64", omitting unset limits. */
+struct resource_limits_text resource_limits_text(const struct resource_limits *limits);
+
+struct exec_options {
+	struct resource_limits limits;
+	struct bytes secrets; /* msgpack array: name, bytes, name, bytes… */
+	bool secrets_omitted; /* the job has secrets, but this copy does not contain them */
+	struct job_files files;
+	struct session_spec session;
+	struct job_image image;
+	struct supervision supervision;
+};
+
+/* Capability bits: the options that a worker can enforce. */
+enum {
+	EXEC_CAP_MEMORY = 1,
+	EXEC_CAP_CPU = 2,
+	EXEC_CAP_PROCESSES = 4,
+	EXEC_CAP_SECRETS = 8,
+	/* Over ARGV_MAX arguments or JOB_TEXT_MAX bytes, and WITAN_LINE. */
+	EXEC_CAP_LARGE_JOBS = 1024,
+	EXEC_CAP_FILES = 16,
+	EXEC_CAP_SESSIONS = 1 << 16,
+	EXEC_CAP_UPLOAD_PARTS = 1 << 13,
+	EXEC_CAP_PACK_HEADS = 1 << 25,
+	EXEC_CAP_IMAGE_TOOLS = 1 << 18,  /* witan-image, skopeo and umoci */
+	EXEC_CAP_IMAGE_KERNEL = 1 << 19, /* user namespaces and overlays without privileges */
+	EXEC_CAP_INPUTS = 1 << 14,       /* and `**` in download patterns */
+	EXEC_CAP_CHECKPOINTS = 1 << 20,
+	/* A checkpoint replaces its path, and wildcards leave out untouched inputs. */
+	EXEC_CAP_EXACT_PATHS = 1 << 21,
+	EXEC_CAP_SUPERVISION = 1 << 22,
+	/* Not options: the launcher starts jobs as their submitters, or as root. */
+	EXEC_CAP_ACCOUNTS = 1 << 11,
+	EXEC_CAP_ROOT = 1 << 12,
+	/* Not an option: the agent has a prolog or an epilog (sched/proto/messages/hook_order.h). */
+	EXEC_CAP_HOOKS = 1 << 23,
+	EXEC_CAP_TMPDIR = 1 << 24, /* the keeper creates temporary directories */
+	/* Not an option: the keeper honours sched/proto/messages/lease_terms.h. */
+	EXEC_CAP_LEASE_TERMS = 1 << 26,
+	EXEC_CAP_SET_TIMEOUT = 1 << 27, /* likewise KEEPER_TIMEOUT */
+	/* The keeper and the agent answer a new timeout, and the keeper moves the warning. */
+	EXEC_CAP_CONFIRM_TIMEOUT = 1 << 28,
+	EXEC_CAP_REBOOT = 1 << 29, /* not an option: the launcher has a reboot_command */
+};
+
+/* An agent below SCHEMA_WORKLOADS passes on all bits of a newer keeper, but supports only these. */
+#define EXEC_CAPS_BASIC (EXEC_CAP_MEMORY | EXEC_CAP_CPU | EXEC_CAP_PROCESSES | EXEC_CAP_SECRETS)
+
+#define EXEC_CAPS_IMAGE (EXEC_CAP_IMAGE_TOOLS | EXEC_CAP_IMAGE_KERNEL)
+/* What a worker without each of these lacks. */
+#define LACKS_IMAGE_TOOLS  "lacks skopeo, umoci or witan-image, or runs an older version"
+#define LACKS_IMAGE_KERNEL "cannot create user namespaces with overlay mounts"
+/* "submitter", "root", "submitter,root" or "": the accounts that a worker's launcher allows. */
+const char *exec_capabilities_accounts(uint32_t capabilities);
+
+bool exec_options_any(const struct exec_options *options);
+bool exec_options_use_image_cache(const struct exec_options *options);
+/* The EXEC_CAP_* bits that a worker needs for these options. */
+uint32_t exec_options_required_capabilities(const struct exec_options *options);
+/* The part of those that depends on which paths are saved and restored. */
+uint32_t exec_options_path_capabilities(const struct job_files *files, bool has_checkpoint);
+/* Why a worker with these capabilities cannot run the job (a static string), or NULL if it can. */
+const char *exec_options_reject_reason(const struct exec_options *options, uint32_t capabilities);
+
+void exec_options_encode(struct pack *p, const struct exec_options *options, struct bytes command);
+/* Sets `command` only if options are present. It and the secrets borrow from the input. */
+void exec_options_decode(struct unpack *u, struct exec_options *options, struct bytes *command);
+
+#define SECRET_FIRST_FD 3u /* the job gets its secrets on consecutive descriptors from here */
+
+struct secret {
+	char name[NAME_MAX_LEN + 1];
+	struct bytes value;
+};
+
+/* Whether `name` can be an environment variable: letters, digits and _, with no leading digit. */
+bool secret_name_is_valid(const char *name);
+/* Validate an array of at most SECRETS_MAX uniquely named secrets. Returns it still encoded,
+ * borrowed from the input. */
+struct bytes secrets_decode(struct unpack *u);
+/* Split an array that secrets_decode() has validated, and return the count. Values are borrowed. */
+uint32_t secrets_list(struct bytes packed, struct secret out[SECRETS_MAX]);

@@ -1,0 +1,15 @@
+/* The command line of a session's helper:
+ *
+ *     /proc/self/fd/N session KIND PORT LEADER ID -- COMMAND...
+ *
+ * It names the program by descriptor, because the job's user may be unable to reach it by path. */
+#pragma once
+
+#include "sched/proto/exec/session_spec.h"
+
+/* `leader` is the first process of the attempt to join, or 0. The result borrows the strings of
+ * `command`; the caller frees it. */
+const char **session_argv(const struct session_spec *spec, int32_t leader,
+			  const char *const *command);
+/* The `leader` in such a command line, as /proc/PID/cmdline has it; 0 for any other. */
+int32_t session_argv_leader(struct bytes cmdline);

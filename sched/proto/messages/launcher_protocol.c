@@ -1,0 +1,65 @@
+/* Codecs for the messages between the keeper and the launcher. */
+#include "sched/proto/messages/launcher_protocol.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "core/base/codec.h"
+
+#define KEY_TEXT_LEN 64u
+
+CODEC(launch_order,
+      FIELD_BIN(ticket, LAUNCH_TICKET_MAX),
+      FIELD_BIN(description, KEEPER_FRAME_MAX),
+      FIELD_U64(epoch.generation),
+      FIELD_U64(epoch.term),
+      FIELD_STR(node_name),
+      FIELD_BOOL(has_gpus),
+      FIELD_U64(image_cache_max),
+      FIELDS_IF_SET(FIELD_BOOL(has_kill_after), FIELD_U32(kill_after_ms)),
+      FIELDS_IF_SET(FIELD_BOOL(wants_tmpdir)));
+
+CODEC(launcher_request,
+      FIELD_ENUM(type, LAUNCHER_EPILOG + 1),
+      FIELD_U32(fd_mask),
+      FIELD_ID(node),
+      FIELD_BIN(order, KEEPER_FRAME_MAX),
+      FIELD_U64(deadline_us),
+      FIELD_BOOL(force),
+      FIELDS_IF_SET(FIELD_BOOL(warns_of_oom)));
+
+CODEC(launcher_reply,
+      FIELD_ENUM(type, LAUNCHER_EXITED + 1),
+      FIELD_U32(capabilities),
+      FIELD_STR(reason),
+      FIELD_BOOL(workdir_missing),
+      FIELD_BOOL(not_found),
+      FIELD_I32(pid),
+      FIELD_I32(supervisor),
+      FIELD_I32(status),
+      FIELD_U64(cpu_us),
+      FIELD_U64(max_rss),
+      FIELDS_IF_SET(FIELD_BOOL(reports_oom)));
+
+struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
+{
+	struct launcher_trust_text text;
+	char key[KEY_TEXT_LEN + 1];
+
+	sodium_bin2hex(key, sizeof(key), trust->ca_key, sizeof(trust->ca_key));
+	snprintf(text.s, sizeof(text.s), "%s %s\n", key, id_text(trust->node).s);
+	return text;
+}
+
+enum err launcher_trust_parse(struct bytes text, struct launcher_trust *out)
+{
+	char node[ID_TEXT_LEN + 1] = "";
+
+	if (text.len != sizeof(struct launcher_trust_text) - 1)
+		return ERR_MALFORMED;
+	memcpy(node, text.data + KEY_TEXT_LEN + 1, ID_TEXT_LEN);
+	if (sodium_hex2bin(out->ca_key, sizeof(out->ca_key), (const char *)text.data, KEY_TEXT_LEN,
+			   NULL, NULL, NULL) != 0)
+		return ERR_MALFORMED;
+	return id_parse(node, &out->node);
+}

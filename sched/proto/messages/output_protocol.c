@@ -1,0 +1,89 @@
+/* Codec for RPC_OUTPUT requests and responses. */
+#include "sched/proto/messages/output_protocol.h"
+
+#include "core/base/codec.h"
+#include "core/base/must.h"
+
+CODEC_TABLE(request, output_request,
+	    FIELD_ID(attempt.job),
+	    FIELD_U32(attempt.step),
+	    FIELD_U32(attempt.number),
+	    /* The offsets are bounded so that adding a length cannot overflow. */
+	    FIELD_U64_IN(offset[STREAM_OUT], 0, INT64_MAX),
+	    FIELD_U64_IN(offset[STREAM_ERR], 0, INT64_MAX),
+	    FIELD_U64(wait_ms),
+	    FIELDS_OPTIONAL(FIELD_U64_IN(index_offset, 0, INT64_MAX),
+			    FIELD_U32_DEFAULT(len[STREAM_OUT], OUTPUT_CHUNK_DEFAULT),
+			    FIELD_U32_DEFAULT(len[STREAM_ERR], OUTPUT_CHUNK_DEFAULT)),
+	    FIELDS_IF_SET(FIELD_BOOL(results)),
+	    FIELDS_IF_SET(FIELD_ENUM(use, RESULTS_USE_COUNT)),
+	    FIELDS_IF_SET(FIELD_BOOL(was_damaged)),
+	    FIELDS_IF_SET(FIELD_U8(keeps_promise)),
+	    ALLOW_TRAILING_BYTES);
+
+CODEC_TABLE(chunk, output_chunk,
+	    FIELD_BOOL(eof),
+	    FIELD_U64(total[STREAM_OUT]),
+	    FIELD_U64(total[STREAM_ERR]),
+	    FIELD_BIN(body[STREAM_OUT], OUTPUT_CHUNK_MAX),
+	    FIELD_BIN(body[STREAM_ERR], OUTPUT_CHUNK_MAX),
+	    FIELDS_OPTIONAL(FIELD_BIN(index, OUTPUT_INDEX_CHUNK_MAX),
+			    FIELD_U64(offset[STREAM_OUT]),
+			    FIELD_U64(offset[STREAM_ERR])),
+	    FIELDS_IF_SET(FIELD_BOOL(serves_footer)),
+	    ALLOW_TRAILING_BYTES);
+
+/* A message with fewer fields is from a version that has no output index. */
+enum { INDEXED_REQUEST_FIELDS = 9, INDEXED_CHUNK_FIELDS = 8 };
+
+static uint32_t field_count(struct bytes body)
+{
+	struct unpack u;
+
+	return unpack_begin(&u, body, 0);
+}
+
+enum err output_request_encode(const struct output_request *request, struct buffer *out)
+{
+	must(request->len[STREAM_OUT] <= OUTPUT_CHUNK_MAX - request->len[STREAM_ERR]);
+	return codec_encode(request_table(), request, out);
+}
+
+enum err output_request_decode(struct bytes body, struct output_request *out)
+{
+	struct output_request request = {.legacy = field_count(body) < INDEXED_REQUEST_FIELDS};
+	const enum err err = codec_decode(request_table(), body, &request);
+
+	if (err != OK)
+		return err;
+	if ((uint64_t)request.len[STREAM_OUT] + request.len[STREAM_ERR] > OUTPUT_CHUNK_MAX ||
+	    (request.index_offset != 0 && request.index_offset < OUTPUT_INDEX_HEADER_SIZE))
+		return ERR_TOO_BIG;
+	*out = request;
+	return OK;
+}
+
+enum err output_chunk_encode(const struct output_chunk *chunk, struct buffer *out)
+{
+	must(chunk->index.len % OUTPUT_INDEX_ENTRY_SIZE == 0);
+	return codec_encode(chunk_table(), chunk, out);
+}
+
+enum err output_chunk_decode(struct bytes body, const struct output_request *request,
+			     struct output_chunk *out)
+{
+	struct output_chunk chunk = {0};
+	const enum err err = codec_decode(chunk_table(), body, &chunk);
+
+	if (err != OK)
+		return err;
+	if (field_count(body) < INDEXED_CHUNK_FIELDS)
+		memcpy(chunk.offset, request->offset, sizeof(chunk.offset));
+	if (chunk.index.len % OUTPUT_INDEX_ENTRY_SIZE != 0)
+		return ERR_MALFORMED;
+	for (uint32_t i = 0; i < STREAM_COUNT; i++)
+		if (chunk.offset[i] < request->offset[i] || chunk.offset[i] > INT64_MAX)
+			return ERR_MALFORMED;
+	*out = chunk;
+	return OK;
+}

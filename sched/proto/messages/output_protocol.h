@@ -1,0 +1,62 @@
+/* The request and response of RPC_OUTPUT, which reads an attempt's output from its worker.
+ *
+ *   [job, step, number, out offset, err offset, wait_ms | index offset, out length, err length]
+ *     -> [eof, out total, err total, out, err | index, out offset, err offset]
+ *
+ * Legacy messages end at the bar. A legacy request reads both streams and supports neither the
+ * index nor gaps. Otherwise gaps are skipped, and the response gives the offsets of its data. An
+ * index offset of 0 requests no index, for ranges that are known to exist.
+ *
+ * Requests are stateless and may be pipelined, so a reader can resume through any node. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/base/bytes.h"
+#include "sched/proto/exec/output_index.h"
+#include "sched/proto/messages/worker_protocol.h"
+
+#define OUTPUT_INDEX_CHUNK_MAX (512u * OUTPUT_INDEX_ENTRY_SIZE) /* index bytes per response */
+
+/* What reading an archive does to its state on the worker (sched/proto/results/result_checks.h). */
+enum results_use {
+	RESULTS_FETCH,   /* by a client: reading the end makes it SENT, without `keeps_promise` */
+	RESULTS_COPY,    /* nothing */
+	RESULTS_KEEP,    /* a dependent needs it: it is PROMISED again, and its age restarts */
+	RESULTS_RELEASE, /* it is RELEASED */
+	RESULTS_USE_COUNT,
+};
+
+struct output_request {
+	struct attempt attempt;
+	uint64_t offset[STREAM_COUNT];
+	uint32_t len[STREAM_COUNT]; /* at most OUTPUT_CHUNK_MAX in total; 0: skip the stream */
+	uint64_t index_offset;      /* file offset of the last entry that the reader has */
+	uint64_t wait_ms;           /* how long to wait for new output */
+	/* Read RESULTS_FILE in place of stdout, without waiting. A trailing field, if true. */
+	bool results;
+	enum results_use use;
+	bool was_damaged;      /* the last read of these results did not match its checksum */
+	uint8_t keeps_promise; /* 0 or 1; directors of 0.4.0 also send 2 */
+	bool legacy;           /* set by the decoder */
+};
+
+struct output_chunk {
+	bool eof; /* the attempt has ended and this is the last chunk */
+	uint64_t total[STREAM_COUNT];
+	struct bytes body[STREAM_COUNT];
+	/* of `body`; beyond the requested offset after a gap */
+	uint64_t offset[STREAM_COUNT];
+	struct bytes index; /* whole entries */
+	/* For results: their footer may be read first. An older worker would take that for the end
+	 * of the download. */
+	bool serves_footer;
+};
+
+MUST_USE enum err output_request_encode(const struct output_request *request, struct buffer *out);
+MUST_USE enum err output_request_decode(struct bytes body, struct output_request *out);
+MUST_USE enum err output_chunk_encode(const struct output_chunk *p, struct buffer *out);
+/* `out` borrows from `body`. `request` supplies the offsets that a legacy response lacks. */
+MUST_USE enum err output_chunk_decode(struct bytes body, const struct output_request *request,
+				      struct output_chunk *out);

@@ -1,0 +1,47 @@
+/* Codecs of RPC_NODE_RESULTS and RPC_WORKER_RESULTS. */
+#include "sched/proto/results/held_results.h"
+
+#include <string.h>
+
+#include "core/base/codec.h"
+#include "sched/proto/results/result_moves.h"
+
+struct id held_results_job(const struct held_results *results, size_t index)
+{
+	struct id job;
+
+	memcpy(&job, results->jobs.data + index * sizeof(job), sizeof(job));
+	return job;
+}
+
+uint32_t held_results_state(const struct held_results *results, size_t index)
+{
+	return index < results->move_states.len ? results->move_states.data[index] : MOVE_NOT_BEGUN;
+}
+
+bool held_results_are_pending(const struct held_results *results)
+{
+	const struct bytes states = results->move_states;
+
+	return states.len > 0 && memchr(states.data, MOVE_PENDING, states.len);
+}
+
+static bool is_moving(const void *message)
+{
+	return ((const struct held_results *)message)->is_moving;
+}
+
+CODEC(held_results,
+      FIELD_ID(worker),
+      FIELD_STR(name),
+      FIELD_BIN(jobs, FRAME_MAX),
+      FIELD_U64(bytes),
+      FIELD_U32(running),
+      FIELDS_IF(is_moving, FIELD_BOOL(is_moving), FIELD_BIN(move_states, PROMISED_MAX)),
+      FIELDS_IF_SET(FIELD_ENUM(leave, LEAVE_STATE_COUNT)),
+      FIELDS_IF_SET(FIELD_BOOL(runs_hooks)),
+      FIELDS_IF_SET(FIELD_U32(unlisted)));
+
+CODEC(held_results_request,
+      FIELD_BOOL(release),
+      FIELDS_IF_SET(FIELD_BOOL(retry), FIELD_BOOL(of_leave)));

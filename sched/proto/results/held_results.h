@@ -1,0 +1,61 @@
+/* The result files that a worker holds, and that would be lost with it.
+ *
+ *   RPC_NODE_RESULTS:   held_results_request -> held_results, from the worker
+ *   RPC_WORKER_RESULTS: worker_admin_request -> held_results, from the director's records. Older
+ *                       directors send no states, and also list results that were fetched. */
+#pragma once
+
+#include "core/base/limits.h"
+#include "core/base/pack.h"
+#include "sched/proto/results/result_room.h"
+
+/* Wire format. */
+enum leave_state {
+	LEAVE_STATE_NONE, /* it was not asked for, or the node is too old */
+	LEAVE_STATE_WAITING,
+	LEAVE_STATE_GOING,
+	LEAVE_STATE_STAYED,
+	LEAVE_STATE_COUNT,
+};
+
+struct held_results {
+	struct id worker;
+	char name[NAME_MAX_LEN + 1];
+	struct bytes jobs; /* borrowed: up to PROMISED_MAX ids, oldest first */
+	uint64_t bytes;
+	uint32_t running; /* attempts that have not ended, and may save more */
+	bool is_moving;   /* it has move_states; see result_moves.h */
+	struct bytes
+		move_states; /* borrowed; while it is moving: an enum move_state for each job */
+	enum leave_state leave;
+	bool runs_hooks;   /* such as the last job's epilog, for which a drain waits too */
+	uint32_t unlisted; /* the results for which `jobs` has no room */
+};
+
+static inline size_t held_results_count(const struct held_results *results)
+{
+	return results->jobs.len / sizeof(struct id);
+}
+
+static inline size_t held_results_total(const struct held_results *results)
+{
+	return held_results_count(results) + results->unlisted;
+}
+
+struct id held_results_job(const struct held_results *results, size_t index);
+/* An enum move_state, or a later version's. */
+uint32_t held_results_state(const struct held_results *results, size_t index);
+/* Whether a move is under way. */
+bool held_results_are_pending(const struct held_results *results);
+MUST_USE enum err held_results_encode(const struct held_results *results, struct buffer *out);
+MUST_USE enum err held_results_decode(struct bytes body, struct held_results *out);
+
+struct held_results_request {
+	bool release;  /* first stop protecting some of the results; repeat it for the rest */
+	bool retry;    /* first begin a new round of moves, if the worker is draining */
+	bool of_leave; /* list those that the latest leave could not move, and give its state */
+};
+
+MUST_USE enum err held_results_request_encode(const struct held_results_request *request,
+					      struct buffer *out);
+MUST_USE enum err held_results_request_decode(struct bytes body, struct held_results_request *out);

@@ -1,0 +1,61 @@
+/* How a worker learns which of its result archives it may drop. It never decides that by itself: the
+ * job's record does (sched/director/control/results/result_retention.h).
+ *
+ *     worker   --FRAME_RESULT_CHECKS--> director    some archives with their states, and its room
+ *     director --FRAME_RESULT_STATES--> worker      those that are to have another state
+ *
+ * The director also sends states unasked, or has the worker check again. A lost frame only keeps an
+ * archive for longer, because a worker checks all of them whenever it attaches.
+ *
+ * RESULT_SENT from the director changes no state. It says that a dependent has received the archive. */
+#pragma once
+
+#include "sched/proto/messages/worker_protocol.h"
+
+#define RESULT_CHECKS_MAX 256u
+
+/* Of an archive on its worker. Wire format. sched/worker/retained_output.c has the transitions. */
+enum result_state {
+	RESULT_NONE,     /* there is none, or its owner has deleted it */
+	RESULT_PROMISED, /* nothing evicts it */
+	RESULT_SENT,     /* likewise, but a client that cannot confirm has read all of it */
+	RESULT_RELEASED, /* it is evicted like output */
+	RESULT_REFUSED,  /* it has failed its attempt, and goes once the director knows that */
+	RESULT_STATE_COUNT,
+};
+
+/* The archives that a worker checks. Each includes those before it. Wire format. */
+enum check_scope {
+	CHECK_NOTHING,
+	CHECK_OVERDUE, /* sent, older than output_keep_s, or of an unknown owner */
+	CHECK_PROMISED,
+	CHECK_STORED,
+	CHECK_SCOPE_COUNT,
+};
+
+struct result_check {
+	struct attempt attempt;
+	enum result_state state;
+	/* A hash, or 0 if it is unknown. A worker that recovers an attempt has no assignment to name
+	 * the owner, so the director's answer does. */
+	uint32_t owner;
+	bool is_input; /* a dependent needs it; in an answer, valid only with an owner */
+};
+
+struct result_checks {
+	struct fence fence;
+	uint32_t count;
+	struct result_check items[RESULT_CHECKS_MAX];
+	/* From the worker. */
+	struct result_room room;
+	uint32_t keep_s;    /* its output_keep_s */
+	bool holds_nothing; /* no archive is promised, or about to be saved */
+	/* From the director. */
+	bool is_answer;
+	enum check_scope check_again;
+};
+
+/* `name` is the `owner` of an assignment. */
+uint32_t result_checks_hash_owner(const char *name);
+MUST_USE enum err result_checks_encode(const struct result_checks *checks, struct buffer *out);
+MUST_USE enum err result_checks_decode(struct bytes body, struct result_checks *out);

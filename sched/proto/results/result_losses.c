@@ -1,0 +1,356 @@
+/* Matches the entries of result archives against the patterns, and against each other. */
+#include "sched/proto/results/result_losses.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/base/grow.h"
+#include "core/base/must.h"
+#include "sched/proto/files/path_pattern.h"
+
+/* For each name that may be remembered: room for the links whose targets have not been seen. */
+#define LINK_BYTES_PER_NAME 16u
+/* Of trying one pattern, in the units of `match_cost_max`. */
+#define MATCH_COST_MIN UINT64_C(50)
+/* A job may write all its files again on purpose, so the rest are only counted. */
+#define OVERWRITTEN_NAMED_MAX 5u
+/* Likewise, each attempt may continue a series of files on purpose. */
+#define EARLIER_NAMED_MAX 5u
+
+struct pattern {
+	char *text;
+	bool matched;
+	bool matched_in_element;
+	bool matched_upload; /* later elements leave out the files that they did not change */
+};
+
+struct version {
+	struct id digest;
+	bool is_result; /* a file or link that the job wrote */
+	bool was_replaced;
+};
+
+struct result_losses {
+	struct tar_scanner scanner;
+	struct result_losses_config config;
+	uint64_t changed_size;
+	uint64_t not_run_count;
+	uint64_t released_count;
+	uint64_t overwritten_count;
+	uint64_t earlier_count;
+	bool is_unchecked;     /* that has been reported */
+	uint64_t wildcard_len; /* of all patterns that have one */
+	struct pattern *patterns;
+	uint32_t pattern_count, pattern_capacity;
+	struct id_map by_name; /* to an index in `versions` */
+	struct version *versions;
+	uint32_t version_count, version_capacity;
+	struct buffer links; /* for each: the key of its target, and its NUL-terminated name */
+};
+
+const char *loss_kind_name(enum loss_kind kind)
+{
+	static const char *const names[LOSS_KIND_COUNT] = {
+		[LOSS_MISSING] = "missing",     [LOSS_LOST] = "lost",
+		[LOSS_UNMATCHED] = "unmatched", [LOSS_INCOMPLETE] = "incomplete",
+		[LOSS_NOT_RUN] = "not_run",     [LOSS_REPLACED] = "replaced",
+		[LOSS_LINK] = "dangling_link",  [LOSS_UNCHECKED] = "unchecked",
+		[LOSS_RELEASED] = "released",   [LOSS_OVERWRITTEN] = "overwritten",
+		[LOSS_EARLIER] = "earlier",
+	};
+
+	return names[kind];
+}
+
+static __attribute__((format(printf, 4, 5))) void report(const struct result_losses *l,
+							 enum loss_kind kind, const char *path,
+							 const char *format, ...)
+{
+	char message[PATH_MAX + 256];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(message, sizeof(message), format, arguments);
+	va_end(arguments);
+	l->config.report(l->config.context, &(struct result_loss){kind, path, message});
+}
+
+static void report_unchecked(struct result_losses *l, const char *why)
+{
+	if (!l->is_unchecked)
+		report(l, LOSS_UNCHECKED, "", "%s, so some losses may not be reported", why);
+	l->is_unchecked = true;
+}
+
+static void add_pattern(struct result_losses *l, struct bytes line)
+{
+	char *text = must_strndup((const char *)line.data, line.len);
+
+	if (strpbrk(text, "*?["))
+		l->wildcard_len += line.len;
+	GROW(l->patterns, l->pattern_capacity, l->pattern_count + 1, 4);
+	/* The job's directory exists even if it is empty. */
+	l->patterns[l->pattern_count++] = (struct pattern){
+		.text = text, .matched = !strcmp(text, "."), .matched_upload = !strcmp(text, ".")};
+}
+
+struct result_losses *result_losses_open(const struct result_losses_config *config)
+{
+	struct result_losses *l = must_calloc(1, sizeof(*l));
+
+	l->config = *config;
+	for (struct bytes rest = config->patterns; rest.len > 0;)
+		add_pattern(l, bytes_split(rest, '\n', &rest));
+	if (l->pattern_count == 0)
+		add_pattern(l, BYTES(""));
+	tar_scanner_init(&l->scanner, false);
+	id_map_init(&l->by_name, config->names_max);
+	buffer_init(&l->links, (size_t)config->names_max * LINK_BYTES_PER_NAME);
+	return l;
+}
+
+void result_losses_close(struct result_losses *l)
+{
+	if (!l)
+		return;
+	for (uint32_t i = 0; i < l->pattern_count; i++)
+		free(l->patterns[i].text);
+	free(l->patterns);
+	free(l->versions);
+	tar_scanner_fini(&l->scanner);
+	id_map_fini(&l->by_name);
+	buffer_fini(&l->links);
+	free(l);
+}
+
+void result_losses_begin_archive(struct result_losses *l, uint64_t changed_size)
+{
+	tar_scanner_fini(&l->scanner);
+	tar_scanner_init(&l->scanner, !l->config.is_single);
+	l->changed_size = changed_size;
+}
+
+/* Returns whether any pattern matches. */
+static bool match_patterns(struct result_losses *l, const char *name, bool is_from_upload)
+{
+	const uint64_t cost = l->wildcard_len * strlen(name) + l->pattern_count * MATCH_COST_MIN;
+	const bool is_too_slow = l->config.match_cost_max > 0 && cost > l->config.match_cost_max;
+	bool any = false;
+
+	if (is_too_slow)
+		report_unchecked(l, "the download paths and the names are too long to compare");
+	for (uint32_t i = 0; i < l->pattern_count; i++) {
+		struct pattern *pattern = &l->patterns[i];
+
+		if (!is_too_slow && pattern->text[0] != '\0' &&
+		    !download_pattern_matches(pattern->text, name))
+			continue;
+		any = pattern->matched = pattern->matched_in_element = true;
+		pattern->matched_upload = pattern->matched_upload || is_from_upload;
+	}
+	return any;
+}
+
+static struct id key_of(const char *name, size_t len)
+{
+	struct id key;
+
+	crypto_generichash(key.b, sizeof(key.b), (const uint8_t *)name, len, NULL, 0);
+	return key;
+}
+
+/* NULL if there is no room. The result is valid until the next call. */
+static struct version *find_or_add(struct result_losses *l, const char *name, size_t len)
+{
+	const struct id key = key_of(name, len);
+	const uint32_t index = id_map_find(&l->by_name, key);
+
+	if (index != ID_MAP_NONE)
+		return &l->versions[index];
+	if (id_map_add(&l->by_name, key, l->version_count) != OK) {
+		report_unchecked(l, "the results have too many files to compare");
+		return NULL;
+	}
+	GROW(l->versions, l->version_capacity, l->version_count + 1, 16);
+	l->versions[l->version_count] = (struct version){0};
+	return &l->versions[l->version_count++];
+}
+
+/* An archive need not list the directories above its files, but a link may lead to one. */
+static void add_parents(struct result_losses *l, const char *name)
+{
+	for (size_t len = strlen(name); len > 0;) {
+		const char *slash = memrchr(name, '/', len);
+		const uint32_t known_count = l->version_count;
+
+		len = slash ? (size_t)(slash - name) : 0;
+		if (!find_or_add(l, name, len) || l->version_count == known_count)
+			return;
+	}
+}
+
+/* The key of the name that the link leads to, or id_none if that is outside the results. */
+static struct id target_key(const struct tar_entry *link)
+{
+	const char *slash = strrchr(link->name, '/');
+	size_t len = slash ? (size_t)(slash - link->name) : 0;
+	char path[2 * PATH_MAX + 1];
+
+	if (link->target[0] == '/')
+		return id_none;
+	memcpy(path, link->name, len);
+	for (struct bytes rest = bytes_str(link->target); rest.len > 0;) {
+		const struct bytes part = bytes_split(rest, '/', &rest);
+
+		if (bytes_equal(part, BYTES(".."))) {
+			if (len == 0)
+				return id_none;
+			slash = memrchr(path, '/', len);
+			len = slash ? (size_t)(slash - path) : 0;
+		} else if (part.len > 0 && !bytes_equal(part, BYTES("."))) {
+			if (len > 0)
+				path[len++] = '/';
+			memcpy(path + len, part.data, part.len);
+			len += part.len;
+		}
+	}
+	return key_of(path, len);
+}
+
+static void add_link(struct result_losses *l, const struct tar_entry *link)
+{
+	const struct id target = target_key(link);
+	const size_t name_size = strlen(link->name) + 1;
+
+	if (id_map_find(&l->by_name, target) != ID_MAP_NONE)
+		return;
+	uint8_t *record = buffer_reserve(&l->links, sizeof(target) + name_size);
+
+	if (!record) {
+		report_unchecked(l, "the results have too many links to follow");
+		return;
+	}
+	memcpy(record, &target, sizeof(target));
+	memcpy(record + sizeof(target), link->name, name_size);
+	l->links.len += sizeof(target) + name_size;
+}
+
+static void add_overwritten(struct result_losses *l, const char *name)
+{
+	l->overwritten_count++;
+	if (l->overwritten_count <= OVERWRITTEN_NAMED_MAX)
+		report(l, LOSS_OVERWRITTEN, name,
+		       "%s replaces what an earlier attempt wrote there; to continue such a file, "
+		       "put it inside the job's checkpoint path",
+		       name);
+}
+
+static void add_earlier(struct result_losses *l, const char *name)
+{
+	l->earlier_count++;
+	if (l->earlier_count <= EARLIER_NAMED_MAX)
+		report(l, LOSS_EARLIER, name,
+		       "%s is from an earlier attempt; to get only the last attempt's files, have "
+		       "the job write them elsewhere, and move them into the download paths at its "
+		       "end",
+		       name);
+}
+
+static void take_entry(struct result_losses *l, const struct tar_entry *entry)
+{
+	const bool is_unchanged = entry->position >= l->changed_size;
+
+	if (!match_patterns(l, entry->name, is_unchanged || entry->was_uploaded))
+		return;
+	if (entry->overwrote)
+		add_overwritten(l, entry->name);
+	if (entry->is_earlier)
+		add_earlier(l, entry->name);
+	add_parents(l, entry->name);
+	struct version *version = find_or_add(l, entry->name, strlen(entry->name));
+
+	if (!version || entry->kind == TAR_DIRECTORY)
+		return;
+	if (version->is_result && id_equal(entry->digest, version->digest))
+		return;
+	if (version->is_result && !version->was_replaced)
+		report(l, LOSS_REPLACED, entry->name,
+		       "%s is replaced by that of a later element or step", entry->name);
+	*version = (struct version){entry->digest, !is_unchanged, version->is_result};
+	if (entry->kind == TAR_LINK)
+		add_link(l, entry);
+}
+
+void result_losses_scan(struct result_losses *l, struct bytes data)
+{
+	for (const struct tar_entry *entry; (entry = tar_scanner_next(&l->scanner, &data));)
+		take_entry(l, entry);
+	if (l->scanner.phase == TAR_INVALID)
+		report_unchecked(l, "an archive is not in the format that witan writes");
+}
+
+static const char *pattern_label(const struct pattern *pattern)
+{
+	return pattern->text[0] != '\0' ? pattern->text : "its download paths";
+}
+
+void result_losses_end_element(struct result_losses *l, const char *element)
+{
+	for (uint32_t i = 0; i < l->pattern_count; i++) {
+		struct pattern *pattern = &l->patterns[i];
+
+		if (!pattern->matched_in_element && !pattern->matched_upload)
+			report(l, LOSS_INCOMPLETE, pattern->text, "element %s left no file for %s",
+			       element, pattern_label(pattern));
+		pattern->matched_in_element = false;
+	}
+}
+
+void result_losses_add_not_run(struct result_losses *l, uint32_t element_count)
+{
+	l->not_run_count += element_count;
+}
+
+void result_losses_add_released(struct result_losses *l, uint32_t archive_count)
+{
+	l->released_count += archive_count;
+}
+
+void result_losses_finish(struct result_losses *l)
+{
+	if (l->overwritten_count > OVERWRITTEN_NAMED_MAX)
+		report(l, LOSS_OVERWRITTEN, "",
+		       "%" PRIu64 " more file(s) replace what an earlier attempt wrote",
+		       l->overwritten_count - OVERWRITTEN_NAMED_MAX);
+	if (l->earlier_count > EARLIER_NAMED_MAX)
+		report(l, LOSS_EARLIER, "", "%" PRIu64 " more file(s) are from an earlier attempt",
+		       l->earlier_count - EARLIER_NAMED_MAX);
+	if (l->released_count > 0)
+		report(l, LOSS_RELEASED, "",
+		       "the files of %" PRIu64 " of the array's elements or steps are left out: "
+		       "they were fetched earlier, or deleted",
+		       l->released_count);
+	if (l->not_run_count > 0)
+		report(l, LOSS_NOT_RUN, "", "%" PRIu64 " of the array's elements did not run",
+		       l->not_run_count);
+	for (size_t at = 0; at < l->links.len;) {
+		const char *name = (const char *)l->links.data + at + sizeof(struct id);
+		struct id target;
+
+		memcpy(&target, l->links.data + at, sizeof(target));
+		if (id_map_find(&l->by_name, target) == ID_MAP_NONE)
+			report(l, LOSS_LINK, name, "the target of the link %s does not exist here",
+			       name);
+		at += sizeof(target) + strlen(name) + 1;
+	}
+	if (l->released_count > 0) /* those archives may have had the only matches */
+		return;
+	for (uint32_t i = 0; i < l->pattern_count; i++)
+		if (!l->patterns[i].matched)
+			report(l, LOSS_UNMATCHED, l->patterns[i].text,
+			       "cannot download %s: the job left no such file",
+			       pattern_label(&l->patterns[i]));
+}

@@ -1,0 +1,58 @@
+/* Finds what a job's results lack, by reading the archives that a user is given. `job fetch`,
+ * `--input` and the API all report from here, so that no route is silent about what another warns
+ * of. */
+#pragma once
+
+#include "core/base/id_map.h"
+#include "sched/proto/files/tar_scanner.h"
+
+enum loss_kind {
+	LOSS_MISSING,    /* an attempt saved no archive; found by the caller */
+	LOSS_LOST,       /* it saved one, which is gone or damaged; likewise */
+	LOSS_UNMATCHED,  /* no archive has a file for the pattern `path` */
+	LOSS_INCOMPLETE, /* one element has none */
+	LOSS_NOT_RUN,    /* some elements never started */
+	LOSS_RELEASED,   /* the owner has deleted some, or confirmed them and they are gone */
+	LOSS_REPLACED,   /* a later archive has other content for `path` */
+	LOSS_OVERWRITTEN, /* `path` has displaced an earlier attempt's file; reported only a few times */
+	LOSS_EARLIER,   /* only an earlier attempt has written `path`; reported only a few times */
+	LOSS_LINK,      /* the link's target is not in the results; it may exist where they go */
+	LOSS_UNCHECKED, /* further losses may go unreported */
+	LOSS_KIND_COUNT,
+};
+
+struct result_loss {
+	enum loss_kind kind;
+	const char *path;    /* empty if there is none */
+	const char *message; /* may contain any bytes of a file name */
+};
+
+/* The name in the API. */
+const char *loss_kind_name(enum loss_kind kind);
+
+struct result_losses_config {
+	/* As in struct job_files. Entries that match none are ignored. Empty if they are unknown. */
+	struct bytes patterns;
+	uint32_t names_max; /* at about 80 bytes of memory each */
+	bool is_single;     /* there is one archive, so nothing is replaced */
+	/* Bounds the time for each entry, in characters compared; 0 for no bound. */
+	uint64_t match_cost_max;
+	void (*report)(void *context, const struct result_loss *loss);
+	void *context;
+};
+
+struct result_losses;
+
+/* Copies the patterns. */
+struct result_losses *result_losses_open(const struct result_losses_config *config);
+void result_losses_close(struct result_losses *losses); /* accepts NULL */
+
+/* The entries after `changed_size` bytes are files that the job left as they were uploaded. */
+void result_losses_begin_archive(struct result_losses *losses, uint64_t changed_size);
+void result_losses_scan(struct result_losses *losses, struct bytes data);
+/* After the archives of each element of an array. */
+void result_losses_end_element(struct result_losses *losses, const char *element);
+void result_losses_add_not_run(struct result_losses *losses, uint32_t element_count);
+void result_losses_add_released(struct result_losses *losses, uint32_t archive_count);
+/* After the last archive. */
+void result_losses_finish(struct result_losses *losses);
