@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent
-LAB_DEFAULTS = "lab/* inputs=*,!test,!*.md,{B}/witan* -- test/lab/{NAME} {B}/witan\n"
+LAB_DEFAULTS = "lab/* inputs=*,!test,!*.md,{B}/witan* -- {LAB} {B}/witan\n"
 
 
 class SmallTree(unittest.TestCase):

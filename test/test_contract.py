@@ -36,6 +36,15 @@ class Contract(SmallTree):
         self.write("test/lab/cases.txt", "fewer cases")
         self.assertEqual((self.contracts("ci"), self.contracts("all")), ([], ["contract/long"]))
 
+    def test_moved_lab_runs_twice_only_if_it_differs(self):
+        self.write("test/lab/subject/cluster.py", "")
+        (self.root / "test/lab/greeting").rename(self.root / "test/lab/subject/greeting")
+        self.assertEqual(self.contracts("ci"), [])
+        self.script("lab/subject/greeting", "echo ok greeting")
+        self.assertIn("2 passed", self.check("ci"))
+        self.write("product", "bye")
+        self.assertIn("FAILED   contract/greeting", self.check("ci", code=1))
+
     def test_lab_without_a_row_runs_in_ci(self):
         self.manifest(*LABS[:2])
         self.assertEqual(self.contracts("ci"), ["contract/long"])

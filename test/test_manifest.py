@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from runner.contract import WAIVERS, commit_error, unpack
-from runner.lab_files import LabFiles, files_below
+from runner.lab_files import LABS, LabFiles, files_below, find_lab
 from runner.manifest import BUILD_TIER, Manifest, matches
 from runner.passes import source_files
 from runner.waivers import read_waivers
@@ -56,6 +56,13 @@ class RealManifest(unittest.TestCase):
         unused = [path for path in files_below(ROOT, "test/lab") - used if not path.endswith((".md", "~", ".swp"))]
         self.assertEqual(unused, [], "a lab must be executable, and runner/lab_files.py must see each use")
 
+    def test_each_subject_links_the_shared_libraries_of_its_labs(self):
+        for folder in LAB_FILES.subjects:
+            used = set().union(*(LAB_FILES.used_by(lab) for lab in LAB_FILES.labs if lab.startswith(f"{folder}/")))
+            shared = {path.name for path in map(Path, used) if path.parent == Path(LABS) and path.suffix == ".py"}
+            self.assertEqual({path.name for path in (ROOT / folder).iterdir() if path.is_symlink()}, shared,
+                             f"{folder} needs a link to each library in {LABS} that its labs use")
+
     def test_the_contract_is_the_newest_release(self):
         newest = re.search(r"(?m)^# Version.*\n(\w+)", (ROOT / "test/lab/previous").read_text())[1]
         self.assertEqual(read_waivers(ROOT / WAIVERS)[0], newest)
@@ -71,7 +78,7 @@ class RealManifest(unittest.TestCase):
         for lab in labs:
             row = MANIFEST.rows["lab/combinations/short" if lab == "combinations" else f"lab/{lab}"]
             self.assertEqual(row.tier, "ci", row.name)
-            self.assertEqual(row.command.removeprefix("SHORT=1 "), f"test/lab/{lab} {{B}}/witan")
+            self.assertEqual(row.command.removeprefix("SHORT=1 "), f"{find_lab(ROOT, lab)} {{B}}/witan")
             self.assertLessEqual(set(row.may_skip), {"etcd-http-port", "dynamodb"}, row.name)
 
 

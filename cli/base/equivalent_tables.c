@@ -1,4 +1,4 @@
-/* The tables of equivalents. A mistake that they answer belongs in test/lab/mistakes too. */
+/* The tables of equivalents. A mistake that they answer belongs in test/lab/monitoring/mistakes too. */
 #include "cli/base/equivalents.h"
 
 #define JOB_COMMANDS "run|submit|plan"

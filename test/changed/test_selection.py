@@ -226,7 +226,7 @@ class RealTree(unittest.TestCase):
         for path, lab in (("sched/state/schema_version.h", "lab/upgrade-data"),
                           ("sched/job/records/codec.c", "lab/upgrade-data"),
                           ("sched/auth/records.c", "lab/upgrade-secure"),
-                          ("test/lab/combination/dimensions.py", "lab/combinations/short"),
+                          ("test/lab/jobs/combination/dimensions.py", "lab/combinations/short"),
                           ("test/lab/weather", "lab/weather")):
             self.assertIn(path, tree.files)
             self.assertIn(lab, select(tree, Change({path})).labs, path)

@@ -1,4 +1,4 @@
-"""Connection-level access to a scheduler's HTTPS listener, for test/lab/https and test/bench/api."""
+"""Connection-level access to a scheduler's HTTPS listener, for test/lab/api/https and test/bench/api."""
 import http.client
 import json
 import os

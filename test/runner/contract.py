@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 from dataclasses import replace
 from pathlib import Path
+from posixpath import basename
 
 from .lab_files import LabFiles
 from .manifest import MANIFEST, Manifest, Row, UsageError
@@ -52,16 +53,21 @@ def unpack(root: Path, commit: str, waivers: list[Waiver]) -> Path:
     return tree
 
 
-def is_unchanged(root: Path, released: LabFiles, lab: str) -> bool:
-    return all((root / path).is_file() and (root / path).read_bytes() == (released.root / path).read_bytes()
-               for path in released.used_by(lab))
+def contents(files: LabFiles, lab: str) -> dict[str, str]:
+    """The lab and its libraries, regardless of their subjects' folders."""
+    return {files.without_folders(path): files.without_folders((files.root / path).read_bytes().decode("latin-1"))
+            for path in files.used_by(lab)}
+
+
+def is_unchanged(today: LabFiles, lab: str, released: LabFiles, released_lab: str) -> bool:
+    return contents(released, released_lab).items() <= contents(today, lab).items()
 
 
 def row_for_removed_lab(manifest: Manifest, lab: str) -> Row:
     """Nothing says what it needs any more, and removing a lab must not take it out of CI."""
     if "lab" not in manifest.defaults:
         raise UsageError(f"{MANIFEST} has no line lab/*, with the labs' default command")
-    return manifest.complete(Row(lab.removeprefix("test/"), "ci", 60, 20, ""), [f"builds={manifest.releases[-1]}.."])
+    return manifest.complete(Row(f"lab/{basename(lab)}", "ci", 60, 20, ""), [f"builds={manifest.releases[-1]}.."])
 
 
 def contract_rows(manifest: Manifest) -> list[Row]:
@@ -75,13 +81,15 @@ def contract_rows(manifest: Manifest) -> list[Row]:
         return [Row(NO_RELEASE_ROW, "ci", None, 0, f"echo {reason}; exit 77")]
     released = LabFiles(unpack(root, commit, waivers))
     tree = str(released.root.relative_to(root))
+    today = LabFiles(root)
     rows = []
     for lab in sorted(released.labs):
-        current = [row for row in manifest.rows.values() if row.is_lab and row.lab_program == lab]
-        if current and is_unchanged(root, released, lab):
+        current = [row for row in manifest.rows.values() if row.is_lab and basename(row.lab_program) == basename(lab)]
+        if current and is_unchanged(today, current[0].lab_program, released, lab):
             continue
         for row in current or [row_for_removed_lab(manifest, lab)]:
+            command = row.command.replace(row.lab_program, lab)
             rows.append(replace(row, name=row.name.replace("lab/", "contract/", 1),
-                                command=f"test/contract/run {tree} {shlex.quote(row.command)}",
+                                command=f"test/contract/run {tree} {shlex.quote(command)}",
                                 inputs=[*row.inputs, "*.md", "test/contract/run"]))
     return rows

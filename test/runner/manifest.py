@@ -7,6 +7,8 @@ from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from .lab_files import find_lab
+
 MANIFEST = "test/manifest"
 TIERS = ("quick", "ci", "all", "release")  # each includes those before it
 BUILD_TIER = "build"  # a build runs when a test needs it
@@ -161,6 +163,8 @@ class Manifest:
         default_options, default_command = self.defaults.get(kind, ([], ""))
         set_options(row, default_options + options)
         row.command = row.command or default_command.replace("{NAME}", rest)
+        if "{LAB}" in row.command:
+            row.command = row.command.replace("{LAB}", find_lab(self.root, rest))
         if not row.command:
             raise ValueError(f'{row.name} has no command; write one after " -- "')
         builds = [name for word in row.builds for name in self.build_names(word)]

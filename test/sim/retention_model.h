@@ -9,7 +9,7 @@
  *
  * Jobs are numbered from 0 in the order of submission, and times are in seconds. What cannot shorten
  * the time has no function here: other jobs, quotas, drains, unforced removals, restarts and failovers.
- * test/lab/combination/retention_model.py calls these functions too. */
+ * test/lab/jobs/combination/retention_model.py calls these functions too. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """lab_vocabulary.py FILE...: check that the Python labs among these files wait as test/README.md describes.
 
-Labs in test/tidy/older-labs are not checked, and neither are the folders below test/lab.
+Labs in test/tidy/older-labs are not checked, and neither are the packages below test/lab.
 """
 import ast
 import sys
@@ -42,7 +42,8 @@ def problems(source: str) -> Iterator[tuple[int, str]]:
 
 def main(paths: list[str]) -> bool:
     unchecked = {LIBRARY, *OLDER_LABS.read_text().splitlines()}
-    labs = [path for path in paths if dirname(path) == "test/lab" and path not in unchecked]
+    folders = {"test/lab", *(str(link.parent) for link in Path("test/lab").glob("*/cluster.py"))}
+    labs = [path for path in paths if dirname(path) in folders and path not in unchecked]
     errors = [f"{path}:{line}: {text}" for path in labs for line, text in sorted(problems(Path(path).read_text()))]
     for error in errors:
         print(error, file=sys.stderr)

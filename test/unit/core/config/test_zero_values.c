@@ -1,5 +1,5 @@
 /* Every setting that accepts 0 or an empty value keeps it, and says what it means.
- * test/lab/references checks the effect of those whose 0 is a time. */
+ * test/lab/jobs/references checks the effect of those whose 0 is a time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* The arithmetic of job numbers. test/lab/batch-options covers their order and lookup. */
+/* The arithmetic of job numbers. test/lab/jobs/batch-options covers their order and lookup. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

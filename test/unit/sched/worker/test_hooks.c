@@ -1,4 +1,4 @@
-/* The rules of hooks.h on random histories. test/lab/hooks runs real ones. */
+/* The rules of hooks.h on random histories. test/lab/maintenance/hooks runs real ones. */
 #include "core/base/rng.h"
 #include "core/proto/fetch.h"
 #include "sched/worker/internal.h"

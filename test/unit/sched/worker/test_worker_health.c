@@ -1,4 +1,4 @@
-/* A full disk, and the timing of health checks. test/lab/health-check runs real ones. */
+/* A full disk, and the timing of health checks. test/lab/workers/health-check runs real ones. */
 #include "core/proto/fetch.h"
 #include "sched/worker/internal.h"
 #include "test/unit/sched/worker_world.h"

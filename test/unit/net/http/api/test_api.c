@@ -1,4 +1,4 @@
-/* Validation, retries and output streams of the HTTP API. test/lab/api covers every route. */
+/* Validation, retries and output streams of the HTTP API. test/lab/api/api covers every route. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,0 +1,1 @@
+../https_probe.py

@@ -1,0 +1,1 @@
+../faulty_proxy.py

@@ -1,0 +1,1 @@
+../result_routes.py

@@ -1,0 +1,1 @@
+../flood_lab.py

@@ -1,0 +1,1 @@
+../shifted_clock.py
