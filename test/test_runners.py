@@ -299,8 +299,8 @@ class UnitTestsAndLabs(SmallTree):
         self.assertEqual(self.run_script("lab/sample").returncode, 1)
 
     def test_no_lab_sets_its_own_exit_trap(self):
-        for path in (TESTS / "lab").iterdir():
-            if path.is_file() and path.name != "result":
+        for path in (TESTS / "lab").rglob("*"):
+            if path.is_file() and path.name != "result" and path.suffix != ".pyc":
                 self.assertIsNone(re.search(r"(?m)^\s*trap .*EXIT", path.read_text()), f"{path}: use at_exit")
 
 

@@ -5,8 +5,8 @@ import difflib
 from collections.abc import Iterable
 from dataclasses import replace
 
-from .lab_files import reachable
 from .contract import NO_RELEASE_ROW
+from .lab_files import reachable
 from .manifest import MANIFEST, Manifest, Row, UsageError
 
 
