@@ -10,22 +10,31 @@
 
 #define BLOCK_BYTES 512u /* the unit of st_blocks */
 
-static void add_file(struct disk_use *use, const struct stat *st)
+void tree_usage_add_file(struct tree_usage *usage, struct disk_use use, const struct statx *st)
 {
-	const uint64_t names = S_ISDIR(st->st_mode) || st->st_nlink == 0 ? 1 : st->st_nlink;
-
-	use->bytes += (uint64_t)st->st_blocks * BLOCK_BYTES / names;
-	use->inodes += names == 1;
+	disk_use_add(&usage->all, use);
+	if (usage->since_s == 0 || (uint64_t)st->stx_ctime.tv_sec < usage->since_s)
+		return;
+	if (!(st->stx_mask & STATX_BTIME))
+		disk_use_add(&usage->changed, use);
+	else if ((uint64_t)st->stx_btime.tv_sec >= usage->since_s)
+		disk_use_add(&usage->created, use);
+	else
+		usage->changed.bytes += use.bytes; /* its inode is not new */
 }
 
-/* False if the file system does not record that. */
-static bool was_created_since(const FTSENT *file, uint64_t since_s)
+static void add_entry(struct tree_usage *usage, const FTSENT *file)
 {
-	struct statx st;
+	const struct stat *st = file->fts_statp;
+	const uint64_t names = S_ISDIR(st->st_mode) || st->st_nlink == 0 ? 1 : st->st_nlink;
+	const struct disk_use use = {(uint64_t)st->st_blocks * BLOCK_BYTES / names, names == 1};
+	struct statx times = {.stx_ctime.tv_sec = st->st_ctim.tv_sec};
 
-	return (uint64_t)file->fts_statp->st_ctim.tv_sec >= since_s &&
-	       statx(AT_FDCWD, file->fts_accpath, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &st) == 0 &&
-	       (st.stx_mask & STATX_BTIME) && (uint64_t)st.stx_btime.tv_sec >= since_s;
+	/* Most files are old, and need no second system call. */
+	if (usage->since_s != 0 && (uint64_t)st->st_ctim.tv_sec >= usage->since_s)
+		(void)statx(AT_FDCWD, file->fts_accpath, AT_SYMLINK_NOFOLLOW,
+			    STATX_CTIME | STATX_BTIME, &times);
+	tree_usage_add_file(usage, use, &times);
 }
 
 static void add_tree(const char *name, struct tree_usage *usage)
@@ -38,9 +47,7 @@ static void add_tree(const char *name, struct tree_usage *usage)
 		if (file->fts_info == FTS_DP || file->fts_info == FTS_NS ||
 		    file->fts_info == FTS_ERR)
 			continue;
-		add_file(&usage->all, file->fts_statp);
-		if (usage->since_s != 0 && was_created_since(file, usage->since_s))
-			add_file(&usage->recent, file->fts_statp);
+		add_entry(usage, file);
 	}
 	fts_close(walk);
 }

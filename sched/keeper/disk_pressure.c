@@ -1,6 +1,8 @@
 /* The thresholds of disk_pressure.h. */
 #include "sched/keeper/disk_pressure.h"
 
+#include <stddef.h>
+
 #include "sched/proto/files/disk_reserve.h"
 
 #define LOW_INODES       65536u
@@ -61,26 +63,88 @@ bool disk_pressure_wants_measurement(const struct disk_pressure *p)
 
 void disk_pressure_begin_measurement(struct disk_pressure *p)
 {
-	/* With less than the reserve left, no job could grow enough to be found. */
-	if (!p->is_measured && p->level.free >= reserve_of(p->resource, p->level.total)) {
-		p->earlier_loss = p->reference_free - p->level.free;
-		p->reference_free = p->level.free;
-	}
 	p->is_measured_again = p->is_measured;
 	p->is_measured = p->is_low;
+	p->was_critical = disk_pressure_is_critical(p);
 	p->measured_free = p->level.free;
 }
 
-void job_holding_update(struct job_holding *holding, uint64_t used, uint64_t recent,
-			bool is_new_job, uint64_t earlier_loss)
+static uint64_t loss_until(const struct disk_pressure *p, uint64_t free)
 {
-	const uint64_t growth = recent - min_u64(recent, earlier_loss);
+	return p->reference_free - min_u64(free, p->reference_free);
+}
 
-	if (!holding->has_baseline && !is_new_job)
-		holding->baseline = used - min_u64(growth, used);
+static void record_job(const struct measured_job *job, bool is_late)
+{
+	struct job_holding *holding = job->holding;
+	const uint64_t earlier_growth = job->is_new && !is_late ? job->created : 0;
+
+	if (!holding->has_baseline)
+		holding->baseline = job->used - min_u64(earlier_growth, job->used);
 	holding->has_baseline = true;
-	holding->baseline = min_u64(holding->baseline, used);
-	holding->used = used;
+	holding->baseline = min_u64(holding->baseline, job->used);
+	holding->used = job->used;
+}
+
+/* Changed files count for only one job, so that one loss never stops two on a guess. */
+static void estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
+{
+	const struct measured_job *suspect = NULL;
+	uint64_t created = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		created += jobs[i].created;
+		if (jobs[i].holding != NULL)
+			jobs[i].holding->estimated_growth = jobs[i].created;
+		if (suspect == NULL || jobs[i].changed > suspect->changed)
+			suspect = &jobs[i];
+	}
+	if (created < loss / 2 && suspect != NULL && suspect->holding != NULL)
+		suspect->holding->estimated_growth += min_u64(suspect->changed, loss - created);
+}
+
+/* Measured growth goes first: a slow measurement may have passed the cause before that had grown. */
+static void resolve_estimates(struct disk_pressure *p, const struct measured_job *jobs,
+			      uint32_t count)
+{
+	uint64_t growth = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		if (jobs[i].holding != NULL)
+			growth += job_holding_growth(jobs[i].holding);
+	if (!disk_pressure_is_from_jobs(p, growth)) {
+		p->reference_free = max_u64(p->reference_free, p->estimated_from_free);
+		for (uint32_t i = 0; i < count; i++) {
+			struct job_holding *holding = jobs[i].holding;
+
+			if (holding != NULL)
+				holding->baseline -=
+					min_u64(holding->estimated_growth, holding->baseline);
+		}
+	}
+	p->estimated_from_free = 0;
+}
+
+void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
+				   const struct measured_job *jobs, uint32_t count)
+{
+	/* With less left, no job could grow enough to be found before the disk is critical. */
+	const uint64_t needed = reserve_of(p->resource, p->level.total) +
+				disk_level_critical(p->resource, p->level.total);
+	const bool is_late = !p->has_baseline && free < needed;
+
+	if (is_late) {
+		estimate_growth(jobs, count, loss_until(p, free));
+		p->estimated_from_free = p->reference_free;
+	}
+	if (!p->has_baseline)
+		p->reference_free = is_late ? p->measured_free : free;
+	p->has_baseline = true;
+	for (uint32_t i = 0; i < count; i++)
+		if (jobs[i].holding != NULL)
+			record_job(&jobs[i], is_late);
+	if (p->was_critical && p->estimated_from_free != 0)
+		resolve_estimates(p, jobs, count);
 }
 
 uint64_t job_holding_growth(const struct job_holding *holding)
@@ -90,7 +154,7 @@ uint64_t job_holding_growth(const struct job_holding *holding)
 
 bool disk_pressure_is_from_jobs(const struct disk_pressure *p, uint64_t growth)
 {
-	const uint64_t lost = p->reference_free - p->level.free;
+	const uint64_t lost = loss_until(p, p->level.free);
 
 	return p->is_low && growth >= reserve_of(p->resource, p->level.total) && growth >= lost / 2;
 }
@@ -98,7 +162,7 @@ bool disk_pressure_is_from_jobs(const struct disk_pressure *p, uint64_t growth)
 /* The first measurement shows no growth. What is lost during one may be missing from it. */
 bool disk_pressure_is_from_elsewhere(const struct disk_pressure *p, uint64_t growth)
 {
-	const uint64_t lost = p->reference_free - p->measured_free;
+	const uint64_t lost = loss_until(p, p->measured_free);
 	const bool is_clear =
 		disk_pressure_is_critical(p) || lost >= 2 * reserve_of(p->resource, p->level.total);
 

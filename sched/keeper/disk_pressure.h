@@ -4,7 +4,12 @@
  * measured, and again whenever a quarter of the rest has gone. Once it is critical, the job that has
  * grown the most since the first measurement is stopped, if the jobs together have taken at least half
  * of what was lost since then. So a job that only holds much is safe, and so are all jobs when
- * something else fills the disk. */
+ * something else fills the disk.
+ *
+ * A disk can fill before the first measurement ends. Unless measured growth explains that, the files'
+ * times stand in for a measurement from when the disk last had room: a file that was created since then
+ * is growth. If that is not half of the loss either, the job that has changed the most in older files
+ * is taken to be the cause. That can be wrong, but only of a job that is writing to a full disk. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,32 +30,41 @@ struct disk_pressure {
 	enum disk_resource resource;
 	struct disk_level level;
 	bool is_low;
-	bool is_measured, is_measured_again; /* since it became low */
-	uint64_t reference_free;             /* from which the loss is counted */
+	bool is_measured,
+		is_measured_again; /* whether measurements have begun since it became low */
+	bool has_baseline;         /* one has ended */
+	bool was_critical;         /* as the latest began */
+	uint64_t reference_free;   /* from which the loss is counted */
 	uint64_t measured_free;
-	uint64_t earlier_loss; /* between the last room and `reference_free` */
+	uint64_t estimated_from_free; /* the reference for estimates that are not used yet, or 0 */
 };
 
 /* What one job holds of one resource. Starts as zero. */
 struct job_holding {
 	bool has_baseline;
 	uint64_t baseline, used;
+	uint64_t estimated_growth; /* from the files' times, before the first measurement */
 };
 
-/* `earlier_free`: at the time from which files count as `recent`; 0 if it is unknown. */
+/* One job's part of a measurement. */
+struct measured_job {
+	struct job_holding *holding; /* NULL if the job has ended meanwhile */
+	bool is_new;                 /* it has started since the disk last had room */
+	/* `created` and `changed` count from then, or from the job's start if that is later. */
+	uint64_t used, created, changed;
+};
+
+/* `earlier_free`: at the time from which files count as `created`; 0 if it is unknown. */
 void disk_pressure_update(struct disk_pressure *p, struct disk_level level, uint64_t earlier_free);
 bool disk_pressure_is_critical(const struct disk_pressure *p);
 /* Whether caches are to make room, whatever is taking it. */
 bool disk_pressure_needs_caches(const struct disk_pressure *p);
 bool disk_pressure_wants_measurement(const struct disk_pressure *p);
-/* Call as a measurement begins. */
 void disk_pressure_begin_measurement(struct disk_pressure *p);
+/* Only if `is_measured`. `free` is what was free once all jobs had been measured. */
+void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
+				   const struct measured_job *jobs, uint32_t count);
 
-/* Record a job's part of a measurement. `recent` is what it holds in files that were created since the
- * disk last had room. What exceeds `earlier_loss` of that is growth already in the first measurement,
- * which can come after the disk has filled. */
-void job_holding_update(struct job_holding *holding, uint64_t used, uint64_t recent,
-			bool is_new_job, uint64_t earlier_loss);
 uint64_t job_holding_growth(const struct job_holding *holding);
 /* Whether jobs that have grown by this much together are the cause. */
 bool disk_pressure_is_from_jobs(const struct disk_pressure *p, uint64_t growth);

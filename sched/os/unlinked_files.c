@@ -52,12 +52,7 @@ static void add_descriptor(struct search *s, int directory, const char *name)
 	if (makedev(st.stx_dev_major, st.stx_dev_minor) != s->device || s->count == FILES_MAX ||
 	    !is_first_sighting(s, st.stx_ino))
 		return;
-	s->usage->all.bytes += st.stx_blocks * BLOCK_BYTES;
-	s->usage->all.inodes++;
-	if ((st.stx_mask & STATX_BTIME) && (uint64_t)st.stx_btime.tv_sec >= s->usage->since_s) {
-		s->usage->recent.bytes += st.stx_blocks * BLOCK_BYTES;
-		s->usage->recent.inodes++;
-	}
+	tree_usage_add_file(s->usage, (struct disk_use){st.stx_blocks * BLOCK_BYTES, 1}, &st);
 }
 
 static void add_descriptors(struct search *s, const char *path)

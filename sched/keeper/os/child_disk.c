@@ -1,8 +1,10 @@
 /* Applies disk_pressure.h to the keeper's children, and tells the agent what they hold. */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "core/base/minmax.h"
+#include "core/base/must.h"
 #include "core/base/text.h"
 #include "core/os/clock.h"
 #include "sched/keeper/os/children_internal.h"
@@ -116,7 +118,7 @@ uint64_t children_survey_due_us(const struct children *c)
 		const bool is_urgent =
 			!pressure->is_measured ||
 			(disk_pressure_needs_caches(pressure) && !watch->trims_caches[disk]) ||
-			(disk_pressure_is_critical(pressure) && !watch->was_critical[disk][i]);
+			(disk_pressure_is_critical(pressure) && !pressure->was_critical);
 
 		if (disk_pressure_wants_measurement(pressure))
 			due_us = min_u64(due_us, is_urgent ? 0 : watch->next_survey_us);
@@ -124,14 +126,14 @@ uint64_t children_survey_due_us(const struct children *c)
 	return due_us;
 }
 
-/* When the first of the low resources last had room, as far as that is known. */
-static uint64_t low_since_s(const struct disk_watch *watch)
+/* When the low resources that lack a baseline last had room. 0 if there are none, or it is unknown. */
+static uint64_t unmeasured_since_s(const struct disk_watch *watch)
 {
-	uint64_t since_s = clock_wall_us() / SECOND_US;
+	uint64_t since_s = 0;
 
 	FOR_EACH_RESOURCE (disk, i)
-		if (watch->pressure[disk][i].is_low && watch->sample.room[disk][i].wall_s != 0)
-			since_s = min_u64(since_s, watch->sample.room[disk][i].wall_s);
+		if (watch->pressure[disk][i].is_low && !watch->pressure[disk][i].has_baseline)
+			since_s = max_u64(since_s, watch->sample.room[disk][i].wall_s);
 	return since_s;
 }
 
@@ -157,18 +159,15 @@ void children_start_survey(struct children *c, uint64_t now_us)
 		watch->next_survey_us = now_us;
 		return;
 	}
-	FOR_EACH_RESOURCE (disk, i) {
+	FOR_EACH_RESOURCE (disk, i)
 		disk_pressure_begin_measurement(&watch->pressure[disk][i]);
-		watch->was_critical[disk][i] = disk_pressure_is_critical(&watch->pressure[disk][i]);
-	}
 	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)
 		watch->trims_caches[disk] = needs_caches(watch, disk);
 	if (watch->trims_caches[DISK_OF_DATA])
 		janitor_trim_caches(&c->janitor, now_us);
 	watch->survey_started_us = now_us;
 	watch->survey_free_bytes = watch->pressure[DISK_OF_DATA][RESOURCE_BYTES].level.free;
-	watch->survey_since_s = low_since_s(watch);
-	watch->survey = job_survey_start(c, watch->survey_since_s);
+	watch->survey = job_survey_start(c, unmeasured_since_s(watch));
 }
 
 static uint64_t amount_of(struct disk_use use, enum disk_resource resource)
@@ -176,41 +175,55 @@ static uint64_t amount_of(struct disk_use use, enum disk_resource resource)
 	return resource == RESOURCE_BYTES ? use.bytes : use.inodes;
 }
 
-/* How much of a job's recent files may be from before the first measurement began. It has no bound if
- * they count from the time when another resource became low. */
-static uint64_t earlier_loss(const struct disk_watch *watch, enum job_disk disk,
-			     enum disk_resource resource)
+static struct tree_usage usage_on(const struct disk_watch *watch, const struct surveyed_job *job,
+				  enum job_disk disk)
 {
-	if (watch->was_critical[disk][resource])
-		return 0;
-	return watch->survey_since_s == watch->sample.room[disk][resource].wall_s
-		       ? watch->pressure[disk][resource].earlier_loss
-		       : UINT64_MAX;
+	const struct tree_usage *launched = &job->usage[DISK_OF_LAUNCHER];
+	struct tree_usage usage = job->usage[disk];
+
+	if (disk == DISK_OF_DATA && watch->sample.launcher_shares_disk) {
+		disk_use_add(&usage.all, launched->all);
+		disk_use_add(&usage.created, launched->created);
+		disk_use_add(&usage.changed, launched->changed);
+	}
+	return usage;
 }
 
-static void record_usage(struct disk_watch *watch, struct child *child, struct surveyed_job job)
+static struct measured_job describe_job(struct children *c, const struct surveyed_job *surveyed,
+					enum job_disk disk, enum disk_resource resource)
 {
-	struct tree_usage *data = &job.usage[DISK_OF_DATA];
-	const struct tree_usage *launched = &job.usage[DISK_OF_LAUNCHER];
+	const struct tree_usage usage = usage_on(&c->disks, surveyed, disk);
+	struct child *child = children_find(c, surveyed->leader);
+	struct measured_job job = {.used = amount_of(usage.all, resource),
+				   .created = amount_of(usage.created, resource),
+				   .changed = amount_of(usage.changed, resource)};
 
-	if (watch->sample.launcher_shares_disk) {
-		data->all.bytes += launched->all.bytes;
-		data->all.inodes += launched->all.inodes;
-		data->recent.bytes += launched->recent.bytes;
-		data->recent.inodes += launched->recent.inodes;
-	}
-	FOR_EACH_RESOURCE (disk, i) {
-		const bool is_new = child->started_us >= watch->sample.room[disk][i].boot_us;
+	if (child == NULL)
+		return job;
+	job.holding = &child->holdings[disk][resource];
+	job.is_new = child->started_us >= c->disks.sample.room[disk][resource].boot_us;
+	/* A shared workdir may have the files of earlier steps. */
+	if (job.is_new && !child->shares_workdir)
+		job.created = job.used;
+	return job;
+}
 
-		/* A shared workdir may have the files of earlier steps. */
-		if (watch->pressure[disk][i].is_measured)
-			job_holding_update(&child->holdings[disk][i],
-					   amount_of(job.usage[disk].all, i),
-					   amount_of(job.usage[disk].recent, i),
-					   is_new && !child->shares_workdir,
-					   is_new ? 0 : earlier_loss(watch, disk, i));
-	}
-	watch->status.job_bytes += data->all.bytes;
+static void record_resource(struct children *c, const struct job_survey *survey, enum job_disk disk,
+			    enum disk_resource resource)
+{
+	struct disk_pressure *pressure = &c->disks.pressure[disk][resource];
+	const struct disk_level level = survey->levels[disk][resource];
+
+	if (!pressure->is_measured)
+		return;
+	struct measured_job *jobs = must_calloc(survey->count, sizeof(*jobs));
+
+	for (uint32_t i = 0; i < survey->count; i++)
+		jobs[i] = describe_job(c, &survey->jobs[i], disk, resource);
+	disk_pressure_end_measurement(pressure,
+				      level.total != 0 ? level.free : pressure->level.free, jobs,
+				      survey->count);
+	free(jobs);
 }
 
 /* A job whose command has ended gives its room back by itself. */
@@ -280,18 +293,16 @@ static void apply_survey(struct children *c, const struct job_survey *survey)
 	uint64_t ended_bytes = 0;
 
 	for (uint32_t i = 0; i < survey->count; i++) {
-		struct child *child = children_find(c, survey->jobs[i].leader);
+		const uint64_t bytes = usage_on(watch, &survey->jobs[i], DISK_OF_DATA).all.bytes;
 
-		if (child != NULL)
-			record_usage(watch, child, survey->jobs[i]);
-		else
-			ended_bytes += survey->jobs[i].usage[DISK_OF_DATA].all.bytes +
-				       survey->jobs[i].usage[DISK_OF_LAUNCHER].all.bytes *
-					       watch->sample.launcher_shares_disk;
+		watch->status.job_bytes += bytes;
+		if (children_find(c, survey->jobs[i].leader) == NULL)
+			ended_bytes += bytes;
 	}
-	watch->status.job_bytes += ended_bytes;
-	FOR_EACH_RESOURCE (disk, i)
+	FOR_EACH_RESOURCE (disk, i) {
+		record_resource(c, survey, disk, i);
 		judge_resource(c, disk, i);
+	}
 	if (!jobs_take_data_disk(c, ended_bytes))
 		watch->status.job_bytes = 0;
 }

@@ -108,9 +108,8 @@ struct disk_watch {
 	struct disk_pressure pressure[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 	struct job_survey *survey; /* the one in progress, or NULL */
 	/* As the latest survey began. */
-	bool was_critical[JOB_DISK_COUNT][DISK_RESOURCE_COUNT];
 	bool trims_caches[JOB_DISK_COUNT];
-	uint64_t survey_started_us, survey_free_bytes, survey_since_s;
+	uint64_t survey_started_us, survey_free_bytes;
 	uint64_t next_survey_us, survey_count;
 	struct disk_eviction evictions[JOB_DISK_COUNT * DISK_RESOURCE_COUNT];
 	uint32_t eviction_count;

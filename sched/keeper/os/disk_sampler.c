@@ -49,8 +49,8 @@ static bool is_low(enum disk_resource resource, struct disk_level level)
 	return level.free < disk_level_low(resource, level.total);
 }
 
-/* The period includes the previous second, so that it has a file that was created just before this one
- * began. `before` is the level at the previous sample. */
+/* The period includes the previous second, because a long write or allocation sets the file's times
+ * only as it begins. `before` is the level at the previous sample. */
 static void record_room(struct last_room *room, struct disk_level before, struct disk_level level)
 {
 	const uint64_t wall_s = clock_wall_us() / SECOND_US - 1;
@@ -67,19 +67,27 @@ static void record_room(struct last_room *room, struct disk_level before, struct
 	room->boot_us = clock_now_us();
 }
 
-static void read_disk(const char *path, enum job_disk disk, struct disk_sample *sample)
+/* Returns whether the disk is read-only. */
+static bool read_levels(const char *path, struct disk_level levels[DISK_RESOURCE_COUNT])
 {
-	struct disk_level *levels = sample->levels[disk];
-	const struct disk_level before[] = {levels[RESOURCE_BYTES], levels[RESOURCE_INODES]};
 	struct statvfs fs = {0};
 
 	if (path[0] != '\0')
 		(void)statvfs(path, &fs);
-	if (disk == DISK_OF_LAUNCHER)
-		sample->launcher_is_read_only = fs.f_flag & ST_RDONLY;
 	levels[RESOURCE_BYTES] = (struct disk_level){(uint64_t)fs.f_blocks * fs.f_frsize,
 						     (uint64_t)fs.f_bavail * fs.f_frsize};
 	levels[RESOURCE_INODES] = (struct disk_level){fs.f_files, fs.f_favail};
+	return fs.f_flag & ST_RDONLY;
+}
+
+static void read_disk(const char *path, enum job_disk disk, struct disk_sample *sample)
+{
+	struct disk_level *levels = sample->levels[disk];
+	const struct disk_level before[] = {levels[RESOURCE_BYTES], levels[RESOURCE_INODES]};
+	const bool is_read_only = read_levels(path, levels);
+
+	if (disk == DISK_OF_LAUNCHER)
+		sample->launcher_is_read_only = is_read_only;
 	for (uint32_t i = 0; i < DISK_RESOURCE_COUNT; i++)
 		if (!is_low(i, levels[i]))
 			record_room(&sample->room[disk][i], before[i], levels[i]);
@@ -254,6 +262,13 @@ struct disk_sample disk_sampler_take(struct disk_sampler *s)
 
 	pthread_mutex_unlock(&s->lock);
 	return sample;
+}
+
+void disk_sampler_read_levels(const struct disk_sampler *s,
+			      struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT])
+{
+	for (uint32_t disk = 0; disk < JOB_DISK_COUNT; disk++)
+		(void)read_levels(s->paths[disk], levels[disk]);
 }
 
 /* Called with the lock held. If the thread cannot be created, the next call tries again. */

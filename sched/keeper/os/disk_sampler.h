@@ -27,6 +27,9 @@ void disk_sampler_close(struct disk_sampler *sampler);
  * launcher's. */
 int disk_sampler_fd(const struct disk_sampler *sampler);
 struct disk_sample disk_sampler_take(struct disk_sampler *sampler);
+/* Read the levels without the thread, which can hang. For a forked child, so it takes no lock. */
+void disk_sampler_read_levels(const struct disk_sampler *sampler,
+			      struct disk_level levels[JOB_DISK_COUNT][DISK_RESOURCE_COUNT]);
 
 void disk_sampler_set_busy(struct disk_sampler *sampler, bool has_jobs);
 /* "" for none. */

@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/base/minmax.h"
+#include "core/os/clock.h"
 #include "core/os/fd.h"
 #include "core/os/process.h"
 #include "sched/keeper/os/children_internal.h"
@@ -40,7 +42,8 @@ static bool ask_launcher(const struct children *c, int fd, const struct child *c
 	if (!launcher_send_request(fd, &request, NULL) || !launcher_receive_reply(fd, &reply))
 		return false;
 	usage->all = (struct disk_use){reply.used.bytes, reply.used.inodes};
-	usage->recent = (struct disk_use){reply.recent.bytes, reply.recent.inodes};
+	usage->created = (struct disk_use){reply.created.bytes, reply.created.inodes};
+	usage->changed = (struct disk_use){reply.changed.bytes, reply.changed.inodes};
 	return true;
 }
 
@@ -99,8 +102,19 @@ static _Noreturn void run_survey(const struct children *c, struct job_survey *su
 	LIST_FOREACH (child, &c->running, link) {
 		measure_spool(c, child, &job++->usage[DISK_OF_DATA]);
 	}
+	disk_sampler_read_levels(c->disks.sampler, survey->levels);
 	survey->is_complete = true;
 	_exit(0);
+}
+
+static uint64_t job_since_s(const struct child *child, uint64_t since_s)
+{
+	const uint64_t age_us = clock_now_us() - child->started_us;
+
+	/* Only in a shared workdir do the files' times matter for a job that is new. */
+	if (since_s == 0 && !child->shares_workdir)
+		return 0;
+	return max_u64(since_s, (clock_wall_us() - age_us) / SECOND_US);
 }
 
 struct job_survey *job_survey_start(const struct children *c, uint64_t since_s)
@@ -117,9 +131,10 @@ struct job_survey *job_survey_start(const struct children *c, uint64_t since_s)
 	if (survey == MAP_FAILED)
 		return NULL;
 	LIST_FOREACH (child, &c->running, link) {
-		survey->jobs[survey->count++] = (struct surveyed_job){
-			.leader = child->tree.leader,
-			.usage = {{.since_s = since_s}, {.since_s = since_s}}};
+		const struct tree_usage usage = {.since_s = job_since_s(child, since_s)};
+
+		survey->jobs[survey->count++] = (struct surveyed_job){.leader = child->tree.leader,
+								      .usage = {usage, usage}};
 	}
 	const pid_t pid = fork();
 

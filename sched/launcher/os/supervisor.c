@@ -247,8 +247,10 @@ static struct launcher_reply measure_job(struct supervisor *s,
 			 &usage);
 	reply.used.bytes = usage.all.bytes;
 	reply.used.inodes = usage.all.inodes;
-	reply.recent.bytes = usage.recent.bytes;
-	reply.recent.inodes = usage.recent.inodes;
+	reply.created.bytes = usage.created.bytes;
+	reply.created.inodes = usage.created.inodes;
+	reply.changed.bytes = usage.changed.bytes;
+	reply.changed.inodes = usage.changed.inodes;
 	return reply;
 }
 

@@ -46,7 +46,8 @@ CODEC(launcher_reply,
       FIELDS_IF_SET(FIELD_BOOL(reports_oom)),
       FIELDS_IF_SET(FIELD_U32(uid)),
       FIELDS_IF_SET(FIELD_BOOL(setup_failed), FIELD_BOOL(awaits_packer), FIELD_STR(directory)),
-      FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_U64(recent.bytes), FIELD_U64(recent.inodes)));
+      FIELDS_IF_SET(FIELD_U64(used.bytes), FIELD_U64(used.inodes), FIELD_U64(created.bytes), FIELD_U64(created.inodes),
+		    FIELD_U64(changed.bytes), FIELD_U64(changed.inodes)));
 
 struct launcher_trust_text launcher_trust_text(const struct launcher_trust *trust)
 {

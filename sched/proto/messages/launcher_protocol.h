@@ -113,7 +113,7 @@ struct launcher_reply {
 	char directory[UNPACKED_PATH_MAX];
 	struct {
 		uint64_t bytes, inodes;
-	} used, recent; /* READY after MEASURE; see struct tree_usage */
+	} used, created, changed; /* READY after MEASURE; see struct tree_usage */
 };
 
 /* Decoded messages borrow from `body`. */

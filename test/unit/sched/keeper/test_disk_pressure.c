@@ -15,6 +15,34 @@ static void set_free(struct disk_pressure *p, uint64_t free_mib)
 	disk_pressure_update(p, (struct disk_level){TOTAL, free_mib * MIB}, 1000 * MIB);
 }
 
+/* A measurement during which the free space falls from `begins_at_mib` to `ends_at_mib`. */
+static void measure(struct disk_pressure *p, uint64_t begins_at_mib, uint64_t ends_at_mib,
+		    const struct measured_job *jobs, uint32_t count)
+{
+	set_free(p, begins_at_mib);
+	disk_pressure_begin_measurement(p);
+	set_free(p, ends_at_mib);
+	disk_pressure_end_measurement(p, ends_at_mib * MIB, jobs, count);
+}
+
+static struct measured_job job(struct job_holding *holding, uint64_t used_mib, uint64_t created_mib,
+			       uint64_t changed_mib)
+{
+	return (struct measured_job){.holding = holding,
+				     .used = used_mib * MIB,
+				     .created = created_mib * MIB,
+				     .changed = changed_mib * MIB};
+}
+
+#define JOBS(...)                                                                                  \
+	(struct measured_job[]){__VA_ARGS__},                                                      \
+		sizeof((struct measured_job[]){__VA_ARGS__}) / sizeof(struct measured_job)
+
+static bool is_cause(const struct disk_pressure *p, const struct job_holding *holding)
+{
+	return disk_pressure_is_from_jobs(p, job_holding_growth(holding));
+}
+
 static void jobs_are_measured_only_under_pressure(void **state)
 {
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
@@ -51,8 +79,7 @@ static void jobs_are_the_cause_if_they_have_taken_half_of_the_loss(void **state)
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
 
 	(void)state;
-	set_free(&p, 204);
-	disk_pressure_begin_measurement(&p);
+	measure(&p, 204, 204, NULL, 0);
 	set_free(&p, 4);
 	assert_false(disk_pressure_is_from_jobs(&p, 99 * MIB));
 	assert_true(disk_pressure_is_from_jobs(&p, 100 * MIB));
@@ -63,27 +90,81 @@ static void after_a_sudden_loss_all_of_it_counts(void **state)
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
 
 	(void)state;
-	set_free(&p, 0);
-	disk_pressure_begin_measurement(&p);
+	measure(&p, 0, 0, NULL, 0);
 	assert_false(disk_pressure_is_from_jobs(&p, 499 * MIB));
 	assert_true(disk_pressure_is_from_jobs(&p, 500 * MIB));
 	assert_true(disk_pressure_wants_measurement(&p));
 }
 
-/* The job has taken all of the 1000 MiB by the time that it is measured. */
-static void a_first_measurement_that_ends_late_shows_growth(void **state)
+/* The job takes all of the 1000 MiB, in a new file or in an old one. */
+static void the_cause_is_found_whenever_the_first_measurement_ends(void **state)
 {
 	(void)state;
-	for (uint64_t begins_at_mib = 0; begins_at_mib < 256; begins_at_mib++) {
-		struct disk_pressure p = {.resource = RESOURCE_BYTES};
-		struct job_holding hog = {0};
+	for (uint64_t begins_at = 0; begins_at < 256; begins_at++) {
+		for (uint64_t ends_at = 0; ends_at <= begins_at; ends_at++) {
+			struct disk_pressure p = {.resource = RESOURCE_BYTES};
+			struct job_holding fresh = {0}, old = {0};
+			const uint64_t taken = 1000 - ends_at, last = ends_at < 7 ? ends_at : 7;
 
-		set_free(&p, begins_at_mib);
-		disk_pressure_begin_measurement(&p);
-		set_free(&p, 0);
-		job_holding_update(&hog, 1000 * MIB, 1000 * MIB, false, p.earlier_loss);
-		assert_true(disk_pressure_is_from_jobs(&p, job_holding_growth(&hog)));
+			measure(&p, begins_at, ends_at, JOBS(job(&fresh, taken, taken, 0)));
+			measure(&p, last, last, JOBS(job(&fresh, 1000 - last, 0, 0)));
+			assert_true(is_cause(&p, &fresh));
+
+			p = (struct disk_pressure){.resource = RESOURCE_BYTES};
+			measure(&p, begins_at, ends_at,
+				JOBS(job(&old, 9000 + taken, 0, 9000 + taken)));
+			measure(&p, last, last, JOBS(job(&old, 10000 - last, 0, 0)));
+			assert_true(is_cause(&p, &old));
+		}
 	}
+}
+
+static void a_file_that_was_replaced_before_a_timely_measurement_is_no_growth(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding saver = {0};
+
+	(void)state;
+	measure(&p, 250, 240, JOBS(job(&saver, 900, 900, 0)));
+	measure(&p, 0, 0, JOBS(job(&saver, 900, 0, 0)));
+	assert_int_equal(job_holding_growth(&saver), 0);
+}
+
+static void a_new_file_counts_before_a_larger_one_that_has_changed(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding hog = {0}, writer = {0};
+
+	(void)state;
+	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 9000), job(&hog, 900, 900, 0)));
+	assert_true(is_cause(&p, &hog));
+	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0)));
+	assert_int_equal(job_holding_growth(&writer), 0);
+}
+
+/* The hog is measured early in a slow first measurement. */
+static void measured_growth_counts_before_a_larger_file_that_has_changed(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding hog = {0}, writer = {0};
+
+	(void)state;
+	measure(&p, 250, 0, JOBS(job(&hog, 2000, 0, 2000), job(&writer, 9000, 0, 9000)));
+	assert_int_equal(job_holding_growth(&writer), 0);
+	measure(&p, 0, 0, JOBS(job(&hog, 2250, 0, 0), job(&writer, 9000, 0, 0)));
+	assert_true(is_cause(&p, &hog));
+	assert_int_equal(job_holding_growth(&writer), 0);
+}
+
+static void one_loss_has_one_suspect_even_if_that_has_ended(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding writer = {0};
+
+	(void)state;
+	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 2000), job(NULL, 9000, 0, 9000)));
+	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 0)));
+	assert_int_equal(job_holding_growth(&writer), 0);
 }
 
 static void another_cause_is_clear_only_after_a_second_measurement(void **state)
@@ -91,8 +172,7 @@ static void another_cause_is_clear_only_after_a_second_measurement(void **state)
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
 
 	(void)state;
-	set_free(&p, 250);
-	disk_pressure_begin_measurement(&p);
+	measure(&p, 250, 250, NULL, 0);
 	set_free(&p, 150);
 	assert_false(disk_pressure_is_from_elsewhere(&p, 0));
 	disk_pressure_begin_measurement(&p);
@@ -103,20 +183,19 @@ static void another_cause_is_clear_only_after_a_second_measurement(void **state)
 
 static void only_what_a_job_adds_counts(void **state)
 {
-	struct job_holding old = {0}, fresh = {0}, late = {0};
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding old = {0}, fresh = {0};
+	struct measured_job new_job = job(&fresh, 70, 70, 0);
 
 	(void)state;
-	job_holding_update(&old, 900, 900, false, 900);
-	job_holding_update(&old, 905, 905, false, 900);
-	assert_int_equal(job_holding_growth(&old), 5);
-	job_holding_update(&old, 100, 100, false, 900);
-	job_holding_update(&old, 130, 130, false, 900);
-	assert_int_equal(job_holding_growth(&old), 30);
-
-	job_holding_update(&fresh, 70, 70, true, 900);
-	assert_int_equal(job_holding_growth(&fresh), 70);
-	job_holding_update(&late, 900, 40, false, 0);
-	assert_int_equal(job_holding_growth(&late), 40);
+	measure(&p, 200, 200, JOBS(job(&old, 900, 900, 0)));
+	measure(&p, 195, 195, JOBS(job(&old, 905, 0, 0)));
+	assert_int_equal(job_holding_growth(&old), 5 * MIB);
+	measure(&p, 195, 195, JOBS(job(&old, 100, 0, 0)));
+	new_job.is_new = true;
+	measure(&p, 95, 95, JOBS(job(&old, 130, 0, 0), new_job));
+	assert_int_equal(job_holding_growth(&old), 30 * MIB);
+	assert_int_equal(job_holding_growth(&fresh), 70 * MIB);
 }
 
 int main(void)
@@ -126,7 +205,11 @@ int main(void)
 		cmocka_unit_test(a_file_system_without_a_limit_is_never_low),
 		cmocka_unit_test(jobs_are_the_cause_if_they_have_taken_half_of_the_loss),
 		cmocka_unit_test(after_a_sudden_loss_all_of_it_counts),
-		cmocka_unit_test(a_first_measurement_that_ends_late_shows_growth),
+		cmocka_unit_test(the_cause_is_found_whenever_the_first_measurement_ends),
+		cmocka_unit_test(a_file_that_was_replaced_before_a_timely_measurement_is_no_growth),
+		cmocka_unit_test(a_new_file_counts_before_a_larger_one_that_has_changed),
+		cmocka_unit_test(measured_growth_counts_before_a_larger_file_that_has_changed),
+		cmocka_unit_test(one_loss_has_one_suspect_even_if_that_has_ended),
 		cmocka_unit_test(another_cause_is_clear_only_after_a_second_measurement),
 		cmocka_unit_test(only_what_a_job_adds_counts),
 	};
