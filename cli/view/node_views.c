@@ -127,6 +127,15 @@ static void format_memory(struct view_row row, struct view_text *out)
 			 phrase_size(total).s);
 }
 
+/* clang-format off */
+#define CAPACITY_COLUMNS \
+	{"SLOTS", .source = &worker_columns[WORKER_SLOTS_TEXT]}, \
+	{"CPU", &worker_columns[WORKER_CPU_TEXT], .drop_rank = 2}, \
+	{"MEMORY", .format = format_memory, .drop_rank = 3}, \
+	{"RESOURCES", &worker_columns[WORKER_RESOURCES_TEXT], .drop_rank = 1, .min_width = 12}, \
+	{"KINDS", &worker_columns[WORKER_KINDS_TEXT], .drop_rank = 4, .min_width = 12}
+/* clang-format on */
+
 static void format_worker_id(struct view_row row, struct view_text *out)
 {
 	add_short_id(row, &worker_columns[WORKER_ID], out);
@@ -162,12 +171,7 @@ void view_some_workers(const struct screen *screen, const struct table *workers)
 	static const struct view_column columns[] = {
 		{"NAME", &worker_columns[WORKER_NAME], .min_width = 2 * NAME_WIDTH},
 		{"STATE", .format = format_worker_state},
-		{"SLOTS", .source = &worker_columns[WORKER_SLOTS_TEXT]},
-		{"CPU", &worker_columns[WORKER_CPU_TEXT], .drop_rank = 2},
-		{"MEMORY", .format = format_memory, .drop_rank = 3},
-		{"RESOURCES", &worker_columns[WORKER_RESOURCES_TEXT], .drop_rank = 1,
-		 .min_width = 12},
-		{"KINDS", &worker_columns[WORKER_KINDS_TEXT], .drop_rank = 4, .min_width = 12},
+		CAPACITY_COLUMNS,
 		{"ADDRESS", &worker_columns[WORKER_ADDRESS], .drop_rank = 5},
 		{"ID", .format = format_worker_id, .drop_rank = 6},
 		{"VERSION", &worker_columns[WORKER_VERSION], .drop_rank = 7},
@@ -199,12 +203,7 @@ void view_candidates(const struct screen *screen, const struct table *candidates
 	static const struct view_column columns[] = {
 		{"WORKER", &worker_columns[CANDIDATE_NAME], .min_width = 2 * NAME_WIDTH},
 		{"TAKES IT", .format = format_verdict},
-		{"SLOTS", .source = &worker_columns[WORKER_SLOTS_TEXT]},
-		{"CPU", &worker_columns[WORKER_CPU_TEXT], .drop_rank = 2},
-		{"MEMORY", .format = format_memory, .drop_rank = 3},
-		{"RESOURCES", &worker_columns[WORKER_RESOURCES_TEXT], .drop_rank = 1,
-		 .min_width = 12},
-		{"KINDS", &worker_columns[WORKER_KINDS_TEXT], .drop_rank = 4, .min_width = 12},
+		CAPACITY_COLUMNS,
 		{"WHY", &worker_columns[CANDIDATE_REASON], .min_width = WHY_WIDTH, .wraps = true},
 		{0}};
 	const struct view_row first = {screen, candidates, 0};

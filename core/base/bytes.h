@@ -100,3 +100,15 @@ static inline uint64_t get_u64(const uint8_t *data)
 	memcpy(&v, data, sizeof(v));
 	return le64toh(v);
 }
+
+/* Take a record that follows its length, as written by put_u32(). False if it is incomplete. */
+static inline bool bytes_take_record(struct bytes *rest, struct bytes *record)
+{
+	const size_t header = sizeof(uint32_t);
+
+	if (rest->len < header || get_u32(rest->data) > rest->len - header)
+		return false;
+	*record = bytes_of(rest->data + header, get_u32(rest->data));
+	*rest = bytes_of(record->data + record->len, rest->len - header - record->len);
+	return true;
+}

@@ -342,6 +342,20 @@ static bool is_control(uint32_t code_point)
 	       (code_point >= 0x2066 && code_point <= 0x2069);
 }
 
+bool text_is_utf8(struct bytes text)
+{
+	uint32_t code_point;
+
+	while (text.len > 0) {
+		const size_t len = text_decode_utf8(text, &code_point);
+
+		if (len == 0)
+			return false;
+		text = bytes_of(text.data + len, text.len - len);
+	}
+	return true;
+}
+
 struct bytes text_prefix(struct bytes text, size_t max)
 {
 	if (text.len <= max)

@@ -50,6 +50,7 @@ void text_append_item(char *list, size_t size, const char *separator, const char
 /* Decode the first character of the non-empty `text`. Returns its length in bytes, or 0 if it is
  * not well-formed UTF-8 (Unicode, table 3-7). */
 size_t text_decode_utf8(struct bytes text, uint32_t *code_point);
+bool text_is_utf8(struct bytes text);
 /* The first `max` bytes or fewer, ending between characters. */
 struct bytes text_prefix(struct bytes text, size_t max);
 

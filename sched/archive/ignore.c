@@ -40,20 +40,6 @@ static void add_rule(struct ignore_rules *rules, struct bytes untrimmed, size_t 
 		(struct ignore_rule){pattern, base_len, level, directories_only, negated};
 }
 
-static bool is_utf8(struct bytes text)
-{
-	uint32_t code_point;
-
-	while (text.len > 0) {
-		const size_t len = text_decode_utf8(text, &code_point);
-
-		if (len == 0)
-			return false;
-		text = bytes_of(text.data + len, text.len - len);
-	}
-	return true;
-}
-
 static void add_latin1_rule(struct ignore_rules *rules, struct bytes line, size_t base_len,
 			    int level)
 {
@@ -86,7 +72,7 @@ static void add_rules(struct ignore_rules *rules, const char *path, struct bytes
 		const size_t count = rules->count;
 
 		add_rule(rules, line, base_len, level);
-		if (rules->count == count || is_utf8(line))
+		if (rules->count == count || text_is_utf8(line))
 			continue;
 		add_latin1_rule(rules, line, base_len, level);
 		if (!has_warned)

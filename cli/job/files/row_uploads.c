@@ -128,17 +128,6 @@ void row_uploads_warn_of_missing(const struct row_uploads *uploads, const struct
 
 /* --- Sending --- */
 
-static bool take_record(struct bytes *rest, struct bytes *record)
-{
-	const size_t header = sizeof(uint32_t);
-
-	if (rest->len < header || get_u32(rest->data) > rest->len - header)
-		return false;
-	*record = bytes_of(rest->data + header, get_u32(rest->data));
-	*rest = bytes_of(record->data + record->len, rest->len - header - record->len);
-	return true;
-}
-
 static int add_selections(struct line_file *inputs, struct bytes selections, struct job_spec *spec)
 {
 	AUTO_BUFFER text = BUFFER_INIT(LINES_SIZE_MAX);
@@ -149,7 +138,7 @@ static int add_selections(struct line_file *inputs, struct bytes selections, str
 		enum err err = buffer_append(&text, bytes_split(rest, '\n', &rest));
 
 		if (err == OK && job_array_contains(&spec->array, number)) {
-			if (!take_record(&selections, &selection))
+			if (!bytes_take_record(&selections, &selection))
 				return fail(EXIT_ERROR, "witan-files is of another version");
 			err = row_files_append_selection(&text, selection);
 		}
@@ -183,7 +172,8 @@ int row_uploads_send(const struct row_uploads *uploads, struct client *c, bool r
 		return code;
 	struct bytes selections = buffer_bytes(&answer);
 
-	if (!take_record(&selections, &files.shared) || row_files_encode(&files, storage) != OK)
+	if (!bytes_take_record(&selections, &files.shared) ||
+	    row_files_encode(&files, storage) != OK)
 		return fail(EXIT_ERROR, "witan-files is of another version");
 	spec->row_files = buffer_bytes(storage);
 	return add_selections(inputs, selections, spec);

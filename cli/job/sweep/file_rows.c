@@ -58,16 +58,6 @@ static bool is_outside(const char *path)
 	return path[0] == '/';
 }
 
-static bool is_utf8(struct bytes text)
-{
-	uint32_t code_point;
-
-	for (size_t len; text.len > 0; text = bytes_of(text.data + len, text.len - len))
-		if ((len = text_decode_utf8(text, &code_point)) == 0)
-			return false;
-	return true;
-}
-
 static const char *name_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -101,7 +91,7 @@ static int add_file(const char *path, bool is_uploaded, struct input_table *tabl
 		stem_of(name)};
 	char own[PATH_MAX];
 
-	if (!is_utf8(values[0]))
+	if (!text_is_utf8(values[0]))
 		return fail(EXIT_USAGE, "--each-file: the name of %s is not UTF-8; rename it",
 			    path);
 	(void)bytes_strip_prefix(&values[0], BYTES("./"));

@@ -655,7 +655,7 @@ static bool has_earlier_success(const struct results_directory *d)
 
 	for (struct bytes rest = d->entries;
 	     d->header.is_resumed && results_index_next(&rest, &entry);)
-		if (results_entry_is_complete(&entry) && !entry.lacks_path)
+		if (results_entry_has_all_paths(&entry))
 			return true;
 	return false;
 }

@@ -74,13 +74,11 @@ static enum err add_record(struct buffer *out, const struct codec_field *table, 
 
 static bool take_record(struct bytes *rest, const struct codec_field *table, void *out)
 {
-	if (rest->len < LENGTH_SIZE || get_u32(rest->data) > rest->len - LENGTH_SIZE)
-		return false;
-	const struct bytes record = bytes_of(rest->data + LENGTH_SIZE, get_u32(rest->data));
+	struct bytes after = *rest, record;
 
-	if (codec_decode(table, record, out) != OK)
+	if (!bytes_take_record(&after, &record) || codec_decode(table, record, out) != OK)
 		return false;
-	*rest = bytes_of(record.data + record.len, rest->len - LENGTH_SIZE - record.len);
+	*rest = after;
 	return true;
 }
 

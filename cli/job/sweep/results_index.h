@@ -61,6 +61,12 @@ static inline bool results_entry_is_complete(const struct results_entry *entry)
 	       !entry->is_cut;
 }
 
+/* It is complete, and has a file for every --download path. */
+static inline bool results_entry_has_all_paths(const struct results_entry *entry)
+{
+	return results_entry_is_complete(entry) && !entry->lacks_path;
+}
+
 /* Identifies a row by its values, in the order of the directory's columns. */
 struct id results_values_hash(const struct bytes *values, uint32_t count);
 

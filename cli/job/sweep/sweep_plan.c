@@ -67,7 +67,7 @@ static void read_entries(struct planner *p)
 					  .row = NONE,
 					  .entry = bytes_of(start.data, start.len - rest.len),
 					  .has_succeeded = entry.has_succeeded});
-		p->has_all_paths |= results_entry_is_complete(&entry) && !entry.lacks_path;
+		p->has_all_paths |= results_entry_has_all_paths(&entry);
 		start = rest;
 	}
 }

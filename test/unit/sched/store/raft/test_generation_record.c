@@ -156,7 +156,6 @@ static void a_record_that_can_not_be_is_refused(void **state)
 	refused(g);
 }
 
-/* The test vector of sched/store/README.md. */
 static void the_bytes_are_these(void **state)
 {
 	static const uint8_t head[] = {0x9b, 0x01, 0xc4, 0x10, 0x01, 0, 0, 0, 0, 0,    0,
