@@ -33,14 +33,36 @@ static bool is_key(struct bytes line, const char *key)
 	return starts_with_name(bytes_of(line.data + i, line.len - i), '=', key);
 }
 
-static enum err add_setting(struct buffer *out, const char *key, const char *value)
+/* The comment after the value of a setting that is in effect, with its marker. It may be empty. */
+static struct bytes comment_of(struct bytes line)
+{
+	const struct bytes text = text_trim(line);
+	struct bytes value;
+
+	if (text.data[0] == '#' || text.data[0] == ';')
+		return BYTES("");
+	(void)bytes_split(text, '=', &value);
+	value = text_trim(value);
+	const size_t len = text_strip_comment(value, ";#").len;
+
+	return text_trim(bytes_of(value.data + len, value.len - len));
+}
+
+/* The comment gets the marker `;`, which is allowed after any value. */
+static enum err add_setting(struct buffer *out, const char *key, const char *value,
+			    struct bytes comment)
 {
 	char line[4096];
-	int len = snprintf(line, sizeof(line), "%s = %s\n", key, value);
+	int len = snprintf(line, sizeof(line), "%s = %s%s", key, value, comment.len ? " ;" : "");
 
 	must(len > 0);
-	return (size_t)len < sizeof(line) ? buffer_append(out, bytes_of(line, (size_t)len))
-					  : ERR_TOO_BIG;
+	if ((size_t)len >= sizeof(line))
+		return ERR_TOO_BIG;
+	enum err err = buffer_append(out, bytes_of(line, (size_t)len));
+
+	if (!err && comment.len > 0)
+		err = buffer_append(out, bytes_of(comment.data + 1, comment.len - 1));
+	return err ? err : buffer_append(out, BYTES("\n"));
 }
 
 static enum err add_line(struct buffer *out, struct bytes line)
@@ -56,7 +78,7 @@ static enum err add_at_section_end(struct buffer *out, const char *key, const ch
 	bool ends_with_blank = out->len > 1 && !memcmp(out->data + out->len - 2, "\n\n", 2);
 
 	out->len -= ends_with_blank;
-	enum err err = add_setting(out, key, value);
+	enum err err = add_setting(out, key, value, BYTES(""));
 	return err || !ends_with_blank ? err : buffer_append(out, BYTES("\n"));
 }
 
@@ -80,7 +102,7 @@ enum err config_edit_set(struct buffer *text, const char *section, const char *k
 			in_section = is_section(line, section);
 		if (!err && in_section && is_key(line, key)) {
 			if (!done)
-				err = add_setting(&out, key, value);
+				err = add_setting(&out, key, value, comment_of(line));
 			done = true;
 		} else if (!err) {
 			err = add_line(&out, line);
@@ -93,7 +115,7 @@ enum err config_edit_set(struct buffer *text, const char *section, const char *k
 		err = buffer_append(&out, bytes_of(header, (size_t)len));
 	}
 	if (!err && !done)
-		err = add_setting(&out, key, value);
+		err = add_setting(&out, key, value, BYTES(""));
 	if (err) {
 		buffer_fini(&out);
 		return err;

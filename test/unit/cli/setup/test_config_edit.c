@@ -68,6 +68,17 @@ static void a_line_is_replaced_where_it_stands(void **state)
 		  "scheduler", "# mine\n[node]\nname = x\nrole = scheduler\nzone = y\n");
 }
 
+static void a_comment_after_the_value_stays(void **state)
+{
+	(void)state;
+	set_gives("[node]\nzone = a   ; the rack\n", "node", "zone", "b",
+		  "[node]\nzone = b ; the rack\n");
+	set_gives("[node]\nzone = \"a ; b\" # the rack\n", "node", "zone", "c",
+		  "[node]\nzone = c ; the rack\n");
+	set_gives("[node]\nzone = a;b\n", "node", "zone", "c", "[node]\nzone = c\n");
+	set_gives("[node]\nzone = ; none\n", "node", "zone", "c", "[node]\nzone = c ; none\n");
+}
+
 static void a_commented_line_is_taken(void **state)
 {
 	(void)state;
@@ -158,6 +169,7 @@ int main(void)
 		cmocka_unit_test(a_value_beyond_a_line_is_refused),
 		cmocka_unit_test(an_empty_file_gets_its_section),
 		cmocka_unit_test(a_line_is_replaced_where_it_stands),
+		cmocka_unit_test(a_comment_after_the_value_stays),
 		cmocka_unit_test(a_commented_line_is_taken),
 		cmocka_unit_test(the_same_key_of_another_section_is_left_alone),
 		cmocka_unit_test(a_longer_key_is_another),
