@@ -163,7 +163,7 @@ enum { PLAIN = 0, SHARED = 1, RELOAD = 2, SECRET = 4, PAIRS = 8 };
 	X(discovery, TEXT, azure_metadata, "http://169.254.169.254", 1, CONFIG_PATH_MAX, PLAIN,    \
 	  "URL of the Azure instance metadata service")                                            \
 	X(discovery, TEXT, discovery_exec, "", 0, CONFIG_PATH_MAX, PLAIN,                          \
-	  "Command for exec discovery, with an absolute path; must print one host[:port] per "     \
+	  "Command for exec discovery, with an absolute path; must print one IP[:port] per "     \
 	  "line")                                                                                  \
 	X(discovery, TEXT, kubernetes_service, "", 0, KUBERNETES_NAME_MAX, PLAIN,                  \
 	  "Headless Kubernetes service that selects all nodes")                                    \
