@@ -58,6 +58,16 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
+static const char *fix_denied(const char *socket_path)
+{
+	if (strstr(socket_path, "/.local/state/witan/"))
+		return "an agent serves only the user who runs it; ask for a login, or start your "
+		       "own";
+	if (strstr(socket_path, "witan-dev/"))
+		return "`witan dev` serves only the user who runs it; start your own";
+	return fix_permission_denied();
+}
+
 int client_open(struct client *c, const struct config *config)
 {
 	static const char *const installed[] = {"/run/witan/scheduler.sock",
@@ -81,11 +91,7 @@ int client_open(struct client *c, const struct config *config)
 	if (c->fd >= 0)
 		return EXIT_OK;
 	if (errno == EACCES || errno == EPERM) {
-		snprintf(c->error, sizeof(c->error), "permission denied: %s",
-			 strstr(tried, "/.local/state/witan/")
-				 ? "an agent serves only the user who runs it; ask for a login, or "
-				   "start your own"
-				 : fix_permission_denied());
+		snprintf(c->error, sizeof(c->error), "permission denied: %s", fix_denied(tried));
 		return c->error_code = EXIT_DENIED;
 	}
 	snprintf(c->error, sizeof(c->error),

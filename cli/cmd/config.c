@@ -77,7 +77,7 @@ static enum file_verdict ask_about_file(struct client *client, char detail[PROBL
 /* The node may read another file than this command, or read it as another user. It handles a signal
  * by the end of the next turn of its loop, and each response takes a turn, so the third is current.
  * A node of 0.5.0 takes seconds to withdraw an earlier refusal, so that counts only if it stays. */
-static int check_reload(struct client *client, enum file_verdict earlier)
+static int check_reload(struct client *client, enum file_verdict earlier, int refusal_code)
 {
 	struct retry retry = retry_pausing_for(RETRY_PROGRESS, REFUSAL_WAIT_MS);
 	enum file_verdict verdict = earlier;
@@ -88,15 +88,17 @@ static int check_reload(struct client *client, enum file_verdict earlier)
 	while (verdict == FILE_REFUSED && earlier == FILE_REFUSED && retry_wait(&retry))
 		verdict = ask_about_file(client, detail);
 	if (verdict == FILE_REFUSED)
-		return fail(EXIT_CONFIG, "the node keeps its previous settings; %s", detail);
+		return fail(refusal_code, "%sthe node keeps its previous settings; %s",
+			    refusal_code == EXIT_OK ? "warning: " : "", detail);
 	if (verdict == FILE_NOT_ANSWERED)
 		fail(0,
 		     "warning: the node was told to reload, but has not confirmed it; see its log");
 	return EXIT_OK;
 }
 
-/* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. */
-static int run_reload(struct command_context *ctx)
+/* Send SIGHUP, as `systemctl reload` does, to the process behind the socket. Returns
+ * `refusal_code` if that refuses its file. */
+static int reload(struct command_context *ctx, int refusal_code)
 {
 	struct ucred peer = {.pid = 0};
 	socklen_t len = sizeof(peer);
@@ -114,7 +116,12 @@ static int run_reload(struct command_context *ctx)
 	if (kill(peer.pid, SIGHUP) < 0)
 		return fail(EXIT_DENIED, "only root and the node's own user may reload it: %s",
 			    strerror(errno));
-	return check_reload(ctx->client, earlier);
+	return check_reload(ctx->client, earlier, refusal_code);
+}
+
+static int run_reload(struct command_context *ctx)
+{
+	return reload(ctx, EXIT_CONFIG);
 }
 
 /* The setting is saved whatever this finds. A worker may not be allowed to read the listings. */
@@ -165,8 +172,8 @@ static int save_and_apply(struct command_context *ctx, struct config_change *cha
 	if (config->origin[SETTING_job_account] == ORIGIN_FLAG &&
 	    config->job_account == JOB_ACCOUNT_SUBMITTER)
 		warn_about_accounts(ctx);
-	if (!needs_restart)
-		return run_reload(ctx);
+	if (!needs_restart) /* the setting is saved, whatever the node says */
+		return reload(ctx, EXIT_OK);
 	if (node_starter_of_settings(config) != STARTER_DEV)
 		return config_change_restart(change);
 	puts("`witan dev` rewrites that file when it starts; restart it with these flags instead");

@@ -75,21 +75,29 @@ static int print_attributes(struct bytes body)
 	return EXIT_OK;
 }
 
-/* Empty unless it has failed, and the caller may read its output. */
-static struct error_line read_error_line(struct client *c, const struct job_detail *job)
+struct output_summary {
+	bool is_denied;
+	struct error_line error; /* empty unless the job has failed */
+};
+
+static struct output_summary read_output_summary(struct client *c, const struct job_detail *job)
 {
 	struct job_wait_request request = {.cursor = JOB_CURSOR_NOW};
+	struct output_summary summary = {0};
 	struct job_status status;
 	struct bytes body;
 
-	if (!job_detail_has_ended(job) || job_detail_cell(job, JOB_COLUMN_SUCCEEDED).number)
-		return (struct error_line){""};
 	id_format(job_detail_id(job, JOB_COLUMN_ID), request.prefix);
 	if (client_try(c, RPC_JOB_WAIT, id_none, ARGUMENTS(job_wait_request_encode, &request),
 		       ERROR_LINE_TIMEOUT_MS, &body) != EXIT_OK ||
-	    job_status_decode(body, &status) != OK || status.state == JOB_CANCELLED)
-		return (struct error_line){""};
-	return error_line_find(status.err_tail, status.err_size > status.err_tail.len);
+	    job_status_decode(body, &status) != OK)
+		return summary;
+	summary.is_denied = status.output_is_denied;
+	if (job_detail_has_ended(job) && !job_detail_cell(job, JOB_COLUMN_SUCCEEDED).number &&
+	    status.state != JOB_CANCELLED)
+		summary.error =
+			error_line_find(status.err_tail, status.err_size > status.err_tail.len);
+	return summary;
 }
 
 static int print_view(struct command_context *ctx, struct bytes body)
@@ -99,7 +107,7 @@ static int print_view(struct command_context *ctx, struct bytes body)
 
 	if (job_detail_decode(body, &job) != OK)
 		return fail_bad_response();
-	const struct error_line error = read_error_line(ctx->client, &job);
+	const struct output_summary output = read_output_summary(ctx->client, &job);
 
 	if (job_detail_cell(&job, JOB_COLUMN_STEP_COUNT).number > 1) {
 		const int code =
@@ -110,7 +118,8 @@ static int print_view(struct command_context *ctx, struct bytes body)
 		if (table_decode(body, &steps) != OK)
 			return fail_bad_response();
 	}
-	view_job(&ctx->screen, &(struct job_view){&job.table, &steps, error.s});
+	view_job(&ctx->screen,
+		 &(struct job_view){&job.table, &steps, output.error.s, output.is_denied});
 	return EXIT_OK;
 }
 

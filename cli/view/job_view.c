@@ -328,7 +328,7 @@ static void add_hint(struct view_row row, struct view_text *line, const char *st
 	view_add(line, HINT_GAP, "%s", hint.s);
 }
 
-static void print_hints(struct view_row row)
+static void print_hints(struct view_row row, bool may_read_output)
 {
 	const enum job_state state = job_row_state(row);
 	const bool has_output =
@@ -341,9 +341,9 @@ static void print_hints(struct view_row row)
 		add_hint(row, &line, "Each worker's reason: witan why");
 	if (is_array(row))
 		add_hint(row, &line, "Its elements: witan jobs --all --array");
-	else if (job_state_is_assigned(state))
+	else if (job_state_is_assigned(state) && may_read_output)
 		add_hint(row, &line, "Follow its output: witan logs -f");
-	else if (has_output)
+	else if (has_output && may_read_output)
 		add_hint(row, &line, "All output: witan logs");
 	if (allows(row, "resume"))
 		add_hint(row, &line, "Continue it: witan job resume");
@@ -365,5 +365,5 @@ void view_job(const struct screen *screen, const struct job_view *job)
 	view_add(&error, "", "%s", job->error);
 	view_print_field(screen, &title, title_width, &error);
 	print_steps(screen, job->steps);
-	print_hints(row);
+	print_hints(row, !job->output_is_denied);
 }

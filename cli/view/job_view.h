@@ -7,6 +7,7 @@ struct job_view {
 	const struct table *job;   /* RPC_JOB */
 	const struct table *steps; /* RPC_JOB_STEPS */
 	const char *error;         /* a line of its stderr, or "" */
+	bool output_is_denied;
 };
 
 void view_job(const struct screen *screen, const struct job_view *job);

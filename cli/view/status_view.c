@@ -102,9 +102,14 @@ static struct view_text describe_jobs(const struct table *stats)
 {
 	struct view_text text = {0};
 
-	if (stats->row_count > 0)
-		view_add(&text, "", "%" PRIu64 " running, %" PRIu64 " waiting",
-			 current(stats, STATS_RUNNING), current(stats, STATS_WAITING));
+	if (stats->row_count == 0)
+		return text;
+	const uint64_t waiting = current(stats, STATS_WAITING);
+
+	/* The counts do not tell stopped jobs from those that wait for a time or a dependency. */
+	view_add(&text, "", "%" PRIu64 " running, %" PRIu64 " waiting%s",
+		 current(stats, STATS_RUNNING), waiting,
+		 waiting > current(stats, STATS_QUEUED) ? " or stopped" : "");
 	return text;
 }
 

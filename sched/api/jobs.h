@@ -141,6 +141,7 @@ struct job_status {
 	bool worker_is_removed; /* so waiting for it is pointless; likewise */
 	/* Of an ended job with `replicate`, and only for a request with `awaits_copy`. */
 	bool copy_is_pending, copy_has_failed;
+	bool output_is_denied; /* to the caller. Encoded only if true. */
 };
 
 /* A lost attempt never reported its output. Without a reason, the exit code is the attempt's own. */

@@ -118,7 +118,8 @@ static void send_status(struct director *d, const struct job_view *view,
 	status.signal = job.signal;
 	status.out_size = job.out_size;
 	status.err_size = job.err_size;
-	if (owner_allows_job(d->map, &job, &reply->caller)) {
+	status.output_is_denied = !owner_allows_job(d->map, &job, &reply->caller);
+	if (!status.output_is_denied) {
 		status.out_tail = job.out_tail;
 		status.err_tail = job.err_tail;
 	}
