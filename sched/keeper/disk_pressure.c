@@ -54,7 +54,7 @@ bool disk_pressure_wants_measurement(const struct disk_pressure *p)
 {
 	if (!p->is_low || !p->is_measured)
 		return p->is_low;
-	if (disk_pressure_is_critical(p) && !p->is_measured_again)
+	if (p->awaits_next_measurement || (disk_pressure_is_critical(p) && !p->is_measured_again))
 		return true;
 	const uint64_t lost = p->measured_free - p->level.free;
 
@@ -65,6 +65,7 @@ void disk_pressure_begin_measurement(struct disk_pressure *p)
 {
 	p->is_measured_again = p->is_measured;
 	p->is_measured = p->is_low;
+	p->awaits_next_measurement = false;
 	p->was_critical = disk_pressure_is_critical(p);
 	p->measured_free = p->level.free;
 }
@@ -86,7 +87,7 @@ static void record_job(const struct measured_job *job, bool is_late)
 	holding->used = job->used;
 }
 
-/* Changed files count for only one job, so that one loss never stops two on a guess. */
+/* Changed files count for only one job, the one that has the most in them. */
 static void estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
 {
 	const struct measured_job *suspect = NULL;
@@ -95,56 +96,97 @@ static void estimate_growth(const struct measured_job *jobs, uint32_t count, uin
 	for (uint32_t i = 0; i < count; i++) {
 		created += jobs[i].created;
 		if (jobs[i].holding != NULL)
-			jobs[i].holding->estimated_growth = jobs[i].created;
+			jobs[i].holding->estimates[ESTIMATE_CREATED] = jobs[i].created;
 		if (suspect == NULL || jobs[i].changed > suspect->changed)
 			suspect = &jobs[i];
 	}
 	if (created < loss / 2 && suspect != NULL && suspect->holding != NULL)
-		suspect->holding->estimated_growth += min_u64(suspect->changed, loss - created);
+		suspect->holding->estimates[ESTIMATE_CHANGED] =
+			min_u64(suspect->changed, loss - created);
 }
 
-/* Measured growth goes first: a slow measurement may have passed the cause before that had grown. */
-static void resolve_estimates(struct disk_pressure *p, const struct measured_job *jobs,
-			      uint32_t count)
+static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
 {
 	uint64_t growth = 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		if (jobs[i].holding != NULL)
 			growth += job_holding_growth(jobs[i].holding);
-	if (!disk_pressure_is_from_jobs(p, growth)) {
+	return growth;
+}
+
+/* Each kind of estimate counts only if the better evidence does not explain the loss. */
+static void use_estimates(struct disk_pressure *p, const struct measured_job *jobs, uint32_t count)
+{
+	for (enum growth_estimate kind = 0; kind < GROWTH_ESTIMATE_COUNT; kind++) {
+		if (disk_pressure_is_from_jobs(p, total_growth(jobs, count)))
+			break;
 		p->reference_free = max_u64(p->reference_free, p->estimated_from_free);
 		for (uint32_t i = 0; i < count; i++) {
 			struct job_holding *holding = jobs[i].holding;
 
 			if (holding != NULL)
 				holding->baseline -=
-					min_u64(holding->estimated_growth, holding->baseline);
+					min_u64(holding->estimates[kind], holding->baseline);
 		}
 	}
-	p->estimated_from_free = 0;
+	p->has_estimates = false;
+}
+
+void disk_pressure_count_from(struct disk_pressure *p, uint64_t free)
+{
+	p->reference_free = free;
+	p->has_estimates = false;
+}
+
+void job_holding_forget_growth(struct job_holding *holding)
+{
+	holding->baseline = holding->used;
+}
+
+static bool is_steady(const struct disk_pressure *p, uint64_t before, uint64_t after)
+{
+	return after >= before - before / MEASURED_DIVISOR &&
+	       after >= disk_level_critical(p->resource, p->level.total);
+}
+
+/* Whether a first measurement cannot serve as the baseline. */
+static bool is_too_late(const struct disk_pressure *p, uint64_t free)
+{
+	/* With less left, no job could grow enough to be found before the disk is critical. */
+	const uint64_t needed = reserve_of(p->resource, p->level.total) +
+				disk_level_critical(p->resource, p->level.total);
+
+	return free < needed || !is_steady(p, p->measured_free, free);
 }
 
 void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
 				   const struct measured_job *jobs, uint32_t count)
 {
-	/* With less left, no job could grow enough to be found before the disk is critical. */
-	const uint64_t needed = reserve_of(p->resource, p->level.total) +
-				disk_level_critical(p->resource, p->level.total);
-	const bool is_late = !p->has_baseline && free < needed;
+	const bool is_late = !p->has_baseline && is_too_late(p, free);
+	const bool replaces_first = p->has_estimates && is_steady(p, p->free_at_last_end, free);
 
 	if (is_late) {
 		estimate_growth(jobs, count, loss_until(p, free));
+		p->has_estimates = true;
 		p->estimated_from_free = p->reference_free;
+		p->reference_free = p->measured_free;
+	} else if (!p->has_baseline || replaces_first) {
+		disk_pressure_count_from(p, free);
 	}
-	if (!p->has_baseline)
-		p->reference_free = is_late ? p->measured_free : free;
 	p->has_baseline = true;
-	for (uint32_t i = 0; i < count; i++)
-		if (jobs[i].holding != NULL)
-			record_job(&jobs[i], is_late);
-	if (p->was_critical && p->estimated_from_free != 0)
-		resolve_estimates(p, jobs, count);
+	p->free_at_last_end = free;
+	for (uint32_t i = 0; i < count; i++) {
+		if (jobs[i].holding == NULL)
+			continue;
+		record_job(&jobs[i], is_late);
+		if (replaces_first)
+			job_holding_forget_growth(jobs[i].holding);
+	}
+	/* A measurement that began earlier may have passed the cause before that had grown. */
+	if (p->has_estimates && p->was_critical)
+		use_estimates(p, jobs, count);
+	p->awaits_next_measurement = p->has_estimates;
 }
 
 uint64_t job_holding_growth(const struct job_holding *holding)
@@ -166,5 +208,5 @@ bool disk_pressure_is_from_elsewhere(const struct disk_pressure *p, uint64_t gro
 	const bool is_clear =
 		disk_pressure_is_critical(p) || lost >= 2 * reserve_of(p->resource, p->level.total);
 
-	return p->is_measured_again && is_clear && growth < lost / 2;
+	return p->is_measured_again && !p->has_estimates && is_clear && growth < lost / 2;
 }

@@ -116,7 +116,7 @@ uint64_t children_survey_due_us(const struct children *c)
 	FOR_EACH_RESOURCE (disk, i) {
 		const struct disk_pressure *pressure = &watch->pressure[disk][i];
 		const bool is_urgent =
-			!pressure->is_measured ||
+			!pressure->is_measured || pressure->awaits_next_measurement ||
 			(disk_pressure_needs_caches(pressure) && !watch->trims_caches[disk]) ||
 			(disk_pressure_is_critical(pressure) && !pressure->was_critical);
 
@@ -254,6 +254,19 @@ static struct child *find_filler(struct children *c, enum job_disk disk,
 										     : NULL;
 }
 
+static void forget_loss(struct children *c, const struct child *filler, enum job_disk disk,
+			enum disk_resource resource)
+{
+	struct disk_pressure *pressure = &c->disks.pressure[disk][resource];
+	struct child *child;
+
+	disk_pressure_count_from(pressure, pressure->level.free);
+	LIST_FOREACH (child, &c->running, link) {
+		if (child != filler)
+			job_holding_forget_growth(&child->holdings[disk][resource]);
+	}
+}
+
 static void judge_resource(struct children *c, enum job_disk disk, enum disk_resource resource)
 {
 	struct keeper_status *status = &c->disks.status;
@@ -270,6 +283,7 @@ static void judge_resource(struct children *c, enum job_disk disk, enum disk_res
 	if (!disk_pressure_is_critical(&c->disks.pressure[disk][resource]))
 		return;
 	filler->is_evicted = true;
+	forget_loss(c, filler, disk, resource);
 	c->disks.evictions[c->disks.eviction_count++] =
 		(struct disk_eviction){filler->tree.leader, resource, used};
 }

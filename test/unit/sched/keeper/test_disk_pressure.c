@@ -167,6 +167,58 @@ static void one_loss_has_one_suspect_even_if_that_has_ended(void **state)
 	assert_int_equal(job_holding_growth(&writer), 0);
 }
 
+/* The writer is measured as the first measurement begins. */
+static void a_loss_during_the_first_measurement_counts_against_small_growth(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding writer = {0};
+
+	(void)state;
+	measure(&p, 250, 30, JOBS(job(&writer, 1, 0, 1)));
+	measure(&p, 7, 7, JOBS(job(&writer, 21, 0, 0)));
+	assert_false(is_cause(&p, &writer));
+}
+
+static void created_and_measured_growth_together_count_before_changed_files(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding hog = {0}, writer = {0};
+
+	(void)state;
+	measure(&p, 250, 7, JOBS(job(&hog, 450, 450, 0), job(&writer, 9000, 0, 9000)));
+	measure(&p, 7, 7, JOBS(job(&hog, 560, 0, 0), job(&writer, 9000, 0, 0)));
+	assert_true(is_cause(&p, &hog));
+	assert_int_equal(job_holding_growth(&writer), 0);
+}
+
+static void estimates_are_dropped_once_the_disk_is_steady(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding writer = {0};
+
+	(void)state;
+	measure(&p, 250, 20, JOBS(job(&writer, 9000, 0, 9000)));
+	assert_true(disk_pressure_wants_measurement(&p));
+	measure(&p, 20, 20, JOBS(job(&writer, 9000, 0, 0)));
+	assert_false(disk_pressure_wants_measurement(&p) || disk_pressure_is_from_elsewhere(&p, 0));
+	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0)));
+	assert_false(is_cause(&p, &writer));
+}
+
+static void a_new_job_is_found_if_the_disk_was_never_seen_with_room(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding hog = {0};
+	struct measured_job new_job = job(&hog, 1000, 1000, 0);
+
+	(void)state;
+	new_job.is_new = true;
+	disk_pressure_update(&p, (struct disk_level){TOTAL, 0}, 0);
+	disk_pressure_begin_measurement(&p);
+	disk_pressure_end_measurement(&p, 0, &new_job, 1);
+	assert_true(is_cause(&p, &hog));
+}
+
 static void another_cause_is_clear_only_after_a_second_measurement(void **state)
 {
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
@@ -210,6 +262,10 @@ int main(void)
 		cmocka_unit_test(a_new_file_counts_before_a_larger_one_that_has_changed),
 		cmocka_unit_test(measured_growth_counts_before_a_larger_file_that_has_changed),
 		cmocka_unit_test(one_loss_has_one_suspect_even_if_that_has_ended),
+		cmocka_unit_test(a_loss_during_the_first_measurement_counts_against_small_growth),
+		cmocka_unit_test(created_and_measured_growth_together_count_before_changed_files),
+		cmocka_unit_test(estimates_are_dropped_once_the_disk_is_steady),
+		cmocka_unit_test(a_new_job_is_found_if_the_disk_was_never_seen_with_room),
 		cmocka_unit_test(another_cause_is_clear_only_after_a_second_measurement),
 		cmocka_unit_test(only_what_a_job_adds_counts),
 	};
