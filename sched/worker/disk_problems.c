@@ -37,16 +37,28 @@ const char *full_disk_reason(const struct worker *w)
 	return launcher_disk_is_full(w) ? LAUNCHER_DISK_FULL_REASON : NULL;
 }
 
-static void list_filler(const struct disk_filler *filler, struct problem_list *list)
+/* `setting` names the directory that is on the disk. */
+static void list_filler(const struct disk_filler *filler, const char *setting,
+			struct problem_list *list)
 {
+	struct problem *problem;
+
 	if (id_is_none(filler->job))
 		return;
 	if (filler->inodes > 0)
-		problem_add(list, PROBLEM_INODES_LOW, "", "job %.8s has created %" PRIu64 " files",
-			    id_text(filler->job).s, filler->inodes);
+		problem =
+			problem_add(list, PROBLEM_INODES_LOW, "",
+				    "job %.8s has created %" PRIu64
+				    " files on the disk of %s, and is killed if the inodes run out",
+				    id_text(filler->job).s, filler->inodes, setting);
 	else
-		problem_add(list, PROBLEM_DISK_LOW, "", "job %.8s holds %" PRIu64 " MiB",
-			    id_text(filler->job).s, filler->bytes >> 20);
+		problem = problem_add(list, PROBLEM_DISK_LOW, "",
+				      "job %.8s holds %" PRIu64
+				      " MiB on the disk of %s, and is killed if that fills up",
+				      id_text(filler->job).s, filler->bytes >> 20, setting);
+	snprintf(problem->remedy, sizeof(problem->remedy),
+		 "make room on that disk, or see whose job it is: witan job show %.8s",
+		 id_text(filler->job).s);
 }
 
 static void list_unpacked(const struct worker *w, struct problem_list *list)
@@ -73,8 +85,8 @@ void disk_problems_list(const struct worker *w, struct problem_list *list)
 
 	host_disk_list_problems(&disk, status->launcher_disk.path, list);
 	if (spool_has_running(&w->spool)) {
-		list_filler(&status->filler, list);
-		list_filler(&status->launcher_disk.filler, list);
+		list_filler(&status->filler, "data_dir", list);
+		list_filler(&status->launcher_disk.filler, "launcher_dir", list);
 	}
 	if (full_disk_reason(w))
 		list_unpacked(w, list);

@@ -284,8 +284,8 @@ static void judge_resource(struct children *c, enum job_disk disk, enum disk_res
 		return;
 	filler->is_evicted = true;
 	forget_loss(c, filler, disk, resource);
-	c->disks.evictions[c->disks.eviction_count++] =
-		(struct disk_eviction){filler->tree.leader, resource, used};
+	c->disks.evictions[c->disks.eviction_count++] = (struct disk_eviction){
+		filler->tree.leader, resource, used, c->disks.pressure[disk][resource].level.total};
 }
 
 /* `ended_bytes` belong to jobs that have ended during the survey, and may all be growth. */
@@ -348,8 +348,9 @@ bool children_next_eviction(struct children *c, int32_t *pid, char reason[EVICTI
 	*pid = eviction->pid;
 	if (eviction->resource == RESOURCE_BYTES)
 		snprintf(reason, EVICTION_REASON_SIZE,
-			 "killed: it was filling its worker's disk, where it had %llu MiB",
-			 (unsigned long long)(eviction->used >> 20));
+			 "killed: it was filling its worker's disk, where it had %llu of %llu MiB",
+			 (unsigned long long)(eviction->used >> 20),
+			 (unsigned long long)(eviction->total >> 20));
 	else
 		snprintf(reason, EVICTION_REASON_SIZE,
 			 "killed: it was using up its worker's inodes, and had created %llu files",

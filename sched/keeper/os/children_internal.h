@@ -98,7 +98,7 @@ struct memory_watch {
 struct disk_eviction {
 	int32_t pid;
 	enum disk_resource resource;
-	uint64_t used;
+	uint64_t used, total;
 };
 
 struct disk_watch {

@@ -170,6 +170,11 @@ static void list_down(const struct director *d, const struct worker_entry *node,
 			 "if it runs, add its address to this scheduler's seeds; otherwise "
 			 "start it, or if it is gone: witan node remove %.*s",
 			 (int)SHORT_ID_LEN, id_text(node->id).s);
+	else if (worker_entry_job_count(node) > 0) /* they may still run until their leases end */
+		snprintf(problem->remedy, sizeof(problem->remedy),
+			 "start it, or if it is gone and you know that its machine is off: "
+			 "witan node remove %.*s --powered-off",
+			 (int)SHORT_ID_LEN, id_text(node->id).s);
 }
 
 static void list_shut_down(const struct director *d, const struct worker_entry *node,
