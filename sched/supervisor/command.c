@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -49,6 +50,28 @@ static uint64_t sigterm_us; /* a process has one attempt */
 
 /* --- The command's process --- */
 
+static const char *advice_for(const char *program, int errnum, bool is_in_image)
+{
+	const bool is_path = strchr(program, '/') != NULL;
+	struct stat st;
+	const bool is_here = stat(program, &st) == 0;
+	const bool is_file = is_here && S_ISREG(st.st_mode);
+
+	if (is_in_image || program[0] == '/')
+		return "";
+	if (is_path && !is_here)
+		return "; to send it with the job, use --upload";
+	if (is_path)
+		return errnum == EACCES && is_file && !(st.st_mode & S_IXUSR)
+			       ? "; run `chmod +x` on it, and submit it again"
+			       : "";
+	if (errnum != ENOENT)
+		return "";
+	return is_file ? "; to run the job's own file, put ./ before its name"
+		       : "; install it on the worker, use an --image that has it, or pass your "
+			 "PATH with --env PATH";
+}
+
 void command_exec_program(char *const *argv, bool is_in_image)
 {
 	struct interpreter_fault fault;
@@ -56,14 +79,13 @@ void command_exec_program(char *const *argv, bool is_in_image)
 	loader_variables_restore(argv[0]);
 	execvp(argv[0], argv);
 	const int errnum = errno;
-	const bool is_local = !is_in_image && argv[0][0] != '/' && strchr(argv[0], '/');
 
-	report("%s%s: %s%s", argv[0], is_in_image ? " in the image" : "",
-	       interpreter_find_fault(argv[0], getenv("PATH"), &fault)
-		       ? interpreter_describe(&fault).s
-		       : strerror(errnum),
-	       is_local && access(argv[0], F_OK) != 0 ? "; to send it with the job, use --upload"
-						      : "");
+	if (interpreter_find_fault(argv[0], getenv("PATH"), &fault))
+		report("%s%s: %s", argv[0], is_in_image ? " in the image" : "",
+		       interpreter_describe(&fault).s);
+	else
+		report("%s%s: %s%s", argv[0], is_in_image ? " in the image" : "", strerror(errnum),
+		       advice_for(argv[0], errnum, is_in_image));
 	_exit(errnum == ENOENT ? 127 : 126);
 }
 
