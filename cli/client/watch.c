@@ -23,6 +23,7 @@ struct listing_watch {
 	uint32_t next_slot; /* the buffer to overwrite next */
 	enum output_format format;
 	bool full_screen;
+	const struct listing_drawer *drawer; /* or NULL */
 };
 
 static void print_change(void *context, enum table_change change, const struct table *table,
@@ -67,6 +68,13 @@ static void draw(const struct table *table, enum output_format format, bool has_
 	fputs("\033[?7h", stdout);
 }
 
+/* It is drawn each time, because the times in it go on. */
+static void draw_view(const struct listing_drawer *drawer, const struct table *table, bool is_cut)
+{
+	fputs("\033[H\033[J", stdout);
+	drawer->draw(drawer->context, table, is_cut);
+}
+
 static int on_listing(void *context, struct bytes body)
 {
 	struct listing_watch *w = context;
@@ -84,6 +92,8 @@ static int on_listing(void *context, struct bytes body)
 	if (!w->full_screen)
 		table_diff(&w->previous, &current,
 			   w->format != FORMAT_TABLE && w->format != FORMAT_NAME, print_change, w);
+	else if (w->drawer)
+		draw_view(w->drawer, &current, w->result.has_more || w->result.cut);
 	else if (!bytes_equal(buffer_bytes(latest), buffer_bytes(previous)))
 		draw(&current, w->format, w->result.has_more || w->result.cut);
 	table_fini(&w->previous);
@@ -135,9 +145,11 @@ static int fetch_pages(void *context, struct client *c, bool reconnected, struct
 	return pages_read_all(&w->result, c, body);
 }
 
-int watch_pages(struct client *c, const struct pages *request, enum output_format format)
+int watch_pages(struct client *c, const struct pages *request, enum output_format format,
+		const struct listing_drawer *drawer)
 {
 	struct listing_watch w = {.request = *request,
+				  .drawer = drawer,
 				  .format = format,
 				  .full_screen =
 					  isatty(STDOUT_FILENO) && output_format_is_table(format)};

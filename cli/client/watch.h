@@ -15,6 +15,13 @@ struct watcher {
 /* Fetch twice a second, or less often if that is slow. The first call must succeed; after that, an agent restart or a
  * change of director is waited out. Prints errors and returns the exit code. */
 int watch_poll(struct client *c, const struct watcher *w);
+/* Draws a listing on a cleared terminal, in place of its table. */
+struct listing_drawer {
+	void *context;
+	void (*draw)(void *context, const struct table *table, bool is_cut);
+};
+
 /* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
- * once, followed by one line per change. */
-int watch_pages(struct client *c, const struct pages *request, enum output_format format);
+ * once, followed by one line per change. `drawer` may be NULL. */
+int watch_pages(struct client *c, const struct pages *request, enum output_format format,
+		const struct listing_drawer *drawer);

@@ -84,6 +84,12 @@ static int show_unfiltered(struct command_context *ctx, struct pages *pages)
 	return code;
 }
 
+static bool selects_ended_jobs(const struct command_line *line)
+{
+	return option_is_set(line, "--all") || option_is_set(line, "--failed") ||
+	       option_is_set(line, "--state") || option_is_set(line, "--results");
+}
+
 static int run_jobs(struct command_context *ctx)
 {
 	const struct job_list_request request = {.all = option_is_set(ctx->line, "--all"),
@@ -104,7 +110,11 @@ static int run_jobs(struct command_context *ctx)
 	if (!option_is_set(ctx->line, "--watch") && !option_is_set(ctx->line, "--limit") &&
 	    !listing_query_has_filter(&pages.query))
 		return show_unfiltered(ctx, &pages);
-	return command_show_pages(ctx, &pages, 0);
+	code = command_show_pages(ctx, &pages, 0);
+	if (code == EXIT_OK && is_single_table && pages.row_count == 0 && command_screen(ctx) &&
+	    !selects_ended_jobs(ctx->line))
+		puts("To include those that have ended, add --all");
+	return code;
 }
 
 const struct command jobs_command = {

@@ -109,24 +109,36 @@ int command_parse_query(struct command_context *ctx, struct pages *pages)
 
 typedef void listing_view(const struct screen *screen, const struct table *table);
 
+struct listing_views {
+	enum rpc_method method;
+	listing_view *whole, *cut;
+};
+
+/* NULL if the listing has none, or the reader is no person. */
+static const struct listing_views *find_views(struct command_context *ctx, enum rpc_method method)
+{
+	static const struct listing_views views[] = {
+		{RPC_MEMBERS, view_members, view_members},
+		{RPC_WORKERS, view_workers, view_some_workers},
+		{RPC_JOBS, view_jobs, view_some_jobs},
+		{RPC_JOB_EXPLAIN, view_candidates, view_candidates},
+		{RPC_DIRECTOR_STATUS, view_director, view_director}};
+
+	for (size_t i = 0; i < sizeof(views) / sizeof(*views); i++)
+		if (views[i].method == method && command_screen(ctx))
+			return &views[i];
+	return NULL;
+}
+
 int command_print_listing(struct command_context *ctx, struct printed_listing listing)
 {
-	static const struct {
-		enum rpc_method method;
-		listing_view *whole, *cut;
-	} views[] = {{RPC_MEMBERS, view_members, view_members},
-		     {RPC_WORKERS, view_workers, view_some_workers},
-		     {RPC_JOBS, view_jobs, view_some_jobs},
-		     {RPC_JOB_EXPLAIN, view_candidates, view_candidates},
-		     {RPC_DIRECTOR_STATUS, view_director, view_director}};
+	const struct listing_views *views = find_views(ctx, listing.method);
 	AUTO_TABLE table = {0};
 
-	for (size_t i = 0; i < sizeof(views) / sizeof(*views); i++) {
-		if (views[i].method != listing.method || !command_screen(ctx))
-			continue;
+	if (views) {
 		if (table_decode(listing.encoded, &table) != OK)
 			return fail_bad_response();
-		(listing.is_cut ? views[i].cut : views[i].whole)(&ctx->screen, &table);
+		(listing.is_cut ? views->cut : views->whole)(&ctx->screen, &table);
 		return EXIT_OK;
 	}
 	return listing.header_columns
@@ -172,12 +184,43 @@ static int print_stream(struct command_context *ctx, struct pages *pages)
 	return pages->cut ? fail(EXIT_ERROR, PAGES_OLD_DIRECTOR_CUT) : EXIT_OK;
 }
 
+struct watched_view {
+	struct command_context *ctx;
+	const struct listing_views *views;
+	const struct table *table; /* while it is being drawn */
+	bool is_cut;
+};
+
+static void draw_page(const struct screen *screen, void *context)
+{
+	const struct watched_view *view = context;
+
+	(view->is_cut ? view->views->cut : view->views->whole)(screen, view->table);
+}
+
+static void draw_watched_view(void *context, const struct table *table, bool is_cut)
+{
+	struct watched_view *view = context;
+
+	view->table = table;
+	view->is_cut = is_cut;
+	view_draw_page(command_screen(view->ctx), terminal_rows(), draw_page, view);
+}
+
+static int watch_listing(struct command_context *ctx, const struct pages *pages)
+{
+	struct watched_view view = {.ctx = ctx, .views = find_views(ctx, pages->method)};
+	const struct listing_drawer drawer = {&view, draw_watched_view};
+
+	return watch_pages(ctx->client, pages, ctx->format, view.views ? &drawer : NULL);
+}
+
 int command_show_pages(struct command_context *ctx, struct pages *pages, uint32_t header_columns)
 {
 	const struct listing_query *query = &pages->query;
 
 	if (option_is_set(ctx->line, "--watch"))
-		return watch_pages(ctx->client, pages, ctx->format);
+		return watch_listing(ctx, pages);
 	int code = output_format_is_table(ctx->format) ? print_table(ctx, pages, header_columns)
 						       : print_stream(ctx, pages);
 	if (code == EXIT_OK && query->since_us != 0)

@@ -41,12 +41,14 @@ struct top {
 	char error[RPC_ERROR_MAX + 1];      /* empty if the last refresh succeeded */
 };
 
-static volatile sig_atomic_t quit_requested;
+static volatile sig_atomic_t quit_requested, suspend_requested;
 
-static void on_quit_signal(int signal_number)
+static void on_signal(int signal_number)
 {
-	(void)signal_number;
-	quit_requested = 1;
+	if (signal_number == SIGTSTP)
+		suspend_requested = 1;
+	else
+		quit_requested = 1;
 }
 
 /* --- fetching --- */
@@ -171,22 +173,34 @@ static void draw_tables(const struct top *top, const struct top_view *view, stru
 	draw_jobs(jobs, available - nodes);
 }
 
+struct overview_page {
+	struct overview overview;
+	uint32_t rows;
+};
+
+static void draw_overview_page(const struct screen *screen, void *context)
+{
+	const struct overview_page *page = context;
+
+	view_overview(screen, &page->overview, page->rows);
+}
+
 static void draw_overview(const struct top *top, const struct top_view *view,
 			  const struct table *jobs)
 {
 	AUTO_TABLE stats = table_decode_or_empty(buffer_bytes(&top->listings[PART_STATS]));
 	AUTO_BUFFER encoded = BUFFER_INIT(SIZE_MAX);
 	AUTO_TABLE nodes = {0};
+	struct overview_page page = {{.director = &view->director,
+				      .members = &view->members,
+				      .stats = &stats,
+				      .jobs = jobs,
+				      .nodes = &nodes,
+				      .error = top->error},
+				     top->rows};
 
 	list_nodes(view, UINT32_MAX, &encoded, &nodes);
-	view_overview(top->screen,
-		      &(struct overview){.director = &view->director,
-					 .members = &view->members,
-					 .stats = &stats,
-					 .jobs = jobs,
-					 .nodes = &nodes,
-					 .error = top->error},
-		      top->rows);
+	view_draw_page(top->screen, top->rows, draw_overview_page, &page);
 }
 
 static void draw(const struct top *top)
@@ -223,24 +237,60 @@ static bool wait_for_quit(void)
 	return key == 'q' || key == 'Q' || quit_requested;
 }
 
-static void run_interactive(struct command_context *ctx, struct top *top)
-{
-	const struct sigaction action = {.sa_handler = on_quit_signal};
-	const int signals[] = {SIGINT, SIGTERM, SIGHUP};
-	struct termios saved, raw;
-	bool has_keyboard = tcgetattr(STDIN_FILENO, &saved) == 0;
+struct terminal {
+	bool has_keyboard;
+	struct termios saved;
+};
 
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		sigaction(signals[i], &action, NULL);
-	if (has_keyboard) {
-		raw = saved;
+static struct terminal take_terminal(void)
+{
+	struct terminal terminal = {0};
+
+	terminal.has_keyboard = tcgetattr(STDIN_FILENO, &terminal.saved) == 0;
+	if (terminal.has_keyboard) {
+		struct termios raw = terminal.saved;
+
 		raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
-		raw.c_cc[VSUSP] = _POSIX_VDISABLE; /* Ctrl-Z would leave the alternate screen on */
 		tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 	}
 	/* Alternate screen, hidden cursor, no line wrap. */
 	fputs("\033[?1049h\033[?25l\033[?7l", stdout);
+	return terminal;
+}
+
+static void restore_terminal(const struct terminal *terminal)
+{
+	fputs("\033[?7h\033[?25h\033[?1049l", stdout);
+	(void)fflush(stdout);
+	if (terminal->has_keyboard)
+		tcsetattr(STDIN_FILENO, TCSANOW, &terminal->saved);
+}
+
+/* Unlike SIGSTOP, SIGTSTP is discarded where no shell could continue the process. */
+static void suspend(struct terminal *terminal)
+{
+	struct sigaction handler;
+
+	suspend_requested = 0;
+	restore_terminal(terminal);
+	sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &handler);
+	(void)raise(SIGTSTP);
+	sigaction(SIGTSTP, &handler, NULL);
+	*terminal = take_terminal();
+}
+
+static void run_interactive(struct command_context *ctx, struct top *top)
+{
+	const struct sigaction action = {.sa_handler = on_signal};
+	const int signals[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGTSTP};
+
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		sigaction(signals[i], &action, NULL);
+	struct terminal terminal = take_terminal();
+
 	do {
+		if (suspend_requested)
+			suspend(&terminal);
 		top->rows = terminal_rows();
 		top->screen = command_screen(ctx);
 		if (top->client->fd < 0)
@@ -249,10 +299,7 @@ static void run_interactive(struct command_context *ctx, struct top *top)
 		fputs("\033[H\033[J", stdout);
 		draw(top);
 	} while (!wait_for_quit());
-	fputs("\033[?7h\033[?25h\033[?1049l", stdout);
-	(void)fflush(stdout);
-	if (has_keyboard)
-		tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+	restore_terminal(&terminal);
 }
 
 /* Prints whatever could be fetched, even on failure. */

@@ -15,6 +15,8 @@ static void format_name(struct view_row row, struct view_text *out)
 static void format_state(struct view_row row, struct view_text *out)
 {
 	view_add_cell(out, "", job_row_cell(row, JOB_COLUMN_STATE), row.screen);
+	if (job_row_cell(row, JOB_COLUMN_UNREACHABLE).number)
+		view_add(out, " ", "(unknown)");
 	out->tone = job_row_tone(row);
 }
 
@@ -29,6 +31,15 @@ static void format_age(struct view_row row, struct view_text *out)
 {
 	if (!table_has_column(row.table, job_columns[JOB_COLUMN_STARTED].name))
 		view_add_cell(out, "", job_row_cell(row, JOB_COLUMN_AGE), row.screen);
+}
+
+/* Reasons and problems name jobs by it. */
+static void format_id(struct view_row row, struct view_text *out)
+{
+	if (job_row_cell(row, JOB_COLUMN_NUMBER).number > 0)
+		view_add(out, "", "%.*s",
+			 BYTES_ARG(
+				 text_prefix(job_row_cell(row, JOB_COLUMN_ID).text, SHORT_ID_LEN)));
 }
 
 static void format_detail(struct view_row row, struct view_text *out)
@@ -62,6 +73,7 @@ void view_job_table(const struct screen *screen, const struct table *jobs, uint3
 		{"AGE", .format = format_age},
 		{"WORKER", &job_columns[JOB_COLUMN_WORKER], .min_width = 8},
 		{"SUBMITTED", .format = format_submission, .drop_rank = 1},
+		{"ID", .format = format_id, .drop_rank = 2},
 		{"DETAIL", .format = format_detail, .min_width = 40},
 		{0}};
 

@@ -154,6 +154,8 @@ static void add_words(struct listing_cell words, struct view_text *out)
 
 		snprintf(text, sizeof(text), "%.*s",
 			 BYTES_ARG(text_prefix(word.text, sizeof(text) - 1)));
+		for (char *c = text; (c = strpbrk(c, "\t\n"));)
+			*c = ' ';
 		view_add(out, " ", "%s", shell_word(text).s);
 	}
 }
@@ -347,6 +349,10 @@ static void print_hints(struct view_row row, bool may_read_output)
 		add_hint(row, &line, "All output: witan logs");
 	if (allows(row, "resume"))
 		add_hint(row, &line, "Continue it: witan job resume");
+	if (allows(row, "retry") && job_state_is_ended(state) &&
+	    bytes_equal(job_row_cell(row, JOB_COLUMN_END_CAUSE).text,
+			bytes_str(end_cause_names[END_CAUSE_TIMEOUT])))
+		add_hint(row, &line, "Give it more time: witan job set --timeout TIME");
 	if (allows(row, "retry") && job_state_is_ended(state))
 		add_hint(row, &line,
 			 is_array(row) ? "Run the failed ones again: witan job retry"

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/view/text_width.h"
+#include "core/base/bytes_ops.h"
 #include "core/base/minmax.h"
 #include "core/base/must.h"
 #include "core/os/clock.h"
@@ -296,6 +297,17 @@ static bool narrow_widest_column(struct layout *layout)
 	return true;
 }
 
+static bool drop_last_column(struct layout *layout)
+{
+	uint32_t last = layout->column_count - 1;
+
+	while (last > 0 && layout->widths[last] == 0)
+		last--;
+	if (last > 0)
+		layout->widths[last] = 0;
+	return last > 0;
+}
+
 static bool widen_narrowest_cut_column(struct layout *layout)
 {
 	uint32_t *narrowest = NULL;
@@ -312,7 +324,8 @@ static bool widen_narrowest_cut_column(struct layout *layout)
 static void fit_columns(struct layout *layout)
 {
 	while (line_width(layout) > layout->screen->width)
-		if (!drop_column(layout) && !narrow_widest_column(layout))
+		if (!drop_column(layout) && !narrow_widest_column(layout) &&
+		    !drop_last_column(layout))
 			return;
 	while (line_width(layout) < layout->screen->width)
 		if (!widen_narrowest_cut_column(layout))
@@ -372,4 +385,31 @@ void view_print_table(const struct screen *screen, const struct table *table,
 	for (uint32_t row = 0; row < layout.row_count; row++)
 		print_row(&layout, &layout.order[row]);
 	free(layout.order);
+}
+
+/* --- Live views --- */
+
+void view_draw_page(const struct screen *screen, uint32_t height,
+		    void (*draw)(const struct screen *screen, void *context), void *context)
+{
+	struct screen page = *screen;
+	char *text = NULL;
+	size_t size = 0;
+
+	page.out = must_allocated(open_memstream(&text, &size), __FILE__, __LINE__);
+	draw(&page, context);
+	fclose(page.out);
+	struct bytes rest = bytes_of(text, size);
+
+	for (uint32_t row = 1; row <= height && rest.len > 0; row++) {
+		const struct bytes line = bytes_split(rest, '\n', &rest);
+
+		if (row < height)
+			fprintf(screen->out, "%.*s\n", BYTES_ARG(line));
+		else if (rest.len == 0) /* a line end here would scroll the first row away */
+			fprintf(screen->out, "%.*s", BYTES_ARG(line));
+		else
+			fputs(ELLIPSIS, screen->out);
+	}
+	free(text);
 }

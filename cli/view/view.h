@@ -73,3 +73,6 @@ void view_print_field(const struct screen *screen, const struct view_text *title
 void view_print_paragraph(const struct screen *screen, const struct view_text *text);
 /* Cut instead of wrapped. */
 void view_print_line(const struct screen *screen, const struct view_text *text);
+/* Print at most `height` lines of what `draw` prints. If there are more, the last is an ellipsis. */
+void view_draw_page(const struct screen *screen, uint32_t height,
+		    void (*draw)(const struct screen *screen, void *context), void *context);
