@@ -1,7 +1,7 @@
 /* The thresholds of disk_pressure.h. */
 #include "sched/keeper/disk_pressure.h"
 
-#include <stddef.h>
+#include <string.h>
 
 #include "sched/proto/files/disk_reserve.h"
 
@@ -82,27 +82,28 @@ static void record_job(const struct measured_job *job, bool is_late)
 
 	if (!holding->has_baseline)
 		holding->baseline = job->used - min_u64(earlier_growth, job->used);
+	if (holding->forgets_growth)
+		holding->baseline = job->used;
 	holding->has_baseline = true;
+	holding->forgets_growth = false;
 	holding->baseline = min_u64(holding->baseline, job->used);
 	holding->used = job->used;
 }
 
-/* Changed files count for only one job, the one that has the most in them. */
+/* Changed files count only if they can explain the loss, and those of an ended job cannot. */
 static void estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
 {
-	const struct measured_job *suspect = NULL;
-	uint64_t created = 0;
+	uint64_t explained = 0;
 
-	for (uint32_t i = 0; i < count; i++) {
-		created += jobs[i].created;
-		if (jobs[i].holding != NULL)
-			jobs[i].holding->estimates[ESTIMATE_CREATED] = jobs[i].created;
-		if (suspect == NULL || jobs[i].changed > suspect->changed)
-			suspect = &jobs[i];
+	for (uint32_t i = 0; i < count; i++)
+		explained += jobs[i].created + (jobs[i].holding == NULL ? jobs[i].changed : 0);
+	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
+		if (job->holding == NULL)
+			continue;
+		job->holding->estimates[ESTIMATE_CREATED] = job->created;
+		if (explained < loss / 2 && explained + job->changed >= loss / 2)
+			job->holding->estimates[ESTIMATE_CHANGED] = job->changed;
 	}
-	if (created < loss / 2 && suspect != NULL && suspect->holding != NULL)
-		suspect->holding->estimates[ESTIMATE_CHANGED] =
-			min_u64(suspect->changed, loss - created);
 }
 
 static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
@@ -115,9 +116,39 @@ static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
 	return growth;
 }
 
+/* A job is not the cause if the disk went on filling without it. */
+static void drop_refuted_estimates(const struct disk_pressure *p, const struct measured_job *jobs,
+				   uint32_t count)
+{
+	const uint64_t lost =
+		p->free_at_first_end - min_u64(p->measured_free, p->free_at_first_end);
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct job_holding *holding = jobs[i].holding;
+
+		if (holding != NULL && job_holding_growth(holding) < lost / MEASURED_DIVISOR)
+			memset(holding->estimates, 0, sizeof(holding->estimates));
+	}
+}
+
+/* If the changed files of several jobs could explain the loss, stopping one would be a guess. */
+static void drop_ambiguous_estimates(const struct measured_job *jobs, uint32_t count)
+{
+	uint32_t suspects = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		suspects +=
+			jobs[i].holding != NULL && jobs[i].holding->estimates[ESTIMATE_CHANGED] > 0;
+	for (uint32_t i = 0; i < count && suspects > 1; i++)
+		if (jobs[i].holding != NULL)
+			jobs[i].holding->estimates[ESTIMATE_CHANGED] = 0;
+}
+
 /* Each kind of estimate counts only if the better evidence does not explain the loss. */
 static void use_estimates(struct disk_pressure *p, const struct measured_job *jobs, uint32_t count)
 {
+	drop_refuted_estimates(p, jobs, count);
+	drop_ambiguous_estimates(jobs, count);
 	for (enum growth_estimate kind = 0; kind < GROWTH_ESTIMATE_COUNT; kind++) {
 		if (disk_pressure_is_from_jobs(p, total_growth(jobs, count)))
 			break;
@@ -133,60 +164,66 @@ static void use_estimates(struct disk_pressure *p, const struct measured_job *jo
 	p->has_estimates = false;
 }
 
-void disk_pressure_count_from(struct disk_pressure *p, uint64_t free)
+static void count_loss_from(struct disk_pressure *p, uint64_t free)
 {
 	p->reference_free = free;
 	p->has_estimates = false;
 }
 
+void disk_pressure_forget_loss(struct disk_pressure *p)
+{
+	count_loss_from(p, p->level.free);
+	p->awaits_next_measurement = true;
+}
+
 void job_holding_forget_growth(struct job_holding *holding)
 {
 	holding->baseline = holding->used;
+	holding->forgets_growth = true;
 }
 
-static bool is_steady(const struct disk_pressure *p, uint64_t before, uint64_t after)
+static bool is_steady(uint64_t before, uint64_t after)
 {
-	return after >= before - before / MEASURED_DIVISOR &&
-	       after >= disk_level_critical(p->resource, p->level.total);
+	return after >= before - before / MEASURED_DIVISOR;
 }
 
-/* Whether a first measurement cannot serve as the baseline. */
-static bool is_too_late(const struct disk_pressure *p, uint64_t free)
+/* Whether a job could still grow enough to be found before the disk is critical. */
+static bool has_room_to_judge(const struct disk_pressure *p, uint64_t free)
 {
-	/* With less left, no job could grow enough to be found before the disk is critical. */
-	const uint64_t needed = reserve_of(p->resource, p->level.total) +
-				disk_level_critical(p->resource, p->level.total);
-
-	return free < needed || !is_steady(p, p->measured_free, free);
+	return free >= reserve_of(p->resource, p->level.total) +
+			       disk_level_critical(p->resource, p->level.total);
 }
 
 void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
 				   const struct measured_job *jobs, uint32_t count)
 {
-	const bool is_late = !p->has_baseline && is_too_late(p, free);
-	const bool replaces_first = p->has_estimates && is_steady(p, p->free_at_last_end, free);
+	const bool is_first = !p->has_baseline;
+	const bool was_steady = is_steady(is_first ? p->measured_free : p->free_at_last_end, free);
+	const bool can_be_baseline = was_steady && has_room_to_judge(p, free);
+	const bool is_late = is_first && !can_be_baseline;
+	const bool replaces_first = p->has_estimates && can_be_baseline;
 
 	if (is_late) {
 		estimate_growth(jobs, count, loss_until(p, free));
 		p->has_estimates = true;
 		p->estimated_from_free = p->reference_free;
 		p->reference_free = p->measured_free;
-	} else if (!p->has_baseline || replaces_first) {
-		disk_pressure_count_from(p, free);
+		p->free_at_first_end = free;
+	} else if (is_first || replaces_first) {
+		count_loss_from(p, free);
 	}
 	p->has_baseline = true;
 	p->free_at_last_end = free;
 	for (uint32_t i = 0; i < count; i++) {
 		if (jobs[i].holding == NULL)
 			continue;
+		jobs[i].holding->forgets_growth |= replaces_first;
 		record_job(&jobs[i], is_late);
-		if (replaces_first)
-			job_holding_forget_growth(jobs[i].holding);
 	}
 	/* A measurement that began earlier may have passed the cause before that had grown. */
 	if (p->has_estimates && p->was_critical)
 		use_estimates(p, jobs, count);
-	p->awaits_next_measurement = p->has_estimates;
+	p->awaits_next_measurement = p->has_estimates && !was_steady;
 }
 
 uint64_t job_holding_growth(const struct job_holding *holding)

@@ -6,10 +6,10 @@
  * of what was lost since then. So a job that only holds much is safe, and so are all jobs when
  * something else fills the disk.
  *
- * A disk can fill too fast for the first measurement. The jobs are then measured again until the disk is
- * steady, which gives the baseline, or critical. In that case, unless measured growth explains the loss,
- * the files' times stand in for a measurement from when the disk last had room. They can accuse the
- * wrong job, but only one that was writing to large files as the disk filled. */
+ * A disk can fill too fast for the first measurement. A later one replaces it if that finds the disk
+ * steady, with room left. If the disk becomes critical instead, and measured growth does not explain
+ * that, the files' times stand in for a measurement from when the disk last had room. They can accuse
+ * the wrong job, but only one that was writing to large files as the disk filled. */
 #pragma once
 
 #include <stdbool.h>
@@ -36,10 +36,10 @@ struct disk_pressure {
 	bool was_critical;         /* as the latest began */
 	uint64_t reference_free;   /* from which the loss is counted */
 	uint64_t measured_free;
-	uint64_t free_at_last_end;    /* of a measurement */
-	bool has_estimates;           /* that are neither used nor dropped yet */
-	bool awaits_next_measurement; /* to decide that */
-	uint64_t estimated_from_free; /* the reference for them */
+	uint64_t free_at_first_end, free_at_last_end; /* of the measurements */
+	bool awaits_next_measurement;                 /* it is due at once */
+	bool has_estimates;                           /* that are neither used nor dropped yet */
+	uint64_t estimated_from_free;                 /* the reference for them */
 };
 
 /* What a job may have added before a late first measurement. The more reliable comes first. */
@@ -48,6 +48,7 @@ enum growth_estimate { ESTIMATE_CREATED, ESTIMATE_CHANGED, GROWTH_ESTIMATE_COUNT
 /* What one job holds of one resource. Starts as zero. */
 struct job_holding {
 	bool has_baseline;
+	bool forgets_growth; /* the next measurement becomes the baseline */
 	uint64_t baseline, used;
 	uint64_t estimates[GROWTH_ESTIMATE_COUNT];
 };
@@ -72,7 +73,7 @@ void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
 				   const struct measured_job *jobs, uint32_t count);
 
 /* Once a job has been stopped for a loss, these keep that loss from counting against another. */
-void disk_pressure_count_from(struct disk_pressure *p, uint64_t free);
+void disk_pressure_forget_loss(struct disk_pressure *p);
 void job_holding_forget_growth(struct job_holding *holding);
 
 uint64_t job_holding_growth(const struct job_holding *holding);

@@ -257,10 +257,9 @@ static struct child *find_filler(struct children *c, enum job_disk disk,
 static void forget_loss(struct children *c, const struct child *filler, enum job_disk disk,
 			enum disk_resource resource)
 {
-	struct disk_pressure *pressure = &c->disks.pressure[disk][resource];
 	struct child *child;
 
-	disk_pressure_count_from(pressure, pressure->level.free);
+	disk_pressure_forget_loss(&c->disks.pressure[disk][resource]);
 	LIST_FOREACH (child, &c->running, link) {
 		if (child != filler)
 			job_holding_forget_growth(&child->holdings[disk][resource]);

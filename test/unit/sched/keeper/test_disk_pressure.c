@@ -156,7 +156,22 @@ static void measured_growth_counts_before_a_larger_file_that_has_changed(void **
 	assert_int_equal(job_holding_growth(&writer), 0);
 }
 
-static void one_loss_has_one_suspect_even_if_that_has_ended(void **state)
+static void changed_files_count_only_if_one_suspect_remains(void **state)
+{
+	(void)state;
+	for (uint64_t ends_at = 0; ends_at <= 19; ends_at += 19) {
+		struct disk_pressure p = {.resource = RESOURCE_BYTES};
+		struct job_holding hog = {0}, writer = {0};
+
+		measure(&p, ends_at, ends_at,
+			JOBS(job(&writer, 9000, 0, 9000), job(&hog, 2000, 0, 2000)));
+		measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0), job(&hog, 2000 + ends_at, 0, 0)));
+		assert_int_equal(is_cause(&p, &hog), ends_at > 0);
+		assert_false(is_cause(&p, &writer));
+	}
+}
+
+static void nobody_pays_for_a_suspect_that_has_ended(void **state)
 {
 	struct disk_pressure p = {.resource = RESOURCE_BYTES};
 	struct job_holding writer = {0};
@@ -197,12 +212,43 @@ static void estimates_are_dropped_once_the_disk_is_steady(void **state)
 	struct job_holding writer = {0};
 
 	(void)state;
-	measure(&p, 250, 20, JOBS(job(&writer, 9000, 0, 9000)));
+	measure(&p, 250, 100, JOBS(job(&writer, 9000, 0, 9000)));
 	assert_true(disk_pressure_wants_measurement(&p));
-	measure(&p, 20, 20, JOBS(job(&writer, 9000, 0, 0)));
+	measure(&p, 100, 100, JOBS(job(&writer, 9000, 0, 0)));
 	assert_false(disk_pressure_wants_measurement(&p) || disk_pressure_is_from_elsewhere(&p, 0));
-	measure(&p, 0, 0, JOBS(job(&writer, 9000, 0, 0)));
+	measure(&p, 0, 0, JOBS(job(&writer, 9030, 0, 0)));
 	assert_false(is_cause(&p, &writer));
+}
+
+static void on_a_nearly_full_disk_estimates_count_only_for_a_job_that_goes_on(void **state)
+{
+	(void)state;
+	for (uint64_t growth = 0; growth <= 6; growth += 6) {
+		struct disk_pressure p = {.resource = RESOURCE_BYTES};
+		struct job_holding writer = {0};
+
+		measure(&p, 13, 13, JOBS(job(&writer, 9000, 0, 9000)));
+		measure(&p, 13, 13, JOBS(job(&writer, 9000, 0, 0)));
+		assert_false(disk_pressure_wants_measurement(&p));
+		measure(&p, 7, 7, JOBS(job(&writer, 9000 + growth, 0, 0)));
+		assert_int_equal(is_cause(&p, &writer), growth > 0);
+	}
+}
+
+/* The measurement that stops the first job has passed the second before that had grown. */
+static void what_was_written_before_a_kill_stops_no_second_job(void **state)
+{
+	struct disk_pressure p = {.resource = RESOURCE_BYTES};
+	struct job_holding second = {0};
+
+	(void)state;
+	measure(&p, 250, 250, JOBS(job(&second, 0, 0, 0)));
+	measure(&p, 100, 0, JOBS(job(&second, 60, 0, 0)));
+	disk_pressure_forget_loss(&p);
+	job_holding_forget_growth(&second);
+	assert_true(disk_pressure_wants_measurement(&p));
+	measure(&p, 0, 0, JOBS(job(&second, 100, 0, 0)));
+	assert_false(is_cause(&p, &second));
 }
 
 static void a_new_job_is_found_if_the_disk_was_never_seen_with_room(void **state)
@@ -261,10 +307,13 @@ int main(void)
 		cmocka_unit_test(a_file_that_was_replaced_before_a_timely_measurement_is_no_growth),
 		cmocka_unit_test(a_new_file_counts_before_a_larger_one_that_has_changed),
 		cmocka_unit_test(measured_growth_counts_before_a_larger_file_that_has_changed),
-		cmocka_unit_test(one_loss_has_one_suspect_even_if_that_has_ended),
+		cmocka_unit_test(changed_files_count_only_if_one_suspect_remains),
+		cmocka_unit_test(nobody_pays_for_a_suspect_that_has_ended),
 		cmocka_unit_test(a_loss_during_the_first_measurement_counts_against_small_growth),
 		cmocka_unit_test(created_and_measured_growth_together_count_before_changed_files),
 		cmocka_unit_test(estimates_are_dropped_once_the_disk_is_steady),
+		cmocka_unit_test(on_a_nearly_full_disk_estimates_count_only_for_a_job_that_goes_on),
+		cmocka_unit_test(what_was_written_before_a_kill_stops_no_second_job),
 		cmocka_unit_test(a_new_job_is_found_if_the_disk_was_never_seen_with_room),
 		cmocka_unit_test(another_cause_is_clear_only_after_a_second_measurement),
 		cmocka_unit_test(only_what_a_job_adds_counts),
