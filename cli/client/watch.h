@@ -21,7 +21,7 @@ struct listing_drawer {
 	void (*draw)(void *context, const struct table *table, bool is_cut);
 };
 
-/* Watch a listing. A table on a terminal is redrawn when it changes. Otherwise every row is printed
+/* Watch a listing. A table on a terminal is redrawn when it changes, or by a drawer at every poll. Otherwise every row is printed
  * once, followed by one line per change. `drawer` may be NULL. */
 int watch_pages(struct client *c, const struct pages *request, enum output_format format,
 		const struct listing_drawer *drawer);

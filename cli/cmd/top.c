@@ -266,17 +266,25 @@ static void restore_terminal(const struct terminal *terminal)
 		tcsetattr(STDIN_FILENO, TCSANOW, &terminal->saved);
 }
 
-/* Unlike SIGSTOP, SIGTSTP is discarded where no shell could continue the process. */
-static void suspend(struct terminal *terminal)
+/* Returns false, with the terminal restored, if the process was told to quit meanwhile. Unlike SIGSTOP,
+ * SIGTSTP is discarded where no shell could continue the process. */
+static bool suspend(struct terminal *terminal)
 {
-	struct sigaction handler;
+	const struct sigaction ignore = {.sa_handler = SIG_IGN}, stop = {.sa_handler = SIG_DFL};
+	struct sigaction previous;
 
 	suspend_requested = 0;
+	/* If a script has started this, the shell may have taken the terminal back already. */
+	sigaction(SIGTTOU, &ignore, &previous);
 	restore_terminal(terminal);
-	sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &handler);
+	sigaction(SIGTTOU, &previous, NULL);
+	sigaction(SIGTSTP, &stop, &previous);
 	(void)raise(SIGTSTP);
-	sigaction(SIGTSTP, &handler, NULL);
+	sigaction(SIGTSTP, &previous, NULL);
+	if (quit_requested)
+		return false;
 	*terminal = take_terminal();
+	return true;
 }
 
 static void run_interactive(struct command_context *ctx, struct top *top)
@@ -289,8 +297,8 @@ static void run_interactive(struct command_context *ctx, struct top *top)
 	struct terminal terminal = take_terminal();
 
 	do {
-		if (suspend_requested)
-			suspend(&terminal);
+		if (suspend_requested && !suspend(&terminal))
+			return;
 		top->rows = terminal_rows();
 		top->screen = command_screen(ctx);
 		if (top->client->fd < 0)

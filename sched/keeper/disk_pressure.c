@@ -90,10 +90,12 @@ static void record_job(const struct measured_job *job, bool is_late)
 	holding->used = job->used;
 }
 
-/* Changed files count only if they can explain the loss, and those of an ended job cannot. */
-static void estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
+/* A job's changed files count only if they explain a loss that created files and ended jobs do not.
+ * Returns the number of such suspects. */
+static uint32_t estimate_growth(const struct measured_job *jobs, uint32_t count, uint64_t loss)
 {
 	uint64_t explained = 0;
+	uint32_t suspect_count = 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		explained += jobs[i].created + (jobs[i].holding == NULL ? jobs[i].changed : 0);
@@ -101,9 +103,12 @@ static void estimate_growth(const struct measured_job *jobs, uint32_t count, uin
 		if (job->holding == NULL)
 			continue;
 		job->holding->estimates[ESTIMATE_CREATED] = job->created;
-		if (explained < loss / 2 && explained + job->changed >= loss / 2)
+		if (explained < loss / 2 && explained + job->changed >= loss / 2) {
 			job->holding->estimates[ESTIMATE_CHANGED] = job->changed;
+			suspect_count++;
+		}
 	}
+	return suspect_count;
 }
 
 static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
@@ -117,7 +122,7 @@ static uint64_t total_growth(const struct measured_job *jobs, uint32_t count)
 }
 
 /* A job is not the cause if the disk went on filling without it. */
-static void drop_refuted_estimates(const struct disk_pressure *p, const struct measured_job *jobs,
+static void drop_refuted_estimates(struct disk_pressure *p, const struct measured_job *jobs,
 				   uint32_t count)
 {
 	const uint64_t lost =
@@ -126,31 +131,22 @@ static void drop_refuted_estimates(const struct disk_pressure *p, const struct m
 	for (uint32_t i = 0; i < count; i++) {
 		struct job_holding *holding = jobs[i].holding;
 
-		if (holding != NULL && job_holding_growth(holding) < lost / MEASURED_DIVISOR)
-			memset(holding->estimates, 0, sizeof(holding->estimates));
+		if (holding == NULL || job_holding_growth(holding) >= lost / MEASURED_DIVISOR)
+			continue;
+		p->suspect_count -= holding->estimates[ESTIMATE_CHANGED] > 0;
+		memset(holding->estimates, 0, sizeof(holding->estimates));
 	}
-}
-
-/* If the changed files of several jobs could explain the loss, stopping one would be a guess. */
-static void drop_ambiguous_estimates(const struct measured_job *jobs, uint32_t count)
-{
-	uint32_t suspects = 0;
-
-	for (uint32_t i = 0; i < count; i++)
-		suspects +=
-			jobs[i].holding != NULL && jobs[i].holding->estimates[ESTIMATE_CHANGED] > 0;
-	for (uint32_t i = 0; i < count && suspects > 1; i++)
-		if (jobs[i].holding != NULL)
-			jobs[i].holding->estimates[ESTIMATE_CHANGED] = 0;
 }
 
 /* Each kind of estimate counts only if the better evidence does not explain the loss. */
 static void use_estimates(struct disk_pressure *p, const struct measured_job *jobs, uint32_t count)
 {
 	drop_refuted_estimates(p, jobs, count);
-	drop_ambiguous_estimates(jobs, count);
 	for (enum growth_estimate kind = 0; kind < GROWTH_ESTIMATE_COUNT; kind++) {
 		if (disk_pressure_is_from_jobs(p, total_growth(jobs, count)))
+			break;
+		/* To stop one of several suspects would be a guess, also if the others have ended. */
+		if (kind == ESTIMATE_CHANGED && p->suspect_count > 1)
 			break;
 		p->reference_free = max_u64(p->reference_free, p->estimated_from_free);
 		for (uint32_t i = 0; i < count; i++) {
@@ -204,7 +200,7 @@ void disk_pressure_end_measurement(struct disk_pressure *p, uint64_t free,
 	const bool replaces_first = p->has_estimates && can_be_baseline;
 
 	if (is_late) {
-		estimate_growth(jobs, count, loss_until(p, free));
+		p->suspect_count = estimate_growth(jobs, count, loss_until(p, free));
 		p->has_estimates = true;
 		p->estimated_from_free = p->reference_free;
 		p->reference_free = p->measured_free;

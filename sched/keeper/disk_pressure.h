@@ -40,6 +40,7 @@ struct disk_pressure {
 	bool awaits_next_measurement;                 /* it is due at once */
 	bool has_estimates;                           /* that are neither used nor dropped yet */
 	uint64_t estimated_from_free;                 /* the reference for them */
+	uint32_t suspect_count;                       /* of jobs that have an ESTIMATE_CHANGED */
 };
 
 /* What a job may have added before a late first measurement. The more reliable comes first. */

@@ -363,6 +363,9 @@ void children_postpone_eviction(struct children *c, int32_t pid)
 
 	if (child != NULL)
 		child->is_evicted = false;
+	/* The next measurement would find the same job, so it is not urgent. */
+	FOR_EACH_RESOURCE (disk, i)
+		c->disks.pressure[disk][i].awaits_next_measurement = false;
 }
 
 const struct keeper_status *children_status(struct children *c)

@@ -29,9 +29,8 @@ int main(int argc, char **argv) {
     MPI_Init(NULL, NULL);
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     MPI_Comm_size(MPI_COMM_WORLD, &size);
-    /* A rank that is still in MPI_Init when another dies reports that as its own failure, perhaps first. */
+    char name[64]; /* A rank that is still in MPI_Init when another dies reports its own failure, perhaps first. */
     if (argc > 1 && size > 1) {
-        char name[64];
         snprintf(name, sizeof(name), "started-%s.%s", getenv("SLURM_JOB_ID"), getenv("SLURM_STEP_ID"));
         const int started = open(name, O_WRONLY | O_APPEND | O_CREAT, 0600);
         write(started, "x", 1);

@@ -164,17 +164,19 @@ static void list_down(const struct director *d, const struct worker_entry *node,
 
 	problem->since_us = node->absence.since_us;
 	problem->deadline_us = expiry_us(d, node);
+	/* Its jobs may still run until their leases end. */
+	const bool has_jobs = worker_entry_job_count(node) > 0;
+
+	if (node->has_node_info && !has_jobs)
+		return;
 	/* After a restore on a new machine, it may run and not know this address. */
-	if (!node->has_node_info)
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "if it runs, add its address to this scheduler's seeds; otherwise "
-			 "start it, or if it is gone: witan node remove %.*s",
-			 (int)SHORT_ID_LEN, id_text(node->id).s);
-	else if (worker_entry_job_count(node) > 0) /* they may still run until their leases end */
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "start it, or if it is gone and you know that its machine is off: "
-			 "witan node remove %.*s --powered-off",
-			 (int)SHORT_ID_LEN, id_text(node->id).s);
+	snprintf(problem->remedy, sizeof(problem->remedy),
+		 "%sstart it, or if it is gone%s: witan node remove %.*s%s",
+		 node->has_node_info
+			 ? ""
+			 : "if it runs, add its address to this scheduler's seeds; otherwise ",
+		 has_jobs ? " and you know that its machine is off" : "", (int)SHORT_ID_LEN,
+		 id_text(node->id).s, has_jobs ? " --powered-off" : "");
 }
 
 static void list_shut_down(const struct director *d, const struct worker_entry *node,

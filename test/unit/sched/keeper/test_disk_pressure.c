@@ -180,6 +180,14 @@ static void nobody_pays_for_a_suspect_that_has_ended(void **state)
 	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 2000), job(NULL, 9000, 0, 9000)));
 	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 0)));
 	assert_int_equal(job_holding_growth(&writer), 0);
+
+	struct job_holding hog = {0};
+
+	p = (struct disk_pressure){.resource = RESOURCE_BYTES};
+	writer = (struct job_holding){0};
+	measure(&p, 250, 0, JOBS(job(&writer, 2000, 0, 2000), job(&hog, 9000, 0, 9000)));
+	measure(&p, 0, 0, JOBS(job(&writer, 2000, 0, 0)));
+	assert_int_equal(job_holding_growth(&writer), 0);
 }
 
 /* The writer is measured as the first measurement begins. */
