@@ -407,7 +407,7 @@ void unpack_skip(struct unpack *u, uint32_t count)
 
 	pending[0] = count;
 	while (u->err == OK) {
-		if (pending[depth] > 0 && depth < PACK_DEPTH_MAX)
+		if (depth < PACK_DEPTH_MAX && pending[depth] > 0)
 			pending[depth] = skip_flat_arrays(u, pending[depth]);
 		if (pending[depth] == 0) {
 			if (depth == 0)
