@@ -14,6 +14,11 @@ struct job_gauges job_stats_gauges(const struct job_index *jobs)
 				    .running = jobs->workers->groups[0]->active_jobs,
 				    .ended = jobs->ended.count};
 
+	/* Clients see a pre-assigned job as queued. */
+	for (uint32_t i = 0; i < jobs->workers->count; i++) {
+		gauges.running -= jobs->workers->entries[i]->preassigned;
+		gauges.queued += jobs->workers->entries[i]->preassigned;
+	}
 	for (uint32_t i = 1; i < jobs->arrays.capacity; i++) {
 		const struct array_state *array = jobs->arrays.slots[i];
 

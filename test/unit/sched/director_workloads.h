@@ -302,10 +302,14 @@ static void step(uint64_t until_us)
 			fake_ask(w, &w->worker[i]);
 	}
 	uint64_t next_us = run_workers();
+	uint64_t slots = 0;
 
-	for (uint32_t i = 0; i < director()->workers.count; i++)
+	for (uint32_t i = 0; i < director()->workers.count; i++) {
 		t.most_preassigned =
 			MAX(t.most_preassigned, director()->workers.entries[i]->preassigned);
+		slots += director()->workers.entries[i]->slots;
+	}
+	assert_true(job_stats_gauges(&director()->jobs).running <= slots);
 	next_us = MIN(MIN(next_us, director_deadline_us(director())), MIN(until_us, t.renew_us));
 	world_pass(w, next_us > w->now_us ? next_us - w->now_us : 1);
 }
