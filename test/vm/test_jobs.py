@@ -112,9 +112,10 @@ def test_backup_is_restored_under_the_unit(a):
     a.root("systemctl enable --now scheduler")
     job(a, "true")
     assert a.rows(f"job show {queued}")[0]["state"] == "queued"
-    advice = expect(a.until("witan doctor || true", "node remove"), r"witan node remove \w+")[0]
-    a.until(advice)  # the old scheduler, which has the same name
-    a.until("witan doctor")
+    a.until("witan doctor")  # the old scheduler is no problem, because the new one has its name
+    a.until("witan node remove a")
+    assert [row["status"] for row in a.rows("workers")] == ["connected"]
+    job(a, "true")
 
 
 def test_power_loss_keeps_accepted_jobs(a):
