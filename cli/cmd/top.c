@@ -258,27 +258,28 @@ static struct terminal take_terminal(void)
 	return terminal;
 }
 
+/* The process may be in the background by now, where SIGTTOU would stop it. */
 static void restore_terminal(const struct terminal *terminal)
 {
+	struct sigaction previous;
+
+	sigaction(SIGTTOU, &(struct sigaction){.sa_handler = SIG_IGN}, &previous);
 	fputs("\033[?7h\033[?25h\033[?1049l", stdout);
 	(void)fflush(stdout);
 	if (terminal->has_keyboard)
 		tcsetattr(STDIN_FILENO, TCSANOW, &terminal->saved);
+	sigaction(SIGTTOU, &previous, NULL);
 }
 
 /* Returns false, with the terminal restored, if the process was told to quit meanwhile. Unlike SIGSTOP,
  * SIGTSTP is discarded where no shell could continue the process. */
 static bool suspend(struct terminal *terminal)
 {
-	const struct sigaction ignore = {.sa_handler = SIG_IGN}, stop = {.sa_handler = SIG_DFL};
 	struct sigaction previous;
 
 	suspend_requested = 0;
-	/* If a script has started this, the shell may have taken the terminal back already. */
-	sigaction(SIGTTOU, &ignore, &previous);
 	restore_terminal(terminal);
-	sigaction(SIGTTOU, &previous, NULL);
-	sigaction(SIGTSTP, &stop, &previous);
+	sigaction(SIGTSTP, &(struct sigaction){.sa_handler = SIG_DFL}, &previous);
 	(void)raise(SIGTSTP);
 	sigaction(SIGTSTP, &previous, NULL);
 	if (quit_requested)

@@ -22,11 +22,18 @@ static const struct store_member *find_voter(const struct store_description *sto
 	return NULL;
 }
 
+static bool has_assigned_jobs(const struct director *director)
+{
+	const struct director_stats stats = director_stats(director);
+
+	return stats.running + stats.preassigned > 0;
+}
+
 bool planned_stop_is_needed(const struct node *n)
 {
 	struct store_description store;
 
-	if (n->director && director_stats(n->director).running == 0)
+	if (n->director && !has_assigned_jobs(n->director))
 		return false;
 	store_describe(n->store, n->now_us, &store);
 	return !store.quorum.lost && find_voter(&store, n->identity->id);

@@ -139,7 +139,7 @@ extern const struct column_view group_view;
 	  API("queued", "Those of them that wait only for a slot", .required = true, \
 	      .parts = PART_QUEUE_DEPTH)) \
 	X(STATS_RUNNING, NUMBER, "running", IN_TABLE, \
-	  API("running", "Jobs that are assigned to a worker", .required = true, \
+	  API("running", "Jobs that use a slot on a worker", .required = true, \
 	      .parts = PART_QUEUE_DEPTH)) \
 	X(STATS_ENDED, NUMBER, "ended", IN_TABLE, \
 	  API("ended", "Jobs in the history", .required = true)) \

@@ -261,9 +261,10 @@ struct director_stats director_stats(const struct director *d)
 {
 	struct director_stats stats = d->stats;
 
-	stats.queued = d->jobs.queued_count;
+	stats.preassigned = worker_table_count_preassigned(&d->workers);
+	stats.queued = d->jobs.queued_count + stats.preassigned;
 	stats.active = d->jobs.active.count + d->jobs.arrays.active_count;
-	stats.running = d->workers.groups[0]->active_jobs;
+	stats.running = d->workers.groups[0]->active_jobs - stats.preassigned;
 	stats.ended = d->jobs.ended.count;
 	stats.last_change_us = txn_last_stamp(d);
 	stats.serving = d->serving;

@@ -145,8 +145,9 @@ struct director_stats {
 
 	/* Current numbers of jobs. */
 	uint32_t queued;
-	uint32_t active;  /* not ended, including all that wait */
-	uint32_t running; /* active and assigned to a worker */
+	uint32_t active;      /* not ended, including all that wait */
+	uint32_t running;     /* active, and using a slot on a worker */
+	uint32_t preassigned; /* of the queued ones */
 	uint32_t ended;
 
 	uint64_t last_change_us; /* of the state, by the wall clock of the director at the time */

@@ -10,15 +10,11 @@
 struct job_gauges job_stats_gauges(const struct job_index *jobs)
 {
 	uint64_t active = (uint64_t)jobs->active.count + jobs->arrays.active_count;
-	struct job_gauges gauges = {.queued = jobs->queued_count,
-				    .running = jobs->workers->groups[0]->active_jobs,
+	const uint32_t preassigned = worker_table_count_preassigned(jobs->workers);
+	struct job_gauges gauges = {.queued = jobs->queued_count + preassigned,
+				    .running = jobs->workers->groups[0]->active_jobs - preassigned,
 				    .ended = jobs->ended.count};
 
-	/* Clients see a pre-assigned job as queued. */
-	for (uint32_t i = 0; i < jobs->workers->count; i++) {
-		gauges.running -= jobs->workers->entries[i]->preassigned;
-		gauges.queued += jobs->workers->entries[i]->preassigned;
-	}
 	for (uint32_t i = 1; i < jobs->arrays.capacity; i++) {
 		const struct array_state *array = jobs->arrays.slots[i];
 

@@ -98,6 +98,15 @@ static uint32_t lower_bound(const struct worker_table *table, struct id id)
 	return i;
 }
 
+uint32_t worker_table_count_preassigned(const struct worker_table *table)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < table->count; i++)
+		count += table->entries[i]->preassigned;
+	return count;
+}
+
 struct worker_entry *worker_table_find(const struct worker_table *table, struct id id)
 {
 	uint32_t index = lower_bound(table, id);

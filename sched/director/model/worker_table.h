@@ -287,6 +287,8 @@ static inline bool worker_entry_is_disabled(const struct worker_entry *worker)
 
 void worker_table_init(struct worker_table *table, const uint8_t fingerprint[16]);
 void worker_table_fini(struct worker_table *table);
+/* Clients see these jobs as queued, although they hold a slot. */
+uint32_t worker_table_count_preassigned(const struct worker_table *table);
 struct worker_entry *worker_table_find(const struct worker_table *table, struct id id);
 /* Whether a worker that once had a job is neither registered nor attached. */
 bool worker_table_is_removed(const struct worker_table *table, struct id id);

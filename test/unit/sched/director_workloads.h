@@ -310,6 +310,7 @@ static void step(uint64_t until_us)
 		slots += director()->workers.entries[i]->slots;
 	}
 	assert_true(job_stats_gauges(&director()->jobs).running <= slots);
+	assert_true(director_stats(director()).running <= slots);
 	next_us = MIN(MIN(next_us, director_deadline_us(director())), MIN(until_us, t.renew_us));
 	world_pass(w, next_us > w->now_us ? next_us - w->now_us : 1);
 }
