@@ -261,6 +261,7 @@ static unsigned alarm_of(const char *line, enum log_level level)
 		{"role is kept", ALARM_LEADER},
 		{"member failed", ALARM_MEMBER},
 		{"isolated", ALARM_MEMBER},
+		{"hearing no other member", ALARM_MEMBER},
 		{"no director now: a majority", ALARM_MEMBER},
 		{"worker disconnected", ALARM_WORKER},
 		{"worker was lost", ALARM_WORKER},
