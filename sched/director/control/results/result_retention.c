@@ -135,19 +135,23 @@ static enum result_state wanted_state(const struct director *d, const struct job
 								       : RESULT_RELEASED;
 }
 
-static bool has_unsaved_source(const struct job *job, const struct result_source *sources,
-			       uint32_t count)
+static bool may_have_released_source(const struct job *job, const struct result_source *sources,
+				     uint32_t count)
 {
-	for (uint32_t i = 0; i < count; i++)
-		if (sources[i].was_lost ||
-		    step_results_at(job->step_results, sources[i].attempt.step).saved_nothing)
+	for (uint32_t i = 0; i < count; i++) {
+		const struct step_result result =
+			step_results_at(job->step_results, sources[i].attempt.step);
+
+		if (sources[i].was_lost || result.saved_nothing || result.state == STEP_SKIPPED)
 			return true;
+	}
 	return false;
 }
 
 /* A worker may have released an archive that turns out to be the job's result after all:
  *  - for a drain, if the job then ends in the queue, or is resumed and saves nothing;
- *  - for that of a later step, if that step is then retried, and is lost or saves nothing. */
+ *  - for that of a later step, if that step is then retried, and is lost or saves nothing;
+ *  - for a later attempt that was lost, if its step is then skipped. */
 static void promise_released_archives(struct director *d, const struct job_entry *entry)
 {
 	struct result_source sources[STEPS_MAX];
@@ -158,7 +162,7 @@ static void promise_released_archives(struct director *d, const struct job_entry
 		return;
 	const uint32_t count = result_sources_list(&job, sources);
 
-	if (entry->has_steps && !has_unsaved_source(&job, sources, count))
+	if (entry->has_steps && !may_have_released_source(&job, sources, count))
 		return;
 	for (uint32_t i = 0; i < count; i++)
 		if (wanted_state(d, entry, sources[i].attempt, false, UINT32_MAX) ==
