@@ -99,7 +99,9 @@ static uint32_t estimate_growth(const struct measured_job *jobs, uint32_t count,
 
 	for (uint32_t i = 0; i < count; i++)
 		explained += jobs[i].created + (jobs[i].holding == NULL ? jobs[i].changed : 0);
-	for (const struct measured_job *job = jobs; job < jobs + count; job++) {
+	for (uint32_t i = 0; i < count; i++) {
+		const struct measured_job *job = &jobs[i];
+
 		if (job->holding == NULL)
 			continue;
 		job->holding->estimates[ESTIMATE_CREATED] = job->created;
