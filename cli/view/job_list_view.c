@@ -37,9 +37,7 @@ static void format_age(struct view_row row, struct view_text *out)
 static void format_id(struct view_row row, struct view_text *out)
 {
 	if (job_row_cell(row, JOB_COLUMN_NUMBER).number > 0)
-		view_add(out, "", "%.*s",
-			 BYTES_ARG(
-				 text_prefix(job_row_cell(row, JOB_COLUMN_ID).text, SHORT_ID_LEN)));
+		view_add_short_id(row, &job_columns[JOB_COLUMN_ID], out);
 }
 
 static void format_detail(struct view_row row, struct view_text *out)

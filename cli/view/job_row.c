@@ -48,9 +48,7 @@ void job_row_add_reference(struct view_row row, struct view_text *out)
 	if (number > 0)
 		view_add(out, "", "n%" PRIu64, number);
 	else
-		view_add(out, "", "%.*s",
-			 BYTES_ARG(
-				 text_prefix(job_row_cell(row, JOB_COLUMN_ID).text, SHORT_ID_LEN)));
+		view_add_short_id(row, &job_columns[JOB_COLUMN_ID], out);
 }
 
 /* A lookup can go to a directory server, and most rows have the owner of the row before. */

@@ -12,16 +12,6 @@
 #define NAME_WIDTH 16u
 #define WHY_WIDTH  28u
 
-static void add_short_id(struct view_row row, const struct column *id, struct view_text *out)
-{
-	const struct bytes text = column_read(row.table, row.index, id).text;
-
-	view_add_cell(
-		out, "",
-		(struct listing_cell){.kind = CELL_TEXT, .text = text_prefix(text, SHORT_ID_LEN)},
-		row.screen);
-}
-
 /* --- Members --- */
 
 static struct listing_cell member_cell(struct view_row row, enum member_column column)
@@ -53,7 +43,7 @@ static void format_state_age(struct view_row row, struct view_text *out)
 
 static void format_member_id(struct view_row row, struct view_text *out)
 {
-	add_short_id(row, &member_columns[MEMBER_ID], out);
+	view_add_short_id(row, &member_columns[MEMBER_ID], out);
 }
 
 struct view_text view_summarize_members(const struct table *members)
@@ -138,7 +128,7 @@ static void format_memory(struct view_row row, struct view_text *out)
 
 static void format_worker_id(struct view_row row, struct view_text *out)
 {
-	add_short_id(row, &worker_columns[WORKER_ID], out);
+	view_add_short_id(row, &worker_columns[WORKER_ID], out);
 }
 
 static struct view_text summarize_workers(const struct table *workers)
@@ -270,7 +260,7 @@ static void format_replica_name(struct view_row row, struct view_text *out)
 {
 	view_add_cell(out, "", director_cell(row, DIRECTOR_MEMBER_NAME), row.screen);
 	if (!out->s[0])
-		add_short_id(row, &director_columns[DIRECTOR_MEMBER_ID], out);
+		view_add_short_id(row, &director_columns[DIRECTOR_MEMBER_ID], out);
 }
 
 static void format_replica_health(struct view_row row, struct view_text *out)

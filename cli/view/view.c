@@ -93,6 +93,16 @@ void view_add_cell(struct view_text *text, const char *separator, struct listing
 		add_scalar(text, separator, item, screen);
 }
 
+void view_add_short_id(struct view_row row, const struct column *id, struct view_text *out)
+{
+	const struct bytes text = column_read(row.table, row.index, id).text;
+
+	view_add_cell(
+		out, "",
+		(struct listing_cell){.kind = CELL_TEXT, .text = text_prefix(text, SHORT_ID_LEN)},
+		row.screen);
+}
+
 static void format_cell(struct view_row row, const struct view_column *column,
 			struct view_text *out)
 {

@@ -43,6 +43,9 @@ struct view_row {
 	uint32_t index;
 };
 
+/* Append the first characters of the row's `id`. */
+void view_add_short_id(struct view_row row, const struct column *id, struct view_text *out);
+
 /* A table of these ends with one that has no title. */
 struct view_column {
 	const char *title;
