@@ -373,3 +373,13 @@ void view_job(const struct screen *screen, const struct job_view *job)
 	print_steps(screen, job->steps);
 	print_hints(row, !job->output_is_denied);
 }
+
+void view_job_start(const struct screen *screen, const struct table *job)
+{
+	struct view_text start = {0}, line = {0};
+
+	format_expected_start((struct view_row){screen, job, 0}, &start);
+	if (start.s[0])
+		view_add(&line, "", "It starts %s", start.s);
+	view_print_paragraph(screen, &line);
+}

@@ -11,3 +11,5 @@ struct job_view {
 };
 
 void view_job(const struct screen *screen, const struct job_view *job);
+/* A line that says when the job will start, if that is known. `job` is the response to RPC_JOB. */
+void view_job_start(const struct screen *screen, const struct table *job);
