@@ -2,10 +2,12 @@
 #include "cli/client/local.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -58,6 +60,24 @@ static void init_buffers(struct client *c)
 	c->in_consumed = 0;
 }
 
+/* Whether what denies access is a user's own socket or directory, which group witan would not open. */
+static bool is_private_to_user(const char *socket_path)
+{
+	const struct group *group = getgrnam("witan");
+	char path[CONFIG_SOCKET_MAX + 1];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s", socket_path);
+	while (stat(path, &st) != 0) {
+		char *slash = strrchr(path, '/');
+
+		if (!slash)
+			return false;
+		*slash = '\0';
+	}
+	return st.st_uid != 0 && !(group && st.st_gid == group->gr_gid);
+}
+
 static const char *fix_denied(const char *socket_path)
 {
 	if (strstr(socket_path, "/.local/state/witan/"))
@@ -65,6 +85,9 @@ static const char *fix_denied(const char *socket_path)
 		       "own";
 	if (strstr(socket_path, "witan-dev/"))
 		return "`witan dev` serves only the user who runs it; start your own";
+	if (is_private_to_user(socket_path))
+		return "this node serves only the user who runs it; ask for a login, or start your "
+		       "own";
 	return fix_permission_denied();
 }
 
