@@ -16,21 +16,17 @@
 #define CHECK_HEALTH   "worker's health"
 #define CHECK_WORKERS  "workers"
 
-/* Neither `witan dev` nor `witan agent` has a command that starts one scheduler. A running agent
- * gives its own remedies. */
+/* A running agent gives its own remedies. */
 static const char *remedy_for(const struct doctor *d, const struct problem *problem,
 			      char out[PROBLEM_TEXT_MAX])
 {
-	const bool lacks_director = problem->kind == PROBLEM_NO_DIRECTOR;
-	const bool lacks_scheduler = problem->kind == PROBLEM_VOTER_DOWN ||
-				     problem->kind == PROBLEM_NO_STANDBY ||
-				     problem->kind == PROBLEM_NO_REDUNDANCY;
+	const char *remedy = NULL;
 
-	if (d->starter == STARTER_DEV && (lacks_director || lacks_scheduler))
-		return "restart `witan dev`, with --schedulers=3";
-	if (d->starter == STARTER_AGENT && lacks_director)
-		return "start `witan agent` on the cluster's other machines";
-	return problem_remedy(problem, out);
+	if (d->starter == STARTER_DEV)
+		remedy = problem_remedy_under_dev(problem->kind);
+	else if (d->starter == STARTER_AGENT)
+		remedy = problem_remedy_under_agent(problem->kind);
+	return remedy ? remedy : problem_remedy(problem, out);
 }
 
 static bool is_local(const struct doctor *d, const struct problem *problem)

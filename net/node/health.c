@@ -225,20 +225,19 @@ static const char *way_to_add_scheduler(const struct node *n)
 	       "on a new machine";
 }
 
-static bool is_about_missing_scheduler(enum problem_kind kind)
+static const char *remedy_of_starter(const struct node *n, enum problem_kind kind)
 {
-	return kind == PROBLEM_NO_DIRECTOR || kind == PROBLEM_NO_REDUNDANCY ||
-	       kind == PROBLEM_NO_STANDBY || kind == PROBLEM_VOTER_DOWN;
+	if (n->is_dev)
+		return problem_remedy_under_dev(kind);
+	return n->is_agent ? problem_remedy_under_agent(kind) : NULL;
 }
 
 static void set_remedy(const struct node *n, struct problem *problem)
 {
-	if (n->is_dev && is_about_missing_scheduler(problem->kind))
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "restart `witan dev`, with --schedulers=3");
-	else if (problem->kind == PROBLEM_NO_DIRECTOR && n->is_agent)
-		snprintf(problem->remedy, sizeof(problem->remedy),
-			 "start `witan agent` on the cluster's other machines");
+	const char *remedy = remedy_of_starter(n, problem->kind);
+
+	if (remedy)
+		snprintf(problem->remedy, sizeof(problem->remedy), "%s", remedy);
 	else if (problem->kind == PROBLEM_NO_REDUNDANCY && !has_automatic_role(n))
 		snprintf(problem->remedy, sizeof(problem->remedy),
 			 "start a scheduler that is stopped, or add one: %s; if one is enough, on "

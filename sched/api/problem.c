@@ -53,6 +53,20 @@ const char *problem_severity_name(enum problem_severity severity)
 	return names[severity];
 }
 
+const char *problem_remedy_under_dev(enum problem_kind kind)
+{
+	if (kind == PROBLEM_NO_DIRECTOR || kind == PROBLEM_NO_REDUNDANCY ||
+	    kind == PROBLEM_NO_STANDBY || kind == PROBLEM_VOTER_DOWN)
+		return "restart `witan dev`, with --schedulers=3";
+	return NULL;
+}
+
+const char *problem_remedy_under_agent(enum problem_kind kind)
+{
+	return kind == PROBLEM_NO_DIRECTOR ? "start `witan agent` on the cluster's other machines"
+					   : NULL;
+}
+
 const char *problem_remedy(const struct problem *problem, char out[PROBLEM_TEXT_MAX])
 {
 	const char *rest = descriptions[problem->kind].fix;

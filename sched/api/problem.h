@@ -126,3 +126,7 @@ void problem_list_keep_starts(struct problem_list *list, const struct problem_li
 
 /* The remedy, ready to follow. Returns `out`. */
 const char *problem_remedy(const struct problem *problem, char out[PROBLEM_TEXT_MAX]);
+/* Neither `witan dev` nor `witan agent` has a command that starts one scheduler. These return what
+ * their user does instead, or NULL if the kind's own remedy works. */
+const char *problem_remedy_under_dev(enum problem_kind kind);
+const char *problem_remedy_under_agent(enum problem_kind kind);
